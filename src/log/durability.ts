@@ -3,13 +3,9 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { MAX_TIMER_MS } from '../model/limits.ts';
-import type { Clock, Cpu, Timer } from '../model/ports.ts';
-import { wait } from '../model/wait.ts';
+import type { Clock, Timer } from '../model/ports.ts';
 import type { LogConfig } from './log_config.ts';
 import type { TaskSlots } from './task_slots.ts';
-
-/** While CPUs are scarce, a sync waits this long for more records, so that fewer syncs and responses are needed. */
-const GATHER_MS = 2;
 
 /** The parts of a log that {@link Durability} needs. */
 export interface DurabilityOwner {
@@ -26,11 +22,6 @@ export interface DurabilityOwner {
   changed(): void;
   /** Called when a sync failed. Rethrows errors that are not of the disk. */
   fail(error: unknown): void;
-}
-
-interface DurabilityPorts {
-  readonly clock: Clock;
-  readonly cpu?: Cpu | undefined;
 }
 
 interface Waiter {
@@ -50,7 +41,6 @@ interface Waiter {
 export class Durability {
   readonly #owner: DurabilityOwner;
   readonly #clock: Clock;
-  readonly #cpu: Cpu | undefined;
   #syncedOffset: Offset;
   #durableOffset: Offset;
   /** Settles at the end of the sync that is queued or running. */
@@ -67,14 +57,13 @@ export class Durability {
   #failure: Failure | undefined;
   /** While set, no sync starts: the log is being truncated. */
   #isPaused = false;
-  /** Whether producers probably send more than was appended last. */
-  #isStream = false;
+  /** Set if the next sync should wait for more records. */
+  #gathered: Promise<void> | undefined;
 
   /** @param offset everything below it is on the disk */
-  constructor(owner: DurabilityOwner, { clock, cpu }: DurabilityPorts, offset: Offset) {
+  constructor(owner: DurabilityOwner, clock: Clock, offset: Offset) {
     this.#owner = owner;
     this.#clock = clock;
-    this.#cpu = cpu;
     this.#syncedOffset = offset;
     this.#durableOffset = offset;
     this.#wantedOffset = offset;
@@ -99,10 +88,10 @@ export class Durability {
 
   /**
    * To be called after an append.
-   * @param isStream whether more records will probably follow soon
+   * @param gathered resolves when the sync of these records should start; at once without it
    */
-  appended(isStream: boolean): void {
-    this.#isStream = isStream;
+  appended(gathered?: Promise<void>): void {
+    this.#gathered ??= gathered;
     const { config, endOffset } = this.#owner;
     if (!config.writeCaching) {
       this.request();
@@ -164,8 +153,7 @@ export class Durability {
     this.#flushTimer = undefined;
     const { syncSlots } = this.#owner;
     const run = () => syncSlots.run(() => this.#sync());
-    const isGathering = this.#isStream && this.#cpu?.isScarce() === true;
-    const sync = isGathering ? wait(this.#clock, GATHER_MS).then(run) : run();
+    const sync = this.#gathered?.then(run) ?? run();
     this.#syncing = sync.then(
       offset => this.#synced(offset),
       error => {
@@ -177,6 +165,7 @@ export class Durability {
 
   /** Syncs everything appended so far. Returns the offset after it. */
   async #sync(): Promise<Offset> {
+    this.#gathered = undefined;
     // While the sync waited for its turn, the log may have failed, and its files may be closed.
     if (this.#failure !== undefined) return this.#syncedOffset;
     const { endOffset, persistence } = this.#owner;

@@ -19,9 +19,6 @@ import type { Segment } from './segment.ts';
 /** The highest file position that an index can hold. */
 const MAX_SEGMENT_BYTES = 0x7fffffff;
 
-/** Producers that wait for each acknowledgement seldom send so much at once. */
-const STREAM_BYTES = 8 * 1024;
-
 /** Appends to a log: see {@link PartitionLog}. */
 export class LogAppender {
   readonly #core: LogCore;
@@ -64,8 +61,12 @@ export class LogAppender {
       offset = batch.nextOffset;
     }
     const timestamp = isAppendTime ? BigInt(nowMs) : NO_TIMESTAMP;
-    const isStream = checked.chunk.length >= STREAM_BYTES;
-    return this.#append(checked.chunk, checked.batches, { timestamp, isStream });
+    const { chunk, batches } = checked;
+    const appended = this.#append(chunk, batches, timestamp);
+    if (failed(appended)) return appended;
+    const mayGather = origin === 'client' && !config.writeCaching;
+    core.durability.appended(mayGather ? core.services.gathering?.appended(chunk.length) : undefined);
+    return appended;
   }
 
   appendAsFollower(records: Buffer, leaderEpoch: LeaderEpoch): Appended | Failure | undefined {
@@ -80,10 +81,10 @@ export class LogAppender {
   appendAccepted(accepted: AcceptedBatches): Appended | Failure | undefined {
     let appended: Appended | undefined;
     for (const { chunk, batches } of splitForSegments(accepted, this.#core.config.segmentBytes)) {
-      // The follower's next fetch waits for the sync.
-      const part = this.#append(chunk, batches, { timestamp: NO_TIMESTAMP, isStream: false });
+      const part = this.#append(chunk, batches, NO_TIMESTAMP);
       if (failed(part)) return part;
-      appended = { ...part, firstOffset: appended?.firstOffset ?? part.firstOffset };
+      this.#core.durability.appended();
+      appended = appended === undefined ? part : { ...part, firstOffset: appended.firstOffset };
     }
     return appended;
   }
@@ -92,11 +93,7 @@ export class LogAppender {
     assert(!this.#core.isTruncating, `${this.#core.directory} is appended to while it is truncated`);
   }
 
-  #append(
-    chunk: Buffer,
-    batches: readonly RecordBatch[],
-    { timestamp, isStream }: { readonly timestamp: bigint; readonly isStream: boolean },
-  ): Appended | Failure {
+  #append(chunk: Buffer, batches: readonly RecordBatch[], timestamp: bigint): Appended | Failure {
     const core = this.#core;
     const firstOffset = batches[0]!.baseOffset;
     const { lastOffset } = batches.at(-1)!;
@@ -107,7 +104,6 @@ export class LogAppender {
     }
     core.endOffset = offsetAfter(lastOffset, 1);
     core.tail.append(chunk, firstOffset, core.endOffset);
-    core.durability.appended(isStream);
     const { logStartOffset } = core;
     return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: false };
   }

@@ -77,7 +77,7 @@ export class LogCore {
     this.endOffset = this.segments.active.endOffset;
     this.logStartOffset = loaded.logStartOffset;
     this.highWatermark = loaded.logStartOffset;
-    this.durability = new Durability(this, services, loaded.recoveryPoint);
+    this.durability = new Durability(this, services.clock, loaded.recoveryPoint);
     this.persistence = new LogPersistence(this, loaded);
     this.deletion = new SegmentDeletion(services.clock, error => this.fail(error));
     this.#drawJitter();

@@ -1,10 +1,11 @@
 import type { LeaderEpoch, Offset, PartitionIndex, Uuid } from '../model/ids.ts';
-import type { Clock, Cpu, Disk, DiskError, Logger, Random } from '../model/ports.ts';
+import type { Clock, Disk, DiskError, Logger, Random } from '../model/ports.ts';
 import type { ValidationBudget } from '../records/validate_records.ts';
 import type { IndexCache } from './index_cache.ts';
 import type { LogConfig } from './log_config.ts';
 import type { OpenFiles } from './open_files.ts';
 import type { AppendOrigin } from './producer_state.ts';
+import type { SyncGathering } from './sync_gathering.ts';
 import type { BatchChunks, TailCache } from './tail_cache.ts';
 import type { TransactionAppend } from './transaction_guards.ts';
 
@@ -12,12 +13,13 @@ import type { TransactionAppend } from './transaction_guards.ts';
 export interface LogServices {
   readonly disk: Disk;
   readonly clock: Clock;
-  readonly cpu?: Cpu | undefined;
   readonly random: Random;
   readonly logger: Logger;
   readonly files: OpenFiles;
   readonly indexCache: IndexCache;
   readonly tailCache: TailCache;
+  /** Without it, syncs never wait for more records. */
+  readonly gathering?: SyncGathering | undefined;
 }
 
 /** The log directory that a log belongs to, as the log sees it. */

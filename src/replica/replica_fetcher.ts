@@ -1,3 +1,4 @@
+import { GATHER_MS, GatherTarget } from '../log/gather_target.ts';
 import { Fetch, type FetchResponse } from '../messages/01_fetch.ts';
 import { ListOffsets } from '../messages/02_list_offsets.ts';
 import { type ErrorCode, Errors, errorText } from '../model/error_codes.ts';
@@ -49,12 +50,11 @@ const HURRIED_WAIT_MS = 20;
 const ADDING_MS = 300;
 /** The longest wait while replication is throttled, so that the rate is checked this often. */
 const THROTTLED_WAIT_MS = 100;
-/** While CPUs are scarce, the leader gathers records for this long, so that fewer requests and syncs carry them. */
-const GATHER_MS = 5;
-/** The leader gathers only if the last response had this much: the records of producers that wait for nothing. */
+/**
+ * While CPUs are scarce, the leader gathers records, so that fewer requests and syncs carry them. But only if the last
+ * response had this much: single records do not wait.
+ */
 const STREAM_BYTES = 64 * 1024;
-/** A leader that gathers records answers as soon as it has this many bytes. */
-const GATHERED_BYTES = 1024 * 1024;
 /** Partitions that become ready during a fetch wait this long at most. Then the fetch is interrupted. */
 const INTERRUPT_MS = 10;
 /**
@@ -102,6 +102,7 @@ export class ReplicaFetcher {
   #isInterrupted = false;
   /** Whether the leader gathers records for the next fetch. */
   #isGathering = false;
+  readonly #gatherTarget = new GatherTarget();
   /** When this side last interrupted a fetch. */
   #interruptedMs = Number.NEGATIVE_INFINITY;
   /** The number of failed requests in a row. */
@@ -377,7 +378,9 @@ export class ReplicaFetcher {
     return {
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
       maxWaitMs,
-      minBytes: this.#isGathering ? Math.max(replicaFetchMinBytes, GATHERED_BYTES) : replicaFetchMinBytes,
+      minBytes: this.#isGathering
+        ? Math.max(replicaFetchMinBytes, this.#gatherTarget.bytes)
+        : replicaFetchMinBytes,
       maxBytes: replicaFetchResponseMaxBytes,
       sessionId: session.sessionId,
       sessionEpoch: session.sessionEpoch,
@@ -425,6 +428,7 @@ export class ReplicaFetcher {
         if (followed !== undefined && isAnswerTo(followed)) this.#handlePartition(followed, data);
       }
     }
+    if (this.#isGathering) this.#gatherTarget.gathered(receivedBytes);
     this.#isGathering = receivedBytes >= STREAM_BYTES && this.#options.cpu?.isScarce() === true;
   }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { GATHER_MS } from '../../src/log/gather_target.ts';
 import type { LogConfig } from '../../src/log/log_config.ts';
 import { ERROR_NAMES } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
@@ -296,23 +297,46 @@ test('a full disk fails the log, and acknowledged records stay', async () => {
   append(again, batchOf('more'));
 });
 
+/** A log whose syncs take 0.2 ms and are counted. */
+async function countingSyncs(isScarce: boolean) {
+  const world = new LogWorld({ syncMs: 0.2, cpu: { isScarce: () => isScarce } });
+  const counted = { world, log: await world.open(), syncs: 0 };
+  world.device.faults = ({ kind, path }) => {
+    if (kind === 'sync' && path.endsWith('.log')) counted.syncs++;
+    return undefined;
+  };
+  return counted;
+}
+
 test('while CPUs are scarce, one sync is for more of what producers send without a pause', async () => {
   const syncsOf = async (valueBytes: number, isScarce: boolean): Promise<number> => {
-    const world = new LogWorld({ syncMs: 0.2, cpu: { isScarce: () => isScarce } });
-    const log = await world.open();
-    let syncs = 0;
-    world.device.faults = ({ kind, path }) => {
-      if (kind === 'sync' && path.endsWith('.log')) syncs++;
-      return undefined;
-    };
-    for (let round = 0; round < 40; round++) {
+    const counted = await countingSyncs(isScarce);
+    const { world, log } = counted;
+    for (let round = 0; round < 1_000; round++) {
+      if (round === 800) counted.syncs = 0;
       append(log, batchOf('a', { valueBytes }));
       await world.time.advance(0.5);
     }
     await world.durable(log);
-    return syncs;
+    return counted.syncs;
   };
-  assert.equal(await syncsOf(20_000, false), 40);
-  assert.ok((await syncsOf(20_000, true)) <= 10);
-  assert.equal(await syncsOf(100, true), 40, 'single records do not wait');
+  assert.equal(await syncsOf(9_000, false), 200);
+  assert.ok((await syncsOf(9_000, true)) <= 15);
+  assert.equal(await syncsOf(100, true), 200, 'single records do not wait');
+});
+
+test('while CPUs are scarce, a producer that waits for each acknowledgement is seldom held up', async () => {
+  const { world, log } = await countingSyncs(true);
+  let heldUp = 0;
+  for (let round = 0; round < 400; round++) {
+    const startedMs = world.clock.monotonicMs();
+    // One request with two batches.
+    append(log, batchOf('a', { valueBytes: 9_000 }));
+    append(log, batchOf('b', { valueBytes: 9_000 }));
+    await world.durable(log);
+    const tookMs = world.clock.monotonicMs() - startedMs;
+    assert.ok(tookMs < GATHER_MS + 1, `${tookMs} ms`);
+    if (tookMs > 5) heldUp++;
+  }
+  assert.ok(heldUp > 0 && heldUp <= 400 / 19, `${heldUp} times`);
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { GATHER_MS } from '../../src/log/gather_target.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import type { ReplicaMachine } from '../support/replica_machine.ts';
@@ -263,11 +264,12 @@ test('while CPUs are scarce, followers fetch more at once, and single records do
       return undefined;
     };
     const sent: ReturnType<ReplicaMachine['produce']>[] = [];
-    for (let round = 0; round < 100; round++) {
+    for (let round = 0; round < 500; round++) {
+      if (round === 400) syncs = 0;
       sent.push(world.leader().produce('v', 0, { valueBytes: 70_000 }));
       await world.time.advance(1);
     }
-    await world.until(() => sent.every(acknowledged), 'all are acknowledged', 20);
+    await world.until(() => sent.every(acknowledged), 'all are acknowledged', GATHER_MS + 5);
     const stream = syncs;
     await world.time.advance(100);
     const single = world.leader().produce('single');
@@ -277,4 +279,18 @@ test('while CPUs are scarce, followers fetch more at once, and single records do
   const usual = await syncsOf(false);
   const scarce = await syncsOf(true);
   assert.ok(scarce < usual / 2, `${scarce} syncs instead of ${usual}`);
+});
+
+test('while CPUs are scarce, followers seldom hold up a producer that waits for each acknowledgement', async () => {
+  const world = await new ReplicaWorld({ brokers: 2, syncMs: 0.2, cpu: { isScarce: () => true } }).start();
+  await world.time.advance(1_000);
+  let heldUp = 0;
+  for (let round = 0; round < 400; round++) {
+    const sent = world.leader().produce('v', 0, { valueBytes: 70_000 });
+    await world.time.advance(5);
+    if (!acknowledged(sent)) heldUp++;
+    await world.until(() => acknowledged(sent), 'the records are acknowledged', GATHER_MS);
+  }
+  // The leader's sync and the follower's fetch each wait too long once in 19 times.
+  assert.ok(heldUp > 0 && heldUp <= (2 * 400) / 19, `${heldUp} times`);
 });

@@ -3,6 +3,7 @@ import type { LogConfig } from '../../src/log/log_config.ts';
 import type { LogServices, OpenLogOptions } from '../../src/log/log_types.ts';
 import { OpenFiles } from '../../src/log/open_files.ts';
 import { PartitionLog } from '../../src/log/partition_log.ts';
+import { SyncGathering } from '../../src/log/sync_gathering.ts';
 import { TailCache } from '../../src/log/tail_cache.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
 import {
@@ -107,12 +108,12 @@ export class LogWorld {
     this.services = {
       disk: this.disk,
       clock: this.clock,
-      cpu,
       random: this.random.fork(),
       logger: this.logger,
       files: new OpenFiles(this.disk, maxOpenFiles),
       indexCache: new IndexCache(),
       tailCache: new TailCache(tailCacheBytes),
+      gathering: cpu && new SyncGathering(this.clock, cpu),
     };
   }
 

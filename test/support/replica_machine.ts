@@ -18,6 +18,7 @@ import { writeFileDurably } from '../../src/log/durable_file.ts';
 import { IndexCache } from '../../src/log/index_cache.ts';
 import { OpenFiles } from '../../src/log/open_files.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
+import { SyncGathering } from '../../src/log/sync_gathering.ts';
 import { TailCache } from '../../src/log/tail_cache.ts';
 import { Fetch } from '../../src/messages/01_fetch.ts';
 import { ListOffsets } from '../../src/messages/02_list_offsets.ts';
@@ -127,12 +128,12 @@ export class ReplicaMachine {
     const logServices = {
       disk,
       clock,
-      cpu: world.options.cpu,
       random,
       logger,
       files: new OpenFiles(disk),
       indexCache: new IndexCache(),
       tailCache: new TailCache(),
+      gathering: world.options.cpu && new SyncGathering(clock, world.options.cpu),
     };
     if (!disk.exists('/data/meta.properties')) {
       disk.makeDirectory('/data');
