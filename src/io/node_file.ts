@@ -8,7 +8,7 @@ import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
 import { NodeFileRange } from './node_file_range.ts';
 import type { ReadBuffers } from './read_buffers.ts';
 import { realTimers } from './real_timers.ts';
-import { canSendFiles, MAX_CACHED_READ_BYTES, readCached } from './system_calls.ts';
+import { canSendFiles, dropCached, MAX_CACHED_READ_BYTES, readCached } from './system_calls.ts';
 
 /** The most chunks that a system call takes (IOV_MAX of Linux and macOS). */
 const MAX_CHUNKS_PER_WRITE = 1_024;
@@ -118,6 +118,12 @@ export class NodeFile implements DiskFile {
     if (!canSendFiles()) return undefined;
     const read = (start: number, count: number) => this.#read(start, count);
     return new NodeFileRange({ descriptor: this.#descriptor, position, length, read, failed });
+  }
+
+  uncache(position: number, length: number): void {
+    this.#assertOpen();
+    this.#descriptor.begin();
+    dropCached(this.#descriptor.number, position, length, () => this.#descriptor.end());
   }
 
   truncate(sizeBytes: number): void {

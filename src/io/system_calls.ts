@@ -2,8 +2,8 @@ import { createRequire } from 'node:module';
 import process from 'node:process';
 
 /*
- * Functions of Linux that Node.js does not offer. The binary that calls them takes 10 ms to load, so only the first
- * consumer that reads from the disk loads it.
+ * Functions of Linux that Node.js does not offer. The binary that calls them takes 10 ms to load, so it is loaded when
+ * one of them is first needed.
  */
 
 /** A function of the C library. `async` calls it on Node's thread pool. */
@@ -35,6 +35,8 @@ const MSG_MORE = 0x8000;
 const RWF_NOWAIT = 0x8;
 /** The system reads twice as far ahead. */
 const POSIX_FADV_SEQUENTIAL = 2;
+/** The system drops the pages from its cache. */
+const POSIX_FADV_DONTNEED = 4;
 
 /** The most bytes that {@link readCached} reads. More are better copied by another thread. */
 export const MAX_CACHED_READ_BYTES = 16 * 1024;
@@ -131,6 +133,13 @@ export function sendFile(
  */
 export function sendBefore(socket: number, bytes: Uint8Array): number {
   return calls!.send(socket, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE);
+}
+
+/** Has the system drop a part of a file from its cache, on the thread pool. The descriptor must stay open until `done`. */
+export function dropCached(descriptor: number, position: number, length: number, done: () => void): void {
+  const fadvise = load()?.fadvise;
+  if (fadvise === undefined) done();
+  else fadvise.async(descriptor, position, length, POSIX_FADV_DONTNEED, done);
 }
 
 /** A second descriptor for the same socket; -1 after an error. */

@@ -173,6 +173,11 @@ export class LogFile {
     return this.#opened().range(position, length, failed);
   }
 
+  /** As {@link DiskFile.uncache}, if the file is open. */
+  uncache(position: number, length: number): void {
+    this.#handle?.uncache(position, length);
+  }
+
   /** Makes all writes before the call durable. @throws {DiskError} */
   async sync(): Promise<void> {
     if (!this.isUnsynced) return;

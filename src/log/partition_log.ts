@@ -255,6 +255,15 @@ export class PartitionLog {
   }
 
   /**
+   * Lets the system drop the active segment from its cache, except for at least `keptBytes` at its end. Does nothing while
+   * records are not synced.
+   */
+  uncache(keptBytes: number): void {
+    const { durability, endOffset, segments } = this.#core;
+    if (durability.syncedOffset === endOffset) segments.active.uncache(keptBytes);
+  }
+
+  /**
    * Whether the log is empty and starts in the middle of the first of these batches, because the leader has deleted the
    * records before.
    */

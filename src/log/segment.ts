@@ -31,6 +31,12 @@ export interface SegmentEnvironment {
 
 type MaybePromise<T> = T | Promise<T>;
 
+/**
+ * A file leaves the system's cache in parts of this size. The system drops only whole groups of pages, which have up to
+ * 2 MB.
+ */
+const UNCACHE_STEP_BYTES = 4 * 1024 * 1024;
+
 /** The suffixes of all files of a segment. The producer snapshot at its base offset is one of them. */
 const SUFFIXES = Object.values(FileSuffix);
 
@@ -60,6 +66,8 @@ export class Segment {
   #largestTimestamp: TimestampOffset | undefined;
   /** The largest timestamp of the first batch, if it was needed before. */
   #firstTimestamp: bigint | undefined;
+  /** The system was told to drop the bytes before this position from its cache. */
+  #uncachedBytes = 0;
 
   constructor(
     environment: SegmentEnvironment,
@@ -180,6 +188,13 @@ export class Segment {
       indexes.add({ lastOffset, maxTimestamp, sizeBytes, position: position + within }, interval);
       this.endOffset = offsetAfter(lastOffset, 1);
     }
+  }
+
+  /** Lets the system drop the file from its cache, except for at least `keptBytes` at its end. */
+  uncache(keptBytes: number): void {
+    const end = Math.floor((this.#sizeBytes - keptBytes) / UNCACHE_STEP_BYTES) * UNCACHE_STEP_BYTES;
+    if (end > this.#uncachedBytes) this.file.uncache(this.#uncachedBytes, end - this.#uncachedBytes);
+    this.#uncachedBytes = Math.max(0, end);
   }
 
   /**

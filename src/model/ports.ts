@@ -205,6 +205,8 @@ export interface DiskFile {
    * disk fails while the range is sent.
    */
   range(position: number, length: number, failed: (error: DiskError) => void): FileRange | undefined;
+  /** Tells the system that a synced part will hardly be read, so that its cache has room for others. Never throws. */
+  uncache(position: number, length: number): void;
   /** @throws {DiskError} */
   truncate(sizeBytes: number): void;
   /**

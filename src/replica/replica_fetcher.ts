@@ -5,6 +5,7 @@ import { type ErrorCode, Errors, errorText } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asOffset, type BrokerEpoch, type NodeId, type Offset } from '../model/ids.ts';
 import type { Clock, Cpu, Logger, Timer } from '../model/ports.ts';
+import { isInternalTopic } from '../model/topic_name.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
 import type { MessageOf } from '../protocol/schema.ts';
@@ -443,6 +444,7 @@ export class ReplicaFetcher {
       return;
     }
     const records = data.records?.[0] ?? NO_RECORDS;
+    if (records.length > 0) this.#uncache(followed);
     const appended = partition.appendFetched(followed.role, {
       records,
       highWatermark: asOffset(data.highWatermark),
@@ -460,6 +462,15 @@ export class ReplicaFetcher {
     if (appended instanceof Promise) this.#busy(followed, followed.durableAfter(appended));
     else if (log.durableOffset < log.endOffset) this.#busy(followed, log.awaitDurable(log.endOffset));
     else this.#changed.add(followed);
+  }
+
+  /** Leaves the system's cache to leaders, unless somebody reads this follower's records. */
+  #uncache({ log, partition }: FollowedPartition): void {
+    const { replicaPageCacheBytes, replicaSelectorClass } = this.#options.settings();
+    if (replicaPageCacheBytes < 0 || replicaSelectorClass !== undefined) return;
+    // Compaction reads its logs, and coordinators read theirs when they take over.
+    if (!log.config.cleanupPolicy.compact && !isInternalTopic(partition.topic))
+      log.uncache(replicaPageCacheBytes);
   }
 
   #diverged(followed: FollowedPartition, divergence: { epoch: number; endOffset: bigint }): void {

@@ -70,6 +70,11 @@ export class SimulatedHandle implements DiskFile {
     return new SimulatedFileRange(handle, position, length, failed);
   }
 
+  /** The simulated disk reads all bytes equally fast. */
+  uncache(): void {
+    this.#assertOpen();
+  }
+
   truncate(sizeBytes: number): void {
     this.#assertOpen();
     const fault = this.#mount.begin('truncate', this.path, sizeBytes);

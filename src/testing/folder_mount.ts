@@ -120,6 +120,8 @@ class GuardedFile implements DiskFile {
     return undefined;
   }
 
+  uncache(): void {}
+
   truncate(sizeBytes: number): void {
     this.#mount.assertAlive(this.path);
     this.#file.truncate(sizeBytes);

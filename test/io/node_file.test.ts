@@ -5,7 +5,9 @@ import path from 'node:path';
 import { after, mock, test } from 'node:test';
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import { LARGE_FILE_BYTES } from '../../src/io/node_file.ts';
+import { canSendFiles, readCached } from '../../src/io/system_calls.ts';
 import { DiskError } from '../../src/model/ports.ts';
+import { until } from '../support/until.ts';
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-file-'));
 after(() => fs.rmSync(folder, { recursive: true, force: true }));
@@ -153,4 +155,33 @@ test('a wrong argument is not reported as a disk error', () => {
     () => disk.open('/tmp/\0', 'read'),
     error => !(error instanceof DiskError),
   );
+});
+
+/** The files of tmpfs are nowhere but in the cache. */
+const TMPFS = 0x01021994;
+
+/** The number of this process's descriptors of a file. */
+function descriptorsOf(file: string): number {
+  const { ino } = fs.statSync(file);
+  const statOf = (name: string) => fs.statSync(`/proc/self/fd/${name}`, { throwIfNoEntry: false });
+  return fs.readdirSync('/proc/self/fd').filter(name => statOf(name)?.ino === ino).length;
+}
+
+test('a part of a file leaves the page cache, and can still be read', async t => {
+  if (!canSendFiles() || fs.statfsSync(folder).type === TMPFS) return t.skip('nothing leaves the cache here');
+  const partBytes = 4 * 2 ** 20;
+  const file = disk.open(`${folder}/uncached`, 'create');
+  file.write(0, [Buffer.alloc(partBytes, 'a'), Buffer.alloc(partBytes, 'b')]);
+  await file.sync();
+  const descriptor = fs.openSync(file.path, 'r');
+  t.after(() => fs.closeSync(descriptor));
+  if (readCached(descriptor, 0, 1) === undefined)
+    return t.skip('the file system does not tell what is cached');
+  file.uncache(0, partBytes);
+  file.close();
+  assert.equal(descriptorsOf(file.path), 2, 'the file stays open for the call');
+  await until(() => descriptorsOf(file.path) === 1, { what: 'the end of the call' });
+  assert.equal(readCached(descriptor, 0, 1), undefined);
+  assert.equal(readCached(descriptor, partBytes, 1)?.toString(), 'b');
+  assert.ok(fs.readFileSync(file.path).subarray(0, partBytes).equals(Buffer.alloc(partBytes, 'a')));
 });

@@ -92,6 +92,13 @@ export const REPLICATION_SETTINGS = table({
     importance: 'medium',
     doc: 'Class that chooses the replica from which a consumer reads. Only org.apache.kafka.common.replica.RackAwareReplicaSelector is available.',
   }),
+  'replica.page.cache.bytes': long(4_194_304, {
+    atLeast: -1,
+    ours: true,
+    importance: 'low',
+    update: 'cluster-wide',
+    doc: "Bytes at the end of a follower's log that stay in the page cache of Linux; -1 for all. The rest is left to leaders, whose records consumers read. No effect on compacted topics, with write.caching, or with replica.selector.class.",
+  }),
   'fetch.purgatory.purge.interval.requests': int(1000, {
     importance: 'medium',
     unused: NO_PURGATORY,
