@@ -118,8 +118,9 @@ export async function serve(options: ServeOptions): Promise<number> {
   const ending = new Ending();
   if (options.untilStdinEnds === true) process.stdin.on('close', () => ending.end(OK)).resume();
   logger.info('Odradek starts', { version: VERSION, nodeId: settings.nodeId, logDirs: settings.logDirs });
+  const unwatched = new NodeClock();
   const loop = new LoopWatch({
-    clock: new NodeClock(),
+    clock: unwatched,
     logger,
     busyMs: () => {
       const { user, system } = process.cpuUsage();
@@ -127,7 +128,7 @@ export async function serve(options: ServeOptions): Promise<number> {
     },
   });
   loop.start();
-  const clock = loop.watched(new NodeClock());
+  const clock = loop.watched(unwatched);
   const disk = new NodeDisk();
   const random = new NodeRandom();
   const network = new NodeNetwork(logger);

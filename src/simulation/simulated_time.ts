@@ -1,3 +1,4 @@
+import { NOWHERE, type Scheduled, TimerHeap } from '../io/timer_heap.ts';
 import { assert } from '../model/assert.ts';
 import type { Timer } from '../model/ports.ts';
 
@@ -15,11 +16,7 @@ const EVENTS_PER_TURN = 256;
  * it causes run before the next event starts, so asynchronous code runs in the same order each time.
  */
 export class SimulatedTime {
-  /**
-   * A binary heap, ordered by {@link precedes}. Each event knows its index, so that it leaves at once when it is
-   * cancelled.
-   */
-  readonly #heap: ScheduledEvent[] = [];
+  readonly #heap = new TimerHeap<ScheduledEvent>();
   #nowMs = 0;
   #sequence = 0;
   #executed = 0;
@@ -41,21 +38,20 @@ export class SimulatedTime {
 
   /** Number of events that wait. */
   get pendingCount(): number {
-    return this.#heap.length;
+    return this.#heap.size;
   }
 
   /** When the next event is due; undefined if there is none. */
   get nextEventMs(): number | undefined {
-    return this.#heap[0]?.atMs;
+    return this.#heap.first?.atMs;
   }
 
   /** Runs `callback` after `delayMs` (0 or more), never synchronously. */
   schedule(delayMs: number, callback: () => void): Timer {
     // The message is only created when it is needed, because formatting the number takes as long as an event.
     if (!(delayMs >= 0 && delayMs < Infinity)) assert(false, `an event ${delayMs} ms ahead`);
-    const event = new ScheduledEvent(this, this.#nowMs + delayMs, this.#sequence++, callback);
-    this.#heap.push(event);
-    this.#siftUp(event, this.#heap.length - 1);
+    const event = new ScheduledEvent(this.#heap, this.#nowMs + delayMs, this.#sequence++, callback);
+    this.#heap.add(event);
     return event;
   }
 
@@ -101,9 +97,9 @@ export class SimulatedTime {
       let atThisInstant = 0;
       await microtasksDone();
       for (let count = 1; !stop(); count++) {
-        const event = this.#heap[0];
+        const event = this.#heap.first;
         if (event === undefined || event.atMs > endMs) return false;
-        this.remove(event);
+        this.#heap.remove(event);
         atThisInstant = event.atMs > this.#nowMs ? 0 : atThisInstant + 1;
         if (atThisInstant >= MAX_EVENTS_PER_INSTANT) {
           assert(false, `the simulated time is stuck at ${this.#nowMs} ms`);
@@ -121,76 +117,25 @@ export class SimulatedTime {
       this.#running = false;
     }
   }
-
-  /** Removes an event that waits: it runs now, or was cancelled. */
-  remove(event: ScheduledEvent): void {
-    const { index } = event;
-    event.index = NOWHERE;
-    const last = this.#heap.pop()!;
-    if (last === event) return;
-    if (index > 0 && precedes(last, this.#heap[(index - 1) >> 1]!)) this.#siftUp(last, index);
-    else this.#siftDown(last, index);
-  }
-
-  #siftUp(event: ScheduledEvent, from: number): void {
-    const heap = this.#heap;
-    let index = from;
-    while (index > 0) {
-      const parentIndex = (index - 1) >> 1;
-      const parent = heap[parentIndex]!;
-      if (!precedes(event, parent)) break;
-      heap[index] = parent;
-      parent.index = index;
-      index = parentIndex;
-    }
-    heap[index] = event;
-    event.index = index;
-  }
-
-  #siftDown(event: ScheduledEvent, from: number): void {
-    const heap = this.#heap;
-    const { length } = heap;
-    let index = from;
-    for (;;) {
-      let childIndex = 2 * index + 1;
-      if (childIndex >= length) break;
-      let child = heap[childIndex]!;
-      if (childIndex + 1 < length && precedes(heap[childIndex + 1]!, child)) child = heap[++childIndex]!;
-      if (!precedes(child, event)) break;
-      heap[index] = child;
-      child.index = index;
-      index = childIndex;
-    }
-    heap[index] = event;
-    event.index = index;
-  }
 }
 
-/** The index of an event that has run or was cancelled. */
-const NOWHERE = -1;
-
-class ScheduledEvent implements Timer {
+class ScheduledEvent implements Timer, Scheduled {
   readonly atMs: number;
   readonly sequence: number;
   readonly callback: () => void;
-  /** The index in the heap, or {@link NOWHERE}. */
   index = NOWHERE;
-  readonly #time: SimulatedTime;
+  readonly #heap: TimerHeap<ScheduledEvent>;
 
-  constructor(time: SimulatedTime, atMs: number, sequence: number, callback: () => void) {
-    this.#time = time;
+  constructor(heap: TimerHeap<ScheduledEvent>, atMs: number, sequence: number, callback: () => void) {
+    this.#heap = heap;
     this.atMs = atMs;
     this.sequence = sequence;
     this.callback = callback;
   }
 
   cancel(): void {
-    if (this.index !== NOWHERE) this.#time.remove(this);
+    this.#heap.remove(this);
   }
-}
-
-function precedes(left: ScheduledEvent, right: ScheduledEvent): boolean {
-  return left.atMs < right.atMs || (left.atMs === right.atMs && left.sequence < right.sequence);
 }
 
 /** Resolves when all promise callbacks have run, including those that they cause: Node runs them before its ticks. */

@@ -59,3 +59,37 @@ test('timers can wait for months, although Node only supports weeks', () => {
   assert.equal(firedMs, 90 * days);
   assert.equal(timeouts.mock.callCount(), 4);
 });
+
+test('timers fire in the order of their times, each after the promises of the one before', async () => {
+  const clock = new NodeClock();
+  const seen: string[] = [];
+  const timers = [6, 2, 4, 0, 8].map(delayMs =>
+    clock.startTimer(delayMs * 100, () => {
+      seen.push(`timer ${delayMs}`);
+      void Promise.resolve().then(() => seen.push(`promise ${delayMs}`));
+      // It is due in the same turn of the event loop.
+      if (delayMs === 2) timers[2]!.cancel();
+    }),
+  );
+  const all = new Promise<void>(resolve => clock.startTimer(900, resolve));
+  const laterMs = performance.now() + 1_000;
+  const now = mock.method(performance, 'now', () => laterMs);
+  await all;
+  now.mock.restore();
+  assert.deepEqual(
+    seen,
+    [0, 2, 6, 8].flatMap(delayMs => [`timer ${delayMs}`, `promise ${delayMs}`]),
+  );
+});
+
+test('only timers that wait keep the process running, and an earlier one does not wait for a later one', async () => {
+  const timeouts = () => process.getActiveResourcesInfo().filter(kind => kind === 'Timeout').length;
+  const before = timeouts();
+  const clock = new NodeClock();
+  const late = clock.startTimer(3_600_000, () => assert.fail('cancelled'));
+  await new Promise<void>(resolve => clock.startTimer(1, resolve));
+  await new Promise(setImmediate);
+  assert.equal(timeouts(), before + 1);
+  late.cancel();
+  assert.equal(timeouts(), before);
+});
