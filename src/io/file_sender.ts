@@ -14,7 +14,7 @@ interface SocketInside {
   readonly _handle?: { readonly fd?: number } | null;
 }
 
-/** The system's descriptor of a socket; -1 if Node's internals are not as expected. */
+/** The system's descriptor of a socket; -1 on Windows, once it is closed, and if Node's internals are not as expected. */
 export function descriptorOf(socket: net.Socket): number {
   return (socket as SocketInside)._handle?.fd ?? -1;
 }

@@ -1,14 +1,14 @@
+import fs from 'node:fs';
 import type net from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Connection, ConnectionHandler, FileRange } from '../model/ports.ts';
 import { NetworkError } from '../model/ports.ts';
+import { after, mergeSmallChunks } from './chunks.ts';
 import { descriptorOf, FileSender } from './file_sender.ts';
 import { realTimers } from './real_timers.ts';
 import { SocketReader } from './socket_reader.ts';
 import { explainHandshake, isTlsCode } from './tls/handshake_problems.ts';
 
-/** Adjacent chunks below this size are merged: copying them costs less than handing each to the system. */
-const SMALL_CHUNK_BYTES = 4_096;
 /** Time for which a connection that is closing waits for progress in sending the rest. */
 const FLUSH_STALL_MS = 10_000;
 /** Time that the peer may take to close its side after this side was closed. */
@@ -23,6 +23,8 @@ export class NodeConnection implements Connection {
   readonly remotePort: number;
   readonly #socket: net.Socket;
   readonly #reader: SocketReader;
+  /** The system's descriptor, until the socket is destroyed; -1 with TLS, and where Node tells none. */
+  readonly #descriptor: number;
   /** Set when the first part of a file is sent. */
   #files: FileSender | undefined;
   #handler: ConnectionHandler | undefined;
@@ -38,6 +40,7 @@ export class NodeConnection implements Connection {
   constructor(socket: net.Socket, reader: SocketReader) {
     this.#socket = socket;
     this.#reader = reader;
+    this.#descriptor = 'encrypted' in socket ? -1 : descriptorOf(socket);
     // Undefined if the peer has closed the connection already.
     this.remoteHost = plainAddress(socket.remoteAddress ?? '');
     this.remotePort = socket.remotePort ?? 0;
@@ -94,7 +97,7 @@ export class NodeConnection implements Connection {
   }
 
   get sendsFiles(): boolean {
-    return process.platform === 'linux' && !('encrypted' in this.#socket) && descriptorOf(this.#socket) >= 0;
+    return process.platform === 'linux' && this.#descriptor >= 0;
   }
 
   write(chunks: readonly (Uint8Array | FileRange)[]): void {
@@ -112,17 +115,34 @@ export class NodeConnection implements Connection {
     if (this.unsentBytes > 0) this.#hasUnsentBytes = true;
   }
 
+  /** @param flushed called when the system has taken the bytes, unless it takes all at once */
   #writeBytes(chunks: readonly Uint8Array[], flushed: () => void): void {
     const merged = mergeSmallChunks(chunks);
-    const last = merged.pop();
-    if (last === undefined) return;
+    const rest = after(merged, this.#writeAtOnce(merged));
     const socket = this.#socket;
-    if (merged.length === 0) socket.write(last, flushed);
-    else {
+    if (rest.length === 1) socket.write(rest[0]!, flushed);
+    else if (rest.length > 1) {
       socket.cork();
-      for (const chunk of merged) socket.write(chunk);
-      socket.write(last, flushed);
+      for (const chunk of rest.slice(0, -1)) socket.write(chunk);
+      socket.write(rest.at(-1)!, flushed);
       socket.uncork();
+    }
+  }
+
+  /**
+   * Gives the system as much as it takes without a wait, past Node's stream, whose work for a small response is more than
+   * the system's. @returns the number of bytes
+   */
+  #writeAtOnce(chunks: readonly Uint8Array[]): number {
+    const descriptor = this.#descriptor;
+    // The system may have given the number of a destroyed socket to another connection, or to a file.
+    if (descriptor < 0 || this.#socket.destroyed) return 0;
+    if (chunks.length === 0 || this.#socket.writableLength > 0) return 0;
+    try {
+      return chunks.length === 1 ? fs.writeSync(descriptor, chunks[0]!) : fs.writevSync(descriptor, chunks);
+    } catch {
+      // The stream waits for room in the socket, or reports why it is broken.
+      return 0;
     }
   }
 
@@ -192,32 +212,4 @@ function isInMemory(chunks: readonly (Uint8Array | FileRange)[]): chunks is read
 /** Removes the prefix that an IPv4 address has on a socket for IPv4 and IPv6. */
 function plainAddress(address: string): string {
   return address.startsWith('::ffff:') && address.includes('.') ? address.slice(7) : address;
-}
-
-/** Merges small chunks with their neighbours. */
-export function mergeSmallChunks(chunks: readonly Uint8Array[]): Uint8Array[] {
-  const merged: Uint8Array[] = [];
-  for (let start = 0; start < chunks.length; ) {
-    let end = start;
-    let size = 0;
-    while (end < chunks.length && chunks[end]!.length < SMALL_CHUNK_BYTES) size += chunks[end++]!.length;
-    if (end - start >= 2) {
-      if (size > 0) merged.push(joined(chunks, start, end, size));
-      start = end;
-    } else {
-      if (chunks[start]!.length > 0) merged.push(chunks[start]!);
-      start++;
-    }
-  }
-  return merged;
-}
-
-function joined(chunks: readonly Uint8Array[], start: number, end: number, size: number): Uint8Array {
-  const bytes = Buffer.allocUnsafe(size);
-  let at = 0;
-  for (let index = start; index < end; index++) {
-    bytes.set(chunks[index]!, at);
-    at += chunks[index]!.length;
-  }
-  return bytes;
 }

@@ -3,6 +3,7 @@ import { assert } from '../model/assert.ts';
 import { DiskError, type DiskFile, type FileRange } from '../model/ports.ts';
 import type { RecentHistogram } from '../model/recent_histogram.ts';
 import { blocking } from './blocked_time.ts';
+import { after } from './chunks.ts';
 import { Descriptor } from './descriptor.ts';
 import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
 import { NodeFileRange } from './node_file_range.ts';
@@ -57,13 +58,14 @@ export class NodeFile implements DiskFile {
   write(position: number, chunks: readonly Uint8Array[]): void {
     this.#assertOpen();
     let at = position;
-    const batch: Uint8Array[] = [];
-    for (const chunk of chunks) {
-      if (chunk.length === 0) continue;
-      batch.push(chunk);
-      if (batch.length === MAX_CHUNKS_PER_WRITE) at = this.#writeAll(at, batch.splice(0));
+    for (let rest = after(chunks, 0); rest.length > 0; ) {
+      const written = this.#writeSome(
+        at,
+        rest.length > MAX_CHUNKS_PER_WRITE ? rest.slice(0, MAX_CHUNKS_PER_WRITE) : rest,
+      );
+      at += written;
+      rest = after(rest, written);
     }
-    if (batch.length > 0) at = this.#writeAll(at, batch);
     if (at > this.#sizeBytes) this.#sizeBytes = at;
   }
 
@@ -152,21 +154,6 @@ export class NodeFile implements DiskFile {
     this.#descriptor.close();
   }
 
-  /**
-   * Writes all chunks, in as many calls as it takes.
-   * @returns the position after them
-   */
-  #writeAll(position: number, chunks: readonly Uint8Array[]): number {
-    let at = position;
-    let rest = chunks;
-    while (rest.length > 0) {
-      const written = this.#writeSome(at, rest);
-      at += written;
-      rest = after(rest, written);
-    }
-    return at;
-  }
-
   #writeSome(position: number, chunks: readonly Uint8Array[]): number {
     for (;;) {
       try {
@@ -216,7 +203,7 @@ export class NodeFile implements DiskFile {
   }
 
   #assertOpen(): void {
-    assert(!this.#descriptor.isClosed, `${this.path} is used after it was closed`);
+    if (this.#descriptor.isClosed) assert(false, `${this.path} is used after it was closed`);
   }
 }
 
@@ -230,15 +217,6 @@ export function closeDescriptor(descriptor: number, sizeBytes: number): void {
   try {
     fs.closeSync(descriptor);
   } catch {}
-}
-
-/** The chunks without their first `count` bytes. */
-function after(chunks: readonly Uint8Array[], count: number): readonly Uint8Array[] {
-  let skipped = 0;
-  let left = count;
-  while (skipped < chunks.length && left >= chunks[skipped]!.length) left -= chunks[skipped++]!.length;
-  if (left === 0) return chunks.slice(skipped);
-  return [chunks[skipped]!.subarray(left), ...chunks.slice(skipped + 1)];
 }
 
 function asRejection(error: unknown, action: string, path: string): unknown {

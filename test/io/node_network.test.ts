@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import net from 'node:net';
 import os from 'node:os';
 import { mock, test } from 'node:test';
-import { mergeSmallChunks } from '../../src/io/node_connection.ts';
+import { mergeSmallChunks } from '../../src/io/chunks.ts';
 import { NodeNetwork } from '../../src/io/node_network.ts';
 import { type Connection, type ConnectionHandler, NetworkError } from '../../src/model/ports.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
