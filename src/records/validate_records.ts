@@ -4,6 +4,7 @@ import { MAX_COMPRESSED_AT_ONCE_BYTES, MAX_RECORD_ERRORS } from '../model/limits
 import { buildBatch, type RecordInput, withRecords } from './build_batch.ts';
 import { ReusedMemory } from './compression/bounded_output.ts';
 import { compress } from './compression/compression.ts';
+import { checkPlainRecords } from './plain_records.ts';
 import { eachRecordOf, recordBytes } from './read_records.ts';
 import { NO_TIMESTAMP } from './record.ts';
 import {
@@ -101,7 +102,9 @@ export function validateRecords(
   if (failed(bytes)) return bytes;
   const compression = rules.compression ?? batch.compression;
   const survey = new Survey(batch);
-  const malformed = eachRecordOf(batch, bytes, record => survey.take(record));
+  const malformed = survey.takePlain(bytes, batch.recordCount)
+    ? undefined
+    : eachRecordOf(batch, bytes, record => survey.take(record));
   if (malformed !== undefined) return malformed;
   if (mayBreakRules(survey, rules)) {
     const refused = findErrors(batch, bytes, rules);
@@ -162,6 +165,16 @@ class Survey {
   constructor({ baseTimestamp }: RecordBatch) {
     this.#baseTimestamp = baseTimestamp;
     this.#isPlain = baseTimestamp < MAX_PLAIN_TIMESTAMP && baseTimestamp > -MAX_PLAIN_TIMESTAMP;
+  }
+
+  /** Takes all records at once, if they are plain. @returns whether they are */
+  takePlain(bytes: Buffer, count: number): boolean {
+    const plain = this.#isPlain ? checkPlainRecords(bytes, count) : undefined;
+    if (plain === undefined) return false;
+    this.hasAllKeys = plain.hasAllKeys;
+    this.#smallestDelta = plain.smallestDelta;
+    this.#largestDelta = plain.largestDelta;
+    return true;
   }
 
   take(record: RecordView): void {

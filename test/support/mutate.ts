@@ -34,7 +34,7 @@ export function mutate(bytes: Buffer, random: SeededRandom): Buffer {
   return mutated;
 }
 
-function pick<T>(all: readonly T[], random: SeededRandom): T {
+export function pick<T>(all: readonly T[], random: SeededRandom): T {
   return all[random.below(all.length)]!;
 }
 
