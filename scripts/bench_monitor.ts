@@ -41,10 +41,9 @@ function requests(): void {
   const times = { queueMs: 0.01, localMs: 0.2, remoteMs: 1.5, responseQueueMs: 0, sendMs: 0.05 };
   const sizes = { requestBytes: 16_384, responseBytes: 60 };
   const one = (api: Api, response: unknown) => {
-    const kinds = statistics.begun(api, 12, body);
-    statistics.answered(api, kinds, response);
-    const nowMs = clock.monotonicMs();
-    for (const kind of kinds) kind.done(times, sizes, nowMs);
+    const counter = statistics.begun(api, 12, body);
+    counter.answered(response);
+    counter.done(times, sizes, clock.monotonicMs());
   };
   const work = () => {
     for (let index = 0; index < REQUESTS; index++) {

@@ -41,7 +41,7 @@ export interface PendingRequest {
   readonly description: LogFields;
   run(): Promise<RequestOutcome> | RequestOutcome;
   /** Called once when the request is answered, but not if the connection ends before that. */
-  done(times: RequestTimes, sizes: RequestSizes): void;
+  done(times: RequestTimes, sizes: RequestSizes, nowMs: number): void;
 }
 
 export interface ClientConnectionOptions {
@@ -258,7 +258,7 @@ export class ClientConnection implements ConnectionHandler {
     loop.begun(startedMs);
     const outcome = request.run();
     entry.localDoneMs = clock.monotonicMs();
-    loop.ended(entry.localDoneMs, () => request.description);
+    loop.ended(entry.localDoneMs, request);
     if (!(outcome instanceof Promise)) {
       this.#done(entry, outcome);
       return true;
@@ -307,7 +307,7 @@ export class ClientConnection implements ConnectionHandler {
       return;
     }
     entry.doneMs = this.#options.clock.monotonicMs();
-    this.#options.loop.ended(entry.doneMs, () => entry.request.description);
+    this.#options.loop.ended(entry.doneMs, entry.request);
     this.#lastActiveMs = entry.doneMs;
     entry.outcome = outcome;
     const chunks: Payload[] = [];
@@ -331,10 +331,9 @@ export class ClientConnection implements ConnectionHandler {
       closeReason = due.closeReason;
     }
     if (answered.length === 0) return;
-    const sendingMs = this.#options.clock.monotonicMs();
     if (chunks.length > 0) this.#connection.write(chunks);
     if (this.#connection.unsentBytes === 0) this.#tellUnsent(true);
-    this.#report(answered, sendingMs);
+    this.#report(answered, entry.doneMs);
     if (closeReason !== undefined) this.#reject(closeReason);
   }
 
@@ -347,7 +346,8 @@ export class ClientConnection implements ConnectionHandler {
 
   /** Records the times and sizes of answered requests. */
   #report(answered: readonly InFlight[], sendingMs: number): void {
-    const sendMs = this.#options.clock.monotonicMs() - sendingMs;
+    const sentMs = this.#options.clock.monotonicMs();
+    const sendMs = sentMs - sendingMs;
     for (const { request, frameBytes, arrivedMs, startedMs, localDoneMs, doneMs, outcome } of answered) {
       const frame = outcome !== undefined && 'frame' in outcome ? outcome.frame : undefined;
       const responseBytes = frame?.sizeBytes ?? 0;
@@ -360,6 +360,7 @@ export class ClientConnection implements ConnectionHandler {
           sendMs,
         },
         { requestBytes: frameBytes, responseBytes },
+        sentMs,
       );
       this.#options.traffic.incomingBytes += frameBytes;
       this.#options.traffic.outgoingBytes += responseBytes;

@@ -62,8 +62,8 @@ export class LoopWatch {
   }
 
   /** Called when a request or a timer returns to the event loop. */
-  ended(nowMs: number, what: () => LogFields): void {
-    if (nowMs - this.#lastMs > HOLD_MS) this.#held(nowMs, what);
+  ended(nowMs: number, what: { readonly description: LogFields }): void {
+    if (nowMs - this.#lastMs > HOLD_MS) this.#held(nowMs, () => what.description);
     this.#lastMs = nowMs;
   }
 
@@ -76,9 +76,16 @@ export class LoopWatch {
         clock.startTimer(delayMs, () => {
           this.begun(clock.monotonicMs());
           callback();
-          this.ended(clock.monotonicMs(), () => ({ timer: String(callback).slice(0, TIMER_CHARACTERS) }));
+          this.#timerEnded(clock.monotonicMs(), callback);
         }),
     };
+  }
+
+  #timerEnded(nowMs: number, callback: () => void): void {
+    if (nowMs - this.#lastMs > HOLD_MS) {
+      this.#held(nowMs, () => ({ timer: String(callback).slice(0, TIMER_CHARACTERS) }));
+    }
+    this.#lastMs = nowMs;
   }
 
   #held(nowMs: number, what: () => LogFields): void {

@@ -74,7 +74,7 @@ export function makeNetwork(context: StartContext): NodeNetwork {
   node.subscribe(CONNECTION_LIMITS, () => listeners.limitsChanged());
   const requests = new RequestStatistics(clock);
   const services = () => started.services!;
-  const dispatcher = new RequestDispatcher({ handlers, services, logger, clock, statistics: requests });
+  const dispatcher = new RequestDispatcher({ handlers, services, logger, statistics: requests });
   const clientId = nodeClientId(nodeId);
   const refused = refusalLog(clock, logger);
   const connect = (security: () => ClientSecurity) => ({

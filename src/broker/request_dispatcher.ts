@@ -4,7 +4,7 @@ import type { ClientInfo, RequestContext } from '../handlers/request_context.ts'
 import { ApiVersions } from '../messages/18_api_versions.ts';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
-import type { Clock, LogFields, Logger } from '../model/ports.ts';
+import type { LogFields, Logger } from '../model/ports.ts';
 import {
   decodeRequestBody,
   decodeRequestHeader,
@@ -13,14 +13,13 @@ import {
 } from '../protocol/framing.ts';
 import type { Api, ListenerKind } from '../protocol/schema.ts';
 import type { PendingRequest, RequestOutcome } from './client_connection.ts';
-import type { RequestKind, RequestSizes, RequestStatistics, RequestTimes } from './request_statistics.ts';
+import type { RequestCounter, RequestSizes, RequestStatistics, RequestTimes } from './request_statistics.ts';
 
 export interface RequestDispatcherOptions {
   readonly handlers: readonly ApiHandler[];
   /** Called for each request, since the listeners are open before the services exist. */
   readonly services: () => BrokerServices;
   readonly logger: Logger;
-  readonly clock: Clock;
   readonly statistics: RequestStatistics;
 }
 
@@ -86,8 +85,8 @@ class DispatchedRequest implements PendingRequest {
   readonly isPipelined: boolean;
   readonly #dispatched: Dispatched;
   readonly #options: RequestDispatcherOptions;
-  /** The statistics of the request; empty until its body is decoded. */
-  #kinds: readonly RequestKind[] = [];
+  /** Undefined until the body is decoded. */
+  #counter: RequestCounter | undefined;
 
   constructor(dispatched: Dispatched, options: RequestDispatcherOptions) {
     this.#dispatched = dispatched;
@@ -105,7 +104,7 @@ class DispatchedRequest implements PendingRequest {
     const { api, version, clientId } = request;
     const body = decodeRequestBody(api, version, request.body);
     if (failed(body)) return { close: body.message };
-    this.#kinds = this.#options.statistics.begun(api, version, body);
+    this.#counter = this.#options.statistics.begun(api, version, body);
     const context: RequestContext = { handler, apiVersion: version, clientId, client };
     const services = this.#options.services();
     const meter = new WorkMeter(context, services);
@@ -128,14 +127,13 @@ class DispatchedRequest implements PendingRequest {
         ? { frame: undefined, muteMs }
         : { close: response.closeReason };
     }
-    this.#options.statistics.answered(api, this.#kinds, response);
+    this.#counter!.answered(response);
     const throttled = muteMs > 0 ? { ...response, throttleTimeMs: muteMs } : response;
     return { frame: encodeResponse(api, version, correlationId, throttled), muteMs };
   }
 
-  done(times: RequestTimes, sizes: RequestSizes): void {
-    const nowMs = this.#options.clock.monotonicMs();
-    for (const kind of this.#kinds) kind.done(times, sizes, nowMs);
+  done(times: RequestTimes, sizes: RequestSizes, nowMs: number): void {
+    this.#counter?.done(times, sizes, nowMs);
   }
 }
 

@@ -53,75 +53,112 @@ export class RequestKind {
     this.responseBytes = histogram();
   }
 
-  begun(version: number): void {
-    this.versions.set(version, (this.versions.get(version) ?? 0) + 1);
+  /** Adds the times and sizes of a request, as {@link RequestCounter} keeps them. */
+  record(values: Float64Array, at: number): void {
+    const nowMs = values[at]!;
+    const { queue, local, remote, responseQueue, send, total } = this.stages;
+    let totalMs = 0;
+    let next = at + 1;
+    for (const stage of [queue, local, remote, responseQueue, send]) {
+      const stageMs = values[next++]!;
+      stage.record(stageMs * MICROSECONDS_A_MS, nowMs);
+      totalMs += stageMs;
+    }
+    total.record(totalMs * MICROSECONDS_A_MS, nowMs);
+    this.requestBytes.record(values[next]!, nowMs);
+    this.responseBytes.record(values[next + 1]!, nowMs);
+  }
+}
+
+/** The values of a request: the time of its end, the times of five stages, and two sizes. */
+const VALUES = 8;
+/** The values of so many requests are kept before they go into the histograms. */
+const KEPT_REQUESTS = 32;
+
+/**
+ * Counts requests for one or more {@link RequestKind}s. Their times and sizes go into the histograms later, many at once:
+ * between two requests, the histograms leave the CPU's caches.
+ */
+export class RequestCounter {
+  readonly #kinds: readonly RequestKind[];
+  readonly #errorsOf: ReturnType<typeof errorCounter>;
+  readonly #values = new Float64Array(KEPT_REQUESTS * VALUES);
+  #length = 0;
+
+  constructor(api: Api, kinds: readonly RequestKind[]) {
+    this.#kinds = kinds;
+    this.#errorsOf = errorCounter(api);
   }
 
-  readonly countError = (code: number): void => {
-    this.errors.set(code, (this.errors.get(code) ?? 0) + 1);
+  begun(version: number): void {
+    for (const { versions } of this.#kinds) versions.set(version, (versions.get(version) ?? 0) + 1);
+  }
+
+  answered(response: unknown): void {
+    this.#errorsOf(response, this.#countError);
+  }
+
+  readonly #countError = (code: number): void => {
+    for (const { errors } of this.#kinds) errors.set(code, (errors.get(code) ?? 0) + 1);
   };
 
   done(times: RequestTimes, sizes: RequestSizes, nowMs: number): void {
-    const { queueMs, localMs, remoteMs, responseQueueMs, sendMs } = times;
-    const { stages } = this;
-    stages.queue.record(queueMs * MICROSECONDS_A_MS, nowMs);
-    stages.local.record(localMs * MICROSECONDS_A_MS, nowMs);
-    stages.remote.record(remoteMs * MICROSECONDS_A_MS, nowMs);
-    stages.responseQueue.record(responseQueueMs * MICROSECONDS_A_MS, nowMs);
-    stages.send.record(sendMs * MICROSECONDS_A_MS, nowMs);
-    const totalMs = queueMs + localMs + remoteMs + responseQueueMs + sendMs;
-    stages.total.record(totalMs * MICROSECONDS_A_MS, nowMs);
-    this.requestBytes.record(sizes.requestBytes, nowMs);
-    this.responseBytes.record(sizes.responseBytes, nowMs);
+    const values = this.#values;
+    const at = this.#length;
+    values[at] = nowMs;
+    values[at + 1] = times.queueMs;
+    values[at + 2] = times.localMs;
+    values[at + 3] = times.remoteMs;
+    values[at + 4] = times.responseQueueMs;
+    values[at + 5] = times.sendMs;
+    values[at + 6] = sizes.requestBytes;
+    values[at + 7] = sizes.responseBytes;
+    this.#length += VALUES;
+    if (this.#length === values.length) this.flush();
+  }
+
+  /** Puts the values that were kept into the histograms. */
+  flush(): void {
+    for (const kind of this.#kinds) {
+      for (let at = 0; at < this.#length; at += VALUES) kind.record(this.#values, at);
+    }
+    this.#length = 0;
   }
 }
+
+/** The key of followers' fetches among those of the APIs. */
+const FOLLOWER_FETCH = -1;
 
 /** Counts requests under the names that Kafka uses in its metrics. */
 export class RequestStatistics {
   readonly #clock: Clock;
   readonly #kinds = new Map<string, RequestKind>();
-  /** By API key. Fetches of followers are in {@link #followerFetches}. */
-  readonly #byApi = new Map<number, readonly RequestKind[]>();
-  #followerFetches: readonly RequestKind[] | undefined;
-  readonly #errorCounters = new Map<number, ReturnType<typeof errorCounter>>();
+  /** By API key. */
+  readonly #counters = new Map<number, RequestCounter>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** By name. A fetch counts as `Fetch`, and as either `FetchConsumer` or `FetchFollower`. */
+  /** By name, with all requests up to now. A fetch counts as `Fetch`, and as either `FetchConsumer` or `FetchFollower`. */
   get kinds(): ReadonlyMap<string, RequestKind> {
+    for (const counter of this.#counters.values()) counter.flush();
     return this.#kinds;
   }
 
-  /** Counts a decoded request. @returns the statistics that its response belongs to */
-  begun(api: Api, version: number, body: unknown): readonly RequestKind[] {
-    const kinds = this.#kindsOf(api, body);
-    for (const kind of kinds) kind.begun(version);
-    return kinds;
-  }
-
-  answered(api: Api, kinds: readonly RequestKind[], response: unknown): void {
-    let errorsOf = this.#errorCounters.get(api.key);
-    if (errorsOf === undefined) {
-      errorsOf = errorCounter(api);
-      this.#errorCounters.set(api.key, errorsOf);
+  /** Counts a decoded request. @returns the counter for its response */
+  begun(api: Api, version: number, body: unknown): RequestCounter {
+    const key = api.key === Fetch.key && isFollowers(body as FetchRequest) ? FOLLOWER_FETCH : api.key;
+    let counter = this.#counters.get(key);
+    if (counter === undefined) {
+      const kinds = [this.#kind(api.name)];
+      if (api.key === Fetch.key)
+        kinds.push(this.#kind(key === FOLLOWER_FETCH ? 'FetchFollower' : 'FetchConsumer'));
+      counter = new RequestCounter(api, kinds);
+      this.#counters.set(key, counter);
     }
-    for (const kind of kinds) errorsOf(response, kind.countError);
-  }
-
-  #kindsOf(api: Api, body: unknown): readonly RequestKind[] {
-    if (api.key === Fetch.key && isFollowers(body as FetchRequest)) {
-      this.#followerFetches ??= [this.#kind(api.name), this.#kind('FetchFollower')];
-      return this.#followerFetches;
-    }
-    let kinds = this.#byApi.get(api.key);
-    if (kinds === undefined) {
-      const own = this.#kind(api.name);
-      kinds = api.key === Fetch.key ? [own, this.#kind('FetchConsumer')] : [own];
-      this.#byApi.set(api.key, kinds);
-    }
-    return kinds;
+    counter.begun(version);
+    return counter;
   }
 
   #kind(name: string): RequestKind {

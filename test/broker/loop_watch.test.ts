@@ -51,10 +51,10 @@ test('a request that blocks the event loop is named, at its start and after a wa
   await time.advance(1_000);
   watch.begun(clock.monotonicMs());
   take(300);
-  watch.ended(clock.monotonicMs(), () => ({ request: 'Fetch' }));
+  watch.ended(clock.monotonicMs(), { description: { request: 'Fetch' } });
   await time.advance(2_000);
   take(400);
-  watch.ended(clock.monotonicMs(), () => ({ request: 'ListOffsets' }));
+  watch.ended(clock.monotonicMs(), { description: { request: 'ListOffsets' } });
   assert.deepEqual(
     warnings().map(fields => fields['request']),
     ['Fetch', 'ListOffsets'],

@@ -228,7 +228,6 @@ export class ReplicaMachine {
       handlers,
       services: () => this.services,
       logger,
-      clock,
       statistics: new RequestStatistics(clock),
     });
     const place = { name: 'PLAINTEXT', kind: 'broker', host: `host${this.id}`, port: 9092 } as const;
