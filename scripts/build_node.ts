@@ -8,6 +8,9 @@ import { preparedCodecs } from './build_codecs.ts';
 const HELPERS =
   'const __lazily=load=>{let loaded;return()=>loaded??=load()},__withDefault=own=>Object.create(own,{default:{value:own}});';
 
+/** Node defines these as getters, which V8 calls at each use. */
+const GLOBALS = 'const{Buffer,performance,process}=globalThis;';
+
 /** Packages that most nodes never need, although their modules import them statically, and the files with them. */
 const LATE_PACKAGES: Readonly<Record<string, string>> = {
   re2js: 're2js',
@@ -56,7 +59,7 @@ export async function bundleNode(
     // Beside the chunks of the whole program, so that both find the same files at the same place.
     entryPoints: { 'chunks/node_main': 'src/cli/node_main.ts' },
     banner: {
-      js: `(function(exports,require,module,__filename,__dirname,__import){"use strict";${HELPERS}const __url=__lazily(()=>require('node:url').pathToFileURL(__filename).href);`,
+      js: `(function(exports,require,module,__filename,__dirname,__import){"use strict";${HELPERS}${GLOBALS}const __url=__lazily(()=>require('node:url').pathToFileURL(__filename).href);`,
     },
     footer: { js: '})' },
     // With --enable-source-maps, a node runs as the other commands do.

@@ -84,7 +84,7 @@ export class ShardHost<Shard extends CoordinatorShard> {
     return this.#shard;
   }
 
-  get #isStopped(): boolean {
+  #isStopped(): boolean {
     return this.#state === 'stopped';
   }
 
@@ -105,7 +105,7 @@ export class ShardHost<Shard extends CoordinatorShard> {
       // A scrub replaces damaged batches by those of another replica.
       if (end.code !== Errors.CORRUPT_MESSAGE) return this.stop(end.message);
       await wait(this.#options.clock, pauseMs);
-      if (this.#isStopped) return;
+      if (this.#isStopped()) return;
       pauseMs = Math.min(2 * pauseMs, MAX_RELOAD_MS);
       this.#clearTimers();
       this.#shard = this.#options.createShard(partition, this.#shardTimers());
@@ -145,7 +145,7 @@ export class ShardHost<Shard extends CoordinatorShard> {
         next = batch.nextOffset;
         if (clock.monotonicMs() < pauseDueMs) continue;
         await wait(this.#options.clock, 0);
-        if (this.#isStopped) return next;
+        if (this.#isStopped()) return next;
         pauseDueMs = clock.monotonicMs() + REPLAY_STRETCH_MS;
       }
     }

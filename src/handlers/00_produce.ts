@@ -48,6 +48,8 @@ interface Produced {
   readonly logAppendTimeMs: bigint;
   readonly logStartOffset: bigint;
   failure: Failure | undefined;
+  /** Whether the records were committed, or will not be. Only for acks -1. */
+  isSettled: boolean;
 }
 
 /**
@@ -131,7 +133,7 @@ const NOTHING = {
   logStartOffset: -1n,
 };
 
-type Outcome = Omit<Produced, 'topic' | 'index'>;
+type Outcome = Omit<Produced, 'topic' | 'index' | 'isSettled'>;
 
 function settle(outcome: Outcome | Failure, { topic, index }: Pick<Produced, 'topic' | 'index'>): Produced {
   const { partition, baseOffset, endOffset, logAppendTimeMs, logStartOffset, failure } = failed(outcome)
@@ -146,6 +148,7 @@ function settle(outcome: Outcome | Failure, { topic, index }: Pick<Produced, 'to
     logAppendTimeMs,
     logStartOffset,
     failure,
+    isSettled: false,
   };
 }
 
@@ -277,16 +280,17 @@ function whenAllCommitted(
   return new Promise(resolve => {
     let left = waiting.length;
     let isOver = false;
-    const late = new Set(waiting);
     const timer = clock.startTimer(Math.max(0, timeoutMs), () => {
       isOver = true;
-      for (const each of late) each.failure = notEnoughReplicas(each.partition!) ?? timedOut(each, timeoutMs);
+      for (const each of waiting) {
+        if (!each.isSettled) each.failure = notEnoughReplicas(each.partition!) ?? timedOut(each, timeoutMs);
+      }
       resolve();
     });
     for (const each of waiting) {
       each.partition!.whenCommitted(each.endOffset!, failure => {
         if (isOver) return;
-        late.delete(each);
+        each.isSettled = true;
         each.failure = failure ?? notEnoughReplicas(each.partition!);
         left--;
         if (left > 0) return;

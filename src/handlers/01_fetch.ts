@@ -79,7 +79,8 @@ export async function handleFetch(
     maxBytes,
     maxWaitMs: request.maxWaitMs,
     isReadCommitted: follower === undefined && request.isolationLevel === READ_COMMITTED,
-    follower: follower && { ...follower, idle: idleTargets(session, context, options) },
+    follower,
+    idle: follower && idleTargets(session, context, options),
     // Followers read up to the end of the log, where records may be truncated before they are sent.
     sendsFiles: follower === undefined && context.client.sendsFiles === true,
     mayReadFollowers: follower === undefined && context.apiVersion >= FIRST_VERSION_WITH_RACKS,
@@ -308,7 +309,9 @@ function respond(
   const canNameLeaders = apiVersion >= FIRST_VERSION_WITH_LEADER;
   const leaders = new CurrentLeaders(services, client.listenerName, { canNameLeaders });
   const topics = new Map<string, TopicResponse & { partitions: PartitionResponse[] }>();
-  for (const [at, each] of fetched.entries()) {
+  const responses: TopicResponse[] = [];
+  for (let at = 0; at < fetched.length; at++) {
+    const each = fetched[at]!;
     if (!session.include(at, answerOf(each))) continue;
     const { topic, topicId } = each.want;
     const key = topic === '' ? topicId : topic;
@@ -316,13 +319,14 @@ function respond(
     if (response === undefined) {
       response = { topic, topicId, partitions: [] };
       topics.set(key, response);
+      responses.push(response);
     }
     response.partitions.push(partitionResponse(each, leaders, services));
   }
   return {
     errorCode: Errors.NONE,
     sessionId: session.sessionId,
-    responses: [...topics.values()],
+    responses,
     nodeEndpoints: apiVersion >= FIRST_VERSION_WITH_ENDPOINTS ? leaders.nodeEndpoints : [],
   };
 }

@@ -22,7 +22,8 @@ export class CurrentLeaders {
   readonly #services: Pick<BrokerServices, 'metadata' | 'replicas'>;
   readonly #listenerName: string;
   readonly #canNameLeaders: boolean;
-  readonly #nodes = new Map<number, BrokerNode>();
+  /** Undefined for most responses, which name no leader. */
+  #nodes: Map<number, BrokerNode> | undefined;
 
   /** @param canNameLeaders whether the response's version can name leaders; if not, none are collected */
   constructor(
@@ -45,12 +46,16 @@ export class CurrentLeaders {
     const partition = image.topics.byName(topic)?.partitions[index];
     if (partition === undefined) return undefined;
     const node = brokerNode(image, asNodeId(partition.leader), this.#listenerName);
-    if (node !== undefined) this.#nodes.set(node.id, node);
+    if (node !== undefined) {
+      this.#nodes ??= new Map();
+      this.#nodes.set(node.id, node);
+    }
     return { leaderId: partition.leader, leaderEpoch: partition.leaderEpoch };
   }
 
   /** The addresses of the collected leaders. */
   get nodeEndpoints(): { nodeId: number; host: string; port: number; rack: string | null }[] {
+    if (this.#nodes === undefined) return [];
     return Array.from(this.#nodes.values(), ({ id, ...node }) => ({ nodeId: id, ...node }));
   }
 }

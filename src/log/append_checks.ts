@@ -116,27 +116,30 @@ export function acceptFollowerBatches(
     sizeBytes += batch.sizeBytes;
     nextOffset = batch.nextOffset;
   }
-  return { chunk: records.subarray(0, sizeBytes), batches };
+  return { chunk: sizeBytes === records.length ? records : records.subarray(0, sizeBytes), batches };
 }
 
 /** Splits batches into parts that fit into a segment each. A batch larger than a segment is a part of its own. */
-export function* splitForSegments(
+export function splitForSegments(
   accepted: AcceptedBatches,
   segmentBytes: number,
-): Iterable<AcceptedBatches> {
+): readonly AcceptedBatches[] {
   const { chunk, batches } = accepted;
+  if (chunk.length <= segmentBytes) return batches.length === 0 ? [] : [accepted];
+  const parts: AcceptedBatches[] = [];
   let first = 0;
   let from = 0;
   let to = 0;
   for (const [index, batch] of batches.entries()) {
     if (index > first && to + batch.sizeBytes - from > segmentBytes) {
-      yield { chunk: chunk.subarray(from, to), batches: batches.slice(first, index) };
+      parts.push({ chunk: chunk.subarray(from, to), batches: batches.slice(first, index) });
       first = index;
       from = to;
     }
     to += batch.sizeBytes;
   }
-  if (batches.length > 0) yield { chunk: chunk.subarray(from, to), batches: batches.slice(first) };
+  parts.push({ chunk: chunk.subarray(from, to), batches: batches.slice(first) });
+  return parts;
 }
 
 /**

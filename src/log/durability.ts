@@ -95,7 +95,7 @@ export class Durability {
     const { config, endOffset } = this.#owner;
     if (!config.writeCaching) {
       this.request();
-    } else if (this.#isHeld || endOffset - this.#syncedOffset >= BigInt(config.flushMessages)) {
+    } else if (this.#isHeld || Number(endOffset - this.#syncedOffset) >= config.flushMessages) {
       this.#isHeld = true;
       this.request();
     } else {
@@ -121,7 +121,7 @@ export class Durability {
 
   /** Resolves when everything below `offset` may be acknowledged, or with a failure if that will never happen. */
   awaitDurable(offset: Offset): Promise<Failure | undefined> {
-    assert(offset <= this.#owner.endOffset, `offset ${offset} is past the end of the log`);
+    if (offset > this.#owner.endOffset) assert(false, `offset ${offset} is past the end of the log`);
     if (this.#failure !== undefined) return Promise.resolve(this.#failure);
     if (offset <= this.#durableOffset) return Promise.resolve(undefined);
     if (this.#wantedOffset < offset) this.request();
@@ -178,7 +178,7 @@ export class Durability {
     if (this.#failure !== undefined) return;
     this.#syncedOffset = maxOffset(this.#syncedOffset, offset);
     const { config, endOffset } = this.#owner;
-    this.#isHeld = config.writeCaching && endOffset - this.#syncedOffset >= BigInt(config.flushMessages);
+    this.#isHeld = config.writeCaching && Number(endOffset - this.#syncedOffset) >= config.flushMessages;
     const durable = config.writeCaching && !this.#isHeld ? endOffset : this.#syncedOffset;
     const rose = durable > this.#durableOffset;
     this.#durableOffset = maxOffset(this.#durableOffset, durable);

@@ -90,7 +90,8 @@ export class LogAppender {
   }
 
   #assertNotTruncating(): void {
-    assert(!this.#core.isTruncating, `${this.#core.directory} is appended to while it is truncated`);
+    if (this.#core.isTruncating)
+      assert(false, `${this.#core.directory} is appended to while it is truncated`);
   }
 
   #append(chunk: Buffer, batches: readonly RecordBatch[], timestamp: bigint): Appended | Failure {

@@ -122,11 +122,16 @@ export class LogPersistence {
   }
 
   /** Makes the records and names durable that were written before the call. @throws {DiskError} */
-  async sync(): Promise<void> {
+  sync(): Promise<void> {
     const files = this.#unsyncedFiles;
+    this.#unsyncedFiles = [];
+    const hasOnlyRecords = !this.#hasUnsyncedNames && this.#unsyncedPath === undefined && !this.#isUnnamed;
+    return hasOnlyRecords ? syncInOrder(files) : this.#syncAll(files);
+  }
+
+  async #syncAll(files: readonly LogFile[]): Promise<void> {
     const hasNames = this.#hasUnsyncedNames;
     const path = this.#unsyncedPath;
-    this.#unsyncedFiles = [];
     this.#hasUnsyncedNames = false;
     this.#unsyncedPath = undefined;
     // Together, because the first records of a partition wait for all of them.

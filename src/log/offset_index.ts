@@ -107,11 +107,11 @@ export class OffsetIndex {
   /** Adds an entry. Its offset and position must be above those of the last one. */
   append(offset: Offset, position: number): void {
     const relative = Number(offset - this.baseOffset);
-    assert(relative >= 0 && relative <= MAX_RELATIVE_OFFSET, `offset ${offset} is outside the segment`);
-    assert(
-      this.count === 0 || offset > this.lastOffset,
-      `offset ${offset} is indexed after ${this.lastOffset}`,
-    );
+    if (relative < 0 || relative > MAX_RELATIVE_OFFSET)
+      assert(false, `offset ${offset} is outside the segment`);
+    if (this.count > 0 && offset <= this.lastOffset) {
+      assert(false, `offset ${offset} is indexed after ${this.lastOffset}`);
+    }
     const { bytes, at } = this.#entries.extend();
     bytes.writeInt32BE(relative, at);
     bytes.writeInt32BE(position, at + 4);

@@ -43,8 +43,9 @@ export class OpenFiles {
     return handle;
   }
 
-  /** To be called when the file is used. */
+  /** To be called when the file is used. The order matters only near the limit. */
   touch(file: LogFile): void {
+    if (2 * this.#open.size <= this.#maxOpen) return;
     this.#open.delete(file);
     this.#open.add(file);
   }

@@ -223,7 +223,8 @@ export class ProducerState {
   complete(transaction: CompletedTransaction): Offset {
     const { producerId, firstOffset, lastOffset } = transaction;
     const entry = this.#producers.get(producerId);
-    assert(entry?.transactionFirstOffset === firstOffset, `no transaction is open at offset ${firstOffset}`);
+    if (entry?.transactionFirstOffset !== firstOffset)
+      assert(false, `no transaction is open at offset ${firstOffset}`);
     entry.transactionFirstOffset = undefined;
     this.#open.delete(firstOffset);
     this.#unreplicated.push(transaction);

@@ -95,7 +95,7 @@ export class SegmentIndexes {
 
   /** Whether the offset is near enough to the segment's base offset for the indexes. */
   canHold(offset: Offset): boolean {
-    return offset - this.offsets.baseOffset <= BigInt(MAX_RELATIVE_OFFSET);
+    return Number(offset - this.offsets.baseOffset) <= MAX_RELATIVE_OFFSET;
   }
 
   /** Adds a batch at the end of the segment. The indexes get an entry every `intervalBytes`. */

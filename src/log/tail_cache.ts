@@ -181,8 +181,10 @@ export class LogTail {
    */
   append(batches: Buffer, baseOffset: Offset, nextOffset: Offset): void {
     if (this.#cache.limitBytes === 0) return;
-    const pinnedBytes = batches.buffer.byteLength;
-    if (batches.length >= COPY_BELOW_BYTES && batches.length * MAX_PINNED_SHARE >= pinnedBytes) {
+    if (
+      batches.length >= COPY_BELOW_BYTES &&
+      batches.length * MAX_PINNED_SHARE >= batches.buffer.byteLength
+    ) {
       this.#runs.push(this.#cache.add(this, batches, batches.length, baseOffset, nextOffset));
     } else {
       this.#copy(batches, baseOffset, nextOffset);
@@ -193,7 +195,7 @@ export class LogTail {
   #copy(batches: Buffer, baseOffset: Offset, nextOffset: Offset): void {
     const last = this.#runs.at(-1);
     if (last?.open && last.buffer.length - last.lengthBytes >= batches.length) {
-      batches.copy(last.buffer, last.lengthBytes);
+      last.buffer.set(batches, last.lengthBytes);
       if (last.lengthBytes - (last.marks.at(-1)?.position ?? 0) >= MARK_EVERY_BYTES) {
         last.marks.push({ offset: baseOffset, position: last.lengthBytes });
       }
@@ -233,7 +235,7 @@ export class LogTail {
         });
       }
       if (to === from) break;
-      chunks.push(run.buffer.subarray(from, to));
+      chunks.push(to - from === run.buffer.length ? run.buffer : run.buffer.subarray(from, to));
       sizeBytes += to - from;
       if (to < run.lengthBytes) {
         nextOffset = baseOffsetAt(run.buffer, to);

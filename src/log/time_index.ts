@@ -1,4 +1,5 @@
 import { asOffset, type Offset } from '../model/ids.ts';
+import { int64At, setInt64At } from '../records/header_fields.ts';
 import { NO_TIMESTAMP } from '../records/record.ts';
 import { EntryBuffer } from './entry_buffer.ts';
 
@@ -70,7 +71,7 @@ export class TimeIndex {
   #entry(entry: number): TimestampOffset {
     const at = entry * TIME_INDEX_ENTRY_BYTES;
     return {
-      timestamp: this.#entries.bytes.readBigInt64BE(at),
+      timestamp: int64At(this.#entries.bytes, at),
       offset: asOffset(this.baseOffset + BigInt(this.#entries.bytes.readInt32BE(at + 8))),
     };
   }
@@ -88,7 +89,7 @@ export class TimeIndex {
   append({ timestamp, offset }: TimestampOffset): void {
     if (timestamp <= this.last.timestamp) return;
     const { bytes, at } = this.#entries.extend();
-    bytes.writeBigInt64BE(timestamp, at);
+    setInt64At(bytes, at, timestamp);
     bytes.writeInt32BE(Number(offset - this.baseOffset), at + 8);
   }
 

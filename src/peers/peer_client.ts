@@ -15,6 +15,8 @@ export class PeerClient implements PeerSender {
   readonly #options: PeerConnectionOptions;
   /** By `host:port`. The number of nodes bounds them. */
   readonly #connections = new Map<string, PeerConnection>();
+  /** The connection that was used last. Most clients have only one. */
+  #last: PeerConnection | undefined;
 
   constructor(options: Omit<PeerConnectionOptions, 'traffic'>) {
     this.#options = { ...options, traffic: this.traffic };
@@ -39,7 +41,12 @@ export class PeerClient implements PeerSender {
     return this.#connectionTo(endpoint, options).post(api, request, options);
   }
 
-  #connectionTo(endpoint: Endpoint, { connectTimeoutMs, timeoutMs }: SendOptions): PeerConnection {
+  #connectionTo(endpoint: Endpoint, options: SendOptions): PeerConnection {
+    if (this.#last?.isOpenTo(endpoint) !== true) this.#last = this.#findOrOpen(endpoint, options);
+    return this.#last;
+  }
+
+  #findOrOpen(endpoint: Endpoint, { connectTimeoutMs, timeoutMs }: SendOptions): PeerConnection {
     const key = `${endpoint.host}:${endpoint.port}`;
     const open = this.#connections.get(key);
     if (open !== undefined && !open.isClosed) return open;

@@ -98,6 +98,11 @@ export class PeerConnection implements ConnectionHandler {
     return this.#closedBecause !== undefined;
   }
 
+  /** Whether the connection goes to the endpoint, and has not ended. */
+  isOpenTo({ host, port }: Endpoint): boolean {
+    return this.#closedBecause === undefined && port === this.#endpoint.port && host === this.#endpoint.host;
+  }
+
   /** Resolves when requests can be sent, or with the reason why they never will be. */
   get opened(): Promise<Failure | undefined> {
     return this.#opened;
@@ -183,17 +188,18 @@ export class PeerConnection implements ConnectionHandler {
     request: RequestOf<A>,
     options: SendOptions,
   ): Promise<MessageOf<A['response']> | Failure> {
-    const { clock } = this.#options;
-    const startedMs = clock.monotonicMs();
     const opening = this.#hold(options);
+    let leftMs = options.timeoutMs;
     if (opening !== undefined) {
+      const { clock } = this.#options;
+      const startedMs = clock.monotonicMs();
       const problem = await opening;
       this.#held--;
       if (problem !== undefined) return NotSent.because(problem);
+      leftMs -= clock.monotonicMs() - startedMs;
     }
     const version = this.#chooseVersion(api, options);
     if (failed(version)) return NotSent.because(version);
-    const leftMs = options.timeoutMs - (clock.monotonicMs() - startedMs);
     if (leftMs <= 0) return NotSent.because(this.#timedOut(api, options.timeoutMs));
     const body = typeof request === 'function' ? request(version) : request;
     return (await this.#sendNow(api, version, body, leftMs)) as MessageOf<A['response']> | Failure;
@@ -224,6 +230,7 @@ export class PeerConnection implements ConnectionHandler {
   /** Makes a request wait until the connection is open. @returns undefined if it can be sent at once */
   #hold({ timeoutMs }: SendOptions): Promise<Failure | undefined> | undefined {
     if (this.#isReady && this.#held === 0) {
+      if (this.#loginDueMs === Infinity) return undefined;
       const nowMs = this.#options.clock.monotonicMs();
       if (nowMs < this.#loginDueMs) return undefined;
       this.#opened = this.#prepare(() => this.#logIn(nowMs + timeoutMs));

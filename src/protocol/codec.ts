@@ -125,7 +125,7 @@ export const FRAME_SIZE_BYTES = 4;
 export function encodeFrame(parts: readonly Part[]): Sendable {
   const sizes = new Sizes();
   const frameBytes = sizeOf(parts, sizes);
-  assert(frameBytes <= MAX_FRAME_BYTES, `a frame of ${frameBytes} bytes`);
+  if (frameBytes > MAX_FRAME_BYTES) assert(false, `a frame of ${frameBytes} bytes`);
   const writer = new Writer(FRAME_SIZE_BYTES + frameBytes - sizes.payloadBytes, sizes);
   writer.int32(frameBytes);
   for (const { encoder, value } of parts) encoder.write(value, writer);

@@ -6,12 +6,15 @@ import {
 } from '../model/limits.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
 import { Malformed } from './malformed.ts';
+import { RecentTexts } from './recent_texts.ts';
 
 /**
  * Turns 8 bytes into an int64 or float64. All readers share it: making a DataView costs more than decoding a header.
  */
 const scratch = new DataView(new ArrayBuffer(8));
-const scratchBytes = new Uint8Array(scratch.buffer);
+
+const TEXTS = new RecentTexts('utf8');
+const UUIDS = new RecentTexts('base64url');
 
 /** The size of U+FFFD in UTF-8, which can replace a single invalid byte. */
 const REPLACEMENT_BYTES = 3;
@@ -69,7 +72,10 @@ export class Reader {
   }
 
   int32(): number {
-    const start = this.#take(4);
+    return this.#int32At(this.#take(4));
+  }
+
+  #int32At(start: number): number {
     const buffer = this.#buffer;
     return (
       (buffer[start]! << 24) | (buffer[start + 1]! << 16) | (buffer[start + 2]! << 8) | buffer[start + 3]!
@@ -92,7 +98,8 @@ export class Reader {
 
   #takeScratch(): void {
     const start = this.#take(8);
-    for (let index = 0; index < 8; index++) scratchBytes[index] = this.#buffer[start + index]!;
+    scratch.setInt32(0, this.#int32At(start));
+    scratch.setInt32(4, this.#int32At(start + 4));
   }
 
   uuid(): string {
@@ -100,7 +107,7 @@ export class Reader {
     const end = start + 16;
     let position = start;
     while (position < end && this.#buffer[position] === 0) position++;
-    return position === end ? ZERO_UUID : this.#buffer.toString('base64url', start, end);
+    return position === end ? ZERO_UUID : UUIDS.of(this.#buffer, start, 16);
   }
 
   /** Reads up to 5 bytes of 7 bits each, the least significant first. */
@@ -131,7 +138,7 @@ export class Reader {
       throw new Malformed(`a string of ${length} bytes at ${this.#position}`);
     }
     const start = this.#take(length);
-    const text = this.#buffer.toString('utf8', start, start + length);
+    const text = TEXTS.of(this.#buffer, start, length);
     if (length > MAX_STRING_BYTES / REPLACEMENT_BYTES && Buffer.byteLength(text) > MAX_STRING_BYTES) {
       throw new Malformed(`a string of ${length} bytes at ${start} that is not UTF-8`);
     }

@@ -91,7 +91,6 @@ export function unsignedVarintSize(value: number): number {
 
 /** Turns an int64 or float64 into 8 bytes. */
 const scratch = new DataView(new ArrayBuffer(8));
-const scratchBytes = new Uint8Array(scratch.buffer);
 
 const NOT_BASE64URL = 0x80;
 /** The value of each base64url character, by its code. */
@@ -126,10 +125,9 @@ export class Writer {
 
   /** Returns the written chunks. Both passes must agree on the size to the byte. */
   finish(): Payload[] {
-    assert(
-      this.#position === this.#buffer.length,
-      `wrote ${this.#position} bytes where the sizing pass counted ${this.#buffer.length}`,
-    );
+    if (this.#position !== this.#buffer.length) {
+      assert(false, `wrote ${this.#position} bytes where the sizing pass counted ${this.#buffer.length}`);
+    }
     if (this.#chunks.length === 0) return [this.#buffer];
     if (this.#position > this.#chunkStart) this.#cutChunk();
     return this.#chunks;
@@ -181,14 +179,14 @@ export class Writer {
   }
 
   #putScratch(): void {
-    for (let index = 0; index < 8; index++) this.#buffer[this.#position++] = scratchBytes[index]!;
+    this.int32(scratch.getInt32(0));
+    this.int32(scratch.getInt32(4));
   }
 
   /** Writes 16 bytes, given in base64url. */
   uuid(value: string): void {
     if (value === ZERO_UUID) {
-      this.#buffer.fill(0, this.#position, this.#position + 16);
-      this.#position += 16;
+      for (let index = 0; index < 4; index++) this.int32(0);
       return;
     }
     const buffer = this.#buffer;
@@ -205,7 +203,7 @@ export class Writer {
       buffer[this.#position++] = (b << 4) | (c >> 2);
       buffer[this.#position++] = (c << 6) | d;
     }
-    assert(seen < NOT_BASE64URL && value.length === UUID_LENGTH, `"${value}" is not a uuid`);
+    if (seen >= NOT_BASE64URL || value.length !== UUID_LENGTH) assert(false, `"${value}" is not a uuid`);
   }
 
   unsignedVarint(value: number): void {
@@ -247,7 +245,10 @@ export class Writer {
 
   /** Adds the payload's chunks without copying them, and without a length. */
   payload(chunks: readonly Payload[]): void {
-    if (this.#position > this.#chunkStart) this.#cutChunk();
-    for (const chunk of chunks) if (chunk.byteLength > 0) this.#chunks.push(chunk);
+    for (const chunk of chunks) {
+      if (chunk.byteLength === 0) continue;
+      if (this.#position > this.#chunkStart) this.#cutChunk();
+      this.#chunks.push(chunk);
+    }
   }
 }

@@ -9,7 +9,7 @@ import {
   type ProducerId,
 } from '../model/ids.ts';
 import { crc32c } from './crc32c.ts';
-import { int32At, int64At } from './header_fields.ts';
+import { int32At, int64At, setInt64At } from './header_fields.ts';
 
 /*
  * The layout of a record batch with magic 2 (KIP-98). The checksum covers everything from the attributes on. So the
@@ -60,7 +60,7 @@ export class RecordBatch {
   }
 
   set baseOffset(offset: Offset) {
-    this.buffer.writeBigInt64BE(offset, 0);
+    setInt64At(this.buffer, 0, offset);
   }
 
   get partitionLeaderEpoch(): LeaderEpoch {

@@ -55,7 +55,9 @@ export function batchAt(buffer: Buffer, position: number): RecordBatch | undefin
   if (sizeBytes < BATCH_OVERHEAD_BYTES) {
     return corrupt(position, `its size is ${sizeBytes}, below the ${BATCH_OVERHEAD_BYTES} of its header`);
   }
-  return new RecordBatch(buffer.subarray(position, position + sizeBytes));
+  return new RecordBatch(
+    sizeBytes === buffer.length ? buffer : buffer.subarray(position, position + sizeBytes),
+  );
 }
 
 function corrupt(position: number, what: string): Failure {

@@ -26,7 +26,8 @@ export class CommitWaiters {
   add(offset: Offset, done: Done): void {
     let at = this.#waiters.length;
     while (at > this.#first && this.#waiters[at - 1]!.offset > offset) at--;
-    this.#waiters.splice(at, 0, { offset, done });
+    if (at === this.#waiters.length) this.#waiters.push({ offset, done });
+    else this.#waiters.splice(at, 0, { offset, done });
   }
 
   /** Calls back those whose offset the high watermark has reached. */

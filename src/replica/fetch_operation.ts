@@ -20,6 +20,8 @@ import type { AppendWatcher, Partition, Watched } from './partition.ts';
 
 /** The longest wait of a follower's fetch when it should soon get a new high watermark or log start. */
 const NEWS_MS = 100;
+/** So many partitions are read without a look at the clock. */
+const FEW_TARGETS = 16;
 
 /** A partition to read, or the reason why it can't be read. */
 export interface FetchTarget {
@@ -39,6 +41,8 @@ export interface FetchBounds {
   readonly isReadCommitted: boolean;
   /** Set for a follower, which reads up to the end of the log. */
   readonly follower?: FetchingFollower | undefined;
+  /** Partitions of a follower's request that are not among the targets, because nothing happens in them. */
+  readonly idle?: IdleTargets | undefined;
   /** Whether consumers may read from followers (KIP-392). */
   readonly mayReadFollowers: boolean;
   /** Whether records may be returned as parts of files. */
@@ -61,8 +65,6 @@ export interface FetchingFollower {
   readonly brokerEpoch: BrokerEpoch;
   /** Whether the partition returns no records now, because its replication is throttled (KIP-73). */
   readonly isThrottled: (partition: Partition) => boolean;
-  /** Partitions of the request that are not among the targets, because nothing happens in them. */
-  readonly idle?: IdleTargets | undefined;
 }
 
 export interface IdleTargets {
@@ -91,7 +93,7 @@ export class FetchOperation implements AppendWatcher {
   readonly #clock: Clock;
   readonly #memory: FetchMemory;
   /** In the order of the targets. */
-  readonly #results: FetchedPartition[] = [];
+  #results: FetchedPartition[] = [];
   #sizeBytes = 0;
   /** The maximum size of the response. */
   #limitBytes = 0;
@@ -119,7 +121,7 @@ export class FetchOperation implements AppendWatcher {
     this.#source = targets;
     this.#bounds = bounds;
     this.#watched = bounds.follower === undefined ? 'committed' : 'appended';
-    this.#canWait = bounds.follower?.idle?.hasAny === true;
+    this.#canWait = bounds.idle?.hasAny === true;
     this.#clock = clock;
     this.#memory = memory;
   }
@@ -132,8 +134,28 @@ export class FetchOperation implements AppendWatcher {
   /** Runs the fetch. The results are in the order of the targets. Their memory counts as used until {@link release}. */
   async run(): Promise<readonly FetchedPartition[]> {
     this.#isReading = true;
-    await this.#readAll();
-    if (this.#isWatching) await this.#readProgressed();
+    this.#begin();
+    let pacer: Pacer | undefined;
+    for (const target of this.#source) {
+      const index = this.#targets.push(target) - 1;
+      const { partition } = target;
+      if (this.#isWatching && !failed(partition)) partition.watch(this, this.#watched);
+      // Most partitions are read from memory. Awaiting each would cost a turn.
+      const reading = this.#read(index, true);
+      if (reading !== undefined) await reading;
+      if (this.#isFull && this.#bounds.mayLeaveOut) break;
+      if (index < FEW_TARGETS) continue;
+      pacer ??= new Pacer(this.#clock);
+      if (pacer.step()) {
+        // The partitions that were read may get records meanwhile.
+        this.#watch();
+        await pacer.rest();
+      }
+    }
+    if (!this.#isEnough()) this.#watch();
+    if (this.#isWatching) this.#bounds.idle?.watch(() => this.#woken());
+    if (this.#progressed.size > 0) await this.#readProgressed();
+    else this.#isReading = false;
     if (this.#isEnough() || !this.#isWatching) return this.#finish();
     return await new Promise(resolve => {
       this.#answer = resolve;
@@ -150,7 +172,7 @@ export class FetchOperation implements AppendWatcher {
    */
   release(isSent = false): void {
     for (const result of this.#results) this.#memory.release(result, isSent);
-    this.#results.length = 0;
+    this.#results = [];
   }
 
   #waitMs(): number {
@@ -195,7 +217,10 @@ export class FetchOperation implements AppendWatcher {
       });
       this.#progressed.clear();
       this.#begin();
-      for (const index of indexes) await this.#read(index, false);
+      for (const index of indexes) {
+        const reading = this.#read(index, false);
+        if (reading !== undefined) await reading;
+      }
     }
     this.#isReading = false;
     this.#settle();
@@ -203,9 +228,10 @@ export class FetchOperation implements AppendWatcher {
 
   /** Adds the partitions that were idle to the targets. @returns their indexes */
   #addWoken(): number[] {
-    this.#hasWoken = false;
     const indexes: number[] = [];
-    for (const target of this.#bounds.follower?.idle?.takeWoken() ?? []) {
+    if (!this.#hasWoken) return indexes;
+    this.#hasWoken = false;
+    for (const target of this.#bounds.idle!.takeWoken()) {
       indexes.push(this.#targets.push(target) - 1);
       if (!failed(target.partition)) target.partition.watch(this, this.#watched);
     }
@@ -222,7 +248,7 @@ export class FetchOperation implements AppendWatcher {
   #finish(): readonly FetchedPartition[] {
     if (!this.#isWatching) return this.#results;
     this.#timer?.cancel();
-    this.#bounds.follower?.idle?.watch(undefined);
+    this.#bounds.idle?.watch(undefined);
     this.#targets.forEach(({ partition }, at) => {
       if (failed(partition)) return;
       partition.unwatch(this, this.#watched);
@@ -243,27 +269,6 @@ export class FetchOperation implements AppendWatcher {
     const { follower, maxBytes } = this.#bounds;
     this.#limitBytes =
       follower === undefined ? Math.min(maxBytes, this.#sizeBytes + this.#memory.shareBytes) : maxBytes;
-  }
-
-  async #readAll(): Promise<void> {
-    this.#begin();
-    const pacer = new Pacer(this.#clock);
-    for (const target of this.#source) {
-      const index = this.#targets.push(target) - 1;
-      const { partition } = target;
-      if (this.#isWatching && !failed(partition)) partition.watch(this, this.#watched);
-      // Most partitions are read from memory. Awaiting each would cost a turn.
-      const reading = this.#read(index, true);
-      if (reading !== undefined) await reading;
-      if (this.#isFull && this.#bounds.mayLeaveOut) return;
-      if (pacer.step()) {
-        // The partitions that were read may get records meanwhile.
-        this.#watch();
-        await pacer.rest();
-      }
-    }
-    if (!this.#isEnough()) this.#watch();
-    if (this.#isWatching) this.#bounds.follower?.idle?.watch(() => this.#woken());
   }
 
   /** Reads a target, for the first time or again. Returns a promise only if it has to wait for the disk. */
@@ -362,11 +367,11 @@ export class FetchOperation implements AppendWatcher {
       maxBytes: Math.max(0, Math.min(maxBytes, roomBytes)),
       upTo: this.#visibleEnd(log),
       minOneBatch: this.#sizeBytes === 0,
-      maxRangeBytes: this.#mayHaveRange ? Math.min(maxBytes, this.#bounds.maxBytes - this.#sizeBytes) : 0,
+      maxRangeBytes: this.#mayHaveRange() ? Math.min(maxBytes, this.#bounds.maxBytes - this.#sizeBytes) : 0,
     });
   }
 
-  get #mayHaveRange(): boolean {
+  #mayHaveRange(): boolean {
     return this.#bounds.sendsFiles && this.#memory.takesRanges;
   }
 

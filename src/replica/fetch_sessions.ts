@@ -103,7 +103,6 @@ export interface FetchSessionsOptions {
 
 export class FetchSessions {
   readonly #options: FetchSessionsOptions;
-  /** The least recently used first. */
   readonly #sessions = new Map<number, Session>();
   /** The partitions of all sessions together: at most {@link MAX_FETCH_SESSION_PARTITIONS} after a request. */
   #partitionCount = 0;
@@ -160,8 +159,6 @@ export class FetchSessions {
     this.#partitionCount += partitions.size - before;
     session.nextEpoch = session.nextEpoch === 0x7fffffff ? 1 : session.nextEpoch + 1;
     session.lastUsedMs = nowMs;
-    this.#sessions.delete(session.id);
-    this.#sessions.set(session.id, session);
     if (this.#partitionCount > MAX_FETCH_SESSION_PARTITIONS) this.#remove(session.id);
   }
 
@@ -199,7 +196,10 @@ export class FetchSessions {
   #makeRoom(request: FetchSessionRequest, nowMs: number): boolean {
     if (this.#partitionCount + request.partitions.length > MAX_FETCH_SESSION_PARTITIONS) return false;
     if (this.#sessions.size < this.#options.maxSessions) return true;
-    const [oldest] = this.#sessions.values();
+    let oldest: Session | undefined;
+    for (const session of this.#sessions.values()) {
+      if (oldest === undefined || session.lastUsedMs < oldest.lastUsedMs) oldest = session;
+    }
     if (oldest === undefined) return false;
     const isStale = nowMs - oldest.lastUsedMs > this.#options.evictionMs;
     const evicted = isStale ? oldest : this.#lessValuable(request, nowMs);

@@ -44,12 +44,14 @@ export class FollowerSession {
     maxBytes: number,
   ): SessionRequest {
     const topics = new Map<string, { topicId: string; partitions: Topics[number]['partitions'][number][] }>();
+    const listed: Topics[number][] = [];
     for (const [followed, position] of changed) {
       const { topicId, index } = followed.partition;
       let topic = topics.get(topicId);
       if (topic === undefined) {
         topic = { topicId, partitions: [] };
         topics.set(topicId, topic);
+        listed.push(topic);
       }
       topic.partitions.push({
         partition: index,
@@ -64,22 +66,23 @@ export class FollowerSession {
     return {
       sessionId: this.#id,
       sessionEpoch: this.#epoch,
-      topics: [...topics.values()],
+      topics: listed,
       forgottenTopicsData: this.#forget(removed),
     };
   }
 
   #forget(removed: Iterable<FollowedPartition>): Forgotten {
-    const topics = new Map<string, { topicId: string; partitions: number[] }>();
+    let topics: Map<string, { topicId: string; partitions: number[] }> | undefined;
     for (const followed of removed) {
       const { topicId, index } = followed.partition;
       followed.sessionPosition = undefined;
       if (!this.isOpen) continue;
+      topics ??= new Map();
       const topic = topics.get(topicId) ?? { topicId, partitions: [] };
       topics.set(topicId, topic);
       topic.partitions.push(index);
     }
-    return [...topics.values()];
+    return topics === undefined ? [] : [...topics.values()];
   }
 
   /** The leader answered. If it returned no session, the next request lists all partitions again. */

@@ -271,14 +271,14 @@ export class Partition {
   }
 
   /** The number of in-sync replicas that is needed to commit: at most the number of replicas. */
-  get #minIsr(): number {
+  #minIsr(): number {
     return Math.min(this.#config.minInsyncReplicas, this.#state!.replicas.length);
   }
 
   /** @param moment the current one, if the caller has it */
   #advanceHighWatermark(moment?: LeaderMoment): void {
     const log = this.#log;
-    const committed = this.#leadership?.committedOffset(this.#minIsr, moment ?? this.#moment());
+    const committed = this.#leadership?.committedOffset(this.#minIsr(), moment ?? this.#moment());
     if (log === undefined || committed === undefined || !log.setHighWatermark(committed)) return;
     this.#commits.release(log.highWatermark);
     this.#notify('committed');
@@ -433,8 +433,8 @@ export class Partition {
   /** Says why acks=all is not possible now; undefined when it is. */
   underMinIsr(): string | undefined {
     const { length } = this.isr;
-    if (this.#state === undefined || length >= this.#minIsr) return undefined;
-    return `${this.name} has ${counted(length, 'in-sync replica')}, but min.insync.replicas is ${this.#minIsr}`;
+    if (this.#state === undefined || length >= this.#minIsr()) return undefined;
+    return `${this.name} has ${counted(length, 'in-sync replica')}, but min.insync.replicas is ${this.#minIsr()}`;
   }
 
   /**

@@ -46,8 +46,9 @@ export class ProduceQueue {
   #admit(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
     const admission = options.admit?.();
     if (admission === undefined) return this.#appendOrCheck(batch, options);
+    const { requiredAcks, budget } = options;
     const admitted = (transaction: Admission) =>
-      failed(transaction) ? transaction : this.#appendOrCheck(batch, { ...options, transaction });
+      failed(transaction) ? transaction : this.#appendOrCheck(batch, { requiredAcks, budget, transaction });
     return admission instanceof Promise ? admission.then(admitted) : admitted(admission);
   }
 

@@ -137,7 +137,7 @@ export class ReplicaFetcher {
       this.#byId.set(partition.topicId, topic);
     }
     topic.set(partition.index, followed);
-    this.#addedMs = this.#nowMs;
+    this.#addedMs = this.#nowMs();
     this.#busyCount++;
     this.#whileBusy(followed, followed.begin());
   }
@@ -218,7 +218,7 @@ export class ReplicaFetcher {
   #delay(followed: FollowedPartition, reason: Failure): void {
     this.#exclude(followed);
     followed.status = 'delayed';
-    followed.dueMs = this.#nowMs + this.#retryMs(followed.errors);
+    followed.dueMs = this.#nowMs() + this.#retryMs(followed.errors);
     followed.errors++;
     this.#delayed.add(followed);
     this.#scheduleDelayed();
@@ -226,7 +226,7 @@ export class ReplicaFetcher {
     if (followed.errors === LOGGED_ERROR) this.#warnings.add(followed.partition.name, reason);
   }
 
-  get #nowMs(): number {
+  #nowMs(): number {
     return this.#options.clock.monotonicMs();
   }
 
@@ -239,9 +239,9 @@ export class ReplicaFetcher {
     this.#delayTimer?.cancel();
     this.#delayTimer = undefined;
     if (this.#delayed.size === 0 || this.#isClosed) return;
-    const delayMs = Math.max(0, this.#earliestDueMs() - this.#nowMs);
+    const delayMs = Math.max(0, this.#earliestDueMs() - this.#nowMs());
     this.#delayTimer = this.#options.clock.startTimer(delayMs, () => {
-      const nowMs = this.#nowMs;
+      const nowMs = this.#nowMs();
       for (const followed of [...this.#delayed]) if (followed.dueMs <= nowMs) this.#setReady(followed);
       this.#scheduleDelayed();
     });
@@ -256,12 +256,12 @@ export class ReplicaFetcher {
   /** Interrupts a fetch that may still wait long, because it does not include the partitions that have become ready. */
   #interruptSoon(): void {
     if (this.#fetchEndsMs === undefined || this.#interruptTimer !== undefined) return;
-    if (this.#fetchEndsMs - this.#nowMs <= HURRIED_WAIT_MS) return;
-    const delayMs = Math.max(INTERRUPT_MS, this.#interruptedMs + INTERRUPT_PAUSE_MS - this.#nowMs);
+    if (this.#fetchEndsMs - this.#nowMs() <= HURRIED_WAIT_MS) return;
+    const delayMs = Math.max(INTERRUPT_MS, this.#interruptedMs + INTERRUPT_PAUSE_MS - this.#nowMs());
     this.#interruptTimer = this.#options.clock.startTimer(delayMs, () => {
       this.#interruptTimer = undefined;
       this.#isInterrupted = true;
-      this.#interruptedMs = this.#nowMs;
+      this.#interruptedMs = this.#nowMs();
       this.#options.peers.close();
     });
   }
@@ -270,8 +270,8 @@ export class ReplicaFetcher {
     while (!this.#isClosed) {
       this.#reviewThrottled();
       if (this.#readyCount === 0) await this.#pause(this.#throttled.size > 0 ? THROTTLED_WAIT_MS : undefined);
-      else if (await this.#fetch()) await this.#settle();
-      else await this.#pause(this.#retryMs(this.#failures++), { isFixed: true });
+      else if (!(await this.#fetch())) await this.#pause(this.#retryMs(this.#failures++), { isFixed: true });
+      else if (this.#busyCount > 0 && !this.#isClosed) await this.#settle();
     }
   }
 
@@ -293,7 +293,6 @@ export class ReplicaFetcher {
 
   /** Waits until the fetched records are synced, but not long for slow partitions. */
   async #settle(): Promise<void> {
-    if (this.#busyCount === 0 || this.#isClosed) return;
     await new Promise<void>(resolve => {
       const timer = this.#options.clock.startTimer(STRAGGLER_MS, resolve);
       this.#wake = () => {
@@ -316,7 +315,7 @@ export class ReplicaFetcher {
     const { replicaSocketTimeoutMs } = settings();
     const maxWaitMs = this.#maxWaitMs();
     const request = this.#request(maxWaitMs);
-    this.#fetchEndsMs = this.#nowMs + maxWaitMs;
+    this.#fetchEndsMs = this.#nowMs() + maxWaitMs;
     this.#isInterrupted = false;
     const response = await peers.send(place, Fetch, request, {
       timeoutMs: Math.max(replicaSocketTimeoutMs, maxWaitMs),
@@ -359,10 +358,10 @@ export class ReplicaFetcher {
     const { replicaFetchWaitMaxMs } = this.#options.settings();
     let waitMs = replicaFetchWaitMaxMs;
     if (this.#isGathering) waitMs = Math.min(waitMs, GATHER_MS);
-    const isGrowing = this.#busyCount > 0 || this.#nowMs - this.#addedMs < ADDING_MS;
+    const isGrowing = this.#busyCount > 0 || this.#nowMs() - this.#addedMs < ADDING_MS;
     if (isGrowing) waitMs = Math.min(waitMs, HURRIED_WAIT_MS);
     if (this.#throttled.size > 0) waitMs = Math.min(waitMs, THROTTLED_WAIT_MS);
-    if (this.#delayed.size > 0) waitMs = Math.min(waitMs, Math.max(1, this.#earliestDueMs() - this.#nowMs));
+    if (this.#delayed.size > 0) waitMs = Math.min(waitMs, Math.max(1, this.#earliestDueMs() - this.#nowMs()));
     return Math.ceil(waitMs);
   }
 
@@ -375,7 +374,7 @@ export class ReplicaFetcher {
       replicaFetchMaxBytes,
     );
     this.#changed.clear();
-    this.#removed.clear();
+    if (this.#removed.size > 0) this.#removed.clear();
     return {
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
       maxWaitMs,
@@ -390,13 +389,15 @@ export class ReplicaFetcher {
     };
   }
 
-  *#changedPositions(): Iterable<[FollowedPartition, FetchPosition]> {
+  #changedPositions(): [FollowedPartition, FetchPosition][] {
     const { isOpen } = this.#session;
+    const changed: [FollowedPartition, FetchPosition][] = [];
     for (const followed of isOpen ? this.#changed : this.#followed.values()) {
       if (followed.status !== 'ready') continue;
       const position = followed.position();
-      if (!isOpen || !isSamePosition(followed.sessionPosition, position)) yield [followed, position];
+      if (!isOpen || !isSamePosition(followed.sessionPosition, position)) changed.push([followed, position]);
     }
+    return changed;
   }
 
   /**

@@ -29,7 +29,7 @@ export class ReplicationThrottle {
     this.#options = options;
   }
 
-  get #rate(): number {
+  #rate(): number {
     const settings = this.#options.settings();
     return this.#options.side === 'leader'
       ? settings.leaderReplicationThrottledRate
@@ -38,7 +38,7 @@ export class ReplicationThrottle {
 
   /** Whether a rate is configured. */
   get isLimited(): boolean {
-    return this.#rate < Number.MAX_SAFE_INTEGER;
+    return this.#rate() < Number.MAX_SAFE_INTEGER;
   }
 
   /** Whether the topic's settings throttle this broker's replica of the partition. */
@@ -81,6 +81,6 @@ export class ReplicationThrottle {
       nowMs - this.#samples[0]!.startMs,
       windowMs * Math.max(1, replicationQuotaWindowNum - 1),
     );
-    return (bytes * 1000) / spanMs > this.#rate;
+    return (bytes * 1000) / spanMs > this.#rate();
   }
 }

@@ -38,7 +38,9 @@ export class SessionPartition implements IdleFetch {
  *     idle → awake    the partition changes at the leader, or the follower names it
  */
 export class SessionPartitions {
-  readonly #all = new Map<string, SessionPartition>();
+  /** By the topic's name or id, and by index. No topic is without partitions. */
+  readonly #all = new Map<string, Map<number, SessionPartition>>();
+  #size = 0;
   /** In the order in which they are read. Partitions that returned records go to the end, so that none starves. */
   readonly #awake = new Set<SessionPartition>();
   #lastFetchMs: number;
@@ -53,7 +55,7 @@ export class SessionPartitions {
   }
 
   get size(): number {
-    return this.#all.size;
+    return this.#size;
   }
 
   /** Those that a fetch reads. The iteration includes those that wake meanwhile. */
@@ -62,7 +64,7 @@ export class SessionPartitions {
   }
 
   get hasIdle(): boolean {
-    return this.#awake.size < this.#all.size;
+    return this.#awake.size < this.#size;
   }
 
   get lastFetchMs(): number {
@@ -74,20 +76,21 @@ export class SessionPartitions {
   }
 
   find(place: PartitionPlace): SessionPartition | undefined {
-    return this.#all.get(keyOf(place));
+    return this.#all.get(topicOf(place))?.get(place.index);
   }
 
   /** Adds a partition, or changes what the client wants of it. */
   set(want: FetchPartition): void {
-    const key = keyOf(want);
-    const known = this.#all.get(key);
+    const known = this.find(want);
     if (known !== undefined) {
       known.want = want;
       known.follower?.wake();
       return;
     }
     const partition = new SessionPartition(this, want);
-    this.#all.set(key, partition);
+    const topic = topicOf(want);
+    this.#all.set(topic, (this.#all.get(topic) ?? new Map()).set(want.index, partition));
+    this.#size++;
     this.#awake.add(partition);
   }
 
@@ -96,7 +99,10 @@ export class SessionPartitions {
     if (partition === undefined) return;
     partition.follower?.wake();
     this.#awake.delete(partition);
-    this.#all.delete(keyOf(place));
+    const others = this.#all.get(topicOf(place))!;
+    others.delete(place.index);
+    if (others.size === 0) this.#all.delete(topicOf(place));
+    this.#size--;
   }
 
   /** The client fetches again. */
@@ -107,7 +113,7 @@ export class SessionPartitions {
 
   /** Moves a partition behind all others for the next fetch, unless the session has lost it. */
   moveToEnd(partition: SessionPartition): void {
-    if (this.#awake.delete(partition)) this.#awake.add(partition);
+    if (this.#awake.size > 1 && this.#awake.delete(partition)) this.#awake.add(partition);
   }
 
   /** Lets fetches skip a partition until its follower is woken. */
@@ -127,12 +133,12 @@ export class SessionPartitions {
   close(): void {
     this.#isClosed = true;
     this.whenWoken = undefined;
-    for (const { follower } of this.#all.values()) follower?.wake();
+    for (const topic of this.#all.values()) for (const { follower } of topic.values()) follower?.wake();
   }
 }
 
 type PartitionPlace = Pick<FetchPartition, 'topic' | 'topicId' | 'index'>;
 
-function keyOf({ topic, topicId, index }: PartitionPlace): string {
-  return topic === '' ? `${topicId}:${index}` : `${topic}:${index}`;
+function topicOf({ topic, topicId }: PartitionPlace): string {
+  return topic === '' ? topicId : topic;
 }

@@ -130,7 +130,8 @@ export function resolveBrokerSettings(properties: Properties, hostname: string):
   const settings: Record<string, unknown> = { ...resolved };
   for (const [name, typedName] of TYPED_NAMES) settings[typedName] = values[name];
   return {
-    settings: Object.freeze(settings) as unknown as BrokerSettings,
+    // V8 keeps an object that got its fields one by one as a hash table, but not its copy.
+    settings: Object.freeze({ ...settings }) as unknown as BrokerSettings,
     values,
     properties: named,
     derived,
