@@ -1,6 +1,9 @@
 /*
  * A quick check of the records that almost all producers send: valid, with consecutive offsets, and with no number that
  * takes more than three bytes. record_view.ts describes the layout, reads all other records, and says what is wrong.
+ *
+ * The functions are tiny and use no named constants, so that V8 puts them all into the loop. They leave numbers in their
+ * zigzag form where they can: twice the number, and odd if it is negative.
  */
 
 /** The facts about plain records that a leader needs. */
@@ -11,71 +14,66 @@ export interface PlainRecords {
   readonly largestDelta: number;
 }
 
-/** The lowest bits of a field have the number of its bytes, and the others its zigzag value. */
-const SIZE_BITS = 2;
-const SIZE_MASK = 3;
-/** A field of no bytes: it is longer than three, or past the end. Nothing behind it is read, since the position stays. */
-const NO_FIELD = 0;
-
+/**
+ * Reads a varint: its size is in the lowest two bits of the result, and its zigzag value in the others. The result is 0
+ * for a varint that is too long or past the end. Then the position stays, and all later fields are 0 as well.
+ */
 function fieldAt(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!;
-  if (first < 0x80) return (first << SIZE_BITS) | 1;
+  if (first < 0x80) return (first << 2) | 1;
   const second = bytes[at + 1]!;
-  if (second < 0x80) return (((first & 0x7f) | (second << 7)) << SIZE_BITS) | 2;
+  return second < 0x80 ? ((first - 0x80) << 2) | (second << 9) | 2 : longFieldAt(bytes, at);
+}
+
+function longFieldAt(bytes: Uint8Array, at: number): number {
   const third = bytes[at + 2]!;
-  return third < 0x80
-    ? (((first & 0x7f) | ((second & 0x7f) << 7) | (third << 14)) << SIZE_BITS) | 3
-    : NO_FIELD;
+  return third < 0x80 ? ((bytes[at]! - 0x80) << 2) | ((bytes[at + 1]! - 0x80) << 9) | (third << 16) | 3 : 0;
 }
 
-function numberOf(field: number): number {
-  return (field >>> (SIZE_BITS + 1)) ^ -((field >>> SIZE_BITS) & 1);
-}
-
-/** The position after a length at `at` and the bytes that it counts. */
-function pastBytes(at: number, length: number): number {
-  return at + (length & SIZE_MASK) + Math.max(0, numberOf(length));
-}
+const sizeOf = (field: number): number => field & 3;
+const isNegative = (field: number): boolean => (field & 4) !== 0;
+/** The size of a field that is a length, with the bytes that it counts. */
+const sizeWithBytes = (field: number): number => (field & 3) + ((field & 4) === 0 ? field >> 3 : 0);
 
 /** @returns undefined unless the bytes are exactly `count` plain records, and at least one */
 export function checkPlainRecords(bytes: Uint8Array, count: number): PlainRecords | undefined {
   let hasAllKeys = true;
-  let smallestDelta = 2 ** 30 - 1;
+  let smallestDelta = 1 << 21;
   let largestDelta = -smallestDelta;
-  let at = 0;
+  let start = 0;
   for (let index = 0; index < count; index++) {
-    const length = fieldAt(bytes, at);
-    const end = pastBytes(at, length);
+    const length = fieldAt(bytes, start);
     // The attributes follow the length.
-    at += (length & SIZE_MASK) + 1;
+    let at = start + sizeOf(length) + 1;
+    start += sizeWithBytes(length);
     const timestamp = fieldAt(bytes, at);
-    at += timestamp & SIZE_MASK;
+    at += sizeOf(timestamp);
     const offset = fieldAt(bytes, at);
-    at += offset & SIZE_MASK;
+    at += sizeOf(offset);
     const key = fieldAt(bytes, at);
-    at = pastBytes(at, key);
-    at = pastBytes(at, fieldAt(bytes, at));
-    const headers = fieldAt(bytes, at);
-    at += headers & SIZE_MASK;
-    if (numberOf(headers) !== 0) at = pastHeaders(bytes, at, numberOf(headers), end);
-    if (headers === NO_FIELD || at !== end || numberOf(offset) !== index) return undefined;
-    if (numberOf(key) < 0) hasAllKeys = false;
-    const delta = numberOf(timestamp);
+    at += sizeWithBytes(key);
+    at += sizeWithBytes(fieldAt(bytes, at));
+    at = bytes[at] === 0 ? at + 1 : pastHeaders(bytes, at);
+    if (at !== start || offset >> 2 !== 2 * index) return undefined;
+    if (isNegative(key)) hasAllKeys = false;
+    const delta = isNegative(timestamp) ? ~(timestamp >> 3) : timestamp >> 3;
     if (delta < smallestDelta) smallestDelta = delta;
     if (delta > largestDelta) largestDelta = delta;
   }
-  return count > 0 && at === bytes.length ? { hasAllKeys, smallestDelta, largestDelta } : undefined;
+  return count > 0 && start === bytes.length ? { hasAllKeys, smallestDelta, largestDelta } : undefined;
 }
 
-/** The position after the headers at `start`; -1 if they are not plain. */
-function pastHeaders(bytes: Uint8Array, start: number, count: number, end: number): number {
-  let at = start;
-  for (let index = 0; index < count; index++) {
+/** The position after the number of headers at `start`, and these headers; -1 if they are not plain. */
+function pastHeaders(bytes: Uint8Array, start: number): number {
+  const count = fieldAt(bytes, start);
+  if (count === 0 || isNegative(count)) return -1;
+  let at = start + sizeOf(count);
+  for (let left = count >> 3; left > 0; left--) {
     const key = fieldAt(bytes, at);
-    at = pastBytes(at, key);
+    at += sizeWithBytes(key);
     const value = fieldAt(bytes, at);
-    at = pastBytes(at, value);
-    if (value === NO_FIELD || numberOf(key) < 0 || at > end) return -1;
+    at += sizeWithBytes(value);
+    if (value === 0 || isNegative(key)) return -1;
   }
-  return count < 0 ? -1 : at;
+  return at;
 }
