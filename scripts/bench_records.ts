@@ -25,6 +25,7 @@ import {
   type SnappyBlocks,
 } from '../src/records/compression/snappy.ts';
 import { decompressFrames, nativeZstd, portableZstd } from '../src/records/compression/zstd.ts';
+import { systemZstd } from '../src/records/compression/zstd_library.ts';
 import { crc32c, portableCrc32c } from '../src/records/crc32c.ts';
 import { eachRecord, readRecords } from '../src/records/read_records.ts';
 import type { RecordBatch } from '../src/records/record_batch.ts';
@@ -160,7 +161,7 @@ function lz4Form(blocks: Lz4Blocks): Codec {
 }
 
 function benchCodecs(): void {
-  const [snappy, lz4, zstd] = [nativeSnappy(), fastLz4(), nativeZstd()];
+  const [snappy, lz4, zstd, library] = [nativeSnappy(), fastLz4(), nativeZstd(), systemZstd()];
   const zstdForm = (codec: typeof portableZstd): Codec => ({
     compress: bytes => codec.compress(bytes, undefined),
     decompress: bytes => decompressFrames(bytes, MAX_BYTES, codec),
@@ -172,6 +173,7 @@ function benchCodecs(): void {
     ['lz4, native and WebAssembly', lz4Form(lz4)],
     ['lz4, portable', lz4Form(portableLz4)],
     ['zstd, Node', zstd && zstdForm(zstd)],
+    ['zstd, library of the system', library && zstdForm(library)],
     ['zstd, portable', zstdForm(portableZstd)],
   ];
   const plain = batchOf(1024, BATCH_BYTES).payload.subarray(0, BATCH_BYTES);

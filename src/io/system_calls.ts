@@ -1,29 +1,17 @@
-import { createRequire } from 'node:module';
 import process from 'node:process';
+import { loadKoffi, type NativeFunction } from '../records/load_native.ts';
 
 /*
  * Functions of Linux that Node.js does not offer. The binary that calls them takes 10 ms to load, so it is loaded when
  * one of them is first needed.
  */
 
-/** A function of the C library. `async` calls it on Node's thread pool. */
-interface SystemCall {
-  (...parameters: unknown[]): number;
-  async(...parameters: [...unknown[], (error: Error | null, result: number) => void]): void;
-}
-
-/** The part of Koffi's binary that is used here. It has no types. */
-interface Koffi {
-  load(library: null): { func(declaration: string): SystemCall };
-  address(buffer: Buffer): bigint;
-}
-
 interface SystemCalls {
-  readonly dup: SystemCall;
-  readonly fadvise: SystemCall;
-  readonly preadv2: SystemCall;
-  readonly send: SystemCall;
-  readonly sendfile: SystemCall;
+  readonly dup: NativeFunction;
+  readonly fadvise: NativeFunction;
+  readonly preadv2: NativeFunction;
+  readonly send: NativeFunction;
+  readonly sendfile: NativeFunction;
   /** The address and the length of {@link CACHED}, into which preadv2 reads. */
   readonly target: BigUint64Array;
 }
@@ -52,8 +40,9 @@ function load(): SystemCalls | undefined {
   // The functions of other systems have other parameters.
   if (isLoaded || process.platform !== 'linux') return calls;
   isLoaded = true;
+  const koffi = loadKoffi();
+  if (koffi === undefined) return undefined;
   try {
-    const koffi: Koffi = createRequire(import.meta.url)(`@koromix/koffi-linux-${process.arch}`);
     const library = koffi.load(null);
     calls = {
       dup: library.func('int dup(int descriptor)'),

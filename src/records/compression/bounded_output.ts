@@ -57,10 +57,11 @@ export class BoundedOutput {
   }
 
   /**
-   * The memory after what was written, for a decoder that writes there itself. Empty only if no more bytes are allowed.
+   * The memory after what was written, for a decoder that writes there itself. It has at least `leastBytes`, or all
+   * that are still allowed.
    */
-  free(): Buffer {
-    if (this.#length === this.#buffer.length && this.leftBytes > 0) this.#reserve(1);
+  free(leastBytes = 1): Buffer {
+    this.#reserve(Math.min(leastBytes, this.leftBytes));
     return this.#buffer.subarray(this.#length, Math.min(this.#buffer.length, this.#maxBytes));
   }
 

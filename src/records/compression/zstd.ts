@@ -4,6 +4,7 @@ import { ZlibDecoder, type ZlibFormat } from './zlib_decoder.ts';
 import { decodeZstdFrame } from './zstd/decoder.ts';
 import { encodeZstd } from './zstd/encoder.ts';
 import { eachFrame, readFrameHeader } from './zstd/frame.ts';
+import { systemZstd } from './zstd_library.ts';
 
 /** Compresses zstd, and decompresses single frames. */
 export interface ZstdCodec {
@@ -37,7 +38,7 @@ export function nativeZstd(): ZstdCodec | undefined {
     createStream: createZstdDecompress,
     decompressSync: zstdDecompressSync,
     flush: constants.ZSTD_e_end,
-    // A reset would allocate the window anew.
+    // A reset would allocate the window again.
     needsReset: false,
   });
   return {
@@ -49,21 +50,33 @@ export function nativeZstd(): ZstdCodec | undefined {
   };
 }
 
-const native = nativeZstd();
-let { decodeFrame } = native ?? portableZstd;
-/** Whether `decodeFrame` is as fast as it gets, or will be soon. */
-let isFastest = native !== undefined;
+/** The fastest implementation that is loaded; undefined before the first use. */
+let fastest: ZstdCodec | undefined;
 
-/** Compresses at `level` if Node has zstd. The implementation in JavaScript has only one level. */
-export const compressZstd = (native ?? portableZstd).compress;
+function codec(): ZstdCodec {
+  fastest ??= nativeZstd() ?? systemZstd() ?? portableForNow();
+  return fastest;
+}
+
+/** The implementation in JavaScript decompresses until the one in WebAssembly is loaded. */
+function portableForNow(): ZstdCodec {
+  void import('./zstd_memory.ts').then(async ({ webAssemblyZstd }) => {
+    fastest = { compress: portableZstd.compress, decodeFrame: await webAssemblyZstd() };
+  });
+  return portableZstd;
+}
+
+/** Compresses at `level` if Node or the system has zstd. The implementation in JavaScript has only one level. */
+export function compressZstd(bytes: Buffer, level: number | undefined): Buffer {
+  return codec().compress(bytes, level);
+}
 
 /**
  * @throws {Malformed}
  * @throws {TooMuchOutput}
  */
 export function decompressZstd(bytes: Buffer, maxOutputBytes: number, reused?: ReusedMemory): Buffer {
-  if (!isFastest) loadFaster();
-  return decompressFrames(bytes, maxOutputBytes, { decodeFrame, reused });
+  return decompressFrames(bytes, maxOutputBytes, { decodeFrame: codec().decodeFrame, reused });
 }
 
 interface FrameOptions {
@@ -84,12 +97,4 @@ export function decompressFrames(
     decodeFrame(frame, output);
   });
   return output.finish();
-}
-
-/** The implementation in JavaScript is used until the faster one is loaded. */
-function loadFaster(): void {
-  isFastest = true;
-  void import('./zstd_memory.ts').then(async ({ webAssemblyZstd }) => {
-    decodeFrame = await webAssemblyZstd();
-  });
 }

@@ -22,7 +22,7 @@ class OpenDecoder extends ZSTDDecoder {
   }
 }
 
-/** The reference implementation in WebAssembly, for versions of Node that lack it. It can only decompress. */
+/** The reference implementation in WebAssembly, for systems and versions of Node that lack it. It can only decompress. */
 export async function webAssemblyZstd(): Promise<DecodeFrame> {
   await new OpenDecoder().init();
   return (frame, output) => decodeFrame(program!, frame, output);

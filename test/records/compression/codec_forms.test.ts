@@ -106,7 +106,7 @@ for (const [codec, { portable, native }] of Object.entries(CODEC_FORMS)) {
           const what = changed.toString('hex');
           if (typeof found === 'object') assert.deepEqual(found, wanted, what);
           // The format demands that every bit of a stream is used. libzstd does not always check this.
-          else if (codec !== 'zstd') assert.equal(typeof wanted, 'string', what);
+          else if (!codec.startsWith('zstd')) assert.equal(typeof wanted, 'string', what);
         }
       }
     });

@@ -11,6 +11,7 @@ import {
   portableZstd,
   type ZstdCodec,
 } from '../../../src/records/compression/zstd.ts';
+import { systemZstd } from '../../../src/records/compression/zstd_library.ts';
 import { webAssemblyZstd } from '../../../src/records/compression/zstd_memory.ts';
 
 /** One implementation of a codec, native or in JavaScript. */
@@ -34,10 +35,13 @@ function zstdForm(codec: ZstdCodec): CodecForm {
 
 const snappy = nativeSnappy();
 const lz4 = fastLz4();
-/** An older Node uses WebAssembly to decompress, which is faster than JavaScript. */
-const zstd = nativeZstd() ?? { ...portableZstd, decodeFrame: await webAssemblyZstd() };
+const zstdForms = (codec: ZstdCodec | undefined): CodecForms => ({
+  portable: zstdForm(portableZstd),
+  ...(codec && { native: zstdForm(codec) }),
+});
+const nodesZstd = nativeZstd();
 
-export const CODEC_FORMS: Readonly<Record<'snappy' | 'lz4' | 'zstd', CodecForms>> = {
+export const CODEC_FORMS: Readonly<Record<string, CodecForms>> = {
   snappy: {
     portable: {
       compress: bytes => compressSnappy(bytes, portableSnappy),
@@ -60,5 +64,7 @@ export const CODEC_FORMS: Readonly<Record<'snappy' | 'lz4' | 'zstd', CodecForms>
       decompress: (bytes, max) => decompressLz4(bytes, max, lz4),
     },
   },
-  zstd: { portable: zstdForm(portableZstd), native: zstdForm(zstd) },
+  ...(nodesZstd && { 'zstd of Node': zstdForms(nodesZstd) }),
+  'zstd of the system': zstdForms(systemZstd()),
+  'zstd in WebAssembly': zstdForms({ ...portableZstd, decodeFrame: await webAssemblyZstd() }),
 };
