@@ -5,8 +5,8 @@ import type { EventLoopDelay, ProcessFacts } from '../monitor/process_facts.ts';
 
 const MICROSECONDS_A_SECOND = 1e6;
 const NANOSECONDS_A_MS = 1e6;
-/** How often the delay of the event loop is sampled. Shorter delays do not count. */
-const RESOLUTION_MS = 10;
+/** How often the delay of the event loop is sampled. Each sample wakes an idle node. */
+const RESOLUTION_MS = 50;
 
 /** This process. Some facts come from `/proc`, and are unknown on other systems than Linux. */
 export class NodeProcess implements ProcessFacts {
