@@ -4,10 +4,10 @@ import { assert } from '../model/assert.ts';
 import { DiskError, type FileRange, NetworkError } from '../model/ports.ts';
 import { Descriptor } from './descriptor.ts';
 import { NodeFileRange } from './node_file_range.ts';
-import { duplicate, sendBefore } from './system_calls.ts';
+import { duplicate, MAX_CACHED_READ_BYTES, sendBefore } from './system_calls.ts';
 
 /** While the socket takes nothing from a file, this many bytes are written to it, and Node tells when they are sent. */
-const PIECE_BYTES = 64 * 1024;
+const PIECE_BYTES = MAX_CACHED_READ_BYTES;
 
 /** The internals of Node's socket, with the system's descriptor. */
 interface SocketInside {
@@ -22,7 +22,7 @@ export function descriptorOf(socket: net.Socket): number {
 /** Sends parts of files on a socket. What is written later waits until they are sent. */
 export class FileSender {
   readonly #socket: net.Socket;
-  readonly #write: (chunks: readonly Uint8Array[], flushed?: () => void) => void;
+  readonly #write: (chunks: readonly Uint8Array[]) => void;
   readonly #idle: () => void;
   readonly #queue: (Uint8Array | FileRange)[] = [];
   #queuedBytes = 0;
@@ -34,14 +34,10 @@ export class FileSender {
   #descriptor: Descriptor | undefined;
 
   /**
-   * @param write writes to the socket; `flushed` is called when the system has everything
+   * @param write writes the bytes after the last part of a file
    * @param idle called when everything was given to the socket
    */
-  constructor(
-    socket: net.Socket,
-    write: (chunks: readonly Uint8Array[], flushed?: () => void) => void,
-    idle: () => void,
-  ) {
+  constructor(socket: net.Socket, write: (chunks: readonly Uint8Array[]) => void, idle: () => void) {
     this.#socket = socket;
     this.#write = write;
     this.#idle = idle;
@@ -102,7 +98,7 @@ export class FileSender {
     if (chunks.length === 0) return undefined;
     const bytes = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
     const sent = this.#socket.writableLength > 0 ? 0 : Math.max(0, sendBefore(this.#open().number, bytes));
-    return sent === bytes.length ? undefined : this.#flush([bytes.subarray(sent)]);
+    return sent === bytes.length ? undefined : this.#flush(bytes.subarray(sent));
   }
 
   /** Sends a range from `start` on. Returns a promise if it has to wait for the disk or the socket. */
@@ -128,13 +124,13 @@ export class FileSender {
       if (piece.length === 0) throw new NetworkError('EIO', 'Records were removed while they were sent');
       at += piece.length;
       this.#queuedBytes -= piece.length;
-      await this.#flush([piece]);
+      await this.#flush(piece);
     }
     if (!this.#socket.destroyed) await this.#send(range, at);
   }
 
   /** Writes to the socket, and waits until the system has everything. */
-  async #flush(chunks: readonly Uint8Array[]): Promise<void> {
+  async #flush(bytes: Uint8Array): Promise<void> {
     if (this.#socket.destroyed) return;
     await new Promise<void>(resolve => {
       const done = (): void => {
@@ -142,7 +138,7 @@ export class FileSender {
         resolve();
       };
       this.#socket.once('close', done);
-      this.#write(chunks, done);
+      this.#socket.write(bytes, done);
       if (this.#socket.writableLength === 0) done();
     });
   }

@@ -103,28 +103,23 @@ export class NodeConnection implements Connection {
   write(chunks: readonly (Uint8Array | FileRange)[]): void {
     // The owner of a broken connection is about to be told.
     if (this.#state !== 'open' || !this.#socket.writable) return;
-    if (this.#files?.isBusy !== true && isInMemory(chunks)) this.#writeBytes(chunks, this.#flushed);
+    if (this.#files?.isBusy !== true && isInMemory(chunks)) this.#writeBytes(chunks);
     else {
-      this.#files ??= new FileSender(
-        this.#socket,
-        (bytes, flushed = this.#flushed) => this.#writeBytes(bytes, flushed),
-        this.#flushed,
-      );
+      this.#files ??= new FileSender(this.#socket, bytes => this.#writeBytes(bytes), this.#flushed);
       this.#files.add(chunks);
     }
     if (this.unsentBytes > 0) this.#hasUnsentBytes = true;
   }
 
-  /** @param flushed called when the system has taken the bytes, unless it takes all at once */
-  #writeBytes(chunks: readonly Uint8Array[], flushed: () => void): void {
+  #writeBytes(chunks: readonly Uint8Array[]): void {
     const merged = mergeSmallChunks(chunks);
     const rest = after(merged, this.#writeAtOnce(merged));
     const socket = this.#socket;
-    if (rest.length === 1) socket.write(rest[0]!, flushed);
+    if (rest.length === 1) socket.write(rest[0]!, this.#flushed);
     else if (rest.length > 1) {
       socket.cork();
       for (const chunk of rest.slice(0, -1)) socket.write(chunk);
-      socket.write(rest.at(-1)!, flushed);
+      socket.write(rest.at(-1)!, this.#flushed);
       socket.uncork();
     }
   }

@@ -1,6 +1,9 @@
 import { DiskError, type FileRange } from '../model/ports.ts';
 import type { Descriptor } from './descriptor.ts';
-import { sendFile } from './system_calls.ts';
+import { isCached, sendFile, sendFileNow } from './system_calls.ts';
+
+/** The system keeps what was just read in its cache for at least this long. */
+const STAYS_CACHED_MS = 100;
 
 export interface FileRangeOptions {
   readonly descriptor: Descriptor;
@@ -14,6 +17,8 @@ export interface FileRangeOptions {
 /** A part of an open file that the system can send. */
 export class NodeFileRange implements FileRange {
   readonly #options: FileRangeOptions;
+  /** When the system's cache was last seen to have the rest of the range. */
+  #cachedMs = -Infinity;
 
   constructor(options: FileRangeOptions) {
     this.#options = options;
@@ -28,17 +33,26 @@ export class NodeFileRange implements FileRange {
     this.#options.descriptor.end();
   }
 
-  /** Sends the bytes from `start` on, as {@link sendFile} does. */
+  /** Sends the bytes from `start` on, as {@link sendFile} does; at once if they are in the system's cache. */
   sendTo(socket: Descriptor, start: number): number | Promise<number> {
     const { descriptor, position, length } = this.#options;
-    const sent = sendFile(socket.number, descriptor.number, position + start, length - start);
-    if (typeof sent === 'number') return sent;
+    const from = position + start;
+    const count = length - start;
+    if (this.#isCached(from, count)) return sendFileNow(socket.number, descriptor.number, from, count);
     socket.begin();
     descriptor.begin();
-    return sent.finally(() => {
+    return sendFile(socket.number, descriptor.number, from, count).finally(() => {
       descriptor.end();
       socket.end();
     });
+  }
+
+  #isCached(position: number, length: number): boolean {
+    const nowMs = performance.now();
+    if (nowMs - this.#cachedMs < STAYS_CACHED_MS) return true;
+    if (!isCached(this.#options.descriptor.number, position, length)) return false;
+    this.#cachedMs = nowMs;
+    return true;
   }
 
   /**

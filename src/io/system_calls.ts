@@ -85,7 +85,8 @@ export function readCached(descriptor: number, position: number, length: number)
   return bytes;
 }
 
-function isCached(descriptor: number, position: number, length: number): boolean {
+/** Whether the system's cache has a part of a file. */
+export function isCached(descriptor: number, position: number, length: number): boolean {
   const last = position + length - 1;
   for (let at = position; at < last; at += READ_AHEAD_BYTES) {
     if (readNoWait(descriptor, at, 1) < 1) return false;
@@ -94,19 +95,17 @@ function isCached(descriptor: number, position: number, length: number): boolean
 }
 
 /**
- * Lets the system send a part of a file on a socket: at once if it has the bytes in its cache, or else on the thread
- * pool. Both descriptors must stay open until then.
+ * Lets the system send a part of a file on a socket. It waits for the disk unless its cache has the part.
  * @returns the number of bytes that the socket took: 0 at the end of the file, and -1 if it takes none now, or after an
  *   error
  */
-export function sendFile(
-  socket: number,
-  file: number,
-  position: number,
-  length: number,
-): number | Promise<number> {
+export function sendFileNow(socket: number, file: number, position: number, length: number): number {
+  return calls!.sendfile(socket, file, [position], length);
+}
+
+/** As {@link sendFileNow}, but on the thread pool. Both descriptors must stay open until the end. */
+export function sendFile(socket: number, file: number, position: number, length: number): Promise<number> {
   const { sendfile, fadvise } = calls!;
-  if (isCached(file, position, length)) return sendfile(socket, file, [position], length);
   fadvise(file, 0, 0, POSIX_FADV_SEQUENTIAL);
   return new Promise((resolve, reject) => {
     sendfile.async(socket, file, [position], length, (error, sent) => {
