@@ -127,7 +127,7 @@ export function resolveBrokerSettings(properties: Properties, hostname: string):
     ...checkRoles(values, named, resolved),
     ...checkBrokerRules(values, named, resolved),
   ].filter(problem => !problem.keys.some(key => wrong.has(key)));
-  const settings: Record<string, unknown> = { ...resolved };
+  const settings: Record<string, unknown> = Object.assign(Object.create(null), resolved);
   for (const [name, typedName] of TYPED_NAMES) settings[typedName] = values[name];
   return {
     // V8 keeps an object that got its fields one by one as a hash table, but not its copy.

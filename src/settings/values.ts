@@ -26,7 +26,8 @@ export function readValues<T extends Table>(
   properties: Properties,
   derived: Properties = new Map(),
 ): ReadValues<T> {
-  const values: Record<string, unknown> = {};
+  // V8 would make a new hidden class for each field of a plain object.
+  const values: Record<string, unknown> = Object.create(null);
   const problems: Problem[] = [];
   for (const setting of Object.values(table)) {
     const text = properties.get(setting.name);
