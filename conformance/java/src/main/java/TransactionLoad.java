@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -29,7 +30,12 @@ public final class TransactionLoad {
         String topic = args[1];
         int partitions = Integer.parseInt(args[2]);
         int each = Integer.parseInt(args[3]) / PRODUCERS;
-        var threads = Executors.newFixedThreadPool(PRODUCERS + 1);
+        var threads = Executors.newFixedThreadPool(PRODUCERS, work -> {
+            var thread = new Thread(work);
+            // The program ends if the main thread fails.
+            thread.setDaemon(true);
+            return thread;
+        });
         try (var consumer = new KafkaConsumer<>(Map.<String, Object>of("bootstrap.servers", bootstrap,
             "isolation.level", "read_committed"), new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             var all = consumer.partitionsFor(topic).stream()
@@ -41,14 +47,13 @@ public final class TransactionLoad {
             List<Callable<Long>> work = Collections.nCopies(PRODUCERS, null).stream()
                 .<Callable<Long>>map(any -> () -> produce(bootstrap, topic, partitions, each)).toList();
             var finished = work.stream().map(threads::submit).toList();
-            var latencies = read(consumer, each * PRODUCERS * RECORDS);
+            var latencies = read(consumer, each * PRODUCERS * RECORDS, finished);
             long ended = started;
             for (var thread : finished) ended = Math.max(ended, thread.get());
             Collections.sort(latencies);
             System.out.printf("%.1f transactions/s, p50 %.2f ms, p99 %.2f ms%n", each * PRODUCERS / ((ended - started) / 1e9),
                 latencies.get(latencies.size() / 2) / 1e6, latencies.get(latencies.size() * 99 / 100) / 1e6);
         }
-        threads.shutdown();
     }
 
     /** Returns when the last transaction was committed. */
@@ -63,6 +68,8 @@ public final class TransactionLoad {
                 for (int index = 0; index < RECORDS; index++) {
                     producer.send(new ProducerRecord<>(topic, index % partitions, null, value));
                 }
+                // Without this, a sender thread that gets no CPU for a moment may send the commit before the records.
+                producer.flush();
                 producer.commitTransaction();
             }
             return System.nanoTime();
@@ -70,7 +77,7 @@ public final class TransactionLoad {
     }
 
     /** Returns the nanoseconds from each transaction's beginning to each of its records. */
-    private static List<Long> read(KafkaConsumer<byte[], byte[]> consumer, int records) {
+    private static List<Long> read(KafkaConsumer<byte[], byte[]> consumer, int records, List<Future<Long>> producers) throws Exception {
         var latencies = new ArrayList<Long>(records);
         long last = System.nanoTime();
         while (latencies.size() < records) {
@@ -78,6 +85,8 @@ public final class TransactionLoad {
                 last = System.nanoTime();
                 latencies.add(last - ByteBuffer.wrap(record.value()).getLong());
             }
+            // Throws the error of a producer that has failed.
+            for (var producer : producers) if (producer.isDone()) producer.get();
             if (System.nanoTime() - last > PATIENCE_SECONDS * 1_000_000_000L) {
                 throw new IllegalStateException("only " + latencies.size() + " of " + records + " records came");
             }
