@@ -3,7 +3,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { asProducerEpoch, NO_PRODUCER_ID, type ProducerId } from '../model/ids.ts';
 import { fenced, NEEDS_PRODUCER_ID, type ProducerIdAndEpoch } from './producer_start.ts';
-import { isExhausted, LAST_CLIENT_EPOCH, NO_PARTITIONS, type Transaction } from './transaction.ts';
+import { isEnding, isExhausted, LAST_CLIENT_EPOCH, NO_PARTITIONS, type Transaction } from './transaction.ts';
 
 export interface EndRequest extends ProducerIdAndEpoch {
   readonly isCommit: boolean;
@@ -46,6 +46,7 @@ function decideEndV1(present: Transaction, request: EndRequest): EndDecision {
 }
 
 function decideEndV2(present: Transaction, request: EndRequest): EndDecision {
+  if (isEndingBefore(present, request)) return stillEnding(present);
   const { producerEpoch, producerId, state } = present;
   // After the last epoch of a producer id the transactional id gets a new one, with epoch 0.
   const isRetryOfLast =
@@ -130,6 +131,13 @@ export function nextIdentity({ nextProducerId, producerEpoch, producerId }: Tran
   return nextProducerId === NO_PRODUCER_ID
     ? { producerId, producerEpoch }
     : { producerId: nextProducerId, producerEpoch: asProducerEpoch(0) };
+}
+
+/** Whether the producer has gone on to its next transaction while the last one still lacks markers. */
+export function isEndingBefore(present: Transaction, producer: ProducerIdAndEpoch): boolean {
+  if (!isEnding(present)) return false;
+  const { producerEpoch, producerId } = nextIdentity(present);
+  return producer.producerId === producerId && producer.producerEpoch === producerEpoch;
 }
 
 export function wrongProducer(present: Transaction, { producerId }: ProducerIdAndEpoch): Failure {

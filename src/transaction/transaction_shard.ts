@@ -32,6 +32,7 @@ import {
   completeEnd,
   decideEnd,
   type EndRequest,
+  isEndingBefore,
   nextIdentity,
   stillEnding,
   wrongProducer,
@@ -145,6 +146,7 @@ export class TransactionShard implements CoordinatorShard {
     const present = this.#transactions.get(id);
     const lastEpoch = this.#lastEpochOf(id, present);
     if (present !== undefined) {
+      if (request.known !== undefined && isEndingBefore(present, request.known)) return stillEnding(present);
       const refused = checkIdentity(request.known, present);
       if (refused !== undefined) return refused;
       if (isEnding(present)) return stillEnding(present);
@@ -220,6 +222,7 @@ export class TransactionShard implements CoordinatorShard {
   #check(id: string, producer: ProducerIdAndEpoch): Transaction | Failure {
     const present = this.#transactions.get(id);
     if (present === undefined) return unknownId(id);
+    if (isEndingBefore(present, producer)) return stillEnding(present);
     if (present.producerId !== producer.producerId) return wrongProducer(present, producer);
     if (present.producerEpoch !== producer.producerEpoch) return fenced(producer, present);
     return present;

@@ -3,7 +3,13 @@ import { test } from 'node:test';
 import type { WriteTxnMarkersRequest } from '../../src/messages/27_write_txn_markers.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
-import { asLeaderEpoch, asNodeId, asPartitionIndex, asProducerId } from '../../src/model/ids.ts';
+import {
+  asLeaderEpoch,
+  asNodeId,
+  asPartitionIndex,
+  asProducerEpoch,
+  asProducerId,
+} from '../../src/model/ids.ts';
 import type { PeerSender } from '../../src/peers/peer_sender.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
@@ -29,6 +35,7 @@ class World {
   /** The partitions whose leaders write markers. */
   readonly writable = new Set<number>();
   readonly coordinator: TransactionCoordinator;
+  #nextProducerId = 7n;
 
   constructor() {
     const { clock } = this;
@@ -41,7 +48,7 @@ class World {
       settings: () => SETTINGS,
       partitionCount: () => 1,
       feature: () => 2,
-      newProducerId: async () => asProducerId(7n),
+      newProducerId: async () => asProducerId(this.#nextProducerId++),
       markers: new MarkerSender({
         cluster: {
           leader: (_topic, partition) => asNodeId(partition),
@@ -169,4 +176,41 @@ test('a closed coordinator stops trying to complete transactions', async () => {
   world.coordinator.close();
   await world.time.advance(5_000);
   assert.equal(world.time.pendingCount, 0);
+});
+
+test('a producer that aborts an empty transaction while its last one lacks markers is not fenced', async () => {
+  const world = new World();
+  const { coordinator, time } = world;
+  const next = await time.run(coordinator.end(ID, { ...(await world.begin()), isCommit: true }, 'v2'));
+  assert.ok(!failed(next));
+  const abort = () => time.run(coordinator.end(ID, { ...next, isCommit: false }, 'v2'));
+  assert.equal(((await abort()) as Failure).code, Errors.CONCURRENT_TRANSACTIONS);
+  world.writable.add(0).add(1).add(2);
+  await time.advance(1_000);
+  assert.deepEqual(await abort(), { producerId: 7n, producerEpoch: 2 });
+});
+
+test('a producer goes on with its new id after the last epoch, also while markers are missing', async () => {
+  const world = new World();
+  const { coordinator, time } = world;
+  const partitions = new Map([['orders', new Set([0])]]);
+  await time.advance(1);
+  for (let epoch = 0; epoch < 32_766; epoch++)
+    await coordinator.start(ID, { timeoutMs: 60_000, known: undefined });
+  const last = await world.begin();
+  assert.deepEqual(last, { producerId: 7n, producerEpoch: asProducerEpoch(32_766) });
+  const next = await time.run(coordinator.end(ID, { ...last, isCommit: true }, 'v2'));
+  assert.ok(!failed(next));
+  assert.deepEqual(next, { producerId: 8n, producerEpoch: 0 });
+  const refusals = await time.run(
+    Promise.all([
+      coordinator.end(ID, { ...next, isCommit: false }, 'v2'),
+      coordinator.add(ID, next, partitions, 'v2'),
+      coordinator.start(ID, { timeoutMs: 60_000, known: next }),
+    ]),
+  );
+  for (const refusal of refusals) assert.equal((refusal as Failure).code, Errors.CONCURRENT_TRANSACTIONS);
+  world.writable.add(0).add(1).add(2);
+  await time.advance(1_000);
+  assert.equal(await time.run(coordinator.add(ID, next, partitions, 'v2')), undefined);
 });

@@ -50,8 +50,18 @@ const V2: Readonly<
 > = {
   Empty: ['INVALID_TXN_STATE', 'end', 'PRODUCER_FENCED', 'PRODUCER_FENCED'],
   Ongoing: ['end', 'end', 'PRODUCER_FENCED', 'PRODUCER_FENCED'],
-  PrepareCommit: ['PRODUCER_FENCED', 'PRODUCER_FENCED', 'CONCURRENT_TRANSACTIONS', 'INVALID_TXN_STATE'],
-  PrepareAbort: ['PRODUCER_FENCED', 'PRODUCER_FENCED', 'INVALID_TXN_STATE', 'CONCURRENT_TRANSACTIONS'],
+  PrepareCommit: [
+    'CONCURRENT_TRANSACTIONS',
+    'CONCURRENT_TRANSACTIONS',
+    'CONCURRENT_TRANSACTIONS',
+    'INVALID_TXN_STATE',
+  ],
+  PrepareAbort: [
+    'CONCURRENT_TRANSACTIONS',
+    'CONCURRENT_TRANSACTIONS',
+    'INVALID_TXN_STATE',
+    'CONCURRENT_TRANSACTIONS',
+  ],
   CompleteCommit: ['INVALID_TXN_STATE', 'end', 'ended', 'INVALID_TXN_STATE'],
   CompleteAbort: ['INVALID_TXN_STATE', 'end', 'INVALID_TXN_STATE', 'ended'],
 };
@@ -75,6 +85,10 @@ describe('EndTxn gets the same answers as in Kafka', () => {
       assert.deepEqual(
         [answer(true), answer(false), answer(true, EPOCH - 1), answer(false, EPOCH - 1)],
         answers,
+      );
+      assert.deepEqual(
+        [answer(false, EPOCH - 2), answer(false, EPOCH + 1)],
+        ['PRODUCER_FENCED', 'PRODUCER_FENCED'],
       );
     });
   }

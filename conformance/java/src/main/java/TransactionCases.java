@@ -1,6 +1,7 @@
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ final class TransactionCases {
     private static final int PARTITIONS = 3;
     /** How many records a program has to copy from each partition. */
     private static final int EACH = 40;
+    private static final int HASTY_ROUNDS = 10;
     private static final String COMMITTED = "read_committed";
     private static final String UNCOMMITTED = "read_uncommitted";
 
@@ -94,6 +96,24 @@ final class TransactionCases {
         }
         Scenario.until("the last transaction is seen", () ->
             read(scenario, topic, PARTITIONS, COMMITTED).equals(everywhere(PARTITIONS, "first", "second", "open")));
+        abortAtOnce(scenario);
+    }
+
+    /** Aborts transactions before their records are sent, while the markers of the one before are being written. */
+    private static void abortAtOnce(Scenario scenario) throws Exception {
+        var topic = scenario.name("hasty");
+        Clients.createTopic(scenario, topic, 1);
+        try (var producer = start(scenario, "linger.ms", "10000")) {
+            for (int round = 0; round < HASTY_ROUNDS; round++) {
+                begin(producer, topic, 1, "kept");
+                producer.commitTransaction();
+                producer.beginTransaction();
+                producer.send(new ProducerRecord<>(topic, 0, null, Row.bytes("never sent")));
+                producer.abortTransaction();
+            }
+        }
+        Scenario.until("the committed records are seen alone", () ->
+            read(scenario, topic, 1, COMMITTED).equals(Map.of(0, Collections.nCopies(HASTY_ROUNDS, "kept"))));
     }
 
     private static void fencing(Scenario scenario) throws Exception {
