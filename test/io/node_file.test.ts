@@ -181,7 +181,9 @@ test('a part of a file leaves the page cache, and can still be read', async t =>
   file.close();
   assert.equal(descriptorsOf(file.path), 2, 'the file stays open for the call');
   await until(() => descriptorsOf(file.path) === 1, { what: 'the end of the call' });
-  assert.equal(readCached(descriptor, 0, 1), undefined);
   assert.equal(readCached(descriptor, partBytes, 1)?.toString(), 'b');
+  // The blocks are counted, since a look into the cache starts to fill it, and may find what it has just loaded.
+  const blocksBefore = process.resourceUsage().fsRead;
   assert.ok(fs.readFileSync(file.path).subarray(0, partBytes).equals(Buffer.alloc(partBytes, 'a')));
+  assert.ok(process.resourceUsage().fsRead > blocksBefore, 'the part comes from the disk');
 });
