@@ -348,7 +348,9 @@ function partitionResponse(
   services: BrokerServices,
 ): PartitionResponse {
   const { want, failure, highWatermark, lastStableOffset, logStartOffset, chunks, range } = fetched;
-  const response: PartitionResponse = {
+  const hasMoved = failure !== undefined && isLeadershipError(failure.code);
+  const name = hasMoved ? topicNameOf(want.topic, want.topicId, services) : undefined;
+  return {
     partitionIndex: want.index,
     errorCode: failure?.code ?? Errors.NONE,
     highWatermark,
@@ -358,8 +360,6 @@ function partitionResponse(
     records: range === undefined ? chunks : [range],
     divergingEpoch: fetched.divergingEpoch,
     preferredReadReplica: fetched.preferredReplica ?? NO_PREFERENCE,
+    currentLeader: name === undefined || failed(name) ? undefined : leaders.of(name, want.index),
   };
-  if (failure === undefined || !isLeadershipError(failure.code)) return response;
-  const name = topicNameOf(want.topic, want.topicId, services);
-  return { ...response, currentLeader: failed(name) ? undefined : leaders.of(name, want.index) };
 }

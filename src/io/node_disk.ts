@@ -42,9 +42,9 @@ export class NodeDisk implements Disk {
     return withDiskErrors('open', path, () => {
       const descriptor = fs.openSync(path, FLAGS[mode]);
       const shared = { descriptor, syncTimes: this.syncTimes, buffers: this.#buffers };
-      if (mode === 'create-new') return new NodeFile(path, { ...shared, sizeBytes: 0 });
+      if (mode === 'create-new') return new NodeFile(path, { sizeBytes: 0, ...shared });
       const stats = fs.fstatSync(descriptor);
-      if (!stats.isDirectory()) return new NodeFile(path, { ...shared, sizeBytes: stats.size });
+      if (!stats.isDirectory()) return new NodeFile(path, { sizeBytes: stats.size, ...shared });
       fs.closeSync(descriptor);
       throw new DiskError('EISDIR', path, `Cannot open ${path}: EISDIR: it is a directory`);
     });

@@ -77,11 +77,13 @@ export class PartitionLog {
    * @returns KAFKA_STORAGE_ERROR if the disk fails; INCONSISTENT_TOPIC_ID
    */
   static async open(services: LogServices, options: OpenLogOptions): Promise<PartitionLog | Failure> {
-    const { disk, clock } = services;
+    const { disk, clock, files, indexCache } = services;
     const { directory } = options;
     let core: LogCore | undefined;
     const environment: SegmentEnvironment = {
-      ...services,
+      disk,
+      files,
+      indexCache,
       logger: new PartitionLogger(services.logger, `${options.topic}-${options.partition}`),
       directory,
       indexIntervalBytes: () => (core?.config ?? options.config).indexIntervalBytes,
@@ -93,8 +95,15 @@ export class PartitionLog {
       if (isNew) disk.makeDirectory(directory);
       const topicId = findTopicId(disk, directory, options.topicId);
       if (failed(topicId)) return topicId;
-      const producerIdExpirationMs = options.producerIdExpirationMs();
-      const loaded = await loadLog(environment, { ...options, producerIdExpirationMs, clock, isNew });
+      const loaded = await loadLog(environment, {
+        clock,
+        isNew,
+        isClean: options.isClean,
+        verifiedBytes: options.verifiedBytes,
+        recoveryPoint: options.recoveryPoint,
+        logStartOffset: options.logStartOffset,
+        producerIdExpirationMs: options.producerIdExpirationMs(),
+      });
       core = new LogCore(services, options, environment, loaded);
       if (topicId.isToBeWritten)
         core.persistence.writtenAt(writePartitionMetadata(disk, directory, topicId.id));

@@ -84,7 +84,7 @@ export function buildControlBatch(
   const inputs = records.map(
     (record): RecordInput => ({ timestamp, key: encodeKey(record.type), value: encodeValue(record) }),
   );
-  return buildBatch(inputs, { ...options, isControl: true });
+  return buildBatch(inputs, { isControl: true, ...options });
 }
 
 function encodeKey(type: ControlRecordType): Buffer {

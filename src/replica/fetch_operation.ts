@@ -354,7 +354,7 @@ export class FetchOperation implements AppendWatcher {
     if (read instanceof Promise) return this.#readSlowly(want, log, read);
     if (failed(read) || !isReadCommitted) return fetched(want, log, read);
     // Most partitions have nothing new, and a wait for each would cost a turn.
-    if (read.sizeBytes === 0) return { ...fetched(want, log, read), abortedTransactions: [] };
+    if (read.sizeBytes === 0) return { abortedTransactions: [], ...fetched(want, log, read) };
     return this.#readSlowly(want, log, read);
   }
 
@@ -390,7 +390,7 @@ export class FetchOperation implements AppendWatcher {
     const aborted =
       read.sizeBytes === 0 ? [] : await log.abortedTransactions(asOffset(want.fetchOffset), read.nextOffset);
     if (failed(aborted)) return fetched(want, log, aborted);
-    return { ...fetched(want, log, read), abortedTransactions: aborted };
+    return { abortedTransactions: aborted, ...fetched(want, log, read) };
   }
 }
 

@@ -236,10 +236,7 @@ export class Partition {
 
   #lead(epoch: LeaderEpoch, before: PartitionLeadership | undefined): void {
     this.#log!.beginLeaderEpoch(epoch);
-    this.#leadership = new PartitionLeadership(this.#state!, this.#moment(), {
-      ...this.#environment,
-      before,
-    });
+    this.#leadership = new PartitionLeadership(this.#state!, this.#moment(), this.#environment, before);
     this.#settleMinIsr();
     this.#advanceHighWatermark();
   }

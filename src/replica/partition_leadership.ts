@@ -61,9 +61,9 @@ export class PartitionLeadership {
   constructor(
     state: PartitionState,
     moment: LeaderMoment,
-    options: LeadershipOptions & { readonly before?: PartitionLeadership | undefined },
+    options: LeadershipOptions,
+    before?: PartitionLeadership,
   ) {
-    const { before } = options;
     this.#options = options;
     this.#state = state;
     this.epochStartOffset = moment.log.endOffset;

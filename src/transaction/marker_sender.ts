@@ -109,7 +109,7 @@ export class MarkerSender {
     for (const [topic, partitions] of task.transaction.partitions) {
       for (const partition of partitions) missing.set(`${topic}-${partition}`, { topic, partition });
     }
-    const running = { ...task, missing };
+    const running = { missing, ...task };
     this.#tasks.set(task.id, running);
     this.#enqueue(running, [...missing.keys()]);
     this.#finish(running);

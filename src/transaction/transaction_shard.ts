@@ -256,7 +256,7 @@ export class TransactionShard implements CoordinatorShard {
     present: Transaction,
     options: Omit<Parameters<typeof beginEnd>[1], 'nowMs'>,
   ): Decided<ProducerIdAndEpoch> {
-    const next = beginEnd(present, { ...options, nowMs: this.#options.clock.nowMs() });
+    const next = beginEnd(present, { nowMs: this.#options.clock.nowMs(), ...options });
     if (next === NEEDS_PRODUCER_ID) return next;
     const identity = nextIdentity(next);
     this.#noteLastEpoch(id, identity, options.protocol === 'v2' ? present.producerEpoch : undefined);

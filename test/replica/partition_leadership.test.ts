@@ -343,8 +343,8 @@ test('a leader that continues in a new epoch keeps the progress of its followers
       nodeId: asNodeId(1),
       cluster: world.cluster,
       maxLagMs: () => MAX_LAG_MS,
-      before: world.leadership,
     },
+    world.leadership,
   );
   assert.deepEqual(
     next.followers.map(({ id, endOffset }) => [id, endOffset]),

@@ -111,7 +111,6 @@ export class LogOpener {
       if (failure !== undefined) return failure;
     }
     const log = await this.#load(directory, {
-      ...offsets.of(name),
       directory: directory.pathOf(name),
       topic: partition.topic,
       partition: partition.index,
@@ -119,6 +118,7 @@ export class LogOpener {
       config,
       isClean: directory.wasCleanShutdown && !isNew,
       verifiedBytes: this.#verifiedBytes(directory),
+      ...offsets.of(name),
     });
     if (failed(log)) return log;
     if (directory.wasCleanShutdown && log.recoveryReport.reason !== undefined)
@@ -165,7 +165,7 @@ export class LogOpener {
   ): Promise<PartitionLog | Failure> {
     const owner = new OwnerOfLog(directory, name, this.#hooks);
     const producerIdExpirationMs = this.#producerIdExpirationMs;
-    const log = await PartitionLog.open(services, { ...options, producerIdExpirationMs, owner });
+    const log = await PartitionLog.open(services, { producerIdExpirationMs, owner, ...options });
     const problem = owner.opened();
     if (!failed(log)) {
       if (problem !== undefined) directory.fail(problem);
