@@ -2,6 +2,8 @@
  * npm run bench [-- OPTIONS]: what a node or three cost under load, on their own or beside Apache Kafka in the same
  * run: every phase is run against each of them in turn, so that both see the same machine.
  */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -40,6 +42,7 @@ const USAGE = `npm run bench [-- OPTIONS]
   --transactions    transactions of 100 records over three partitions, instead of large amounts (needs Java)
   --groups          members of consumer groups that join, leave, die and wait, instead of large amounts
   --crash N         a node is killed and starts again with --mb in N partitions, instead of a load
+  --start           starts in an empty folder beside \`node -e 0\`, instead of a load; takes many --runs
   --tls             clients connect with TLS (not with --transactions)
   --quick           one run of 100 MB a phase
   --only TEXT       phases whose name contains it, or one of several --only; the topic is made and filled all the same
@@ -63,6 +66,7 @@ function readOptions() {
         transactions: { type: 'boolean', default: false },
         groups: { type: 'boolean', default: false },
         crash: { type: 'string' },
+        start: { type: 'boolean', default: false },
         tls: { type: 'boolean', default: false },
         quick: { type: 'boolean', default: false },
         only: { type: 'string', multiple: true },
@@ -160,6 +164,8 @@ async function benchOnce(
   const clusters: BenchCluster[] = [];
   const topic = `bench-${run}`;
   try {
+    if (options.start)
+      report.note(engines[0]!.name, { what: '`node -e 0`', unit: 'ms' }, await timeBareNode());
     for (const engine of engines) {
       progress(
         `run ${run} of ${runs}: ${engine.name} starts ${nodeCount === 1 ? 'a node' : `${nodeCount} nodes`}`,
@@ -172,7 +178,7 @@ async function benchOnce(
       });
       clusters.push(cluster);
       const { readySeconds, formatSeconds } = cluster.startTimes;
-      report.note(engine.name, { what: 'ready after the command', unit: 's' }, readySeconds);
+      report.note(engine.name, { what: 'ready after the command', unit: 'ms' }, 1e3 * readySeconds);
       if (engines.length > 1)
         report.note(engine.name, { what: 'formatting before it', unit: 's' }, formatSeconds);
       await makeTopic(cluster, topic);
@@ -195,7 +201,15 @@ async function benchOnce(
   }
 }
 
+/** @returns the milliseconds that Node.js takes to start and end without a program */
+async function timeBareNode(): Promise<number> {
+  const startedMs = performance.now();
+  await once(spawn(process.execPath, ['-e', '0'], { stdio: 'ignore' }), 'exit');
+  return performance.now() - startedMs;
+}
+
 function makeAllPhases(load: Load): Phase[] {
+  if (options.start) return [];
   if (options.wide) return makeWidePhases(wholeNumber('partitions', options.partitions, 1));
   if (options.groups) return makeGroupPhases();
   if (options.crash !== undefined)

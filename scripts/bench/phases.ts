@@ -1,8 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchCluster } from './bench_cluster.ts';
-import type { Load, LoadTarget, ProducePlan } from './load.ts';
+import { JavaLoad } from './java_load.ts';
+import type { Load, LoadTarget, ProducePlan, Throughput } from './load.ts';
 import { createTopic, deleteTopic, untilLeadersAnswer } from './own_client.ts';
 import { OwnLoad } from './own_load.ts';
+import { endedProgramsSeconds } from './process_cost.ts';
 import { quantile } from './report.ts';
 
 /** Something that was measured: what, of which unit, and whether less is better. */
@@ -37,10 +39,7 @@ export function makePhases({ load, megabytes }: PhaseOptions): Phase[] {
     name,
     async run(target, cluster, note) {
       const records = Math.ceil((megabytes * MIB) / plan.recordBytes);
-      const before = cluster.cost();
-      const { megabytesPerSecond } = await load.produce(target, { ...plan, records });
-      noteCost({ name, cluster, note, megabytes }, before.cpuSeconds);
-      note({ what: `${name}: rate`, unit: 'MB/s' }, megabytesPerSecond);
+      await measure({ name, cluster, load, note }, () => load.produce(target, { ...plan, records }));
       producedRecords.set(cluster, producedRecords.get(cluster)! + records);
     },
   });
@@ -48,10 +47,7 @@ export function makePhases({ load, megabytes }: PhaseOptions): Phase[] {
     name,
     async run(target, cluster, note) {
       if (isFromDisk) cluster.dropFileCache();
-      const before = cluster.cost();
-      const read = await load.consume(target, producedRecords.get(cluster)!);
-      noteCost({ name, cluster, note, megabytes: read.megabytes }, before.cpuSeconds);
-      note({ what: `${name}: rate`, unit: 'MB/s' }, read.megabytesPerSecond);
+      await measure({ name, cluster, load, note }, () => load.consume(target, producedRecords.get(cluster)!));
     },
   });
   const warmUp: Phase = {
@@ -126,11 +122,10 @@ function cached(load: Load, megabytes: number): Phase {
     async run({ bootstrap, topic }, cluster, note) {
       const target = { bootstrap, topic: `${topic}-cached` };
       await makeTopic(cluster, target.topic, cachingOf(cluster));
-      const before = cluster.cost();
       const records = Math.ceil((megabytes * MIB) / 1000);
-      const { megabytesPerSecond } = await load.produce(target, { acks: 'all', records, recordBytes: 1000 });
-      noteCost({ name, cluster, note, megabytes }, before.cpuSeconds);
-      note({ what: `${name}: rate`, unit: 'MB/s' }, megabytesPerSecond);
+      await measure({ name, cluster, load, note }, () =>
+        load.produce(target, { acks: 'all', records, recordBytes: 1000 }),
+      );
       await deleteTopic(bootstrap[0]!, target.topic);
     },
   };
@@ -147,14 +142,32 @@ export async function makeTopic(
   await createTopic(bootstrap, name, { partitions: PARTITIONS, replicationFactor, configs: kept });
 }
 
-interface Costing {
+interface Measuring {
   readonly name: string;
   readonly cluster: BenchCluster;
+  readonly load: Load;
   readonly note: Note;
-  readonly megabytes: number;
 }
 
-function noteCost({ name, cluster, note, megabytes }: Costing, before: number): void {
-  const used = cluster.cost().cpuSeconds - before;
-  note({ what: `${name}: brokers' CPU`, unit: 'CPU s/GB' }, used / (megabytes / 1024));
+/**
+ * Notes the rate of a load and its CPU time. Two figures show how much faster code in a broker could gain: the kernel's
+ * part of the brokers' time, and the time of a client that runs as a program on the same cores.
+ */
+async function measure(
+  { name, cluster, load, note }: Measuring,
+  work: () => Promise<Throughput>,
+): Promise<void> {
+  const before = cluster.cost();
+  const programsBefore = endedProgramsSeconds();
+  const { megabytes, megabytesPerSecond } = await work();
+  const programsSeconds = endedProgramsSeconds() - programsBefore;
+  const after = cluster.cost();
+  const noteSeconds = (whose: string, seconds: number): void =>
+    note({ what: `${name}: ${whose}`, unit: 'CPU s/GB' }, seconds / (megabytes / 1024));
+  noteSeconds("brokers' CPU", after.cpuSeconds - before.cpuSeconds);
+  if (process.platform === 'linux') {
+    noteSeconds("brokers' CPU in the kernel", after.kernelSeconds - before.kernelSeconds);
+    if (load instanceof JavaLoad) noteSeconds("client's CPU", programsSeconds);
+  }
+  note({ what: `${name}: rate`, unit: 'MB/s' }, megabytesPerSecond);
 }

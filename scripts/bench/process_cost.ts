@@ -4,6 +4,8 @@ import fs from 'node:fs';
 /** The cost of processes, with all that they started. */
 export interface ProcessCost {
   readonly cpuSeconds: number;
+  /** The part of `cpuSeconds` in the system's kernel. Only Linux tells it: 0 elsewhere. */
+  readonly kernelSeconds: number;
   readonly residentMb: number;
 }
 
@@ -22,29 +24,45 @@ export function costOf(pids: readonly number[]): ProcessCost {
     for (const { pid, parent } of rows) if (wanted.has(parent)) wanted.add(pid);
   }
   let cpuSeconds = 0;
+  let kernelSeconds = 0;
   let residentMb = 0;
   for (const row of rows) {
     if (!wanted.has(row.pid)) continue;
     cpuSeconds += row.cpuSeconds;
+    kernelSeconds += row.kernelSeconds;
     residentMb += row.residentMb;
   }
-  return { cpuSeconds, residentMb };
+  return { cpuSeconds, kernelSeconds, residentMb };
+}
+
+/** CPU seconds of the programs that this process has started and that have ended. Only Linux tells them: 0 elsewhere. */
+export function endedProgramsSeconds(): number {
+  if (process.platform !== 'linux') return 0;
+  const fields = statOf('self');
+  return (Number(fields[13]) + Number(fields[14])) / systemValue('CLK_TCK');
+}
+
+const systemValue = (name: string): number => Number(execFileSync('getconf', [name], { encoding: 'utf8' }));
+
+/** The fields after the name of the program, which is in brackets and may hold anything. */
+function statOf(pid: string): string[] {
+  const stat = fs.readFileSync(`/proc/${pid}/stat`, 'utf8');
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
 function rowsOfLinux(): ProcessRow[] {
-  const ticks = Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }));
-  const pageBytes = Number(execFileSync('getconf', ['PAGESIZE'], { encoding: 'utf8' }));
+  const ticks = systemValue('CLK_TCK');
+  const pageBytes = systemValue('PAGESIZE');
   const rows: ProcessRow[] = [];
   for (const name of fs.readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;
     try {
-      const stat = fs.readFileSync(`/proc/${name}/stat`, 'utf8');
-      // The name of the program, in brackets, may hold anything.
-      const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+      const fields = statOf(name);
       rows.push({
         pid: Number(name),
         parent: Number(fields[1]),
         cpuSeconds: (Number(fields[11]) + Number(fields[12])) / ticks,
+        kernelSeconds: Number(fields[12]) / ticks,
         residentMb: (Number(fields[21]) * pageBytes) / 2 ** 20,
       });
     } catch {
@@ -84,6 +102,12 @@ function rowsOfPs(): ProcessRow[] {
         .replace('-', ':')
         .split(':')
         .reduce((sum, part) => sum * 60 + Number(part), 0);
-      return { pid: Number(pid), parent: Number(parent), cpuSeconds, residentMb: Number(rss) / 1024 };
+      return {
+        pid: Number(pid),
+        parent: Number(parent),
+        cpuSeconds,
+        kernelSeconds: 0,
+        residentMb: Number(rss) / 1024,
+      };
     });
 }

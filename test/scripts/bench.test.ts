@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { costOf } from '../../scripts/bench/process_cost.ts';
+import { costOf, endedProgramsSeconds } from '../../scripts/bench/process_cost.ts';
 import { median, Report } from '../../scripts/bench/report.ts';
 
 test('medians of any number of runs', () => {
@@ -37,5 +38,16 @@ test('what processes have used', { skip: canTell ? false : 'neither /proc nor ps
   assert.ok(before.residentMb > 10 && before.residentMb < 10_000, `${before.residentMb} MB`);
   while (process.cpuUsage().user / 1e6 < before.cpuSeconds + 0.05);
   assert.ok(costOf([process.pid]).cpuSeconds >= before.cpuSeconds);
-  assert.deepEqual(costOf([2 ** 30]), { cpuSeconds: 0, residentMb: 0 });
+  assert.deepEqual(costOf([2 ** 30]), { cpuSeconds: 0, kernelSeconds: 0, residentMb: 0 });
+});
+
+test('time in the kernel, and of programs that have ended', { skip: process.platform !== 'linux' }, () => {
+  const before = endedProgramsSeconds();
+  execFileSync(process.execPath, ['-e', 'while (process.cpuUsage().user < 200_000);']);
+  assert.ok(endedProgramsSeconds() - before >= 0.18);
+
+  const { kernelSeconds } = costOf([process.pid]);
+  while (process.cpuUsage().system / 1e6 < kernelSeconds + 0.05);
+  const after = costOf([process.pid]);
+  assert.ok(after.kernelSeconds > kernelSeconds && after.kernelSeconds < after.cpuSeconds);
 });
