@@ -195,9 +195,7 @@ async function benchOnce(
     for (const { bootstrap } of clusters) await deleteTopic(bootstrap[0]!, topic);
   } finally {
     await Promise.all(clusters.map(cluster => cluster.stop()));
-    for (const engine of engines) {
-      fs.rmSync(path.join(folder, `${engine.name}-${run}`), { recursive: true, force: true });
-    }
+    for (const cluster of clusters) cluster.removeData();
   }
 }
 
@@ -246,7 +244,8 @@ function circumstances(load: Load) {
 function describe(load: Load): string {
   const { machine, system } = circumstances(load);
   const times = runs === 1 ? 'one run' : `medians of ${runs} runs (least–most)`;
-  const size = options.wide || options.groups || options.transactions ? '' : `${megabytes} MB a phase, `;
+  const isSized = !(options.wide || options.groups || options.transactions || options.start);
+  const size = isSized ? `${megabytes} MB a phase, ` : '';
   const several = brokers === 1 ? '' : ` of ${brokers} brokers`;
   return `${nodeCount === 1 ? 'One node' : `${nodeCount} nodes`}${several}, ${size}${times}; load by ${load.name}.
 Node ${process.version}, ${machine}, ${system}; other programs: load ${os.loadavg()[0]!.toFixed(1)} at the end.`;

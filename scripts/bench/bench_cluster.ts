@@ -8,7 +8,8 @@ import { type Command, end, hasEnded, signalGroup, start } from '../../conforman
 import { metadataOf } from './own_client.ts';
 import { costOf, exactCpuSeconds, type ProcessCost } from './process_cost.ts';
 
-const READY_TIMEOUT_MS = 90_000;
+/** Kafka takes about 90 s with 8,000 partitions on two cores. */
+const READY_TIMEOUT_MS = 300_000;
 const READY_POLL_MS = 5;
 const STOP_PATIENCE_MS = 20_000;
 
@@ -178,7 +179,16 @@ export class BenchCluster {
   async stop(): Promise<void> {
     await Promise.all(this.#children.map(child => end(child, { patienceMs: STOP_PATIENCE_MS })));
   }
+
+  /** Frees the disk after {@link stop}. The nodes' own logs stay, since they may explain a failure. */
+  removeData(): void {
+    for (let index = 0; index < this.nodeCount; index++) {
+      fs.rmSync(dataFolder(this.#folder, index), { recursive: true, force: true });
+    }
+  }
 }
+
+const dataFolder = (folder: string, index: number): string => path.join(folder, `data${index + 1}`);
 
 interface Layout {
   readonly nodeCount: number;
@@ -203,7 +213,7 @@ advertised.listeners=PLAINTEXT://127.0.0.1:${ports[index]}
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=PLAINTEXT
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:${settings.some(line => line.startsWith('ssl.')) ? 'SSL' : 'PLAINTEXT'}
-log.dirs=${path.join(folder, `data${index + 1}`)}
+log.dirs=${dataFolder(folder, index)}
 offsets.topic.replication.factor=${replicas}
 transaction.state.log.replication.factor=${replicas}
 transaction.state.log.min.isr=${Math.min(2, replicas)}

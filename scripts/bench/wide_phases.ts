@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Produce } from '../../src/messages/00_produce.ts';
 import { Fetch } from '../../src/messages/01_fetch.ts';
+import type { PeerClient } from '../../src/peers/peer_client.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
 import type { BenchCluster } from './bench_cluster.ts';
 import type { LoadTarget } from './load.ts';
@@ -38,11 +39,13 @@ const smallBatches: Phase = {
     await createTopic(bootstrap, name, { partitions: SMALL.partitions, replicationFactor });
     await untilLeadersAnswer();
     const target = { bootstrap, topic: name };
+    const clients = await connect(cluster, name, SMALL.producers);
     // The first run compiles the code, so it is not measured.
-    await produceSmall(target, 1);
+    await produceSmall(target, clients, SMALL_SECONDS);
     const before = cluster.cost();
-    const records = await produceSmall(target, SMALL_SECONDS);
+    const records = await produceSmall(target, clients, SMALL_SECONDS);
     const used = cluster.cost().cpuSeconds - before.cpuSeconds;
+    for (const client of clients) client.close();
     const what = `batches of one record, ${SMALL.producers} producers, ${SMALL.partitions} partitions, acks=all`;
     note({ what: `${what}: brokers' CPU`, unit: 'µs' }, (used / records) * 1e6);
     note({ what: `${what}: rate`, unit: '1/s' }, records / SMALL_SECONDS);
@@ -50,9 +53,19 @@ const smallBatches: Phase = {
   },
 };
 
+/** Connects clients one after the other, since Kafka's queue of new connections holds only 50. */
+async function connect({ bootstrap }: BenchCluster, topic: string, count: number): Promise<PeerClient[]> {
+  const clients = Array.from({ length: count }, () => createClient());
+  for (const client of clients) for (const endpoint of bootstrap) await leadersOf(client, endpoint, topic);
+  return clients;
+}
+
 /** Producers that send a record to any partition, and the next when it is acknowledged; returns how many. */
-async function produceSmall({ bootstrap, topic }: LoadTarget, seconds: number): Promise<number> {
-  const clients = Array.from({ length: SMALL.producers }, () => createClient());
+async function produceSmall(
+  { bootstrap, topic }: LoadTarget,
+  clients: readonly PeerClient[],
+  seconds: number,
+): Promise<number> {
   const { topicId, leaders } = await leadersOf(clients[0]!, bootstrap[0]!, topic);
   const value = Buffer.alloc(RECORD_BYTES, 'x');
   const { buffer } = buildBatch([{ timestamp: BigInt(Date.now()), key: null, value }]);
@@ -73,7 +86,6 @@ async function produceSmall({ bootstrap, topic }: LoadTarget, seconds: number): 
     }
   });
   await Promise.all(work);
-  for (const client of clients) client.close();
   return records;
 }
 
@@ -83,7 +95,8 @@ const idleConsumers: Phase = {
     const name = `${topic}-idle`;
     const { replicationFactor } = cluster;
     await createTopic(bootstrap, name, { partitions: IDLE.partitions, replicationFactor });
-    const waiting = await waitForRecords({ bootstrap, topic: name });
+    const clients = await connect(cluster, name, IDLE.consumers);
+    const waiting = await waitForRecords({ bootstrap, topic: name }, clients);
     await sleep(2e3);
     const before = cluster.cost();
     await sleep(IDLE_SECONDS * 1e3);
@@ -97,9 +110,11 @@ const idleConsumers: Phase = {
 };
 
 /** Consumers, each with its own connection and fetch session, of a topic in which nothing happens. */
-async function waitForRecords({ bootstrap, topic }: LoadTarget): Promise<{ stop(): Promise<void> }> {
+async function waitForRecords(
+  { bootstrap, topic }: LoadTarget,
+  clients: readonly PeerClient[],
+): Promise<{ stop(): Promise<void> }> {
   let isOver = false;
-  const clients = Array.from({ length: IDLE.consumers }, () => createClient());
   const { topicId, leaders } = await leadersOf(clients[0]!, bootstrap[0]!, topic);
   const { endpoint } = leaders[0]!;
   const led = leaders.filter(leader => leader.endpoint === endpoint);
