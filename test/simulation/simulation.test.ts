@@ -11,6 +11,8 @@ testProfile('crashes', [1], 40);
 testProfile('network', [1], 40);
 testProfile('flips', [4], 30);
 testProfile('trims', [1], 20);
+// A follower is killed while it deletes all its records, to continue at the start of its leader's log.
+testProfile('trims', [14], 120);
 
 test('a seed always gives the same run, and another seed another one', async () => {
   const [first, again, other] = [

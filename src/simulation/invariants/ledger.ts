@@ -13,6 +13,8 @@ export interface Ledger {
   readonly name: string;
   /** The offset after the last record that a leader reported as committed. */
   committedEnd: bigint;
+  /** The highest log start offset of any leader: the records below it are deleted on purpose. */
+  deletedEnd: bigint;
   /** The leader epochs of the committed records, from the start of the log. */
   epochs: EpochEntry[];
   /**
@@ -58,6 +60,7 @@ export class Ledgers {
       ledger = {
         name,
         committedEnd: 0n,
+        deletedEnd: 0n,
         epochs: [],
         epochsLearned: [],
         firstEpoch: 0,

@@ -141,6 +141,7 @@ export class PartitionInvariants {
     const isDamaged = ledger.damaged.has(node.id);
     if (durableOffset > before.durableOffset && !isDamaged) this.#checkOnDisk(node, partition);
     if (!isLeader) return;
+    ledger.deletedEnd = maximum(ledger.deletedEnd, partition.log!.logStartOffset);
     if (!before.isLeader || leaderEpoch > before.leaderEpoch) this.#checkNewLeader(node, partition, ledger);
     if (highWatermark > before.highWatermark) this.#checkCommitted(node, partition, ledger);
   }
@@ -356,8 +357,10 @@ function noteTruncation({ id }: WorldNode, { log, leaderEpoch }: Partition, { tr
   }
 }
 
-/** Up to where a log that was being truncated must be there; undefined when it was empty. */
+/** Up to where a log that was being truncated must be there; undefined when nothing has to be. */
 function synced(known: bigint, truncation: Truncation, ledger: Ledger): bigint | undefined {
+  // A follower deletes all its records if the log of its leader starts after them.
+  if (known < ledger.deletedEnd) return undefined;
   // An empty log may start again before its start offset, inside of the first batch that its leader has.
   return known <= truncation.logStartOffset ? undefined : minimum(known, keptEnd(truncation, ledger));
 }
