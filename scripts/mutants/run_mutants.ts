@@ -4,7 +4,7 @@ import { MUTANTS, type Mutant } from '../../src/simulation/mutants/mutants.ts';
 import { isOfAnyShape, PROFILES } from '../../src/simulation/run/profiles.ts';
 
 /** Seeds that a mutant may live through. */
-const MAX_SEEDS = 40;
+const MAX_SEEDS = 120;
 /** The size of clusters whose profile allows any shape: small ones run through more in the same time. */
 const NODES = 3;
 /** So much is told of what was found. */
