@@ -18,6 +18,7 @@ import { type SessionPartition, SessionPartitions } from './session_partitions.t
  */
 
 export const NO_SESSION = 0;
+const HIGHEST_SESSION_ID = 0x7ffffffe;
 const FINAL_EPOCH = -1;
 const INITIAL_EPOCH = 0;
 
@@ -225,10 +226,9 @@ export class FetchSessions {
   }
 
   #newId(): number {
-    for (;;) {
-      const id = 1 + Math.floor(this.#options.random.fraction() * 0x7ffffffe);
-      if (!this.#sessions.has(id)) return id;
-    }
+    let id = 1 + Math.floor(this.#options.random.fraction() * HIGHEST_SESSION_ID);
+    while (this.#sessions.has(id)) id = 1 + (id % HIGHEST_SESSION_ID);
+    return id;
   }
 }
 

@@ -233,3 +233,18 @@ test('each request of a session must have the next epoch', () => {
   const refused = sessions.open(request(sessionId, 2), 0);
   assert.ok(failed(refused) && refused.code === Errors.INVALID_FETCH_SESSION_EPOCH);
 });
+
+for (const fraction of [0, 1 - 2 ** -53]) {
+  test(`sessions get different ids if the random number is always ${fraction}`, () => {
+    let draws = 0;
+    const random = new SeededRandom(1);
+    random.fraction = () => {
+      assert.ok(++draws < 100, 'the search for a free id does not end');
+      return fraction;
+    };
+    const sessions = new FetchSessions({ random, maxSessions: 10, evictionMs: EVICTION_MS });
+    const ids = [1, 2, 3].map(() => opened(sessions.open(request(0, 0, [want('a')]), 0)).sessionId);
+    assert.equal(new Set(ids).size, 3);
+    for (const id of ids) assert.ok(id > 0 && id < 2 ** 31, `${id} is not a positive int32`);
+  });
+}

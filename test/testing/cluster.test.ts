@@ -111,7 +111,7 @@ describe('a cluster of three in the test', async () => {
     const others = cluster.brokers.filter(broker => broker !== hung);
     await send({ bootstrap: others.map(({ address }) => address) }, 'calls', 'hello');
     // The reader shuffles the brokers before it asks them. These numbers put broker 1, 2 or 3 first.
-    const fraction = [0.999, 0.001, 0.4][hung.id - 1]!;
+    const fraction = [0.999, 0.3, 0.4][hung.id - 1]!;
     context.mock.method(NodeRandom.prototype, 'fraction', () => fraction);
     hung.resume();
     assert.equal((await cluster.records('calls')).length, 1);
