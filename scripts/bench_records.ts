@@ -133,7 +133,7 @@ function benchBatches(): void {
   const { buffer } = batch;
   row([
     'CRC-32C',
-    `${speed(measure(() => crc32c(buffer)))} native, ${speed(measure(() => portableCrc32c(buffer)))} portable`,
+    `${speed(measure(() => crc32c(buffer)))} folded and native, ${speed(measure(() => portableCrc32c(buffer)))} portable`,
   ]);
 }
 

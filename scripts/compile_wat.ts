@@ -3,12 +3,15 @@ import fs from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import wabt from 'wabt';
 
-export const WAT_FILES = ['src/records/compression/lz4_decoder.wat'] as const;
+export const WAT_FILES = ['src/records/compression/lz4_decoder.wat', 'src/records/crc_fold.wat'] as const;
 
 /** The module for a program `name.wat`: `name.ts`, which exports the program as bytes. */
 export async function compileWat(file: string): Promise<{ readonly path: string; readonly source: string }> {
   const { parseWat } = await wabt();
-  const { buffer } = parseWat(file, fs.readFileSync(file, 'utf8'), { bulk_memory: true }).toBinary({});
+  const { buffer } = parseWat(file, fs.readFileSync(file, 'utf8'), {
+    bulk_memory: true,
+    simd: true,
+  }).toBinary({});
   const text = Buffer.from(buffer).toString('base64');
   const name = file.split('/').at(-1)!;
   const source = `/** Compiled from ${name} by \`npm run wat\`. */

@@ -1,11 +1,6 @@
+import { instantiate } from '../web_assembly.ts';
 import type { BoundedOutput } from './bounded_output.ts';
 import { PROGRAM } from './lz4_decoder.ts';
-
-/** The part of WebAssembly that is used here. Node's types lack it. */
-declare const WebAssembly: {
-  readonly Module: new (program: Uint8Array) => object;
-  readonly Instance: new (module: object) => { readonly exports: unknown };
-};
 
 /** The exports of lz4_decoder.wat. */
 interface Program {
@@ -29,7 +24,7 @@ export class Lz4Decoder {
   #memory: Buffer;
 
   constructor() {
-    this.#program = new WebAssembly.Instance(new WebAssembly.Module(PROGRAM)).exports as Program;
+    this.#program = instantiate<Program>(PROGRAM);
     this.#memory = Buffer.from(this.#program.memory.buffer);
   }
 
