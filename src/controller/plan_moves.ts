@@ -1,6 +1,6 @@
 import type { TopicPartition } from '../client/topic_partition.ts';
 import { type BrokerOnMachine, machineOfId } from '../model/machines.ts';
-import { least } from './replica_placement.ts';
+import { least } from './least.ts';
 
 export interface PlacedPartition extends TopicPartition {
   readonly replicas: readonly number[];

@@ -4,8 +4,8 @@ import type { DiskRoom, Fit } from './disk_room.ts';
 import { type BrokerRegistration, hasUncordonedDirectory, isActive } from './image/broker_registration.ts';
 import type { MetadataImage } from './image/metadata_image.ts';
 import type { PartitionRegistration } from './image/partition_registration.ts';
+import { least } from './least.ts';
 import type { PartitionPlace } from './partition_changer.ts';
-import { least } from './replica_placement.ts';
 
 /** A move of one replica to another broker. */
 export interface ReplicaMove {

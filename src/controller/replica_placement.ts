@@ -1,4 +1,3 @@
-import { assert } from '../model/assert.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
@@ -43,85 +42,107 @@ export function placeReplicas(
         : `Cannot place ${replicationFactor} replicas: only ${brokers.length} registered brokers accept new replicas`,
     );
   }
-  const candidates = shuffled(brokers, random).map(broker => new Candidate(broker));
+  const racks = new Map(brokers.map(({ rack }) => [rack, { uses: 0 }]));
+  const machines = new Map(brokers.map(broker => [machineOf(broker), { uses: 0 }]));
+  const candidates = shuffled(brokers, random).map(
+    broker => new Candidate(broker, racks.get(broker.rack)!, machines.get(machineOf(broker))!),
+  );
   return Array.from({ length: partitionCount }, () => placePartition(candidates, replicationFactor));
+}
+
+/** A rack or a machine, with the number of replicas that the partition being placed has there. */
+interface Place {
+  uses: number;
 }
 
 /** A broker, with the partitions that it has received so far. */
 class Candidate {
   readonly id: NodeId;
-  readonly rack: string | null;
-  readonly machine: string;
+  readonly rack: Place;
+  readonly machine: Place;
   readonly fenced: boolean;
   readonly fullness: number;
   leaderships = 0;
   replicas = 0;
+  /** Whether it has a replica of the partition being placed. */
+  isChosen = false;
   /** How often it has been a follower of each leader, and how often the first one. */
   readonly followed = new Map<Candidate, number>();
   readonly succeeds = new Map<Candidate, number>();
 
-  constructor(broker: PlaceableBroker) {
-    const { id, rack, fenced, fullness = 0 } = broker;
+  constructor({ id, fenced, fullness = 0 }: PlaceableBroker, rack: Place, machine: Place) {
     this.id = id;
     this.rack = rack;
-    this.machine = machineOf(broker);
+    this.machine = machine;
     this.fenced = fenced;
     this.fullness = fullness;
+  }
+
+  choose(): void {
+    this.isChosen = true;
+    this.replicas++;
+    this.rack.uses++;
+    this.machine.uses++;
+  }
+
+  /** The partition is placed. */
+  release(): void {
+    this.isChosen = false;
+    this.rack.uses--;
+    this.machine.uses--;
   }
 }
 
 function placePartition(candidates: readonly Candidate[], replicationFactor: number): NodeId[] {
-  const usable = candidates.filter(candidate => !candidate.fenced);
-  const leader = least(usable, ({ fullness, leaderships, replicas }) => [fullness, leaderships, replicas]);
+  const leader = first(candidates, byLeaderships);
   leader.leaderships++;
-  leader.replicas++;
-  const chosen = new Set([leader]);
-  const followers: Candidate[] = [];
-  const rackUses = new Map<string | null, number>([[leader.rack, 1]]);
-  const machineUses = new Map([[leader.machine, 1]]);
-  while (chosen.size < replicationFactor) {
-    const rest = candidates.filter(candidate => !chosen.has(candidate));
-    const next = least(rest, candidate => [
-      // First, so that no two replicas share a machine while another one is free. A free rack has free machines only.
-      machineUses.get(candidate.machine) ?? 0,
-      rackUses.get(candidate.rack) ?? 0,
-      candidate.fenced ? 1 : 0,
-      candidate.fullness,
-      candidate.replicas,
-      candidate.followed.get(leader) ?? 0,
-    ]);
-    next.replicas++;
-    increment(next.followed, leader);
-    increment(rackUses, next.rack);
-    increment(machineUses, next.machine);
-    chosen.add(next);
-    followers.push(next);
+  const chosen: Candidate[] = [];
+  const byFitness = (one: Candidate, other: Candidate) =>
+    Number(one.isChosen) - Number(other.isChosen) ||
+    // First, so that no two replicas share a machine while another one is free. A free rack has free machines only.
+    one.machine.uses - other.machine.uses ||
+    one.rack.uses - other.rack.uses ||
+    Number(one.fenced) - Number(other.fenced) ||
+    one.fullness - other.fullness ||
+    one.replicas - other.replicas ||
+    (one.followed.get(leader) ?? 0) - (other.followed.get(leader) ?? 0);
+  while (chosen.length < replicationFactor) {
+    const next = chosen.length === 0 ? leader : first(candidates, byFitness);
+    next.choose();
+    chosen.push(next);
   }
+  for (const candidate of chosen) candidate.release();
+  const followers = chosen.slice(1);
   if (followers.length === 0) return [leader.id];
+  for (const follower of followers) increment(follower.followed, leader);
   // The second replica takes over when the leader fails.
-  const successor = least(followers, ({ fenced, succeeds }) => [fenced ? 1 : 0, succeeds.get(leader) ?? 0]);
+  const successor = first(
+    followers,
+    (one, other) =>
+      Number(one.fenced) - Number(other.fenced) ||
+      (one.succeeds.get(leader) ?? 0) - (other.succeeds.get(leader) ?? 0),
+  );
   increment(successor.succeeds, leader);
-  const others = followers.filter(follower => follower !== successor);
-  return [leader, successor, ...others].map(candidate => candidate.id);
+  const replicas = [leader.id, successor.id];
+  for (const follower of followers) if (follower !== successor) replicas.push(follower.id);
+  return replicas;
 }
+
+const byLeaderships = (one: Candidate, other: Candidate): number =>
+  Number(one.fenced) - Number(other.fenced) ||
+  one.fullness - other.fullness ||
+  one.leaderships - other.leaderships ||
+  one.replicas - other.replicas;
 
 function increment<Key>(counts: Map<Key, number>, key: Key): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 }
 
-/** The first item with the lowest rank. Ranks are compared number by number, from left to right. */
-export function least<T>(items: readonly T[], rank: (item: T) => readonly number[]): T {
-  let best: T | undefined;
-  let bestRank: readonly number[] = [];
-  for (const item of items) {
-    const itemRank = rank(item);
-    const difference = itemRank.findIndex((value, index) => value !== bestRank[index]);
-    if (best === undefined || (difference >= 0 && itemRank[difference]! < bestRank[difference]!)) {
-      best = item;
-      bestRank = itemRank;
-    }
-  }
-  assert(best !== undefined, 'least() needs at least one item');
+/** The item that sorting would put first. Comparing makes no objects, as a large topic needs a million comparisons. */
+function first<T>(items: readonly T[], compare: (one: T, other: T) => number): T {
+  let best = items[0]!;
+  for (let index = 1; index < items.length; index++)
+    if (compare(items[index]!, best) < 0) best = items[index]!;
   return best;
 }
 

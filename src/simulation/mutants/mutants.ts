@@ -73,7 +73,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'machines-ignored',
     bug: 'the controller places several replicas of a partition on one machine, although others are free',
     file: 'controller/replica_placement.ts',
-    find: 'machineUses.get(candidate.machine) ?? 0,',
+    find: 'one.machine.uses - other.machine.uses ||',
     replace: '',
     profile: 'machines',
   },
