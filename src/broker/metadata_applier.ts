@@ -25,7 +25,7 @@ export interface MetadataApplierOptions {
   readonly node: DynamicSettings;
   readonly replicas: Pick<
     ReplicaManager,
-    'assign' | 'brokersChanged' | 'configure' | 'remove' | 'settingsChanged'
+    'assign' | 'brokersChanged' | 'configure' | 'expectAssignments' | 'remove' | 'settingsChanged'
   >;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -39,7 +39,7 @@ export interface MetadataApplierOptions {
  * settings.
  *
  * The loss of a broker changes all of its partitions at once. Those with a new leader come first, and the others soon
- * after it.
+ * after it. Thousands of new partitions come in steps as well, except at the start, when no client waits yet.
  *
  * The broker leads no partition until the metadata has the registration of this process. Older metadata may name this
  * broker leader because of records that it no longer has, for example after its disk was replaced.
@@ -51,6 +51,8 @@ export class MetadataApplier implements MetadataSubscriber {
   #image: MetadataImage | undefined;
   /** Partitions that get their latest state later. */
   #postponed: { readonly topicId: Uuid; readonly indexes: readonly PartitionIndex[] }[] = [];
+  /** Resolves when no partition is postponed. */
+  #applying = Promise.resolve();
 
   constructor(options: MetadataApplierOptions) {
     this.#options = options;
@@ -58,6 +60,7 @@ export class MetadataApplier implements MetadataSubscriber {
   }
 
   metadataChanged(delta: MetadataDelta, image: MetadataImage): void {
+    const isHurried = delta.isLarge && this.#image !== undefined;
     this.#image = image;
     // Settings first, since new replicas need them.
     this.#applyConfigs(delta.configs, image);
@@ -67,7 +70,6 @@ export class MetadataApplier implements MetadataSubscriber {
     if (delta.brokers.size > 0) this.#options.replicas.brokersChanged();
     const deleted: string[] = [];
     let isLayoutNew = false;
-    const isHurried = delta.isLarge;
     for (const topic of delta.topics.values()) {
       this.#applyTopic(topic, image, isHurried);
       isLayoutNew ||= topic.created || topic.deleted || topic.hasNewPartitions;
@@ -98,7 +100,8 @@ export class MetadataApplier implements MetadataSubscriber {
     });
     if (later.length === 0) return;
     this.#postponed.push({ topicId, indexes: later });
-    if (this.#postponed.length === 1) void this.#applyPostponed();
+    if (this.#postponed.length === 1) this.#applying = this.#applyPostponed();
+    if (topic.created || topic.hasNewPartitions) replicas.expectAssignments(this.#applying);
   }
 
   async #applyPostponed(): Promise<void> {
@@ -178,11 +181,11 @@ function haveSameDefaults(one: BrokerSettings, other: BrokerSettings): boolean {
   return JSON.stringify(topicSettings(one, none)) === JSON.stringify(topicSettings(other, none));
 }
 
-/** Whether only the in-sync replicas changed. */
+/** Whether the partition is new, or only its in-sync replicas changed. */
 function canWait({ before, after }: Change<PartitionRegistration>): boolean {
+  if (after === undefined) return false;
+  if (before === undefined) return true;
   return (
-    before !== undefined &&
-    after !== undefined &&
     before.leader === after.leader &&
     before.leaderEpoch === after.leaderEpoch &&
     sameList(before.replicas, after.replicas) &&

@@ -69,6 +69,8 @@ export class ReplicaManager {
   /** The running tasks of each log, which run one after another: a topic may be deleted and created again at once. */
   readonly #pending = new Map<string, Promise<void>>();
   readonly #deletions = new TaskSlots(() => MAX_RUNNING_DELETIONS);
+  /** See {@link expectAssignments}. */
+  #assigned: Promise<void> | undefined;
   #isClosed = false;
   #reviewTimer: Timer | undefined;
   #shrinkDueMs = 0;
@@ -178,6 +180,7 @@ export class ReplicaManager {
 
   /** Applies the metadata of a replica on this broker, which may be new. */
   assign(identity: LogIdentity, state: PartitionState, config: TopicSettings): void {
+    if (this.#isClosed) return;
     const { topic, topicId, index } = identity;
     let partitions = this.#topics.get(topic);
     if (partitions === undefined) {
@@ -261,8 +264,14 @@ export class ReplicaManager {
     }
   }
 
+  /** Makes {@link settled} wait for new replicas that are assigned until `assigned` resolves. */
+  expectAssignments(assigned: Promise<void>): void {
+    this.#assigned = assigned;
+  }
+
   /** Resolves when all logs that have to be opened or deleted so far are. */
   async settled(): Promise<void> {
+    if (this.#assigned !== undefined) await this.#assigned;
     await Promise.all(this.#pending.values());
   }
 

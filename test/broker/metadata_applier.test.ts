@@ -18,11 +18,14 @@ let image: ImageBuilder;
 let applier: MetadataApplier;
 /** The calls for the replicas of broker 1, such as `t-0 led by 2`, with the in-sync replicas. */
 let applied: string[];
+/** The replicas expect assignments until this resolves. */
+let assigned: Promise<void> | undefined;
 
 beforeEach(() => {
   time = new SimulatedTime();
   const clock = new SimulatedClock(time);
   applied = [];
+  assigned = undefined;
   const configuration = loadConfiguration({ hostname: 'host' });
   assert('settings' in configuration);
   applier = new MetadataApplier({
@@ -35,6 +38,9 @@ beforeEach(() => {
       remove: ({ topic, index }) => applied.push(`${topic}-${index} removed`),
       brokersChanged: () => {},
       configure: topic => applied.push(`${topic} configured`),
+      expectAssignments: promise => {
+        assigned = promise;
+      },
       settingsChanged: () => {},
     },
     clock,
@@ -54,12 +60,16 @@ function change(make: () => void): void {
 }
 
 /** Topic t has many partitions that broker 2 leads, and topic u one of broker 3. */
-function createTopics(): void {
+function addTopics(): void {
   change(() => {
     for (let index = 0; index < PARTITIONS; index++) image.partition('t', index, { replicas: [2, 1, 3] });
     image.partition('u', 0, { replicas: [3, 2, 1] });
   });
-  assert.equal(applied.length, PARTITIONS + 1);
+}
+
+async function createTopics(): Promise<void> {
+  addTopics();
+  await time.runUntil(() => applied.length === PARTITIONS + 1);
   applied = [];
 }
 
@@ -73,7 +83,7 @@ function loseBroker3(): void {
 }
 
 test('when many partitions change, those with new leaders come first', async () => {
-  createTopics();
+  await createTopics();
   loseBroker3();
   assert.deepEqual(applied, ['u-0 led by 2, in sync 2 1']);
   await time.runUntil(() => applied.length === 1 + PARTITIONS);
@@ -81,7 +91,7 @@ test('when many partitions change, those with new leaders come first', async () 
 });
 
 test('a replica that waits for its change gets the latest one, and none after its removal', async () => {
-  createTopics();
+  await createTopics();
   loseBroker3();
   change(() => {
     image.partition('t', 0, { replicas: [2, 1, 3], isr: [2] });
@@ -92,6 +102,25 @@ test('a replica that waits for its change gets the latest one, and none after it
   assert.deepEqual(applied.slice(3, 5), ['t-0 led by 2, in sync 2', 't-2 led by 2, in sync 2 1']);
   change(() => image.partition('t', 2, { replicas: [2, 1, 3], isr: [2] }));
   assert.equal(applied.at(-1), 't-2 led by 2, in sync 2', 'few changes are applied at once');
+});
+
+test('many new partitions are assigned after the change, and the replicas are told when that ends', async () => {
+  addTopics();
+  assert.equal(applied.length, 0);
+  let count: number | undefined;
+  void assigned?.then(() => {
+    count = applied.length;
+  });
+  await time.runUntil(() => count !== undefined);
+  assert.equal(count, PARTITIONS + 1);
+});
+
+test('a topic that is deleted before its partitions are assigned gets none', async () => {
+  addTopics();
+  change(() => image.record('RemoveTopicRecord', { topicId: image.image.topics.byName('t')!.id }));
+  applied = [];
+  await time.runUntil(() => applied.length > 0);
+  assert.deepEqual(applied, ['u-0 led by 3, in sync 3 2 1']);
 });
 
 test('topics are configured again only if their settings change', () => {
