@@ -20,6 +20,12 @@ const DEFAULT_PERCENT = 0;
  */
 const FREES_IN_THREAD = '--concurrent-array-buffer-sweeping';
 const FREES_AT_ONCE = '--no-concurrent-array-buffer-sweeping';
+/**
+ * The objects of requests that wait survive a collection. V8 would then make those of all later requests in the old
+ * generation, where they keep young objects alive long after the response.
+ */
+const MAKES_OLD = '--allocation-site-pretenuring';
+const MAKES_YOUNG = '--no-allocation-site-pretenuring';
 
 /**
  * Tunes the garbage collector of this process for a node. Call it when the code is loaded and before there is much to
@@ -34,6 +40,7 @@ export function tuneHeap(): void {
 function setFlags(): void {
   adaptGrowth();
   v8.setFlagsFromString(FREES_AT_ONCE);
+  v8.setFlagsFromString(MAKES_YOUNG);
 }
 
 function adaptGrowth(): void {
@@ -50,6 +57,7 @@ export function growthPercent(usedBytes: number): number {
 export function withDefaultHeap(work: () => void): void {
   setGrowth(DEFAULT_PERCENT);
   v8.setFlagsFromString(FREES_IN_THREAD);
+  v8.setFlagsFromString(MAKES_OLD);
   work();
   setFlags();
 }
