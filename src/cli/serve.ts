@@ -8,6 +8,7 @@ import type { HttpServer } from '../console/http_server.ts';
 import { blockedTimeMs } from '../io/blocked_time.ts';
 import { FileSink } from '../io/file_sink.ts';
 import { tuneHeap, withDefaultHeap } from '../io/heap.ts';
+import { adaptInlining } from '../io/inlining.ts';
 import { NodeAlertTransport } from '../io/node_alert_transport.ts';
 import { NodeBatchThread } from '../io/node_batch_thread.ts';
 import { NodeClock } from '../io/node_clock.ts';
@@ -222,6 +223,7 @@ export async function serve(options: ServeOptions): Promise<number> {
   if (!hasHttpSetting && served !== undefined && served.port !== lastHttpPort)
     noteHttpPort(settings.metadataLogDir, served.port);
   withDefaultHeap(() => options.nodeIsReady?.());
+  adaptInlining(() => broker.image.topics.partitionCount);
   if (options.hints === true) {
     const { listeners } = broker;
     const example = fs.existsSync(EXAMPLE) ? EXAMPLE : undefined;
