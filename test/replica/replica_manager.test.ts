@@ -45,7 +45,10 @@ async function setUp() {
     replicas: [LEADER],
     isr: [LEADER],
   };
-  for (const identity of PARTITIONS) replicas.assign(identity, state, topicSettings(current, new Map()));
+  const assignAll = (): void => {
+    for (const identity of PARTITIONS) replicas.assign(identity, state, topicSettings(current, new Map()));
+  };
+  assignAll();
   await replicas.settled();
   /** Finishes the running deletions. @returns how many there were */
   const finish = async (): Promise<number> => {
@@ -54,7 +57,7 @@ async function setUp() {
     for (const end of finished) end();
     return finished.length;
   };
-  return { replicas, finish };
+  return { replicas, finish, assignAll };
 }
 
 test('the logs of a large topic are deleted in portions, so that other work can run between them', async () => {
@@ -71,4 +74,30 @@ test('a closed broker starts no further deletions', async () => {
   replicas.close();
   assert.equal(await finish(), 0);
   await replicas.settled();
+});
+
+test('a closed broker makes no further replicas', async () => {
+  const { replicas, assignAll } = await setUp();
+  for (const identity of PARTITIONS) replicas.remove(identity);
+  replicas.close();
+  assignAll();
+  assert.equal([...replicas.partitions()].length, 0);
+});
+
+test('the replicas are not settled while more are expected', async () => {
+  const { replicas, finish } = await setUp();
+  let end = (): void => {};
+  replicas.expectAssignments(
+    new Promise(resolve => {
+      end = resolve;
+    }),
+  );
+  let isSettled = false;
+  const settled = replicas.settled().then(() => {
+    isSettled = true;
+  });
+  await finish();
+  assert.equal(isSettled, false);
+  end();
+  await settled;
 });
