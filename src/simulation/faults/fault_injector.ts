@@ -26,6 +26,7 @@ const RESTART_MS = 3_000;
 const DOWN_MS = 8_000;
 const PAUSE_MS = 6_000;
 const NETWORK_MS = 10_000;
+const LATE_MS = 200;
 const DISK_MS = 5_000;
 /** For how long a disk fault may still end the process. */
 const DISK_AFTERMATH_MS = 30_000;
@@ -156,7 +157,9 @@ export class FaultInjector {
       case 'resets':
         return this.#reset(node);
       case 'stalled connections':
-        return this.#stall(node);
+        return this.#stall(kind, node, { withinMs: NETWORK_MS, share: 0.5 });
+      case 'late packets':
+        return this.#stall(kind, node, { withinMs: LATE_MS, share: 0.2 });
       case 'controllers cut off':
         return this.#cutControllersOff();
       case 'clock jump':
@@ -287,13 +290,17 @@ export class FaultInjector {
     return true;
   }
 
-  #stall(node: WorldNode): boolean {
+  #stall(
+    kind: FaultKind,
+    node: WorldNode,
+    { share, withinMs }: { share: number; withinMs: number },
+  ): boolean {
     const { process } = node;
     if (process === undefined) return false;
     const { world, random } = this.#options;
-    const forMs = NETWORK_MS * random.fraction();
-    this.#note('stalled connections', { node: node.id, forMs });
-    process.sockets.stallConnections(world.time.nowMs + forMs, () => random.chance(0.5));
+    const forMs = withinMs * random.fraction();
+    this.#note(kind, { node: node.id, forMs });
+    process.sockets.stallConnections(world.time.nowMs + forMs, () => random.chance(share));
     return true;
   }
 

@@ -6,6 +6,7 @@ import { Ledgers } from './ledger.ts';
 import { MetadataInvariants } from './metadata_invariants.ts';
 import { PartitionInvariants } from './partition_invariants.ts';
 import { QuorumInvariants } from './quorum_invariants.ts';
+import { TransactionInvariants } from './transaction_invariants.ts';
 import { VoteInvariants } from './vote_invariants.ts';
 
 /** All invariants of a world. They are checked after every event. */
@@ -16,6 +17,7 @@ export class Invariants {
   readonly #metadata: MetadataInvariants;
   readonly #eligibility: EligibilityInvariants;
   readonly #partitions: PartitionInvariants;
+  readonly #transactions: TransactionInvariants;
 
   constructor(world: World, options: { readonly defaultMinIsr: number }) {
     const fail = (text: string) => world.fail(text);
@@ -25,10 +27,12 @@ export class Invariants {
     this.#metadata = new MetadataInvariants(world, options);
     const ledgers = new Ledgers();
     this.#eligibility = new EligibilityInvariants(world, ledgers);
+    this.#transactions = new TransactionInvariants(fail, ledgers);
     this.#partitions = new PartitionInvariants({
       fail,
       ledgers,
       shrank: (node, partition) => this.#eligibility.replicaShrank(node, partition),
+      leaderChanged: (node, partition) => this.#transactions.checkLeader(node, partition),
     });
   }
 
@@ -61,6 +65,7 @@ export class Invariants {
       const { process } = node;
       if (process?.services === undefined || process.clock.lastEvent !== executedCount) continue;
       this.#quorum.check(node, process);
+      this.#transactions.noteDecisions(process);
       this.#partitions.check(node, process);
     }
   }

@@ -50,6 +50,8 @@ export interface PartitionInvariantsOptions {
   readonly ledgers: Ledgers;
   /** A replica was opened, or has fewer records than before. */
   readonly shrank: (node: WorldNode, partition: Partition) => void;
+  /** The log or the state of a leader has changed. */
+  readonly leaderChanged: (node: WorldNode, partition: Partition) => void;
 }
 
 /** After this many events of a node it is checked that the list of its replicas is complete. */
@@ -144,6 +146,7 @@ export class PartitionInvariants {
     ledger.deletedEnd = maximum(ledger.deletedEnd, partition.log!.logStartOffset);
     if (!before.isLeader || leaderEpoch > before.leaderEpoch) this.#checkNewLeader(node, partition, ledger);
     if (highWatermark > before.highWatermark) this.#checkCommitted(node, partition, ledger);
+    this.#options.leaderChanged(node, partition);
   }
 
   /** A node learned of a leader epoch. A leader of an earlier one need not have what is committed from now on. */

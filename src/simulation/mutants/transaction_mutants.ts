@@ -1,6 +1,6 @@
 import type { Mutant } from './mutants.ts';
 
-/** Deliberate bugs of transactions. The profile `transactions` finds them. */
+/** Deliberate bugs of transactions. The profile `transactions` finds those that name no other. */
 export const TRANSACTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'marker-before-decision',
@@ -64,6 +64,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     file: 'log/producer_state.ts',
     find: "const refused = this.#guards.check(batch, guard === 'open' ? undefined : guard);",
     replace: 'const refused = undefined as Failure | undefined;',
+    profile: 'overtaking',
   },
   {
     name: 'offsets-before-marker',
@@ -100,4 +101,4 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     find: 'const problem = group.checkMember(',
     replace: 'if (isTransactional) return undefined;\n  const problem = group.checkMember(',
   },
-].map(mutant => ({ ...mutant, profile: 'transactions' }));
+].map(mutant => ({ profile: 'transactions', ...mutant }));

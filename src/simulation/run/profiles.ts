@@ -22,6 +22,8 @@ export const FAULT_KINDS = [
   'resets',
   /** Some connections of a host deliver nothing for a while, and then everything. The others work. */
   'stalled connections',
+  /** A few connections of a host deliver late, too briefly for any timeout. The others overtake them. */
+  'late packets',
   /** The brokers that are not controllers are cut off from all controllers. Both sides keep running. */
   'controllers cut off',
   /** The wall clock jumps. */
@@ -62,6 +64,8 @@ export interface Profile {
   readonly adminEveryMs: number;
   /** Whether there is a topic whose records are deleted, up to any offset, while producers write to it. */
   readonly deletesRecords?: boolean;
+  /** Whether a client asks leaders with other leader epochs than theirs. */
+  readonly probesEpochs?: boolean;
   /** Whether there are producers with transactions. */
   readonly hasTransactions?: boolean;
   /** Whether there are groups whose members come and go. */
@@ -72,7 +76,7 @@ export interface Profile {
   readonly hasStreams?: boolean;
 }
 
-/** Everything except flipped bits. */
+/** The faults of most clusters. */
 const ALL: FaultWeights = {
   kill: 4,
   'power cut': 4,
@@ -196,6 +200,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     faultEveryMs: [1_500],
     weights: [{ restart: 6, kill: 1, pause: 1 }],
     adminEveryMs: 400,
+    probesEpochs: true,
   },
   /** Logs that start at any offset, on replicas that move, lose their disks, and crash. */
   trims: {
@@ -250,6 +255,16 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     shapes: CLUSTERS,
     weights: [ALL],
     writeEveryMs: 800,
+    hasTransactions: true,
+  },
+  /** Transactions whose requests overtake each other between the brokers. */
+  overtaking: {
+    ...BASE,
+    shapes: [[3, 0, 0]],
+    chaosMs: 60_000,
+    faultEveryMs: [100],
+    weights: [{ 'late packets': 1 }],
+    writeEveryMs: 300,
     hasTransactions: true,
   },
   /** Groups whose members come and go, with all faults. */

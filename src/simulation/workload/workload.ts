@@ -9,6 +9,7 @@ import type { SeededRandom } from '../seeded_random.ts';
 import type { World } from '../world/world.ts';
 import { Administrator } from './administrator.ts';
 import { ClientMachine } from './client_machine.ts';
+import { EpochProber } from './epoch_prober.ts';
 import { GroupReader } from './group_reader.ts';
 import { GroupWorkload } from './groups/group_workload.ts';
 import { ShareWorkload } from './groups/share_workload.ts';
@@ -60,6 +61,7 @@ export class Workload {
   readonly #streams: StreamsWorkload | undefined;
   /** By key: the offsets that members of the group received. */
   readonly #seenByGroup = new Map<string, Set<number>>();
+  #prober: EpochProber | undefined;
   #values = 0;
   /** How often each operation of the administrator succeeded. */
   readonly administration = new Map<string, number>();
@@ -159,6 +161,8 @@ export class Workload {
     this.#groups?.start();
     this.#shares?.start();
     this.#streams?.start();
+    const { profile, random, world } = this.#options;
+    if (profile.probesEpochs === true) this.#prober = new EpochProber(world, this.#machine(1), random.fork());
     for (const topic of this.topics) {
       if (topic.isInTransactions) continue;
       for (let index = 0; index < (topic.isRead ? WRITERS_PER_TOPIC : 1); index++) {
@@ -272,6 +276,7 @@ export class Workload {
   async endWriting(): Promise<void> {
     await Promise.all([
       this.#administrator.end(),
+      this.#prober?.end(),
       this.#transactions?.endWriting(),
       ...this.#writers.map(writer => writer.end()),
     ]);

@@ -26,6 +26,7 @@ class Follower {
   readonly invariants = new PartitionInvariants({
     fail: text => this.failures.push(text),
     ledgers: this.ledgers,
+    leaderChanged: () => {},
     shrank: () => {},
   });
   readonly node = { id: 1, name: 'node-1', disk: this.world.device } as WorldNode;
