@@ -73,10 +73,18 @@ let used: Crc32c = (bytes, initial) => {
 
 /** Makes an implementation faster for many bytes, unless this process cannot run WebAssembly. */
 export function folding(plain: Crc32c): Crc32c {
+  let ofMany: Crc32c | undefined;
+  return (bytes, initial = 0) => {
+    if (bytes.length < FOLDED_BYTES) return plain(bytes, initial);
+    ofMany ??= afterFolding(plain);
+    return ofMany(bytes, initial);
+  };
+}
+
+function afterFolding(plain: Crc32c): Crc32c {
   try {
     const folder = new CrcFolder();
-    return (bytes, initial = 0) =>
-      bytes.length < FOLDED_BYTES ? plain(bytes, initial) : plain(folder.fold(bytes, initial), AFTER_FOLDING);
+    return (bytes, initial = 0) => plain(folder.fold(bytes, initial), AFTER_FOLDING);
   } catch {
     return plain;
   }

@@ -63,9 +63,14 @@ test('folding keeps the checksum of any part of a buffer, and leaves few bytes',
   assert.ok(mostBytes < 24 * 1024, `${mostBytes} bytes were not folded`);
 });
 
-test('a process without WebAssembly does not fold', context => {
-  context.mock.method(Reflect.get(globalThis, 'WebAssembly'), 'Instance', () => {
+test('only a large batch starts WebAssembly, and a process without it does not fold', context => {
+  const start = context.mock.method(Reflect.get(globalThis, 'WebAssembly'), 'Instance', () => {
     throw new RangeError('Out of memory');
   });
-  assert.equal(folding(portableCrc32c), portableCrc32c);
+  const bytes = new SeededRandom(1).bytes(100_000);
+  const folded = folding(portableCrc32c);
+  folded(bytes.subarray(0, 16_384));
+  assert.equal(start.mock.callCount(), 0);
+  for (let round = 0; round < 2; round++) assert.equal(folded(bytes), portableCrc32c(bytes));
+  assert.equal(start.mock.callCount(), 1);
 });
