@@ -2,6 +2,7 @@ import { Metadata, type MetadataResponse } from '../messages/03_metadata.ts';
 import { type ErrorCode, Errors, errorText, isRetriable } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { MAX_WATCHED_TOPICS } from '../model/limits.ts';
+import { shuffled } from '../model/shuffled.ts';
 import { wait } from '../model/wait.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
@@ -209,13 +210,4 @@ export class MetadataKeeper {
 
 function topicFailure(topic: string, code: ErrorCode): Failure {
   return new Failure(code, `Cannot use the topic "${topic}": ${errorText(code)}`);
-}
-
-function shuffled<T>(items: readonly T[], random: ClientPorts['random']): T[] {
-  const copy = [...items];
-  for (let index = copy.length - 1; index > 0; index--) {
-    const other = Math.floor(random.fraction() * (index + 1));
-    [copy[index], copy[other]] = [copy[other]!, copy[index]!];
-  }
-  return copy;
 }

@@ -1,17 +1,10 @@
 import { assert } from '../model/assert.ts';
 
-/** The first item with the lowest rank. Ranks are compared number by number, from left to right. */
-export function least<T>(items: readonly T[], rank: (item: T) => readonly number[]): T {
-  let best: T | undefined;
-  let bestRank: readonly number[] = [];
-  for (const item of items) {
-    const itemRank = rank(item);
-    const difference = itemRank.findIndex((value, index) => value !== bestRank[index]);
-    if (best === undefined || (difference >= 0 && itemRank[difference]! < bestRank[difference]!)) {
-      best = item;
-      bestRank = itemRank;
-    }
-  }
-  assert(best !== undefined, 'least() needs at least one item');
+/** The item that sorting would put first. Comparing makes no objects, as a large topic needs a million comparisons. */
+export function least<T>(items: readonly T[], compare: (one: T, other: T) => number): T {
+  assert(items.length > 0, 'least() needs at least one item');
+  let best = items[0]!;
+  for (let index = 1; index < items.length; index++)
+    if (compare(items[index]!, best) < 0) best = items[index]!;
   return best;
 }

@@ -66,11 +66,14 @@ function leastLoaded(load: ReadonlyMap<number, number>, { among, targets, taken 
   const rackOf = (id: number) => targets.get(id)?.rack ?? null;
   const takenRacks = new Set(taken.map(rackOf).filter(rack => rack !== null));
   const takenMachines = new Set(taken.map(id => machineOfId(id, targets)));
-  const rankOf = (id: number, count: number) => [
-    takenMachines.has(machineOfId(id, targets)) ? 1 : 0,
-    takenRacks.has(rackOf(id)!) ? 1 : 0,
-    count,
-  ];
+  const sharesMachine = (id: number) => Number(takenMachines.has(machineOfId(id, targets)));
+  const sharesRack = (id: number) => Number(takenRacks.has(rackOf(id)!));
   const free = [...load].filter(([id]) => !taken.includes(id) && (among?.includes(id) ?? true));
-  return least(free, ([id, count]) => rankOf(id, count))[0];
+  return least(
+    free,
+    ([one, oneCount], [other, otherCount]) =>
+      sharesMachine(one) - sharesMachine(other) ||
+      sharesRack(one) - sharesRack(other) ||
+      oneCount - otherCount,
+  )[0];
 }

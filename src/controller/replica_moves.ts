@@ -93,12 +93,16 @@ export class MovePlanner {
       else obstacles.add(fit);
     }
     if (candidates.length === 0) return OBSTACLES.find(each => obstacles.has(each));
-    const [to] = least(candidates, ([id, count]) => [
-      machines.get(this.#machineOf(id)) ?? 0,
-      racks.get(this.#rackOf(id)) ?? 0,
-      count,
-      id,
-    ]);
+    const onMachine = (id: NodeId) => machines.get(this.#machineOf(id)) ?? 0;
+    const inRack = (id: NodeId) => racks.get(this.#rackOf(id)) ?? 0;
+    const [to] = least(
+      candidates,
+      ([one, oneCount], [other, otherCount]) =>
+        onMachine(one) - onMachine(other) ||
+        inRack(one) - inRack(other) ||
+        oneCount - otherCount ||
+        one - other,
+    );
     this.#count(to, 1);
     this.#room.take(to, place);
     return to;

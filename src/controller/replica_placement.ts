@@ -3,6 +3,8 @@ import { Failure } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
 import { type BrokerOnMachine, machineOf } from '../model/machines.ts';
 import type { Random } from '../model/ports.ts';
+import { shuffled } from '../model/shuffled.ts';
+import { least } from './least.ts';
 
 /** A broker that can get replicas. */
 export interface PlaceableBroker extends BrokerOnMachine {
@@ -94,7 +96,7 @@ class Candidate {
 }
 
 function placePartition(candidates: readonly Candidate[], replicationFactor: number): NodeId[] {
-  const leader = first(candidates, byLeaderships);
+  const leader = least(candidates, byLeaderships);
   leader.leaderships++;
   const chosen: Candidate[] = [];
   const byFitness = (one: Candidate, other: Candidate) =>
@@ -107,7 +109,7 @@ function placePartition(candidates: readonly Candidate[], replicationFactor: num
     one.replicas - other.replicas ||
     (one.followed.get(leader) ?? 0) - (other.followed.get(leader) ?? 0);
   while (chosen.length < replicationFactor) {
-    const next = chosen.length === 0 ? leader : first(candidates, byFitness);
+    const next = chosen.length === 0 ? leader : least(candidates, byFitness);
     next.choose();
     chosen.push(next);
   }
@@ -116,7 +118,7 @@ function placePartition(candidates: readonly Candidate[], replicationFactor: num
   if (followers.length === 0) return [leader.id];
   for (const follower of followers) increment(follower.followed, leader);
   // The second replica takes over when the leader fails.
-  const successor = first(
+  const successor = least(
     followers,
     (one, other) =>
       Number(one.fenced) - Number(other.fenced) ||
@@ -136,21 +138,4 @@ const byLeaderships = (one: Candidate, other: Candidate): number =>
 
 function increment<Key>(counts: Map<Key, number>, key: Key): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
-}
-
-/** The item that sorting would put first. Comparing makes no objects, as a large topic needs a million comparisons. */
-function first<T>(items: readonly T[], compare: (one: T, other: T) => number): T {
-  let best = items[0]!;
-  for (let index = 1; index < items.length; index++)
-    if (compare(items[index]!, best) < 0) best = items[index]!;
-  return best;
-}
-
-function shuffled<T>(items: readonly T[], random: Random): T[] {
-  const list = [...items];
-  for (let last = list.length - 1; last > 0; last--) {
-    const other = Math.floor(random.fraction() * (last + 1));
-    [list[last], list[other]] = [list[other]!, list[last]!];
-  }
-  return list;
 }
