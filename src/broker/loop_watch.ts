@@ -5,6 +5,10 @@ export interface LoopWatchOptions {
   readonly logger: Logger;
   /** The time that the process has spent on the CPU or in system calls so far. */
   readonly busyMs: () => number;
+  /** The time that the event loop has waited for events so far. Without it the loop counts as never idle. */
+  readonly idleMs?: () => number;
+  /** Called with the delay of each tick. */
+  readonly ticked?: (lateMs: number) => void;
 }
 
 /** An event loop that is blocked for longer is worth a warning: no request is served meanwhile. */
@@ -12,6 +16,10 @@ const HOLD_MS = 200;
 /** If the process was busy for less time, the loop was not blocked: the process was paused, or got no CPU time. */
 const LEAST_BUSY_MS = HOLD_MS / 2;
 const TICK_MS = 50;
+/** Each tick wakes the process, which is much of the work of a quiet node. */
+const QUIET_TICK_MS = HOLD_MS;
+/** An event loop that waits for events in this much of its time is quiet. */
+const QUIET_FRACTION = 0.75;
 /** The least time between two warnings. All blocks are counted. */
 const WARNING_PAUSE_MS = 1_000;
 /** A warning about a timer contains this number of characters of its source code. */
@@ -20,7 +28,8 @@ const TIMER_CHARACTERS = 100;
 /**
  * Warns when a request or a timer blocks the event loop, and names it. Requests and timers report when they begin and when
  * they return to the event loop, and a timer of this class reports in between. So a long time between two reports was
- * spent by the one that made the second report. A pause of the whole process is not a block: the process was not busy.
+ * spent by the one that made the second report, unless the loop waited for events. A pause of the whole process is not a
+ * block: the process was not busy.
  */
 export class LoopWatch {
   readonly #options: LoopWatchOptions;
@@ -28,6 +37,9 @@ export class LoopWatch {
   #lastMs: number;
   /** `busyMs` at the last tick. */
   #lastBusyMs: number;
+  /** The time of the last tick, and `idleMs` then. */
+  #tickMs: number;
+  #tickIdleMs: number;
   #timer: Timer | undefined;
   #warnedMs = -WARNING_PAUSE_MS;
   /** Number of blocks since the start. */
@@ -41,14 +53,30 @@ export class LoopWatch {
     this.#options = options;
     this.#lastMs = options.clock.monotonicMs();
     this.#lastBusyMs = options.busyMs();
+    this.#tickMs = this.#lastMs;
+    this.#tickIdleMs = this.#idleMs();
   }
 
-  start(): void {
-    this.#timer = this.#options.clock.startTimer(TICK_MS, () => {
-      this.begun(this.#options.clock.monotonicMs());
-      this.#lastBusyMs = this.#options.busyMs();
-      this.start();
-    });
+  start(delayMs = TICK_MS): void {
+    this.#timer = this.#options.clock.startTimer(delayMs, () => this.#tick(delayMs));
+  }
+
+  #tick(delayMs: number): void {
+    const { busyMs, clock, ticked } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const passedMs = nowMs - this.#tickMs;
+    const idleMs = this.#idleMs();
+    const isQuiet = idleMs - this.#tickIdleMs >= QUIET_FRACTION * passedMs;
+    this.begun(nowMs);
+    this.#lastBusyMs = busyMs();
+    this.#tickMs = nowMs;
+    this.#tickIdleMs = idleMs;
+    ticked?.(Math.max(0, passedMs - delayMs));
+    this.start(isQuiet ? QUIET_TICK_MS : TICK_MS);
+  }
+
+  #idleMs(): number {
+    return this.#options.idleMs?.() ?? 0;
   }
 
   stop(): void {
@@ -89,7 +117,9 @@ export class LoopWatch {
   }
 
   #held(nowMs: number, what: () => LogFields): void {
-    const heldMs = Math.round(nowMs - this.#lastMs);
+    const workedMs = nowMs - this.#tickMs - (this.#idleMs() - this.#tickIdleMs);
+    if (workedMs <= HOLD_MS) return;
+    const heldMs = Math.round(Math.min(workedMs, nowMs - this.#lastMs));
     const totalMs = this.#options.busyMs();
     const busyMs = totalMs - this.#lastBusyMs;
     this.#lastBusyMs = totalMs;

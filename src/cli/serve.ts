@@ -1,4 +1,5 @@
 import fs from 'node:fs';
+import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import { Broker } from '../broker/broker.ts';
 import { LoopWatch } from '../broker/loop_watch.ts';
@@ -8,7 +9,7 @@ import type { HttpServer } from '../console/http_server.ts';
 import { blockedTimeMs } from '../io/blocked_time.ts';
 import { FileSink } from '../io/file_sink.ts';
 import { tuneHeap, withDefaultHeap } from '../io/heap.ts';
-import { adaptInlining } from '../io/inlining.ts';
+import { Inlining } from '../io/inlining.ts';
 import { NodeAlertTransport } from '../io/node_alert_transport.ts';
 import { NodeBatchThread } from '../io/node_batch_thread.ts';
 import { NodeClock } from '../io/node_clock.ts';
@@ -19,6 +20,7 @@ import { NodeNetwork } from '../io/node_network.ts';
 import { NodeProcess } from '../io/node_process.ts';
 import { NodeRandom } from '../io/node_random.ts';
 import { NodeWeb } from '../io/node_web.ts';
+import { smallReadCount } from '../io/socket_reader.ts';
 import { failed } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { LogFields, Logger } from '../model/ports.ts';
@@ -120,12 +122,19 @@ export async function serve(options: ServeOptions): Promise<number> {
   if (options.untilStdinEnds === true) process.stdin.on('close', () => ending.end(OK)).resume();
   logger.info('Odradek starts', { version: VERSION, nodeId: settings.nodeId, logDirs: settings.logDirs });
   const unwatched = new NodeClock();
+  const facts = new NodeProcess();
+  let inlining: Inlining | undefined;
   const loop = new LoopWatch({
     clock: unwatched,
     logger,
     busyMs: () => {
       const { user, system } = process.cpuUsage();
       return (user + system) / 1000 + blockedTimeMs();
+    },
+    idleMs: () => performance.nodeTiming.idleTime,
+    ticked: lateMs => {
+      facts.timerFired(lateMs);
+      inlining?.adapt(unwatched.monotonicMs());
     },
   });
   loop.start();
@@ -152,7 +161,7 @@ export async function serve(options: ServeOptions): Promise<number> {
     clock,
     random,
     logger: loggers.of('monitor'),
-    facts: new NodeProcess(),
+    facts,
     syncTimes: disk.syncTimes,
     transport: new NodeAlertTransport(),
     rulesFile,
@@ -223,13 +232,16 @@ export async function serve(options: ServeOptions): Promise<number> {
   if (!hasHttpSetting && served !== undefined && served.port !== lastHttpPort)
     noteHttpPort(settings.metadataLogDir, served.port);
   withDefaultHeap(() => options.nodeIsReady?.());
-  adaptInlining(() => broker.image.topics.partitionCount);
+  inlining = new Inlining(() => ({
+    partitionCount: broker.image.topics.partitionCount,
+    messageCount: smallReadCount(),
+  }));
   if (options.hints === true) {
     const { listeners } = broker;
     const example = fs.existsSync(EXAMPLE) ? EXAMPLE : undefined;
     const { program } = processTerminal();
-    const facts = { listeners, http: http.addresses, logDirs: settings.logDirs, example, program };
-    process.stdout.write(firstSteps(facts));
+    const steps = { listeners, http: http.addresses, logDirs: settings.logDirs, example, program };
+    process.stdout.write(firstSteps(steps));
   }
   const code = await ending.code;
   logger.info('Odradek ends');

@@ -2,12 +2,16 @@ import v8 from 'node:v8';
 
 /*
  * A request passes through hundreds of small functions. If V8 compiles more of them together, a small request takes a
- * tenth less CPU time, and compiling takes about 2 s more once. A cluster with many partitions keeps V8's defaults: its
- * first failover makes V8 compile, and would take twice as long on a machine with few cores.
+ * tenth less CPU time, and compiling takes twice as long. Only many requests make up for that. A cluster with many
+ * partitions keeps V8's defaults, too: its first failover makes V8 compile, and would take twice as long on a machine with
+ * few cores.
  */
 
 const MANY_PARTITIONS = 1_000;
-const LOOK_INTERVAL_MS = 1_000;
+/** Small requests and responses in a second. A node gets fewer if producers send full batches. */
+const MANY_MESSAGES = 800;
+/** Their rate is measured over this time, so that a burst does not count. */
+const PERIOD_MS = 100;
 
 /** Bytes of bytecode: of one inlined function, of all that V8 chooses, and of all including the smallest. */
 const sizes = (one: number, chosen: number, all: number): string =>
@@ -16,17 +20,35 @@ const sizes = (one: number, chosen: number, all: number): string =>
 const DEFAULT_FLAGS = sizes(460, 920, 4_600);
 const DEEP_FLAGS = sizes(1_500, 6_000, 12_000);
 
+export interface NodeLoad {
+  readonly partitionCount: number;
+  /** The small requests and responses that the node has received so far. */
+  readonly messageCount: number;
+}
+
 /**
- * Tells V8 how much to inline, now and whenever the number of partitions demands it. Call it after the compiled code of
- * the start is kept, which only a process with the same flags can use.
+ * Tells V8 how much to inline. Use it after the compiled code of the start is kept, which only a process with the same
+ * flags can use.
  */
-export function adaptInlining(partitionCount: () => number): void {
-  let current = DEFAULT_FLAGS;
-  const look = (): void => {
-    const wanted = partitionCount() < MANY_PARTITIONS ? DEEP_FLAGS : DEFAULT_FLAGS;
-    if (wanted !== current) v8.setFlagsFromString(wanted);
-    current = wanted;
-  };
-  look();
-  setInterval(look, LOOK_INTERVAL_MS).unref();
+export class Inlining {
+  readonly #load: () => NodeLoad;
+  #flags = DEFAULT_FLAGS;
+  #lastMs = -Infinity;
+  #lastCount = 0;
+
+  constructor(load: () => NodeLoad) {
+    this.#load = load;
+  }
+
+  /** To be called several times a second. */
+  adapt(nowMs: number): void {
+    if (nowMs - this.#lastMs < PERIOD_MS) return;
+    const { partitionCount, messageCount } = this.#load();
+    const rate = (1_000 * (messageCount - this.#lastCount)) / (nowMs - this.#lastMs);
+    this.#lastMs = nowMs;
+    this.#lastCount = messageCount;
+    const flags = rate >= MANY_MESSAGES && partitionCount < MANY_PARTITIONS ? DEEP_FLAGS : DEFAULT_FLAGS;
+    if (flags !== this.#flags) v8.setFlagsFromString(flags);
+    this.#flags = flags;
+  }
 }

@@ -1,27 +1,22 @@
 import fs from 'node:fs';
-import { type IntervalHistogram, monitorEventLoopDelay, performance } from 'node:perf_hooks';
+import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import type { EventLoopDelay, ProcessFacts } from '../monitor/process_facts.ts';
 
 const MICROSECONDS_A_SECOND = 1e6;
-const NANOSECONDS_A_MS = 1e6;
-/** How often the delay of the event loop is sampled. Each sample wakes an idle node. */
-const RESOLUTION_MS = 50;
+/** The most delays that are kept: those of a minute. They are taken every second. */
+const MAX_DELAYS = 1_200;
 
 /** This process. Some facts come from `/proc`, and are unknown on other systems than Linux. */
 export class NodeProcess implements ProcessFacts {
   readonly startedMs = Date.now() - process.uptime() * 1000;
-  readonly #delay: IntervalHistogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
   readonly #mostFiles = readMostFiles();
   #utilization = performance.eventLoopUtilization();
+  #delaysMs: number[] = [];
 
-  constructor() {
-    this.#delay.enable();
-  }
-
-  /** Stops sampling the event loop. */
-  close(): void {
-    this.#delay.disable();
+  /** Notes how late a regular timer has fired. */
+  timerFired(lateMs: number): void {
+    if (this.#delaysMs.length < MAX_DELAYS) this.#delaysMs.push(lateMs);
   }
 
   cpuSeconds(): { user: number; system: number } {
@@ -63,18 +58,11 @@ export class NodeProcess implements ProcessFacts {
   }
 
   eventLoopDelay(): EventLoopDelay {
-    const histogram = this.#delay;
-    const none = histogram.count === 0;
-    const over = (nanoseconds: number) =>
-      none ? 0 : Math.max(0, nanoseconds / NANOSECONDS_A_MS - RESOLUTION_MS);
-    const delay = {
-      meanMs: over(histogram.mean),
-      p50Ms: over(histogram.percentile(50)),
-      p99Ms: over(histogram.percentile(99)),
-      maxMs: over(histogram.max),
-    };
-    histogram.reset();
-    return delay;
+    const delays = this.#delaysMs.sort((one, other) => one - other);
+    this.#delaysMs = [];
+    const quantile = (fraction: number) => delays[Math.ceil(fraction * delays.length) - 1] ?? 0;
+    const meanMs = delays.reduce((sum, each) => sum + each / delays.length, 0);
+    return { meanMs, p50Ms: quantile(0.5), p99Ms: quantile(0.99), maxMs: quantile(1) };
   }
 }
 

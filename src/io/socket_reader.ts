@@ -12,6 +12,13 @@ const READ_BYTES = 256 * 1024;
  */
 const READ_BUFFER = process.platform === 'win32' ? undefined : Buffer.allocUnsafeSlow(READ_BYTES);
 
+/** A read of fewer bytes than this has no full batch. */
+const SMALL_READ_BYTES = 16 * 1024;
+let smallReads = 0;
+
+/** How often the sockets of this process have delivered few bytes so far. */
+export const smallReadCount = (): number => smallReads;
+
 /** The internals of Node's socket, with the system's handle, or that of OpenSSL. */
 interface SocketInside {
   _handle?: { readonly useUserBuffer?: (buffer: Buffer) => void } | null;
@@ -66,6 +73,7 @@ export class SocketReader {
 
   /** @returns whether to read on */
   #pass(chunk: Buffer): boolean {
+    if (chunk.length < SMALL_READ_BYTES) smallReads++;
     const secured = this.#secured;
     // OpenSSL decrypts all that it has, even after a pause.
     const isLate = secured !== undefined && (secured.isPaused() || secured.readableLength > 0);

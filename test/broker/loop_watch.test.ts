@@ -85,3 +85,51 @@ test('all blocks are counted, and at most one a second is logged', async () => {
   watch.stop();
   assert.equal(time.pendingCount, 0);
 });
+
+/** A watch that knows how long the event loop waits for events: always, except in {@link take}. */
+function watchIdleLoop(): number[] {
+  const delays: number[] = [];
+  watch.stop();
+  watch = new LoopWatch({
+    clock,
+    logger,
+    busyMs: () => totalBusyMs,
+    idleMs: () => clock.monotonicMs() - tookMs,
+    ticked: lateMs => delays.push(lateMs),
+  });
+  watch.start();
+  return delays;
+}
+
+test('a quiet node is woken five times a second, and a busy one twenty times', async () => {
+  const delays = watchIdleLoop();
+  await time.advance(1_050);
+  assert.deepEqual(delays.splice(0), [0, 0, 0, 0, 0, 0]);
+  take(100);
+  await time.advance(200);
+  for (let count = 0; count < 3; count++) {
+    take(30);
+    await time.advance(50);
+  }
+  assert.deepEqual(delays, [100, 30, 30, 30]);
+  assert.deepEqual(warnings(), []);
+});
+
+test('the waits of a quiet node do not count as a block, and do not hide one', async () => {
+  watchIdleLoop();
+  await time.advance(1_240);
+  take(150);
+  await time.advance(2_000);
+  assert.deepEqual(warnings(), []);
+  await time.advance(1_000);
+  watch.begun(clock.monotonicMs());
+  take(210);
+  watch.ended(clock.monotonicMs(), { description: { request: 'Fetch' } });
+  await time.advance(2_000);
+  take(220);
+  await time.advance(200);
+  assert.deepEqual(warnings(), [
+    { heldMs: 210, busyMs: 210, request: 'Fetch' },
+    { heldMs: 220, busyMs: 220, underWay: [] },
+  ]);
+});

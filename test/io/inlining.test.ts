@@ -2,18 +2,30 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import v8 from 'node:v8';
-import { adaptInlining } from '../../src/io/inlining.ts';
+import { Inlining } from '../../src/io/inlining.ts';
 
-test("V8 inlines more while there are few partitions, and gets this Node's defaults back with many", context => {
-  const ticks: (() => void)[] = [];
-  context.mock.method(globalThis, 'setInterval', (tick: () => void) => ({ unref: () => ticks.push(tick) }));
+test("V8 inlines more while many small messages come for few partitions, and else gets this Node's defaults", context => {
   const set = context.mock.method(v8, 'setFlagsFromString', () => {});
-  let partitions = 50;
-  adaptInlining(() => partitions);
-  for (partitions of [999, 1_000, 20_000]) ticks[0]!();
+  const load = { partitionCount: 50, messageCount: 5_000 };
+  const inlining = new Inlining(() => load);
+  let nowMs = 0;
+  /** @returns how often the flags have changed so far */
+  const after = (ms: number, messages: number): number => {
+    nowMs += ms;
+    load.messageCount += messages;
+    inlining.adapt(nowMs);
+    return set.mock.callCount();
+  };
+  assert.equal(after(0, 0), 0, 'the messages of the start');
+  assert.equal(after(200, 100), 0, 'full batches');
+  assert.equal(after(10, 50), 0, 'a burst');
+  assert.equal(after(90, 50), 1);
+  assert.equal(after(100, 500), 1);
+  assert.equal(after(200, 10), 2);
+  load.partitionCount = 1_000;
+  assert.equal(after(100, 500), 2);
 
-  const [deep, usual, ...more] = set.mock.calls.map(call => String(call.arguments[0]).split(' '));
-  assert.deepEqual(more, []);
+  const [deep, usual] = set.mock.calls.map(call => String(call.arguments[0]).split(' '));
   const options = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
   for (const [index, flag] of usual!.entries()) {
     assert.ok(options.includes(`default: ${flag}\n`), `${flag} is not a default of V8`);

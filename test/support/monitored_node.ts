@@ -25,7 +25,6 @@ export class MonitoredNode {
   readonly monitor: Monitor;
   readonly ports: ClientPorts & { readonly logger: SimulatedLogger };
   readonly #folder: string;
-  readonly #process: NodeProcess;
   readonly #ending: AbortController;
 
   private constructor(parts: {
@@ -34,7 +33,6 @@ export class MonitoredNode {
     readonly monitor: Monitor;
     readonly ports: MonitoredNode['ports'];
     readonly folder: string;
-    readonly process: NodeProcess;
     readonly ending: AbortController;
   }) {
     this.app = parts.app;
@@ -42,7 +40,6 @@ export class MonitoredNode {
     this.monitor = parts.monitor;
     this.ports = parts.ports;
     this.#folder = parts.folder;
-    this.#process = parts.process;
     this.#ending = parts.ending;
   }
 
@@ -107,7 +104,7 @@ export class MonitoredNode {
     });
     if (failed(broker)) throw new Error(broker.message);
     monitor.attach(() => broker.parts);
-    return new MonitoredNode({ app, broker, monitor, ports, folder, process: facts, ending });
+    return new MonitoredNode({ app, broker, monitor, ports, folder, ending });
   }
 
   get bootstrap(): string {
@@ -138,7 +135,6 @@ export class MonitoredNode {
     this.monitor.stop();
     this.#ending.abort();
     await this.broker.stop();
-    this.#process.close();
   }
 
   async stop(): Promise<void> {
