@@ -28,7 +28,7 @@ export function makeReplication(
   { loggers, node, ports, started }: StartContext,
   { channel, directories, metadata, peers, toBrokers }: NodeNetwork & NodeStorage & NodeMetadata,
 ): NodeReplication {
-  const { batchThread, clock, cpu } = ports;
+  const { batchThread, clock } = ports;
   const { nodeId } = node.current;
   const settings = () => node.current;
   const listenerName = () => node.current.interBrokerListenerName;
@@ -51,7 +51,6 @@ export function makeReplication(
     nodeId,
     logs: directories,
     clock,
-    cpu,
     newPeers: () => new PeerClient({ ...toBrokers, clientId: `broker-${nodeId}-fetcher` }),
     logger: loggers.of('replica'),
     batchThread,

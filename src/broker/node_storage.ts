@@ -1,8 +1,8 @@
 import { LogDirectories } from '../log/directories/log_directories.ts';
+import { Gathering } from '../log/gathering.ts';
 import { IndexCache } from '../log/index_cache.ts';
 import type { LogServices } from '../log/log_types.ts';
 import { OpenFiles } from '../log/open_files.ts';
-import { SyncGathering } from '../log/sync_gathering.ts';
 import { TailCache } from '../log/tail_cache.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { StartContext } from './start_context.ts';
@@ -24,7 +24,7 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
     files: new OpenFiles(disk),
     indexCache: new IndexCache(),
     tailCache: new TailCache(),
-    gathering: cpu && new SyncGathering(clock, cpu),
+    gathering: cpu && new Gathering(clock, cpu),
   };
   const directories = await LogDirectories.open(logServices, {
     settings: node,

@@ -50,7 +50,7 @@ export class LogAppender {
     if (checked.duplicate !== undefined) {
       const { lastOffset, offsetDelta, timestamp } = checked.duplicate;
       const firstOffset = offsetAfter(lastOffset, -offsetDelta);
-      return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: true };
+      return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: true, gathered: undefined };
     }
     const isAppendTime = config.messageTimestampType === 'LogAppendTime';
     let offset = core.endOffset;
@@ -64,8 +64,8 @@ export class LogAppender {
     const { chunk, batches } = checked;
     const appended = this.#append(chunk, batches, timestamp);
     if (failed(appended)) return appended;
-    const mayGather = origin === 'client' && !config.writeCaching;
-    core.durability.appended(mayGather ? core.services.gathering?.appended(chunk.length) : undefined);
+    if (origin === 'client') appended.gathered = core.services.gathering?.appended(chunk.length);
+    core.durability.appended(config.writeCaching ? undefined : appended.gathered);
     return appended;
   }
 
@@ -106,7 +106,7 @@ export class LogAppender {
     core.endOffset = offsetAfter(lastOffset, 1);
     core.tail.append(chunk, firstOffset, core.endOffset);
     const { logStartOffset } = core;
-    return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: false };
+    return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: false, gathered: undefined };
   }
 
   #write(segment: Segment, chunk: Buffer, batches: readonly RecordBatch[]): void {

@@ -350,7 +350,7 @@ export class FetchOperation implements AppendWatcher {
         want.logStartOffset < log.logStartOffset;
     }
     if (follower?.isThrottled(partition) === true) return fetched(want, log, nothingAt(want));
-    const read = this.#isFull ? nothingAt(want) : this.#readLog(want, log, roomBytes);
+    const read = this.#isFull ? nothingAt(want) : this.#readLog(want, partition, roomBytes);
     if (read instanceof Promise) return this.#readSlowly(want, log, read);
     if (failed(read) || !isReadCommitted) return fetched(want, log, read);
     // Most partitions have nothing new, and a wait for each would cost a turn.
@@ -360,12 +360,12 @@ export class FetchOperation implements AppendWatcher {
 
   #readLog(
     { fetchOffset, maxBytes }: FetchPartition,
-    log: PartitionLog,
+    partition: Partition,
     roomBytes: number,
   ): LogRead | Failure | Promise<LogRead | Failure> {
-    return log.read(asOffset(fetchOffset), {
+    return partition.log!.read(asOffset(fetchOffset), {
       maxBytes: Math.max(0, Math.min(maxBytes, roomBytes)),
-      upTo: this.#visibleEnd(log),
+      upTo: this.#visibleEnd(partition),
       minOneBatch: this.#sizeBytes === 0,
       maxRangeBytes: this.#mayHaveRange() ? Math.min(maxBytes, this.#bounds.maxBytes - this.#sizeBytes) : 0,
     });
@@ -375,8 +375,9 @@ export class FetchOperation implements AppendWatcher {
     return this.#bounds.sendsFiles && this.#memory.takesRanges;
   }
 
-  #visibleEnd(log: PartitionLog): Offset {
-    if (this.#bounds.follower !== undefined) return log.endOffset;
+  #visibleEnd(partition: Partition): Offset {
+    if (this.#bounds.follower !== undefined) return partition.offeredOffset;
+    const log = partition.log!;
     return this.#bounds.isReadCommitted ? log.lastStableOffset : log.highWatermark;
   }
 

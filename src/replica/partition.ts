@@ -423,8 +423,27 @@ export class Partition {
     // With write.caching and without followers, the append already commits the batch.
     if (log.durableOffset === log.endOffset) this.#advanceHighWatermark();
     this.#leadership!.reviewIdle(log);
-    this.#notify('appended');
+    this.#offer(appended, this.#leadership!);
     return appended;
+  }
+
+  /** Offers appended records to the followers: now, or together with others that are being gathered. */
+  #offer({ firstOffset, gathered }: Appended, leadership: PartitionLeadership): void {
+    if (leadership.gatheredFrom !== undefined) return;
+    if (gathered === undefined) {
+      this.#notify('appended');
+      return;
+    }
+    leadership.gatheredFrom = firstOffset;
+    void gathered.then(() => {
+      leadership.gatheredFrom = undefined;
+      this.#notify('appended');
+    });
+  }
+
+  /** The end of the records that followers get from this leader. */
+  get offeredOffset(): Offset {
+    return this.#leadership!.offeredOffset(this.#log!);
   }
 
   /** Says why acks=all is not possible now; undefined when it is. */

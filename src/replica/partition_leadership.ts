@@ -50,6 +50,8 @@ export class PartitionLeadership {
   readonly #options: LeadershipOptions;
   /** The end of the log when the leadership began. */
   readonly epochStartOffset: Offset;
+  /** Set while the records from this offset on wait for more before they go to the followers. */
+  gatheredFrom: Offset | undefined;
   #state: PartitionState;
   #pending: IsrChange | undefined;
   /** When the leader last proposed to remove followers, or the controller removed some. */
@@ -162,9 +164,18 @@ export class PartitionLeadership {
     )?.id;
   }
 
-  /** Notes a follower's fetch. */
+  /** The end of the records that followers get. */
+  offeredOffset({ endOffset }: LeaderLog): Offset {
+    return this.gatheredFrom ?? endOffset;
+  }
+
+  /** Notes a follower's fetch. The follower has caught up if it has all that it can get. */
   fetched(follower: FollowerProgress, report: FollowerFetch, { log, nowMs }: LeaderMoment): void {
-    follower.fetched(report, log, nowMs);
+    follower.fetched(
+      report,
+      { endOffset: this.offeredOffset(log), logStartOffset: log.logStartOffset },
+      nowMs,
+    );
   }
 
   /** Whether the follower has everything, so that its next fetches would neither return nor change anything. */

@@ -1,10 +1,9 @@
-import { GATHER_MS, GatherTarget } from '../log/gather_target.ts';
 import { Fetch, type FetchResponse } from '../messages/01_fetch.ts';
 import { ListOffsets } from '../messages/02_list_offsets.ts';
 import { type ErrorCode, Errors, errorText } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asOffset, type BrokerEpoch, type NodeId, type Offset } from '../model/ids.ts';
-import type { Clock, Cpu, Logger, Timer } from '../model/ports.ts';
+import type { Clock, Logger, Timer } from '../model/ports.ts';
 import { isInternalTopic } from '../model/topic_name.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
@@ -27,7 +26,6 @@ export interface ReplicaFetcherOptions {
   /** The connection of this fetcher alone: fetches may wait long at the leader, and are interrupted by closing it. */
   readonly peers: PeerClient;
   readonly clock: Clock;
-  readonly cpu?: Cpu | undefined;
   readonly logger: Logger;
   readonly settings: () => BrokerSettings;
   readonly throttle: ReplicationThrottle;
@@ -51,11 +49,6 @@ const HURRIED_WAIT_MS = 20;
 const ADDING_MS = 300;
 /** The longest wait while replication is throttled, so that the rate is checked this often. */
 const THROTTLED_WAIT_MS = 100;
-/**
- * While CPUs are scarce, the leader gathers records, so that fewer requests and syncs carry them. But only if the last
- * response had this much: single records do not wait.
- */
-const STREAM_BYTES = 64 * 1024;
 /** Partitions that become ready during a fetch wait this long at most. Then the fetch is interrupted. */
 const INTERRUPT_MS = 10;
 /**
@@ -101,9 +94,6 @@ export class ReplicaFetcher {
   #fetchEndsMs: number | undefined;
   /** Whether this side has interrupted the running fetch. */
   #isInterrupted = false;
-  /** Whether the leader gathers records for the next fetch. */
-  #isGathering = false;
-  readonly #gatherTarget = new GatherTarget();
   /** When this side last interrupted a fetch. */
   #interruptedMs = Number.NEGATIVE_INFINITY;
   /** The number of failed requests in a row. */
@@ -357,7 +347,6 @@ export class ReplicaFetcher {
   #maxWaitMs(): number {
     const { replicaFetchWaitMaxMs } = this.#options.settings();
     let waitMs = replicaFetchWaitMaxMs;
-    if (this.#isGathering) waitMs = Math.min(waitMs, GATHER_MS);
     const isGrowing = this.#busyCount > 0 || this.#nowMs() - this.#addedMs < ADDING_MS;
     if (isGrowing) waitMs = Math.min(waitMs, HURRIED_WAIT_MS);
     if (this.#throttled.size > 0) waitMs = Math.min(waitMs, THROTTLED_WAIT_MS);
@@ -378,9 +367,7 @@ export class ReplicaFetcher {
     return {
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
       maxWaitMs,
-      minBytes: this.#isGathering
-        ? Math.max(replicaFetchMinBytes, this.#gatherTarget.bytes)
-        : replicaFetchMinBytes,
+      minBytes: replicaFetchMinBytes,
       maxBytes: replicaFetchResponseMaxBytes,
       sessionId: session.sessionId,
       sessionEpoch: session.sessionEpoch,
@@ -421,17 +408,13 @@ export class ReplicaFetcher {
   }
 
   #handleResponse({ responses }: MessageOf<typeof FetchResponse>): void {
-    let receivedBytes = 0;
     for (const { topicId, partitions } of responses) {
       const topic = this.#byId.get(topicId);
       for (const data of partitions) {
         const followed = topic?.get(data.partitionIndex);
-        receivedBytes += data.records?.[0]?.length ?? 0;
         if (followed !== undefined && isAnswerTo(followed)) this.#handlePartition(followed, data);
       }
     }
-    if (this.#isGathering) this.#gatherTarget.gathered(receivedBytes);
-    this.#isGathering = receivedBytes >= STREAM_BYTES && this.#options.cpu?.isScarce() === true;
   }
 
   #handlePartition(followed: FollowedPartition, data: PartitionData): void {

@@ -3,7 +3,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { BrokerEpoch, NodeId, PartitionIndex } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
-import type { Clock, Cpu, Logger, Timer } from '../model/ports.ts';
+import type { Clock, Logger, Timer } from '../model/ports.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
@@ -21,7 +21,6 @@ export interface ReplicaManagerOptions {
   readonly nodeId: NodeId;
   readonly logs: LogStore;
   readonly clock: Clock;
-  readonly cpu?: Cpu | undefined;
   /** Opens connections for the fetches from a leader. */
   readonly newPeers: () => PeerClient;
   readonly logger: Logger;

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GATHER_MS } from '../../src/log/gather_target.ts';
+import { GATHER_MS } from '../../src/log/gathering.ts';
 import type { LogConfig } from '../../src/log/log_config.ts';
 import { ERROR_NAMES } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asOffset } from '../../src/model/ids.ts';
 import { CompressionType, RecordBatch } from '../../src/records/record_batch.ts';
+import { SeededRandom } from '../../src/simulation/seeded_random.ts';
 import { append, batchOf, EPOCH, from, LogWorld, markerOf, NOW, ok, shown } from '../support/log_world.ts';
 
 const HOUR = 3_600_000n;
@@ -339,4 +340,18 @@ test('while CPUs are scarce, a producer that waits for each acknowledgement is s
     if (tookMs > 5) heldUp++;
   }
   assert.ok(heldUp > 0 && heldUp <= 400 / 19, `${heldUp} times`);
+});
+
+test('while CPUs are scarce, short pauses of a slow producer do not shorten the waits', async () => {
+  const counted = await countingSyncs(true);
+  const { world, log } = counted;
+  const random = new SeededRandom(1);
+  let sinceMs = 0;
+  for (let round = 0; round < 3_000; round++) {
+    if (round === 2_000) [counted.syncs, sinceMs] = [0, world.clock.monotonicMs()];
+    append(log, batchOf('a', { valueBytes: 9_000 }));
+    await world.time.advance(16 * random.fraction());
+  }
+  const everyMs = (world.clock.monotonicMs() - sinceMs) / counted.syncs;
+  assert.ok(everyMs > GATHER_MS, `a sync every ${everyMs} ms`);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GATHER_MS } from '../../src/log/gather_target.ts';
+import { GATHER_MS } from '../../src/log/gathering.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import type { ReplicaMachine } from '../support/replica_machine.ts';
@@ -291,6 +291,40 @@ test('while CPUs are scarce, followers seldom hold up a producer that waits for 
     if (!acknowledged(sent)) heldUp++;
     await world.until(() => acknowledged(sent), 'the records are acknowledged', GATHER_MS);
   }
-  // The leader's sync and the follower's fetch each wait too long once in 19 times.
-  assert.ok(heldUp > 0 && heldUp <= (2 * 400) / 19, `${heldUp} times`);
+  assert.ok(heldUp > 0 && heldUp <= 400 / 19, `${heldUp} times`);
+});
+
+const SCARCE = { isScarce: () => true };
+
+/** Produces a large batch every millisecond, without waiting for acknowledgements. */
+async function stream(world: ReplicaWorld, ms: number, afterEach = (): void => {}): Promise<void> {
+  for (let round = 0; round < ms; round++) {
+    world.leader().produce('v', 0, { valueBytes: 9_000 });
+    await world.time.advance(1);
+    afterEach();
+  }
+}
+
+for (const caching of ['false', 'true']) {
+  test(`while CPUs are scarce, all followers get the same records at once (write.caching=${caching})`, async () => {
+    const topic = { 'write.caching': caching };
+    const world = await new ReplicaWorld({ syncMs: 0.2, cpu: SCARCE, topic }).start();
+    await stream(world, 1_000);
+    const ends = [new Set<bigint>(), new Set<bigint>()];
+    await stream(world, 200, () => {
+      for (const [index, each] of ends.entries()) each.add(world.machine(index + 2).log().endOffset);
+    });
+    assert.deepEqual(ends[0], ends[1]);
+    assert.ok(ends[0]!.size <= 20, `${ends[0]!.size} fetches for 200 batches`);
+    const { highWatermark } = world.leader().log();
+    assert.ok(highWatermark >= 1_200 - GATHER_MS - 2, `committed up to ${highWatermark}`);
+  });
+}
+
+test('a follower with a slow disk stays in sync, although it never gets the records that are being gathered', async () => {
+  const settings = ['replica.lag.time.max.ms=500'];
+  const world = await new ReplicaWorld({ syncMs: 0.2, cpu: SCARCE, settings }).start();
+  await stream(world, 1_500);
+  world.machine(3).disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 1.5 * GATHER_MS } : undefined);
+  await stream(world, 2_000, () => assert.deepEqual(world.partition().isr, [1, 2, 3]));
 });

@@ -1,9 +1,9 @@
+import { Gathering } from '../../src/log/gathering.ts';
 import { IndexCache } from '../../src/log/index_cache.ts';
 import type { LogConfig } from '../../src/log/log_config.ts';
 import type { LogServices, OpenLogOptions } from '../../src/log/log_types.ts';
 import { OpenFiles } from '../../src/log/open_files.ts';
 import { PartitionLog } from '../../src/log/partition_log.ts';
-import { SyncGathering } from '../../src/log/sync_gathering.ts';
 import { TailCache } from '../../src/log/tail_cache.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
 import {
@@ -113,7 +113,7 @@ export class LogWorld {
       files: new OpenFiles(this.disk, maxOpenFiles),
       indexCache: new IndexCache(),
       tailCache: new TailCache(tailCacheBytes),
-      gathering: cpu && new SyncGathering(this.clock, cpu),
+      gathering: cpu && new Gathering(this.clock, cpu),
     };
   }
 

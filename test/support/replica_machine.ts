@@ -15,10 +15,10 @@ import type { RequestContext } from '../../src/handlers/request_context.ts';
 import { LogDirectories } from '../../src/log/directories/log_directories.ts';
 import { formatMetaProperties, newMetaProperties } from '../../src/log/directories/meta_properties.ts';
 import { writeFileDurably } from '../../src/log/durable_file.ts';
+import { Gathering } from '../../src/log/gathering.ts';
 import { IndexCache } from '../../src/log/index_cache.ts';
 import { OpenFiles } from '../../src/log/open_files.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
-import { SyncGathering } from '../../src/log/sync_gathering.ts';
 import { TailCache } from '../../src/log/tail_cache.ts';
 import { Fetch } from '../../src/messages/01_fetch.ts';
 import { ListOffsets } from '../../src/messages/02_list_offsets.ts';
@@ -133,7 +133,7 @@ export class ReplicaMachine {
       files: new OpenFiles(disk),
       indexCache: new IndexCache(),
       tailCache: new TailCache(),
-      gathering: world.options.cpu && new SyncGathering(clock, world.options.cpu),
+      gathering: world.options.cpu && new Gathering(clock, world.options.cpu),
     };
     if (!disk.exists('/data/meta.properties')) {
       disk.makeDirectory('/data');
@@ -160,7 +160,6 @@ export class ReplicaMachine {
       nodeId: this.id,
       logs: directories,
       clock,
-      cpu: world.options.cpu,
       newPeers: () =>
         new PeerClient({ network: this.#process.sockets, clock, clientId: `broker-${this.id}-fetcher` }),
       logger,
