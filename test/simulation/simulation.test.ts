@@ -10,6 +10,7 @@ testProfile('mixed', [1, 4, 7], 40);
 testProfile('crashes', [1], 40);
 testProfile('network', [1], 40);
 testProfile('flips', [4], 30);
+testProfile('gathering', [1], 15);
 testProfile('trims', [1], 20);
 // A follower is killed while it deletes all its records, to continue at the start of its leader's log.
 testProfile('trims', [14], 120);

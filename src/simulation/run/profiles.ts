@@ -64,6 +64,8 @@ export interface Profile {
   readonly adminEveryMs: number;
   /** Whether there is a topic whose records are deleted, up to any offset, while producers write to it. */
   readonly deletesRecords?: boolean;
+  /** Whether records are so large that leaders gather them while CPUs are scarce. */
+  readonly hasLargeRecords?: boolean;
   /** Whether a client asks leaders with other leader epochs than theirs. */
   readonly probesEpochs?: boolean;
   /** Whether there are producers with transactions. */
@@ -219,6 +221,17 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     faultEveryMs: [1_500],
     weights: [{ 'slow disk': 5, 'power cut': 4 }],
     writeEveryMs: 150,
+  },
+  /** Leaders that gather records when they fail or are replaced. */
+  gathering: {
+    ...BASE,
+    shapes: [[3, 0, 0]],
+    chaosMs: 60_000,
+    faultEveryMs: [1_500, 4_000],
+    weights: [ALL],
+    writeEveryMs: 150,
+    adminEveryMs: 1_000,
+    hasLargeRecords: true,
   },
   /** Brokers that lose contact with all controllers at once. */
   separate: {

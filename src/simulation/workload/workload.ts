@@ -17,7 +17,7 @@ import { StreamsWorkload } from './groups/streams_workload.ts';
 import { HistoryRecorder } from './history_recorder.ts';
 import { Reader } from './reader.ts';
 import { TransactionalWorkload, transactionalTopics } from './transactions/transactional_workload.ts';
-import { trimmedTopic, type WorkloadTopic, workloadTopics } from './workload_topic.ts';
+import { trimmedTopic, type WorkloadTopic, withLargeSegments, workloadTopics } from './workload_topic.ts';
 import { Writer } from './writer.ts';
 
 export interface WorkloadOptions {
@@ -39,6 +39,9 @@ export interface TopicHistory {
 const HOSTS = ['client-1', 'client-2'];
 /** For a topic that is read. Others have one writer. */
 const WRITERS_PER_TOPIC = 2;
+const PADDING_BYTES = 600;
+/** Leaders gather about half of such records. */
+const LARGE_PADDING_BYTES = 16_000;
 const GROUP = 'group';
 const GROUP_MEMBERS = 2;
 /** How often to check whether everything was read. */
@@ -71,7 +74,9 @@ export class Workload {
     const { world, random, profile, onHistory } = options;
     this.#machines = HOSTS.map(name => new ClientMachine(world, name));
     const brokerCount = world.brokers.length;
-    const topics = workloadTopics(brokerCount, random);
+    const topics = workloadTopics(brokerCount, random).map(topic =>
+      profile.hasLargeRecords === true ? withLargeSegments(topic) : topic,
+    );
     const inTransactions = profile.hasTransactions === true ? transactionalTopics(brokerCount, random) : [];
     this.topics = [
       ...topics,
@@ -242,6 +247,7 @@ export class Workload {
         topic,
         recorder: this.#recorders.get(topic)!,
         pauseMs: profile.writeEveryMs,
+        maxPaddingBytes: profile.hasLargeRecords === true ? LARGE_PADDING_BYTES : PADDING_BYTES,
         nextValue: () => ++this.#values,
         acknowledged: (written, partition, offset) => this.#acknowledged(written, partition, offset),
       }),

@@ -91,3 +91,8 @@ export function trimmedTopic(brokerCount: number): WorkloadTopic {
     isTrimmed: true,
   };
 }
+
+/** The same topic for large records. */
+export function withLargeSegments(topic: WorkloadTopic): WorkloadTopic {
+  return { ...topic, configs: { ...topic.configs, 'internal.segment.bytes': '131072' } };
+}

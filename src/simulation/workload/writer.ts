@@ -16,6 +16,8 @@ export interface WriterOptions {
   readonly recorder: HistoryRecorder;
   /** The average time between two records of a lane. */
   readonly pauseMs: number;
+  /** The most padding that records have after their value. */
+  readonly maxPaddingBytes: number;
   /** Returns a value that was never sent before. */
   readonly nextValue: () => number;
   /** A producer was told that all in-sync replicas have the record. */
@@ -25,8 +27,6 @@ export interface WriterOptions {
 /** Records that one writer sends at the same time. */
 const LANES = 3;
 const DELIVERY_TIMEOUT_MS = 12_000;
-/** The most padding that records have after their value. */
-const MAX_PADDING_BYTES = 600;
 
 /** A producer that writes records to random partitions of a topic, until {@link end} is called. */
 export class Writer {
@@ -67,7 +67,7 @@ export class Writer {
   }
 
   async #send(lane: string): Promise<void> {
-    const { recorder, topic, random, nextValue, acknowledged } = this.#options;
+    const { recorder, topic, random, nextValue, acknowledged, maxPaddingBytes } = this.#options;
     const partition = random.below(topic.partitions);
     const value = nextValue();
     recorder.invoke(lane, 'send', [{ key: `${topic.name}-${partition}`, value }]);
@@ -75,7 +75,7 @@ export class Writer {
       topic: topic.name,
       partition: asPartitionIndex(partition),
       key: null,
-      value: Buffer.from(`${value} ${'.'.repeat(random.below(MAX_PADDING_BYTES))}`),
+      value: Buffer.from(`${value} ${'.'.repeat(random.below(maxPaddingBytes))}`),
     });
     if (failed(delivered)) {
       recorder.complete(lane, delivered.mayBeWritten ? 'info' : 'fail', { error: delivered.message });
