@@ -13,12 +13,16 @@ const MANY_MESSAGES = 800;
 /** Their rate is measured over this time, so that a burst does not count. */
 const PERIOD_MS = 100;
 
-/** Bytes of bytecode: of one inlined function, of all that V8 chooses, and of all including the smallest. */
-const sizes = (one: number, chosen: number, all: number): string =>
-  `--max-inlined-bytecode-size=${one} --max-inlined-bytecode-size-cumulative=${chosen} --max-inlined-bytecode-size-absolute=${all}`;
+/** Bytes of inlined bytecode: of all functions that V8 chooses, and of all including the smallest. */
+const totals = (chosen: number, all: number): string =>
+  `--max-inlined-bytecode-size-cumulative=${chosen} --max-inlined-bytecode-size-absolute=${all}`;
 
-const DEFAULT_FLAGS = sizes(460, 920, 4_600);
-const DEEP_FLAGS = sizes(1_500, 6_000, 12_000);
+const DEFAULT_FLAGS = totals(920, 4_600);
+/**
+ * The limit for one function must never fall again. V8's compiler reads it twice in its own thread, and ends the process
+ * if a function fits only the first time.
+ */
+const DEEP_FLAGS = `${totals(6_000, 12_000)} --max-inlined-bytecode-size=1500`;
 
 export interface NodeLoad {
   readonly partitionCount: number;

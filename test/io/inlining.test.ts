@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import v8 from 'node:v8';
 import { Inlining } from '../../src/io/inlining.ts';
 
-test("V8 inlines more while many small messages come for few partitions, and else gets this Node's defaults", context => {
+test("V8 inlines more while many small messages come for few partitions, and else gets this Node's total limits", context => {
   const set = context.mock.method(v8, 'setFlagsFromString', () => {});
   const load = { partitionCount: 50, messageCount: 5_000 };
   const inlining = new Inlining(() => load);
@@ -27,11 +27,15 @@ test("V8 inlines more while many small messages come for few partitions, and els
 
   const [deep, usual] = set.mock.calls.map(call => String(call.arguments[0]).split(' '));
   const options = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
-  for (const [index, flag] of usual!.entries()) {
+  for (const flag of usual!) {
     assert.ok(options.includes(`default: ${flag}\n`), `${flag} is not a default of V8`);
     const [name, size] = flag.split('=');
-    const [deepName, deepSize] = deep![index]!.split('=');
-    assert.equal(deepName, name);
+    assert.notEqual(
+      name,
+      '--max-inlined-bytecode-size',
+      'V8 ends the process if this falls while it compiles',
+    );
+    const deepSize = deep!.find(each => each.startsWith(`${name}=`))?.split('=')[1];
     assert.ok(Number(deepSize) > Number(size));
   }
 });
