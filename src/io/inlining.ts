@@ -3,8 +3,8 @@ import v8 from 'node:v8';
 /*
  * A request passes through hundreds of small functions. If V8 compiles more of them together, a small request takes a
  * tenth less CPU time, and compiling takes twice as long. Only many requests make up for that. A cluster with many
- * partitions keeps V8's defaults, too: its first failover makes V8 compile, and would take twice as long on a machine with
- * few cores.
+ * partitions keeps V8's defaults, too: its first failover makes V8 compile, and would take twice as long on a machine
+ * with few cores.
  */
 
 const MANY_PARTITIONS = 1_000;

@@ -12,13 +12,13 @@ const GROWTH = 1 + 1 / 64;
 const SHRINKAGE = 0.75;
 
 /**
- * Lets a broker's leaders wait for more records while CPUs are scarce, before they sync their logs and pass the records to
- * their followers. So fewer syncs, fetches and responses are needed. All logs wait together, because a request has
+ * Lets a broker's leaders wait for more records while CPUs are scarce, before they sync their logs and pass the records
+ * to their followers. So fewer syncs, fetches and responses are needed. All logs wait together, because a request has
  * records for many, and its response needs all of them.
  *
- * A wait ends with a target of bytes. Producers send only so much before they need an acknowledgement, and to wait for more
- * would hold them up. So the target grows slowly while it is reached. When the time is over first, the target falls the
- * more, the longer no records came: short pauses are usual also while producers can send.
+ * A wait ends with a target of bytes. Producers send only so much before they need an acknowledgement, and to wait for
+ * more would hold them up. So the target grows slowly while it is reached, and falls when the time is over first. The
+ * target falls most if no records came for long, because producers that can send make short pauses, too.
  */
 export class Gathering {
   readonly #clock: Clock;

@@ -54,7 +54,7 @@ export class TransactionInvariants {
         const { producerId, startedMs } = transaction;
         if (!isEnding(transaction)) continue;
         const decisions = this.#decisionsAbout(producerId);
-        if (decisions.findLast(each => each.startedMs === startedMs) !== undefined) continue;
+        if (decisions.some(each => each.startedMs === startedMs)) continue;
         const topic = services!.metadata.image.topics.byName(TRANSACTION_STATE_TOPIC)!;
         const ledger = this.#ledgers.find(topic.id, partitionOf(id, topic.partitions.length))!;
         decisions.push({ startedMs, ledger, committedEnd: ledger.committedEnd });
