@@ -57,7 +57,11 @@ export class LoopWatch {
     this.#tickIdleMs = this.#idleMs();
   }
 
-  start(delayMs = TICK_MS): void {
+  start(): void {
+    this.#schedule(TICK_MS);
+  }
+
+  #schedule(delayMs: number): void {
     this.#timer = this.#options.clock.startTimer(delayMs, () => this.#tick(delayMs));
   }
 
@@ -72,7 +76,7 @@ export class LoopWatch {
     this.#tickMs = nowMs;
     this.#tickIdleMs = idleMs;
     ticked?.(Math.max(0, passedMs - delayMs));
-    this.start(isQuiet ? QUIET_TICK_MS : TICK_MS);
+    this.#schedule(isQuiet ? QUIET_TICK_MS : TICK_MS);
   }
 
   #idleMs(): number {

@@ -6,7 +6,7 @@ import { Inlining } from '../../src/io/inlining.ts';
 
 test("V8 inlines more while many small messages come for few partitions, and else gets this Node's total limits", context => {
   const set = context.mock.method(v8, 'setFlagsFromString', () => {});
-  const load = { partitionCount: 50, messageCount: 5_000 };
+  const load = { partitionCount: 999, messageCount: 5_000 };
   const inlining = new Inlining(() => load);
   let nowMs = 0;
   /** @returns how often the flags have changed so far */
