@@ -3,6 +3,8 @@ import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { preparedCodecs } from './build_codecs.ts';
+import { plainFields } from './build_fields.ts';
+import { unwrapModules } from './build_modules.ts';
 
 /** Loads a module when it is first used, and gives it the default export that importing modules expect. */
 const HELPERS =
@@ -10,6 +12,8 @@ const HELPERS =
 
 /** Node defines these as getters, which V8 calls at each use. */
 const GLOBALS = 'const{Buffer,performance,process}=globalThis;';
+
+const BUNDLE_URL = "const __url=__lazily(()=>require('node:url').pathToFileURL(__filename).href);";
 
 /** Packages that most nodes never need, although their modules import them statically, and the files with them. */
 const LATE_PACKAGES: Readonly<Record<string, string>> = {
@@ -55,20 +59,18 @@ export async function bundleNode(
   });
   const node = await build({
     ...shared,
-    plugins: [preparedCodecs, loadedLater(folder, program)],
+    plugins: [preparedCodecs, plainFields, loadedLater(folder, program)],
     // Beside the chunks of the whole program, so that both find the same files at the same place.
     entryPoints: { 'chunks/node_main': 'src/cli/node_main.ts' },
-    banner: {
-      js: `(function(exports,require,module,__filename,__dirname,__import){"use strict";${HELPERS}${GLOBALS}const __url=__lazily(()=>require('node:url').pathToFileURL(__filename).href);`,
-    },
-    footer: { js: '})' },
+    banner: { js: `${HELPERS}${GLOBALS}${BUNDLE_URL}` },
     // With --enable-source-maps, a node runs as the other commands do.
     sourcemap: false,
   });
   rewrite(path.join(folder, 'start_node.cjs'), loadLazily);
-  rewrite(path.join(folder, 'chunks/node_main.cjs'), text =>
-    makeFunctions(loadLazily(text)).replaceAll('bundleUrl', '__url()'),
-  );
+  rewrite(path.join(folder, 'chunks/node_main.cjs'), text => {
+    const code = unwrapModules(loadLazily(text), 'init_serve').replaceAll('bundleUrl', '__url()');
+    return `(function(exports,require,module,__filename,__dirname,__import){"use strict";${code}\n})`;
+  });
   const built = [start, late, node].map(({ metafile }) => metafile);
   return {
     inputs: Object.assign({}, ...built.map(({ inputs }) => inputs)),
@@ -102,25 +104,6 @@ function loadedLater(folder: string, program: Metafile): Plugin {
       });
     },
   };
-}
-
-/** How esbuild wraps a module that may be loaded later: `__esm({"src/model/wait.ts"(){…}})`. */
-const MODULE = /__esm\(\s*\{\s*"((?:[^"\\]|\\[\s\S])+)"\(\)\{/g;
-/** How esbuild runs such a module. */
-const MODULE_RUN = '(0,fn[__getOwnPropNames(fn)[0]])(fn=0)';
-
-/**
- * Makes each module a function. As an object with a name of its own, each would be a shape of its own for V8, and a
- * thousand of them take V8 longer than running the modules.
- */
-function makeFunctions(text: string): string {
-  const made = text.replace(MODULE_RUN, 'fn(fn=0)').replace(MODULE, (_, file: string) => {
-    const name = file.replace(/\\\n/g, '').replace(/\W+/g, '_');
-    return `__esm(function $${name}(){{`;
-  });
-  if (!text.includes(MODULE_RUN) || /__esm\(\s*\{/.test(made))
-    throw new Error('esbuild wraps modules in a new way');
-  return made;
 }
 
 /** How esbuild imports another file: with an object of getters if its default export is used, and else as it is. */

@@ -24,14 +24,39 @@ export type PartitionIndex = Brand<number, 'PartitionIndex'>;
  */
 export type Uuid = Brand<string, 'Uuid'>;
 
-export const asOffset = (value: bigint): Offset => value as Offset;
-export const asLeaderEpoch = (value: number): LeaderEpoch => value as LeaderEpoch;
-export const asNodeId = (value: number): NodeId => value as NodeId;
-export const asBrokerEpoch = (value: bigint): BrokerEpoch => value as BrokerEpoch;
-export const asProducerId = (value: bigint): ProducerId => value as ProducerId;
-export const asProducerEpoch = (value: number): ProducerEpoch => value as ProducerEpoch;
-export const asPartitionIndex = (value: number): PartitionIndex => value as PartitionIndex;
-export const asUuid = (value: string): Uuid => value as Uuid;
+// These are declared as functions, because the bundler then leaves out their calls.
+
+export function asOffset(value: bigint): Offset {
+  return value as Offset;
+}
+
+export function asLeaderEpoch(value: number): LeaderEpoch {
+  return value as LeaderEpoch;
+}
+
+export function asNodeId(value: number): NodeId {
+  return value as NodeId;
+}
+
+export function asBrokerEpoch(value: bigint): BrokerEpoch {
+  return value as BrokerEpoch;
+}
+
+export function asProducerId(value: bigint): ProducerId {
+  return value as ProducerId;
+}
+
+export function asProducerEpoch(value: number): ProducerEpoch {
+  return value as ProducerEpoch;
+}
+
+export function asPartitionIndex(value: number): PartitionIndex {
+  return value as PartitionIndex;
+}
+
+export function asUuid(value: string): Uuid {
+  return value as Uuid;
+}
 
 /**
  * The client id with which a node connects to other nodes. Kafka's nodes use their number alone, so the two can be
