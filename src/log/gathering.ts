@@ -9,6 +9,8 @@ const STREAM_BYTES = 8 * 1024;
 const MAX_TARGET_BYTES = 4 * 1024 * 1024;
 /** The target takes 19 waits to grow by as much as one wait without any more records takes away. */
 const GROWTH = 1 + 1 / 64;
+/** The target grows by this much more after a wait in which records came until the end of its time. */
+const STREAM_GROWTH = 1 / 4;
 const SHRINKAGE = 0.75;
 
 /**
@@ -17,8 +19,9 @@ const SHRINKAGE = 0.75;
  * records for many, and its response needs all of them.
  *
  * A wait ends with a target of bytes. Producers send only so much before they need an acknowledgement, and to wait for
- * more would hold them up. So the target grows slowly while it is reached, and falls when the time is over first. The
- * target falls most if no records came for long, because producers that can send make short pauses, too.
+ * more would hold them up. So the target grows while it is reached, and falls when the time is over first. The target
+ * falls most if no records came for long, because producers that can send make short pauses, too. The target grows most
+ * if records came for long: such producers lose little by a wait in vain, and fill their next batches meanwhile.
  */
 export class Gathering {
   readonly #clock: Clock;
@@ -28,8 +31,9 @@ export class Gathering {
   #over: Promise<void> | undefined;
   #resolve = (): void => {};
   #timer: Timer | undefined;
-  /** The bytes that were appended during the present wait, and the time of the last ones. */
+  /** The bytes that were appended during the present wait, and the times of the first and the last ones. */
   #bytes = 0;
+  #beganMs = 0;
   #appendedMs = 0;
 
   constructor(clock: Clock, cpu: Cpu) {
@@ -48,6 +52,7 @@ export class Gathering {
   }
 
   #begin(): Promise<void> {
+    this.#beganMs = this.#clock.monotonicMs();
     const enough = new Promise<void>(resolve => {
       this.#resolve = resolve;
     });
@@ -59,10 +64,17 @@ export class Gathering {
 
   #end(): void {
     this.#timer?.cancel();
-    const inVain = Math.min(1, (this.#clock.monotonicMs() - this.#appendedMs) / GATHER_MS);
-    const factor = this.#bytes >= this.#targetBytes ? GROWTH : SHRINKAGE ** (inVain * inVain);
+    const factor =
+      this.#bytes >= this.#targetBytes
+        ? GROWTH + STREAM_GROWTH * weightOf(this.#appendedMs - this.#beganMs)
+        : SHRINKAGE ** weightOf(this.#clock.monotonicMs() - this.#appendedMs);
     this.#targetBytes = Math.min(MAX_TARGET_BYTES, factor * this.#targetBytes);
     this.#bytes = 0;
     this.#over = undefined;
   }
+}
+
+/** How much a time counts: 1 for a whole wait, and almost 0 for a short part of one. */
+function weightOf(timeMs: number): number {
+  return Math.min(1, timeMs / GATHER_MS) ** 2;
 }

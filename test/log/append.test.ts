@@ -355,3 +355,17 @@ test('while CPUs are scarce, short pauses of a slow producer do not shorten the 
   const everyMs = (world.clock.monotonicMs() - sinceMs) / counted.syncs;
   assert.ok(everyMs > GATHER_MS, `a sync every ${everyMs} ms`);
 });
+
+test('while CPUs are scarce, the waits for a steady producer are long again soon after each of its stalls', async () => {
+  const counted = await countingSyncs(true);
+  const { world, log } = counted;
+  const random = new SeededRandom(1);
+  for (let round = 0; round < 6_000; round++) {
+    if (round === 3_000) counted.syncs = 0;
+    append(log, batchOf('a', { valueBytes: 9_000 }));
+    // A batch every 2 ms, and a stall five times a second.
+    await world.time.advance(random.fraction() < 0.01 ? GATHER_MS : 2);
+  }
+  const batches = 3_000 / counted.syncs;
+  assert.ok(batches > 14, `${batches} batches for each sync`);
+});
