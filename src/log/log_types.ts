@@ -97,3 +97,8 @@ export interface LogRead extends BatchChunks {
   /** Whether there are more batches below the bound. */
   readonly hasMore: boolean;
 }
+
+/** A read that found no batch. */
+export function emptyRead(nextOffset: Offset): LogRead {
+  return { chunks: [], range: undefined, sizeBytes: 0, nextOffset, isReusable: false, hasMore: false };
+}

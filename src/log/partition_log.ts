@@ -23,7 +23,14 @@ import { copyState } from './log_exchange.ts';
 import { type LoadedLog, loadLog } from './log_loader.ts';
 import { isMissingFile, readSegments } from './log_reader.ts';
 import { LogTruncation } from './log_truncation.ts';
-import type { Appended, LeaderAppendOptions, LogRead, LogServices, OpenLogOptions } from './log_types.ts';
+import {
+  type Appended,
+  emptyRead,
+  type LeaderAppendOptions,
+  type LogRead,
+  type LogServices,
+  type OpenLogOptions,
+} from './log_types.ts';
 import { PartitionLogger } from './partition_logger.ts';
 import { findTopicId, writePartitionMetadata } from './partition_metadata.ts';
 import type { ProducerEntry } from './producer_entry.ts';
@@ -333,9 +340,7 @@ export class PartitionLog {
       );
     }
     const upTo = minOffset(bounds.upTo, endOffset);
-    if (startOffset >= upTo) {
-      return { chunks: [], sizeBytes: 0, nextOffset: startOffset, isReusable: false, hasMore: false };
-    }
+    if (startOffset >= upTo) return emptyRead(startOffset);
     const { maxBytes, minOneBatch, maxRangeBytes } = bounds;
     const bounded = { maxBytes, upTo, minOneBatch, maxRangeBytes };
     const cached = tail.read(startOffset, bounded);

@@ -14,7 +14,6 @@ import {
   fetched,
   hasOffsetsOf,
   nothingAt,
-  offsetsOf,
 } from './fetched_partition.ts';
 import type { AppendWatcher, Partition, Watched } from './partition.ts';
 
@@ -258,7 +257,7 @@ export class FetchOperation implements AppendWatcher {
       if (!this.#isOver || !isEmpty || partition.log === undefined) return;
       // Fast path: of thousands of partitions, few have changed.
       if (!hasOffsetsOf(partition.log, result)) {
-        this.#results[at] = { ...result, ...offsetsOf(partition.log) };
+        this.#results[at] = fetched(result.want, partition.log, nothingAt(result.want), result);
       }
     });
     return this.#results;
@@ -337,7 +336,7 @@ export class FetchOperation implements AppendWatcher {
     // Another broker may lead by now. The consumer would wait here for records that are written there.
     const isolated = follower === undefined ? partition.isolationFailure() : undefined;
     if (isolated !== undefined) return failedFetch(want, isolated);
-    if (preferredReplica !== undefined) return { ...fetched(want, log, nothingAt(want)), preferredReplica };
+    if (preferredReplica !== undefined) return fetched(want, log, nothingAt(want), { preferredReplica });
     const refused = checkLastFetched(want, log);
     if (refused !== undefined) return refused;
     if (follower !== undefined && isFirst) {
@@ -354,7 +353,7 @@ export class FetchOperation implements AppendWatcher {
     if (read instanceof Promise) return this.#readSlowly(want, log, read);
     if (failed(read) || !isReadCommitted) return fetched(want, log, read);
     // Most partitions have nothing new, and a wait for each would cost a turn.
-    if (read.sizeBytes === 0) return { abortedTransactions: [], ...fetched(want, log, read) };
+    if (read.sizeBytes === 0) return fetched(want, log, read, { abortedTransactions: [] });
     return this.#readSlowly(want, log, read);
   }
 
@@ -391,7 +390,7 @@ export class FetchOperation implements AppendWatcher {
     const aborted =
       read.sizeBytes === 0 ? [] : await log.abortedTransactions(asOffset(want.fetchOffset), read.nextOffset);
     if (failed(aborted)) return fetched(want, log, aborted);
-    return { abortedTransactions: aborted, ...fetched(want, log, read) };
+    return fetched(want, log, read, { abortedTransactions: aborted });
   }
 }
 

@@ -1,4 +1,4 @@
-import type { LogRead } from '../log/log_types.ts';
+import { emptyRead, type LogRead } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import type { AbortedTransaction } from '../log/transaction_index.ts';
 import { Errors } from '../model/error_codes.ts';
@@ -14,46 +14,61 @@ import {
 import type { FileRange } from '../model/ports.ts';
 import type { FetchPartition } from './fetch_sessions.ts';
 
-/** The result of reading one partition. */
+/** The result of reading one partition. All results have all fields, so that they have the same hidden class. */
 export interface FetchedPartition {
   readonly want: FetchPartition;
   /** Why nothing could be read. */
-  readonly failure?: Failure;
+  readonly failure: Failure | undefined;
   readonly highWatermark: Offset;
   readonly lastStableOffset: Offset;
   readonly logStartOffset: Offset;
   readonly chunks: readonly Buffer[];
   /** The records, if the connection sends them from the file. There are no chunks then. */
-  readonly range?: FileRange | undefined;
+  readonly range: FileRange | undefined;
   readonly sizeBytes: number;
   /** Whether the disk can have the memory of the chunks back when they are sent. */
   readonly isReusable: boolean;
   /** Whether the log has more records for the reader. */
   readonly hasMore: boolean;
   /** Only for read_committed. */
-  readonly abortedTransactions?: readonly AbortedTransaction[];
+  readonly abortedTransactions: readonly AbortedTransaction[] | undefined;
   /** Where the logs of follower and leader diverge. The follower has to truncate its log (KIP-595). */
-  readonly divergingEpoch?: { readonly epoch: LeaderEpoch; readonly endOffset: Offset };
+  readonly divergingEpoch: { readonly epoch: LeaderEpoch; readonly endOffset: Offset } | undefined;
   /** The replica that the consumer should read from instead (KIP-392). */
-  readonly preferredReplica?: NodeId;
+  readonly preferredReplica: NodeId | undefined;
 }
 
 /** An empty read. */
 export function nothingAt({ fetchOffset }: FetchPartition): LogRead {
-  return {
-    chunks: [],
-    sizeBytes: 0,
-    nextOffset: asOffset(fetchOffset),
-    isReusable: false,
-    hasMore: false,
-  };
+  return emptyRead(asOffset(fetchOffset));
 }
 
+/** The offsets that a response contains beside the records. */
+type LogOffsets = Pick<FetchedPartition, 'highWatermark' | 'lastStableOffset' | 'logStartOffset'>;
+
+/** The parts that few results have. */
+type Remarks = Partial<
+  Pick<FetchedPartition, 'failure' | 'abortedTransactions' | 'divergingEpoch' | 'preferredReplica'>
+>;
+
+const NO_REMARKS: Remarks = {};
+const UNKNOWN_OFFSETS: LogOffsets = {
+  highWatermark: UNKNOWN_OFFSET,
+  lastStableOffset: UNKNOWN_OFFSET,
+  logStartOffset: UNKNOWN_OFFSET,
+};
+
 /** The result of a read from the log. */
-export function fetched(want: FetchPartition, log: PartitionLog, read: LogRead | Failure): FetchedPartition {
+export function fetched(
+  want: FetchPartition,
+  log: LogOffsets,
+  read: LogRead | Failure,
+  remarks = NO_REMARKS,
+): FetchedPartition {
   if (failed(read)) return failedFetch(want, read);
   return {
     want,
+    failure: remarks.failure,
     highWatermark: log.highWatermark,
     lastStableOffset: log.lastStableOffset,
     logStartOffset: log.logStartOffset,
@@ -62,12 +77,10 @@ export function fetched(want: FetchPartition, log: PartitionLog, read: LogRead |
     sizeBytes: read.sizeBytes,
     hasMore: read.hasMore,
     isReusable: read.isReusable,
+    abortedTransactions: remarks.abortedTransactions,
+    divergingEpoch: remarks.divergingEpoch,
+    preferredReplica: remarks.preferredReplica,
   };
-}
-
-/** The offsets that a response contains beside the records. */
-export function offsetsOf({ highWatermark, lastStableOffset, logStartOffset }: PartitionLog) {
-  return { highWatermark, lastStableOffset, logStartOffset };
 }
 
 /** Whether the log still has the offsets of a result. */
@@ -81,17 +94,7 @@ export function hasOffsetsOf(log: PartitionLog, result: FetchedPartition): boole
 
 /** The result for a partition that can't be read. */
 export function failedFetch(want: FetchPartition, failure: Failure): FetchedPartition {
-  return {
-    want,
-    failure,
-    highWatermark: UNKNOWN_OFFSET,
-    lastStableOffset: UNKNOWN_OFFSET,
-    logStartOffset: UNKNOWN_OFFSET,
-    chunks: [],
-    sizeBytes: 0,
-    isReusable: false,
-    hasMore: false,
-  };
+  return fetched(want, UNKNOWN_OFFSETS, nothingAt(want), { failure });
 }
 
 /**
@@ -108,8 +111,6 @@ export function checkLastFetched(want: FetchPartition, log: PartitionLog): Fetch
     return failedFetch(want, new Failure(Errors.OFFSET_OUT_OF_RANGE, text));
   }
   if (end.leaderEpoch >= lastFetchedEpoch && end.endOffset >= fetchOffset) return undefined;
-  return {
-    ...fetched(want, log, nothingAt(want)),
-    divergingEpoch: { epoch: end.leaderEpoch, endOffset: end.endOffset },
-  };
+  const divergingEpoch = { epoch: end.leaderEpoch, endOffset: end.endOffset };
+  return fetched(want, log, nothingAt(want), { divergingEpoch });
 }

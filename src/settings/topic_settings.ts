@@ -27,11 +27,13 @@ export function topicSettings(broker: BrokerSettings, own: Properties): TopicSet
   if (settings === undefined) {
     const { internalSegmentBytes, cleanupPolicy, ...rest } = values;
     const policies = cleanupPolicy as readonly string[];
-    settings = Object.freeze({
+    const fields = Object.entries({
       ...rest,
       segmentBytes: internalSegmentBytes ?? rest['segmentBytes'],
       cleanupPolicy: { compact: policies.includes('compact'), delete: policies.includes('delete') },
-    }) as unknown as TopicSettings;
+    });
+    // So the settings of all topics have the same hidden class. Each append reads them.
+    settings = Object.freeze(Object.fromEntries(fields)) as unknown as TopicSettings;
     TYPED.set(values, settings);
   }
   return settings;

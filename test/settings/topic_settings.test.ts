@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import v8 from 'node:v8';
 import { resolveBrokerSettings } from '../../src/settings/broker_settings.ts';
 import { topicSettings } from '../../src/settings/topic_settings.ts';
 
@@ -102,4 +103,14 @@ test('topics without settings of their own share one object for each state of th
   const { settings } = resolveBrokerSettings(new Map(), 'host');
   assert.equal(topicSettings(settings, new Map()), topicSettings(settings, new Map()));
   assert.notEqual(topicSettings({ ...settings }, new Map()), topicSettings(settings, new Map()));
+});
+
+test('the settings of all topics have one hidden class', () => {
+  v8.setFlagsFromString('--allow-natives-syntax');
+  const haveSameClass = new Function('one', 'other', 'return %HaveSameMap(one, other)');
+  const { settings } = resolveBrokerSettings(new Map(), 'host');
+  const all = Array.from({ length: 30 }, (_, index) =>
+    topicSettings(settings, new Map([['retention.ms', `${index}`]])),
+  );
+  assert.ok(all.every(each => haveSameClass(each, all[0])));
 });
