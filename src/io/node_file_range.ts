@@ -19,6 +19,8 @@ export class NodeFileRange implements FileRange {
   readonly #options: FileRangeOptions;
   /** When the system's cache was last seen to have the rest of the range. */
   #cachedMs = -Infinity;
+  /** Whether the cache once lacked a part. A look makes the system read around it, so later looks prove nothing. */
+  #isOnDisk = false;
 
   constructor(options: FileRangeOptions) {
     this.#options = options;
@@ -50,7 +52,8 @@ export class NodeFileRange implements FileRange {
   #isCached(position: number, length: number): boolean {
     const nowMs = performance.now();
     if (nowMs - this.#cachedMs < STAYS_CACHED_MS) return true;
-    if (!isCached(this.#options.descriptor.number, position, length)) return false;
+    this.#isOnDisk ||= !isCached(this.#options.descriptor.number, position, length);
+    if (this.#isOnDisk) return false;
     this.#cachedMs = nowMs;
     return true;
   }

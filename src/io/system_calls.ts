@@ -28,8 +28,11 @@ const POSIX_FADV_DONTNEED = 4;
 
 /** The most bytes that {@link readCached} reads. More are better copied by another thread. */
 export const MAX_CACHED_READ_BYTES = 16 * 1024;
-/** The system reads at least this much of a file at once, so what is between two such places is in its cache as well. */
-const READ_AHEAD_BYTES = 128 * 1024;
+/**
+ * The distance between two bytes that {@link isCached} tries. The system reads and drops files in order, so its cache
+ * nearly always has the bytes between them, too. If not, the event loop waits for the disk to read less than this.
+ */
+const PROBE_EVERY_BYTES = 1024 * 1024;
 
 const CACHED = Buffer.allocUnsafeSlow(MAX_CACHED_READ_BYTES);
 
@@ -88,7 +91,7 @@ export function readCached(descriptor: number, position: number, length: number)
 /** Whether the system's cache has a part of a file. */
 export function isCached(descriptor: number, position: number, length: number): boolean {
   const last = position + length - 1;
-  for (let at = position; at < last; at += READ_AHEAD_BYTES) {
+  for (let at = position; at < last; at += PROBE_EVERY_BYTES) {
     if (readNoWait(descriptor, at, 1) < 1) return false;
   }
   return readNoWait(descriptor, last, 1) === 1;

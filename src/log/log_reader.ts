@@ -35,7 +35,7 @@ export async function readSegments(
   for (;;) {
     const range = await findRange(segment, startOffset, bounds);
     if (range !== undefined) return range;
-    const found = await findInSegment(segment, startOffset, bounds);
+    const found = await findInSegment(segment, startOffset, bounds.maxBytes);
     if (found instanceof Failure) return found;
     if (found !== undefined) return collect(segment, found, startOffset, bounds);
     const next = segments.after(segment);
@@ -52,14 +52,26 @@ async function findRange(
 ): Promise<BatchChunks | undefined> {
   const { maxRangeBytes = 0, upTo } = bounds;
   if (!segment.mayHaveRange(maxRangeBytes)) return undefined;
-  const found = await findInSegment(segment, startOffset, { ...bounds, maxBytes: 0 });
-  if (found === undefined || found instanceof Failure) return undefined;
-  const from = found.position + found.at;
+  const from = await startOfRange(segment, startOffset);
+  if (from === undefined) return undefined;
   const end = await endOfRange(segment, from + maxRangeBytes, upTo);
   if (end === undefined) return undefined;
   const range = segment.range(from, end.position);
   if (range === undefined) return undefined;
   return { chunks: [], range, sizeBytes: range.byteLength, nextOffset: end.offset, isReusable: false };
+}
+
+/** The position of the first batch that ends at `startOffset` or later; undefined if it can't be found. */
+async function startOfRange(segment: Segment, startOffset: Offset): Promise<number | undefined> {
+  // A range ends before an indexed batch, so the same consumer's next range starts with one.
+  const indexed = (await segment.offsetIndex()).nextPosition(startOffset);
+  if (indexed !== undefined) {
+    const header = await segment.file.read(indexed, BATCH_OVERHEAD_BYTES);
+    const isStart = isPlausibleStart(header, segment.baseOffset, startOffset);
+    if (isStart && lastOffsetAt(header, 0) >= startOffset) return indexed;
+  }
+  const found = await findInSegment(segment, startOffset, 0);
+  return found === undefined || found instanceof Failure ? undefined : found.position + found.at;
 }
 
 /** Where batches up to `maxPosition` and `upTo` end: at the end of the segment, or before an indexed batch. */
@@ -79,28 +91,31 @@ function nothing(startOffset: Offset): BatchChunks {
   return { chunks: [], sizeBytes: 0, nextOffset: startOffset, isReusable: false };
 }
 
-/** The first batch that ends at `startOffset` or later; undefined if the segment has none. */
+/**
+ * The first batch that ends at `startOffset` or later; undefined if the segment has none.
+ * @param maxBytes about this much is read from the batch on
+ */
 async function findInSegment(
   segment: Segment,
   startOffset: Offset,
-  bounds: ReadBounds,
+  maxBytes: number,
 ): Promise<Found | Failure | undefined> {
   const index = await segment.offsetIndex();
-  const found = await search(segment, startOffset, index.lookup(startOffset), bounds);
+  const found = await search(segment, startOffset, index.lookup(startOffset), maxBytes);
   if (!(found instanceof Failure) || segment.isDeleted || segment.isGrowing) return found;
   // The index may be corrupt. If the rebuilt index does not lead to a batch either, the log itself is corrupt.
   const rebuilt = await segment.rebuildIndexes();
-  return search(segment, startOffset, rebuilt.offsets.lookup(startOffset), bounds);
+  return search(segment, startOffset, rebuilt.offsets.lookup(startOffset), maxBytes);
 }
 
 async function search(
   segment: Segment,
   startOffset: Offset,
   from: number,
-  bounds: ReadBounds,
+  maxBytes: number,
 ): Promise<Found | Failure | undefined> {
   let position = from;
-  let wantedBytes = bounds.maxBytes + LOOKUP_SLACK_BYTES;
+  let wantedBytes = maxBytes + LOOKUP_SLACK_BYTES;
   while (position < segment.sizeBytes) {
     const buffer = await segment.file.read(position, Math.min(wantedBytes, segment.sizeBytes - position));
     if (position === from && from > 0 && !isPlausibleStart(buffer, segment.baseOffset, startOffset)) {

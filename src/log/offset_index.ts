@@ -81,6 +81,12 @@ export class OffsetIndex {
     return entry < 0 ? 0 : this.#position(entry);
   }
 
+  /** The position of the first indexed batch that ends at `offset` or later; undefined if there is none. */
+  nextPosition(offset: Offset): number | undefined {
+    const entry = this.#floor(asOffset(offset - 1n)) + 1;
+    return entry < this.count ? this.#position(entry) : undefined;
+  }
+
   /**
    * The last indexed batch that starts at `maxPosition` or before and ends below `upTo`; undefined if there is none. All
    * batches before it are whole, and end below `upTo`.

@@ -3,9 +3,11 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
+import { Descriptor } from '../../src/io/descriptor.ts';
 import { NodeDisk } from '../../src/io/node_disk.ts';
+import { NodeFileRange } from '../../src/io/node_file_range.ts';
 import { NodeNetwork } from '../../src/io/node_network.ts';
-import { canSendFiles } from '../../src/io/system_calls.ts';
+import { canSendFiles, dropCached } from '../../src/io/system_calls.ts';
 import type { Connection } from '../../src/model/ports.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
@@ -55,4 +57,41 @@ test('a connection that ends while a file is sent closes its descriptors', {
   await until(() => openDescriptors() <= before);
   file.close();
   fs.rmSync(folder, { recursive: true });
+});
+
+test('a part of a file that the cache lacks is sent by a thread to its end', {
+  skip: canSendFiles() ? false : 'this system can not send files',
+}, async context => {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-sender-'));
+  const opened = (name: string) => new Descriptor(fs.openSync(path.join(folder, name), 'w+'), fs.closeSync);
+  // The system sends to files as it does to sockets.
+  const [descriptor, target] = [opened('from'), opened('to')];
+  context.after(() => {
+    descriptor.close();
+    target.close();
+    fs.rmSync(folder, { recursive: true });
+  });
+  const length = FILE_BYTES;
+  fs.writeSync(descriptor.number, Buffer.alloc(length, 1));
+  fs.fdatasyncSync(descriptor.number);
+  const withRange = async (use: (range: NodeFileRange) => Promise<void>) => {
+    const range = new NodeFileRange({
+      descriptor,
+      position: 0,
+      length,
+      read: () => assert.fail(),
+      failed: assert.fail,
+    });
+    await use(range).finally(() => range.release());
+  };
+  await withRange(async range => assert.equal(range.sendTo(target, 0), length));
+  await new Promise<void>(resolve => dropCached(descriptor.number, 0, length, resolve));
+  await withRange(async range => {
+    const first = range.sendTo(target, 0);
+    if (typeof first === 'number') return context.skip('this file system keeps files in memory');
+    assert.equal(await first, length);
+    const rest = range.sendTo(target, length - 10);
+    assert.ok(rest instanceof Promise);
+    assert.equal(await rest, 10);
+  });
 });

@@ -74,6 +74,27 @@ test('the batch in the middle of which a read starts comes first', async () => {
   }
 });
 
+test('a consumer of large batches needs one read of the file for each part', async () => {
+  const world = new LogWorld({ tailCacheBytes: 0 });
+  const log = await world.open();
+  for (let index = 0; index < 40; index++) append(log, batchOf('x'.repeat(10_000), { count: 3 }));
+  await world.durable(log);
+  let next = asOffset(sent(await read(world, log, asOffset(0n))).at(-1)!.lastOffset + 1n);
+  let reads = 0;
+  world.device.faults = ({ kind }) => {
+    if (kind === 'read') reads++;
+    return undefined;
+  };
+  for (let part = 0; part < 5; part++) {
+    reads = 0;
+    const result = await read(world, log, next);
+    assert.equal(reads, 1);
+    const batches = sent(result);
+    assert.equal(batches[0]!.baseOffset, next);
+    next = batches.at(-1)!.nextOffset;
+  }
+});
+
 test('a log fails if its disk fails while a part of it is sent', async () => {
   const world = new LogWorld({ tailCacheBytes: 0 });
   const log = await filled(world, 100);
