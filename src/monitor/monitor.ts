@@ -31,6 +31,9 @@ import { Sampler } from './sampler.ts';
 import { isActiveController, type NodeSource, type ScrapeSource } from './scrape_source.ts';
 import { UnhurriedSubscriber } from './unhurried_subscriber.ts';
 
+/** Clients that have waited for the start are served before the first poll. */
+const FIRST_POLL_MS = 50;
+
 export interface MonitorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
@@ -118,7 +121,7 @@ export class Monitor {
       allFamilies: () => this.#allFamilies(),
     });
     this.#alerting.start();
-    void this.#pollRound();
+    this.#pollAfter(FIRST_POLL_MS);
   }
 
   stop(): void {
@@ -227,8 +230,10 @@ export class Monitor {
       await this.#alerting!.readCommits();
     } else this.#offsets.clear();
     logger.debug('Read the offsets of partitions and groups', { tookMs: clock.monotonicMs() - startedMs });
-    if (this.#isStopped) return;
-    const { metricsPollIntervalMs } = node.current;
-    this.#pollTimer = clock.startTimer(metricsPollIntervalMs, () => void this.#pollRound());
+    if (!this.#isStopped) this.#pollAfter(node.current.metricsPollIntervalMs);
+  }
+
+  #pollAfter(delayMs: number): void {
+    this.#pollTimer = this.#options.clock.startTimer(delayMs, () => void this.#pollRound());
   }
 }
