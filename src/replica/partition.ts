@@ -423,22 +423,8 @@ export class Partition {
     // With write.caching and without followers, the append already commits the batch.
     if (log.durableOffset === log.endOffset) this.#advanceHighWatermark();
     this.#leadership!.reviewIdle(log);
-    this.#offer(appended, this.#leadership!);
+    this.#leadership!.offer(appended, () => this.#notify('appended'));
     return appended;
-  }
-
-  /** Offers appended records to the followers: now, or together with others that are being gathered. */
-  #offer({ firstOffset, gathered }: Appended, leadership: PartitionLeadership): void {
-    if (leadership.gatheredFrom !== undefined) return;
-    if (gathered === undefined) {
-      this.#notify('appended');
-      return;
-    }
-    leadership.gatheredFrom = firstOffset;
-    void gathered.then(() => {
-      leadership.gatheredFrom = undefined;
-      this.#notify('appended');
-    });
   }
 
   /** The end of the records that followers get from this leader. */

@@ -1,3 +1,4 @@
+import type { Appended } from '../log/log_types.ts';
 import {
   asBrokerEpoch,
   type BrokerEpoch,
@@ -51,7 +52,7 @@ export class PartitionLeadership {
   /** The end of the log when the leadership began. */
   readonly epochStartOffset: Offset;
   /** Set while the records from this offset on wait for more before they go to the followers. */
-  gatheredFrom: Offset | undefined;
+  #gatheredFrom: Offset | undefined;
   #state: PartitionState;
   #pending: IsrChange | undefined;
   /** When the leader last proposed to remove followers, or the controller removed some. */
@@ -164,9 +165,26 @@ export class PartitionLeadership {
     )?.id;
   }
 
+  /**
+   * Offers appended records to the followers: now, or together with others that are being gathered.
+   * @param offered called when followers can get more records, at most once for a wait
+   */
+  offer({ firstOffset, gathered }: Appended, offered: () => void): void {
+    if (this.#gatheredFrom !== undefined) return;
+    if (gathered === undefined) {
+      offered();
+      return;
+    }
+    this.#gatheredFrom = firstOffset;
+    void gathered.then(() => {
+      this.#gatheredFrom = undefined;
+      offered();
+    });
+  }
+
   /** The end of the records that followers get. */
   offeredOffset({ endOffset }: LeaderLog): Offset {
-    return this.gatheredFrom ?? endOffset;
+    return this.#gatheredFrom ?? endOffset;
   }
 
   /** Notes a follower's fetch. The follower has caught up if it has all that it can get. */
