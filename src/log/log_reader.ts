@@ -4,6 +4,7 @@ import { asOffset, type Offset } from '../model/ids.ts';
 import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { baseOffsetAt, batchSizeAt, isPlausibleHeaderAt, lastOffsetAt } from './batch_headers.ts';
+import { emptyRead } from './log_types.ts';
 import type { Segment } from './segment.ts';
 import type { SegmentList } from './segment_list.ts';
 import type { BatchChunks, ReadBounds } from './tail_cache.ts';
@@ -39,7 +40,7 @@ export async function readSegments(
     if (found instanceof Failure) return found;
     if (found !== undefined) return collect(segment, found, startOffset, bounds);
     const next = segments.after(segment);
-    if (next === undefined) return nothing(startOffset);
+    if (next === undefined) return emptyRead(startOffset);
     segment = next;
   }
 }
@@ -85,10 +86,6 @@ async function endOfRange(
   if (sizeBytes <= maxPosition && endOffset <= upTo) return { position: sizeBytes, offset: endOffset };
   const next = index.lastBatch(maxPosition, upTo);
   return next && { position: next.position, offset: next.lastOffset };
-}
-
-function nothing(startOffset: Offset): BatchChunks {
-  return { chunks: [], sizeBytes: 0, nextOffset: startOffset, isReusable: false };
 }
 
 /**
@@ -157,8 +154,8 @@ async function collect(
 ): Promise<BatchChunks | Failure> {
   let { buffer, at } = found;
   const firstBytes = batchSizeAt(buffer, at);
-  if (lastOffsetAt(buffer, at) >= bounds.upTo) return nothing(startOffset);
-  if (firstBytes > bounds.maxBytes && !bounds.minOneBatch) return nothing(startOffset);
+  if (lastOffsetAt(buffer, at) >= bounds.upTo) return emptyRead(startOffset);
+  if (firstBytes > bounds.maxBytes && !bounds.minOneBatch) return emptyRead(startOffset);
   if (at + firstBytes > buffer.length) {
     const wantedBytes = Math.max(
       firstBytes,
