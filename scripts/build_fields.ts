@@ -12,8 +12,8 @@ import {
 } from 'oxc-parser';
 
 /**
- * The rooms that produce and fetch requests pass through. Nothing enumerates the fields of their classes. Other rooms
- * keep private fields, which hide passwords and keys from logs and from the HTTP API.
+ * The rooms that produce and fetch requests pass through. Objects of their classes must not be logged or serialized:
+ * some refer to passwords and keys, which private fields would hide.
  */
 const ROOMS = ['protocol', 'records', 'peers', 'log', 'raft', 'replica', 'handlers', 'broker', 'io'];
 
