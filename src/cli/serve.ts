@@ -9,7 +9,6 @@ import type { HttpServer } from '../console/http_server.ts';
 import { blockedTimeMs } from '../io/blocked_time.ts';
 import { FileSink } from '../io/file_sink.ts';
 import { tuneHeap, withDefaultHeap } from '../io/heap.ts';
-import { Inlining } from '../io/inlining.ts';
 import { NodeAlertTransport } from '../io/node_alert_transport.ts';
 import { NodeBatchThread } from '../io/node_batch_thread.ts';
 import { NodeClock } from '../io/node_clock.ts';
@@ -20,7 +19,8 @@ import { NodeNetwork } from '../io/node_network.ts';
 import { NodeProcess } from '../io/node_process.ts';
 import { NodeRandom } from '../io/node_random.ts';
 import { NodeWeb } from '../io/node_web.ts';
-import { smallReadCount } from '../io/socket_reader.ts';
+import { Optimizer } from '../io/optimizer.ts';
+import { beforeLargeReads, smallReadCount } from '../io/socket_reader.ts';
 import { failed } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { LogFields, Logger } from '../model/ports.ts';
@@ -123,7 +123,7 @@ export async function serve(options: ServeOptions): Promise<number> {
   logger.info('Odradek starts', { version: VERSION, nodeId: settings.nodeId, logDirs: settings.logDirs });
   const unwatched = new NodeClock();
   const facts = new NodeProcess();
-  let inlining: Inlining | undefined;
+  let optimizer: Optimizer | undefined;
   const loop = new LoopWatch({
     clock: unwatched,
     logger,
@@ -134,7 +134,7 @@ export async function serve(options: ServeOptions): Promise<number> {
     idleMs: () => performance.nodeTiming.idleTime,
     ticked: lateMs => {
       facts.timerFired(lateMs);
-      inlining?.adapt(unwatched.monotonicMs());
+      optimizer?.adapt(unwatched.monotonicMs());
     },
   });
   loop.start();
@@ -232,10 +232,11 @@ export async function serve(options: ServeOptions): Promise<number> {
   if (!hasHttpSetting && served !== undefined && served.port !== lastHttpPort)
     noteHttpPort(settings.metadataLogDir, served.port);
   withDefaultHeap(() => options.nodeIsReady?.());
-  inlining = new Inlining(() => ({
+  optimizer = new Optimizer(() => ({
     partitionCount: broker.image.topics.partitionCount,
     messageCount: smallReadCount(),
   }));
+  beforeLargeReads(() => optimizer.largeRead());
   if (options.hints === true) {
     const { listeners } = broker;
     const example = fs.existsSync(EXAMPLE) ? EXAMPLE : undefined;

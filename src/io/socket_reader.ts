@@ -19,6 +19,13 @@ let smallReads = 0;
 /** How often the sockets of this process have delivered few bytes so far. */
 export const smallReadCount = (): number => smallReads;
 
+let largeRead = (): void => {};
+
+/** Sets the function that is called before the sockets of this process deliver many bytes. */
+export function beforeLargeReads(listener: () => void): void {
+  largeRead = listener;
+}
+
 /** The internals of Node's socket, with the system's handle, or that of OpenSSL. */
 interface SocketInside {
   _handle?: { readonly useUserBuffer?: (buffer: Buffer) => void } | null;
@@ -74,6 +81,7 @@ export class SocketReader {
   /** @returns whether to read on */
   #pass(chunk: Buffer): boolean {
     if (chunk.length < SMALL_READ_BYTES) smallReads++;
+    else largeRead();
     const secured = this.#secured;
     // OpenSSL decrypts all that it has, even after a pause.
     const isLate = secured !== undefined && (secured.isPaused() || secured.readableLength > 0);
