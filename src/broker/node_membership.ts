@@ -60,9 +60,15 @@ export function makeMembership(
   return { lostData, membership };
 }
 
+/**
+ * Clients wait this long at most for the broker to be unfenced. Before that its answers would not name it, and those of a
+ * new cluster no broker at all.
+ */
+const UNFENCING_MS = 50;
+
 /** Registers the broker and serves clients. Resolves when the controller has unfenced the broker. */
 export async function joinCluster(
-  { incarnationId, node }: StartContext,
+  { incarnationId, node, ports }: StartContext,
   parts: NodeNetwork & NodeStorage & NodeMetadata & NodeReplication & NodeMembership,
 ): Promise<void> {
   const { directories, listeners, lostData, membership, metadata, replicas, reports, scrub } = parts;
@@ -83,9 +89,11 @@ export async function joinCluster(
   reports.registered();
   scrub.start();
   await replicas.settled();
-  listeners.serve('broker');
   membership.ready();
+  const late = ports.clock.startTimer(UNFENCING_MS, () => listeners.serve('broker'));
   await membership.running();
+  late.cancel();
+  listeners.serve('broker');
 }
 
 /** Resolves when this node has applied metadata that meets the condition. */

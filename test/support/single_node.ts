@@ -48,17 +48,17 @@ export class SingleNode {
   /** By the port and the name of the connection. */
   readonly #clients = new Map<string, Promise<TestClient>>();
 
-  private constructor(properties: readonly string[], seed: number) {
+  private constructor(properties: readonly string[], seed: number, syncMs: number) {
     this.#random = new SeededRandom(seed);
     this.network = new SimulatedNetwork({ time: this.time, random: this.#random });
-    this.disk = new SimulatedDisk({ time: this.time, random: this.#random });
+    this.disk = new SimulatedDisk({ time: this.time, random: this.#random, syncMs });
     this.#properties = properties;
     this.#clientClock = new SimulatedClock(this.time);
   }
 
   /** @param properties lines of server.properties, which override the usual ones */
-  static async start(properties: readonly string[] = [], { seed = 1 } = {}): Promise<SingleNode> {
-    const node = new SingleNode(properties, seed);
+  static async start(properties: readonly string[] = [], { seed = 1, syncMs = 0 } = {}): Promise<SingleNode> {
+    const node = new SingleNode(properties, seed, syncMs);
     await node.restart();
     return node;
   }
