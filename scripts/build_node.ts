@@ -4,6 +4,7 @@ import path from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { preparedCodecs } from './build_codecs.ts';
 import { plainFields } from './build_fields.ts';
+import { lateMessages } from './build_messages.ts';
 import { unwrapModules } from './build_modules.ts';
 
 /** Loads a module when it is first used, and gives it the default export that importing modules expect. */
@@ -59,7 +60,7 @@ export async function bundleNode(
   });
   const node = await build({
     ...shared,
-    plugins: [preparedCodecs, plainFields, loadedLater(folder, program)],
+    plugins: [preparedCodecs, plainFields, lateMessages, loadedLater(folder, program)],
     // Beside the chunks of the whole program, so that both find the same files at the same place.
     entryPoints: { 'chunks/node_main': 'src/cli/node_main.ts' },
     banner: { js: `${HELPERS}${GLOBALS}${BUNDLE_URL}` },

@@ -180,7 +180,7 @@ export interface Message<S extends Fields = Fields> extends MessageFacts {
 }
 
 export function message<const S extends Fields>(facts: MessageFacts, fields: S): Message<S> {
-  return { ...facts, fields };
+  return { fields, ...facts };
 }
 
 /** The type of a decoded message. */
