@@ -37,25 +37,32 @@ export { CLIENT_METRICS_SETTINGS } from './tables/client_metrics.ts';
 export { GROUP_SETTINGS } from './tables/group.ts';
 export { TOPIC_SETTINGS } from './tables/topic.ts';
 
-export const BROKER_SETTINGS = {
-  ...QUORUM_SETTINGS,
-  ...NETWORK_SETTINGS,
-  ...LOG_SETTINGS,
-  ...CLEANER_SETTINGS,
-  ...REPLICATION_SETTINGS,
-  ...GROUP_COORDINATOR_SETTINGS,
-  ...SHARE_SETTINGS,
-  ...TRANSACTION_SETTINGS,
-  ...QUOTA_SETTINGS,
-  ...METRIC_SETTINGS,
-  ...MONITORING_SETTINGS,
-  ...ALERT_SETTINGS,
-  ...CONSOLE_SETTINGS,
-  ...SECURITY_SETTINGS,
-  ...TLS_SETTINGS,
-  ...SASL_SETTINGS,
-  ...TIERING_SETTINGS,
-};
+export const BROKER_SETTINGS = joined(
+  QUORUM_SETTINGS,
+  NETWORK_SETTINGS,
+  LOG_SETTINGS,
+  CLEANER_SETTINGS,
+  REPLICATION_SETTINGS,
+  GROUP_COORDINATOR_SETTINGS,
+  SHARE_SETTINGS,
+  TRANSACTION_SETTINGS,
+  QUOTA_SETTINGS,
+  METRIC_SETTINGS,
+  MONITORING_SETTINGS,
+  ALERT_SETTINGS,
+  CONSOLE_SETTINGS,
+  SECURITY_SETTINGS,
+  TLS_SETTINGS,
+  SASL_SETTINGS,
+  TIERING_SETTINGS,
+);
+
+type Joined<Tables> = Tables extends readonly [infer First, ...infer Rest] ? First & Joined<Rest> : unknown;
+
+function joined<Tables extends readonly Table[]>(...tables: Tables): Joined<Tables> {
+  // V8 would make a new hidden class for each field of a plain object.
+  return Object.assign(Object.create(null), ...tables);
+}
 
 export type BrokerSettingName = keyof typeof BROKER_SETTINGS;
 

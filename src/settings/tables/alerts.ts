@@ -238,24 +238,24 @@ function number(defaultValue: number, facts: Parameters<typeof double>[1]) {
 }
 
 function ruleSettings(): RuleSettings {
-  const settings: Record<string, unknown> = {};
+  const settings: Record<string, unknown> = Object.create(null);
   for (const [name, facts] of Object.entries(ALERT_RULES) as [string, RuleFacts][]) {
     const { severity, forMs, when, threshold, thresholdDoc = '', atMost } = facts;
     settings[`alert.${name}.severity`] = oneOf(SEVERITIES, severity, {
-      ...OF_RULE,
       doc: `Severity of the alert that ${when}; off turns it off.`,
+      ...OF_RULE,
     });
     settings[`alert.${name}.for.ms`] = long(forMs, {
-      ...OF_RULE,
       atLeast: 0,
       doc: `How long this must last before the alert fires: ${when}.`,
+      ...OF_RULE,
     });
     if (threshold === undefined) continue;
     settings[`alert.${name}.threshold`] = number(threshold, {
-      ...OF_RULE,
       atLeast: 0,
       ...(atMost !== undefined && { atMost }),
       doc: thresholdDoc,
+      ...OF_RULE,
     });
   }
   return settings as RuleSettings;
@@ -265,68 +265,68 @@ const OURS = { importance: 'medium', ours: true } as const;
 
 export const ALERT_SETTINGS = table({
   'alerts.interval.ms': int(2000, {
-    ...OURS,
     atLeast: 100,
     doc: 'How often the alert rules are evaluated.',
+    ...OURS,
   }),
   'alerts.rules.file': string(null, {
-    ...OURS,
     doc: 'YAML file with your own alert rules. It is read again when it changes.',
+    ...OURS,
   }),
   'alerts.group.wait.ms': int(10_000, {
-    ...OURS,
     atLeast: 0,
     doc: 'Time that the first alert of a rule waits for others, so that one message tells them all.',
+    ...OURS,
   }),
   'alerts.group.interval.ms': int(60_000, {
-    ...OURS,
     atLeast: 1000,
     doc: 'Minimum time between two messages of one rule.',
+    ...OURS,
   }),
   'alerts.repeat.interval.ms': long(14_400_000, {
-    ...OURS,
     atLeast: 1000,
     doc: 'Time after which alerts that still fire are sent again.',
+    ...OURS,
   }),
   'alerts.external.url': custom('string', null, pageUrl, {
-    ...OURS,
     doc: 'Address of the console, for links in messages.',
+    ...OURS,
   }),
   'alerts.log.enable': boolean(true, {
-    ...OURS,
     doc: 'Whether alerts are written to the log.',
+    ...OURS,
   }),
   'alerts.webhook.urls': custom('password', '', httpUrls, {
-    ...OURS,
     doc: 'Webhooks that get each message, in the format of Alertmanager. http://user:password@host sends a login. The addresses are never shown, because their paths may be secret.',
+    ...OURS,
   }),
   'alerts.alertmanager.urls': custom('password', '', httpUrls, {
-    ...OURS,
     doc: 'Alertmanagers that get all alerts, as http://host:9093 or http://user:password@host:9093.',
-  }),
-  'alerts.slack.url': password({ ...OURS, doc: 'Incoming webhook of Slack.' }),
-  'alerts.pagerduty.routing.key': password({ ...OURS, doc: "Integration key of PagerDuty's Events API v2." }),
-  'alerts.pagerduty.url': string('https://events.pagerduty.com/v2/enqueue', {
     ...OURS,
+  }),
+  'alerts.slack.url': password({ doc: 'Incoming webhook of Slack.', ...OURS }),
+  'alerts.pagerduty.routing.key': password({ doc: "Integration key of PagerDuty's Events API v2.", ...OURS }),
+  'alerts.pagerduty.url': string('https://events.pagerduty.com/v2/enqueue', {
     doc: "Address of PagerDuty's Events API v2.",
+    ...OURS,
   }),
   'alerts.smtp.url': password({
-    ...OURS,
     doc: 'Mail server, as smtp://user:password@host:587 or smtps://user:password@host.',
-  }),
-  'alerts.smtp.from': string('odradek@localhost', { ...OURS, doc: 'Sender of alert mails.' }),
-  'alerts.smtp.to': custom('list', '', mailAddresses, { ...OURS, doc: 'Recipients of alert mails.' }),
-  'alerts.silences': list('', {
     ...OURS,
+  }),
+  'alerts.smtp.from': string('odradek@localhost', { doc: 'Sender of alert mails.', ...OURS }),
+  'alerts.smtp.to': custom('list', '', mailAddresses, { doc: 'Recipients of alert mails.', ...OURS }),
+  'alerts.silences': list('', {
     update: 'cluster-wide',
     hidden: true,
     doc: 'Written by the nodes: the silences that are in force.',
+    ...OURS,
   }),
   'alerts.state': string('', {
-    ...OURS,
     update: 'cluster-wide',
     hidden: true,
     doc: 'Written by the nodes: what the next active controller must know of alerts.',
+    ...OURS,
   }),
   ...ruleSettings(),
 });
