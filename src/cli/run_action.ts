@@ -41,8 +41,8 @@ export function withConnection(command: Command): Command {
 export interface Session {
   readonly terminal: Terminal;
   exitCode: number;
-  /** Called when this process runs a node, and that is ready. */
-  readonly nodeIsReady?: () => void;
+  /** Called when this process runs a node, and V8 has compiled the code of its start. */
+  readonly keepCode?: (() => void) | undefined;
 }
 
 /**

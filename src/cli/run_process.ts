@@ -11,8 +11,8 @@ type BuildProgram = (session: Session) => Command;
 export interface RunOptions {
   /** Rewrites the command line into one that the program understands. */
   readonly translate?: (program: Command, args: readonly string[]) => readonly string[] | Misuse;
-  /** Called when the command runs a node, and that is ready. */
-  readonly nodeIsReady?: () => void;
+  /** Called when the command runs a node, and V8 has compiled the code of its start. */
+  readonly keepCode?: (() => void) | undefined;
 }
 
 /** Runs the command line of this process and ends it. @param argv in the form of `process.argv` */

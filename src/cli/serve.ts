@@ -8,7 +8,8 @@ import { isInUse } from '../cluster/running_cluster.ts';
 import type { HttpServer } from '../console/http_server.ts';
 import { blockedTimeMs } from '../io/blocked_time.ts';
 import { FileSink } from '../io/file_sink.ts';
-import { tuneHeap, withDefaultHeap } from '../io/heap.ts';
+import { adaptHeap, tuneHeap, withDefaultHeap } from '../io/heap.ts';
+import { prepareHost } from '../io/listen_host.ts';
 import { NodeAlertTransport } from '../io/node_alert_transport.ts';
 import { NodeBatchThread } from '../io/node_batch_thread.ts';
 import { NodeClock } from '../io/node_clock.ts';
@@ -51,14 +52,17 @@ export interface ServeOptions {
   readonly hints?: boolean;
   /** Whether to shut down when standard input ends. */
   readonly untilStdinEnds?: boolean;
-  /** Called when the node is ready. */
-  readonly nodeIsReady?: (() => void) | undefined;
+  /** Keeps the compiled code for later starts. Undefined if it is kept already. */
+  readonly keepCode?: (() => void) | undefined;
   /** Whether this process is one of the brokers of num.brokers: it names itself in each line of the common log. */
   readonly oneOfSeveral?: boolean;
 }
 
 /** This file exists only in a checkout of the project. */
 const EXAMPLE = 'examples/hello.js';
+
+/** Compiled code is kept this long after the node is ready, so that it includes the answers to clients that wait. */
+const FIRST_CLIENTS_MS = 200;
 
 const OK = 0;
 const LOGGER_LEVEL = { debug: 'DEBUG', info: 'INFO', warn: 'WARN', error: 'ERROR' } as const;
@@ -121,6 +125,7 @@ export async function serve(options: ServeOptions): Promise<number> {
   const ending = new Ending();
   if (options.untilStdinEnds === true) process.stdin.on('close', () => ending.end(OK)).resume();
   logger.info('Odradek starts', { version: VERSION, nodeId: settings.nodeId, logDirs: settings.logDirs });
+  for (const { host } of [...settings.listeners, ...settings.httpListeners]) prepareHost(host);
   const unwatched = new NodeClock();
   const facts = new NodeProcess();
   let optimizer: Optimizer | undefined;
@@ -134,6 +139,7 @@ export async function serve(options: ServeOptions): Promise<number> {
     idleMs: () => performance.nodeTiming.idleTime,
     ticked: lateMs => {
       facts.timerFired(lateMs);
+      adaptHeap();
       optimizer?.adapt(unwatched.monotonicMs());
     },
   });
@@ -231,12 +237,6 @@ export async function serve(options: ServeOptions): Promise<number> {
   const [served] = http.addresses;
   if (!hasHttpSetting && served !== undefined && served.port !== lastHttpPort)
     noteHttpPort(settings.metadataLogDir, served.port);
-  withDefaultHeap(() => options.nodeIsReady?.());
-  optimizer = new Optimizer(() => ({
-    partitionCount: broker.image.topics.partitionCount,
-    messageCount: smallReadCount(),
-  }));
-  beforeLargeReads(() => optimizer.largeRead());
   if (options.hints === true) {
     const { listeners } = broker;
     const example = fs.existsSync(EXAMPLE) ? EXAMPLE : undefined;
@@ -244,6 +244,18 @@ export async function serve(options: ServeOptions): Promise<number> {
     const steps = { listeners, http: http.addresses, logDirs: settings.logDirs, example, program };
     process.stdout.write(firstSteps(steps));
   }
+  if (options.keepCode !== undefined) {
+    await Promise.race([
+      new Promise<void>(resolve => clock.startTimer(FIRST_CLIENTS_MS, resolve)),
+      ending.code,
+    ]);
+    withDefaultHeap(options.keepCode);
+  }
+  optimizer = new Optimizer(() => ({
+    partitionCount: broker.image.topics.partitionCount,
+    messageCount: smallReadCount(),
+  }));
+  beforeLargeReads(() => optimizer.largeRead());
   const code = await ending.code;
   logger.info('Odradek ends');
   await broker.stop();

@@ -37,9 +37,6 @@ export async function startNode(argv: readonly string[]): Promise<void> {
   const module = { exports: {} as { main: typeof main } };
   const load = script.runInThisContext() as ModuleFunction;
   load(module.exports, createRequire(BUNDLE), module, BUNDLE, path.dirname(BUNDLE), file => import(file));
-  await module.exports.main(argv, {
-    nodeIsReady: () => {
-      if (!isKept) withFlagsOfStart(() => cache?.write(script.createCachedData()));
-    },
-  });
+  const keepCode = cache && (() => withFlagsOfStart(() => cache.write(script.createCachedData())));
+  await module.exports.main(argv, { keepCode: isKept ? undefined : keepCode });
 }

@@ -1,4 +1,3 @@
-import { PerformanceObserver } from 'node:perf_hooks';
 import v8 from 'node:v8';
 
 /*
@@ -32,18 +31,13 @@ const MAKES_YOUNG = '--no-allocation-site-pretenuring';
  * collect: V8 compiles again what was compiled with other flags, Node's own modules too.
  */
 export function tuneHeap(): void {
-  setFlags();
-  // V8 reads the percentage at the end of a full collection. Small collections, which come earlier, tell the size.
-  new PerformanceObserver(adaptGrowth).observe({ entryTypes: ['gc'] });
-}
-
-function setFlags(): void {
-  adaptGrowth();
+  adaptHeap();
   v8.setFlagsFromString(FREES_AT_ONCE);
   v8.setFlagsFromString(MAKES_YOUNG);
 }
 
-function adaptGrowth(): void {
+/** To be called several times a second. V8 reads the growth at the end of each full collection. */
+export function adaptHeap(): void {
   setGrowth(growthPercent(v8.getHeapStatistics().used_heap_size));
 }
 
@@ -59,7 +53,7 @@ export function withDefaultHeap(work: () => void): void {
   v8.setFlagsFromString(FREES_IN_THREAD);
   v8.setFlagsFromString(MAKES_OLD);
   work();
-  setFlags();
+  tuneHeap();
 }
 
 let growth = DEFAULT_PERCENT;

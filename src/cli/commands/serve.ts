@@ -27,6 +27,6 @@ export function declareServe(program: Command, session: Session): void {
       command.error(`odradek: choose one file: ${file} or ${config}`);
     const { serve } = await import('../serve.ts');
     const chosen = config === undefined ? {} : { config };
-    session.exitCode = await serve({ ...options, ...chosen, nodeIsReady: session.nodeIsReady });
+    session.exitCode = await serve({ ...options, ...chosen, keepCode: session.keepCode });
   });
 }
