@@ -61,7 +61,7 @@ export interface ServeOptions {
 /** This file exists only in a checkout of the project. */
 const EXAMPLE = 'examples/hello.js';
 
-/** Compiled code is kept this long after the node is ready, so that it includes the answers to clients that wait. */
+/** A ready node waits this long before it keeps its compiled code, so that the code for its first clients is part of it. */
 const FIRST_CLIENTS_MS = 200;
 
 const OK = 0;
