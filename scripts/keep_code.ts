@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
+import { parseHostPort } from '../src/settings/address.ts';
 import { metadataOf } from './bench/own_client.ts';
 
 const GIVE_UP_MS = 20_000;
@@ -35,8 +36,8 @@ export async function keepCode(): Promise<void> {
   });
   // The first output says that the node is ready.
   node.stdout.once('data', async (line: Buffer) => {
-    const port = Number(/"PLAINTEXT":"[^"]*:(\d+)"/.exec(String(line))?.[1]);
-    await metadataOf({ host: '127.0.0.1', port }).catch(() => {});
+    const { listeners } = JSON.parse(String(line));
+    await metadataOf(parseHostPort(listeners.PLAINTEXT)!).catch(() => {});
     node.stdin.end();
   });
   await new Promise(resolve => {

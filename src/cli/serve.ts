@@ -26,6 +26,7 @@ import { failed } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { LogFields, Logger } from '../model/ports.ts';
 import { VERSION } from '../model/version.ts';
+import { wait } from '../model/wait.ts';
 import { UserRulesFile } from '../monitor/alerts/user_rules_file.ts';
 import { Monitor } from '../monitor/monitor.ts';
 import { LoginTokens } from '../security/oauth/login_tokens.ts';
@@ -245,10 +246,7 @@ export async function serve(options: ServeOptions): Promise<number> {
     process.stdout.write(firstSteps(steps));
   }
   if (options.keepCode !== undefined) {
-    await Promise.race([
-      new Promise<void>(resolve => clock.startTimer(FIRST_CLIENTS_MS, resolve)),
-      ending.code,
-    ]);
+    await Promise.race([wait(clock, FIRST_CLIENTS_MS), ending.code]);
     withDefaultHeap(options.keepCode);
   }
   optimizer = new Optimizer(() => ({
