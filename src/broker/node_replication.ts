@@ -51,7 +51,7 @@ export function makeReplication(
     nodeId,
     logs: directories,
     clock,
-    newPeers: () => new PeerClient({ ...toBrokers, clientId: `broker-${nodeId}-fetcher` }),
+    newPeers: buffers => new PeerClient({ ...toBrokers, buffers, clientId: `broker-${nodeId}-fetcher` }),
     logger: loggers.of('replica'),
     batchThread,
     settings,

@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import path from 'node:path';
+import { BufferPool } from '../model/buffer_pool.ts';
 import {
   type DirectoryLock,
   type DirectorySpace,
@@ -13,7 +14,6 @@ import { DirectorySpaces } from './directory_space.ts';
 import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
 import { makeFolder } from './make_folder.ts';
 import { closeDescriptor, LARGE_FILE_BYTES, NodeFile } from './node_file.ts';
-import { ReadBuffers } from './read_buffers.ts';
 
 const { O_CREAT, O_EXCL, O_RDONLY, O_RDWR } = fs.constants;
 
@@ -36,7 +36,8 @@ export class NodeDisk implements Disk {
   /** Time that file syncs took, in microseconds. */
   readonly syncTimes = new RecentHistogram(performance.now());
   readonly #spaces = new DirectorySpaces();
-  readonly #buffers = new ReadBuffers();
+  /** All the memory of a read counts against the limit for fetches, so most of it must be used. */
+  readonly #buffers = new BufferPool(2);
 
   open(path: string, mode: OpenMode): NodeFile {
     return withDiskErrors('open', path, () => {
@@ -51,7 +52,8 @@ export class NodeDisk implements Disk {
   }
 
   reuse(buffer: Buffer): void {
-    this.#buffers.give(buffer);
+    // On Windows the system may still read a buffer when its connection has ended.
+    if (process.platform !== 'win32') this.#buffers.give(buffer);
   }
 
   list(path: string): readonly string[] {

@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import { assert } from '../model/assert.ts';
+import type { BufferPool } from '../model/buffer_pool.ts';
 import { DiskError, type DiskFile, type FileRange } from '../model/ports.ts';
 import type { RecentHistogram } from '../model/recent_histogram.ts';
 import { blocking } from './blocked_time.ts';
@@ -7,7 +8,6 @@ import { after } from './chunks.ts';
 import { Descriptor } from './descriptor.ts';
 import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
 import { NodeFileRange } from './node_file_range.ts';
-import type { ReadBuffers } from './read_buffers.ts';
 import { realTimers } from './real_timers.ts';
 import { canSendFiles, dropCached, MAX_CACHED_READ_BYTES, readCached } from './system_calls.ts';
 
@@ -28,7 +28,7 @@ export interface OpenFile {
   readonly sizeBytes: number;
   /** Records how long syncs take, in microseconds. */
   readonly syncTimes: RecentHistogram;
-  readonly buffers: ReadBuffers;
+  readonly buffers: BufferPool;
 }
 
 /**
@@ -40,7 +40,7 @@ export class NodeFile implements DiskFile {
   /** Reads, syncs and ranges use it. */
   readonly #descriptor: Descriptor;
   readonly #syncTimes: RecentHistogram;
-  readonly #buffers: ReadBuffers;
+  readonly #buffers: BufferPool;
   #sizeBytes: number;
 
   constructor(path: string, { descriptor, sizeBytes, syncTimes, buffers }: OpenFile) {

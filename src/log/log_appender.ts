@@ -1,6 +1,6 @@
 import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
-import { type LeaderEpoch, type Offset, offsetAfter } from '../model/ids.ts';
+import { type Offset, offsetAfter } from '../model/ids.ts';
 import { NO_TIMESTAMP } from '../records/record.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import {
@@ -12,7 +12,7 @@ import {
 import { applyToProducers } from './batch_effects.ts';
 import type { LogConfig } from './log_config.ts';
 import type { LogCore } from './log_core.ts';
-import type { Appended, LeaderAppendOptions } from './log_types.ts';
+import type { Appended, FollowerAppendOptions, LeaderAppendOptions } from './log_types.ts';
 import { MAX_RELATIVE_OFFSET } from './offset_index.ts';
 import type { Segment } from './segment.ts';
 
@@ -64,25 +64,32 @@ export class LogAppender {
     const { chunk, batches } = checked;
     const appended = this.#append(chunk, batches, timestamp);
     if (failed(appended)) return appended;
+    core.tail.append(chunk, appended.firstOffset, core.endOffset);
     if (origin === 'client') appended.gathered = core.services.gathering?.appended(chunk.length);
     core.durability.appended(config.writeCaching ? undefined : appended.gathered);
     return appended;
   }
 
-  appendAsFollower(records: Buffer, leaderEpoch: LeaderEpoch): Appended | Failure | undefined {
+  appendAsFollower(
+    records: Buffer,
+    { isLent, leaderEpoch }: FollowerAppendOptions,
+  ): Appended | Failure | undefined {
     const core = this.#core;
     this.#assertNotTruncating();
     if (core.failure !== undefined) return core.failure;
     const accepted = acceptFollowerBatches(records, core.endOffset, leaderEpoch);
-    return failed(accepted) ? accepted : this.appendAccepted(accepted);
+    return failed(accepted) ? accepted : this.appendAccepted(accepted, isLent);
   }
 
   /** Appends batches of the leader that {@link acceptFollowerBatches} has checked. */
-  appendAccepted(accepted: AcceptedBatches): Appended | Failure | undefined {
+  appendAccepted(accepted: AcceptedBatches, isLent = false): Appended | Failure | undefined {
     let appended: Appended | undefined;
     for (const { chunk, batches } of splitForSegments(accepted, this.#core.config.segmentBytes)) {
       const part = this.#append(chunk, batches, NO_TIMESTAMP);
       if (failed(part)) return part;
+      const { tail, endOffset } = this.#core;
+      if (isLent) tail.appendLent(chunk, part.firstOffset, endOffset);
+      else tail.append(chunk, part.firstOffset, endOffset);
       this.#core.durability.appended();
       appended = appended === undefined ? part : { ...part, firstOffset: appended.firstOffset };
     }
@@ -104,7 +111,6 @@ export class LogAppender {
       return core.fail(error);
     }
     core.endOffset = offsetAfter(lastOffset, 1);
-    core.tail.append(chunk, firstOffset, core.endOffset);
     const { logStartOffset } = core;
     return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: false, gathered: undefined };
   }

@@ -67,6 +67,13 @@ export interface OpenLogOptions {
   readonly owner: LogOwner;
 }
 
+export interface FollowerAppendOptions {
+  /** The epoch of the leader that sent the batches. */
+  readonly leaderEpoch: LeaderEpoch;
+  /** Whether the memory of the batches is overwritten after the call. */
+  readonly isLent?: boolean | undefined;
+}
+
 export interface LeaderAppendOptions extends TransactionAppend {
   /** Written into the batches. */
   readonly leaderEpoch: LeaderEpoch;

@@ -26,6 +26,7 @@ import { LogTruncation } from './log_truncation.ts';
 import {
   type Appended,
   emptyRead,
+  type FollowerAppendOptions,
   type LeaderAppendOptions,
   type LogRead,
   type LogServices,
@@ -263,11 +264,8 @@ export class PartitionLog {
    * @returns undefined if nothing is left to append; CORRUPT_MESSAGE; OFFSET_OUT_OF_RANGE if the batches do not
    *   continue the log (see {@link beginsInside}); KAFKA_STORAGE_ERROR
    */
-  appendAsFollower(
-    records: Buffer,
-    { leaderEpoch }: { readonly leaderEpoch: LeaderEpoch },
-  ): Appended | Failure | undefined {
-    return this.#appender.appendAsFollower(records, leaderEpoch);
+  appendAsFollower(records: Buffer, options: FollowerAppendOptions): Appended | Failure | undefined {
+    return this.#appender.appendAsFollower(records, options);
   }
 
   /**

@@ -192,6 +192,12 @@ export class LogTail {
     this.#cache.shrink();
   }
 
+  /** As {@link append}, for batches whose memory will be overwritten. Large ones are not worth a copy, and empty the tail. */
+  appendLent(batches: Buffer, baseOffset: Offset, nextOffset: Offset): void {
+    if (batches.length < COPY_BELOW_BYTES) this.append(batches, baseOffset, nextOffset);
+    else if (this.#runs.length > 0) this.clear();
+  }
+
   #copy(batches: Buffer, baseOffset: Offset, nextOffset: Offset): void {
     const last = this.#runs.at(-1);
     if (last?.open && last.buffer.length - last.lengthBytes >= batches.length) {

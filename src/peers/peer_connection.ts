@@ -1,4 +1,5 @@
 import { ApiVersions } from '../messages/18_api_versions.ts';
+import type { BufferPool } from '../model/buffer_pool.ts';
 import { type ErrorCode, Errors, errorText, isRetriable } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { MAX_PEER_REQUESTS_IN_FLIGHT, MAX_RESPONSE_BYTES } from '../model/limits.ts';
@@ -27,6 +28,8 @@ export interface PeerConnectionOptions {
   readonly clock: Clock;
   readonly clientId: string;
   readonly traffic: PeerTraffic;
+  /** Has the memory for large responses. The sender of a request may give it back. */
+  readonly buffers?: BufferPool | undefined;
   /** Without it, connections have neither TLS nor a login. */
   readonly security?: ConnectionSecurity | undefined;
   /** Called when the peer refuses the login or a request for lack of rights, or when there is no TLS connection. */
@@ -63,10 +66,7 @@ const API_VERSIONS_ERROR_POSITION = 4;
 export class PeerConnection implements ConnectionHandler {
   readonly #options: PeerConnectionOptions;
   readonly #endpoint: Endpoint;
-  readonly #assembler = new FrameAssembler({
-    minBytes: MIN_RESPONSE_BYTES,
-    maxBytes: MAX_RESPONSE_BYTES,
-  });
+  readonly #assembler: FrameAssembler;
   /** By correlation id; at most {@link MAX_PEER_REQUESTS_IN_FLIGHT}. */
   readonly #waiting = new Map<number, Waiting>();
   /** Whether the peer has answered a request other than ApiVersions. */
@@ -91,6 +91,10 @@ export class PeerConnection implements ConnectionHandler {
   constructor(endpoint: Endpoint, openTimeoutMs: number, options: PeerConnectionOptions) {
     this.#options = options;
     this.#endpoint = endpoint;
+    this.#assembler = new FrameAssembler(
+      { minBytes: MIN_RESPONSE_BYTES, maxBytes: MAX_RESPONSE_BYTES },
+      options.buffers,
+    );
     this.#opened = this.#prepare(() => this.#open(openTimeoutMs));
   }
 

@@ -1,3 +1,4 @@
+import { type BufferPool, MIN_POOLED_BYTES } from '../model/buffer_pool.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 
@@ -41,6 +42,7 @@ export interface FrameLimits {
 export class FrameAssembler {
   /** Can be changed at any time. New limits apply to frames whose size was not read yet. */
   limits: FrameLimits;
+  readonly #pool: BufferPool | undefined;
   /** The chunks that are not used up. The first one is used up to {@link #position}. */
   readonly #chunks: Buffer[] = [];
   /** Number of chunks, from the first on, that are copies. */
@@ -50,15 +52,17 @@ export class FrameAssembler {
   #size = 0;
   #sizeBytesRead = 0;
   /** The start of a frame that spans chunks, with {@link #partialBytes} filled. Never larger than the frame. */
-  #partial = EMPTY;
+  #partial: Buffer = EMPTY;
   #partialBytes = 0;
   /** The size of the last frame that spanned chunks. */
   #lastBytes = 0;
   /** A size outside the limits. The bytes after it can't be understood. */
   #failure: Failure | undefined;
 
-  constructor(limits: FrameLimits) {
+  /** @param pool has the memory for large frames. Each gets all of it at once, so this is only for trusted peers */
+  constructor(limits: FrameLimits, pool?: BufferPool) {
     this.limits = limits;
+    this.#pool = pool;
   }
 
   /** The memory that the connection holds: unused chunks, and the start of a frame. */
@@ -93,6 +97,8 @@ export class FrameAssembler {
       if (!this.#readSize()) return undefined;
       this.#failure = checkSize(this.#size, this.limits);
       if (this.#failure !== undefined) return this.#failure;
+      if (this.#pool !== undefined && this.#size >= MIN_POOLED_BYTES)
+        this.#partial = this.#pool.take(this.#size);
     }
     const frame = this.#readFrame();
     if (frame === undefined) return undefined;
@@ -120,7 +126,7 @@ export class FrameAssembler {
       const start = this.#position;
       const taken = Math.min(chunk.length - start, size - this.#partialBytes);
       this.#use(taken);
-      if (taken === size) return copyOf(chunk, start, size);
+      if (taken === size && this.#partial === EMPTY) return copyOf(chunk, start, size);
       this.#collect(chunk, start, taken);
       if (this.#partialBytes === size) {
         const frame = this.#partial;

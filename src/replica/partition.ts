@@ -77,6 +77,8 @@ export interface PartitionOptions {
 /** Records that were fetched from the leader, with the offsets of its response. */
 export interface FetchedRecords {
   readonly records: Buffer;
+  /** Whether the memory of the records is overwritten after the call. */
+  readonly isLent?: boolean;
   readonly highWatermark: Offset;
   readonly logStartOffset: Offset;
 }
@@ -579,7 +581,7 @@ export class Partition {
   }
 
   async #beginWith(role: Role, fetched: FetchedRecords): Promise<Failure | undefined> {
-    const { records } = fetched;
+    const records = fetched.isLent === true ? Buffer.from(fetched.records) : fetched.records;
     const { leaderEpoch } = this;
     const failure = await this.truncate(role, log => log.beginWith(records, { leaderEpoch }));
     if (failure !== undefined) return failure;
@@ -592,10 +594,10 @@ export class Partition {
 
   #append(
     log: PartitionLog,
-    { records, highWatermark, logStartOffset }: FetchedRecords,
+    { records, isLent, highWatermark, logStartOffset }: FetchedRecords,
   ): Failure | undefined | Promise<Failure | undefined> {
     if (records.length > 0) {
-      const appended = log.appendAsFollower(records, { leaderEpoch: this.leaderEpoch });
+      const appended = log.appendAsFollower(records, { leaderEpoch: this.leaderEpoch, isLent });
       if (failed(appended)) return appended;
     }
     if (highWatermark > log.highWatermark && log.setHighWatermark(highWatermark)) this.#notify('committed');

@@ -1,5 +1,6 @@
 import { Fetch, type FetchResponse } from '../messages/01_fetch.ts';
 import { ListOffsets } from '../messages/02_list_offsets.ts';
+import type { BufferPool } from '../model/buffer_pool.ts';
 import { type ErrorCode, Errors, errorText } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asOffset, type BrokerEpoch, type NodeId, type Offset } from '../model/ids.ts';
@@ -25,6 +26,8 @@ export interface ReplicaFetcherOptions {
   readonly endpoint: () => Endpoint | undefined;
   /** The connection of this fetcher alone: fetches may wait long at the leader, and are interrupted by closing it. */
   readonly peers: PeerClient;
+  /** The memory of the large responses of {@link peers}. It is used again when their records are appended. */
+  readonly buffers: BufferPool | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly settings: () => BrokerSettings;
@@ -408,13 +411,17 @@ export class ReplicaFetcher {
   }
 
   #handleResponse({ responses }: MessageOf<typeof FetchResponse>): void {
+    let someRecords: Buffer | undefined;
     for (const { topicId, partitions } of responses) {
       const topic = this.#byId.get(topicId);
       for (const data of partitions) {
+        const records = data.records?.[0];
+        if (records !== undefined && records.length > 0) someRecords = records;
         const followed = topic?.get(data.partitionIndex);
         if (followed !== undefined && isAnswerTo(followed)) this.#handlePartition(followed, data);
       }
     }
+    if (someRecords !== undefined) this.#options.buffers?.give(someRecords);
   }
 
   #handlePartition(followed: FollowedPartition, data: PartitionData): void {
@@ -431,6 +438,7 @@ export class ReplicaFetcher {
     if (records.length > 0) this.#uncache(followed);
     const appended = partition.appendFetched(followed.role, {
       records,
+      isLent: this.#options.buffers?.owns(records) === true,
       highWatermark: asOffset(data.highWatermark),
       logStartOffset: asOffset(data.logStartOffset),
     });

@@ -1,3 +1,4 @@
+import { BufferPool } from '../model/buffer_pool.ts';
 import type { NodeId } from '../model/ids.ts';
 import { NO_NODE } from '../model/ids.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
@@ -5,10 +6,11 @@ import type { Partition, Role } from './partition.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 import { ReplicaFetcher, type ReplicaFetcherOptions } from './replica_fetcher.ts';
 
-export interface ReplicaFetchersOptions extends Omit<ReplicaFetcherOptions, 'leader' | 'endpoint' | 'peers'> {
+export interface ReplicaFetchersOptions
+  extends Omit<ReplicaFetcherOptions, 'leader' | 'endpoint' | 'peers' | 'buffers'> {
   readonly cluster: ReplicaCluster;
-  /** Creates the connection of one fetcher. */
-  readonly newPeers: () => PeerClient;
+  /** Creates the connection of one fetcher, with the memory for its responses. */
+  readonly newPeers: (buffers: BufferPool | undefined) => PeerClient;
 }
 
 /**
@@ -22,12 +24,16 @@ export class ReplicaFetchers {
   readonly #placed = new Map<Partition, string>();
   /** Partitions whose role has changed since the last {@link settle}. */
   readonly #changed = new Set<Partition>();
+  /** Undefined if consumers read from followers: the tail cache keeps the memory of responses then. */
+  readonly #buffers: BufferPool | undefined;
   #fetchersPerLeader: number;
   #isClosed = false;
 
   constructor(options: ReplicaFetchersOptions) {
     this.#options = options;
-    this.#fetchersPerLeader = options.settings().numReplicaFetchers;
+    const { numReplicaFetchers, replicaSelectorClass } = options.settings();
+    this.#buffers = replicaSelectorClass === undefined ? new BufferPool() : undefined;
+    this.#fetchersPerLeader = numReplicaFetchers;
   }
 
   get fetcherCount(): number {
@@ -78,7 +84,8 @@ export class ReplicaFetchers {
     if (fetcher === undefined) {
       const { newPeers, cluster } = this.#options;
       const endpoint = () => cluster.endpoint(leader);
-      fetcher = new ReplicaFetcher({ ...this.#options, leader, endpoint, peers: newPeers() });
+      const buffers = this.#buffers;
+      fetcher = new ReplicaFetcher({ ...this.#options, leader, endpoint, peers: newPeers(buffers), buffers });
       this.#fetchers.set(key, fetcher);
     }
     return fetcher;

@@ -4,7 +4,6 @@ import { Failure, failed } from '../model/failure.ts';
 import type { BrokerEpoch, NodeId, PartitionIndex } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
 import type { Clock, Logger, Timer } from '../model/ports.ts';
-import type { PeerClient } from '../peers/peer_client.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
@@ -13,7 +12,7 @@ import type { LogIdentity, LogStore } from './log_store.ts';
 import { Partition, type PartitionEnvironment, type Role } from './partition.ts';
 import type { PartitionState } from './partition_state.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
-import { ReplicaFetchers } from './replica_fetchers.ts';
+import { ReplicaFetchers, type ReplicaFetchersOptions } from './replica_fetchers.ts';
 import { ReplicationThrottle } from './replication_throttle.ts';
 import { TopicStatistics } from './topic_statistics.ts';
 
@@ -22,7 +21,7 @@ export interface ReplicaManagerOptions {
   readonly logs: LogStore;
   readonly clock: Clock;
   /** Opens connections for the fetches from a leader. */
-  readonly newPeers: () => PeerClient;
+  readonly newPeers: ReplicaFetchersOptions['newPeers'];
   readonly logger: Logger;
   readonly batchThread: BatchThread;
   /** Returns the current settings. */

@@ -160,8 +160,13 @@ export class ReplicaMachine {
       nodeId: this.id,
       logs: directories,
       clock,
-      newPeers: () =>
-        new PeerClient({ network: this.#process.sockets, clock, clientId: `broker-${this.id}-fetcher` }),
+      newPeers: buffers =>
+        new PeerClient({
+          buffers,
+          network: this.#process.sockets,
+          clock,
+          clientId: `broker-${this.id}-fetcher`,
+        }),
       logger,
       batchThread: new SimulatedBatchThread(clock),
       settings: () => node.current,
