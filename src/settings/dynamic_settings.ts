@@ -107,6 +107,7 @@ export class DynamicSettings {
   }
 
   #resolve({ broker, cluster, configured }: SettingLayers): ResolvedBroker {
+    if (broker.size + cluster.size === 0) return this.#configuration;
     const effective = new Map(configured);
     for (const layer of [cluster, broker]) {
       for (const name of layer.keys()) for (const same of namesOfSameThing(name)) effective.delete(same);

@@ -86,5 +86,12 @@ export type Typed<T extends Table, Replaced extends keyof T> = {
 };
 
 export function camelCase<Name extends string>(name: Name): CamelCase<Name> {
-  return name.replace(/\.(.)/g, (_, letter: string) => letter.toUpperCase()) as CamelCase<Name>;
+  // A start converts hundreds of names, and would take twice as long for that with a regular expression.
+  let converted = '';
+  let from = 0;
+  for (let dot = name.indexOf('.'); dot >= 0 && dot < name.length - 1; dot = name.indexOf('.', from)) {
+    converted += name.slice(from, dot) + name.charAt(dot + 1).toUpperCase();
+    from = dot + 2;
+  }
+  return (converted + name.slice(from)) as CamelCase<Name>;
 }
