@@ -121,8 +121,10 @@ function loadLazily(text: string): string {
   const names = new Set<string>();
   const lazy = text.replace(IMPORTED, (_, name: string, withDefault?: string, plain?: string) => {
     names.add(name);
-    const load = withDefault === undefined ? `require(${plain})` : `__withDefault(require(${withDefault}))`;
-    return `${name}=__lazily(()=>${load})`;
+    const file = plain ?? withDefault;
+    // The class of CommonJS modules is all that is needed of node:module, which would load Node's support for ES modules.
+    const own = file === '"node:module"' ? 'module.constructor' : `require(${file})`;
+    return `${name}=__lazily(()=>${withDefault === undefined ? own : `__withDefault(${own})`})`;
   });
   if (names.size === 0) throw new Error("esbuild does not import Node's modules as expected");
   const shared = lazy.replace(IMPORTED_USE, (use, isNew = '', name: string, members: string) => {

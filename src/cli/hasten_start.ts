@@ -2,7 +2,7 @@ import process from 'node:process';
 import v8 from 'node:v8';
 
 /** The modules of Node that each node loads until it is ready. */
-const NEEDED = ['cluster', 'crypto', 'dns', 'net', 'os', 'perf_hooks', 'vm', 'zlib'] as const;
+const NEEDED = ['crypto', 'dns', 'net', 'os', 'perf_hooks', 'vm', 'zlib'] as const;
 
 /** V8's compilers for code that runs often. In a short start they take longer than they save. */
 const COMPILERS = ['sparkplug', 'turbofan'] as const;

@@ -9,7 +9,7 @@ import type { HttpServer } from '../console/http_server.ts';
 import { blockedTimeMs } from '../io/blocked_time.ts';
 import { FileSink } from '../io/file_sink.ts';
 import { adaptHeap, tuneHeap, withDefaultHeap } from '../io/heap.ts';
-import { prepareHost } from '../io/listen_host.ts';
+import { prepareHost } from '../io/listen.ts';
 import { NodeAlertTransport } from '../io/node_alert_transport.ts';
 import { NodeBatchThread } from '../io/node_batch_thread.ts';
 import { NodeClock } from '../io/node_clock.ts';

@@ -1,5 +1,5 @@
 import fs from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, Module } from 'node:module';
 import path from 'node:path';
 import process from 'node:process';
 import vm from 'node:vm';
@@ -10,7 +10,7 @@ import type { main } from './node_main.ts';
 const BUNDLE = path.join(import.meta.dirname, 'chunks', 'node_main.cjs');
 
 type ModuleFunction = (
-  exports: { main?: typeof main },
+  exports: object,
   require: NodeJS.Require,
   module: object,
   file: string,
@@ -34,9 +34,9 @@ export async function startNode(argv: readonly string[]): Promise<void> {
   const script = new vm.Script(source.toString('latin1'), { filename: BUNDLE, cachedData });
   compileLater();
   const isKept = cachedData !== undefined && script.cachedDataRejected !== true;
-  const module = { exports: {} as { main: typeof main } };
+  const module = new Module(BUNDLE);
   const load = script.runInThisContext() as ModuleFunction;
   load(module.exports, createRequire(BUNDLE), module, BUNDLE, path.dirname(BUNDLE), file => import(file));
   const keepCode = cache && (() => withFlagsOfStart(() => cache.write(script.createCachedData())));
-  await module.exports.main(argv, { keepCode: isKept ? undefined : keepCode });
+  await (module.exports as { main: typeof main }).main(argv, { keepCode: isKept ? undefined : keepCode });
 }

@@ -1,6 +1,7 @@
 import http from 'node:http';
 import net, { type AddressInfo, type Socket } from 'node:net';
 import type { Hono } from 'hono';
+import { listen } from '../io/listen.ts';
 import type { ListenerCredentials } from '../io/tls/listener_credentials.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
@@ -88,8 +89,8 @@ export class HttpServer {
     const { listener } = endpoint;
     try {
       await new Promise<void>((resolve, reject) => {
-        listener.once('error', reject);
-        listener.listen({ host, port, exclusive: true }, resolve);
+        listener.once('error', reject).once('listening', resolve);
+        listen(listener, host, port);
       });
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;

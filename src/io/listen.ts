@@ -1,5 +1,39 @@
+import dns from 'node:dns';
 import net from 'node:net';
 import v8 from 'node:v8';
+
+/** Number of connections that the system accepts before this process does. Systems reduce it to their own limit. */
+const BACKLOG = 1_024;
+
+/** The internals of Node's server. */
+interface ServerInside {
+  /** Listens on an address; on all with null. */
+  _listen2?: (address: string | null, port: number, family: number, backlog: number) => void;
+}
+
+/**
+ * Lets a server listen, and emit `listening` or `error`. Node's public method would load its modules for child processes
+ * first, which takes 2 % of the start of a node.
+ * @param host empty for all addresses
+ */
+export function listen(server: net.Server, host: string, port: number): void {
+  const listenAt = (server as ServerInside)._listen2?.bind(server);
+  if (listenAt === undefined || port !== (port & 0xffff)) {
+    server.listen({ host: host === '' ? undefined : host, port, backlog: BACKLOG, exclusive: true });
+  } else if (host === '') {
+    listenAt(null, port, 4, BACKLOG);
+  } else {
+    dns.lookup(host, { all: true }, (error, addresses) => {
+      if (error !== null) {
+        server.emit('error', error);
+        return;
+      }
+      // A link-local address would need the name of its interface.
+      const { address, family } = addresses.find(each => !each.address.startsWith('fe80:')) ?? addresses[0]!;
+      listenAt(address, port, family, BACKLOG);
+    });
+  }
+}
 
 let isCompiled = false;
 

@@ -11,6 +11,7 @@ import {
 } from '../model/ports.ts';
 import type { TlsSettings } from '../model/security.ts';
 import { formatHostPort } from '../settings/address.ts';
+import { listen } from './listen.ts';
 import { NodeConnection } from './node_connection.ts';
 import { realTimers } from './real_timers.ts';
 import { SocketReader } from './socket_reader.ts';
@@ -18,8 +19,6 @@ import type { ClientCredentials, Place } from './tls/client_credentials.ts';
 import { explainHandshake } from './tls/handshake_problems.ts';
 import type { ListenerCredentials } from './tls/listener_credentials.ts';
 
-/** Number of connections that the system accepts before this process does. Systems reduce it to their own limit. */
-const LISTEN_BACKLOG = 1_024;
 /** The system probes a silent peer after this time: a machine that lost its power does not close its connections. */
 const KEEP_ALIVE_DELAY_MS = 60_000;
 /** Failures to accept a connection are logged at most this often: they come in floods. */
@@ -77,11 +76,12 @@ export class NodeNetwork implements Network {
         security?.close();
         reject(networkError(error, 'listen on', host, port));
       });
-      server.listen({ host: host === '' ? undefined : host, port, backlog: LISTEN_BACKLOG }, () => {
+      server.once('listening', () => {
         server.removeAllListeners('error');
         this.#warnOfAcceptErrors(server, host);
         resolve(new NodeListener(server, security));
       });
+      listen(server, host, port);
     });
   }
 
