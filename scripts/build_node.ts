@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { isBuiltin } from 'node:module';
 import path from 'node:path';
@@ -70,7 +71,9 @@ export async function bundleNode(
   rewrite(path.join(folder, 'start_node.cjs'), loadLazily);
   rewrite(path.join(folder, 'chunks/node_main.cjs'), text => {
     const code = unwrapModules(loadLazily(text), 'init_serve').replaceAll('bundleUrl', '__url()');
-    return `(function(exports,require,module,__filename,__dirname,__import){"use strict";${code}\n})`;
+    // src/cli/code_cache.ts knows the bundle by its last bytes.
+    const digest = createHash('sha256').update(code).digest('hex');
+    return `(function(exports,require,module,__filename,__dirname,__import){"use strict";${code}\n})//${digest}`;
   });
   const built = [start, late, node].map(({ metafile }) => metafile);
   return {

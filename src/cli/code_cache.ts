@@ -2,12 +2,12 @@ import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
 import v8 from 'node:v8';
-import zlib from 'node:zlib';
 import { makeFolder } from '../io/make_folder.ts';
 
 /** Compiled code is kept for so many combinations of a release, a version of Node and its flags. */
 const MAX_FILES = 8;
-const CHECKSUM_BYTES = 4;
+/** A source ends with a comment that has its digest. The file of its code ends with the same bytes. */
+const STAMP_BYTES = 32;
 /** Nobody but the owner may write what will be executed. */
 const OTHERS_WRITE = 0o022;
 
@@ -27,30 +27,32 @@ export function codeFolder(environment: Environment): string | undefined {
 
 /**
  * The code that V8 has compiled from one source. Versions of Node and flags of V8 have files of their own. A file counts
- * as missing if it is damaged, if it belongs to another source, or if another user could have written it.
+ * as missing if it is cut short, if it belongs to another source, or if another user could have written it. V8 finds
+ * other damage by its own checksum.
  */
 export class CodeCache {
   readonly #folder: string;
   readonly #file: string;
-  #sourceChecksum: number | undefined;
+  #stamp = Buffer.alloc(0);
 
-  /** @param sourceBytes the size of the source */
-  constructor(folder: string, sourceBytes: number) {
+  /** @param source its time tells of changes after the build, in whole seconds as in the layers of container images */
+  constructor(folder: string, { mtimeMs, size }: Pick<fs.Stats, 'mtimeMs' | 'size'>) {
     this.#folder = folder;
-    const parts = [sourceBytes, v8.cachedDataVersionTag()].map(part => part.toString(16));
+    const parts = [size, Math.floor(mtimeMs / 1_000), v8.cachedDataVersionTag()].map(part =>
+      part.toString(16),
+    );
     this.#file = path.join(folder, `${process.arch}-${parts.join('-')}.code`);
   }
 
   /** Begins to read the code before the source is there. */
   async read(source: Promise<Buffer>): Promise<Buffer | undefined> {
     const reading = readInThread(this.#file, isOwn).catch(() => undefined);
-    this.#sourceChecksum = zlib.crc32(await source);
+    this.#stamp = Buffer.from((await source).subarray(-STAMP_BYTES));
     const bytes = await reading;
-    const end = (bytes?.length ?? 0) - CHECKSUM_BYTES;
+    const end = (bytes?.length ?? 0) - this.#stamp.length;
     if (bytes === undefined || end <= 0) return undefined;
-    // The checksum is at the end, because V8 copies code that does not begin at the begin of its memory.
-    const code = bytes.subarray(0, end);
-    return zlib.crc32(code, this.#sourceChecksum) === bytes.readUInt32LE(end) ? code : undefined;
+    // The stamp is at the end, because V8 copies code that does not begin at the begin of its memory.
+    return this.#stamp.equals(bytes.subarray(end)) ? bytes.subarray(0, end) : undefined;
   }
 
   /** Writes the code of the source that {@link read} has seen, unless the folder cannot be written. */
@@ -58,9 +60,7 @@ export class CodeCache {
     const part = `${this.#file}.${process.pid}`;
     try {
       makeFolder(this.#folder, { mode: 0o700 });
-      const checksum = Buffer.alloc(CHECKSUM_BYTES);
-      checksum.writeUInt32LE(zlib.crc32(code, this.#sourceChecksum));
-      fs.writeFileSync(part, Buffer.concat([code, checksum]), { mode: 0o600 });
+      fs.writeFileSync(part, Buffer.concat([code, this.#stamp]), { mode: 0o600 });
       fs.renameSync(part, this.#file);
       this.#removeOldest();
     } catch {

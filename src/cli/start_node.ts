@@ -25,7 +25,7 @@ type ModuleFunction = (
 export async function startNode(argv: readonly string[]): Promise<void> {
   const reading = readInThread(BUNDLE);
   const folder = codeFolder(process.env);
-  const cache = folder === undefined ? undefined : new CodeCache(folder, fs.statSync(BUNDLE).size);
+  const cache = folder === undefined ? undefined : new CodeCache(folder, fs.statSync(BUNDLE));
   const readingCode = cache?.read(reading);
   // Node's modules load while threads read.
   hastenStart();

@@ -14,6 +14,8 @@ interface NativeLocks {
   unlock(descriptor: number, offset: number, length: number): void;
 }
 
+const PACKAGE = 'fs-native-extensions';
+
 /** The file that is locked, by Kafka's name. It stays when the lock is released. */
 export const LOCK_FILE = '.lock';
 
@@ -119,10 +121,12 @@ function loadNative(): NativeLocks | undefined {
   if (fs.existsSync('/etc/alpine-release')) return undefined;
   try {
     const require = createRequire(import.meta.filename);
-    // The package looks for its binary in many places, which takes longer than all else about the lock.
-    const folder = path.dirname(require.resolve('fs-native-extensions'));
-    const binary = `prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`;
-    native = require(path.join(folder, binary)) as NativeLocks;
+    // The package's search for its binary takes longer than all else about the lock, and so does Node's for the package.
+    const binary = `prebuilds/${process.platform}-${process.arch}/${PACKAGE}.node`;
+    const usual = require.resolve.paths(PACKAGE)?.map(folder => path.join(folder, PACKAGE, binary));
+    const file =
+      usual?.find(each => fs.existsSync(each)) ?? path.join(path.dirname(require.resolve(PACKAGE)), binary);
+    native = require(file) as NativeLocks;
   } catch {
     native = undefined;
   }

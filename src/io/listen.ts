@@ -20,8 +20,8 @@ export function listen(server: net.Server, host: string, port: number): void {
   const listenAt = (server as ServerInside)._listen2?.bind(server);
   if (listenAt === undefined || port !== (port & 0xffff)) {
     server.listen({ host: host === '' ? undefined : host, port, backlog: BACKLOG, exclusive: true });
-  } else if (host === '') {
-    listenAt(null, port, 4, BACKLOG);
+  } else if (host === '' || net.isIPv4(host)) {
+    listenAt(host === '' ? null : host, port, 4, BACKLOG);
   } else {
     dns.lookup(host, { all: true }, (error, addresses) => {
       if (error !== null) {

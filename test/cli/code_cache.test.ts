@@ -13,8 +13,8 @@ const CODE = Buffer.from('compiled');
 let folders = 0;
 
 /** A cache that has read what is kept for a source, and that. */
-async function opened(folder: string, source: Buffer) {
-  const cache = new CodeCache(folder, source.length);
+async function opened(folder: string, source: Buffer, mtimeMs = 1_000) {
+  const cache = new CodeCache(folder, { mtimeMs, size: source.length });
   return { cache, code: await cache.read(Promise.resolve(source)) };
 }
 
@@ -33,13 +33,13 @@ test('compiled code belongs to one source', async () => {
   for (const other of ['ran()', 'running()']) {
     assert.equal((await opened(folder, Buffer.from(other))).code, undefined);
   }
+  assert.equal((await opened(folder, SOURCE, 2_000)).code, undefined, 'changed after the build');
 });
 
-test('damaged code counts as missing', async () => {
+test('code that is cut short counts as missing', async () => {
   for (const damage of [
     (bytes: Buffer) => bytes.subarray(0, 3),
     (bytes: Buffer) => bytes.subarray(0, bytes.length - 1),
-    (bytes: Buffer) => Buffer.from(bytes).fill(0, 2, 3),
     () => Buffer.alloc(0),
   ]) {
     const { folder, file } = await kept();

@@ -75,6 +75,11 @@ test('compiled code is kept for the next start, and damaged code is replaced', a
   assert.equal((await start(() => true)).inode, inode);
   fs.truncateSync(file, 1_000);
   await start(written => fs.statSync(written).size > 1_000);
+  // After a power failure, blocks of a file may be empty.
+  const code = fs.readFileSync(file);
+  const damaged = code.fill(0, code.length >> 1, (code.length >> 1) + 4_096);
+  fs.writeFileSync(file, damaged);
+  await start(written => !fs.readFileSync(written).equals(damaged));
 });
 
 test('requests in flight are answered before the end', { skip: isWindows && 'no signals' }, async () => {

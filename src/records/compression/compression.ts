@@ -16,12 +16,7 @@ import { compressZstd, decompressZstd } from './zstd.ts';
  * decompressed in WebAssembly. A module is loaded when its codec is first used.
  */
 
-const gzipDecoder = new ZlibDecoder({
-  createStream: createGunzip,
-  decompressSync: gunzipSync,
-  flush: constants.Z_FINISH,
-  needsReset: true,
-});
+let gzipDecoder: ZlibDecoder | undefined;
 
 /**
  * Compresses the records of a batch. Without compression the result is `bytes` itself.
@@ -80,6 +75,12 @@ export function decompress(
 
 function decompressGzip(bytes: Buffer, maxOutputBytes: number, reused: ReusedMemory | undefined): Buffer {
   const output = new BoundedOutput(maxOutputBytes, 4 * bytes.length, reused);
+  gzipDecoder ??= new ZlibDecoder({
+    createStream: createGunzip,
+    decompressSync: gunzipSync,
+    flush: constants.Z_FINISH,
+    needsReset: true,
+  });
   gzipDecoder.decode(bytes, output);
   return output.finish();
 }
