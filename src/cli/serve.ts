@@ -253,7 +253,7 @@ export async function serve(options: ServeOptions): Promise<number> {
     partitionCount: broker.image.topics.partitionCount,
     messageCount: smallReadCount(),
   }));
-  beforeLargeReads(() => optimizer.largeRead());
+  beforeLargeReads(bytes => optimizer.largeRead(bytes));
   const code = await ending.code;
   logger.info('Odradek ends');
   await broker.stop();

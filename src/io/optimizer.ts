@@ -19,6 +19,8 @@ const MANY_PARTITIONS = 1_000;
 const MANY_MESSAGES = 800;
 /** Their rate is measured over this time, so that a burst does not count. */
 const PERIOD_MS = 100;
+/** The code of a stream is compiled after this many bytes. Later V8 would only compile what seldom runs. */
+const EARLY_BYTES = 512 * 1024 * 1024;
 /** A stream has ended after this time without a large read. */
 const STREAM_PAUSE_MS = 1_000;
 
@@ -54,6 +56,7 @@ export class Optimizer {
   readonly #load: () => NodeLoad;
   #isDeep = false;
   #isEarly = false;
+  #earlyBytes = 0;
   #lastMs = -Infinity;
   #lastCount = 0;
   /** Whether there was a large read since the last look at the load. */
@@ -68,10 +71,13 @@ export class Optimizer {
    * To be called before the bytes of a large read are handled. It can't wait for {@link adapt}, because V8 decides during
    * the first calls of a function when it looks at the function again.
    */
-  largeRead(): void {
+  largeRead(bytes: number): void {
+    if (this.#isEarly) this.#earlyBytes += bytes;
     if (this.#hasLargeRead) return;
     this.#hasLargeRead = true;
-    this.#setEarly(!this.#isDeep && this.#load().partitionCount < MANY_PARTITIONS);
+    this.#setEarly(
+      this.#earlyBytes < EARLY_BYTES && !this.#isDeep && this.#load().partitionCount < MANY_PARTITIONS,
+    );
   }
 
   /** To be called several times a second. */

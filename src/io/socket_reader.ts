@@ -19,10 +19,10 @@ let smallReads = 0;
 /** How often the sockets of this process have delivered few bytes so far. */
 export const smallReadCount = (): number => smallReads;
 
-let largeRead = (): void => {};
+let largeRead = (_bytes: number): void => {};
 
 /** Sets the function that is called before the sockets of this process deliver many bytes. */
-export function beforeLargeReads(listener: () => void): void {
+export function beforeLargeReads(listener: (bytes: number) => void): void {
   largeRead = listener;
 }
 
@@ -81,7 +81,7 @@ export class SocketReader {
   /** @returns whether to read on */
   #pass(chunk: Buffer): boolean {
     if (chunk.length < SMALL_READ_BYTES) smallReads++;
-    else largeRead();
+    else largeRead(chunk.length);
     const secured = this.#secured;
     // OpenSSL decrypts all that it has, even after a pause.
     const isLate = secured !== undefined && (secured.isPaused() || secured.readableLength > 0);

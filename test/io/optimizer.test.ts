@@ -5,6 +5,7 @@ import v8 from 'node:v8';
 import { Optimizer } from '../../src/io/optimizer.ts';
 
 const OPTIONS = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
+const MIB = 2 ** 20;
 const IS_EVER_EARLY = /^v2[02]\./.test(process.version);
 
 function setUp(context: TestContext) {
@@ -54,14 +55,14 @@ test("V8 inlines more while many small messages come for few partitions, and els
 
 test("V8 of Node 20 and 22 compiles early from the first large read until a pause, and then gets this Node's default", context => {
   const { after, flags, optimizer } = setUp(context);
-  optimizer.largeRead();
+  optimizer.largeRead(MIB);
   if (!IS_EVER_EARLY) {
     assert.deepEqual([after(100), after(1_000)], [0, 0]);
     return;
   }
   assert.equal(flags().length, 1, 'at once');
   assert.deepEqual([after(100), after(900)], [1, 1]);
-  optimizer.largeRead();
+  optimizer.largeRead(MIB);
   assert.deepEqual([after(100), after(900), after(100)], [1, 1, 2]);
 
   const [early, usual] = flags().map(flag => flag.split('='));
@@ -70,16 +71,32 @@ test("V8 of Node 20 and 22 compiles early from the first large read until a paus
   assert.ok(Number(early![1]) < Number(usual![1]));
 });
 
+test('V8 compiles early for the first half of a gigabyte, and never again', {
+  skip: !IS_EVER_EARLY && 'Maglev',
+}, context => {
+  const { after, flags, optimizer } = setUp(context);
+  for (let read = 0; read < 6; read++) {
+    optimizer.largeRead(100 * MIB);
+    assert.equal(after(100), 1);
+  }
+  optimizer.largeRead(100 * MIB);
+  assertIsDefault(flags()[1]!);
+  after(2_000);
+  after(2_000);
+  optimizer.largeRead(MIB);
+  assert.equal(after(100), 2);
+});
+
 test('V8 does not compile early for many partitions, nor while it inlines more', context => {
   const { after, flags, load, optimizer } = setUp(context);
   load.partitionCount = 1_000;
-  optimizer.largeRead();
+  optimizer.largeRead(MIB);
   assert.equal(after(100), 0);
   load.partitionCount = 6;
-  optimizer.largeRead();
+  optimizer.largeRead(MIB);
   const changes = after(100, 500);
   assert.equal(changes, IS_EVER_EARLY ? 3 : 1);
   if (IS_EVER_EARLY) assertIsDefault(flags().at(-1)!);
-  optimizer.largeRead();
+  optimizer.largeRead(MIB);
   assert.equal(after(100, 500), changes);
 });
