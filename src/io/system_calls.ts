@@ -9,6 +9,7 @@ import { loadKoffi, type NativeFunction } from '../records/load_native.ts';
 interface SystemCalls {
   readonly dup: NativeFunction;
   readonly fadvise: NativeFunction;
+  readonly fallocate: NativeFunction;
   readonly preadv2: NativeFunction;
   readonly send: NativeFunction;
   readonly sendfile: NativeFunction;
@@ -25,6 +26,8 @@ const RWF_NOWAIT = 0x8;
 const POSIX_FADV_SEQUENTIAL = 2;
 /** The system drops the pages from its cache. */
 const POSIX_FADV_DONTNEED = 4;
+/** The file gets blocks, but keeps its size. */
+const FALLOC_FL_KEEP_SIZE = 1;
 
 /** The most bytes that {@link readCached} reads. More are better copied by another thread. */
 export const MAX_CACHED_READ_BYTES = 16 * 1024;
@@ -52,6 +55,7 @@ function load(): SystemCalls | undefined {
       fadvise: library.func(
         'int posix_fadvise(int descriptor, int64_t position, int64_t length, int advice)',
       ),
+      fallocate: library.func('int fallocate(int descriptor, int mode, int64_t position, int64_t length)'),
       preadv2: library.func(
         'int64_t preadv2(int descriptor, const void *target, int count, int64_t position, int flags)',
       ),
@@ -131,6 +135,11 @@ export function dropCached(descriptor: number, position: number, length: number,
   const fadvise = load()?.fadvise;
   if (fadvise === undefined) done();
   else fadvise.async(descriptor, position, length, POSIX_FADV_DONTNEED, done);
+}
+
+/** Gives a file blocks on the disk, if that is possible. Its size stays. */
+export function reserveBlocks(descriptor: number, position: number, length: number): void {
+  load()?.fallocate(descriptor, FALLOC_FL_KEEP_SIZE, position, length);
 }
 
 /** A second descriptor for the same socket; -1 after an error. */
