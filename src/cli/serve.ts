@@ -8,6 +8,7 @@ import { isInUse } from '../cluster/running_cluster.ts';
 import type { HttpServer } from '../console/http_server.ts';
 import { blockedTimeMs } from '../io/blocked_time.ts';
 import { FileSink } from '../io/file_sink.ts';
+import { FreedMemory } from '../io/freed_memory.ts';
 import { adaptHeap, tuneHeap, withDefaultHeap } from '../io/heap.ts';
 import { prepareHost } from '../io/listen.ts';
 import { NodeAlertTransport } from '../io/node_alert_transport.ts';
@@ -253,7 +254,11 @@ export async function serve(options: ServeOptions): Promise<number> {
     partitionCount: broker.image.topics.partitionCount,
     messageCount: smallReadCount(),
   }));
-  beforeLargeReads(bytes => optimizer.largeRead(bytes));
+  const freedMemory = new FreedMemory();
+  beforeLargeReads(bytes => {
+    optimizer.largeRead(bytes);
+    freedMemory.largeRead(bytes);
+  });
   const code = await ending.code;
   logger.info('Odradek ends');
   await broker.stop();
