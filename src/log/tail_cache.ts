@@ -164,7 +164,7 @@ export class TailCache {
 export class LogTail {
   readonly #cache: TailCache;
   /** In the order of the log. */
-  #runs: Run[] = [];
+  readonly #runs: Run[] = [];
 
   constructor(cache: TailCache) {
     this.#cache = cache;
@@ -303,7 +303,7 @@ export class LogTail {
 
   clear(): void {
     for (const run of this.#runs) this.#cache.remove(run);
-    this.#runs = [];
+    this.#runs.length = 0;
   }
 
   /** Only for {@link TailCache}: removes the first run. */

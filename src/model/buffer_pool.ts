@@ -30,7 +30,7 @@ export class BufferPool {
     const index = this.#free.findLastIndex(({ byteLength }) => byteLength >= bytes && byteLength <= maxBytes);
     if (index < 0) {
       const buffer = Buffer.allocUnsafeSlow(Math.ceil(bytes / STEP_BYTES) * STEP_BYTES);
-      Object.defineProperty(buffer.buffer, this.#mark, { value: true });
+      if (buffer.length <= MAX_FREE_BYTES) Object.defineProperty(buffer.buffer, this.#mark, { value: true });
       return buffer.subarray(0, bytes);
     }
     const [memory] = this.#free.splice(index, 1);
@@ -40,7 +40,7 @@ export class BufferPool {
 
   /** Whether the bytes are in memory that this pool would use again. */
   owns({ buffer: memory }: Buffer): boolean {
-    return memory.byteLength <= MAX_FREE_BYTES && this.#mark in memory;
+    return Object.hasOwn(memory, this.#mark);
   }
 
   /** Takes back all the memory that the bytes are in, if the pool {@link owns} it. Nothing may refer to it any more. */
