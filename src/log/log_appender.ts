@@ -64,7 +64,6 @@ export class LogAppender {
     const { chunk, batches } = checked;
     const appended = this.#append(chunk, batches, timestamp);
     if (failed(appended)) return appended;
-    core.tail.append(chunk, appended.firstOffset, core.endOffset);
     if (origin === 'client') appended.gathered = core.services.gathering?.appended(chunk.length);
     core.durability.appended(config.writeCaching ? undefined : appended.gathered);
     return appended;
@@ -85,11 +84,8 @@ export class LogAppender {
   appendAccepted(accepted: AcceptedBatches, isLent = false): Appended | Failure | undefined {
     let appended: Appended | undefined;
     for (const { chunk, batches } of splitForSegments(accepted, this.#core.config.segmentBytes)) {
-      const part = this.#append(chunk, batches, NO_TIMESTAMP);
+      const part = this.#append(chunk, batches, NO_TIMESTAMP, isLent);
       if (failed(part)) return part;
-      const { tail, endOffset } = this.#core;
-      if (isLent) tail.appendLent(chunk, part.firstOffset, endOffset);
-      else tail.append(chunk, part.firstOffset, endOffset);
       this.#core.durability.appended();
       appended = appended === undefined ? part : { ...part, firstOffset: appended.firstOffset };
     }
@@ -101,7 +97,12 @@ export class LogAppender {
       assert(false, `${this.#core.directory} is appended to while it is truncated`);
   }
 
-  #append(chunk: Buffer, batches: readonly RecordBatch[], timestamp: bigint): Appended | Failure {
+  #append(
+    chunk: Buffer,
+    batches: readonly RecordBatch[],
+    timestamp: bigint,
+    isLent = false,
+  ): Appended | Failure {
     const core = this.#core;
     const firstOffset = batches[0]!.baseOffset;
     const { lastOffset } = batches.at(-1)!;
@@ -111,6 +112,8 @@ export class LogAppender {
       return core.fail(error);
     }
     core.endOffset = offsetAfter(lastOffset, 1);
+    if (isLent) core.tail.appendLent(chunk, firstOffset, core.endOffset);
+    else core.tail.append(chunk, firstOffset, core.endOffset);
     const { logStartOffset } = core;
     return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: false, gathered: undefined };
   }
