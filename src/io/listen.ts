@@ -18,6 +18,7 @@ interface ServerInside {
  */
 export function listen(server: net.Server, host: string, port: number): void {
   const listenAt = (server as ServerInside)._listen2?.bind(server);
+  // Only the public method refuses an invalid port.
   if (listenAt === undefined || port !== (port & 0xffff)) {
     server.listen({ host: host === '' ? undefined : host, port, backlog: BACKLOG, exclusive: true });
   } else if (host === '' || net.isIPv4(host)) {

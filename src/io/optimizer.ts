@@ -7,8 +7,8 @@ import v8 from 'node:v8';
  * - Deep: V8 compiles more of them together. A small request takes a tenth less CPU time, and compiling takes twice as
  *   long. Only many requests make up for that.
  * - Early: V8 compiles them after fewer calls. Full batches are so few that it would otherwise be busy with them for
- *   gigabytes, during which they take up to a quarter more CPU time. Before and after the start of such a stream, V8 would
- *   spend the time on heartbeats and alerts.
+ *   gigabytes, during which they take up to a quarter more CPU time. Without such a stream, or once its code is compiled,
+ *   V8 would spend the time on heartbeats and alerts.
  *
  * A cluster with many partitions keeps V8's defaults: its first failover makes V8 compile, and would take twice as long
  * on a machine with few cores.
