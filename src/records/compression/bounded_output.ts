@@ -65,6 +65,12 @@ export class BoundedOutput {
     return this.#buffer.subarray(this.#length, Math.min(this.#buffer.length, this.#maxBytes));
   }
 
+  /** Whether the output is in `memory`, and has room there for `count` more bytes that are allowed. */
+  hasRoomIn(memory: ArrayBufferLike, count: number): boolean {
+    const buffer = this.#buffer;
+    return buffer.buffer === memory && this.#length + count <= Math.min(buffer.length, this.#maxBytes);
+  }
+
   /** Counts the first bytes of {@link free} as written. */
   advance(count: number): void {
     this.#length += count;

@@ -48,6 +48,8 @@ export interface Lz4Blocks {
    * @throws {TooMuchOutput}
    */
   decode(block: Buffer, output: BoundedOutput, maxBytes: number, isLinked: boolean): void;
+  /** Memory for short-lived outputs that saves {@link decode} a copy. */
+  readonly outputMemory?: ReusedMemory;
 }
 
 export const portableLz4: Lz4Blocks = {
@@ -69,6 +71,7 @@ export function fastLz4(): Lz4Blocks {
   const decoder = new Lz4Decoder();
   return {
     encode: native ? bytes => native.compressSync(bytes).subarray(LENGTH_BYTES) : encodeLz4Block,
+    outputMemory: decoder.outputMemory,
     decode: (block, output, maxBytes, isLinked) => {
       // The portable implementation finds out what is wrong with a block.
       if (!decoder.decode(block, output, maxBytes, isLinked)) {
@@ -146,11 +149,11 @@ function readHeader(bytes: Buffer): FrameHeader {
 export function decompressLz4(
   bytes: Buffer,
   maxOutputBytes: number,
-  { decode } = blocks(),
+  { decode, outputMemory } = blocks(),
   reused?: ReusedMemory,
 ): Buffer {
   const { flags, maxBlockBytes, contentSize, sizeBytes } = readHeader(bytes);
-  const output = new BoundedOutput(maxOutputBytes, 4 * bytes.length, reused);
+  const output = new BoundedOutput(maxOutputBytes, 4 * bytes.length, reused && (outputMemory ?? reused));
   const isLinked = (flags & INDEPENDENT_BLOCKS) === 0;
   let at = sizeBytes;
   for (;;) {

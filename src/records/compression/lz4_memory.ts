@@ -1,5 +1,5 @@
 import { instantiate } from '../web_assembly.ts';
-import type { BoundedOutput } from './bounded_output.ts';
+import { type BoundedOutput, ReusedMemory } from './bounded_output.ts';
 import { PROGRAM } from './lz4_decoder.ts';
 
 /** The exports of lz4_decoder.wat. */
@@ -8,24 +8,39 @@ interface Program {
   decode(at: number, end: number, window: number, out: number, limit: number): number;
 }
 
+/** The program's result for an invalid block. */
+const INVALID = -1;
+
 const PAGE_BYTES = 1 << 16;
 /** The largest distance between a match and the bytes that it repeats. */
 const WINDOW_BYTES = 1 << 16;
-/** The program copies in steps of this size, and so up to as many bytes too far. */
-const STEP_BYTES = 16;
+/** The largest block of the format, before and after decompression. */
+const MAX_BLOCK_BYTES = 1 << 22;
+
+/*
+ * The parts of the program's memory: a whole output, a window with the output of one block, and the block. A page of room
+ * follows each, because the program copies up to 32 bytes too far. The system provides only the pages that are used.
+ */
+const PART_BYTES = MAX_BLOCK_BYTES + PAGE_BYTES;
+const BLOCK_OUTPUT_AT = PART_BYTES + WINDOW_BYTES;
+const BLOCK_AT = BLOCK_OUTPUT_AT + PART_BYTES;
+const MEMORY_BYTES = BLOCK_AT + PART_BYTES;
 
 /**
  * Decompresses blocks of LZ4 in WebAssembly: twice as fast as the native module, which also leaves 64 KB for each block
- * to the garbage collector. The memory has the window, the output and the block, and stays as large as the largest block
- * needed: 8 MB at most.
+ * to the garbage collector.
  */
 export class Lz4Decoder {
-  readonly #program: Program;
-  #memory: Buffer;
+  readonly #program = instantiate<Program>(PROGRAM);
+  readonly #memory: Buffer;
+  /** Blocks are decompressed straight into an output in this memory. Other outputs get a copy. */
+  readonly outputMemory = new ReusedMemory();
 
   constructor() {
-    this.#program = instantiate<Program>(PROGRAM);
-    this.#memory = Buffer.from(this.#program.memory.buffer);
+    const { memory } = this.#program;
+    memory.grow((MEMORY_BYTES - memory.buffer.byteLength) / PAGE_BYTES);
+    this.#memory = Buffer.from(memory.buffer);
+    this.outputMemory.buffer = Buffer.from(memory.buffer, 0, MAX_BLOCK_BYTES);
   }
 
   /**
@@ -36,25 +51,16 @@ export class Lz4Decoder {
    * @throws {TooMuchOutput}
    */
   decode(block: Buffer, output: BoundedOutput, maxBytes: number, isLinked: boolean): boolean {
-    const out = WINDOW_BYTES;
-    const limit = out + maxBytes;
-    const at = limit + STEP_BYTES;
-    const end = at + block.length;
-    this.#reserve(end + STEP_BYTES);
     const memory = this.#memory;
-    memory.set(block, at);
-    const before = isLinked ? output.last(WINDOW_BYTES) : undefined;
-    if (before !== undefined) memory.set(before, out - before.length);
-    const stop = this.#program.decode(at, end, out - (before?.length ?? 0), out, limit);
-    if (stop === 0) return false;
-    output.append(memory, out, stop - out);
+    memory.set(block, BLOCK_AT);
+    const isInPlace = output.hasRoomIn(memory.buffer, maxBytes);
+    const out = isInPlace ? output.length : BLOCK_OUTPUT_AT;
+    const windowAt = isLinked ? out - Math.min(output.length, WINDOW_BYTES) : out;
+    if (isLinked && !isInPlace) memory.set(output.last(WINDOW_BYTES), windowAt);
+    const stop = this.#program.decode(BLOCK_AT, BLOCK_AT + block.length, windowAt, out, out + maxBytes);
+    if (stop === INVALID) return false;
+    if (isInPlace) output.advance(stop - out);
+    else output.append(memory, out, stop - out);
     return true;
-  }
-
-  #reserve(bytes: number): void {
-    const missing = bytes - this.#memory.length;
-    if (missing <= 0) return;
-    this.#program.memory.grow(Math.ceil(missing / PAGE_BYTES));
-    this.#memory = Buffer.from(this.#program.memory.buffer);
   }
 }

@@ -3,11 +3,13 @@ import { describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { Errors } from '../../../src/model/error_codes.ts';
 import { Failure } from '../../../src/model/failure.ts';
+import { ReusedMemory } from '../../../src/records/compression/bounded_output.ts';
 import { compress, decompress } from '../../../src/records/compression/compression.ts';
 import { portableLz4 } from '../../../src/records/compression/lz4.ts';
 import { portableSnappy } from '../../../src/records/compression/snappy.ts';
 import { xxhash32 } from '../../../src/records/compression/xxhash32.ts';
 import { CompressionType } from '../../../src/records/record_batch.ts';
+import { SAMPLES } from './sample_bytes.ts';
 
 const { gzip, snappy, lz4, zstd } = CompressionType;
 const MAX_BYTES = 1 << 20;
@@ -138,8 +140,20 @@ describe('LZ4 frames', () => {
   for (const [what, bytes, wanted] of taken) {
     test(`accepts ${what}`, () => {
       assert.deepEqual(decompress(lz4, bytes, MAX_BYTES), Buffer.from(wanted));
+      assert.deepEqual(decompress(lz4, bytes, MAX_BYTES, new ReusedMemory()), Buffer.from(wanted));
     });
   }
+
+  test('a short-lived output is whole and keeps its limit, below and above 4 MB', () => {
+    const reused = new ReusedMemory();
+    const piece = Buffer.concat(Object.values(SAMPLES).map(sample => sample(30_011)));
+    for (const length of [100, 200_000, (4 << 20) - 1, 4 << 20, (4 << 20) + 70_000, 200_000]) {
+      const bytes = Buffer.alloc(length, piece);
+      const whole = compress(lz4, bytes);
+      assert.ok((decompress(lz4, whole, length, reused) as Buffer).equals(bytes), `${length} bytes`);
+      assertFails(decompress(lz4, whole, length - 1, reused), Errors.MESSAGE_TOO_LARGE, /more than/);
+    }
+  });
 
   test('accepts blocks of all sizes, one after the other', () => {
     for (const length of [4 << 20, 100, 1 << 20, 300_000, 0]) {
@@ -197,6 +211,7 @@ describe('LZ4 frames', () => {
   for (const [what, bytes, text] of refused) {
     test(`refuses ${what}`, () => {
       assertFails(decompress(lz4, bytes, MAX_BYTES), Errors.INVALID_RECORD, text);
+      assertFails(decompress(lz4, bytes, MAX_BYTES, new ReusedMemory()), Errors.INVALID_RECORD, text);
     });
   }
 });
