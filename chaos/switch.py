@@ -18,6 +18,7 @@ import json
 import os
 import random
 import select
+import signal
 import struct
 import subprocess
 import sys
@@ -149,6 +150,9 @@ def say(text):
 
 
 def main():
+    # A signal to the whole process group also ends the parent, and with it stdin.
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, signal.SIG_IGN)
     cards = []
     try:
         for index, argument in enumerate(sys.argv[1:]):
