@@ -117,6 +117,17 @@ test('requests in flight are answered before the end', { skip: isWindows && 'no 
   await again.kill();
 });
 
+test('the metrics tell how late the event loop runs its timers', async () => {
+  const node = place.serve([`log.dirs=${place.path('late')}`, 'http.listeners=http://127.0.0.1:0']);
+  const { http } = await node.ready();
+  const isLate = async (): Promise<boolean> => {
+    const metrics = await (await fetch(`http://${http[0]}/metrics`)).text();
+    return Number(/^nodejs_eventloop_lag_max_seconds\S* (\S+)$/m.exec(metrics)?.[1]) > 0;
+  };
+  await until(isLate, { what: 'a delay above 0' });
+  await node.kill();
+});
+
 test('the built program checks a large batch in a worker thread', async () => {
   const node = place.serve([`log.dirs=${place.path('large')}`]);
   const send = await node.connect();
@@ -159,7 +170,7 @@ test('only one process can use a directory', async () => {
   const settings = [`log.dirs=${place.path('taken')}`];
   const first = place.serve([...settings, 'http.listeners=http://127.0.0.1:0']);
   const send = await first.connect();
-  const { http } = JSON.parse(first.stdout) as { readonly http: readonly string[] };
+  const { http } = await first.ready();
   const twin = place.serve([...settings, `http.listeners=http://${http[0]}`]);
   assert.equal(await twin.ended(), 1);
   assert.match(twin.log.at(-1)!.message, /^This node is running already: .* log directory .*taken$/);

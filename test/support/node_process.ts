@@ -24,6 +24,7 @@ export interface Ready {
   readonly event: string;
   readonly nodeId: number;
   readonly listeners: Readonly<Record<string, string>>;
+  readonly http: readonly string[];
 }
 
 export interface LogLine {
