@@ -1,7 +1,8 @@
 ;; Decompresses blocks of LZ4. `npm run wat` compiles this file into lz4_decoder.ts.
 (module
   ;; lz4_memory.ts lays it out. Output and input need 32 bytes of room after them: copies go in steps of up to 32 bytes.
-  (memory (export "memory") 1)
+  ;; It never grows: after one ArrayBuffer is detached, V8 compiles all code with buffers again, and makes it slower.
+  (memory (export "memory") 196 196)
 
   ;; Decompresses the block at [$at, $end) to $out, and returns the position after the result. Returns -1 if the block is
   ;; invalid or its result goes beyond $limit. Matches reach back to $window.

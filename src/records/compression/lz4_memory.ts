@@ -4,7 +4,7 @@ import { PROGRAM } from './lz4_decoder.ts';
 
 /** The exports of lz4_decoder.wat. */
 interface Program {
-  readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): number };
+  readonly memory: { readonly buffer: ArrayBuffer };
   decode(at: number, end: number, window: number, out: number, limit: number): number;
 }
 
@@ -24,7 +24,6 @@ const MAX_BLOCK_BYTES = 1 << 22;
 const PART_BYTES = MAX_BLOCK_BYTES + PAGE_BYTES;
 const BLOCK_OUTPUT_AT = PART_BYTES + WINDOW_BYTES;
 const BLOCK_AT = BLOCK_OUTPUT_AT + PART_BYTES;
-const MEMORY_BYTES = BLOCK_AT + PART_BYTES;
 
 /**
  * Decompresses blocks of LZ4 in WebAssembly: twice as fast as the native module, which also leaves 64 KB for each block
@@ -32,15 +31,12 @@ const MEMORY_BYTES = BLOCK_AT + PART_BYTES;
  */
 export class Lz4Decoder {
   readonly #program = instantiate<Program>(PROGRAM);
-  readonly #memory: Buffer;
+  readonly #memory = Buffer.from(this.#program.memory.buffer);
   /** Blocks are decompressed straight into an output in this memory. Other outputs get a copy. */
   readonly outputMemory = new ReusedMemory();
 
   constructor() {
-    const { memory } = this.#program;
-    memory.grow((MEMORY_BYTES - memory.buffer.byteLength) / PAGE_BYTES);
-    this.#memory = Buffer.from(memory.buffer);
-    this.outputMemory.buffer = Buffer.from(memory.buffer, 0, MAX_BLOCK_BYTES);
+    this.outputMemory.buffer = this.#memory.subarray(0, MAX_BLOCK_BYTES);
   }
 
   /**
