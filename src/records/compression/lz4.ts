@@ -158,10 +158,11 @@ export function decompressLz4(
   let at = sizeBytes;
   for (;;) {
     if (at + LENGTH_BYTES > bytes.length) throw new Malformed('an LZ4 frame ends without its end mark');
-    const field = bytes.readUInt32LE(at);
+    // Signed, so that V8 takes the length for a small integer. Another number would slow down all calls of Buffer's methods.
+    const field = bytes.readInt32LE(at);
     at += LENGTH_BYTES;
     if (field === 0) break;
-    const length = field % UNCOMPRESSED;
+    const length = field & ~UNCOMPRESSED;
     const checksumBytes = (flags & BLOCK_CHECKSUMS) !== 0 ? CHECKSUM_BYTES : 0;
     if (length > maxBlockBytes || at + length + checksumBytes > bytes.length) {
       throw new Malformed(`an LZ4 block has ${length} bytes, but only ${bytes.length - at} remain`);
@@ -173,7 +174,7 @@ export function decompressLz4(
     }
     at += checksumBytes;
     const outputStart = output.length;
-    if (field >= UNCOMPRESSED) output.append(block, 0, length);
+    if (field < 0) output.append(block, 0, length);
     else decode(block, output, Math.min(maxBlockBytes, length * MAX_GROWTH), isLinked);
     if (output.length - outputStart > maxBlockBytes) {
       throw new Malformed(`an LZ4 block holds more than the ${maxBlockBytes} bytes that its frame allows`);

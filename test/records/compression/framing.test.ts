@@ -5,7 +5,7 @@ import { Errors } from '../../../src/model/error_codes.ts';
 import { Failure } from '../../../src/model/failure.ts';
 import { ReusedMemory } from '../../../src/records/compression/bounded_output.ts';
 import { compress, decompress } from '../../../src/records/compression/compression.ts';
-import { portableLz4 } from '../../../src/records/compression/lz4.ts';
+import { decompressLz4, fastLz4, portableLz4 } from '../../../src/records/compression/lz4.ts';
 import { portableSnappy } from '../../../src/records/compression/snappy.ts';
 import { xxhash32 } from '../../../src/records/compression/xxhash32.ts';
 import { CompressionType } from '../../../src/records/record_batch.ts';
@@ -153,6 +153,15 @@ describe('LZ4 frames', () => {
       assert.ok((decompress(lz4, whole, length, reused) as Buffer).equals(bytes), `${length} bytes`);
       assertFails(decompress(lz4, whole, length - 1, reused), Errors.MESSAGE_TOO_LARGE, /more than/);
     }
+  });
+
+  test("the decoder's memory never grows, which would make V8 compile all code with buffers again", () => {
+    const decoder = fastLz4();
+    const { buffer } = decoder.outputMemory!;
+    const bytes = SAMPLES['skewed']!(1 << 16);
+    const large = portableLz4.encode(Buffer.alloc(4 << 20, bytes));
+    decompressLz4(frame({ blockCode: 7, body: [uint32(large.length), large, END] }), 4 << 20, decoder);
+    assert.equal(buffer.length, 4 << 20);
   });
 
   test('accepts blocks of all sizes, one after the other', () => {
