@@ -172,7 +172,7 @@ export class LogTail {
 
   /** The first offset that is cached; undefined if nothing is. */
   get startOffset(): Offset | undefined {
-    return this.#runs[0]?.baseOffset;
+    return this.#runs.length === 0 ? undefined : this.#runs[0]!.baseOffset;
   }
 
   /**

@@ -343,8 +343,9 @@ export class PeerConnection implements ConnectionHandler {
   /** Without rights at other nodes, a node would only seem to wait for them. */
   #reportMissingRights(response: object): void {
     const { refused } = this.#options;
-    if (refused === undefined || !('errorCode' in response)) return;
-    if (response.errorCode !== Errors.CLUSTER_AUTHORIZATION_FAILED) return;
+    if (refused === undefined) return;
+    // With `response.errorCode`, V8 would compile the callers again for each new kind of response.
+    if (Reflect.get(response, 'errorCode') !== Errors.CLUSTER_AUTHORIZATION_FAILED) return;
     const { host, port } = this.#endpoint;
     const text = `${host}:${port} refuses the requests of this node: the user with which it logs in must be in super.users of all nodes. Without a login, that is User:ANONYMOUS`;
     refused(new Failure(Errors.CLUSTER_AUTHORIZATION_FAILED, text));

@@ -198,13 +198,15 @@ export interface Api<Request extends Message = Message, Response extends Message
   readonly name: string;
   readonly listeners: readonly ListenerKind[];
   /** Set while the newest version is unstable. Kafka does not offer it to clients yet. */
-  readonly latestVersionUnstable?: true;
+  readonly latestVersionUnstable?: true | undefined;
   readonly request: Request;
   readonly response: Response;
 }
 
+/** All APIs get the same fields. V8 would compile the way of every request again when the first one of another shape comes. */
 export function api<const Request extends Message, const Response extends Message>(
   declaration: Api<Request, Response>,
 ): Api<Request, Response> {
-  return declaration;
+  const { key, name, listeners, latestVersionUnstable, request, response } = declaration;
+  return { key, name, listeners, latestVersionUnstable, request, response };
 }
