@@ -1,4 +1,5 @@
 import v8 from 'node:v8';
+import { keepShape } from '../model/kept_shapes.ts';
 
 /*
  * The growth of the heap between two full collections, in percent of the live objects. The memory of record batches
@@ -34,6 +35,8 @@ export function tuneHeap(): void {
   adaptHeap();
   v8.setFlagsFromString(FREES_AT_ONCE);
   v8.setFlagsFromString(MAKES_YOUNG);
+  // Each sync starts with such an object of Node.
+  keepShape(setImmediate(() => {}));
 }
 
 /** To be called several times a second. V8 reads the growth at the end of each full collection. */

@@ -1,4 +1,5 @@
 import { assert } from '../model/assert.ts';
+import { keepShape } from '../model/kept_shapes.ts';
 import { MAX_STRING_BYTES } from '../model/limits.ts';
 import type { FileRange } from '../model/ports.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
@@ -252,3 +253,5 @@ export class Writer {
     }
   }
 }
+
+keepShape(new Writer(0, new Sizes()));

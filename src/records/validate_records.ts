@@ -1,5 +1,6 @@
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
+import { keepShape } from '../model/kept_shapes.ts';
 import { MAX_COMPRESSED_AT_ONCE_BYTES, MAX_RECORD_ERRORS } from '../model/limits.ts';
 import { buildBatch, type RecordInput, withRecords } from './build_batch.ts';
 import { ReusedMemory } from './compression/bounded_output.ts';
@@ -162,7 +163,7 @@ class Survey {
   /** Whether the offsets are consecutive, from the base offset on. */
   isConsecutive = true;
 
-  constructor({ baseTimestamp }: RecordBatch) {
+  constructor({ baseTimestamp }: Pick<RecordBatch, 'baseTimestamp'>) {
     this.#baseTimestamp = baseTimestamp;
     this.#isPlain = baseTimestamp < MAX_PLAIN_TIMESTAMP && baseTimestamp > -MAX_PLAIN_TIMESTAMP;
   }
@@ -204,6 +205,8 @@ class Survey {
     return this.#smallest !== undefined && this.#smallest < smallest ? this.#smallest : smallest;
   }
 }
+
+keepShape(new Survey({ baseTimestamp: 0n }));
 
 /** Whether a record may break the rules. It may also be one without a timestamp, which is allowed. */
 function mayBreakRules(

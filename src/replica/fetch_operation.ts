@@ -3,6 +3,7 @@ import type { PartitionLog } from '../log/partition_log.ts';
 import { Errors } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { asOffset, type BrokerEpoch, type NodeId, type Offset } from '../model/ids.ts';
+import { keepShape } from '../model/kept_shapes.ts';
 import { Pacer } from '../model/pacer.ts';
 import type { Clock, Timer } from '../model/ports.ts';
 import type { FetchMemory } from './fetch_memory.ts';
@@ -393,6 +394,8 @@ export class FetchOperation implements AppendWatcher {
     return fetched(want, log, read, { abortedTransactions: aborted });
   }
 }
+
+keepShape(new FetchOperation([], {} as FetchBounds, {} as FetchPorts));
 
 /** Notes the progress that a follower reports, unless its offset is outside of this log. */
 function noteFollower(

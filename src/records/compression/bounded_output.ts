@@ -1,3 +1,4 @@
+import { keepShape } from '../../model/kept_shapes.ts';
 import { Malformed } from '../../protocol/malformed.ts';
 import { copyBytes, LOOP_BYTES } from './copy_bytes.ts';
 
@@ -139,3 +140,5 @@ export class BoundedOutput {
     return this.#buffer.length - this.#length > MAX_SLACK_BYTES ? Buffer.from(written) : written;
   }
 }
+
+keepShape(new BoundedOutput(0, 0));
