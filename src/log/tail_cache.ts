@@ -172,6 +172,7 @@ export class LogTail {
 
   /** The first offset that is cached; undefined if nothing is. */
   get startOffset(): Offset | undefined {
+    // A read past the end of the array would make V8 compile the callers again.
     return this.#runs.length === 0 ? undefined : this.#runs[0]!.baseOffset;
   }
 

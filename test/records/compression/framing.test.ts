@@ -144,17 +144,6 @@ describe('LZ4 frames', () => {
     });
   }
 
-  test('a short-lived output is whole and keeps its limit, below and above 4 MB', () => {
-    const reused = new ReusedMemory();
-    const piece = Buffer.concat(Object.values(SAMPLES).map(sample => sample(30_011)));
-    for (const length of [100, 200_000, (4 << 20) - 1, 4 << 20, (4 << 20) + 70_000, 200_000]) {
-      const bytes = Buffer.alloc(length, piece);
-      const whole = compress(lz4, bytes);
-      assert.ok((decompress(lz4, whole, length, reused) as Buffer).equals(bytes), `${length} bytes`);
-      assertFails(decompress(lz4, whole, length - 1, reused), Errors.MESSAGE_TOO_LARGE, /more than/);
-    }
-  });
-
   test("the decoder's memory never grows, which would make V8 compile all code with buffers again", () => {
     const decoder = fastLz4();
     const { buffer } = decoder.outputMemory!;
@@ -223,6 +212,18 @@ describe('LZ4 frames', () => {
       assertFails(decompress(lz4, bytes, MAX_BYTES, new ReusedMemory()), Errors.INVALID_RECORD, text);
     });
   }
+
+  // The last test: after an output above 4 MB, the shared decoder copies all its outputs.
+  test('a short-lived output is whole and keeps its limit, below and above 4 MB', () => {
+    const reused = new ReusedMemory();
+    const piece = Buffer.concat(Object.values(SAMPLES).map(sample => sample(30_011)));
+    for (const length of [100, 200_000, (4 << 20) - 1, 4 << 20, (4 << 20) + 70_000, 200_000]) {
+      const bytes = Buffer.alloc(length, piece);
+      const whole = compress(lz4, bytes);
+      assert.ok((decompress(lz4, whole, length, reused) as Buffer).equals(bytes), `${length} bytes`);
+      assertFails(decompress(lz4, whole, length - 1, reused), Errors.MESSAGE_TOO_LARGE, /more than/);
+    }
+  });
 });
 
 describe('zstd frames', () => {
