@@ -4,7 +4,7 @@ import { JavaLoad } from './java_load.ts';
 import type { Load, LoadTarget, ProducePlan, Throughput } from './load.ts';
 import { createTopic, deleteTopic, untilLeadersAnswer } from './own_client.ts';
 import { OwnLoad } from './own_load.ts';
-import { endedProgramsSeconds } from './process_cost.ts';
+import { endedProgramsSeconds, lostTime } from './process_cost.ts';
 import { quantile } from './report.ts';
 
 /** Something that was measured: what, of which unit, and whether less is better. */
@@ -150,8 +150,9 @@ interface Measuring {
 }
 
 /**
- * Notes the rate of a load and its CPU time. Two figures show how much faster code in a broker could gain: the kernel's
- * part of the brokers' time, and the time of a client that runs as a program on the same cores.
+ * Notes the rate of a load and its CPU time. Further figures show how much faster code in a broker could gain: the
+ * kernel's part of the brokers' time, the time of a client that runs as a program on the same cores, and the time that
+ * the cores lose to the disk and to the host of a virtual machine.
  */
 async function measure(
   { name, cluster, load, note }: Measuring,
@@ -159,15 +160,19 @@ async function measure(
 ): Promise<void> {
   const before = cluster.cost();
   const programsBefore = endedProgramsSeconds();
+  const lostBefore = process.platform === 'linux' ? lostTime() : undefined;
   const { megabytes, megabytesPerSecond } = await work();
   const programsSeconds = endedProgramsSeconds() - programsBefore;
   const after = cluster.cost();
   const noteSeconds = (whose: string, seconds: number): void =>
     note({ what: `${name}: ${whose}`, unit: 'CPU s/GB' }, seconds / (megabytes / 1024));
   noteSeconds("brokers' CPU", after.cpuSeconds - before.cpuSeconds);
-  if (process.platform === 'linux') {
+  if (lostBefore !== undefined) {
+    const lost = lostTime();
     noteSeconds("brokers' CPU in the kernel", after.kernelSeconds - before.kernelSeconds);
     if (load instanceof JavaLoad) noteSeconds("client's CPU", programsSeconds);
+    noteSeconds('cores wait for the disk', lost.diskSeconds - lostBefore.diskSeconds);
+    noteSeconds('cores are taken by the host', lost.hostSeconds - lostBefore.hostSeconds);
   }
   note({ what: `${name}: rate`, unit: 'MB/s' }, megabytesPerSecond);
 }

@@ -42,6 +42,21 @@ export function endedProgramsSeconds(): number {
   return (Number(fields[13]) + Number(fields[14])) / systemValue('CLK_TCK');
 }
 
+/** The time of all cores in which no program of the machine ran, although one had work. */
+export interface LostTime {
+  /** A core had nothing to do but to wait for a disk. */
+  readonly diskSeconds: number;
+  /** The host of a virtual machine used the core. */
+  readonly hostSeconds: number;
+}
+
+/** @param stat the text of Linux's `/proc/stat` */
+export function lostTime(stat = fs.readFileSync('/proc/stat', 'utf8')): LostTime {
+  const ticks = systemValue('CLK_TCK');
+  const fields = stat.split(/\s+/);
+  return { diskSeconds: Number(fields[5]) / ticks, hostSeconds: Number(fields[8]) / ticks };
+}
+
 const systemValue = (name: string): number => Number(execFileSync('getconf', [name], { encoding: 'utf8' }));
 
 /** The fields after the name of the program, which is in brackets and may hold anything. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { costOf, endedProgramsSeconds } from '../../scripts/bench/process_cost.ts';
+import { costOf, endedProgramsSeconds, lostTime } from '../../scripts/bench/process_cost.ts';
 import { median, Report } from '../../scripts/bench/report.ts';
 
 test('medians of any number of runs', () => {
@@ -50,4 +50,9 @@ test('time in the kernel, and of programs that have ended', { skip: process.plat
   while (process.cpuUsage().system / 1e6 < kernelSeconds + 0.05);
   const after = costOf([process.pid]);
   assert.ok(after.kernelSeconds > kernelSeconds && after.kernelSeconds < after.cpuSeconds);
+});
+
+test('time that the cores lose to the disk and the host', { skip: process.platform !== 'linux' }, () => {
+  const stat = 'cpu  47012 3 12040 37100 350 0 910 225 0 0\ncpu0 23500 1 6020 18550 175 0 455 112 0 0\n';
+  assert.deepEqual(lostTime(stat), { diskSeconds: 3.5, hostSeconds: 2.25 });
 });
