@@ -192,6 +192,32 @@ test('a group is empty after its last member left, and has the initial delay aga
   assert.equal(next.value?.generationId, 3);
 });
 
+test('a client with an assigned id joins just when the last member has left', async () => {
+  const world = await GroupWorld.start();
+  const [last] = await world.stable({});
+  const { memberId } = (await world.join({ version: 4 })).value!;
+  const left = world.coordinator.leave(GROUP, [
+    { memberId: last!.memberId, groupInstanceId: null, reason: null },
+  ]);
+  const next = await world.join({ version: 4, memberId });
+  await left;
+  assert.deepEqual(
+    [errorOf(next.value!), next.value?.generationId, next.value?.leader],
+    ['NONE', 2, memberId],
+  );
+});
+
+test('a member joins after the only other one has left during the initial delay', async () => {
+  const world = await GroupWorld.start();
+  const { memberId } = (await world.join({ version: 4 })).value!;
+  await world.join({ version: 4, memberId });
+  await world.leave(memberId);
+  assert.equal(await world.state(), 'PreparingRebalance');
+  const next = await world.join({ offers: { roundrobin: ['events'] } });
+  await world.time.advance(6_000);
+  assert.deepEqual([errorOf(next.value!), next.value?.protocolName], ['NONE', 'roundrobin']);
+});
+
 test('a rebalance completes when the only missing member leaves', async () => {
   const world = await GroupWorld.start();
   const [one, two] = await world.stable({}, {});

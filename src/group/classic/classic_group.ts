@@ -203,11 +203,11 @@ export class ClassicGroup implements Group {
     return this.#members.has(memberId) ? Errors.NONE : Errors.UNKNOWN_MEMBER_ID;
   }
 
-  /** Whether a member with these assignors can join. */
+  /** Whether a member with these assignors can join. A rebalance can have lost all members, and then takes any assignor. */
   supports(protocolType: string, protocols: readonly { readonly name: string }[]): boolean {
     if (this.#state === 'Empty') return protocolType !== '' && protocols.length > 0;
     if (protocolType !== this.#protocolType) return false;
-    return protocols.some(({ name }) => this.#supporters.get(name) === this.#members.size);
+    return protocols.some(({ name }) => (this.#supporters.get(name) ?? 0) === this.#members.size);
   }
 
   /** Adds a member. The first one determines the protocol type and becomes leader. */
