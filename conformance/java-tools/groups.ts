@@ -58,15 +58,12 @@ const describeRunning: Case = async scenario => {
     '--reset-policy',
     'earliest',
   ]);
-  await member.waitFor('offsets are committed', lines =>
-    lines.some(line => line.includes('offsets_committed')),
-  );
+  await member.waitFor('offsets of both partitions are committed', lines => {
+    const commits = lines.filter(line => line.includes('offsets_committed')).join();
+    return commits.includes('"partition":0') && commits.includes('"partition":1');
+  });
 
-  const [state] = parseTable(await consumerGroups(scenario, '--describe', '--group', group, '--state'));
-  assert.deepEqual(
-    [state!['STATE'] ?? state!['ASSIGNMENT-STRATEGY'], JSON.stringify(state).includes('Stable')],
-    [state!['STATE'], true],
-  );
+  assert.match(await consumerGroups(scenario, '--describe', '--group', group, '--state'), /\bStable\b/);
   const members = await consumerGroups(scenario, '--describe', '--group', group, '--members', '--verbose');
   assert.match(members, /\bonly\b/);
   assert.match(members, new RegExp(`${topic}[:(]\\s*0,\\s*1`));
