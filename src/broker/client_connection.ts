@@ -261,19 +261,32 @@ export class ClientConnection implements ConnectionHandler {
     loop.ended(entry.localDoneMs, request);
     if (!(outcome instanceof Promise)) {
       this.#done(entry, outcome);
+      this.#send(entry.doneMs);
       return true;
     }
     outcome.then(
       result => {
         this.#done(entry, result);
-        this.#pump();
+        if (entry === this.#inFlight[0]) this.#firstDone(entry);
       },
       error => {
         this.#options.logger.error('Unexpected error in a request', { error });
         this.#done(entry, { close: 'an unexpected error' });
+        this.#send(entry.doneMs);
       },
     );
     return true;
+  }
+
+  /** One sync completes several requests in the same turn. Their responses share a write, which wakes the client once. */
+  #firstDone({ doneMs }: InFlight): void {
+    if (this.#inFlight.length === 1) this.#sendAndGoOn(doneMs);
+    else void Promise.resolve().then(() => this.#sendAndGoOn(this.#options.clock.monotonicMs()));
+  }
+
+  #sendAndGoOn(nowMs: number): void {
+    this.#send(nowMs);
+    this.#pump();
   }
 
   #mayStart(request: PendingRequest): boolean {
@@ -300,7 +313,6 @@ export class ClientConnection implements ConnectionHandler {
     return true;
   }
 
-  /** Sends the response of a request, and those that waited for it, once all earlier ones are sent. */
   #done(entry: InFlight, outcome: RequestOutcome): void {
     if (this.#isClosed) {
       tellSent(outcome);
@@ -310,6 +322,11 @@ export class ClientConnection implements ConnectionHandler {
     this.#options.loop.ended(entry.doneMs, entry.request);
     this.#lastActiveMs = entry.doneMs;
     entry.outcome = outcome;
+  }
+
+  /** Sends the responses up to the first request that is not done. */
+  #send(nowMs: number): void {
+    if (this.#isClosed) return;
     const chunks: Payload[] = [];
     const answered: InFlight[] = [];
     let closeReason: string | undefined;
@@ -333,7 +350,7 @@ export class ClientConnection implements ConnectionHandler {
     if (answered.length === 0) return;
     if (chunks.length > 0) this.#connection.write(chunks);
     if (this.#connection.unsentBytes === 0) this.#tellUnsent(true);
-    this.#report(answered, entry.doneMs);
+    this.#report(answered, nowMs);
     if (closeReason !== undefined) this.#reject(closeReason);
   }
 

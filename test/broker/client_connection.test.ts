@@ -398,3 +398,21 @@ test('a failed TLS handshake is reported, and a lost connection is not', () => {
   connection.closed(new NetworkError('ECONNRESET', 'reset'));
   assert.deepEqual(rejected, ['no common protocol']);
 });
+
+test('requests that complete in the same turn are answered in one write, without a wait for later ones', async () => {
+  receive('pipe1', 'pipe2', 'pipe3', 'pipe4');
+  finish.get('pipe1')!(reply('pipe1'));
+  finish.get('pipe2')!(reply('pipe2'));
+  await complete('pipe3');
+  assert.deepEqual(network.sent, ['pipe1pipe2pipe3']);
+  assert.equal(answered.length, 3);
+});
+
+test('a response is released once if the connection ends just before the shared write', async () => {
+  const told: boolean[] = [];
+  receive('pipe1', 'pipe2');
+  finish.get('pipe1')!({ ...reply('pipe1'), sent: isSent => told.push(isSent) });
+  queueMicrotask(() => connection.closed());
+  await time.advance(0);
+  assert.deepEqual([network.sent, told], [[], [false]]);
+});
