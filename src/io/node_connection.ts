@@ -74,8 +74,11 @@ export class NodeConnection implements Connection {
   attach(handler: ConnectionHandler): void {
     this.#handler = handler;
     const socket = this.#socket;
-    this.#reader.start(socket, chunk => {
-      if (this.#state === 'open') handler.data(chunk);
+    this.#reader.start(socket, {
+      data: chunk => {
+        if (this.#state === 'open') handler.data(chunk);
+      },
+      room: () => handler.room?.(),
     });
     socket.on('end', () => this.#beginClosing());
     socket.on('error', (error: NodeJS.ErrnoException) => {

@@ -95,7 +95,7 @@ export class NodeNetwork implements Network {
     const secure = tls && (await this.#secureClient(tls));
     return new Promise((resolve, reject) => {
       const reader = new SocketReader();
-      const place = { host, port, ...SOCKET_OPTIONS, ...reader.options };
+      const place = { host, port, ...SOCKET_OPTIONS, ...(secure ? reader.options : reader.roomOptions) };
       const socket = secure?.(place) ?? net.connect(place);
       let isConnected = false;
       const fail = (error: unknown): void => {

@@ -1,5 +1,6 @@
 import net from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import type { ConnectionHandler } from '../model/ports.ts';
 
 /**
  * The most bytes that are read at once. Smaller reads need more system calls, and larger ones do not fit into the CPU's
@@ -15,6 +16,12 @@ const READ_BUFFER = process.platform === 'win32' ? undefined : Buffer.allocUnsaf
 /** A read of fewer bytes than this has no full batch. */
 const SMALL_READ_BYTES = 16 * 1024;
 let smallReads = 0;
+
+/** For the read after a large frame: the next one is often large too, and only its start has to be copied. */
+const START_BUFFER = READ_BUFFER?.subarray(0, SMALL_READ_BYTES);
+
+type ReadOptions = Pick<net.TcpSocketConnectOpts, 'onread'>;
+type Receiver = Required<Pick<ConnectionHandler, 'data' | 'room'>>;
 
 /** How often the sockets of this process have delivered few bytes so far. */
 export const smallReadCount = (): number => smallReads;
@@ -37,16 +44,34 @@ interface SocketInside {
  */
 export class SocketReader {
   #isSharing = false;
-  #take: (chunk: Buffer) => void = () => {};
+  #receiver: Receiver | undefined;
+  /** Whether the last read went into the receiver's memory. */
+  #wasInRoom = false;
   /** Undefined without TLS. */
   #secured: net.Socket | undefined;
 
   /** Options that the socket must be created with. */
-  get options(): Pick<net.TcpSocketConnectOpts, 'onread'> {
-    if (READ_BUFFER === undefined) return {};
+  get options(): ReadOptions {
+    return this.#optionsWith(READ_BUFFER);
+  }
+
+  /** As {@link options}, for a socket without TLS that also reads into the memory of its receiver. */
+  get roomOptions(): ReadOptions {
+    return this.#optionsWith(READ_BUFFER && (() => this.#nextBuffer()));
+  }
+
+  #optionsWith(buffer: Buffer | (() => Buffer) | undefined): ReadOptions {
+    if (buffer === undefined) return {};
     this.#isSharing = true;
-    const callback = (length: number): boolean => this.#pass(READ_BUFFER.subarray(0, length));
-    return { onread: { buffer: READ_BUFFER, callback } };
+    const callback = (length: number, into: Uint8Array) => this.#pass((into as Buffer).subarray(0, length));
+    return { onread: { buffer, callback } };
+  }
+
+  #nextBuffer(): Buffer {
+    const room = this.#receiver?.room();
+    const shared = this.#wasInRoom ? START_BUFFER : READ_BUFFER;
+    this.#wasInRoom = room !== undefined;
+    return room ?? shared!;
   }
 
   /**
@@ -86,15 +111,15 @@ export class SocketReader {
     // OpenSSL decrypts all that it has, even after a pause.
     const isLate = secured !== undefined && (secured.isPaused() || secured.readableLength > 0);
     if (isLate) return secured.push(Buffer.from(chunk));
-    this.#take(chunk);
+    this.#receiver?.data(chunk);
     return true;
   }
 
-  /** Passes incoming bytes to `take`, and reuses their memory when it returns. */
-  start(socket: net.Socket, take: (chunk: Buffer) => void): void {
-    this.#take = take;
+  /** Passes incoming bytes to the receiver, and reuses their memory when it returns. */
+  start(socket: net.Socket, receiver: Receiver): void {
+    this.#receiver = receiver;
     if ('encrypted' in socket) this.#secured = socket;
-    if (!this.#isSharing || this.#secured !== undefined) socket.on('data', take).resume();
+    if (!this.#isSharing || this.#secured !== undefined) socket.on('data', receiver.data).resume();
   }
 }
 

@@ -41,6 +41,11 @@ export interface Cpu {
 export interface ConnectionHandler {
   /** Bytes arrived. The chunk is overwritten after the call, so copy what has to stay. */
   data(chunk: Buffer): void;
+  /**
+   * Memory where the next bytes belong, if that is known. A connection may ask after {@link data} and read into it. Then
+   * the next chunk is its start, and needs no copy.
+   */
+  room?(): Buffer | undefined;
   /** All bytes have been sent, after {@link Connection.unsentBytes} was above 0. */
   drained(): void;
   /** The connection ended: one side closed it, or it broke with `error`. */

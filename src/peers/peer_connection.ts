@@ -322,6 +322,10 @@ export class PeerConnection implements ConnectionHandler {
     }
   }
 
+  room(): Buffer | undefined {
+    return this.#assembler.room();
+  }
+
   #receive(frame: Buffer): void {
     this.#options.traffic.responses++;
     this.#options.traffic.incomingBytes += frame.length;

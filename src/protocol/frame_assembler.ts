@@ -77,6 +77,16 @@ export class FrameAssembler {
     if (chunk.length > 0) this.#chunks.push(chunk);
   }
 
+  /**
+   * The memory for the rest of a frame from the pool. A chunk that is read into its start is not copied. The memory may
+   * reach past the frame, since a read that fills its buffer makes Node try another one.
+   */
+  room(): Buffer | undefined {
+    const partial = this.#partial;
+    if (partial === EMPTY || this.#chunks.length > 0 || !this.#pool?.owns(partial)) return undefined;
+    return Buffer.from(partial.buffer, partial.byteOffset + this.#partialBytes);
+  }
+
   /** Copies the bytes that are not used up, so that the memory of the chunks can be reused. */
   keep(): void {
     for (let index = this.#ownChunks; index < this.#chunks.length; index++) {
@@ -159,7 +169,11 @@ export class FrameAssembler {
       this.#partial.copy(larger, 0, 0, this.#partialBytes);
       this.#partial = larger;
     }
-    chunk.copy(this.#partial, this.#partialBytes, start, start + count);
+    const isInPlace =
+      this.#pool !== undefined &&
+      chunk.buffer === this.#partial.buffer &&
+      chunk.byteOffset + start === this.#partial.byteOffset + this.#partialBytes;
+    if (!isInPlace) chunk.copy(this.#partial, this.#partialBytes, start, start + count);
     this.#partialBytes = needed;
   }
 }
