@@ -21,7 +21,7 @@ import type { Load } from './bench/load.ts';
 import { deleteTopic } from './bench/own_client.ts';
 import { OwnLoad } from './bench/own_load.ts';
 import { makePhases, makeTopic, type Phase } from './bench/phases.ts';
-import { Report } from './bench/report.ts';
+import { Report, rounded } from './bench/report.ts';
 import { makeTransactionPhases } from './bench/transaction_phases.ts';
 import { makeWidePhases } from './bench/wide_phases.ts';
 
@@ -187,9 +187,10 @@ async function benchOnce(
       for (const cluster of clusters) {
         progress(`run ${run} of ${runs}: ${phase.name}, ${cluster.engine.name}`);
         const { name } = cluster.engine;
-        await phase.run({ bootstrap: cluster.bootstrap, topic }, cluster, (measure, value) =>
-          report.note(name, measure, value),
-        );
+        await phase.run({ bootstrap: cluster.bootstrap, topic }, cluster, (measure, value) => {
+          report.note(name, measure, value);
+          progress(`  ${measure.what}: ${rounded(value)} ${measure.unit}`);
+        });
       }
     }
     for (const { bootstrap } of clusters) await deleteTopic(bootstrap[0]!, topic);

@@ -69,6 +69,6 @@ function shown(value: number | undefined, values: readonly number[] = []): strin
   return `${text} (${rounded(Math.min(...values))}–${rounded(Math.max(...values))})`;
 }
 
-function rounded(value: number): string {
+export function rounded(value: number): string {
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }
