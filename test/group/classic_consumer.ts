@@ -31,6 +31,8 @@ const MOVING = new Set<number>([
   Errors.COORDINATOR_LOAD_IN_PROGRESS,
   Errors.COORDINATOR_NOT_AVAILABLE,
 ]);
+/** The errors after which a consumer has lost its place in the group and its partitions, and joins again. */
+const LOSING = new Set<number>([Errors.ILLEGAL_GENERATION, Errors.UNKNOWN_MEMBER_ID]);
 
 /**
  * A consumer that follows the classic protocol as Java's does. Each `step` looks at the answer that it waits for, or
@@ -128,10 +130,11 @@ export class ClassicConsumer {
     this.join();
   }
 
-  /** After most errors the member has lost its place in the group, and its partitions with it. */
   #failed(errorCode: number): void {
     if (errorCode === Errors.REBALANCE_IN_PROGRESS || MOVING.has(errorCode)) return;
-    if (this.owned.size > 0) this.#lost(ERROR_NAMES.get(errorCode)!);
+    const error = ERROR_NAMES.get(errorCode)!;
+    assert.ok(LOSING.has(errorCode), `${this.name} got ${error}, which ends Java's consumer`);
+    if (this.owned.size > 0) this.#lost(error);
     this.owned = new Set();
     this.generation = -1;
     if (errorCode === Errors.UNKNOWN_MEMBER_ID) this.memberId = '';
