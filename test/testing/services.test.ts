@@ -81,10 +81,13 @@ describe('services that use kafkajs', async () => {
   test('a record that crosses a slow link arrives late', async () => {
     await cluster.createTopic('letters');
     const leader = cluster.leader('letters')!.id;
-    for (const { id } of cluster.brokers) if (id !== leader) cluster.slowLink(leader, id, { delay: '100ms' });
+    for (const { id } of cluster.brokers) if (id !== leader) cluster.slowLink(leader, id, { delay: '50ms' });
     const startedMs = performance.now();
-    await send(cluster, 'letters', 'late');
-    assert.ok(performance.now() - startedMs >= 100);
+    await withSender(cluster, sendLetter => sendLetter('letters', 'late'), { idempotent: true });
+    assert.ok(
+      performance.now() - startedMs >= 100,
+      'the record goes to the followers, and their fetches return',
+    );
     cluster.heal();
     assert.deepEqual(textsOf(await cluster.records('letters')), ['late']);
   });
