@@ -4,6 +4,7 @@
  */
 import os from 'node:os';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { sseCrc32c } from '../src/io/sse_crc32c.ts';
 import { buildBatch, type RecordInput } from '../src/records/build_batch.ts';
 import {
   checkProducedBytes,
@@ -26,11 +27,13 @@ import {
 } from '../src/records/compression/snappy.ts';
 import { decompressFrames, nativeZstd, portableZstd } from '../src/records/compression/zstd.ts';
 import { systemZstd } from '../src/records/compression/zstd_library.ts';
-import { crc32c, portableCrc32c } from '../src/records/crc32c.ts';
+import { crc32c, folding, nativeCrc32c, portableCrc32c, preferCrc32c } from '../src/records/crc32c.ts';
 import { eachRecord, readRecords } from '../src/records/read_records.ts';
 import type { RecordBatch } from '../src/records/record_batch.ts';
 import { splitBatches } from '../src/records/split_batches.ts';
 import { type RecordRules, validateRecords } from '../src/records/validate_records.ts';
+
+preferCrc32c(sseCrc32c);
 
 const WARM_UP_MS = 200;
 const ROUND_MS = 5;
@@ -131,10 +134,13 @@ function benchBatches(): void {
   row(['read, as views', perRecord(() => eachRecord(batch, MAX_BYTES, () => true))]);
   row(['read, as objects', perRecord(() => readRecords(batch, MAX_BYTES))]);
   const { buffer } = batch;
-  row([
-    'CRC-32C',
-    `${speed(measure(() => crc32c(buffer)))} folded and native, ${speed(measure(() => portableCrc32c(buffer)))} portable`,
-  ]);
+  const checksums = {
+    'as in a node': crc32c,
+    folded: folding(nativeCrc32c() ?? portableCrc32c),
+    portable: portableCrc32c,
+  };
+  for (const [name, checksum] of Object.entries(checksums))
+    row([`CRC-32C, ${name}`, speed(measure(() => checksum(buffer)))]);
 }
 
 function speed(microseconds: number): string {

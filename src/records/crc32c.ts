@@ -3,10 +3,11 @@ import { loadNative } from './load_native.ts';
 
 /*
  * CRC-32C (Castagnoli), the checksum of a batch from its attributes to its end. It uses tables in JavaScript for the
- * first bytes, and from then on native code if the prebuilt binary can be loaded. Many bytes are folded into a few before.
+ * first bytes, and from then on native code if the prebuilt binary can be loaded. Many bytes are folded into a few before,
+ * unless the process has a faster implementation.
  */
 
-type Crc32c = (bytes: Uint8Array, initial?: number) => number;
+export type Crc32c = (bytes: Uint8Array, initial?: number) => number;
 
 /** The native implementation is loaded after so many bytes. Loading it takes longer than all batches of a start. */
 const FEW_BYTES = 64 * 1024;
@@ -64,10 +65,17 @@ export function portableCrc32c(bytes: Uint8Array, initial = 0): number {
   return ~crc >>> 0;
 }
 
+let loadFaster: (() => Crc32c | undefined) | undefined;
+
+/** Offers an implementation that is faster than folding. Call it before the first checksums; `load` is called after them. */
+export function preferCrc32c(load: () => Crc32c | undefined): void {
+  loadFaster = load;
+}
+
 let fewBytes = 0;
 let used: Crc32c = (bytes, initial) => {
   fewBytes += bytes.length;
-  if (fewBytes > FEW_BYTES) used = folding(nativeCrc32c() ?? portableCrc32c);
+  if (fewBytes > FEW_BYTES) used = loadFaster?.() ?? folding(nativeCrc32c() ?? portableCrc32c);
   return portableCrc32c(bytes, initial);
 };
 

@@ -1,6 +1,11 @@
 import { createRequire } from 'node:module';
 
-type NativeModuleName = '@node-rs/crc32' | 'snappy' | 'lz4-napi' | `@koromix/koffi-linux-${'x64' | 'arm64'}`;
+type NativeModuleName =
+  | '@node-rs/crc32'
+  | 'crc32c-sse42'
+  | 'snappy'
+  | 'lz4-napi'
+  | `@koromix/koffi-linux-${'x64' | 'arm64'}`;
 
 /**
  * Loads a module with a prebuilt binary; undefined if there is none for this system. Modules take tens of milliseconds
