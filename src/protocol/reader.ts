@@ -1,3 +1,4 @@
+import { int64Of } from '../model/int64.ts';
 import { keepShape } from '../model/kept_shapes.ts';
 import {
   MAX_ARRAY_ELEMENTS,
@@ -9,9 +10,7 @@ import { ZERO_UUID } from '../model/uuid.ts';
 import { Malformed } from './malformed.ts';
 import { RecentTexts } from './recent_texts.ts';
 
-/**
- * Turns 8 bytes into an int64 or float64. All readers share it: making a DataView costs more than decoding a header.
- */
+/** Turns 8 bytes into a float64. All readers share it: making a DataView costs more than decoding a header. */
 const scratch = new DataView(new ArrayBuffer(8));
 
 const TEXTS = new RecentTexts('utf8');
@@ -88,19 +87,15 @@ export class Reader {
   }
 
   int64(): bigint {
-    this.#takeScratch();
-    return scratch.getBigInt64(0);
+    const start = this.#take(8);
+    return int64Of(this.#int32At(start), this.#int32At(start + 4));
   }
 
   float64(): number {
-    this.#takeScratch();
-    return scratch.getFloat64(0);
-  }
-
-  #takeScratch(): void {
     const start = this.#take(8);
     scratch.setInt32(0, this.#int32At(start));
     scratch.setInt32(4, this.#int32At(start + 4));
+    return scratch.getFloat64(0);
   }
 
   uuid(): string {

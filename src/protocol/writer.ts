@@ -1,4 +1,5 @@
 import { assert } from '../model/assert.ts';
+import { highHalf, lowHalf } from '../model/int64.ts';
 import { keepShape } from '../model/kept_shapes.ts';
 import { MAX_STRING_BYTES } from '../model/limits.ts';
 import type { FileRange } from '../model/ports.ts';
@@ -90,7 +91,7 @@ export function unsignedVarintSize(value: number): number {
   return value < 0x10000000 ? 4 : 5;
 }
 
-/** Turns an int64 or float64 into 8 bytes. */
+/** Turns a float64 into 8 bytes. */
 const scratch = new DataView(new ArrayBuffer(8));
 
 const NOT_BASE64URL = 0x80;
@@ -170,16 +171,12 @@ export class Writer {
   }
 
   int64(value: bigint): void {
-    scratch.setBigInt64(0, value);
-    this.#putScratch();
+    this.int32(highHalf(value));
+    this.int32(lowHalf(value));
   }
 
   float64(value: number): void {
     scratch.setFloat64(0, value);
-    this.#putScratch();
-  }
-
-  #putScratch(): void {
     this.int32(scratch.getInt32(0));
     this.int32(scratch.getInt32(4));
   }

@@ -1,12 +1,10 @@
 import { assert } from '../model/assert.ts';
+import { highHalf, int64Of, lowHalf } from '../model/int64.ts';
 
 /*
  * Reads and writes the integers of batch headers. This must be fast, because searches in a log read every header on their way.
  * Buffer's own methods check their arguments each time, and are slow with 64-bit numbers.
  */
-
-/** Turns 8 bytes into an int64 and back. `BigInt(number)` and Buffer's methods call V8's runtime for that. */
-const scratch = new DataView(new ArrayBuffer(8));
 
 /** The int32 at `position`. The buffer must have all of it. */
 export function int32At(buffer: Buffer, position: number): number {
@@ -22,14 +20,11 @@ export function int32At(buffer: Buffer, position: number): number {
 
 /** The int64 at `position`. The buffer must have all of it. */
 export function int64At(buffer: Buffer, position: number): bigint {
-  scratch.setInt32(0, int32At(buffer, position));
-  scratch.setInt32(4, int32At(buffer, position + 4));
-  return scratch.getBigInt64(0);
+  return int64Of(int32At(buffer, position), int32At(buffer, position + 4));
 }
 
 /** Writes an int64 at `position`. The buffer must have room for it. */
 export function setInt64At(buffer: Buffer, position: number, value: bigint): void {
-  scratch.setBigInt64(0, value);
-  buffer.writeInt32BE(scratch.getInt32(0), position);
-  buffer.writeInt32BE(scratch.getInt32(4), position + 4);
+  buffer.writeInt32BE(highHalf(value), position);
+  buffer.writeInt32BE(lowHalf(value), position + 4);
 }
