@@ -22,6 +22,12 @@ export const LARGE_FILE_BYTES = 16 * 2 ** 20;
 /** Node reads at most 2³¹ - 1 bytes in one call; this is a round number below that. */
 const MAX_BYTES_PER_READ = 2 ** 30;
 
+/**
+ * A sync of fewer bytes starts after the present turn, so that followers get the records before it takes a core. With
+ * full batches nobody notices these microseconds, and the second turn costs CPU time.
+ */
+export const FULL_SYNC_BYTES = 64 * 1024;
+
 const MICROSECONDS_A_MS = 1000;
 
 export interface OpenFile {
@@ -44,11 +50,14 @@ export class NodeFile implements DiskFile {
   readonly #buffers: BufferPool;
   readonly #reserved: ReservedSpace;
   #sizeBytes: number;
+  /** The size at the last call of {@link sync}. */
+  #lastSyncBytes: number;
 
   constructor(path: string, { descriptor, sizeBytes, syncTimes, buffers }: OpenFile) {
     this.path = path;
     this.#descriptor = new Descriptor(descriptor, () => closeDescriptor(descriptor, this.#sizeBytes));
     this.#sizeBytes = sizeBytes;
+    this.#lastSyncBytes = sizeBytes;
     this.#syncTimes = syncTimes;
     this.#buffers = buffers;
     this.#reserved = new ReservedSpace(descriptor, path);
@@ -142,9 +151,10 @@ export class NodeFile implements DiskFile {
 
   sync(): Promise<void> {
     this.#assertOpen();
+    const newBytes = this.#sizeBytes - this.#lastSyncBytes;
+    this.#lastSyncBytes = this.#sizeBytes;
     return this.#later('sync', (resolve, reject) => {
-      // Followers get the new records before the sync takes a core: they have to sync them too.
-      realTimers.setImmediate(() => {
+      const start = (): void => {
         const startedMs = performance.now();
         fs.fdatasync(this.#descriptor.number, error => {
           const nowMs = performance.now();
@@ -152,7 +162,9 @@ export class NodeFile implements DiskFile {
           if (error === null) resolve();
           else reject(error);
         });
-      });
+      };
+      if (newBytes >= FULL_SYNC_BYTES) start();
+      else realTimers.setImmediate(start);
     });
   }
 
