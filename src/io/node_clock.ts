@@ -60,6 +60,8 @@ export class NodeClock implements Clock {
   }
 
   readonly #wake = (): void => {
+    // Clearing the timeout that has fired would make Node release the event loop, and hold it again for the next one.
+    this.#timeout = undefined;
     const nowMs = performance.now();
     const first = this.#takeDue(nowMs);
     // Each timer has a turn of its own, so that its promises settle before the next one.
