@@ -27,6 +27,7 @@ import {
 } from '../src/records/compression/snappy.ts';
 import { decompressFrames, nativeZstd, portableZstd } from '../src/records/compression/zstd.ts';
 import { systemZstd } from '../src/records/compression/zstd_library.ts';
+import { webAssemblyZstd } from '../src/records/compression/zstd_memory.ts';
 import { crc32c, folding, nativeCrc32c, portableCrc32c, preferCrc32c } from '../src/records/crc32c.ts';
 import { eachRecord, readRecords } from '../src/records/read_records.ts';
 import type { RecordBatch } from '../src/records/record_batch.ts';
@@ -166,7 +167,7 @@ function lz4Form(blocks: Lz4Blocks): Codec {
   };
 }
 
-function benchCodecs(): void {
+async function benchCodecs(): Promise<void> {
   const [snappy, lz4, zstd, library] = [nativeSnappy(), fastLz4(), nativeZstd(), systemZstd()];
   const zstdForm = (codec: typeof portableZstd): Codec => ({
     compress: bytes => codec.compress(bytes, undefined),
@@ -180,6 +181,7 @@ function benchCodecs(): void {
     ['lz4, portable', lz4Form(portableLz4)],
     ['zstd, Node', zstd && zstdForm(zstd)],
     ['zstd, library of the system', library && zstdForm(library)],
+    ['zstd, WebAssembly', zstdForm({ ...portableZstd, decodeFrame: await webAssemblyZstd() })],
     ['zstd, portable', zstdForm(portableZstd)],
   ];
   const plain = batchOf(1024, BATCH_BYTES).payload.subarray(0, BATCH_BYTES);
@@ -199,5 +201,5 @@ function benchCodecs(): void {
 console.log(`Node ${process.versions.node}, ${os.cpus()[0]?.model}`);
 for (const bench of [benchChecks, benchBatches, benchCodecs]) {
   console.log();
-  bench();
+  await bench();
 }
