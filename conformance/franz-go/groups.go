@@ -137,7 +137,11 @@ func staticMembers(s Scenario) {
 	start := func(name string) *Member { return startMember(s, ledger, name, kgo.InstanceID(name)) }
 	stopFeed := feed(s)
 	defer stopFeed()
-	one, two := start("one"), start("two")
+	// The member that stays has to be the leader. A restarted leader of franz-go computes an assignment, and asks for a
+	// rebalance if that is not the one it had.
+	one := start("one")
+	settled(ledger, groupPartitions, "one")
+	two := start("two")
 	settled(ledger, 3, "one", "two")
 	// A cooperative group shares its partitions before all of its members know of the last generation.
 	until("both are in the same generation", func() bool { return one.generation() == two.generation() })

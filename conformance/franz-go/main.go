@@ -103,7 +103,7 @@ func must[T any](value T, err error) T {
 
 func equal(what string, actual, expected any) {
 	if !reflect.DeepEqual(actual, expected) {
-		panic(fmt.Sprintf("%s: expected %.400v, got %.400v", what, expected, actual))
+		panic(fmt.Sprintf("%s: expected %.400s, got %.400s", what, fmt.Sprint(expected), fmt.Sprint(actual)))
 	}
 }
 
