@@ -1,4 +1,5 @@
 import type { Clock, Cpu, Timer } from '../model/ports.ts';
+import { type ProducedBatch, ProducerPace } from './producer_pace.ts';
 
 /** The longest wait for more records. */
 export const GATHER_MS = 40;
@@ -12,6 +13,10 @@ const GROWTH = 1 + 1 / 64;
 /** The target grows by this much more after a wait in which records came until the end of its time. */
 const STREAM_GROWTH = 1 / 4;
 const SHRINKAGE = 0.75;
+/** CPUs may be free only because of the waits. So these go on for this time, unless the producer falls behind. */
+const AFTER_SCARCE_MS = 1_000;
+/** Older timestamps are times of events, not of sending. */
+const MAX_AGE_MS = 10_000;
 
 /**
  * Lets a broker's leaders wait for more records while CPUs are scarce, before they sync their logs and pass the records
@@ -22,11 +27,17 @@ const SHRINKAGE = 0.75;
  * more would hold them up. So the target grows while it is reached, and falls when the time is over first. The target
  * falls most if no records came for long, because producers that can send make short pauses, too. The target grows most
  * if records came for long: such producers lose little by a wait in vain, and fill their next batches meanwhile.
+ *
+ * A fall is taken back as far as later batches show that their producer went on making records ({@link ProducerPace}).
+ * If a producer falls behind, each wait in vain lowers its rate. Then falls stay, and the target grows slowly.
  */
 export class Gathering {
   readonly #clock: Clock;
   readonly #cpu: Cpu;
+  readonly #pace = new ProducerPace();
   #targetBytes = STREAM_BYTES;
+  /** When CPUs were last seen to be scarce. */
+  #scarceMs = -Infinity;
   /** Resolves at the end of the present wait; undefined while there is none. */
   #over: Promise<void> | undefined;
   #resolve = (): void => {};
@@ -42,17 +53,39 @@ export class Gathering {
   }
 
   /** Counts an append. @returns a promise that its records should wait for; undefined if they should not wait */
-  appended(bytes: number): Promise<void> | undefined {
-    if (bytes < STREAM_BYTES || !this.#cpu.isScarce()) return undefined;
-    const over = this.#over ?? this.#begin();
+  appended(batch: ProducedBatch): Promise<void> | undefined {
+    const bytes = batch.sizeBytes;
+    // A stream has small batches, too: the last ones before its producer turns to another partition.
+    if (bytes < STREAM_BYTES) return this.#over && this.#pace.follows(batch) ? this.#over : undefined;
+    const nowMs = this.#clock.monotonicMs();
+    const isScarce = this.#cpu.isScarce();
+    if (isScarce) this.#scarceMs = nowMs;
+    if (nowMs - this.#scarceMs > AFTER_SCARCE_MS) return undefined;
+    this.#learnFrom(batch);
+    // The first records after a wait are as old as the wait was long.
+    if (!isScarce && !this.#keptUp(GATHER_MS)) return undefined;
+    const over = this.#over ?? this.#begin(nowMs);
     this.#bytes += bytes;
-    this.#appendedMs = this.#clock.monotonicMs();
+    this.#appendedMs = nowMs;
     if (this.#bytes >= this.#targetBytes) this.#resolve();
     return over;
   }
 
-  #begin(): Promise<void> {
-    this.#beganMs = this.#clock.monotonicMs();
+  #learnFrom(batch: ProducedBatch): void {
+    const pace = this.#pace;
+    const { idleMs } = pace;
+    pace.appended(batch);
+    if (pace.idleMs < idleMs) this.#scale(fallFor(pace.idleMs) / fallFor(idleMs));
+  }
+
+  /** Whether the last producer's newest record was at most one wait old, `agoMs` ago. Undefined if its timestamps do not tell. */
+  #keptUp(agoMs: number): boolean | undefined {
+    const ageMs = this.#clock.nowMs() - this.#pace.newestMs;
+    return ageMs < -GATHER_MS || ageMs > MAX_AGE_MS ? undefined : ageMs - agoMs <= GATHER_MS;
+  }
+
+  #begin(nowMs: number): Promise<void> {
+    this.#beganMs = nowMs;
     const enough = new Promise<void>(resolve => {
       this.#resolve = resolve;
     });
@@ -64,14 +97,26 @@ export class Gathering {
 
   #end(): void {
     this.#timer?.cancel();
-    const factor =
-      this.#bytes >= this.#targetBytes
-        ? GROWTH + STREAM_GROWTH * weightOf(this.#appendedMs - this.#beganMs)
-        : SHRINKAGE ** weightOf(this.#clock.monotonicMs() - this.#appendedMs);
-    this.#targetBytes = Math.min(MAX_TARGET_BYTES, factor * this.#targetBytes);
+    if (this.#bytes >= this.#targetBytes) {
+      const streamedMs = this.#keptUp(0) === false ? 0 : this.#appendedMs - this.#beganMs;
+      this.#scale(GROWTH + STREAM_GROWTH * weightOf(streamedMs));
+    } else {
+      const pauseMs = this.#clock.monotonicMs() - this.#appendedMs;
+      this.#scale(fallFor(pauseMs));
+      this.#pace.paused(this.#keptUp(pauseMs) ? pauseMs : 0);
+    }
     this.#bytes = 0;
     this.#over = undefined;
   }
+
+  #scale(factor: number): void {
+    this.#targetBytes = Math.min(MAX_TARGET_BYTES, factor * this.#targetBytes);
+  }
+}
+
+/** The factor for the target after producers were held up for so long. */
+function fallFor(idleMs: number): number {
+  return SHRINKAGE ** weightOf(idleMs);
 }
 
 /** How much a time counts: 1 for a whole wait, and almost 0 for a short part of one. */

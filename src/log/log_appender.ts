@@ -64,7 +64,7 @@ export class LogAppender {
     const { chunk, batches } = checked;
     const appended = this.#append(chunk, batches, timestamp);
     if (failed(appended)) return appended;
-    if (origin === 'client') appended.gathered = core.services.gathering?.appended(chunk.length);
+    if (origin === 'client') appended.gathered = core.services.gathering?.appended(batches[0]!);
     core.durability.appended(config.writeCaching ? undefined : appended.gathered);
     return appended;
   }
