@@ -2,7 +2,7 @@
  * npm run bench [-- OPTIONS]: what a node or three cost under load, on their own or beside Apache Kafka in the same
  * run: every phase is run against each of them in turn, so that both see the same machine.
  */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -187,6 +187,8 @@ async function benchOnce(
       for (const cluster of clusters) {
         progress(`run ${run} of ${runs}: ${phase.name}, ${cluster.engine.name}`);
         const { name } = cluster.engine;
+        // The system would write gigabytes of an earlier phase to the disk during this one.
+        if (process.platform !== 'win32') execFileSync('sync');
         await phase.run({ bootstrap: cluster.bootstrap, topic }, cluster, (measure, value) => {
           report.note(name, measure, value);
           progress(`  ${measure.what}: ${rounded(value)} ${measure.unit}`);
