@@ -22,12 +22,6 @@ export const LARGE_FILE_BYTES = 16 * 2 ** 20;
 /** Node reads at most 2³¹ - 1 bytes in one call; this is a round number below that. */
 const MAX_BYTES_PER_READ = 2 ** 30;
 
-/**
- * A sync of fewer bytes starts after the present turn, so that followers get the records before it takes a core. With
- * full batches nobody notices these microseconds, and the second turn costs CPU time.
- */
-export const FULL_SYNC_BYTES = 64 * 1024;
-
 const MICROSECONDS_A_MS = 1000;
 
 export interface OpenFile {
@@ -50,14 +44,11 @@ export class NodeFile implements DiskFile {
   readonly #buffers: BufferPool;
   readonly #reserved: ReservedSpace;
   #sizeBytes: number;
-  /** The size at the last call of {@link sync}. */
-  #lastSyncBytes: number;
 
   constructor(path: string, { descriptor, sizeBytes, syncTimes, buffers }: OpenFile) {
     this.path = path;
     this.#descriptor = new Descriptor(descriptor, () => closeDescriptor(descriptor, this.#sizeBytes));
     this.#sizeBytes = sizeBytes;
-    this.#lastSyncBytes = sizeBytes;
     this.#syncTimes = syncTimes;
     this.#buffers = buffers;
     this.#reserved = new ReservedSpace(descriptor, path);
@@ -149,10 +140,8 @@ export class NodeFile implements DiskFile {
     this.#reserved.truncated();
   }
 
-  sync(): Promise<void> {
+  sync(isDeferred = false): Promise<void> {
     this.#assertOpen();
-    const newBytes = this.#sizeBytes - this.#lastSyncBytes;
-    this.#lastSyncBytes = this.#sizeBytes;
     return this.#later('sync', (resolve, reject) => {
       const start = (): void => {
         const startedMs = performance.now();
@@ -163,8 +152,8 @@ export class NodeFile implements DiskFile {
           else reject(error);
         });
       };
-      if (newBytes >= FULL_SYNC_BYTES) start();
-      else realTimers.setImmediate(start);
+      if (isDeferred) realTimers.setImmediate(start);
+      else start();
     });
   }
 

@@ -18,6 +18,11 @@ import type { Segment } from './segment.ts';
 
 /** The highest file position that an index can hold. */
 const MAX_SEGMENT_BYTES = 0x7fffffff;
+/**
+ * A leader defers the sync of a smaller append, so that followers get the records before the sync takes a core. With full
+ * batches nobody notices these microseconds, and the second turn of the event loop costs CPU time.
+ */
+const FULL_BATCH_BYTES = 64 * 1024;
 
 /** Appends to a log: see {@link PartitionLog}. */
 export class LogAppender {
@@ -65,6 +70,7 @@ export class LogAppender {
     const appended = this.#append(chunk, batches, timestamp);
     if (failed(appended)) return appended;
     if (origin === 'client') appended.gathered = core.services.gathering?.appended(batches[0]!);
+    if (chunk.length < FULL_BATCH_BYTES && appended.gathered === undefined) core.persistence.deferSync();
     core.durability.appended(config.writeCaching ? undefined : appended.gathered);
     return appended;
   }

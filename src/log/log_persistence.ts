@@ -51,6 +51,7 @@ export class LogPersistence {
   #tasks: Promise<unknown> = Promise.resolve();
   /** Files with records that are not synced yet, mostly one. */
   #unsyncedFiles: LogFile[] = [];
+  #isDeferred = false;
   /** Another file that is not synced yet. */
   #unsyncedPath: string | undefined;
   /** Whether the log's directory has names that are not synced yet. */
@@ -94,6 +95,11 @@ export class LogPersistence {
     return run;
   }
 
+  /** Lets the next sync start after the present turn of the event loop. */
+  deferSync(): void {
+    this.#isDeferred = true;
+  }
+
   /** To be called when records were written to the file. */
   written(file: LogFile): void {
     if (!this.#unsyncedFiles.includes(file)) this.#unsyncedFiles.push(file);
@@ -124,9 +130,11 @@ export class LogPersistence {
   /** Makes the records and names durable that were written before the call. @throws {DiskError} */
   sync(): Promise<void> {
     const files = this.#unsyncedFiles;
+    const isDeferred = this.#isDeferred;
     this.#unsyncedFiles = [];
+    this.#isDeferred = false;
     const hasOnlyRecords = !this.#hasUnsyncedNames && this.#unsyncedPath === undefined && !this.#isUnnamed;
-    return hasOnlyRecords ? syncInOrder(files) : this.#syncAll(files);
+    return hasOnlyRecords ? syncInOrder(files, isDeferred) : this.#syncAll(files);
   }
 
   async #syncAll(files: readonly LogFile[]): Promise<void> {
@@ -283,8 +291,8 @@ export class LogPersistence {
   }
 }
 
-async function syncInOrder(files: readonly LogFile[]): Promise<void> {
-  for (const file of files) await file.sync();
+async function syncInOrder(files: readonly LogFile[], isDeferred = false): Promise<void> {
+  for (const file of files) await file.sync(isDeferred);
 }
 
 /** Syncs a file that was written through another handle. */

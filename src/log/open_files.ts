@@ -179,14 +179,14 @@ export class LogFile {
     this.#handle?.uncache(position, length);
   }
 
-  /** Makes all writes before the call durable. @throws {DiskError} */
-  async sync(): Promise<void> {
+  /** Makes all writes before the call durable, as {@link DiskFile.sync} does. @throws {DiskError} */
+  async sync(isDeferred = false): Promise<void> {
     if (!this.isUnsynced) return;
     const handle = this.#opened();
     const writes = this.#writes;
     this.#running++;
     try {
-      await handle.sync();
+      await handle.sync(isDeferred);
       this.#syncedWrites = Math.max(this.#syncedWrites, writes);
     } finally {
       this.#ended();

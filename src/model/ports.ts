@@ -217,9 +217,10 @@ export interface DiskFile {
   /**
    * Makes everything written before the call durable (fdatasync). After a failure the state of those bytes is
    * unknown, and another sync proves nothing: the caller must stop using the directory.
+   * @param isDeferred whether the sync may leave the CPUs to the present turn of the event loop, and start after it
    * @throws {DiskError}
    */
-  sync(): Promise<void>;
+  sync(isDeferred?: boolean): Promise<void>;
   /** Closes the file. Unsynced bytes stay in the system's cache. Never throws. */
   close(): void;
 }

@@ -4,7 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, mock, test } from 'node:test';
 import { NodeDisk } from '../../src/io/node_disk.ts';
-import { FULL_SYNC_BYTES, LARGE_FILE_BYTES } from '../../src/io/node_file.ts';
+import { LARGE_FILE_BYTES } from '../../src/io/node_file.ts';
 import { canSendFiles, readCached } from '../../src/io/system_calls.ts';
 import { DiskError } from '../../src/model/ports.ts';
 import { until } from '../support/until.ts';
@@ -188,18 +188,18 @@ test('a part of a file leaves the page cache, and can still be read', async t =>
   assert.ok(process.resourceUsage().fsRead > blocksBefore, 'the part comes from the disk');
 });
 
-test('a sync of full batches starts at once, and a small one after the present turn', async context => {
+test('a sync starts at once, and a deferred one after the present turn', async context => {
   const { mock: syncs } = context.mock.method(fs, 'fdatasync');
   const file = disk.open(`${folder}/turns`, 'create');
-  const syncsAround = async (bytes: number): Promise<[atOnce: number, inAll: number]> => {
+  const syncsAround = async (isDeferred: boolean): Promise<[atOnce: number, inAll: number]> => {
     syncs.resetCalls();
-    file.write(file.sizeBytes, [Buffer.alloc(bytes)]);
-    const synced = file.sync();
+    file.write(file.sizeBytes, [Buffer.alloc(100)]);
+    const synced = file.sync(isDeferred);
     const atOnce = syncs.callCount();
     await synced;
     return [atOnce, syncs.callCount()];
   };
-  assert.deepEqual(await syncsAround(FULL_SYNC_BYTES), [1, 1]);
-  assert.deepEqual(await syncsAround(FULL_SYNC_BYTES - 1), [0, 1]);
+  assert.deepEqual(await syncsAround(false), [1, 1]);
+  assert.deepEqual(await syncsAround(true), [0, 1]);
   file.close();
 });

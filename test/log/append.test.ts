@@ -7,6 +7,7 @@ import { failed } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asOffset } from '../../src/model/ids.ts';
 import { CompressionType, RecordBatch } from '../../src/records/record_batch.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
+import { SimulatedHandle } from '../../src/simulation/simulated_handle.ts';
 import { append, batchOf, EPOCH, from, LogWorld, markerOf, NOW, ok, shown } from '../support/log_world.ts';
 
 const HOUR = 3_600_000n;
@@ -296,6 +297,27 @@ test('a full disk fails the log, and acknowledged records stay', async () => {
   const again = await world.open();
   assert.match(shown(await world.batches(again))[0]!, /kept/);
   append(again, batchOf('more'));
+});
+
+test('only a leader defers syncs, and only those of small appends', async context => {
+  const world = new LogWorld();
+  const log = await world.open();
+  append(log, batchOf('first'));
+  await world.durable(log);
+  const { mock: syncs } = context.mock.method(SimulatedHandle.prototype, 'sync');
+  append(log, batchOf('small'));
+  await world.durable(log);
+  append(log, batchOf('full', { valueBytes: 100_000 }));
+  await world.durable(log);
+  const fetched = new RecordBatch(batchOf('fetched'));
+  fetched.baseOffset = log.endOffset;
+  fetched.partitionLeaderEpoch = EPOCH;
+  ok(log.appendAsFollower(fetched.buffer, { leaderEpoch: EPOCH }));
+  await world.durable(log);
+  assert.deepEqual(
+    syncs.calls.map(call => call.arguments),
+    [[true], [false], [false]],
+  );
 });
 
 /** A log whose syncs take 0.2 ms and are counted. */

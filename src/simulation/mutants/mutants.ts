@@ -140,7 +140,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'sync-skipped',
     bug: 'records are not synced',
     file: 'log/log_persistence.ts',
-    find: 'for (const file of files) await file.sync();',
+    find: 'for (const file of files) await file.sync(isDeferred);',
     replace: 'void files;',
   },
   {
