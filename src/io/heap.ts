@@ -35,7 +35,7 @@ export function tuneHeap(): void {
   adaptHeap();
   v8.setFlagsFromString(FREES_AT_ONCE);
   v8.setFlagsFromString(MAKES_YOUNG);
-  // Each small sync starts with such an object of Node.
+  // Each deferred sync starts with such an object of Node.
   keepShape(setImmediate(() => {}));
 }
 

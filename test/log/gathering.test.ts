@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GATHER_MS, Gathering } from '../../src/log/gathering.ts';
-import type { ProducedBatch } from '../../src/log/producer_pace.ts';
+import { type ProducedBatch, ProducerPace } from '../../src/log/producer_pace.ts';
 import { asProducerId, NO_PRODUCER_ID } from '../../src/model/ids.ts';
 import { wait } from '../../src/model/wait.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
@@ -127,4 +127,22 @@ test('a small batch waits only with the large ones of its producer', async () =>
   );
   await stream.time.run(gathered);
   assert.equal(stream.gathering.appended(stream.batch(small)), undefined);
+});
+
+test('the waits grow more slowly for a producer that is behind', async () => {
+  const batchesPerSync = async (aheadMs: number) =>
+    (await new Stream().produce(3_000, 9, { aheadMs })).batchesPerSync;
+  const [behind, inTime] = [await batchesPerSync(-3 * GATHER_MS), await batchesPerSync(0)];
+  assert.ok(behind < 0.85 * inTime, `${behind} and ${inTime} batches for each sync`);
+});
+
+test('a record made just after a pause does not count as work in it, although its timestamp is rounded down', () => {
+  const stream = new Stream();
+  const pace = new ProducerPace();
+  pace.appended(stream.batch());
+  pace.paused(30.5);
+  pace.appended(stream.batch({ aheadMs: 30.9 }));
+  assert.equal(pace.idleMs, 30.5);
+  pace.appended(stream.batch({ aheadMs: 20 }));
+  assert.equal(pace.idleMs, 10.5);
 });
