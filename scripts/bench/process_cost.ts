@@ -1,6 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 
+/** The unit of times in `/proc`, on every architecture that Node.js runs on. */
+const TICKS_A_SECOND = 100;
+
 /** The cost of processes, with all that they started. */
 export interface ProcessCost {
   readonly cpuSeconds: number;
@@ -39,7 +42,7 @@ export function costOf(pids: readonly number[]): ProcessCost {
 export function endedProgramsSeconds(): number {
   if (process.platform !== 'linux') return 0;
   const fields = statOf('self');
-  return (Number(fields[13]) + Number(fields[14])) / systemValue('CLK_TCK');
+  return (Number(fields[13]) + Number(fields[14])) / TICKS_A_SECOND;
 }
 
 /** The time of all cores in which no program of the machine ran, although one had work. */
@@ -52,12 +55,14 @@ export interface LostTime {
 
 /** @param stat the text of Linux's `/proc/stat` */
 export function lostTime(stat = fs.readFileSync('/proc/stat', 'utf8')): LostTime {
-  const ticks = systemValue('CLK_TCK');
   const fields = stat.split(/\s+/);
-  return { diskSeconds: Number(fields[5]) / ticks, hostSeconds: Number(fields[8]) / ticks };
+  return { diskSeconds: Number(fields[5]) / TICKS_A_SECOND, hostSeconds: Number(fields[8]) / TICKS_A_SECOND };
 }
 
-const systemValue = (name: string): number => Number(execFileSync('getconf', [name], { encoding: 'utf8' }));
+function residentMbOf(pid: string): number {
+  const kilobytes = /^VmRSS:\s+(\d+)/m.exec(fs.readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
+  return Number(kilobytes ?? 0) / 1024;
+}
 
 /** The fields after the name of the program, which is in brackets and may hold anything. */
 function statOf(pid: string): string[] {
@@ -66,8 +71,6 @@ function statOf(pid: string): string[] {
 }
 
 function rowsOfLinux(): ProcessRow[] {
-  const ticks = systemValue('CLK_TCK');
-  const pageBytes = systemValue('PAGESIZE');
   const rows: ProcessRow[] = [];
   for (const name of fs.readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;
@@ -76,9 +79,9 @@ function rowsOfLinux(): ProcessRow[] {
       rows.push({
         pid: Number(name),
         parent: Number(fields[1]),
-        cpuSeconds: (Number(fields[11]) + Number(fields[12])) / ticks,
-        kernelSeconds: Number(fields[12]) / ticks,
-        residentMb: (Number(fields[21]) * pageBytes) / 2 ** 20,
+        cpuSeconds: (Number(fields[11]) + Number(fields[12])) / TICKS_A_SECOND,
+        kernelSeconds: Number(fields[12]) / TICKS_A_SECOND,
+        residentMb: residentMbOf(name),
       });
     } catch {
       // It ended meanwhile.

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import os from 'node:os';
 import { test } from 'node:test';
 import { DirectorySpaces, fragmentBytesByStat } from '../../src/io/directory_space.ts';
@@ -26,7 +27,9 @@ test('the block size counts if the fragment size is unknown', () => {
   assert.deepEqual(spaces.of('/data'), { totalBytes: 40_960, usableBytes: 20_480 });
 });
 
-test('Linux reports the fragment size', { skip: process.platform !== 'linux' }, () => {
+const hasStat = process.platform === 'linux' && spawnSync('stat', ['.']).status === 0;
+
+test('Linux reports the fragment size', { skip: !hasStat && 'needs the program stat of Linux' }, () => {
   const bytes = fragmentBytesByStat(os.tmpdir());
   assert.ok(bytes !== undefined && bytes >= 512, String(bytes));
   assert.equal(fragmentBytesByStat('/not/there'), undefined);
