@@ -7,8 +7,11 @@ import { reserveBlocks } from './system_calls.ts';
 const LARGE_WRITE_BYTES = 16 * 1024;
 /** A file has at most this part of its size reserved, since the blocks stay until it is truncated or removed. */
 const MAX_SHARE = 1 / 16;
-const MIN_STEP_BYTES = 1024 * 1024;
-const MAX_STEP_BYTES = 8 * 1024 * 1024;
+/**
+ * Reserved blocks end at a multiple of the largest step that the share allows. Linux caches files in pages of up to 2 MB,
+ * and ext4 reads a page block by block if its blocks are in two places on the disk.
+ */
+const STEPS_BYTES = [8, 4, 2, 1].map(megabytes => megabytes * 1024 * 1024);
 /** The type that statfs returns. XFS reserves blocks by itself, and other file systems may fill them or refuse. */
 const EXT4 = 0xef53;
 
@@ -29,15 +32,20 @@ export class ReservedSpace {
 
   /** To be called before bytes are written at the end of the file. */
   grows(sizeBytes: number, byBytes: number): void {
-    const stepBytes = Math.min(MAX_STEP_BYTES, Math.floor(sizeBytes * MAX_SHARE));
-    if (sizeBytes + byBytes <= this.#end || byBytes < LARGE_WRITE_BYTES || stepBytes < MIN_STEP_BYTES) return;
+    const grownBytes = sizeBytes + byBytes;
+    if (grownBytes > this.#end && byBytes >= LARGE_WRITE_BYTES) this.#reserve(sizeBytes, grownBytes);
+  }
+
+  #reserve(sizeBytes: number, grownBytes: number): void {
+    const stepBytes = STEPS_BYTES.find(bytes => bytes <= sizeBytes * MAX_SHARE);
+    if (stepBytes === undefined) return;
     if (this.#end === 0 && !isOnExt4(this.#path)) {
       this.#end = Infinity;
       return;
     }
+    this.#end = grownBytes - (grownBytes % stepBytes) + stepBytes;
     // If the disk is full, the write tells.
-    blocking(() => reserveBlocks(this.#descriptor, sizeBytes, byBytes + stepBytes));
-    this.#end = sizeBytes + byBytes + stepBytes;
+    blocking(() => reserveBlocks(this.#descriptor, sizeBytes, this.#end - sizeBytes));
   }
 
   /** To be called after a truncation, which frees the blocks. */

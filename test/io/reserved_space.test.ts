@@ -27,7 +27,7 @@ function growing(name: string) {
   return { append, file, reserved };
 }
 
-test('a file that grows fast has a sixteenth of its size reserved, and keeps its size and its bytes', {
+test('a file that grows fast has up to a sixteenth of its size reserved, and keeps its size and its bytes', {
   skip,
 }, async () => {
   const { append, file, reserved } = growing('fast');
@@ -41,7 +41,7 @@ test('a file that grows fast has a sixteenth of its size reserved, and keeps its
   file.truncate(32 * MIB);
   assert.equal(reserved(), 0);
   append(MIB);
-  assert.equal(reserved(), 2);
+  assert.equal(reserved(), 1);
 });
 
 test('a file gets 8 MB at most, and nothing for small writes', { skip }, () => {
@@ -50,7 +50,18 @@ test('a file gets 8 MB at most, and nothing for small writes', { skip }, () => {
   append(1_000, 100);
   assert.equal(reserved(), 0);
   append(MIB);
-  assert.equal(reserved(), 8);
+  assert.equal(reserved(), 7);
+});
+
+test('reserved blocks end where large pages of the cache end', { skip }, () => {
+  const { append, file } = growing('aligned');
+  append(32 * MIB);
+  while (file.sizeBytes < 80 * MIB) {
+    append(130_287);
+    // The list of the file's extents takes a few blocks, too.
+    const pastBytes = (fs.statSync(file.path).blocks * 512) % (2 * MIB);
+    assert.ok(pastBytes <= 64 * 1024, `${pastBytes} bytes past a page, at a size of ${file.sizeBytes}`);
+  }
 });
 
 test('files of other file systems get nothing', { skip }, context => {
