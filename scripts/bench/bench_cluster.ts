@@ -167,9 +167,8 @@ export class BenchCluster {
     return sum;
   }
 
-  /** Removes the logs from the system's cache, so that they are read from the disk. Needs GNU dd. */
+  /** Removes synced logs from the system's cache, so that they are read from the disk. Needs GNU dd. */
   dropFileCache(): void {
-    execFileSync('sync');
     for (const name of fs.readdirSync(this.#folder, { recursive: true, encoding: 'utf8' })) {
       if (!name.endsWith('.log')) continue;
       execFileSync('dd', [`if=${path.join(this.#folder, name)}`, 'iflag=nocache', 'count=0', 'status=none']);

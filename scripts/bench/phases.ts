@@ -50,6 +50,17 @@ export function makePhases({ load, megabytes }: PhaseOptions): Phase[] {
       await measure({ name, cluster, load, note }, () => load.consume(target, producedRecords.get(cluster)!));
     },
   });
+  const fromMemory: Phase = {
+    name: 'consume from memory',
+    async run(target, cluster, note) {
+      const recordsIn = (mb: number) => Math.min(producedRecords.get(cluster)!, Math.ceil((mb * MIB) / 1000));
+      // The whole topic may not fit into the page cache, so its start is read twice. Partitions advance unevenly.
+      await load.consume(target, recordsIn(1.5 * megabytes));
+      await measure({ name: this.name, cluster, load, note }, () =>
+        load.consume(target, recordsIn(megabytes)),
+      );
+    },
+  };
   const warmUp: Phase = {
     name: 'warm up',
     async run(target, cluster) {
@@ -69,6 +80,7 @@ export function makePhases({ load, megabytes }: PhaseOptions): Phase[] {
     consume('consume', false),
     // Other systems have no program that empties their cache of a file.
     ...(process.platform === 'linux' ? [consume('consume from disk', true)] : []),
+    fromMemory,
     endToEnd('end to end, 200 B, acks=all', false),
     endToEnd('end to end, 200 B, acks=all, write.caching=true', true),
     cached(load, megabytes),
