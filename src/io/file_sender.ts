@@ -2,9 +2,10 @@ import fs from 'node:fs';
 import type net from 'node:net';
 import { assert } from '../model/assert.ts';
 import { DiskError, type FileRange, NetworkError } from '../model/ports.ts';
+import { after } from './chunks.ts';
 import { Descriptor } from './descriptor.ts';
 import { NodeFileRange } from './node_file_range.ts';
-import { duplicate, MAX_CACHED_READ_BYTES, sendBefore } from './system_calls.ts';
+import { duplicate, MAX_CACHED_READ_BYTES, sendNow } from './system_calls.ts';
 
 /** While the socket takes nothing from a file, this many bytes are written to it, and Node tells when they are sent. */
 const PIECE_BYTES = MAX_CACHED_READ_BYTES;
@@ -67,7 +68,7 @@ export class FileSender {
       while (this.#queue.length > 0 && !this.#socket.destroyed) {
         const bytes = this.#takeBytes();
         const range = this.#queue.shift();
-        if (range === undefined) this.#write(bytes);
+        if (range === undefined) this.#writeLast(bytes);
         else {
           assert(range instanceof NodeFileRange, 'a file of another host');
           // Awaiting what is done already would cost a turn.
@@ -97,8 +98,19 @@ export class FileSender {
   #writeBefore(chunks: readonly Uint8Array[]): Promise<void> | undefined {
     if (chunks.length === 0) return undefined;
     const bytes = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
-    const sent = this.#socket.writableLength > 0 ? 0 : Math.max(0, sendBefore(this.#open().number, bytes));
+    const sent = this.#sendNow(bytes, true);
     return sent === bytes.length ? undefined : this.#flush(bytes.subarray(sent));
+  }
+
+  /** Sends the bytes after the last range. Mostly these are the three that end a response. */
+  #writeLast(chunks: readonly Uint8Array[]): void {
+    const rest = chunks.length === 1 ? after(chunks, this.#sendNow(chunks[0]!, false)) : chunks;
+    if (rest.length > 0) this.#write(rest);
+  }
+
+  /** @returns the number of bytes that the system took */
+  #sendNow(bytes: Uint8Array, hasMore: boolean): number {
+    return this.#socket.writableLength > 0 ? 0 : Math.max(0, sendNow(this.#open().number, bytes, hasMore));
   }
 
   /** Sends a range from `start` on. Returns a promise if it has to wait for the disk or the socket. */

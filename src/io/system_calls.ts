@@ -38,6 +38,8 @@ export const MAX_CACHED_READ_BYTES = 16 * 1024;
 const PROBE_EVERY_BYTES = 1024 * 1024;
 
 const CACHED = Buffer.allocUnsafeSlow(MAX_CACHED_READ_BYTES);
+/** Koffi passes this as it is, and would copy an array. */
+const POSITION = new BigInt64Array(new ArrayBuffer(8));
 
 let calls: SystemCalls | undefined;
 let isLoaded = false;
@@ -60,9 +62,7 @@ function load(): SystemCalls | undefined {
         'int64_t preadv2(int descriptor, const void *target, int count, int64_t position, int flags)',
       ),
       send: library.func('int64_t send(int socket, const void *bytes, size_t length, int flags)'),
-      sendfile: library.func(
-        'int64_t sendfile64(int to, int from, _Inout_ int64_t *position, size_t length)',
-      ),
+      sendfile: library.func('int64_t sendfile64(int to, int from, int64_t *position, size_t length)'),
       target: new BigUint64Array([koffi.address(CACHED), 0n]),
     };
   } catch {}
@@ -107,7 +107,8 @@ export function isCached(descriptor: number, position: number, length: number): 
  *   error
  */
 export function sendFileNow(socket: number, file: number, position: number, length: number): number {
-  return calls!.sendfile(socket, file, [position], length);
+  POSITION[0] = BigInt(position);
+  return calls!.sendfile(socket, file, POSITION, length);
 }
 
 /** As {@link sendFileNow}, but on the thread pool. Both descriptors must stay open until the end. */
@@ -123,11 +124,12 @@ export function sendFile(socket: number, file: number, position: number, length:
 }
 
 /**
- * Sends bytes that more will follow, so that the system need not make a packet of them.
+ * Sends bytes on a socket without a wait.
+ * @param hasMore whether more bytes follow at once, so that the system need not make a packet of these
  * @returns the number of bytes that the socket took; -1 if it takes none now, or after an error
  */
-export function sendBefore(socket: number, bytes: Uint8Array): number {
-  return calls!.send(socket, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE);
+export function sendNow(socket: number, bytes: Uint8Array, hasMore: boolean): number {
+  return calls!.send(socket, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | (hasMore ? MSG_MORE : 0));
 }
 
 /** Has the system drop a part of a file from its cache, on the thread pool. The descriptor must stay open until `done`. */
