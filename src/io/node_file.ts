@@ -79,11 +79,19 @@ export class NodeFile implements DiskFile {
     return this.#read(position, length);
   }
 
+  readCached(position: number, length: number): Buffer | undefined {
+    this.#assertOpen();
+    return this.#readCached(position, length);
+  }
+
+  #readCached(position: number, length: number): Buffer | undefined {
+    const fits = length > 0 && length <= MAX_CACHED_READ_BYTES && position + length <= this.#sizeBytes;
+    return fits ? readCached(this.#descriptor.number, position, length) : undefined;
+  }
+
   #read(position: number, length: number): Promise<Buffer> {
-    if (length > 0 && length <= MAX_CACHED_READ_BYTES && position + length <= this.#sizeBytes) {
-      const cached = readCached(this.#descriptor.number, position, length);
-      if (cached !== undefined) return Promise.resolve(cached);
-    }
+    const cached = this.#readCached(position, length);
+    if (cached !== undefined) return Promise.resolve(cached);
     return this.#later('read', (resolve, reject) => {
       const buffer = this.#buffers.take(this.#availableBytes(position, length));
       let filled = 0;

@@ -5,6 +5,7 @@ import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { baseOffsetAt, batchSizeAt, isPlausibleHeaderAt, lastOffsetAt } from './batch_headers.ts';
 import { emptyRead } from './log_types.ts';
+import type { OffsetIndex } from './offset_index.ts';
 import type { Segment } from './segment.ts';
 import type { SegmentList } from './segment_list.ts';
 import type { BatchChunks, ReadBounds } from './tail_cache.ts';
@@ -45,21 +46,35 @@ export async function readSegments(
   }
 }
 
+/**
+ * The quick way of {@link readSegments} for a consumer that continues after a range. Undefined if the read needs the disk or
+ * a search, or gives no range.
+ * @throws {DiskError}
+ */
+export function findCachedRange(
+  segments: SegmentList,
+  startOffset: Offset,
+  bounds: ReadBounds,
+): BatchChunks | undefined {
+  const segment = segments.floor(startOffset);
+  if (segment === undefined || !segment.mayHaveRange(bounds.maxRangeBytes ?? 0)) return undefined;
+  const index = segment.cachedOffsetIndex;
+  const from = index?.nextPosition(startOffset);
+  if (index === undefined || from === undefined) return undefined;
+  const header = segment.file.readCached(from, BATCH_OVERHEAD_BYTES);
+  if (header === undefined || !hasOffset(header, segment, startOffset)) return undefined;
+  return rangeFrom(segment, index, from, bounds);
+}
+
 /** Finds batches that the connection can send from the file. Undefined if they are few, or can't be found. */
 async function findRange(
   segment: Segment,
   startOffset: Offset,
   bounds: ReadBounds,
 ): Promise<BatchChunks | undefined> {
-  const { maxRangeBytes = 0, upTo } = bounds;
-  if (!segment.mayHaveRange(maxRangeBytes)) return undefined;
+  if (!segment.mayHaveRange(bounds.maxRangeBytes ?? 0)) return undefined;
   const from = await startOfRange(segment, startOffset);
-  if (from === undefined) return undefined;
-  const end = await endOfRange(segment, from + maxRangeBytes, upTo);
-  if (end === undefined) return undefined;
-  const range = segment.range(from, end.position);
-  if (range === undefined) return undefined;
-  return { chunks: [], range, sizeBytes: range.byteLength, nextOffset: end.offset, isReusable: false };
+  return from === undefined ? undefined : rangeFrom(segment, await segment.offsetIndex(), from, bounds);
 }
 
 /** The position of the first batch that ends at `startOffset` or later; undefined if it can't be found. */
@@ -68,24 +83,33 @@ async function startOfRange(segment: Segment, startOffset: Offset): Promise<numb
   const indexed = (await segment.offsetIndex()).nextPosition(startOffset);
   if (indexed !== undefined) {
     const header = await segment.file.read(indexed, BATCH_OVERHEAD_BYTES);
-    const isStart = isPlausibleStart(header, segment.baseOffset, startOffset);
-    if (isStart && lastOffsetAt(header, 0) >= startOffset) return indexed;
+    if (hasOffset(header, segment, startOffset)) return indexed;
   }
   const found = await findInSegment(segment, startOffset, 0);
   return found === undefined || found instanceof Failure ? undefined : found.position + found.at;
 }
 
-/** Where batches up to `maxPosition` and `upTo` end: at the end of the segment, or before an indexed batch. */
-async function endOfRange(
+/** Whether the bytes are the header of the batch that contains the offset. */
+function hasOffset(header: Buffer, segment: Segment, offset: Offset): boolean {
+  return isPlausibleStart(header, segment.baseOffset, offset) && lastOffsetAt(header, 0) >= offset;
+}
+
+/** The batches from a position on that the bounds allow. They end with the segment, or before an indexed batch. */
+function rangeFrom(
   segment: Segment,
-  maxPosition: number,
-  upTo: Offset,
-): Promise<{ readonly position: number; readonly offset: Offset } | undefined> {
-  const index = await segment.offsetIndex();
-  const { sizeBytes, endOffset } = segment;
-  if (sizeBytes <= maxPosition && endOffset <= upTo) return { position: sizeBytes, offset: endOffset };
-  const next = index.lastBatch(maxPosition, upTo);
-  return next && { position: next.position, offset: next.lastOffset };
+  index: OffsetIndex,
+  from: number,
+  { maxRangeBytes = 0, upTo }: ReadBounds,
+): BatchChunks | undefined {
+  let { sizeBytes: to, endOffset: nextOffset } = segment;
+  if (to > from + maxRangeBytes || nextOffset > upTo) {
+    const next = index.lastBatch(from + maxRangeBytes, upTo);
+    if (next === undefined) return undefined;
+    to = next.position;
+    nextOffset = next.lastOffset;
+  }
+  const range = segment.range(from, to);
+  return range && { chunks: [], range, sizeBytes: range.byteLength, nextOffset, isReusable: false };
 }
 
 /**

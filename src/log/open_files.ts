@@ -158,6 +158,11 @@ export class LogFile {
     return this.#opened().readNow(position, length);
   }
 
+  /** As {@link DiskFile.readCached}, if the file is open. @throws {DiskError} */
+  readCached(position: number, length: number): Buffer | undefined {
+    return this.#handle?.readCached(position, length);
+  }
+
   /** @throws {DiskError} */
   async read(position: number, length: number): Promise<Buffer> {
     const handle = this.#opened();

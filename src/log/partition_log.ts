@@ -21,7 +21,7 @@ import type { LogConfig } from './log_config.ts';
 import { LogCore } from './log_core.ts';
 import { copyState } from './log_exchange.ts';
 import { type LoadedLog, loadLog } from './log_loader.ts';
-import { isMissingFile, readSegments } from './log_reader.ts';
+import { findCachedRange, isMissingFile, readSegments } from './log_reader.ts';
 import { LogTruncation } from './log_truncation.ts';
 import {
   type Appended,
@@ -322,8 +322,8 @@ export class PartitionLog {
   }
 
   /**
-   * Reads batches, from the one that contains `startOffset` on, or from the next one. Recent batches are returned at
-   * once, others with a promise. The caller must not change their memory.
+   * Reads batches, from the one that contains `startOffset` on, or from the next one. Recent batches and most ranges
+   * are returned at once, others with a promise. The caller must not change their memory.
    * @returns OFFSET_OUT_OF_RANGE if the offset is neither in the log nor its end; REPLICA_NOT_AVAILABLE while the log
    *   is being truncated; CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR
    */
@@ -342,7 +342,17 @@ export class PartitionLog {
     const { maxBytes, minOneBatch, maxRangeBytes } = bounds;
     const bounded = { maxBytes, upTo, minOneBatch, maxRangeBytes };
     const cached = tail.read(startOffset, bounded);
-    return cached === undefined ? this.#readFromDisk(startOffset, bounded) : withMore(cached, bounded);
+    if (cached !== undefined) return withMore(cached, bounded);
+    return this.#readCachedRange(startOffset, bounded) ?? this.#readFromDisk(startOffset, bounded);
+  }
+
+  #readCachedRange(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | undefined {
+    try {
+      const found = findCachedRange(this.#core.segments, startOffset, bounds);
+      return found && withMore(found, bounds);
+    } catch (error) {
+      return this.#core.fail(error);
+    }
   }
 
   async #readFromDisk(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {

@@ -228,6 +228,11 @@ export class Segment {
       : stored;
   }
 
+  /** The {@link offsetIndex}, if it is in memory. */
+  get cachedOffsetIndex(): OffsetIndex | undefined {
+    return this.#indexes?.offsets ?? this.#stored?.cachedOffsetIndex;
+  }
+
   /** @throws {DiskError} */
   timeIndex(): MaybePromise<TimeIndex> {
     if (this.#indexes !== undefined) return this.#indexes.times;

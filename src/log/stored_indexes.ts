@@ -49,6 +49,10 @@ export class StoredIndexes {
     }
   }
 
+  get cachedOffsetIndex(): OffsetIndex | undefined {
+    return this.#environment.indexCache.get(this.#offsets);
+  }
+
   /** Undefined if the file is missing or corrupt. @throws {DiskError} */
   offsetIndex(): OffsetIndex | Promise<OffsetIndex | undefined> {
     const { baseOffset, sizeBytes } = this.#segment;

@@ -206,6 +206,11 @@ export interface DiskFile {
    */
   readNow(position: number, length: number): Buffer;
   /**
+   * Reads a few bytes without a wait for the disk. Undefined unless the system's cache is known to have them all.
+   * @throws {DiskError}
+   */
+  readCached(position: number, length: number): Buffer | undefined;
+  /**
    * A part of the file for {@link Connection.write}. Undefined if the system can't send files. `failed` is called if the
    * disk fails while the range is sent.
    */

@@ -64,6 +64,12 @@ export class SimulatedHandle implements DiskFile {
     return this.#file.read(position, length);
   }
 
+  /** The cache has the bytes at even positions, so that callers get both answers. */
+  readCached(position: number, length: number): Buffer | undefined {
+    const isCached = position % 2 === 0 && position + length <= this.#sizeBytes;
+    return isCached ? this.readNow(position, length) : undefined;
+  }
+
   range(position: number, length: number, failed: (error: DiskError) => void): SimulatedFileRange {
     this.#assertOpen();
     const handle = this.#mount.handleOf(this.path, this.#file, false);

@@ -116,6 +116,10 @@ class GuardedFile implements DiskFile {
     return this.#file.readNow(position, length);
   }
 
+  readCached(): undefined {
+    return undefined;
+  }
+
   range(): undefined {
     return undefined;
   }

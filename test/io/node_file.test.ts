@@ -177,6 +177,8 @@ test('a part of a file leaves the page cache, and can still be read', async t =>
   t.after(() => fs.closeSync(descriptor));
   if (readCached(descriptor, 0, 1) === undefined)
     return t.skip('the file system does not tell what is cached');
+  assert.equal(file.readCached(partBytes - 1, 2)?.toString(), 'ab');
+  assert.equal(file.readCached(2 * partBytes - 1, 2), undefined, 'past the end');
   file.uncache(0, partBytes);
   file.close();
   assert.equal(descriptorsOf(file.path), 2, 'the file stays open for the call');

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LogRead } from '../../src/log/log_types.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
+import { Errors } from '../../src/model/error_codes.ts';
+import { type Failure, failed } from '../../src/model/failure.ts';
 import { asOffset, type Offset } from '../../src/model/ids.ts';
 import type { RecordBatch } from '../../src/records/record_batch.ts';
 import { splitBatches } from '../../src/records/split_batches.ts';
@@ -21,9 +23,15 @@ async function filled(world: LogWorld, count: number): Promise<PartitionLog> {
   return log;
 }
 
+const boundsUpTo = (upTo: Offset) => ({
+  maxBytes: MAX_BYTES,
+  upTo,
+  minOneBatch: true,
+  maxRangeBytes: MAX_BYTES,
+});
+
 function read(world: LogWorld, log: PartitionLog, start: Offset, upTo = log.endOffset): Promise<LogRead> {
-  const bounds = { maxBytes: MAX_BYTES, upTo, minOneBatch: true, maxRangeBytes: MAX_BYTES };
-  return world.run(Promise.resolve(log.read(start, bounds))).then(ok);
+  return world.run(Promise.resolve(log.read(start, boundsUpTo(upTo)))).then(ok);
 }
 
 /** The batches that a connection would send. */
@@ -107,4 +115,36 @@ test('a log fails if its disk fails while a part of it is sent', async () => {
     ['EIO'],
   );
   range.release();
+});
+
+/** A log whose batches all start at even positions, where the simulated disk has them in its cache. */
+async function cachedLog(world: LogWorld): Promise<PartitionLog> {
+  const log = await world.open({ config: SMALL_SEGMENTS });
+  for (let index = 0; index < 60; index++) append(log, batchOf('x'.repeat(10_001)));
+  await world.durable(log);
+  assert.ok((await world.batches(log)).every(({ sizeBytes }) => sizeBytes % 2 === 0));
+  return log;
+}
+
+function readAtOnce(log: PartitionLog, start: bigint): LogRead | Failure {
+  const result = log.read(asOffset(start), boundsUpTo(log.endOffset));
+  assert.ok(!(result instanceof Promise), `the read of offset ${start} waits`);
+  return result;
+}
+
+test('a part of an old or the active segment is found at once if the cache has its start', async () => {
+  const log = await cachedLog(new LogWorld({ tailCacheBytes: 0 }));
+  for (const start of [5n, 42n]) {
+    const batches = sent(ok(readAtOnce(log, start)));
+    assert.deepEqual([batches[0]!.baseOffset, batches.length], [start, 14]);
+  }
+});
+
+test('a log fails if its disk fails while a part of it is found', async () => {
+  const world = new LogWorld({ tailCacheBytes: 0 });
+  const log = await cachedLog(world);
+  world.device.faults = ({ kind }) => (kind === 'read' ? { code: 'EIO' } : undefined);
+  const result = readAtOnce(log, 5n);
+  assert.equal(failed(result) && result.code, Errors.KAFKA_STORAGE_ERROR);
+  assert.equal(world.diskErrors.length, 1);
 });
