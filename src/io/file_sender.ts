@@ -9,6 +9,8 @@ import { duplicate, MAX_CACHED_READ_BYTES, sendNow } from './system_calls.ts';
 
 /** While the socket takes nothing from a file, this many bytes are written to it, and Node tells when they are sent. */
 const PIECE_BYTES = MAX_CACHED_READ_BYTES;
+/** The first piece mostly just waits for room in the socket. */
+const FIRST_PIECE_BYTES = 64;
 
 /** The internals of Node's socket, with the system's descriptor. */
 interface SocketInside {
@@ -28,6 +30,9 @@ export class FileSender {
   readonly #queue: (Uint8Array | FileRange)[] = [];
   #queuedBytes = 0;
   #isBusy = false;
+  #pieceBytes = FIRST_PIECE_BYTES;
+  /** Ends the wait of the last {@link #flush}. */
+  #endFlush = (): void => {};
   /**
    * A second descriptor of the socket. Node closes its own at any time, and the system may give the number to the
    * connection of another client.
@@ -42,7 +47,10 @@ export class FileSender {
     this.#socket = socket;
     this.#write = write;
     this.#idle = idle;
-    socket.once('close', () => this.#descriptor?.close());
+    socket.once('close', () => {
+      this.#descriptor?.close();
+      this.#endFlush();
+    });
   }
 
   get isBusy(): boolean {
@@ -122,6 +130,7 @@ export class FileSender {
       if (sent <= 0) return this.#sendRest(range, at, sent);
       at += sent;
       this.#queuedBytes -= sent;
+      this.#pieceBytes = FIRST_PIECE_BYTES;
     }
     return undefined;
   }
@@ -132,26 +141,24 @@ export class FileSender {
     this.#queuedBytes -= at - start;
     if (sent <= 0 && !this.#socket.destroyed) {
       // The buffer of the socket is full, the socket is broken, or the disk is: each of these becomes clear now.
-      const piece = await range.read(at, PIECE_BYTES);
+      const piece = await range.read(at, this.#pieceBytes);
+      this.#pieceBytes = PIECE_BYTES;
       if (piece.length === 0) throw new NetworkError('EIO', 'Records were removed while they were sent');
       at += piece.length;
       this.#queuedBytes -= piece.length;
       await this.#flush(piece);
     }
-    if (!this.#socket.destroyed) await this.#send(range, at);
+    const sending = this.#socket.destroyed ? undefined : this.#send(range, at);
+    if (sending !== undefined) await sending;
   }
 
   /** Writes to the socket, and waits until the system has everything. */
-  async #flush(bytes: Uint8Array): Promise<void> {
-    if (this.#socket.destroyed) return;
-    await new Promise<void>(resolve => {
-      const done = (): void => {
-        this.#socket.off('close', done);
-        resolve();
-      };
-      this.#socket.once('close', done);
-      this.#socket.write(bytes, done);
-      if (this.#socket.writableLength === 0) done();
+  #flush(bytes: Uint8Array): Promise<void> | undefined {
+    if (this.#socket.destroyed) return undefined;
+    return new Promise(resolve => {
+      this.#endFlush = resolve;
+      this.#socket.write(bytes, () => resolve());
+      if (this.#socket.writableLength === 0) resolve();
     });
   }
 

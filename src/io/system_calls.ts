@@ -37,6 +37,9 @@ export const MAX_CACHED_READ_BYTES = 16 * 1024;
  */
 const PROBE_EVERY_BYTES = 1024 * 1024;
 
+/** Reads up to this size share the memory of Buffer's pool. Memory of their own would cost more than the read. */
+const HEADER_BYTES = 64;
+
 const CACHED = Buffer.allocUnsafeSlow(MAX_CACHED_READ_BYTES);
 /** Koffi passes this as it is, and would copy an array. */
 const POSITION = new BigInt64Array(new ArrayBuffer(8));
@@ -87,7 +90,7 @@ function readNoWait(descriptor: number, position: number, length: number): numbe
  */
 export function readCached(descriptor: number, position: number, length: number): Buffer | undefined {
   if (calls === undefined || readNoWait(descriptor, position, length) < length) return undefined;
-  const bytes = Buffer.allocUnsafeSlow(length);
+  const bytes = length <= HEADER_BYTES ? Buffer.allocUnsafe(length) : Buffer.allocUnsafeSlow(length);
   CACHED.copy(bytes, 0, 0, length);
   return bytes;
 }
