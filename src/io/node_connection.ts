@@ -5,6 +5,7 @@ import type { Connection, ConnectionHandler, FileRange } from '../model/ports.ts
 import { NetworkError } from '../model/ports.ts';
 import { after, mergeSmallChunks } from './chunks.ts';
 import { descriptorOf, FileSender } from './file_sender.ts';
+import { NodeInflow } from './node_inflow.ts';
 import { realTimers } from './real_timers.ts';
 import { SocketReader } from './socket_reader.ts';
 import { explainHandshake, isTlsCode } from './tls/handshake_problems.ts';
@@ -21,6 +22,7 @@ const HALF_OPEN_MS = 2_000;
 export class NodeConnection implements Connection {
   readonly remoteHost: string;
   readonly remotePort: number;
+  readonly inflow: NodeInflow | undefined;
   readonly #socket: net.Socket;
   readonly #reader: SocketReader;
   /** The system's descriptor, until the socket is destroyed; -1 with TLS, and where Node tells none. */
@@ -41,6 +43,7 @@ export class NodeConnection implements Connection {
     this.#socket = socket;
     this.#reader = reader;
     this.#descriptor = 'encrypted' in socket ? -1 : descriptorOf(socket);
+    this.inflow = this.#descriptor < 0 ? undefined : new NodeInflow(socket, this.#descriptor);
     // Undefined if the peer has closed the connection already.
     this.remoteHost = plainAddress(socket.remoteAddress ?? '');
     this.remotePort = socket.remotePort ?? 0;
@@ -76,6 +79,7 @@ export class NodeConnection implements Connection {
     const socket = this.#socket;
     this.#reader.start(socket, {
       data: chunk => {
+        this.inflow?.release();
         if (this.#state === 'open') handler.data(chunk);
       },
       room: () => handler.room?.(),
@@ -180,6 +184,7 @@ export class NodeConnection implements Connection {
     const socket = this.#socket;
     // Incoming bytes are read and dropped. Unread ones would turn the close into a reset, which can overtake sent
     // bytes.
+    this.inflow?.release();
     socket.resume();
     // The timeout starts again with each byte in either direction.
     socket.setTimeout(FLUSH_STALL_MS, () => socket.destroy());

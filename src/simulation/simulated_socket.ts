@@ -3,6 +3,7 @@ import {
   type Connection,
   type ConnectionHandler,
   type FileRange,
+  type Inflow,
   NetworkError,
   type Random,
   type Timer,
@@ -61,7 +62,7 @@ export interface SocketOptions {
  * States: open → closing (by {@link close}, or when the peer has closed its side: the rest is sent, and what still
  * arrives is dropped) → closed. In every state the system still sends what it has accepted.
  */
-export class SimulatedSocket implements Connection {
+export class SimulatedSocket implements Connection, Inflow {
   readonly remoteHost: string;
   readonly remotePort: number;
   readonly sendsFiles: boolean;
@@ -93,6 +94,9 @@ export class SimulatedSocket implements Connection {
 
   /** Arrived, but not delivered yet. */
   readonly #arrived: Buffer[] = [];
+  #arrivedMs = 0;
+  /** Nothing is delivered until so many bytes have arrived; 0 without a hold. */
+  #lowWaterBytes = 0;
   #isEndReceived = false;
   /** Delivered, but the sender does not know it, because the way back was blocked. */
   #unacknowledgedBytes = 0;
@@ -149,6 +153,25 @@ export class SimulatedSocket implements Connection {
     if (this.#state !== 'open' || !this.#isPaused) return;
     this.#isPaused = false;
     this.#deliverSoon();
+  }
+
+  get inflow(): Inflow {
+    return this;
+  }
+
+  hold(bytes: number): void {
+    this.#lowWaterBytes = Math.min(bytes, WINDOW_BYTES);
+  }
+
+  release(): boolean {
+    if (this.#lowWaterBytes === 0) return false;
+    this.#lowWaterBytes = 0;
+    this.#deliverSoon();
+    return true;
+  }
+
+  silentMs(): number {
+    return this.#clock.time.nowMs - this.#arrivedMs;
   }
 
   close(): void {
@@ -298,6 +321,7 @@ export class SimulatedSocket implements Connection {
     else {
       if (segment === 'end') this.#isEndReceived = true;
       else this.#arrived.push(segment);
+      this.#arrivedMs = this.#clock.time.nowMs;
       this.#clock.deliver(() => this.#deliver());
     }
   }
@@ -311,10 +335,16 @@ export class SimulatedSocket implements Connection {
     this.#clock.time.schedule(0, () => this.#clock.deliver(() => this.#deliver()));
   }
 
+  get #isHeld(): boolean {
+    if (this.#lowWaterBytes === 0 || this.#isEndReceived) return false;
+    return this.#arrived.reduce((bytes, chunk) => bytes + chunk.length, 0) < this.#lowWaterBytes;
+  }
+
   /** Delivers the next chunk, or the end after the last one. */
   #deliver(): void {
     if (this.#handler === undefined || this.#state === 'closed') return;
-    if (this.#isPaused && this.#state === 'open') return;
+    if ((this.#isPaused || this.#isHeld) && this.#state === 'open') return;
+    this.#lowWaterBytes = 0;
     const chunk = this.#arrived.shift();
     if (chunk === undefined) {
       if (this.#isEndReceived) this.#peerEnded();
