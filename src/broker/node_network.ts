@@ -55,6 +55,7 @@ export function makeNetwork(context: StartContext): NodeNetwork {
     logger,
     settings,
     loop,
+    gathering: context.gathering,
     logins: new Logins({
       clock,
       random,

@@ -1,5 +1,4 @@
 import { LogDirectories } from '../log/directories/log_directories.ts';
-import { Gathering } from '../log/gathering.ts';
 import { IndexCache } from '../log/index_cache.ts';
 import type { LogServices } from '../log/log_types.ts';
 import { OpenFiles } from '../log/open_files.ts';
@@ -14,8 +13,8 @@ export interface NodeStorage {
 }
 
 export async function openStorage(context: StartContext): Promise<NodeStorage | Failure> {
-  const { fatal, loggers, node, ports, started } = context;
-  const { clock, cpu, disk, random } = ports;
+  const { fatal, gathering, loggers, node, ports, started } = context;
+  const { clock, disk, random } = ports;
   const logServices: LogServices = {
     disk,
     clock,
@@ -24,7 +23,7 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
     files: new OpenFiles(disk),
     indexCache: new IndexCache(),
     tailCache: new TailCache(),
-    gathering: cpu && new Gathering(clock, cpu),
+    gathering,
   };
   const directories = await LogDirectories.open(logServices, {
     settings: node,

@@ -6,6 +6,7 @@ import { asProducerId, NO_PRODUCER_ID } from '../../src/model/ids.ts';
 import { wait } from '../../src/model/wait.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
+import { FakeInflow } from '../support/fake_inflow.ts';
 
 const MAX_IN_FLIGHT = 5;
 const BATCHES_IN_REQUEST = 6;
@@ -145,4 +146,91 @@ test('a record made just after a pause does not count as work in it, although it
   assert.equal(pace.idleMs, 30.5);
   pace.appended(stream.batch({ aheadMs: 20 }));
   assert.equal(pace.idleMs, 10.5);
+});
+
+/** A stream with a target of many batches, whose requests come on one connection and have one batch each. */
+async function connected(options?: BatchOptions) {
+  const { stream } = await settled(2);
+  const { gathering, time } = stream;
+  await time.advance(4 * GATHER_MS);
+  const inflow = new FakeInflow();
+  const send = (on = inflow) => {
+    const batch = stream.batch(options);
+    const gathered = gathering.appended(batch);
+    gathering.received(on, { addedBytes: batch.sizeBytes, begunBytes: 0, requestBytes: batch.sizeBytes });
+    return gathered;
+  };
+  /** Sends requests until the wait ends. @returns their number */
+  const fill = async () => {
+    for (let count = 1; ; count++) {
+      void send();
+      await time.advance(0);
+      if (gathering.bytes === 0) return count;
+    }
+  };
+  for (let count = 0; count < 3; count++) await fill();
+  return { fill, gathering, inflow, send, stream, time };
+}
+
+test('a connection that brings all records is held back for the bytes that the wait lacks', async () => {
+  const { fill, inflow, send } = await connected();
+  void send();
+  const { heldBytes } = inflow;
+  assert.equal(await fill(), Math.ceil(heldBytes / 16_000));
+  assert.equal(inflow.heldBytes, 0);
+});
+
+test('no connection is held back while another one brings records, or while CPUs are free', async () => {
+  const { fill, inflow, send, stream } = await connected();
+  stream.isScarce = false;
+  void send();
+  assert.equal(inflow.heldBytes, 0);
+  stream.isScarce = true;
+  void send();
+  assert.notEqual(inflow.heldBytes, 0);
+  const other = new FakeInflow();
+  void send(other);
+  assert.deepEqual([inflow.heldBytes, other.heldBytes], [0, 0]);
+  await fill();
+  void send();
+  assert.equal(inflow.heldBytes, 0);
+});
+
+test('records that were held back until the end of a wait belong to that wait', async () => {
+  const { gathering, inflow, send, time } = await connected();
+  const first = send();
+  await time.advance(GATHER_MS);
+  assert.equal(inflow.heldBytes, 0);
+  assert.equal(send(), first);
+  assert.equal(inflow.heldBytes, 0);
+  await time.advance(1);
+  assert.equal(gathering.bytes, 0);
+});
+
+test('the target falls by the time since held records arrived, not since they were read', async () => {
+  const batchesAfter = async (silentMs: number) => {
+    const { fill, inflow, send, time } = await connected({ producerId: NO_PRODUCER_ID });
+    inflow.silentMs = () => silentMs;
+    void send();
+    await time.advance(GATHER_MS);
+    void send();
+    await time.advance(1);
+    return fill();
+  };
+  assert.ok((await batchesAfter(GATHER_MS)) < 0.8 * (await batchesAfter(0)));
+});
+
+test('a wait ends with the fifth request of a producer that is behind', async () => {
+  const { fill } = await connected({ aheadMs: -500, producerId: asProducerId(8n) });
+  for (let count = 0; count < 50; count++) assert.equal(await fill(), MAX_IN_FLIGHT);
+});
+
+test('the requests of an earlier connection do not limit the waits for records that come with TLS', async () => {
+  const { gathering, stream, time } = await connected();
+  for (let count = 0; count < 200; count++) {
+    void gathering.appended(stream.batch({ aheadMs: -500, producerId: asProducerId(8n) }));
+    await time.advance(0);
+    if (count > 100 && gathering.bytes > 2 * MAX_IN_FLIGHT * 16_000) return;
+  }
+  assert.fail('no wait had more than ten batches');
 });
