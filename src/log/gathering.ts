@@ -71,7 +71,7 @@ export class Gathering {
   /** The connection that brought the last records, and the number of waits in a row in which it brought all. */
   #inflow: Inflow | undefined;
   #waitsAlone = 0;
-  /** That connection's part of {@link #bytes}, and the size of its largest request. */
+  /** The part of {@link #bytes} from that connection, and the size of its largest request. */
   #inflowBytes = 0;
   #largestRequestBytes = 0;
   /** Whether the time of the present wait is over, and the records that were held back are being read. */
