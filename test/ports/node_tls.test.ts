@@ -4,6 +4,7 @@ import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
 import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
 import { clientSettings, identity, inline, serverSettings } from '../io/tls/tls_files.ts';
+import { overLoopback } from './loopback.ts';
 import { testNetwork } from './network_contract.ts';
 
 const ofServer = serverSettings(inline(identity('server')));
@@ -16,20 +17,5 @@ testNetwork('the real network with TLS', () => {
     connect: (host, port, timeoutMs, attach) => real.connect(host, port, timeoutMs, attach, ofClient),
     addressesOf: name => real.addressesOf(name),
   };
-  const turn = (): Promise<void> => new Promise(resolve => setTimeout(resolve, 1));
-  return {
-    server: network,
-    client: network,
-    host: '127.0.0.1',
-    // An address from a block that is reserved for documentation.
-    foreignHost: '192.0.2.1',
-    hasTls: true,
-    run: promise => promise,
-    until: async condition => {
-      while (!condition()) await turn();
-    },
-    settle: async () => {
-      for (let count = 0; count < 5; count++) await turn();
-    },
-  };
+  return { ...overLoopback(network), hasTls: true };
 });
