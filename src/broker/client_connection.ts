@@ -52,7 +52,7 @@ export interface ClientConnectionOptions {
   readonly logger: Logger;
   readonly memory: RequestMemory;
   readonly loop: Pick<LoopWatch, 'begun' | 'ended'>;
-  readonly gathering?: Pick<Gathering, 'bytes' | 'received'> | undefined;
+  readonly gathering?: Pick<Gathering, 'bytes' | 'forget' | 'received'> | undefined;
   readonly traffic: ListenerTraffic;
   /** `connections.max.idle.ms`; a negative value is no limit. */
   readonly maxIdleMs: number;
@@ -159,7 +159,7 @@ export class ClientConnection implements ConnectionHandler {
     this.#assembler.keep();
     this.#options.held?.(this.#assembler.heldBytes);
     const addedBytes = (gathering?.bytes ?? 0) - gatheredBytes;
-    if (addedBytes > 0) this.#gathered(addedBytes);
+    if (addedBytes > 0 && !this.#isClosed) this.#gathered(addedBytes);
   }
 
   /** Lets the leaders hold back the next requests, if these have to wait for earlier responses anyway. */
@@ -439,6 +439,8 @@ export class ClientConnection implements ConnectionHandler {
     this.#muteTimer?.cancel();
     this.#options.memory.forget(this);
     this.#options.memory.remove(this.#requestBytes);
+    const { inflow } = this.#connection;
+    if (inflow !== undefined) this.#options.gathering?.forget(inflow);
     this.#requestBytes = 0;
     this.#next = undefined;
     this.#tellUnsent(false);

@@ -123,6 +123,11 @@ export class Gathering {
     if (missingBytes > this.#batchBytes) inflow.hold(missingBytes);
   }
 
+  /** To be called when a connection has closed, so that its unfinished request does not stay in memory. */
+  forget(inflow: Inflow): void {
+    if (inflow === this.#inflow) this.#inflow = undefined;
+  }
+
   #learnFrom(batch: ProducedBatch): void {
     const pace = this.#pace;
     const { idleMs } = pace;
@@ -160,7 +165,7 @@ export class Gathering {
       this.#scale(GROWTH + STREAM_GROWTH * weightOf(streamedMs));
     } else {
       // Records that were held back are appended long after they arrived.
-      const silentMs = this.#isReading ? this.#inflow!.silentMs() : 0;
+      const silentMs = this.#isReading ? (this.#inflow?.silentMs() ?? 0) : 0;
       const pauseMs = Math.max(silentMs, this.#clock.monotonicMs() - this.#appendedMs);
       this.#scale(fallFor(pauseMs));
       this.#pace.paused(this.#keptUp(pauseMs) ? pauseMs : 0);

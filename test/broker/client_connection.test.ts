@@ -111,6 +111,7 @@ function make(more: { isHeld?: boolean; maxRequestBytes?: number; maxIdleMs?: nu
       get bytes() {
         return started.filter(name => name.includes('records')).length;
       },
+      forget: inflow => inflow.release(),
       received: (inflow, { requestBytes }) => inflow.hold(requestBytes),
     },
     traffic,
@@ -433,5 +434,12 @@ test('a connection is held back only while its gathered records wait for their r
   await complete('pipe');
   assert.equal(network.inflow.heldBytes, 'pipe records'.length);
   await complete('pipe records');
+  assert.equal(network.inflow.heldBytes, 0);
+});
+
+test('the leaders are told to forget a connection that closes', () => {
+  receive('pipe records');
+  assert.notEqual(network.inflow.heldBytes, 0);
+  connection.closed();
   assert.equal(network.inflow.heldBytes, 0);
 });

@@ -207,6 +207,20 @@ test('records that were held back until the end of a wait belong to that wait', 
   assert.equal(gathering.bytes, 0);
 });
 
+test('a closed connection is not used again, even if it closes while its held records are read', async () => {
+  const { gathering, inflow, send, time } = await connected();
+  void send();
+  gathering.forget(new FakeInflow());
+  await time.advance(GATHER_MS);
+  assert.equal(inflow.heldBytes, 0);
+  gathering.forget(inflow);
+  inflow.release = () => assert.fail('released');
+  inflow.silentMs = () => assert.fail('asked');
+  await time.advance(1);
+  assert.equal(gathering.bytes, 0);
+  await time.run(send(new FakeInflow())!);
+});
+
 test('the target falls by the time since held records arrived, not since they were read', async () => {
   const batchesAfter = async (silentMs: number) => {
     const { fill, inflow, send, time } = await connected({ producerId: NO_PRODUCER_ID });
