@@ -102,7 +102,7 @@ function describe(
       `| ${name} | ${ratio.toFixed(2)} | ${least.toFixed(2)}–${most.toFixed(2)} | ${verdict === 'too few' ? 'too few rounds: the machine is busy' : verdict} |`,
   );
   const warnings = [...compared].flatMap(([name, { least, most, ratio, verdict }]) => {
-    if (verdict === 'as before' || verdict === 'too few') return [];
+    if (verdict !== 'dearer' && verdict !== 'unclear') return [];
     const more = `${percent(ratio)} % more CPU than in the last release`;
     return verdict === 'dearer'
       ? [`warning: ${name}: takes ${more} (${percent(least)} to ${percent(most)} %)`]

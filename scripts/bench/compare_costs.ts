@@ -7,7 +7,7 @@ export interface Comparison {
   readonly least: number;
   readonly most: number;
   /** `unclear`: the work seems dearer, but that may be noise. `too few`: so few rounds say nothing. */
-  readonly verdict: 'as before' | 'dearer' | 'unclear' | 'too few';
+  readonly verdict: 'cheaper' | 'as before' | 'dearer' | 'unclear' | 'too few';
 }
 
 const DEARER = 1.15;
@@ -29,6 +29,7 @@ export function compareCosts(
 
   function judge(): Comparison['verdict'] {
     if (certaintyOf(ratios.length, outside) < CERTAINTY) return 'too few';
+    if (ratio < 1 / DEARER && most < 1) return 'cheaper';
     if (ratio <= DEARER) return 'as before';
     return least > 1 ? 'dearer' : 'unclear';
   }

@@ -18,3 +18,9 @@ test('less than 15 % more is as before, even if it is certain', () => {
   assert.equal(slightly.verdict, 'as before');
   assert.ok(slightly.least > 1);
 });
+
+test('work is called cheaper if it takes much less, and that is certain', () => {
+  assert.equal(compareCosts(rounds(0.5, 0.6, 0.55, 0.52, 0.58, 0.7)).verdict, 'cheaper');
+  assert.equal(compareCosts(rounds(0.5, 0.6, 0.55, 0.52, 1.2, 1.3)).verdict, 'as before');
+  assert.equal(compareCosts(rounds(0.9, 0.95, 0.92, 0.93, 0.91, 0.94)).verdict, 'as before');
+});
