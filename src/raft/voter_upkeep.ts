@@ -47,12 +47,14 @@ export class VoterUpkeep {
   readonly #predecessor: VoterPredecessor;
   /** Whether a check for another process with this node id is running. */
   #isChecking = false;
-  #followedSinceMs = NEVER;
+  #followedSinceMs: number;
 
   constructor(core: QuorumCore, options: VoterUpkeepOptions) {
     this.#core = core;
     this.#options = options;
     this.#predecessor = new VoterPredecessor(core);
+    // A node that was a follower starts as one, without a change of its role.
+    this.#followedSinceMs = core.now();
   }
 
   /** Called after every change of the role. */

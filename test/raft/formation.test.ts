@@ -128,6 +128,26 @@ test('a voter joins again after a restart between the removal of its old directo
   await world.commit('b');
 });
 
+test('a voter with a new disk joins after a restart, although the leader never saw its old directory', async () => {
+  const world = new QuorumWorld({ voters: 3 });
+  await world.startAll();
+  await world.commit('a');
+  const leader = world.leader!;
+  const lost = world.all.find(member => member !== leader)!;
+  lost.wipe();
+  leader.kill();
+  await leader.start();
+  await world.commit('b');
+  await lost.start();
+  await world.until(() => lost.node.status.role === 'follower');
+  await world.advance(world.settings.fetchTimeoutMs / 2);
+  assert.equal(isVoter(world, lost), false);
+  lost.kill();
+  await lost.start();
+  assert.equal(lost.node.status.role, 'follower', 'from its stored state');
+  await world.until(() => isVoter(world, lost), 10_000);
+});
+
 test('two voters that lost their disks create no cluster while a third may have data', async () => {
   const world = new QuorumWorld({ voters: 3 });
   await world.startAll();
