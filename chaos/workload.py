@@ -22,6 +22,8 @@ import time
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
+from committed import Committed
+
 PRODUCERS = 3
 READERS = 1
 MEMBERS = 2
@@ -31,8 +33,6 @@ BETWEEN_SENDS_S = 0.01
 READ_BACK_TIMEOUT_S = 120
 # A member that has had no partition for so long is replaced. No fault, and no rebalance after one, takes as long.
 GIVEN_UP_S = 60
-# A commit that has had no answer for so long has none to come.
-COMMIT_LIVES_S = 60
 NOT_SENT = {KafkaError.MSG_SIZE_TOO_LARGE, KafkaError._QUEUE_FULL, KafkaError._PURGE_QUEUE}
 
 options = json.loads(sys.argv[1])
@@ -163,40 +163,7 @@ def read(name, histories, until):
     consumer.close()
 
 
-class Committed:
-    """
-    What the group has certainly committed: whoever is assigned a partition from then on begins there or behind it. A
-    client that has to send a commit again may overtake itself with it, and takes its own later commit back: what it has
-    not been answered yet counts as such a one.
-    """
-
-    def __init__(self):
-        self.lock = threading.Lock()
-        self.offsets = [0] * PARTITIONS
-        # By partition: commits without an answer, and when they were sent.
-        self.pending = [[] for _ in range(PARTITIONS)]
-
-    def sent(self, ends):
-        with self.lock:
-            for partition, offset in ends.items():
-                self.pending[partition].append((offset, time.monotonic()))
-
-    def answered(self, error, offsets):
-        with self.lock:
-            for each in offsets:
-                pending = self.pending[each.partition]
-                self.pending[each.partition] = [one for one in pending if one[0] != each.offset]
-                if error is None and each.error is None:
-                    self.offsets[each.partition] = each.offset
-
-    def now(self, partition):
-        with self.lock:
-            since = time.monotonic() - COMMIT_LIVES_S
-            waiting = [offset for offset, sent in self.pending[partition] if sent > since]
-            return min([self.offsets[partition], *waiting])
-
-
-committed = Committed()
+committed = Committed(PARTITIONS)
 processed = threading.Lock()
 processed_to = [0] * PARTITIONS
 
