@@ -80,7 +80,7 @@ function ask(): Asked {
     console.log(USAGE);
     process.exit(0);
   }
-  if (values.mutants) process.exit(runMutants(positionals) === 0 ? 0 : 1);
+  if (values.mutants) process.exit(runMutants(positionals) ? 0 : 1);
   if (positionals.length > 0) misused(`"${positionals[0]}" is no option: they begin with --`);
   if (!Object.hasOwn(PROFILES, values.profile)) {
     misused(`--profile is one of ${Object.keys(PROFILES).join(', ')}, not ${values.profile}`);

@@ -32,9 +32,9 @@ interface Caught extends Found {
  * Runs the simulation with each of the mutants, one after the other, until a seed finds its bug: one that finds nothing
  * without the bug.
  * @param only names of mutants; all without any
- * @returns how many survived
+ * @returns whether all were caught, and no seed failed without a mutant
  */
-export function runMutants(only: readonly string[]): number {
+export function runMutants(only: readonly string[]): boolean {
   const unknown = only.filter(name => MUTANTS.every(mutant => mutant.name !== name));
   if (unknown.length > 0) throw new Error(`There is no mutant ${unknown.join(', ')}`);
   const mutants = MUTANTS.filter(({ name }) => only.length === 0 || only.includes(name));
@@ -46,7 +46,9 @@ export function runMutants(only: readonly string[]): number {
   }
   const outcome = survivors.length === 0 ? 'all caught' : `SURVIVED: ${survivors.join(', ')}`;
   console.log(`${mutants.length} mutants, ${mutants.length - survivors.length} caught; ${outcome}`);
-  return survivors.length;
+  const failures = [...controls].flatMap(([command, fails]) => (fails ? [command] : []));
+  for (const command of failures) console.log(`FAILED without a mutant: ${command}`);
+  return survivors.length === 0 && failures.length === 0;
 }
 
 function describe({ bug, profile = 'mixed' }: Mutant, caught: Caught | undefined): string {
@@ -68,26 +70,29 @@ function hunt({ name, profile = 'mixed' }: Mutant): Caught | undefined {
   return undefined;
 }
 
-/** By profile and seed: whether it finds something in the code as it is. */
+/** By the command that runs a seed: whether the seed finds something in the code as it is. */
 const controls = new Map<string, boolean>();
 
 function failsAnyway(profile: string, seed: number): boolean {
-  const key = `${profile} ${seed}`;
-  let fails = controls.get(key);
+  const command = `npm run sim -- ${profileOptions(profile).join(' ')} --seed ${seed}`;
+  let fails = controls.get(command);
   if (fails === undefined) {
     fails = simulate(profile, `${seed}..${seed}`, undefined).found !== undefined;
-    controls.set(key, fails);
-    if (fails) console.log(`${key} finds something without any mutant: it does not count`);
+    controls.set(command, fails);
+    if (fails) console.log(`${profile} seed ${seed} also fails without a mutant`);
   }
   return fails;
+}
+
+function profileOptions(profile: string): readonly string[] {
+  return ['--profile', profile, ...(isOfAnyShape(PROFILES[profile]!) ? ['--nodes', String(NODES)] : [])];
 }
 
 function simulate(profile: string, seeds: string, mutant: string | undefined): Outcome {
   const script = new URL('../sim.ts', import.meta.url).pathname;
   const register = new URL('./register.ts', import.meta.url).href;
   const hook = mutant === undefined ? [] : ['--import', register];
-  const size = isOfAnyShape(PROFILES[profile]!) ? ['--nodes', String(NODES)] : [];
-  const options = ['--profile', profile, ...size, '--seeds', seeds, '--until-found', '--json'];
+  const options = [...profileOptions(profile), '--seeds', seeds, '--until-found', '--json'];
   const child = spawnSync(
     process.execPath,
     ['--max-semi-space-size=64', '--import', 'tsx', ...hook, script, ...options],
