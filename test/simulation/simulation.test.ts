@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SimulatedSocket } from '../../src/simulation/simulated_socket.ts';
 import { runProfile, testProfile } from './run_profile.ts';
 
 /* Fixed seeds and short runs. `npm run sim` has the long ones. */
@@ -14,6 +15,13 @@ testProfile('gathering', [1], 15);
 testProfile('trims', [1], 20);
 // A follower is killed while it deletes all its records, to continue at the start of its leader's log.
 testProfile('trims', [14], 120);
+
+test('the invariants hold while leaders hold back requests', async context => {
+  const hold = context.mock.method(SimulatedSocket.prototype, 'hold');
+  const { acknowledged, read } = await runProfile('bulk', 1, 8);
+  assert.ok(acknowledged > 0 && read >= acknowledged);
+  assert.ok(hold.mock.callCount() > 50, `${hold.mock.callCount()} holds`);
+});
 
 test('a seed always gives the same run, and another seed another one', async () => {
   const [first, again, other] = [
