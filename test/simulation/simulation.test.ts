@@ -15,6 +15,8 @@ testProfile('gathering', [1], 15);
 testProfile('trims', [1], 20);
 // A follower is killed while it deletes all its records, to continue at the start of its leader's log.
 testProfile('trims', [14], 120);
+// The other replicas leave the ISR before a broker that has lost its disk is fenced.
+testProfile('trims', [4], 104);
 
 test('the invariants hold while leaders hold back requests', async context => {
   const hold = context.mock.method(SimulatedSocket.prototype, 'hold');

@@ -1,11 +1,11 @@
 import { asNodeId } from '../../model/ids.ts';
 import type { FaultKind, Profile } from '../run/profiles.ts';
 import type { SeededRandom } from '../seeded_random.ts';
-import type { DiskFault, DiskOperation } from '../simulated_disk.ts';
+import type { DiskFault, DiskOperation, SimulatedDisk } from '../simulated_disk.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { BitFlips } from './bit_flips.ts';
-import { mayLoseDisk } from './last_copy.ts';
+import { hasLostLastCopy, mayLoseDisk } from './last_copy.ts';
 
 export interface FaultInjectorOptions {
   readonly world: World;
@@ -37,6 +37,8 @@ const MAX_JUMP_MS = 600_000;
 /** Injects faults into a world, as the seed decides: starts one now and then, and ends it after a while. */
 export class FaultInjector {
   readonly #options: FaultInjectorOptions;
+  /** The disk that each node lost last. */
+  readonly #lostDisks = new Map<WorldNode, SimulatedDisk>();
   readonly #everyMs: number;
   readonly #weights: readonly (readonly [kind: FaultKind, weight: number])[];
   readonly #bitFlips: BitFlips;
@@ -89,10 +91,22 @@ export class FaultInjector {
     world.network.heal();
     world.trace.note('world', 'heals', { nodes: nodes.map(({ id }) => id) });
     for (const node of nodes) {
+      this.#mountIfNeeded(node);
       this.#repairDisk(node);
       node.resume();
       node.start();
     }
+  }
+
+  /** Gives a node its lost disk back if the node would wait for it forever, as its log asks of an operator. */
+  #mountIfNeeded(node: WorldNode): void {
+    const { world, diskLost } = this.#options;
+    const disk = this.#lostDisks.get(node);
+    if (disk === undefined || !hasLostLastCopy(world, node)) return;
+    this.#lostDisks.delete(node);
+    world.trace.note('world', 'mounts the lost disk', { node: node.id });
+    diskLost(node);
+    node.replaceDisk(disk);
   }
 
   #scheduleNext(): void {
@@ -393,6 +407,7 @@ export class FaultInjector {
     if (!mayLoseDisk(world, node)) return false;
     this.#note('empty disk', { node: node.id });
     diskLost(node);
+    this.#lostDisks.set(node, node.disk);
     node.wipe();
     this.#later(DOWN_MS, () => node.start());
     return true;

@@ -1,3 +1,4 @@
+import { asNodeId } from '../../model/ids.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 
@@ -28,6 +29,24 @@ export function mayLoseDisk(world: World, node: WorldNode): boolean {
     });
   }
   return isWhole;
+}
+
+/**
+ * Whether the metadata takes the node's lost disk for the last complete copy of a partition. That happens if the other
+ * replicas leave the ISR before the node is fenced.
+ */
+export function hasLostLastCopy(world: World, node: WorldNode): boolean {
+  let isLast = false;
+  for (const { services } of world.nodes) {
+    const image = services?.metadata.image;
+    const registered = image?.cluster.brokers.get(asNodeId(node.id));
+    if (registered === undefined || registered.directories.some(id => id === node.directoryId)) continue;
+    image?.topics.forEachPartition(({ isr, elr }) => {
+      const complete = [...isr, ...elr];
+      if (complete.length === 1 && complete[0] === node.id) isLast = true;
+    });
+  }
+  return isLast;
 }
 
 function isAnyCutOff({ network, nodes }: World): boolean {
