@@ -2,7 +2,7 @@ import type { ApiHandler } from '../handlers/api_handler.ts';
 import type { BrokerServices } from '../handlers/broker_services.ts';
 import type { Failure } from '../model/failure.ts';
 import type { Loggers } from '../model/loggers.ts';
-import type { Clock, Cpu, Disk, Logger, Network, Random, Web } from '../model/ports.ts';
+import type { Clock, Disk, Logger, Network, Random, Web } from '../model/ports.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { TokenProvider } from '../security/login/token_provider.ts';
 import type { Configuration } from '../settings/configuration.ts';
@@ -13,8 +13,6 @@ export interface BrokerPorts {
   readonly random: Random;
   readonly network: Network;
   readonly disk: Disk;
-  /** Without it, CPUs are never scarce. */
-  readonly cpu?: Cpu;
   readonly logger: Logger;
   readonly batchThread: BatchThread;
   /** For logins to other nodes with OAUTHBEARER. */

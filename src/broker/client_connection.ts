@@ -1,5 +1,4 @@
 import type { ClientInfo } from '../handlers/request_context.ts';
-import type { Gathering } from '../log/gathering.ts';
 import { failed } from '../model/failure.ts';
 import { MAX_CONNECTION_REQUEST_BYTES, MAX_CONNECTION_UNSENT_BYTES } from '../model/limits.ts';
 import {
@@ -52,7 +51,6 @@ export interface ClientConnectionOptions {
   readonly logger: Logger;
   readonly memory: RequestMemory;
   readonly loop: Pick<LoopWatch, 'begun' | 'ended'>;
-  readonly gathering?: Pick<Gathering, 'bytes' | 'forget' | 'received'> | undefined;
   readonly traffic: ListenerTraffic;
   /** `connections.max.idle.ms`; a negative value is no limit. */
   readonly maxIdleMs: number;
@@ -152,23 +150,10 @@ export class ClientConnection implements ConnectionHandler {
   data(chunk: Buffer): void {
     if (this.#opening !== undefined) this.#readOpening(this.#opening, chunk);
     if (this.#isClosed) return;
-    const { gathering } = this.#options;
-    const gatheredBytes = gathering?.bytes ?? 0;
     this.#assembler.add(chunk);
     this.#pump();
     this.#assembler.keep();
     this.#options.held?.(this.#assembler.heldBytes);
-    const addedBytes = (gathering?.bytes ?? 0) - gatheredBytes;
-    if (addedBytes > 0 && !this.#isClosed) this.#gathered(addedBytes);
-  }
-
-  /** Lets the leaders hold back the next requests, if these have to wait for earlier responses anyway. */
-  #gathered(addedBytes: number): void {
-    const { inflow } = this.#connection;
-    const requestBytes = this.#inFlight.at(-1)?.frameBytes;
-    if (inflow === undefined || requestBytes === undefined) return;
-    const begunBytes = this.#assembler.heldBytes;
-    this.#options.gathering?.received(inflow, { addedBytes, begunBytes, requestBytes });
   }
 
   /** Reads the client id before the node answers requests: the limits of connections depend on it. */
@@ -363,8 +348,6 @@ export class ClientConnection implements ConnectionHandler {
       closeReason = due.closeReason;
     }
     if (answered.length === 0) return;
-    // A hold must not delay a request that could be answered at once.
-    if (this.#inFlight.length === 0) this.#connection.inflow?.release();
     if (chunks.length > 0) this.#connection.write(chunks);
     if (this.#connection.unsentBytes === 0) this.#tellUnsent(true);
     this.#report(answered, nowMs);
@@ -439,8 +422,6 @@ export class ClientConnection implements ConnectionHandler {
     this.#muteTimer?.cancel();
     this.#options.memory.forget(this);
     this.#options.memory.remove(this.#requestBytes);
-    const { inflow } = this.#connection;
-    if (inflow !== undefined) this.#options.gathering?.forget(inflow);
     this.#requestBytes = 0;
     this.#next = undefined;
     this.#tellUnsent(false);

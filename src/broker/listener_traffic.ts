@@ -1,5 +1,3 @@
-import { LARGE_COUNT_START } from '../model/large_count.ts';
-
 interface LoginCounts {
   successful: number;
   failed: number;
@@ -20,8 +18,8 @@ export class ListenerTraffic {
   /** Connections that were closed because their clients did not log in again in time. */
   expired = 0;
   /** Bytes of answered requests, and of their responses. */
-  incomingBytes = LARGE_COUNT_START;
-  outgoingBytes = LARGE_COUNT_START;
+  incomingBytes = 0;
+  outgoingBytes = 0;
 
   constructor(listenerName: string) {
     this.listenerName = listenerName;

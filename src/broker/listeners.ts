@@ -1,5 +1,4 @@
 import type { ClientInfo } from '../handlers/request_context.ts';
-import type { Gathering } from '../log/gathering.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { MAX_REQUEST_BYTES } from '../model/limits.ts';
@@ -37,7 +36,6 @@ export interface ListenersOptions {
   readonly logger: Logger;
   readonly settings: () => BrokerSettings;
   readonly loop: LoopWatch;
-  readonly gathering?: Gathering | undefined;
   readonly logins: Logins;
   /** Counts a connection for the quota of an address. @returns a throttle time above 0 if the quota is exceeded */
   readonly connected: (host: string) => number;
@@ -205,7 +203,6 @@ export class Listeners {
       logger: logger.with({ connection: client.connectionId, remote }),
       memory: this.#memory,
       loop: this.#options.loop,
-      gathering: this.#options.gathering,
       traffic,
       maxIdleMs: connectionsMaxIdleMs,
       isHeld: true,

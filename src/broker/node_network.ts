@@ -55,7 +55,6 @@ export function makeNetwork(context: StartContext): NodeNetwork {
     logger,
     settings,
     loop,
-    gathering: context.gathering,
     logins: new Logins({
       clock,
       random,

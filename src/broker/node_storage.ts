@@ -13,7 +13,7 @@ export interface NodeStorage {
 }
 
 export async function openStorage(context: StartContext): Promise<NodeStorage | Failure> {
-  const { fatal, gathering, loggers, node, ports, started } = context;
+  const { fatal, loggers, node, ports, started } = context;
   const { clock, disk, random } = ports;
   const logServices: LogServices = {
     disk,
@@ -23,7 +23,6 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
     files: new OpenFiles(disk),
     indexCache: new IndexCache(),
     tailCache: new TailCache(),
-    gathering,
   };
   const directories = await LogDirectories.open(logServices, {
     settings: node,

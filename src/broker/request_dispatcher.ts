@@ -4,7 +4,6 @@ import type { ClientInfo, RequestContext } from '../handlers/request_context.ts'
 import { ApiVersions } from '../messages/18_api_versions.ts';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
-import { keepShape } from '../model/kept_shapes.ts';
 import type { LogFields, Logger } from '../model/ports.ts';
 import {
   decodeRequestBody,
@@ -137,10 +136,6 @@ class DispatchedRequest implements PendingRequest {
     this.#counter?.done(times, sizes, nowMs);
   }
 }
-
-keepShape(
-  new DispatchedRequest({ handler: { isPipelined: false } } as Dispatched, {} as RequestDispatcherOptions),
-);
 
 type Answer = Awaited<ReturnType<ApiHandler['handle']>>;
 

@@ -1,7 +1,6 @@
 import type { ApiHandler } from '../handlers/api_handler.ts';
 import { API_TABLE } from '../handlers/api_table.ts';
 import type { BrokerServices } from '../handlers/broker_services.ts';
-import { Gathering } from '../log/gathering.ts';
 import type { Uuid } from '../model/ids.ts';
 import { Loggers } from '../model/loggers.ts';
 import { randomUuid } from '../model/uuid.ts';
@@ -28,8 +27,6 @@ export interface StartContext extends Pick<BrokerOptions, 'ports' | 'fatal' | 'm
   readonly loggers: Loggers;
   readonly audit: AuditLog;
   readonly loop: LoopWatch;
-  /** Undefined if nothing tells whether CPUs are scarce. */
-  readonly gathering: Gathering | undefined;
   /** New with each start of the process. */
   readonly incarnationId: Uuid;
   /**
@@ -56,7 +53,6 @@ export function startContext(options: BrokerOptions): StartContext {
       isVerbose: () => loggers.shows('audit', 'DEBUG'),
     }),
     loop: ports.loop ?? new LoopWatch({ clock, logger: loggers.of('broker'), busyMs: () => 0 }),
-    gathering: ports.cpu && new Gathering(clock, ports.cpu),
     incarnationId: randomUuid(random),
     started: {},
   };

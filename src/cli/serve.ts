@@ -14,7 +14,6 @@ import { prepareHost } from '../io/listen.ts';
 import { NodeAlertTransport } from '../io/node_alert_transport.ts';
 import { NodeBatchThread } from '../io/node_batch_thread.ts';
 import { NodeClock } from '../io/node_clock.ts';
-import { NodeCpu } from '../io/node_cpu.ts';
 import { NodeDisk } from '../io/node_disk.ts';
 import { createNodeLogger, LOG_LEVELS, type LogLevel } from '../io/node_logger.ts';
 import { NodeNetwork } from '../io/node_network.ts';
@@ -208,7 +207,6 @@ export async function serve(options: ServeOptions): Promise<number> {
       random,
       network,
       disk,
-      cpu: new NodeCpu(clock),
       web,
       tokens,
       batchThread: new NodeBatchThread(),

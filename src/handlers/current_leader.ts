@@ -1,6 +1,5 @@
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import { asNodeId, type PartitionIndex } from '../model/ids.ts';
-import { keepShape } from '../model/kept_shapes.ts';
 import type { BrokerServices } from './broker_services.ts';
 import { type BrokerNode, brokerNode } from './cluster_view.ts';
 
@@ -60,5 +59,3 @@ export class CurrentLeaders {
     return Array.from(this.#nodes.values(), ({ id, ...node }) => ({ nodeId: id, ...node }));
   }
 }
-
-keepShape(new CurrentLeaders({} as BrokerServices, '', { canNameLeaders: false }));

@@ -1,5 +1,4 @@
 import v8 from 'node:v8';
-import { keepShape } from '../model/kept_shapes.ts';
 
 /*
  * The growth of the heap between two full collections, in percent of the live objects. The memory of record batches
@@ -35,8 +34,6 @@ export function tuneHeap(): void {
   adaptHeap();
   v8.setFlagsFromString(FREES_AT_ONCE);
   v8.setFlagsFromString(MAKES_YOUNG);
-  // Each deferred sync starts with such an object of Node.
-  keepShape(setImmediate(() => {}));
 }
 
 /** To be called several times a second. V8 reads the growth at the end of each full collection. */

@@ -1,11 +1,9 @@
-import fs from 'node:fs';
 import type net from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Connection, ConnectionHandler, FileRange } from '../model/ports.ts';
 import { NetworkError } from '../model/ports.ts';
-import { after, mergeSmallChunks } from './chunks.ts';
+import { mergeSmallChunks } from './chunks.ts';
 import { descriptorOf, FileSender } from './file_sender.ts';
-import { NodeInflow } from './node_inflow.ts';
 import { realTimers } from './real_timers.ts';
 import { SocketReader } from './socket_reader.ts';
 import { explainHandshake, isTlsCode } from './tls/handshake_problems.ts';
@@ -22,11 +20,9 @@ const HALF_OPEN_MS = 2_000;
 export class NodeConnection implements Connection {
   readonly remoteHost: string;
   readonly remotePort: number;
-  readonly inflow: NodeInflow | undefined;
+  readonly sendsFiles: boolean;
   readonly #socket: net.Socket;
   readonly #reader: SocketReader;
-  /** The system's descriptor, until the socket is destroyed; -1 with TLS, and where Node tells none. */
-  readonly #descriptor: number;
   /** Set when the first part of a file is sent. */
   #files: FileSender | undefined;
   #handler: ConnectionHandler | undefined;
@@ -42,8 +38,7 @@ export class NodeConnection implements Connection {
   constructor(socket: net.Socket, reader: SocketReader) {
     this.#socket = socket;
     this.#reader = reader;
-    this.#descriptor = 'encrypted' in socket ? -1 : descriptorOf(socket);
-    this.inflow = this.#descriptor < 0 ? undefined : new NodeInflow(socket, this.#descriptor);
+    this.sendsFiles = process.platform === 'linux' && !('encrypted' in socket) && descriptorOf(socket) >= 0;
     // Undefined if the peer has closed the connection already.
     this.remoteHost = plainAddress(socket.remoteAddress ?? '');
     this.remotePort = socket.remotePort ?? 0;
@@ -79,7 +74,6 @@ export class NodeConnection implements Connection {
     const socket = this.#socket;
     this.#reader.start(socket, {
       data: chunk => {
-        this.inflow?.release();
         if (this.#state === 'open') handler.data(chunk);
       },
       room: () => handler.room?.(),
@@ -103,10 +97,6 @@ export class NodeConnection implements Connection {
     return this.#state === 'closed' ? 0 : this.#socket.writableLength + (this.#files?.queuedBytes ?? 0);
   }
 
-  get sendsFiles(): boolean {
-    return process.platform === 'linux' && this.#descriptor >= 0;
-  }
-
   write(chunks: readonly (Uint8Array | FileRange)[]): void {
     // The owner of a broken connection is about to be told.
     if (this.#state !== 'open' || !this.#socket.writable) return;
@@ -120,31 +110,13 @@ export class NodeConnection implements Connection {
 
   #writeBytes(chunks: readonly Uint8Array[]): void {
     const merged = mergeSmallChunks(chunks);
-    const rest = after(merged, this.#writeAtOnce(merged));
     const socket = this.#socket;
-    if (rest.length === 1) socket.write(rest[0]!, this.#flushed);
-    else if (rest.length > 1) {
+    if (merged.length === 1) socket.write(merged[0]!, this.#flushed);
+    else if (merged.length > 1) {
       socket.cork();
-      for (const chunk of rest.slice(0, -1)) socket.write(chunk);
-      socket.write(rest.at(-1)!, this.#flushed);
+      for (const chunk of merged.slice(0, -1)) socket.write(chunk);
+      socket.write(merged.at(-1)!, this.#flushed);
       socket.uncork();
-    }
-  }
-
-  /**
-   * Gives the system as much as it takes without a wait, past Node's stream, whose work for a small response is more than
-   * the system's. @returns the number of bytes
-   */
-  #writeAtOnce(chunks: readonly Uint8Array[]): number {
-    const descriptor = this.#descriptor;
-    // The system may have given the number of a destroyed socket to another connection, or to a file.
-    if (descriptor < 0 || this.#socket.destroyed) return 0;
-    if (chunks.length === 0 || this.#socket.writableLength > 0) return 0;
-    try {
-      return chunks.length === 1 ? fs.writeSync(descriptor, chunks[0]!) : fs.writevSync(descriptor, chunks);
-    } catch {
-      // The stream waits for room in the socket, or reports why it is broken.
-      return 0;
     }
   }
 
@@ -184,7 +156,6 @@ export class NodeConnection implements Connection {
     const socket = this.#socket;
     // Incoming bytes are read and dropped. Unread ones would turn the close into a reset, which can overtake sent
     // bytes.
-    this.inflow?.release();
     socket.resume();
     // The timeout starts again with each byte in either direction.
     socket.setTimeout(FLUSH_STALL_MS, () => socket.destroy());

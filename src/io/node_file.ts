@@ -9,7 +9,6 @@ import { Descriptor } from './descriptor.ts';
 import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
 import { NodeFileRange } from './node_file_range.ts';
 import { realTimers } from './real_timers.ts';
-import { ReservedSpace } from './reserved_space.ts';
 import { canSendFiles, dropCached, MAX_CACHED_READ_BYTES, readCached } from './system_calls.ts';
 
 /** The most chunks that a system call takes (IOV_MAX of Linux and macOS). */
@@ -42,7 +41,6 @@ export class NodeFile implements DiskFile {
   readonly #descriptor: Descriptor;
   readonly #syncTimes: RecentHistogram;
   readonly #buffers: BufferPool;
-  readonly #reserved: ReservedSpace;
   #sizeBytes: number;
 
   constructor(path: string, { descriptor, sizeBytes, syncTimes, buffers }: OpenFile) {
@@ -51,7 +49,6 @@ export class NodeFile implements DiskFile {
     this.#sizeBytes = sizeBytes;
     this.#syncTimes = syncTimes;
     this.#buffers = buffers;
-    this.#reserved = new ReservedSpace(descriptor, path);
   }
 
   get sizeBytes(): number {
@@ -60,8 +57,6 @@ export class NodeFile implements DiskFile {
 
   write(position: number, chunks: readonly Uint8Array[]): void {
     this.#assertOpen();
-    if (chunks.length === 1 && position === this.#sizeBytes)
-      this.#reserved.grows(position, chunks[0]!.length);
     let at = position;
     for (let rest = after(chunks, 0); rest.length > 0; ) {
       const written = this.#writeSome(
@@ -145,7 +140,6 @@ export class NodeFile implements DiskFile {
     this.#assertOpen();
     withDiskErrors('truncate', this.path, () => fs.ftruncateSync(this.#descriptor.number, sizeBytes));
     this.#sizeBytes = sizeBytes;
-    this.#reserved.truncated();
   }
 
   sync(isDeferred = false): Promise<void> {

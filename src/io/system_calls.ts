@@ -1,4 +1,3 @@
-import os from 'node:os';
 import process from 'node:process';
 import { loadKoffi, type NativeFunction } from '../records/load_native.ts';
 
@@ -10,12 +9,9 @@ import { loadKoffi, type NativeFunction } from '../records/load_native.ts';
 interface SystemCalls {
   readonly dup: NativeFunction;
   readonly fadvise: NativeFunction;
-  readonly fallocate: NativeFunction;
-  readonly getsockopt: NativeFunction;
   readonly preadv2: NativeFunction;
   readonly send: NativeFunction;
   readonly sendfile: NativeFunction;
-  readonly setsockopt: NativeFunction;
   /** The address and the length of {@link CACHED}, into which preadv2 reads. */
   readonly target: BigUint64Array;
 }
@@ -29,16 +25,6 @@ const RWF_NOWAIT = 0x8;
 const POSIX_FADV_SEQUENTIAL = 2;
 /** The system drops the pages from its cache. */
 const POSIX_FADV_DONTNEED = 4;
-/** The file gets blocks, but keeps its size. */
-const FALLOC_FL_KEEP_SIZE = 1;
-const SOL_SOCKET = 1;
-const SO_RCVLOWAT = 18;
-const SOL_TCP = 6;
-const TCP_INFO = 11;
-/** The place of `tcpi_last_data_recv` in `struct tcp_info`, in numbers of four bytes. */
-const LAST_DATA_INDEX = 13;
-/** Before 4.18, Linux does not report the bytes that wait when the low-water mark of a socket falls. */
-const LOW_WATER_MAJOR_VERSION = 5;
 
 /** The most bytes that {@link readCached} reads. More are better copied by another thread. */
 export const MAX_CACHED_READ_BYTES = 16 * 1024;
@@ -54,12 +40,9 @@ const HEADER_BYTES = 64;
 const CACHED = Buffer.allocUnsafeSlow(MAX_CACHED_READ_BYTES);
 /** Koffi passes this as it is, and would copy an array. */
 const POSITION = new BigInt64Array(new ArrayBuffer(8));
-const INTEGER = new Int32Array(new ArrayBuffer(4));
-const TCP_FACTS = new Uint32Array(new ArrayBuffer(4 * (LAST_DATA_INDEX + 1)));
 
 let calls: SystemCalls | undefined;
 let isLoaded = false;
-let isLowWaterSafe: boolean | undefined;
 
 function load(): SystemCalls | undefined {
   // The functions of other systems have other parameters.
@@ -74,18 +57,11 @@ function load(): SystemCalls | undefined {
       fadvise: library.func(
         'int posix_fadvise(int descriptor, int64_t position, int64_t length, int advice)',
       ),
-      fallocate: library.func('int fallocate(int descriptor, int mode, int64_t position, int64_t length)'),
-      getsockopt: library.func(
-        'int getsockopt(int socket, int level, int option, void *value, void *length)',
-      ),
       preadv2: library.func(
         'int64_t preadv2(int descriptor, const void *target, int count, int64_t position, int flags)',
       ),
       send: library.func('int64_t send(int socket, const void *bytes, size_t length, int flags)'),
       sendfile: library.func('int64_t sendfile64(int to, int from, int64_t *position, size_t length)'),
-      setsockopt: library.func(
-        'int setsockopt(int socket, int level, int option, const void *value, int length)',
-      ),
       target: new BigUint64Array([koffi.address(CACHED), 0n]),
     };
   } catch {}
@@ -160,32 +136,6 @@ export function dropCached(descriptor: number, position: number, length: number,
   const fadvise = load()?.fadvise;
   if (fadvise === undefined) done();
   else fadvise.async(descriptor, position, length, POSIX_FADV_DONTNEED, done);
-}
-
-/** Gives a file blocks on the disk, if that is possible. Its size stays. */
-export function reserveBlocks(descriptor: number, position: number, length: number): void {
-  load()?.fallocate(descriptor, FALLOC_FL_KEEP_SIZE, position, length);
-}
-
-/** Whether {@link setLowWater} works here. */
-export function hasLowWater(): boolean {
-  isLowWaterSafe ??= load() !== undefined && Number.parseInt(os.release(), 10) >= LOW_WATER_MAJOR_VERSION;
-  return isLowWaterSafe;
-}
-
-/** Lets the system report a socket as readable only when so many bytes wait, or at its end. @returns whether it does so */
-export function setLowWater(socket: number, bytes: number): boolean {
-  INTEGER[0] = bytes;
-  return (
-    hasLowWater() && calls!.setsockopt(socket, SOL_SOCKET, SO_RCVLOWAT, INTEGER, INTEGER.byteLength) === 0
-  );
-}
-
-/** The time since the system last received bytes for a TCP socket; 0 if it does not tell. */
-export function silentMs(socket: number): number {
-  INTEGER[0] = TCP_FACTS.byteLength;
-  const result = load()?.getsockopt(socket, SOL_TCP, TCP_INFO, TCP_FACTS, INTEGER);
-  return result === 0 ? TCP_FACTS[LAST_DATA_INDEX]! : 0;
 }
 
 /** A second descriptor for the same socket; -1 after an error. */

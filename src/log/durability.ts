@@ -57,8 +57,6 @@ export class Durability {
   #failure: Failure | undefined;
   /** While set, no sync starts: the log is being truncated. */
   #isPaused = false;
-  /** Set if the next sync should wait for more records. */
-  #gathered: Promise<void> | undefined;
 
   /** @param offset everything below it is on the disk */
   constructor(owner: DurabilityOwner, clock: Clock, offset: Offset) {
@@ -86,12 +84,8 @@ export class Durability {
     return this.#syncing !== undefined;
   }
 
-  /**
-   * To be called after an append.
-   * @param gathered resolves when the sync of these records should start; at once without it
-   */
-  appended(gathered?: Promise<void>): void {
-    this.#gathered ??= gathered;
+  /** To be called after an append. */
+  appended(): void {
     const { config, endOffset } = this.#owner;
     if (!config.writeCaching) {
       this.request();
@@ -151,9 +145,7 @@ export class Durability {
     if (this.#owner.endOffset <= this.#syncedOffset) return;
     this.#flushTimer?.cancel();
     this.#flushTimer = undefined;
-    const { syncSlots } = this.#owner;
-    const run = () => syncSlots.run(() => this.#sync());
-    const sync = this.#gathered?.then(run) ?? run();
+    const sync = this.#owner.syncSlots.run(() => this.#sync());
     this.#syncing = sync.then(
       offset => this.#synced(offset),
       error => {
@@ -165,7 +157,6 @@ export class Durability {
 
   /** Syncs everything appended so far. Returns the offset after it. */
   async #sync(): Promise<Offset> {
-    this.#gathered = undefined;
     // While the sync waited for its turn, the log may have failed, and its files may be closed.
     if (this.#failure !== undefined) return this.#syncedOffset;
     const { endOffset, persistence } = this.#owner;

@@ -55,7 +55,7 @@ export class LogAppender {
     if (checked.duplicate !== undefined) {
       const { lastOffset, offsetDelta, timestamp } = checked.duplicate;
       const firstOffset = offsetAfter(lastOffset, -offsetDelta);
-      return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: true, gathered: undefined };
+      return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: true };
     }
     const isAppendTime = config.messageTimestampType === 'LogAppendTime';
     let offset = core.endOffset;
@@ -69,9 +69,8 @@ export class LogAppender {
     const { chunk, batches } = checked;
     const appended = this.#append(chunk, batches, timestamp);
     if (failed(appended)) return appended;
-    if (origin === 'client') appended.gathered = core.services.gathering?.appended(batches[0]!);
-    if (chunk.length < FULL_BATCH_BYTES && appended.gathered === undefined) core.persistence.deferSync();
-    core.durability.appended(config.writeCaching ? undefined : appended.gathered);
+    if (chunk.length < FULL_BATCH_BYTES) core.persistence.deferSync();
+    core.durability.appended();
     return appended;
   }
 
@@ -121,7 +120,7 @@ export class LogAppender {
     if (isLent) core.tail.appendLent(chunk, firstOffset, core.endOffset);
     else core.tail.append(chunk, firstOffset, core.endOffset);
     const { logStartOffset } = core;
-    return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: false, gathered: undefined };
+    return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: false };
   }
 
   #write(segment: Segment, chunk: Buffer, batches: readonly RecordBatch[]): void {

@@ -1,7 +1,6 @@
 import type { LeaderEpoch, Offset, PartitionIndex, Uuid } from '../model/ids.ts';
 import type { Clock, Disk, DiskError, Logger, Random } from '../model/ports.ts';
 import type { ValidationBudget } from '../records/validate_records.ts';
-import type { Gathering } from './gathering.ts';
 import type { IndexCache } from './index_cache.ts';
 import type { LogConfig } from './log_config.ts';
 import type { OpenFiles } from './open_files.ts';
@@ -18,8 +17,6 @@ export interface LogServices {
   readonly files: OpenFiles;
   readonly indexCache: IndexCache;
   readonly tailCache: TailCache;
-  /** Without it, records never wait for more. */
-  readonly gathering?: Gathering | undefined;
 }
 
 /** The log directory that a log belongs to, as the log sees it. */
@@ -96,8 +93,6 @@ export interface Appended {
   readonly logStartOffset: Offset;
   /** Whether the producer sent the batch before. Nothing was appended, and the offsets are those of the first time. */
   readonly isDuplicate: boolean;
-  /** Set if the records wait for more. It resolves when they should be synced and go to the followers. */
-  gathered: Promise<void> | undefined;
 }
 
 export interface LogRead extends BatchChunks {

@@ -32,11 +32,6 @@ export interface Random {
   bytes(count: number): Uint8Array;
 }
 
-export interface Cpu {
-  /** Whether this process often waits for a CPU. Then it is better to do more at once, a little later. */
-  isScarce(): boolean;
-}
-
 /** Receives the events of a connection. `closed` is the last one. */
 export interface ConnectionHandler {
   /** Bytes arrived. The chunk is overwritten after the call, so copy what has to stay. */
@@ -62,19 +57,6 @@ export interface FileRange {
   release(): void;
 }
 
-/**
- * The bytes that arrive on a connection. The system can hold them back to wake the process less often. Unlike a pause, this
- * does not slow down the peer.
- */
-export interface Inflow {
-  /** Delays the next call of `data` until so many bytes wait. The call may come earlier, and ends the hold. */
-  hold(bytes: number): void;
-  /** Ends the hold. Bytes that wait are passed on in a later turn. @returns whether there was a hold */
-  release(): boolean;
-  /** The time since bytes last arrived at this machine, to within 10 ms; 0 if the system does not tell. */
-  silentMs(): number;
-}
-
 /** A stream of bytes in both directions between two nodes. */
 export interface Connection {
   readonly remoteHost: string;
@@ -88,8 +70,6 @@ export interface Connection {
    * bytes arrive, and if the peer presented none.
    */
   readonly peerCertificate?: Buffer | undefined;
-  /** Undefined with TLS, and on some systems. */
-  readonly inflow?: Inflow | undefined;
   /** Sends the chunks in order. They are not copied, so they must not change before they are sent. */
   write(chunks: readonly (Uint8Array | FileRange)[]): void;
   /**

@@ -1,5 +1,3 @@
-import { LARGE_COUNT_START } from './large_count.ts';
-
 /** Quantiles cover the last one to two windows. */
 const WINDOW_MS = 60_000;
 /** Each value below this has a bucket of its own. */
@@ -17,7 +15,7 @@ const BUCKETS = bucketOf(MAX_VALUE) + 1;
  */
 export class RecentHistogram {
   #count = 0;
-  #sum = LARGE_COUNT_START;
+  #sum = 0;
   /** The values since {@link #startMs}. Quantiles also use {@link #previous}, the window before. */
   #current = new Uint32Array(BUCKETS);
   #previous = new Uint32Array(BUCKETS);

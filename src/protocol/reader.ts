@@ -1,5 +1,4 @@
 import { int64Of } from '../model/int64.ts';
-import { keepShape } from '../model/kept_shapes.ts';
 import {
   MAX_ARRAY_ELEMENTS,
   MAX_DECODED_BYTES,
@@ -227,8 +226,6 @@ export class Reader {
     this.#take(length);
   }
 }
-
-keepShape(new Reader(Buffer.alloc(0)));
 
 /** The error for a null in a field that does not allow it. */
 export function nullError(field: string): Malformed {

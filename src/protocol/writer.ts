@@ -1,6 +1,5 @@
 import { assert } from '../model/assert.ts';
 import { highHalf, lowHalf } from '../model/int64.ts';
-import { keepShape } from '../model/kept_shapes.ts';
 import { MAX_STRING_BYTES } from '../model/limits.ts';
 import type { FileRange } from '../model/ports.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
@@ -250,5 +249,3 @@ export class Writer {
     }
   }
 }
-
-keepShape(new Writer(0, new Sizes()));

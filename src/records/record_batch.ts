@@ -8,7 +8,6 @@ import {
   type ProducerEpoch,
   type ProducerId,
 } from '../model/ids.ts';
-import { keepShape } from '../model/kept_shapes.ts';
 import { crc32c } from './crc32c.ts';
 import { int32At, int64At, setInt64At } from './header_fields.ts';
 
@@ -175,8 +174,6 @@ export class RecordBatch {
     this.buffer.writeUInt32BE(crc32c(this.buffer.subarray(CRC_START)), 17);
   }
 }
-
-keepShape(new RecordBatch(Buffer.alloc(0)));
 
 /** Adds to a sequence number. After 2147483647, sequence numbers start over with 0. */
 export function addSequence(sequence: number, increment: number): number {

@@ -1,6 +1,5 @@
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
-import { keepShape } from '../model/kept_shapes.ts';
 import { MAX_COMPRESSED_AT_ONCE_BYTES, MAX_RECORD_ERRORS } from '../model/limits.ts';
 import { buildBatch, type RecordInput, withRecords } from './build_batch.ts';
 import { ReusedMemory } from './compression/bounded_output.ts';
@@ -205,8 +204,6 @@ class Survey {
     return this.#smallest !== undefined && this.#smallest < smallest ? this.#smallest : smallest;
   }
 }
-
-keepShape(new Survey({ baseTimestamp: 0n }));
 
 /** Whether a record may break the rules. It may also be one without a timestamp, which is allowed. */
 function mayBreakRules(

@@ -3,7 +3,6 @@ import type { PartitionLog } from '../log/partition_log.ts';
 import { Errors } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { asOffset, type BrokerEpoch, type NodeId, type Offset } from '../model/ids.ts';
-import { keepShape } from '../model/kept_shapes.ts';
 import { Pacer } from '../model/pacer.ts';
 import type { Clock, Timer } from '../model/ports.ts';
 import type { FetchMemory } from './fetch_memory.ts';
@@ -350,7 +349,7 @@ export class FetchOperation implements AppendWatcher {
         want.logStartOffset < log.logStartOffset;
     }
     if (follower?.isThrottled(partition) === true) return fetched(want, log, nothingAt(want));
-    const read = this.#isFull ? nothingAt(want) : this.#readLog(want, partition, roomBytes);
+    const read = this.#isFull ? nothingAt(want) : this.#readLog(want, log, roomBytes);
     if (read instanceof Promise) return this.#readSlowly(want, log, read);
     if (failed(read) || !isReadCommitted) return fetched(want, log, read);
     // Most partitions have nothing new, and a wait for each would cost a turn.
@@ -360,12 +359,12 @@ export class FetchOperation implements AppendWatcher {
 
   #readLog(
     { fetchOffset, maxBytes }: FetchPartition,
-    partition: Partition,
+    log: PartitionLog,
     roomBytes: number,
   ): LogRead | Failure | Promise<LogRead | Failure> {
-    return partition.log!.read(asOffset(fetchOffset), {
+    return log.read(asOffset(fetchOffset), {
       maxBytes: Math.max(0, Math.min(maxBytes, roomBytes)),
-      upTo: this.#visibleEnd(partition),
+      upTo: this.#visibleEnd(log),
       minOneBatch: this.#sizeBytes === 0,
       maxRangeBytes: this.#mayHaveRange() ? Math.min(maxBytes, this.#bounds.maxBytes - this.#sizeBytes) : 0,
     });
@@ -375,9 +374,8 @@ export class FetchOperation implements AppendWatcher {
     return this.#bounds.sendsFiles && this.#memory.takesRanges;
   }
 
-  #visibleEnd(partition: Partition): Offset {
-    if (this.#bounds.follower !== undefined) return partition.offeredOffset;
-    const log = partition.log!;
+  #visibleEnd(log: PartitionLog): Offset {
+    if (this.#bounds.follower !== undefined) return log.endOffset;
     return this.#bounds.isReadCommitted ? log.lastStableOffset : log.highWatermark;
   }
 
@@ -394,8 +392,6 @@ export class FetchOperation implements AppendWatcher {
     return fetched(want, log, read, { abortedTransactions: aborted });
   }
 }
-
-keepShape(new FetchOperation([], {} as FetchBounds, {} as FetchPorts));
 
 /** Notes the progress that a follower reports, unless its offset is outside of this log. */
 function noteFollower(

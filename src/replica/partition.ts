@@ -425,13 +425,8 @@ export class Partition {
     // With write.caching and without followers, the append already commits the batch.
     if (log.durableOffset === log.endOffset) this.#advanceHighWatermark();
     this.#leadership!.reviewIdle(log);
-    this.#leadership!.offer(appended, () => this.#notify('appended'));
+    this.#notify('appended');
     return appended;
-  }
-
-  /** The end of the records that followers get from this leader. */
-  get offeredOffset(): Offset {
-    return this.#leadership!.offeredOffset(this.#log!);
   }
 
   /** Says why acks=all is not possible now; undefined when it is. */

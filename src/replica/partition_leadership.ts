@@ -1,4 +1,3 @@
-import type { Appended } from '../log/log_types.ts';
 import {
   asBrokerEpoch,
   type BrokerEpoch,
@@ -51,8 +50,6 @@ export class PartitionLeadership {
   readonly #options: LeadershipOptions;
   /** The end of the log when the leadership began. */
   readonly epochStartOffset: Offset;
-  /** Set while the records from this offset on wait for more before they go to the followers. */
-  #gatheredFrom: Offset | undefined;
   #state: PartitionState;
   #pending: IsrChange | undefined;
   /** When the leader last proposed to remove followers, or the controller removed some. */
@@ -165,35 +162,9 @@ export class PartitionLeadership {
     )?.id;
   }
 
-  /**
-   * Offers appended records to the followers: now, or together with others that are being gathered.
-   * @param offered called when followers can get more records, at most once for a wait
-   */
-  offer({ firstOffset, gathered }: Appended, offered: () => void): void {
-    if (this.#gatheredFrom !== undefined) return;
-    if (gathered === undefined) {
-      offered();
-      return;
-    }
-    this.#gatheredFrom = firstOffset;
-    void gathered.then(() => {
-      this.#gatheredFrom = undefined;
-      offered();
-    });
-  }
-
-  /** The end of the records that followers get. */
-  offeredOffset({ endOffset }: LeaderLog): Offset {
-    return this.#gatheredFrom ?? endOffset;
-  }
-
-  /** Notes a follower's fetch. The follower has caught up if it has all that it can get. */
+  /** Notes a follower's fetch. */
   fetched(follower: FollowerProgress, report: FollowerFetch, { log, nowMs }: LeaderMoment): void {
-    follower.fetched(
-      report,
-      { endOffset: this.offeredOffset(log), logStartOffset: log.logStartOffset },
-      nowMs,
-    );
+    follower.fetched(report, log, nowMs);
   }
 
   /** Whether the follower has everything, so that its next fetches would neither return nor change anything. */

@@ -1,17 +1,15 @@
-import { LARGE_COUNT_START } from '../model/large_count.ts';
-
 /** The traffic of a topic, or of all topics, since the node started, under Kafka's names. */
 export class TopicCounters {
   /** Bytes from producers. */
-  bytesIn = LARGE_COUNT_START;
+  bytesIn = 0;
   messagesIn = 0;
   /** Bytes of refused batches. */
   bytesRejected = 0;
   /** Bytes to consumers. */
-  bytesOut = LARGE_COUNT_START;
+  bytesOut = 0;
   /** Bytes from the leaders that this node follows, and to the followers of partitions that it leads. */
-  replicationBytesIn = LARGE_COUNT_START;
-  replicationBytesOut = LARGE_COUNT_START;
+  replicationBytesIn = 0;
+  replicationBytesOut = 0;
   /** Counted once for each partition of a request. */
   totalProduceRequests = 0;
   totalFetchRequests = 0;

@@ -42,8 +42,6 @@ export class BrokerProcess extends SimulatedProcess {
         random,
         network: this.sockets,
         disk: this.mount,
-        // CPUs are scarce in every other second, so that clusters run both ways.
-        cpu: { isScarce: () => this.clock.monotonicMs() % 2_000 < 1_000 },
         logger: logger(this),
         batchThread: new SimulatedBatchThread(this.clock),
       },

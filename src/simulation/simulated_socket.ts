@@ -3,7 +3,6 @@ import {
   type Connection,
   type ConnectionHandler,
   type FileRange,
-  type Inflow,
   NetworkError,
   type Random,
   type Timer,
@@ -62,7 +61,7 @@ export interface SocketOptions {
  * States: open → closing (by {@link close}, or when the peer has closed its side: the rest is sent, and what still
  * arrives is dropped) → closed. In every state the system still sends what it has accepted.
  */
-export class SimulatedSocket implements Connection, Inflow {
+export class SimulatedSocket implements Connection {
   readonly remoteHost: string;
   readonly remotePort: number;
   readonly sendsFiles: boolean;
@@ -94,9 +93,6 @@ export class SimulatedSocket implements Connection, Inflow {
 
   /** Arrived, but not delivered yet. */
   readonly #arrived: Buffer[] = [];
-  #arrivedMs = 0;
-  /** Nothing is delivered until so many bytes have arrived; 0 without a hold. */
-  #lowWaterBytes = 0;
   #isEndReceived = false;
   /** Delivered, but the sender does not know it, because the way back was blocked. */
   #unacknowledgedBytes = 0;
@@ -153,25 +149,6 @@ export class SimulatedSocket implements Connection, Inflow {
     if (this.#state !== 'open' || !this.#isPaused) return;
     this.#isPaused = false;
     this.#deliverSoon();
-  }
-
-  get inflow(): Inflow {
-    return this;
-  }
-
-  hold(bytes: number): void {
-    this.#lowWaterBytes = Math.min(bytes, WINDOW_BYTES);
-  }
-
-  release(): boolean {
-    if (this.#lowWaterBytes === 0) return false;
-    this.#lowWaterBytes = 0;
-    this.#deliverSoon();
-    return true;
-  }
-
-  silentMs(): number {
-    return this.#clock.time.nowMs - this.#arrivedMs;
   }
 
   close(): void {
@@ -321,7 +298,6 @@ export class SimulatedSocket implements Connection, Inflow {
     else {
       if (segment === 'end') this.#isEndReceived = true;
       else this.#arrived.push(segment);
-      this.#arrivedMs = this.#clock.time.nowMs;
       this.#clock.deliver(() => this.#deliver());
     }
   }
@@ -335,16 +311,10 @@ export class SimulatedSocket implements Connection, Inflow {
     this.#clock.time.schedule(0, () => this.#clock.deliver(() => this.#deliver()));
   }
 
-  get #isHeld(): boolean {
-    if (this.#lowWaterBytes === 0 || this.#isEndReceived) return false;
-    return this.#arrived.reduce((bytes, chunk) => bytes + chunk.length, 0) < this.#lowWaterBytes;
-  }
-
   /** Delivers the next chunk, or the end after the last one. */
   #deliver(): void {
     if (this.#handler === undefined || this.#state === 'closed') return;
-    if ((this.#isPaused || this.#isHeld) && this.#state === 'open') return;
-    this.#lowWaterBytes = 0;
+    if (this.#isPaused && this.#state === 'open') return;
     const chunk = this.#arrived.shift();
     if (chunk === undefined) {
       if (this.#isEndReceived) this.#peerEnded();

@@ -17,7 +17,6 @@ import { encodeRequest } from '../../src/protocol/framing.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
 import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
-import { FakeInflow } from '../support/fake_inflow.ts';
 
 /** Records what is done to the connection. */
 class FakeConnection implements Connection {
@@ -28,7 +27,6 @@ class FakeConnection implements Connection {
   isPaused = false;
   end: 'open' | 'closed' | 'destroyed' = 'open';
   readonly sent: string[] = [];
-  readonly inflow = new FakeInflow();
 
   write(chunks: readonly Uint8Array[]): void {
     this.sent.push(Buffer.concat(chunks).toString());
@@ -107,13 +105,6 @@ function make(more: { isHeld?: boolean; maxRequestBytes?: number; maxIdleMs?: nu
     logger: new SimulatedLogger(clock),
     memory,
     loop: { begun() {}, ended() {} },
-    gathering: {
-      get bytes() {
-        return started.filter(name => name.includes('records')).length;
-      },
-      forget: inflow => inflow.release(),
-      received: (inflow, { requestBytes }) => inflow.hold(requestBytes),
-    },
     traffic,
     maxIdleMs: more.maxIdleMs ?? 1000,
     isHeld: more.isHeld ?? false,
@@ -424,22 +415,4 @@ test('a response is released once if the connection ends just before the shared 
   queueMicrotask(() => connection.closed());
   await time.advance(0);
   assert.deepEqual([network.sent, told], [[], [false]]);
-});
-
-test('a connection is held back only while its gathered records wait for their responses', async () => {
-  receive('now records');
-  receive('pipe');
-  assert.equal(network.inflow.heldBytes, 0);
-  receive('pipe records');
-  await complete('pipe');
-  assert.equal(network.inflow.heldBytes, 'pipe records'.length);
-  await complete('pipe records');
-  assert.equal(network.inflow.heldBytes, 0);
-});
-
-test('the leaders are told to forget a connection that closes', () => {
-  receive('pipe records');
-  assert.notEqual(network.inflow.heldBytes, 0);
-  connection.closed();
-  assert.equal(network.inflow.heldBytes, 0);
 });

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GATHER_MS } from '../../src/log/gathering.ts';
 import type { LogConfig } from '../../src/log/log_config.ts';
 import { ERROR_NAMES } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asOffset } from '../../src/model/ids.ts';
 import { CompressionType, RecordBatch } from '../../src/records/record_batch.ts';
-import { SeededRandom } from '../../src/simulation/seeded_random.ts';
 import { SimulatedHandle } from '../../src/simulation/simulated_handle.ts';
 import { append, batchOf, EPOCH, from, LogWorld, markerOf, NOW, ok, shown } from '../support/log_world.ts';
 
@@ -320,74 +318,14 @@ test('only a leader defers syncs, and only those of small appends', async contex
   );
 });
 
-/** A log whose syncs take 0.2 ms and are counted. */
-async function countingSyncs(isScarce: boolean) {
-  const world = new LogWorld({ syncMs: 0.2, cpu: { isScarce: () => isScarce } });
-  const counted = { world, log: await world.open(), syncs: 0 };
-  world.device.faults = ({ kind, path }) => {
-    if (kind === 'sync' && path.endsWith('.log')) counted.syncs++;
-    return undefined;
-  };
-  return counted;
-}
-
-test('while CPUs are scarce, one sync is for more of what producers send without a pause', async () => {
-  const syncsOf = async (valueBytes: number, isScarce: boolean): Promise<number> => {
-    const counted = await countingSyncs(isScarce);
-    const { world, log } = counted;
-    for (let round = 0; round < 1_000; round++) {
-      if (round === 800) counted.syncs = 0;
-      append(log, batchOf('a', { valueBytes }));
-      await world.time.advance(0.5);
-    }
-    await world.durable(log);
-    return counted.syncs;
-  };
-  assert.equal(await syncsOf(9_000, false), 200);
-  assert.ok((await syncsOf(9_000, true)) <= 15);
-  assert.equal(await syncsOf(100, true), 200, 'single records do not wait');
-});
-
-test('while CPUs are scarce, a producer that waits for each acknowledgement is seldom held up', async () => {
-  const { world, log } = await countingSyncs(true);
-  let heldUp = 0;
-  for (let round = 0; round < 400; round++) {
-    const startedMs = world.clock.monotonicMs();
-    // One request with two batches.
+test('a large batch waits for its own fsync only, also in a steady stream', async () => {
+  const world = new LogWorld({ syncMs: 0.2 });
+  const log = await world.open();
+  append(log, batchOf('first'));
+  await world.durable(log);
+  for (let round = 0; round < 200; round++) {
     append(log, batchOf('a', { valueBytes: 9_000 }));
-    append(log, batchOf('b', { valueBytes: 9_000 }));
-    await world.durable(log);
-    const tookMs = world.clock.monotonicMs() - startedMs;
-    assert.ok(tookMs < GATHER_MS + 1, `${tookMs} ms`);
-    if (tookMs > 5) heldUp++;
+    await world.time.advance(1);
+    assert.equal(log.durableOffset, log.endOffset);
   }
-  assert.ok(heldUp > 0 && heldUp <= 400 / 19, `${heldUp} times`);
-});
-
-test('while CPUs are scarce, short pauses of a slow producer do not shorten the waits', async () => {
-  const counted = await countingSyncs(true);
-  const { world, log } = counted;
-  const random = new SeededRandom(1);
-  let sinceMs = 0;
-  for (let round = 0; round < 3_000; round++) {
-    if (round === 2_000) [counted.syncs, sinceMs] = [0, world.clock.monotonicMs()];
-    append(log, batchOf('a', { valueBytes: 9_000 }));
-    await world.time.advance(16 * random.fraction());
-  }
-  const everyMs = (world.clock.monotonicMs() - sinceMs) / counted.syncs;
-  assert.ok(everyMs > GATHER_MS, `a sync every ${everyMs} ms`);
-});
-
-test('while CPUs are scarce, the waits for a steady producer are long again soon after each of its stalls', async () => {
-  const counted = await countingSyncs(true);
-  const { world, log } = counted;
-  const random = new SeededRandom(1);
-  for (let round = 0; round < 6_000; round++) {
-    if (round === 3_000) counted.syncs = 0;
-    append(log, batchOf('a', { valueBytes: 9_000 }));
-    // A batch every 2 ms, and a stall five times a second.
-    await world.time.advance(random.fraction() < 0.01 ? GATHER_MS : 2);
-  }
-  const batches = 3_000 / counted.syncs;
-  assert.ok(batches > 14, `${batches} batches for each sync`);
 });

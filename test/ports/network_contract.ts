@@ -5,7 +5,6 @@ import {
   type ConnectionHandler,
   type DiskFile,
   type FileRange,
-  type Inflow,
   type Listener,
   type Network,
   NetworkError,
@@ -81,13 +80,8 @@ interface Pair {
   readonly listener: Listener;
 }
 
-interface HeldPair extends Pair {
-  readonly inflow: Inflow;
-  send(text: string): void;
-}
-
-/** The behaviour of every Network, simulated or real. With `holdsBack`, also that of its {@link Inflow}. */
-export function testNetwork(name: string, create: () => NetworkUnderTest, { holdsBack = false } = {}): void {
+/** The behaviour of every Network, simulated or real. */
+export function testNetwork(name: string, create: () => NetworkUnderTest): void {
   const contract = (what: string, body: (under: NetworkUnderTest) => Promise<void>): void => {
     test(`${name}: ${what}`, async () => {
       const open: { destroy(): void }[] = [];
@@ -175,52 +169,6 @@ export function testNetwork(name: string, create: () => NetworkUnderTest, { hold
     await under.until(() => server.receivedBytes === 20_000_001);
     if (!under.hasTls) assert.equal(client.drainedCount, 1);
   });
-
-  /** A contract that starts with a server that waits for ten bytes and has got five. */
-  const holdContract = (
-    what: string,
-    body: (under: NetworkUnderTest, held: HeldPair) => Promise<void>,
-  ): void => {
-    if (!holdsBack) return;
-    contract(what, async under => {
-      const pair = await connect(under);
-      const inflow = pair.server.connection.inflow!;
-      const send = (text: string) => pair.client.connection.write([Buffer.from(text)]);
-      inflow.hold(10);
-      send('12345');
-      await under.settle();
-      assert.equal(pair.server.text, '');
-      await body(under, { ...pair, inflow, send });
-    });
-  };
-
-  holdContract('a hold ends when its bytes have arrived', async (under, { server, inflow, send }) => {
-    send('67890');
-    await under.until(() => server.text === '1234567890');
-    send('!');
-    await under.until(() => server.text === '1234567890!');
-    assert.equal(inflow.release(), false);
-  });
-
-  holdContract('a release passes on the bytes that wait', async (under, { server, inflow }) => {
-    assert.equal(inflow.release(), true);
-    await under.until(() => server.text === '12345');
-  });
-
-  holdContract('a hold ends when the peer closes', async (under, { server, client }) => {
-    client.connection.close();
-    await under.until(() => server.closedCount === 1);
-    assert.equal(server.text, '12345');
-  });
-
-  holdContract(
-    'a hold for more than the system can keep ends earlier',
-    async (under, { server, inflow, send }) => {
-      inflow.hold(2 ** 30);
-      send('x'.repeat(40_000_000));
-      await under.until(() => server.receivedBytes > 0);
-    },
-  );
 
   contract('pausing from within data', async under => {
     const { server, client } = await connect(under);

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { after } from 'node:test';
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import { NodeNetwork } from '../../src/io/node_network.ts';
-import { canSendFiles, hasLowWater } from '../../src/io/system_calls.ts';
+import { canSendFiles } from '../../src/io/system_calls.ts';
 import type { DiskFile } from '../../src/model/ports.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
@@ -21,11 +21,7 @@ function fileOf(content: Buffer): DiskFile {
   return file;
 }
 
-testNetwork(
-  'the real network',
-  () => {
-    const network = new NodeNetwork(new SimulatedLogger(new SimulatedClock(new SimulatedTime())));
-    return { ...overLoopback(network), fileOf: canSendFiles() ? fileOf : undefined };
-  },
-  { holdsBack: hasLowWater() },
-);
+testNetwork('the real network', () => {
+  const network = new NodeNetwork(new SimulatedLogger(new SimulatedClock(new SimulatedTime())));
+  return { ...overLoopback(network), fileOf: canSendFiles() ? fileOf : undefined };
+});

@@ -6,32 +6,28 @@ import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
 import { testNetwork } from './network_contract.ts';
 
 for (const loss of [0, 0.05]) {
-  testNetwork(
-    `the simulated network with ${loss * 100} % loss`,
-    () => {
-      const time = new SimulatedTime();
-      const network = new SimulatedNetwork({
-        time,
-        random: new SeededRandom(1),
-        quality: { loss },
-        sendsFiles: true,
-      });
-      const disk = new SimulatedDisk({ time, random: new SeededRandom(2) }).mount(new SimulatedClock(time));
-      return {
-        server: network.host('server').open(new SimulatedClock(time)),
-        client: network.host('client').open(new SimulatedClock(time)),
-        host: 'server',
-        foreignHost: 'elsewhere',
-        fileOf: content => {
-          const file = disk.open('/file', 'create');
-          file.write(0, [content]);
-          return file;
-        },
-        run: promise => time.run(promise),
-        until: condition => time.runUntil(condition),
-        settle: () => time.advance(100),
-      };
-    },
-    { holdsBack: true },
-  );
+  testNetwork(`the simulated network with ${loss * 100} % loss`, () => {
+    const time = new SimulatedTime();
+    const network = new SimulatedNetwork({
+      time,
+      random: new SeededRandom(1),
+      quality: { loss },
+      sendsFiles: true,
+    });
+    const disk = new SimulatedDisk({ time, random: new SeededRandom(2) }).mount(new SimulatedClock(time));
+    return {
+      server: network.host('server').open(new SimulatedClock(time)),
+      client: network.host('client').open(new SimulatedClock(time)),
+      host: 'server',
+      foreignHost: 'elsewhere',
+      fileOf: content => {
+        const file = disk.open('/file', 'create');
+        file.write(0, [content]);
+        return file;
+      },
+      run: promise => time.run(promise),
+      until: condition => time.runUntil(condition),
+      settle: () => time.advance(100),
+    };
+  });
 }

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GATHER_MS } from '../../src/log/gathering.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
-import type { ReplicaMachine } from '../support/replica_machine.ts';
 import { ReplicaWorld } from '../support/replica_world.ts';
 
 const acknowledged = (sent: { outcome: unknown }) => sent.outcome === 'acknowledged';
@@ -250,52 +248,6 @@ test('replicas in a failed log directory leave the in-sync replicas, and the lea
   assert.equal(broken.role.kind, 'none');
 });
 
-test('while CPUs are scarce, followers fetch more at once, and single records do not wait', async () => {
-  const syncsOf = async (isScarce: boolean): Promise<number> => {
-    const world = await new ReplicaWorld({
-      brokers: 2,
-      syncMs: 0.2,
-      cpu: { isScarce: () => isScarce },
-    }).start();
-    await world.time.advance(1_000);
-    let syncs = 0;
-    world.machine(2).disk.faults = ({ kind, path }) => {
-      if (kind === 'sync' && path.endsWith('.log')) syncs++;
-      return undefined;
-    };
-    const sent: ReturnType<ReplicaMachine['produce']>[] = [];
-    for (let round = 0; round < 500; round++) {
-      if (round === 400) syncs = 0;
-      sent.push(world.leader().produce('v', 0, { valueBytes: 70_000 }));
-      await world.time.advance(1);
-    }
-    await world.until(() => sent.every(acknowledged), 'all are acknowledged', GATHER_MS + 5);
-    const stream = syncs;
-    await world.time.advance(100);
-    const single = world.leader().produce('single');
-    await world.until(() => acknowledged(single), 'a single record is acknowledged at once', 3);
-    return stream;
-  };
-  const usual = await syncsOf(false);
-  const scarce = await syncsOf(true);
-  assert.ok(scarce < usual / 2, `${scarce} syncs instead of ${usual}`);
-});
-
-test('while CPUs are scarce, followers seldom hold up a producer that waits for each acknowledgement', async () => {
-  const world = await new ReplicaWorld({ brokers: 2, syncMs: 0.2, cpu: { isScarce: () => true } }).start();
-  await world.time.advance(1_000);
-  let heldUp = 0;
-  for (let round = 0; round < 400; round++) {
-    const sent = world.leader().produce('v', 0, { valueBytes: 70_000 });
-    await world.time.advance(5);
-    if (!acknowledged(sent)) heldUp++;
-    await world.until(() => acknowledged(sent), 'the records are acknowledged', GATHER_MS);
-  }
-  assert.ok(heldUp > 0 && heldUp <= 400 / 19, `${heldUp} times`);
-});
-
-const SCARCE = { isScarce: () => true };
-
 /** Produces a large batch every millisecond, without waiting for acknowledgements. */
 async function stream(world: ReplicaWorld, ms: number, afterEach = (): void => {}): Promise<void> {
   for (let round = 0; round < ms; round++) {
@@ -305,26 +257,10 @@ async function stream(world: ReplicaWorld, ms: number, afterEach = (): void => {
   }
 }
 
-for (const caching of ['false', 'true']) {
-  test(`while CPUs are scarce, all followers get the same records at once (write.caching=${caching})`, async () => {
-    const topic = { 'write.caching': caching };
-    const world = await new ReplicaWorld({ syncMs: 0.2, cpu: SCARCE, topic }).start();
-    await stream(world, 1_000);
-    const ends = [new Set<bigint>(), new Set<bigint>()];
-    await stream(world, 200, () => {
-      for (const [index, each] of ends.entries()) each.add(world.machine(index + 2).log().endOffset);
-    });
-    assert.deepEqual(ends[0], ends[1]);
-    assert.ok(ends[0]!.size <= 20, `${ends[0]!.size} fetches for 200 batches`);
-    const { highWatermark } = world.leader().log();
-    assert.ok(highWatermark >= 1_200 - GATHER_MS - 2, `committed up to ${highWatermark}`);
-  });
-}
-
-test('a follower with a slow disk stays in sync, although it never gets the records that are being gathered', async () => {
+test('a follower with a slow disk stays in sync, although it is never at the end of the log', async () => {
   const settings = ['replica.lag.time.max.ms=500'];
-  const world = await new ReplicaWorld({ syncMs: 0.2, cpu: SCARCE, settings }).start();
+  const world = await new ReplicaWorld({ syncMs: 0.2, settings }).start();
   await stream(world, 1_500);
-  world.machine(3).disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 1.5 * GATHER_MS } : undefined);
+  world.machine(3).disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 60 } : undefined);
   await stream(world, 2_000, () => assert.deepEqual(world.partition().isr, [1, 2, 3]));
 });

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimulatedSocket } from '../../src/simulation/simulated_socket.ts';
 import { runProfile, testProfile } from './run_profile.ts';
 
 /* Fixed seeds and short runs. `npm run sim` has the long ones. */
@@ -11,19 +10,12 @@ testProfile('mixed', [1, 4, 7], 40);
 testProfile('crashes', [1], 40);
 testProfile('network', [1], 40);
 testProfile('flips', [4], 30);
-testProfile('gathering', [1], 15);
+testProfile('large', [1], 15);
 testProfile('trims', [1], 20);
 // A follower is killed while it deletes all its records, to continue at the start of its leader's log.
 testProfile('trims', [14], 120);
 // The other replicas leave the ISR before a broker that has lost its disk is fenced.
 testProfile('trims', [4], 104);
-
-test('the invariants hold while leaders hold back requests', async context => {
-  const hold = context.mock.method(SimulatedSocket.prototype, 'hold');
-  const { acknowledged, read } = await runProfile('bulk', 1, 8);
-  assert.ok(acknowledged > 0 && read >= acknowledged);
-  assert.ok(hold.mock.callCount() > 50, `${hold.mock.callCount()} holds`);
-});
 
 test('a seed always gives the same run, and another seed another one', async () => {
   const [first, again, other] = [

@@ -1,4 +1,3 @@
-import { Gathering } from '../../src/log/gathering.ts';
 import { IndexCache } from '../../src/log/index_cache.ts';
 import type { LogConfig } from '../../src/log/log_config.ts';
 import type { LogServices, OpenLogOptions } from '../../src/log/log_types.ts';
@@ -14,7 +13,7 @@ import {
   asProducerId,
   type Offset,
 } from '../../src/model/ids.ts';
-import type { Cpu, DiskError } from '../../src/model/ports.ts';
+import type { DiskError } from '../../src/model/ports.ts';
 import { type BatchOptions, buildBatch } from '../../src/records/build_batch.ts';
 import { buildControlBatch } from '../../src/records/control_records.ts';
 import type { RecordBatch } from '../../src/records/record_batch.ts';
@@ -65,7 +64,6 @@ export interface WorldOptions {
   readonly readMs?: number;
   readonly tailCacheBytes?: number;
   readonly maxOpenFiles?: number;
-  readonly cpu?: Cpu;
 }
 
 /** The options with which a test opens a log. The others are those of a log without a stored state. */
@@ -100,7 +98,7 @@ export class LogWorld {
 
   /** Starts a new process, with nothing in memory. */
   restart(): void {
-    const { cpu, tailCacheBytes, maxOpenFiles } = this.#options;
+    const { tailCacheBytes, maxOpenFiles } = this.#options;
     this.clock = new SimulatedClock(this.time);
     this.disk = this.device.mount(this.clock);
     this.logger = new SimulatedLogger(this.clock);
@@ -113,7 +111,6 @@ export class LogWorld {
       files: new OpenFiles(this.disk, maxOpenFiles),
       indexCache: new IndexCache(),
       tailCache: new TailCache(tailCacheBytes),
-      gathering: cpu && new Gathering(this.clock, cpu),
     };
   }
 

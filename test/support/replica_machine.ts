@@ -15,7 +15,6 @@ import type { RequestContext } from '../../src/handlers/request_context.ts';
 import { LogDirectories } from '../../src/log/directories/log_directories.ts';
 import { formatMetaProperties, newMetaProperties } from '../../src/log/directories/meta_properties.ts';
 import { writeFileDurably } from '../../src/log/durable_file.ts';
-import { Gathering } from '../../src/log/gathering.ts';
 import { IndexCache } from '../../src/log/index_cache.ts';
 import { OpenFiles } from '../../src/log/open_files.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
@@ -133,7 +132,6 @@ export class ReplicaMachine {
       files: new OpenFiles(disk),
       indexCache: new IndexCache(),
       tailCache: new TailCache(),
-      gathering: world.options.cpu && new Gathering(clock, world.options.cpu),
     };
     if (!disk.exists('/data/meta.properties')) {
       disk.makeDirectory('/data');

@@ -34,7 +34,6 @@ import {
   type NodeId,
   type Uuid,
 } from '../../src/model/ids.ts';
-import type { Cpu } from '../../src/model/ports.ts';
 import { wait } from '../../src/model/wait.ts';
 import { decode, encodeToBuffer } from '../../src/protocol/codec.ts';
 import type { Message, MessageInput, MessageOf } from '../../src/protocol/schema.ts';
@@ -74,7 +73,6 @@ export interface ReplicaWorldOptions {
   readonly topic?: Readonly<Record<string, string>>;
   readonly racks?: Readonly<Record<number, string>>;
   readonly syncMs?: number;
-  readonly cpu?: Cpu;
 }
 
 /**

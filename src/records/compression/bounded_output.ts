@@ -1,4 +1,3 @@
-import { keepShape } from '../../model/kept_shapes.ts';
 import { Malformed } from '../../protocol/malformed.ts';
 import { copyBytes, LOOP_BYTES } from './copy_bytes.ts';
 
@@ -140,5 +139,3 @@ export class BoundedOutput {
     return this.#buffer.length - this.#length > MAX_SLACK_BYTES ? Buffer.from(written) : written;
   }
 }
-
-keepShape(new BoundedOutput(0, 0));

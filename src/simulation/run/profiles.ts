@@ -64,10 +64,8 @@ export interface Profile {
   readonly adminEveryMs: number;
   /** Whether there is a topic whose records are deleted, up to any offset, while producers write to it. */
   readonly deletesRecords?: boolean;
-  /** Whether records are so large that leaders gather them while CPUs are scarce. */
+  /** Whether records span several pages of the disk. */
   readonly hasLargeRecords?: boolean;
-  /** Whether one more producer sends many large records, so that leaders hold back its requests. */
-  readonly hasBulkWriter?: boolean;
   /** Whether a client asks leaders with other leader epochs than theirs. */
   readonly probesEpochs?: boolean;
   /** Whether there are producers with transactions. */
@@ -224,8 +222,8 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     weights: [{ 'slow disk': 5, 'power cut': 4 }],
     writeEveryMs: 150,
   },
-  /** Leaders that gather records when they fail or are replaced. */
-  gathering: {
+  /** Large records, which are under way when leaders fail or are replaced. */
+  large: {
     ...BASE,
     shapes: [[3, 0, 0]],
     chaosMs: 60_000,
@@ -234,17 +232,6 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     writeEveryMs: 150,
     adminEveryMs: 1_000,
     hasLargeRecords: true,
-  },
-  /** Leaders that hold back the requests of a producer when they fail or are replaced. */
-  bulk: {
-    ...BASE,
-    shapes: [[3, 0, 0]],
-    chaosMs: 30_000,
-    faultEveryMs: [1_500, 4_000],
-    weights: [ALL],
-    // The administrator makes segments small.
-    adminEveryMs: 20_000,
-    hasBulkWriter: true,
   },
   /** Brokers that lose contact with all controllers at once. */
   separate: {

@@ -18,7 +18,7 @@ import { HistoryRecorder } from './history_recorder.ts';
 import { Reader } from './reader.ts';
 import { TransactionalWorkload, transactionalTopics } from './transactions/transactional_workload.ts';
 import { trimmedTopic, type WorkloadTopic, withLargeSegments, workloadTopics } from './workload_topic.ts';
-import { Writer, type WriterLoad } from './writer.ts';
+import { Writer } from './writer.ts';
 
 export interface WorkloadOptions {
   readonly world: World;
@@ -39,14 +39,8 @@ export interface TopicHistory {
 const HOSTS = ['client-1', 'client-2'];
 /** For a topic that is read. Others have one writer. */
 const WRITERS_PER_TOPIC = 2;
-const LANES = 3;
 const PADDING_BYTES = 600;
-/** Leaders gather about half of such records. */
 const LARGE_PADDING_BYTES = 16_000;
-/** A leader gets several large requests during one wait. */
-const BULK: WriterLoad = { lanes: 24, pauseMs: 40, maxPaddingBytes: 24_000 };
-/** The invariants look at every segment after every event. */
-const BULK_SEGMENT_BYTES = 4 * 1024 * 1024;
 const GROUP = 'group';
 const GROUP_MEMBERS = 2;
 /** How often to check whether everything was read. */
@@ -82,7 +76,6 @@ export class Workload {
     const topics = workloadTopics(brokerCount, random).map(topic =>
       profile.hasLargeRecords === true ? withLargeSegments(topic) : topic,
     );
-    if (profile.hasBulkWriter === true) topics[0] = withLargeSegments(topics[0]!, BULK_SEGMENT_BYTES);
     const inTransactions = profile.hasTransactions === true ? transactionalTopics(brokerCount, random) : [];
     this.topics = [
       ...topics,
@@ -174,12 +167,10 @@ export class Workload {
     this.#streams?.start();
     const { profile, random, world } = this.#options;
     if (profile.probesEpochs === true) this.#prober = new EpochProber(world, this.#machine(1), random.fork());
-    if (profile.hasBulkWriter === true) this.#startWriter(this.topics[0]!, WRITERS_PER_TOPIC, BULK);
-    const maxPaddingBytes = profile.hasLargeRecords === true ? LARGE_PADDING_BYTES : PADDING_BYTES;
     for (const topic of this.topics) {
       if (topic.isInTransactions) continue;
       for (let index = 0; index < (topic.isRead ? WRITERS_PER_TOPIC : 1); index++) {
-        this.#startWriter(topic, index, { lanes: LANES, pauseMs: profile.writeEveryMs, maxPaddingBytes });
+        this.#startWriter(topic, index);
       }
       if (!topic.isRead) continue;
       // A topic without idempotent producers has one reader only.
@@ -245,8 +236,8 @@ export class Workload {
     return this.#machines[index % this.#machines.length]!;
   }
 
-  #startWriter(topic: WorkloadTopic, index: number, load: WriterLoad): void {
-    const { random } = this.#options;
+  #startWriter(topic: WorkloadTopic, index: number): void {
+    const { random, profile } = this.#options;
     this.#writers.push(
       new Writer({
         name: `${topic.name}-w${index}`,
@@ -254,7 +245,8 @@ export class Workload {
         random: random.fork(),
         topic,
         recorder: this.#recorders.get(topic)!,
-        ...load,
+        pauseMs: profile.writeEveryMs,
+        maxPaddingBytes: profile.hasLargeRecords === true ? LARGE_PADDING_BYTES : PADDING_BYTES,
         nextValue: () => ++this.#values,
         acknowledged: (written, partition, offset) => this.#acknowledged(written, partition, offset),
       }),

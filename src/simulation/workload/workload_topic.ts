@@ -93,6 +93,6 @@ export function trimmedTopic(brokerCount: number): WorkloadTopic {
 }
 
 /** The same topic for large records. */
-export function withLargeSegments(topic: WorkloadTopic, segmentBytes = 131_072): WorkloadTopic {
-  return { ...topic, configs: { ...topic.configs, 'internal.segment.bytes': String(segmentBytes) } };
+export function withLargeSegments(topic: WorkloadTopic): WorkloadTopic {
+  return { ...topic, configs: { ...topic.configs, 'internal.segment.bytes': '131072' } };
 }

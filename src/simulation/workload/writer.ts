@@ -8,28 +8,24 @@ import type { ClientMachine } from './client_machine.ts';
 import type { HistoryRecorder } from './history_recorder.ts';
 import type { WorkloadTopic } from './workload_topic.ts';
 
-/** How much a writer sends. */
-export interface WriterLoad {
-  /** Records that the writer sends at the same time. */
-  readonly lanes: number;
-  /** The average time between two records of a lane. */
-  readonly pauseMs: number;
-  /** The most padding that records have after their value. */
-  readonly maxPaddingBytes: number;
-}
-
-export interface WriterOptions extends WriterLoad {
+export interface WriterOptions {
   readonly name: string;
   readonly machine: ClientMachine;
   readonly random: SeededRandom;
   readonly topic: WorkloadTopic;
   readonly recorder: HistoryRecorder;
+  /** The average time between two records of a lane. */
+  readonly pauseMs: number;
+  /** The most padding that records have after their value. */
+  readonly maxPaddingBytes: number;
   /** Returns a value that was never sent before. */
   readonly nextValue: () => number;
   /** A producer was told that all in-sync replicas have the record. */
   readonly acknowledged: (topic: WorkloadTopic, partition: number, offset: bigint) => void;
 }
 
+/** Records that one writer sends at the same time. */
+const LANES = 3;
 const DELIVERY_TIMEOUT_MS = 12_000;
 
 /** A producer that writes records to random partitions of a topic, until {@link end} is called. */
@@ -42,7 +38,7 @@ export class Writer {
 
   constructor(options: WriterOptions) {
     this.#options = options;
-    const { lanes, machine, name, topic } = options;
+    const { machine, name, topic } = options;
     this.#client = machine.connect(name);
     this.#producer = new Producer(this.#client, {
       acks: topic.acks,
@@ -51,7 +47,7 @@ export class Writer {
       maxBlockMs: 5_000,
       deliveryTimeoutMs: DELIVERY_TIMEOUT_MS,
     });
-    this.#lanes = Array.from({ length: lanes }, (_, lane) => this.#write(`${name}.${lane}`));
+    this.#lanes = Array.from({ length: LANES }, (_, lane) => this.#write(`${name}.${lane}`));
   }
 
   /** Resolves when all sent records are settled. */
