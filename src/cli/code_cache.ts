@@ -2,12 +2,13 @@ import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
 import v8 from 'node:v8';
+import { crc32 } from 'node:zlib';
 import { makeFolder } from '../io/make_folder.ts';
 
 /** Compiled code is kept for so many combinations of a release, a version of Node and its flags. */
 const MAX_FILES = 8;
-/** A source ends with a comment that has its digest. The file of its code ends with the same bytes. */
-const STAMP_BYTES = 32;
+/** A file ends with the CRC-32 of its code. V8 does not check code, and crashes on damage. */
+const CHECKSUM_BYTES = 4;
 /** Nobody but the owner may write what will be executed. */
 const OTHERS_WRITE = 0o022;
 
@@ -26,41 +27,32 @@ export function codeFolder(environment: Environment): string | undefined {
 }
 
 /**
- * The code that V8 has compiled from one source. Versions of Node and flags of V8 have files of their own. A file counts
- * as missing if it is cut short, if it belongs to another source, or if another user could have written it. V8 finds
- * other damage by its own checksum.
+ * The code that V8 has compiled from one source. Each source, version of Node and set of V8 flags has its own file. A file
+ * counts as missing if it is damaged, or if another user could have written it.
  */
 export class CodeCache {
   readonly #folder: string;
   readonly #file: string;
-  #stamp = Buffer.alloc(0);
 
-  /** @param source its time tells of changes after the build, in whole seconds as in the layers of container images */
-  constructor(folder: string, { mtimeMs, size }: Pick<fs.Stats, 'mtimeMs' | 'size'>) {
+  constructor(folder: string, source: Buffer) {
     this.#folder = folder;
-    const parts = [size, Math.floor(mtimeMs / 1_000), v8.cachedDataVersionTag()].map(part =>
-      part.toString(16),
-    );
-    this.#file = path.join(folder, `${process.arch}-${parts.join('-')}.code`);
+    const key = [source.length, crc32(source), v8.cachedDataVersionTag()].map(part => part.toString(16));
+    this.#file = path.join(folder, `${process.arch}-${process.version}-${key.join('-')}.code`);
   }
 
-  /** Begins to read the code before the source is there. */
-  async read(source: Promise<Buffer>): Promise<Buffer | undefined> {
-    const reading = readInThread(this.#file, isOwn).catch(() => undefined);
-    this.#stamp = Buffer.from((await source).subarray(-STAMP_BYTES));
-    const bytes = await reading;
-    const end = (bytes?.length ?? 0) - this.#stamp.length;
-    if (bytes === undefined || end <= 0) return undefined;
-    // The stamp is at the end, because V8 copies code that does not begin at the begin of its memory.
-    return this.#stamp.equals(bytes.subarray(end)) ? bytes.subarray(0, end) : undefined;
+  read(): Buffer | undefined {
+    const bytes = readOwnFile(this.#file);
+    if (bytes === undefined || bytes.length <= CHECKSUM_BYTES) return undefined;
+    const code = bytes.subarray(0, -CHECKSUM_BYTES);
+    return checksumOf(code).equals(bytes.subarray(-CHECKSUM_BYTES)) ? code : undefined;
   }
 
-  /** Writes the code of the source that {@link read} has seen, unless the folder cannot be written. */
+  /** Writes the code, unless the folder cannot be written. */
   write(code: Buffer): void {
     const part = `${this.#file}.${process.pid}`;
     try {
       makeFolder(this.#folder, { mode: 0o700 });
-      fs.writeFileSync(part, Buffer.concat([code, this.#stamp]), { mode: 0o600 });
+      fs.writeFileSync(part, Buffer.concat([code, checksumOf(code)]), { mode: 0o600 });
       fs.renameSync(part, this.#file);
       this.#removeOldest();
     } catch {
@@ -79,20 +71,21 @@ export class CodeCache {
   }
 }
 
-/** Reads a file in one of Node's threads, while this thread does something else. @param isFit whether to read the file */
-export async function readInThread(file: string, isFit = (_: fs.Stats) => true): Promise<Buffer> {
-  const descriptor = fs.openSync(file, 'r');
+function checksumOf(code: Buffer): Buffer {
+  const checksum = Buffer.alloc(CHECKSUM_BYTES);
+  checksum.writeUInt32BE(crc32(code));
+  return checksum;
+}
+
+function readOwnFile(file: string): Buffer | undefined {
+  let descriptor: number | undefined;
   try {
-    const stats = fs.fstatSync(descriptor);
-    if (!isFit(stats)) throw new Error(`${file} is not to be read`);
-    const bytes = Buffer.allocUnsafeSlow(stats.size);
-    const count = await new Promise((resolve, reject) => {
-      fs.read(descriptor, bytes, 0, stats.size, 0, (error, read) => (error ? reject(error) : resolve(read)));
-    });
-    if (count !== stats.size) throw new Error(`${file} changes`);
-    return bytes;
+    descriptor = fs.openSync(file, 'r');
+    return isOwn(fs.fstatSync(descriptor)) ? fs.readFileSync(descriptor) : undefined;
+  } catch {
+    return undefined;
   } finally {
-    fs.closeSync(descriptor);
+    if (descriptor !== undefined) fs.closeSync(descriptor);
   }
 }
 

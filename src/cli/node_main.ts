@@ -1,6 +1,7 @@
 import { declareServe } from './commands/serve.ts';
 import { emptyProgram } from './empty_program.ts';
 import { type RunOptions, runProcess } from './run_process.ts';
+import { serve } from './serve.ts';
 
 /**
  * Runs `odradek serve` and ends the process. Nodes have a bundle of their own, in one file, because that starts faster.
@@ -9,7 +10,7 @@ import { type RunOptions, runProcess } from './run_process.ts';
 export async function main(argv: readonly string[], options: RunOptions): Promise<void> {
   const build = (session: Parameters<typeof declareServe>[1]) => {
     const program = emptyProgram(session);
-    declareServe(program, session);
+    declareServe(program, session, serve);
     return program;
   };
   await runProcess(argv, build, options);

@@ -27,7 +27,12 @@ import type { Session } from './run_action.ts';
 /** Declares all commands with their arguments and options. The code of a command is loaded when it runs. */
 export function buildProgram(session: Session): Command {
   const program = emptyProgram(session);
-  declareServe(program, session);
+  // Command lines that begin with `serve` take a shorter way, through start_node.ts.
+  declareServe(program, session, async options => {
+    const [{ tuneHeap }, { serve }] = await Promise.all([import('../io/heap.ts'), import('./serve.ts')]);
+    tuneHeap();
+    return await serve(options);
+  });
   declareDev(program, session);
   declareSecure(program, session);
   declareTopic(program, session);

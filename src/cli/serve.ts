@@ -8,9 +8,6 @@ import { isInUse } from '../cluster/running_cluster.ts';
 import type { HttpServer } from '../console/http_server.ts';
 import { blockedTimeMs } from '../io/blocked_time.ts';
 import { FileSink } from '../io/file_sink.ts';
-import { FreedMemory } from '../io/freed_memory.ts';
-import { adaptHeap, tuneHeap, withDefaultHeap } from '../io/heap.ts';
-import { prepareHost } from '../io/listen.ts';
 import { NodeAlertTransport } from '../io/node_alert_transport.ts';
 import { NodeBatchThread } from '../io/node_batch_thread.ts';
 import { NodeClock } from '../io/node_clock.ts';
@@ -20,8 +17,6 @@ import { NodeNetwork } from '../io/node_network.ts';
 import { NodeProcess } from '../io/node_process.ts';
 import { NodeRandom } from '../io/node_random.ts';
 import { NodeWeb } from '../io/node_web.ts';
-import { Optimizer } from '../io/optimizer.ts';
-import { beforeLargeReads, smallReadCount } from '../io/socket_reader.ts';
 import { sseCrc32c } from '../io/sse_crc32c.ts';
 import { failed } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
@@ -128,10 +123,8 @@ export async function serve(options: ServeOptions): Promise<number> {
   const ending = new Ending();
   if (options.untilStdinEnds === true) process.stdin.on('close', () => ending.end(OK)).resume();
   logger.info('Odradek starts', { version: VERSION, nodeId: settings.nodeId, logDirs: settings.logDirs });
-  for (const { host } of [...settings.listeners, ...settings.httpListeners]) prepareHost(host);
   const unwatched = new NodeClock();
   const facts = new NodeProcess();
-  let optimizer: Optimizer | undefined;
   const loop = new LoopWatch({
     clock: unwatched,
     logger,
@@ -140,11 +133,7 @@ export async function serve(options: ServeOptions): Promise<number> {
       return (user + system) / 1000 + blockedTimeMs();
     },
     idleMs: () => performance.nodeTiming.idleTime,
-    ticked: lateMs => {
-      facts.timerFired(lateMs);
-      adaptHeap();
-      optimizer?.adapt(unwatched.monotonicMs());
-    },
+    ticked: lateMs => facts.timerFired(lateMs),
   });
   loop.start();
   const clock = loop.watched(unwatched);
@@ -221,7 +210,6 @@ export async function serve(options: ServeOptions): Promise<number> {
     },
   });
   monitor.expect(() => broker.waitsFor);
-  tuneHeap();
   preferCrc32c(sseCrc32c);
   // A signal also ends a node that still waits for others to form a cluster.
   const started = await Promise.race([broker.start(), ending.code]);
@@ -249,17 +237,8 @@ export async function serve(options: ServeOptions): Promise<number> {
   }
   if (options.keepCode !== undefined) {
     await Promise.race([wait(clock, FIRST_CLIENTS_MS), ending.code]);
-    withDefaultHeap(options.keepCode);
+    options.keepCode();
   }
-  optimizer = new Optimizer(() => ({
-    partitionCount: broker.image.topics.partitionCount,
-    messageCount: smallReadCount(),
-  }));
-  const freedMemory = new FreedMemory();
-  beforeLargeReads(bytes => {
-    optimizer.largeRead(bytes);
-    freedMemory.largeRead(bytes);
-  });
   const code = await ending.code;
   logger.info('Odradek ends');
   await broker.stop();

@@ -3,40 +3,36 @@ import { createRequire, Module } from 'node:module';
 import path from 'node:path';
 import process from 'node:process';
 import vm from 'node:vm';
-import { CodeCache, codeFolder, readInThread } from './code_cache.ts';
-import { compileLater, hastenStart, withFlagsOfStart } from './hasten_start.ts';
-import type { main } from './node_main.ts';
+import { tuneHeap } from '../io/heap.ts';
+import { CodeCache, codeFolder } from './code_cache.ts';
+import type * as NodeMain from './node_main.ts';
 
 const BUNDLE = path.join(import.meta.dirname, 'chunks', 'node_main.cjs');
-
-type ModuleFunction = (
-  exports: object,
-  require: NodeJS.Require,
-  module: object,
-  file: string,
-  folder: string,
-  load: (file: string) => Promise<unknown>,
-) => void;
+/** Node's modules that every node needs. Once a flag has changed, V8 would compile them from their source. */
+const BUILT_INS = ['child_process', 'crypto', 'dns', 'fs/promises', 'net', 'os', 'perf_hooks'];
 
 /**
  * Runs `odradek serve` with the code that V8 compiled at an earlier start, if there is any: compiling takes half of a
  * start. @param argv in the form of `process.argv`
  */
 export async function startNode(argv: readonly string[]): Promise<void> {
-  const reading = readInThread(BUNDLE);
+  const load = createRequire(BUNDLE);
+  for (const name of BUILT_INS) load(`node:${name}`);
+  // Compiled code is valid only for the flags that it was compiled with.
+  tuneHeap();
   const folder = codeFolder(process.env);
-  const cache = folder === undefined ? undefined : new CodeCache(folder, fs.statSync(BUNDLE));
-  const readingCode = cache?.read(reading);
-  // Node's modules load while threads read.
-  hastenStart();
-  const source = await reading;
-  const cachedData = await readingCode;
-  const script = new vm.Script(source.toString('latin1'), { filename: BUNDLE, cachedData });
-  compileLater();
-  const isKept = cachedData !== undefined && script.cachedDataRejected !== true;
+  // Node reads the source map of a file only if it loads the file itself.
+  if (folder === undefined || process.sourceMapsEnabled) {
+    await (load(BUNDLE) as typeof NodeMain).main(argv, {});
+    return;
+  }
+  const source = fs.readFileSync(BUNDLE);
+  const cache = new CodeCache(folder, source);
+  const cachedData = cache.read();
+  const script = new vm.Script(Module.wrap(source.toString()), { filename: BUNDLE, cachedData });
   const module = new Module(BUNDLE);
-  const load = script.runInThisContext() as ModuleFunction;
-  load(module.exports, createRequire(BUNDLE), module, BUNDLE, path.dirname(BUNDLE), file => import(file));
-  const keepCode = cache && (() => withFlagsOfStart(() => cache.write(script.createCachedData())));
-  await (module.exports as { main: typeof main }).main(argv, { keepCode: isKept ? undefined : keepCode });
+  script.runInThisContext()(module.exports, load, module, BUNDLE, path.dirname(BUNDLE));
+  const isCached = cachedData !== undefined && script.cachedDataRejected !== true;
+  const keepCode = isCached ? undefined : () => cache.write(script.createCachedData());
+  await (module.exports as typeof NodeMain).main(argv, { keepCode });
 }

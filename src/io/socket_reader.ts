@@ -15,23 +15,12 @@ const READ_BUFFER = process.platform === 'win32' ? undefined : Buffer.allocUnsaf
 
 /** A read of fewer bytes than this has no full batch. */
 const SMALL_READ_BYTES = 16 * 1024;
-let smallReads = 0;
 
 /** For the read after a large frame: the next one is often large too, and only its start has to be copied. */
 const START_BUFFER = READ_BUFFER?.subarray(0, SMALL_READ_BYTES);
 
 type ReadOptions = Pick<net.TcpSocketConnectOpts, 'onread'>;
 type Receiver = Required<Pick<ConnectionHandler, 'data' | 'room'>>;
-
-/** How often the sockets of this process have delivered few bytes so far. */
-export const smallReadCount = (): number => smallReads;
-
-let largeRead = (_bytes: number): void => {};
-
-/** Sets the function that is called before the sockets of this process deliver many bytes. */
-export function beforeLargeReads(listener: (bytes: number) => void): void {
-  largeRead = listener;
-}
 
 /** The internals of Node's socket, with the system's handle, or that of OpenSSL. */
 interface SocketInside {
@@ -105,8 +94,6 @@ export class SocketReader {
 
   /** @returns whether to read on */
   #pass(chunk: Buffer): boolean {
-    if (chunk.length < SMALL_READ_BYTES) smallReads++;
-    else largeRead(chunk.length);
     const secured = this.#secured;
     // OpenSSL decrypts all that it has, even after a pause.
     const isLate = secured !== undefined && (secured.isPaused() || secured.readableLength > 0);

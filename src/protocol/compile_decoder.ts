@@ -8,7 +8,6 @@ import {
   structLayout,
 } from './field_layout.ts';
 import { Malformed } from './malformed.ts';
-import { type CodecKind, codecMaker } from './prepared_codecs.ts';
 import { nullError, type Reader } from './reader.ts';
 import type { Fields, Message } from './schema.ts';
 import { keepUnknownTags } from './unknown_tags.ts';
@@ -22,15 +21,10 @@ export type Decoder = (reader: Reader) => unknown;
  * version in use. The source contains only names and constants of the declarations.
  */
 export function compileDecoder(message: Message, version: number): Decoder {
-  const make = codecMaker(DECODER, message, version);
-  return make(Buffer.alloc(0), nullError, Malformed, keepUnknownTags) as Decoder;
+  const helpers = { EMPTY: Buffer.alloc(0), nullError, Malformed, keepUnknownTags };
+  const make = new Function(...Object.keys(helpers), decoderSource(message, version));
+  return make(...Object.values(helpers)) as Decoder;
 }
-
-export const DECODER: CodecKind = {
-  name: 'decode',
-  helpers: ['EMPTY', 'nullError', 'Malformed', 'keepUnknownTags'],
-  sourceOf: decoderSource,
-};
 
 function decoderSource(message: Message, version: number): string {
   const generator = new DecoderGenerator(version, includesVersion(message.flexible, version));

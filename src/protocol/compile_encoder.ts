@@ -1,5 +1,4 @@
 import { defaultSource, type FieldLayout, fixedSize, StructSources, structLayout } from './field_layout.ts';
-import { type CodecKind, codecMaker } from './prepared_codecs.ts';
 import type { Field, Fields, Message } from './schema.ts';
 import { sizeOfUnknownTags, unknownTagsOf, writeUnknownTags } from './unknown_tags.ts';
 import { includesVersion } from './versions.ts';
@@ -24,15 +23,10 @@ export class UnsupportedField extends Error {
  * writes them; both walk the message in the same order.
  */
 export function compileEncoder(message: Message, version: number): Encoder {
-  const make = codecMaker(ENCODER, message, version);
-  return make(Buffer.alloc(0), UnsupportedField, unsignedVarintSize, unknownTags) as Encoder;
+  const helpers = { EMPTY: Buffer.alloc(0), UnsupportedField, varintSize: unsignedVarintSize, unknownTags };
+  const make = new Function(...Object.keys(helpers), encoderSource(message, version));
+  return make(...Object.values(helpers)) as Encoder;
 }
-
-export const ENCODER: CodecKind = {
-  name: 'encode',
-  helpers: ['EMPTY', 'UnsupportedField', 'varintSize', 'unknownTags'],
-  sourceOf: encoderSource,
-};
 
 function encoderSource(message: Message, version: number): string {
   const generator = new EncoderGenerator(message.name, version, includesVersion(message.flexible, version));

@@ -2,7 +2,11 @@ import { type Command, Option } from 'commander';
 import { collect, type Session } from '../run_action.ts';
 import type { ServeOptions } from '../serve.ts';
 
-export function declareServe(program: Command, session: Session): void {
+export function declareServe(
+  program: Command,
+  session: Session,
+  serve: (options: ServeOptions) => Promise<number>,
+): void {
   const command = program
     .command('serve')
     .description('run a node, or the brokers of num.brokers, in the foreground')
@@ -25,7 +29,6 @@ export function declareServe(program: Command, session: Session): void {
   command.action(async (file: string | undefined, { config = file, ...options }: ServeOptions) => {
     if (file !== undefined && config !== file)
       command.error(`odradek: choose one file: ${file} or ${config}`);
-    const { serve } = await import('../serve.ts');
     const chosen = config === undefined ? {} : { config };
     session.exitCode = await serve({ ...options, ...chosen, keepCode: session.keepCode });
   });
