@@ -39,7 +39,10 @@ export class LogAppender {
     const core = this.#core;
     this.#assertNotTruncating();
     if (core.failure !== undefined) return core.failure;
-    const { config, producers, logStartOffset } = core;
+    const { config, epochs, producers, logStartOffset } = core;
+    const latestEpoch = epochs.latest?.leaderEpoch ?? leaderEpoch;
+    if (leaderEpoch < latestEpoch)
+      assert(false, `${core.name} is appended to in leader epoch ${leaderEpoch}, after ${latestEpoch}`);
     const nowMs = core.services.clock.nowMs();
     const checked = checkLeaderBatches(records, {
       budget,
@@ -111,6 +114,8 @@ export class LogAppender {
     const core = this.#core;
     const firstOffset = batches[0]!.baseOffset;
     const { lastOffset } = batches.at(-1)!;
+    if (firstOffset < core.endOffset)
+      assert(false, `${core.name} is appended to at offset ${firstOffset}, before its end ${core.endOffset}`);
     try {
       this.#write(this.#segmentFor(chunk.length, batches), chunk, batches);
     } catch (error) {

@@ -10,6 +10,7 @@ import type { LogConfig } from './log_config.ts';
 import type { LoadedLog } from './log_loader.ts';
 import { LogPersistence } from './log_persistence.ts';
 import type { LogServices, OpenLogOptions } from './log_types.ts';
+import { assertOffsetOrder } from './offset_order.ts';
 import type { ProducerState } from './producer_state.ts';
 import { Segment, type SegmentEnvironment } from './segment.ts';
 import { SegmentDeletion } from './segment_deletion.ts';
@@ -88,6 +89,14 @@ export class LogCore {
     return this.services.files.syncSlots;
   }
 
+  /** See {@link PartitionLog.lastStableOffset}. */
+  get lastStableOffset(): Offset {
+    const unstable = this.producers.firstUnstableOffset;
+    return unstable === undefined
+      ? this.highWatermark
+      : minOffset(this.highWatermark, maxOffset(unstable, this.logStartOffset));
+  }
+
   get directory(): string {
     return this.options.directory;
   }
@@ -141,12 +150,14 @@ export class LogCore {
     if (bounded <= this.highWatermark) return false;
     this.highWatermark = bounded;
     this.producers.replicated(bounded);
+    assertOffsetOrder(this);
     return true;
   }
 
   /** Raises the log start offset. */
   startAt(offset: Offset): void {
     this.logStartOffset = offset;
+    assertOffsetOrder(this);
     this.epochs.truncateFromStart(offset);
     this.tail.dropBefore(offset);
     this.persistence.startedAt(offset);

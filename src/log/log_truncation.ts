@@ -2,6 +2,7 @@ import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { minOffset, type Offset } from '../model/ids.ts';
 import type { LogCore } from './log_core.ts';
+import { assertOffsetOrder } from './offset_order.ts';
 import { loadProducers } from './producer_loader.ts';
 import { Segment } from './segment.ts';
 
@@ -103,5 +104,6 @@ export class LogTruncation {
       producers.replicated(core.highWatermark);
     }
     core.durability.truncated(offset);
+    assertOffsetOrder(core);
   }
 }

@@ -3,7 +3,6 @@ import { Failure, failed } from '../model/failure.ts';
 import {
   asOffset,
   type LeaderEpoch,
-  maxOffset,
   minOffset,
   type Offset,
   type PartitionIndex,
@@ -190,11 +189,7 @@ export class PartitionLog {
    * may still be lost.
    */
   get lastStableOffset(): Offset {
-    const { producers, highWatermark, logStartOffset } = this.#core;
-    const unstable = producers.firstUnstableOffset;
-    return unstable === undefined
-      ? highWatermark
-      : minOffset(highWatermark, maxOffset(unstable, logStartOffset));
+    return this.#core.lastStableOffset;
   }
 
   /** The open transaction that started first. Consumers with `read_committed` wait for its end. */

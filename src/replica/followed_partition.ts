@@ -63,7 +63,7 @@ export class FollowedPartition {
   async begin(): Promise<Failure | undefined> {
     const { log } = this;
     if (log.latestLeaderEpoch === undefined && log.endOffset > log.highWatermark) {
-      const failure = await this.partition.truncate(this.role, each => each.truncateTo(each.highWatermark));
+      const failure = await this.truncateTo(log.highWatermark);
       if (failure !== undefined) return failure;
     }
     return await log.awaitDurable(log.endOffset);
@@ -89,12 +89,11 @@ export class FollowedPartition {
   }
 
   async truncateTo(offset: Offset): Promise<Failure | undefined> {
-    return await this.partition.truncate(this.role, log => log.truncateTo(minOffset(offset, log.endOffset)));
+    return await this.partition.truncateTo(this.role, offset);
   }
 
-  /** Deletes all records and continues at the start of the leader's log, which has only later ones. */
   async startOverAt(offset: Offset): Promise<Failure | undefined> {
-    return await this.partition.truncate(this.role, log => log.truncateFullyAndStartAt(offset));
+    return await this.partition.startOverAt(this.role, offset);
   }
 }
 

@@ -22,7 +22,7 @@ import { CommitWaiters } from './commit_waiters.ts';
 import type { FollowerFetch, FollowerProgress } from './follower_progress.ts';
 import type { IsrChange } from './isr_change.ts';
 import { type LeaderMoment, PartitionLeadership } from './partition_leadership.ts';
-import type { PartitionState } from './partition_state.ts';
+import { assertSuccession, type PartitionState } from './partition_state.ts';
 import { type ProduceOptions, ProduceQueue } from './produce_queue.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 
@@ -114,6 +114,8 @@ export class Partition {
   /** Set exactly while this broker leads. */
   #leadership: PartitionLeadership | undefined;
   #isTruncating = false;
+  /** Set once the high watermark has risen in this process. The one of a checkpoint may be older than a truncation. */
+  #isHighWatermarkCertain = false;
   readonly #commits = new CommitWaiters();
   /** Callbacks that wait until the records below an offset are deleted on all replicas. */
   readonly #deletions = new CommitWaiters();
@@ -202,6 +204,7 @@ export class Partition {
     if (this.#offline !== undefined) return;
     const before = this.#state;
     if (before !== undefined && state.partitionEpoch < before.partitionEpoch) return;
+    if (before !== undefined) assertSuccession(this, before, state);
     this.#state = state;
     if (this.#takeRole() || this.#leadership === undefined) return;
     const moment = this.#moment();
@@ -279,6 +282,7 @@ export class Partition {
     const log = this.#log;
     const committed = this.#leadership?.committedOffset(this.#minIsr(), moment ?? this.#moment());
     if (log === undefined || committed === undefined || !log.setHighWatermark(committed)) return;
+    this.#isHighWatermarkCertain = true;
     this.#commits.release(log.highWatermark);
     this.#notify('committed');
   }
@@ -578,7 +582,7 @@ export class Partition {
   async #beginWith(role: Role, fetched: FetchedRecords): Promise<Failure | undefined> {
     const records = fetched.isLent === true ? Buffer.from(fetched.records) : fetched.records;
     const { leaderEpoch } = this;
-    const failure = await this.truncate(role, log => log.beginWith(records, { leaderEpoch }));
+    const failure = await this.#truncate(role, log => log.beginWith(records, { leaderEpoch }));
     if (failure !== undefined) return failure;
     const log = this.followedLog(role);
     if (failed(log)) return log;
@@ -595,7 +599,10 @@ export class Partition {
       const appended = log.appendAsFollower(records, { leaderEpoch: this.leaderEpoch, isLent });
       if (failed(appended)) return appended;
     }
-    if (highWatermark > log.highWatermark && log.setHighWatermark(highWatermark)) this.#notify('committed');
+    if (highWatermark > log.highWatermark && log.setHighWatermark(highWatermark)) {
+      this.#isHighWatermarkCertain = true;
+      this.#notify('committed');
+    }
     if (logStartOffset <= log.logStartOffset) return undefined;
     const failure = log.incrementLogStartOffset(logStartOffset);
     if (failure === undefined) return this.#storeLogStart(log);
@@ -611,13 +618,41 @@ export class Partition {
     return (await log.awaitDurable(log.endOffset)) ?? (await this.#environment.storeLogStart(log));
   }
 
+  /**
+   * Removes a follower's records from `offset` on. Only an unclean election can take committed records back, and it
+   * leaves no follower in sync.
+   */
+  truncateTo(role: Role, offset: Offset): Promise<Failure | undefined> {
+    return this.#truncate(role, log => {
+      const isInSync = this.isr.includes(this.#environment.nodeId);
+      assert(
+        offset >= log.highWatermark || !isInSync || !this.#isHighWatermarkCertain,
+        `${this.name} would lose the committed offsets ${offset} to ${log.highWatermark - 1n} without an unclean ` +
+          `election, because its leader, broker ${this.leader}, lacks them. Copy ${log.directory} before this node starts again.`,
+      );
+      return log.truncateTo(offset);
+    });
+  }
+
+  /** Deletes all records of a follower and continues at the start of the leader's log, which has only later ones. */
+  startOverAt(role: Role, offset: Offset): Promise<Failure | undefined> {
+    return this.#truncate(role, log => {
+      assert(
+        offset >= log.endOffset,
+        `${this.name} starts over at offset ${offset}, before its end ${log.endOffset}`,
+      );
+      return log.truncateFullyAndStartAt(offset);
+    });
+  }
+
   /** Runs a task that truncates a follower's log. @returns the result of the task */
-  async truncate(
+  async #truncate(
     role: Role,
     task: (log: PartitionLog) => Promise<Failure | undefined>,
   ): Promise<Failure | undefined> {
     const log = this.followedLog(role);
     if (failed(log)) return log;
+    assert(role.kind === 'following', `${this.name} is truncated by its leader`);
     this.#isTruncating = true;
     const failure = await task(log);
     this.#isTruncating = false;

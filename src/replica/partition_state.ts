@@ -1,3 +1,4 @@
+import { assert } from '../model/assert.ts';
 import type { LeaderEpoch, NodeId } from '../model/ids.ts';
 
 /** The part of a partition's metadata that its replicas use. */
@@ -11,4 +12,18 @@ export interface PartitionState {
   readonly replicas: readonly NodeId[];
   /** In-sync replicas. */
   readonly isr: readonly NodeId[];
+}
+
+/** Asserts that leader epochs only rise, and that each has one leader. */
+export function assertSuccession(
+  partition: { readonly name: string },
+  before: PartitionState,
+  after: PartitionState,
+): void {
+  if (after.leaderEpoch > before.leaderEpoch) return;
+  if (after.leaderEpoch === before.leaderEpoch && after.leader === before.leader) return;
+  assert(
+    false,
+    `${partition.name} gets leader ${after.leader} in epoch ${after.leaderEpoch}, after leader ${before.leader} in epoch ${before.leaderEpoch}`,
+  );
 }

@@ -38,6 +38,7 @@ import {
   wrongProducer,
 } from './transaction_end.ts';
 import { readTransactionRecord, transactionRecord, transactionTombstone } from './transaction_records.ts';
+import { assertTransition } from './transitions.ts';
 
 export type TransactionSettings = Pick<
   BrokerSettings,
@@ -298,6 +299,7 @@ export class TransactionShard implements CoordinatorShard {
   }
 
   #write<Response>(id: string, next: Transaction, response: Response): CoordinatorResult<Response> {
+    assertTransition(id, this.#transactions.get(id), next);
     return { records: [transactionRecord(id, next, this.#options.feature())], response };
   }
 

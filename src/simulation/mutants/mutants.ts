@@ -96,7 +96,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'skip-truncation',
     bug: 'a follower does not truncate what its leader does not have',
     file: 'replica/followed_partition.ts',
-    find: 'return await this.partition.truncate(this.role, log => log.truncateTo(minOffset(offset, log.endOffset)));',
+    find: 'return await this.partition.truncateTo(this.role, offset);',
     replace: 'void offset; return undefined;',
   },
   {

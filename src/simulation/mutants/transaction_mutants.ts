@@ -33,9 +33,9 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'open-passed',
     bug: 'the last stable offset passes open transactions',
-    file: 'log/partition_log.ts',
-    find: 'const unstable = producers.firstUnstableOffset;',
-    replace: 'const unstable = producers.isEmpty ? producers.firstUnstableOffset : undefined;',
+    file: 'log/log_core.ts',
+    find: 'const unstable = this.producers.firstUnstableOffset;',
+    replace: 'const unstable = this.producers.isEmpty ? this.producers.firstUnstableOffset : undefined;',
   },
   {
     name: 'marker-not-replicated',
