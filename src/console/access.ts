@@ -40,6 +40,8 @@ interface Claims {
   readonly untilMs: number;
   /** {@link Account.version} */
   readonly entry: string;
+  /** Random text that tells apart the sessions that a user starts in one millisecond. */
+  readonly nonce?: string;
 }
 
 const SESSION_MS = 12 * 3_600_000;
@@ -56,8 +58,10 @@ export class Access {
   readonly #wrong: WrongPasswords;
   /** Valid Basic credentials by their keyed hash, oldest first. */
   readonly #remembered = new Map<string, { readonly account: Account; readonly untilMs: number }>();
-  /** Signatures of the tokens that were logged out, and when to forget them. */
-  readonly #ended = new Map<string, number>();
+  /** The tokens that were logged out, by their signature. */
+  readonly #ended = new Map<string, Claims>();
+  /** The latest expiry among each user's logouts that had to be forgotten. Tokens that expire by then are invalid. */
+  readonly #endedUntilMs = new Map<string, number>();
   /** Passwords are hashed one at a time, because each hash occupies a core for about 0.1 s. */
   #hashing: Promise<unknown> = Promise.resolve();
   #waiting = 0;
@@ -133,7 +137,7 @@ export class Access {
     const nowMs = this.#options.clock.nowMs();
     const key = this.#sign(`basic ${credentials}`);
     const known = this.#remembered.get(key);
-    if (known !== undefined && known.untilMs > nowMs && this.#isCurrent(known.account)) return known.account;
+    if (known !== undefined && known.untilMs > nowMs && this.isCurrent(known.account)) return known.account;
     this.#remembered.delete(key);
     const text = Buffer.from(credentials, 'base64').toString();
     const colon = text.indexOf(':');
@@ -146,7 +150,8 @@ export class Access {
     return account;
   }
 
-  #isCurrent({ name, version }: Account): boolean {
+  /** Whether the user still exists, with the same password and role. */
+  isCurrent({ name, version }: Account): boolean {
     return this.accountOf(name)?.version === version;
   }
 
@@ -168,25 +173,32 @@ export class Access {
     const expected = Buffer.from(this.#sign(body));
     const given = Buffer.from(signature);
     if (given.length !== expected.length || !crypto.timingSafeEqual(given, expected)) return undefined;
-    const claims = JSON.parse(Buffer.from(body, 'base64url').toString()) as Claims;
+    const claims = claimsIn(body);
+    if (claims.untilMs <= (this.#endedUntilMs.get(claims.user) ?? -Infinity)) return undefined;
     if (claims.untilMs <= this.#options.clock.nowMs() || this.#ended.has(signature)) return undefined;
     if (claims.user === NODE) return NODE;
     const account = this.accountOf(claims.user);
     return account?.version === claims.entry ? account : undefined;
   }
 
-  /** Ends the session of a token at this node. */
-  end(token: string): void {
-    if (this.holderOf(token) === undefined) return;
+  /** Ends the session of a token at this node. @returns false if there was none */
+  end(token: string): boolean {
+    if (this.holderOf(token) === undefined) return false;
     const nowMs = this.#options.clock.nowMs();
-    for (const [signature, untilMs] of this.#ended) {
-      if (untilMs <= nowMs || this.#ended.size >= MAX_COUNTED_LOGINS) this.#ended.delete(signature);
+    for (const [signature, { untilMs, user }] of this.#ended) {
+      if (untilMs > nowMs && this.#ended.size < MAX_COUNTED_LOGINS) break;
+      this.#ended.delete(signature);
+      this.#endedUntilMs.set(user, Math.max(untilMs, this.#endedUntilMs.get(user) ?? untilMs));
     }
-    this.#ended.set(token.split('.')[1]!, nowMs + SESSION_MS);
+    for (const [user, untilMs] of this.#endedUntilMs) if (untilMs <= nowMs) this.#endedUntilMs.delete(user);
+    const [body = '', signature = ''] = token.split('.');
+    this.#ended.set(signature, claimsIn(body));
+    return true;
   }
 
   #token(user: string, entry: string, lastsMs: number): string {
-    const claims: Claims = { user, untilMs: this.#options.clock.nowMs() + lastsMs, entry };
+    const nonce = crypto.randomBytes(9).toString('base64url');
+    const claims: Claims = { user, untilMs: this.#options.clock.nowMs() + lastsMs, entry, nonce };
     const body = Buffer.from(JSON.stringify(claims)).toString('base64url');
     return `${body}.${this.#sign(body)}`;
   }
@@ -194,6 +206,10 @@ export class Access {
   #sign(text: string): string {
     return crypto.createHmac('sha256', this.#key).update(text).digest('base64url');
   }
+}
+
+function claimsIn(body: string): Claims {
+  return JSON.parse(Buffer.from(body, 'base64url').toString()) as Claims;
 }
 
 function versionOf(...parts: readonly string[]): string {

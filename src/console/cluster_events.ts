@@ -10,6 +10,7 @@ import type { ConsoleNode } from './console_node.ts';
 import { EventStream } from './event_stream.ts';
 import type { PeerNodes } from './peer_nodes.ts';
 import { Refusal } from './refusal.ts';
+import type { AccessCheck } from './visitor.ts';
 
 /** The view of the cluster is sent this long after a change, so that several changes share one. */
 const VIEW_DELAY_MS = 50;
@@ -21,9 +22,10 @@ const ALERTS_INTERVAL_MS = 500;
 export interface ReaderRights {
   /** Otherwise the reader gets no events that name topics, groups or transactional ids. */
   readonly seesAll: boolean;
+  readonly checkAccess: AccessCheck;
 }
 
-interface Reader extends ReaderRights {
+interface Reader extends Pick<ReaderRights, 'seesAll'> {
   readonly stream: EventStream;
   /** An event did not fit in the stream. The reader gets a snapshot once there is room. */
   isBehind: boolean;
@@ -52,7 +54,7 @@ export class ClusterEvents {
   }
 
   /** @throws {Refusal} if there are too many streams */
-  open(signal: AbortSignal, { seesAll }: ReaderRights): Response {
+  open(signal: AbortSignal, { checkAccess, seesAll }: ReaderRights): Response {
     if (this.#readers.size >= MAX_EVENT_STREAMS) {
       throw new Refusal(
         503,
@@ -61,7 +63,12 @@ export class ClusterEvents {
     }
     const snapshot = this.#snapshot(seesAll);
     const reader: Reader = {
-      stream: new EventStream({ clock: this.#node.ports.clock, signal, closed: () => this.#left(reader) }),
+      stream: new EventStream({
+        clock: this.#node.ports.clock,
+        signal,
+        checkAccess,
+        closed: () => this.#left(reader),
+      }),
       isBehind: false,
       seesAll,
     };
@@ -142,6 +149,7 @@ export class ClusterEvents {
 
   #lookAtAlerts(): void {
     for (const reader of this.#readers) {
+      reader.stream.closeIfDenied();
       if (reader.isBehind && reader.stream.hasRoom) {
         reader.isBehind = false;
         reader.stream.send('snapshot', this.#snapshot(reader.seesAll));

@@ -61,7 +61,12 @@ export function consoleServices(services: HttpServices): ConsoleServices {
     ...services,
     node,
     access,
-    identity: { access, authorizer: () => monitor.parts?.authorizer, audit: () => monitor.parts?.audit },
+    identity: {
+      access,
+      allowedHosts: settings().consoleAllowedHosts ?? [],
+      authorizer: () => monitor.parts?.authorizer,
+      audit: () => monitor.parts?.audit,
+    },
     facts: new ClusterFacts(node),
     peers,
     traffic: new ClusterHistory(node, peers),

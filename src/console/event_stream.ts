@@ -1,5 +1,6 @@
 import { MAX_STREAM_UNSENT_BYTES } from '../model/limits.ts';
 import type { Clock, Timer } from '../model/ports.ts';
+import type { AccessCheck } from './visitor.ts';
 
 /** Short enough that proxies do not close the connection as idle. */
 const HEARTBEAT_MS = 15_000;
@@ -8,6 +9,8 @@ export interface EventStreamOptions {
   readonly clock: Clock;
   /** Aborted when the client ends its request. */
   readonly signal: AbortSignal;
+  /** Called before each event. A reason ends the stream, as its last event `problem`. */
+  readonly checkAccess: AccessCheck;
   /** Called once, when either side has closed the stream. */
   readonly closed?: () => void;
 }
@@ -60,11 +63,24 @@ export class EventStream {
 
   /** @returns false if the stream is closed or its buffer is full, so that nothing was sent */
   send(event: string, data: unknown): boolean {
+    this.closeIfDenied();
     if (!this.hasRoom) return false;
+    this.#enqueue(event, data);
+    return true;
+  }
+
+  /** Ends the stream if its reader has lost the login or the right. */
+  closeIfDenied(): void {
+    const error = this.#isClosed ? undefined : this.#options.checkAccess();
+    if (error === undefined) return;
+    this.#enqueue('problem', { error });
+    this.close();
+  }
+
+  #enqueue(event: string, data: unknown): void {
     this.#lastId++;
     const text = `event: ${event}\nid: ${this.#lastId}\ndata: ${JSON.stringify(data)}\n\n`;
     this.#controller.enqueue(this.#encoder.encode(text));
-    return true;
   }
 
   close(): void {

@@ -19,6 +19,8 @@ export const SESSION_COOKIE = 'odradek_session';
 
 export interface GuardOptions {
   readonly access: Access;
+  /** `console.allowed.hosts`, in lower case and without ports. */
+  readonly allowedHosts: readonly string[];
   /** Undefined at the start of the node. */
   readonly authorizer: () => Authorizer | undefined;
   /** Undefined at the start of the node. */
@@ -41,7 +43,10 @@ export function guard(options: GuardOptions): MiddlewareHandler {
   return async (context, next) => {
     if (!context.req.path.startsWith('/api/v1/')) return await next();
     context.set('needsLogin', access.needsLogin);
-    context.set('visitor', await visitorOf(context, options));
+    context.set('isAllowedHost', options.allowedHosts.includes(hostOf(context).toLowerCase()));
+    const currentVisitor = await authenticate(context, options);
+    context.set('currentVisitor', currentVisitor);
+    context.set('visitor', currentVisitor());
     if (!isChange(context)) return await next();
     refuseForeignPages(context);
     await next();
@@ -69,22 +74,37 @@ function recordChange(context: Context, audit: Audit | undefined): void {
   });
 }
 
-async function visitorOf(context: Context, options: GuardOptions): Promise<Visitor> {
+/** Checks the credentials of a request. @returns a function that tells whom they stand for at the time of its call */
+async function authenticate(context: Context, options: GuardOptions): Promise<() => Visitor> {
   const { access } = options;
-  if (!access.needsLogin) return localVisitor(context);
+  if (!access.needsLogin) return () => localVisitor(context);
   const nobody = { user: null, role: null, why: 'Log in first', principal: ANONYMOUS };
-  const [scheme = '', credentials = ''] = (context.req.header('authorization') ?? '').split(' ');
-  if (scheme.toLowerCase() === 'basic') {
-    const account = await access.basic(credentials, addressOf(context));
+  const basic = credentialsOf(context, 'basic');
+  if (basic !== undefined) {
+    const account = await access.basic(basic, addressOf(context));
     if (account === undefined) throw new Refusal(401, 'Wrong user name or password');
-    return visitorFor(context, account, options);
+    return () => (access.isCurrent(account) ? visitorFor(context, account, options) : nobody);
   }
-  const token = scheme.toLowerCase() === 'bearer' ? credentials : getCookie(context, SESSION_COOKIE);
-  const holder = token === undefined ? undefined : access.holderOf(token);
-  if (holder === undefined) return nobody;
-  return typeof holder === 'string'
-    ? { user: holder, role: 'viewer', why: 'Nodes only read', principal: holder }
-    : visitorFor(context, holder, options);
+  const [token] = tokensOf(context);
+  return () => {
+    const holder = token === undefined ? undefined : access.holderOf(token);
+    if (holder === undefined) return nobody;
+    return typeof holder === 'string'
+      ? { user: holder, role: 'viewer', why: 'Nodes only read', principal: holder }
+      : visitorFor(context, holder, options);
+  };
+}
+
+function credentialsOf(context: Context, scheme: 'basic' | 'bearer'): string | undefined {
+  const [given = '', credentials = ''] = (context.req.header('authorization') ?? '').split(' ');
+  return given.toLowerCase() === scheme ? credentials : undefined;
+}
+
+/** The session tokens of a request: its bearer token, which takes precedence, and its cookie. */
+export function tokensOf(context: Context): string[] {
+  return [credentialsOf(context, 'bearer'), getCookie(context, SESSION_COOKIE)].filter(
+    token => token !== undefined,
+  );
 }
 
 export function visitorFor(
@@ -166,17 +186,19 @@ export function refuseOtherThanJson(context: Context): void {
 function isOwn(context: Context, origin: string): boolean {
   const authority = origin.replace(/^https?:\/\//i, '');
   if (authority === (context.req.header('host') ?? new URL(context.req.url).host)) {
-    return context.get('needsLogin') || isLocal(context);
+    return context.get('needsLogin') || context.get('isAllowedHost') || isLocal(context);
   }
   return isLocal(context) && LOOPBACK_NAME.test(withoutPort(authority));
 }
 
-/** Prevents DNS rebinding: a page whose host name was changed to resolve to loopback could read everything here. */
+/**
+ * Prevents DNS rebinding: a page whose host name was changed to resolve to loopback could read everything here. Only
+ * `Host` counts, because the page's script can set the headers that proxies add.
+ */
 export function refuseRebinding(context: Context): void {
   const { localAddress } = socketOf(context) ?? {};
   if (context.get('needsLogin') || localAddress === undefined || !LOOPBACK_ADDRESS.test(localAddress)) return;
-  if (LOOPBACK_NAME.test(hostOf(context)) || FORWARDED.some(name => context.req.header(name) !== undefined))
-    return;
-  const text = `This node listens on loopback, but the request names the host ${hostOf(context)}: use localhost or 127.0.0.1, or set console.auth to enable logins`;
+  if (LOOPBACK_NAME.test(hostOf(context)) || context.get('isAllowedHost')) return;
+  const text = `This node listens on loopback, but the request names the host ${hostOf(context)}: use localhost or 127.0.0.1, add the name to console.allowed.hosts, or set console.auth to enable logins`;
   throw new Refusal(403, text);
 }

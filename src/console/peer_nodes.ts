@@ -1,6 +1,6 @@
 import { describeConfigs } from '../client/admin/configs.ts';
 import type { BrokerRegistration } from '../controller/image/broker_registration.ts';
-import { explainHttpError, httpRequest } from '../io/http_request.ts';
+import { explainHttpError, type HttpRequest, httpRequest } from '../io/http_request.ts';
 import { ClientCredentials } from '../io/tls/client_credentials.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
@@ -9,6 +9,7 @@ import type { TlsSettings } from '../model/security.ts';
 import { formatHttpAddress, type HttpAddress, parseHttpAddress } from '../settings/address.ts';
 import type { Me } from './api/session.ts';
 import type { ConsoleNode } from './console_node.ts';
+import { SESSION_COOKIE } from './guard.ts';
 import { Refusal } from './refusal.ts';
 
 export interface PeerNodesOptions {
@@ -31,6 +32,9 @@ interface Peer {
   failures: number;
   looking: Promise<string | Failure> | undefined;
 }
+
+/** The parts in which a request differs from a GET with the token of this node. */
+type PeerRequest = Pick<HttpRequest, 'method' | 'headers' | 'body'>;
 
 /** Addresses are looked up again after this time, because they may change while the broker runs. */
 const ADDRESS_FRESH_MS = 30_000;
@@ -82,14 +86,32 @@ export class PeerNodes {
     );
   }
 
-  async #askOne<T>(broker: BrokerRegistration, path: string): Promise<T | Failure> {
+  /** Ends a session at the other brokers, which accept its token if they share the secret. */
+  async logOut(token: string): Promise<void> {
+    if (this.#options.token() === undefined) return;
+    // Older releases end only the session of a cookie.
+    const headers = { cookie: `${SESSION_COOKIE}=${token}`, 'content-type': 'application/json' };
+    const request = { method: 'POST', headers, body: '{}' };
+    await Promise.all(
+      this.#others().map(async broker => {
+        const answer = await this.#askOne(broker, '/api/v1/logout?forwarded', request);
+        if (!failed(answer)) return;
+        this.#options.node.ports.logger.warn(
+          'A logout did not reach a broker, which accepts the session until it expires or the password changes',
+          { broker: broker.id, reason: answer.message },
+        );
+      }),
+    );
+  }
+
+  async #askOne<T>(broker: BrokerRegistration, path: string, request?: PeerRequest): Promise<T | Failure> {
     const { id } = broker;
     if (broker.fenced) return new Failure(Errors.BROKER_NOT_AVAILABLE, `Broker ${id} is not alive`);
     const peer = this.#peerOf(broker);
     const looked = this.#look(id, peer);
     const address = typeof peer.found === 'string' ? peer.found : await looked;
     if (failed(address)) return address;
-    const answer = await this.#get<T>(address, path);
+    const answer = await this.#send<T>(address, path, request);
     if (failed(answer)) peer.nextMs = 0;
     return answer;
   }
@@ -150,14 +172,14 @@ export class PeerNodes {
     if (parsed === undefined || parsed.port === 0) return nowhere(id);
     const address = urlOf(parsed, node.image.cluster.brokers.get(id));
     if (address === undefined) return nowhere(id);
-    const me = await this.#get<Me>(address, '/api/v1/me');
+    const me = await this.#send<Me>(address, '/api/v1/me');
     if (failed(me)) return me;
     if (me.node.id === id && me.node.clusterId === node.parts.clusterId) return address;
     const text = `The HTTP address of broker ${id} is ${address}, but another node answers there: set http.listeners of the broker to an address that other nodes can reach`;
     return new Failure(Errors.BROKER_NOT_AVAILABLE, text);
   }
 
-  async #get<T>(address: string, path: string): Promise<T | Failure> {
+  async #send<T>(address: string, path: string, request?: PeerRequest): Promise<T | Failure> {
     const { tls } = this.#options;
     const token = this.#options.token();
     try {
@@ -165,10 +187,12 @@ export class PeerNodes {
       const connect = isSecure ? await this.#credentials.connector(tls) : undefined;
       const { status, text } = await httpRequest(new URL(path, address), {
         headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+        ...request,
         timeoutMs: TIMEOUT_MS,
         maxBytes: MAX_ANSWER_BYTES,
         connect: connect && (place => connect({ ...place, keepAliveInitialDelay: 0 })),
       });
+      if (status === 204) return undefined as T;
       if (status === 200) return JSON.parse(text) as T;
       return new Failure(Errors.BROKER_NOT_AVAILABLE, `${address} answers ${path} with ${status}`);
     } catch (error) {

@@ -33,6 +33,10 @@ declare module 'hono' {
   interface ContextVariableMap {
     /** Set by the guard for all requests to the API. */
     visitor: Visitor;
+    /** Checks the credentials of the request again, for responses that outlast a login. */
+    currentVisitor: () => Visitor;
+    /** Whether the request names a host of `console.allowed.hosts`. */
+    isAllowedHost: boolean;
     /** Whether everyone has to log in at this node. */
     needsLogin: boolean;
     /** The resource that the request changes. Unset for requests that only read. */
@@ -73,6 +77,28 @@ export function requireRight(context: Context, needed: Needed): void {
   const text = `${context.get('visitor').user} needs the right ${operation} on ${resource}: an administrator can add an ACL`;
   const code = denialOf({ right });
   throw new Refusal(403, text, code === 'left out' ? undefined : ERROR_NAMES.get(code));
+}
+
+/** Returns the reason why an open response must end, or undefined while its reader may go on. */
+export type AccessCheck = () => string | undefined;
+
+/**
+ * Creates the check that streams and downloads make before they send more: logins expire, and users lose their
+ * passwords and rights.
+ * @param needed undefined if a login is enough
+ */
+export function accessCheck(context: Context, needed: Needed | undefined): AccessCheck {
+  return () => {
+    context.set('visitor', context.get('currentVisitor')());
+    if (context.get('visitor').role === null) return 'The login has ended: log in again';
+    try {
+      if (needed !== undefined) requireRight(context, needed);
+      return undefined;
+    } catch (error) {
+      if (error instanceof Refusal) return error.message;
+      throw error;
+    }
+  };
 }
 
 const TYPE_TEXTS: Readonly<Record<ResourceType, string>> = {

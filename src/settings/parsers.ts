@@ -95,6 +95,13 @@ export const apiUrls = {
     eachPart(text, part => (isHttpUrl(part) && !/[@?#]/.test(part) ? part.replace(/\/+$/, '') : undefined)),
 };
 
+/** Host names in lower case. A port is ignored. */
+export const hostNames = {
+  allowed: 'a list of host names without a scheme or wildcards, separated by commas',
+  parse: (text: string): readonly string[] | undefined =>
+    eachPart(text, part => /^([\w.-]+|\[[\da-f:.]+\])(:\d+)?$/.exec(part.toLowerCase())?.[1]),
+};
+
 /** The address of a web page. Without a scheme it gets `http://`. */
 export const pageUrl = {
   allowed: 'an http:// or https:// address',

@@ -6,6 +6,7 @@ import { Access, type Account } from '../../src/console/access.ts';
 import type { Me } from '../../src/console/api/session.ts';
 import { declaredRoutes } from '../../src/console/needs.ts';
 import { hashPassword } from '../../src/console/password_hash.ts';
+import { MAX_COUNTED_LOGINS } from '../../src/model/limits.ts';
 import { consoleUsers } from '../../src/settings/console_users.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
@@ -199,7 +200,7 @@ describe('without console.auth', () => {
   let node: MonitoredNode;
 
   before(async () => {
-    node = await MonitoredNode.start();
+    node = await MonitoredNode.start('console.allowed.hosts=Proxy.example:8443, [fd00::1]');
   });
   after(async () => await node.stop());
 
@@ -240,6 +241,20 @@ describe('without console.auth', () => {
     const read = (headers: Record<string, string>) => from('127.0.0.1', headers, '/api/v1/topics', 'GET');
     assert.equal((await read({ host: 'evil.example:9080' })).status, 403);
     assert.equal((await read({ host: 'localhost:9080' })).status, 200);
+    for (const name of ['x-forwarded-for', 'forwarded', 'x-real-ip', 'via', 'x-forwarded-host']) {
+      const answer = await read({ host: 'evil.example:9080', [name]: '127.0.0.1' });
+      assert.equal(answer.status, 403, name);
+      assert.match(await answer.text(), /add the name to console\.allowed\.hosts/);
+    }
+  });
+
+  test('the hosts of console.allowed.hosts may read and search, but not change anything', async () => {
+    for (const host of ['proxy.example', 'PROXY.example:8443', '[fd00::1]:80']) {
+      const headers = { host, origin: `https://${host}` };
+      assert.equal((await from('127.0.0.1', headers, '/api/v1/topics', 'GET')).status, 200, host);
+      assert.equal((await from('127.0.0.1', headers, '/api/v1/topics/none/messages')).status, 404, host);
+      assert.equal((await from('127.0.0.1', headers)).status, 403, host);
+    }
   });
 
   test('read-only clients learn why they may not change anything', async () => {
@@ -316,6 +331,16 @@ describe('tokens', () => {
   test('a new password ends older sessions', () => {
     const { token } = accessWith('shared').session(annOf(accessWith('shared')));
     assert.equal(accessWith('shared', 'C').holderOf(token), undefined);
+  });
+
+  test('a logout ends its own session only, and holds however many follow', () => {
+    const access = accessWith('shared');
+    const login = () => access.session(annOf(access)).token;
+    const [first, second] = [login(), login()];
+    access.end(first);
+    assert.notEqual(access.holderOf(second), undefined);
+    for (let count = 0; count <= MAX_COUNTED_LOGINS; count++) access.end(login());
+    assert.equal(access.holderOf(first), undefined);
   });
 
   test('a session expires', async () => {

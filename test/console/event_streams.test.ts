@@ -61,7 +61,11 @@ describe('one stream', () => {
 
   test('events have a type, an id and JSON, and idle streams send comments', async () => {
     const time = new SimulatedTime();
-    const stream = new EventStream({ clock: new SimulatedClock(time), signal: new AbortController().signal });
+    const stream = new EventStream({
+      checkAccess: () => undefined,
+      clock: new SimulatedClock(time),
+      signal: new AbortController().signal,
+    });
     stream.send('a', { x: 1 });
     stream.send('b', 'line\nline');
     await time.advance(15_000);
@@ -73,7 +77,11 @@ describe('one stream', () => {
 
   test('the unread events of a slow reader are bounded', () => {
     const clock = new SimulatedClock(new SimulatedTime());
-    const stream = new EventStream({ clock, signal: new AbortController().signal });
+    const stream = new EventStream({
+      checkAccess: () => undefined,
+      clock,
+      signal: new AbortController().signal,
+    });
     let sent = 0;
     while (stream.send('x', 'y'.repeat(100_000))) sent++;
     assert.ok(sent * 100_000 <= MAX_STREAM_UNSENT_BYTES + 100_000);
@@ -85,7 +93,12 @@ describe('one stream', () => {
     const clock = new SimulatedClock(new SimulatedTime());
     const aborting = new AbortController();
     let closed = 0;
-    const stream = new EventStream({ clock, signal: aborting.signal, closed: () => closed++ });
+    const stream = new EventStream({
+      checkAccess: () => undefined,
+      clock,
+      signal: aborting.signal,
+      closed: () => closed++,
+    });
     aborting.abort();
     stream.close();
     assert.deepEqual([closed, stream.isClosed, stream.send('x', 1)], [1, true, false]);

@@ -29,8 +29,9 @@ afterEach(() => {
 
 /** The console of broker 2, which answers with `status`. */
 async function consoleOf(id: number, secure?: https.ServerOptions) {
-  const state = { status: 200, id, asked: 0 };
-  const answer: http.RequestListener = (_, response) => {
+  const state = { status: 200, id, asked: 0, last: '' };
+  const answer: http.RequestListener = ({ headers, method, url }, response) => {
+    state.last = `${method} ${url} ${headers.cookie}`;
     state.asked++;
     response.writeHead(state.status, { 'content-type': 'application/json' });
     response.end(JSON.stringify({ node: { id: state.id, clusterId: CLUSTER } }));
@@ -43,7 +44,7 @@ async function consoleOf(id: number, secure?: https.ServerOptions) {
 }
 
 /** Node 1, which has just learned of broker 2. */
-function watched(address: string, tls?: TlsSettings) {
+function watched(address: string, tls?: TlsSettings, token?: string) {
   const time = new SimulatedTime();
   const builder = new ImageBuilder().broker(1).broker(2);
   const client = {
@@ -65,7 +66,7 @@ function watched(address: string, tls?: TlsSettings) {
     httpAddresses: () => [],
     client,
   } as unknown as ConsoleNode;
-  const peers = new PeerNodes({ node, token: () => undefined, tls });
+  const peers = new PeerNodes({ node, token: () => token, tls });
   return { peers, time, builder, found: () => peers.addresses().get(2) };
 }
 
@@ -96,6 +97,14 @@ test('a console keeps its address after one missed answer, and is looked up afte
   builder.broker(2, { epoch: 5n });
   assert.equal(found(), undefined);
   assert.equal(state.asked, 1);
+});
+
+test('a logout is forwarded to the other consoles if they share the secret', async () => {
+  const { address, state } = await consoleOf(2);
+  await watched(address).peers.logOut('a.b');
+  assert.equal(state.asked, 0);
+  await watched(address, undefined, 'token of the node').peers.logOut('a.b');
+  assert.equal(state.last, 'POST /api/v1/logout?forwarded odradek_session=a.b');
 });
 
 test('an address at which another node answers is ignored', async () => {

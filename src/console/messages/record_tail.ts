@@ -4,7 +4,7 @@ import { MAX_EVENT_STREAMS, MAX_TAIL_MESSAGES_A_SECOND } from '../../model/limit
 import { wait } from '../../model/wait.ts';
 import type { Message } from '../api/messages.ts';
 import type { ConsoleNode } from '../console_node.ts';
-import { EventStream } from '../event_stream.ts';
+import { EventStream, type EventStreamOptions } from '../event_stream.ts';
 import { Refusal } from '../refusal.ts';
 import { loadSchemas } from '../schemas/part_decoder.ts';
 import type { MessageRequest } from './message_query.ts';
@@ -26,7 +26,7 @@ export class RecordTails {
   }
 
   /** Sends all records that are produced from now on. @throws {Refusal} 503 if there are too many streams */
-  open(request: MessageRequest, signal: AbortSignal): Response {
+  open(request: MessageRequest, reader: Pick<EventStreamOptions, 'signal' | 'checkAccess'>): Response {
     if (this.#open >= MAX_EVENT_STREAMS) {
       throw new Refusal(
         503,
@@ -40,7 +40,7 @@ export class RecordTails {
     this.#open++;
     const stream = new EventStream({
       clock: this.#node.ports.clock,
-      signal,
+      ...reader,
       closed: () => {
         this.#open--;
         consumer.close();
@@ -57,6 +57,7 @@ export class RecordTails {
     const shown = { ...request, timestampType: timestampTypeOf(this.#node.image, topic) };
     while (!stream.isClosed && !this.#node.isClosed) {
       const polled = await consumer.poll({ timeoutMs: POLL_MS });
+      stream.closeIfDenied();
       if (failed(polled)) {
         stream.send('problem', { error: polled.message });
         await wait(clock, INTERVAL_MS * 10);

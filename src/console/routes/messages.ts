@@ -12,7 +12,7 @@ import { needs } from '../needs.ts';
 import { Refusal } from '../refusal.ts';
 import { RequestFields } from '../request_fields.ts';
 import { loadSchemas } from '../schemas/part_decoder.ts';
-import { requireRight } from '../visitor.ts';
+import { type AccessCheck, accessCheck, requireRight } from '../visitor.ts';
 
 /** Maximum characters of a payload in the view of a single record. */
 const WHOLE_CHARACTERS = 1024 * 1024;
@@ -38,7 +38,7 @@ export function messageRoutes({ node }: ConsoleServices): Hono {
 
   const tail = async (context: Context) => {
     const request = await messageRequest(node, nameOf(context), await RequestFields.of(context));
-    return tails.open(request, context.req.raw.signal);
+    return tails.open(request, { signal: context.req.raw.signal, checkAccess: readCheck(context) });
   };
 
   const download = async (context: Context) => {
@@ -48,7 +48,11 @@ export function messageRoutes({ node }: ConsoleServices): Hono {
     const end = exports.take();
     const type = format === 'csv' ? 'text/csv; charset=utf-8' : 'application/x-ndjson; charset=utf-8';
     const name = `${nameOf(context)}.${format}`;
-    return streamed(exportMessages(node, request, format), { type, name, end });
+    return streamed(whileAllowed(exportMessages(node, request, format), readCheck(context)), {
+      type,
+      name,
+      end,
+    });
   };
 
   const record = async (context: Context) => {
@@ -121,6 +125,22 @@ class Places {
 
 function nameOf(context: Context): string {
   return context.req.param('name') ?? '';
+}
+
+function readCheck(context: Context): AccessCheck {
+  return accessCheck(context, { role: 'viewer', right: 'READ Topic', name: nameOf(context) });
+}
+
+/** Breaks a download off when its reader has lost the login or the right. */
+async function* whileAllowed(
+  pieces: AsyncGenerator<string>,
+  checkAccess: AccessCheck,
+): AsyncGenerator<string> {
+  for await (const piece of pieces) {
+    const denial = checkAccess();
+    if (denial !== undefined) throw new Error(denial);
+    yield piece;
+  }
 }
 
 /** Topic names need no escaping in a header. */

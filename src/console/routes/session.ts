@@ -1,9 +1,9 @@
 import { type Context, Hono } from 'hono';
-import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
+import { deleteCookie, setCookie } from 'hono/cookie';
 import { VERSION } from '../../model/version.ts';
 import type { Me } from '../api/session.ts';
 import type { ConsoleServices } from '../console_services.ts';
-import { addressOf, isSecure, SESSION_COOKIE, visitorFor } from '../guard.ts';
+import { addressOf, isSecure, SESSION_COOKIE, tokensOf, visitorFor } from '../guard.ts';
 import { needsNothing } from '../needs.ts';
 import { Refusal } from '../refusal.ts';
 import { RequestFields } from '../request_fields.ts';
@@ -13,7 +13,7 @@ const MAX_NAME = 250;
 const MAX_PASSWORD = 1_000;
 
 /** `/api/v1/me`, `login` and `logout`. */
-export function sessionRoutes({ access, identity, monitor, settings }: ConsoleServices): Hono {
+export function sessionRoutes({ access, identity, monitor, peers, settings }: ConsoleServices): Hono {
   const me = (context: Context): Me => {
     const { isAllowed, role, user, why } = context.get('visitor');
     return {
@@ -50,9 +50,11 @@ export function sessionRoutes({ access, identity, monitor, settings }: ConsoleSe
       context.set('visitor', visitorFor(context, account, identity));
       return context.json(me(context));
     })
-    .post('/api/v1/logout', needsNothing(), context => {
-      const token = getCookie(context, SESSION_COOKIE);
-      if (token !== undefined) access.end(token);
+    .post('/api/v1/logout', needsNothing(), async context => {
+      const ended = tokensOf(context).filter(token => access.end(token));
+      if (monitor.parts !== undefined && context.req.query('forwarded') === undefined) {
+        await Promise.all(ended.map(token => peers.logOut(token)));
+      }
       deleteCookie(context, SESSION_COOKIE, { path: '/' });
       return context.body(null, 204);
     });

@@ -1,7 +1,7 @@
 /* The web console, and the Schema Registry that it asks. */
 
 import { consoleUsers } from '../console_users.ts';
-import { apiUrls } from '../parsers.ts';
+import { apiUrls, hostNames } from '../parsers.ts';
 import { custom, password, string, table } from '../setting.ts';
 
 export const CONSOLE_SETTINGS = table({
@@ -9,6 +9,11 @@ export const CONSOLE_SETTINGS = table({
     importance: 'high',
     ours: true,
     doc: 'Users of the console and the HTTP API, as name:role:hash. Roles are viewer, operator and admin; "odradek console hash-password NAME" prints an entry. Users of the cluster log in with their SCRAM password. If this is not set, and clients of the cluster do not log in either, there is no login: anyone may read, and only requests from this machine may change something.',
+  }),
+  'console.allowed.hosts': custom('list', null, hostNames, {
+    importance: 'medium',
+    ours: true,
+    doc: 'Host names that requests to a loopback address may name besides localhost, such as that of a proxy on this machine. Other names are refused, so that no web page can read records through DNS rebinding. This applies only to a console without logins.',
   }),
   'console.session.secret': password({
     importance: 'medium',

@@ -77,11 +77,14 @@ export function useScan(topic: string): Scanner {
         body: JSON.stringify({ ...body, from: 'end' }),
         signal: controller.signal,
       };
+      let reason: string | undefined;
       for await (const { event, data } of readEvents(apiUrl(`${path}/tail`), options)) {
         if (running.current !== controller) return;
-        setState(before => afterTailEvent(before, { event, data: JSON.parse(data) } as TailEvent));
+        const next = { event, data: JSON.parse(data) } as TailEvent;
+        reason = next.event === 'problem' ? next.data.error : undefined;
+        setState(before => afterTailEvent(before, next));
       }
-      end(controller, 'The node ended the live view. Start it again.');
+      end(controller, reason ?? 'The node ended the live view. Start it again.');
     } catch (error) {
       if (!controller.signal.aborted) end(controller, problemOf(error));
     }
