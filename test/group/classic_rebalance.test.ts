@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MAX_PENDING_MEMBER_IDS } from '../../src/model/limits.ts';
+import { ClassicConsumer } from './classic_consumer.ts';
 import { errorOf, GROUP, GroupWorld, MINUTE_MS, REBALANCE_MS, SESSION_MS } from './group_world.ts';
 
 test('a new group waits for more members, up to the rebalance timeout', async () => {
@@ -268,6 +269,20 @@ test('a restarted static member gets its assignment without a rebalance', async 
   const leads = await world.join({ instance: 'i1', version: 9 });
   assert.deepEqual([leads.value?.skipAssignment, leads.value?.members.length], [true, 2]);
   assert.equal(await world.state(), 'Stable');
+});
+
+test('a restarted static member causes a rebalance only if it has other topics', async () => {
+  const world = await GroupWorld.start({ groupInitialRebalanceDelayMs: 0 });
+  const deploy = async (...topics: string[]) => {
+    const consumer = new ClassicConsumer(world, { name: 'app', instance: 'pod-0', topics }, assert.fail);
+    for (let step = 0; step < 4; step++) await consumer.step();
+    return [consumer.generation, ...[...consumer.owned].filter(name => name.endsWith('-0')).sort()];
+  };
+  assert.deepEqual(await deploy('orders'), [1, 'orders-0']);
+  assert.deepEqual(await deploy('orders', 'refunds'), [2, 'orders-0', 'refunds-0']);
+  assert.deepEqual(await deploy('refunds', 'orders'), [2, 'orders-0', 'refunds-0']);
+  assert.deepEqual(await deploy('refunds'), [3, 'refunds-0']);
+  assert.deepEqual(await deploy('returns'), [4, 'returns-0']);
 });
 
 test('the waiting JoinGroup of a replaced static member is fenced', async () => {

@@ -4,12 +4,14 @@ import { Errors } from '../../model/error_codes.ts';
 import type { Failure } from '../../model/failure.ts';
 import { MAX_PENDING_MEMBER_IDS } from '../../model/limits.ts';
 import { ConsumerGroup } from '../consumer/consumer_group.ts';
+import { CONSUMER_PROTOCOL_TYPE, subscribedTopicsOf } from '../consumer_protocol.ts';
 import type { Group } from '../group.ts';
 import { type GroupContext, type GroupResult, NO_RECORDS } from '../group_context.ts';
 import { groupRecord, newGroupRecord } from '../group_records.ts';
 import { randomUuidText } from '../member_id.ts';
 import type { ClassicMembers } from '../migration/classic_members.ts';
 import { giveWay } from '../migration/empty_groups.ts';
+import { isSameSet } from '../same_set.ts';
 import { ClassicGroup } from './classic_group.ts';
 import { ClassicMember, type MemberProtocol } from './classic_member.ts';
 import { type ClassicRebalance, joinedMembers } from './classic_rebalance.ts';
@@ -207,6 +209,10 @@ export class ClassicJoin {
     if (group.state === 'CompletingRebalance') return this.#rebalance.prepare(group, reason);
     if (group.state !== 'Stable') return this.#rebalance.completeIfJoined(group);
     if (group.selectProtocol() !== group.protocolName) return this.#rebalance.membersChanged(group, reason);
+    // Kafka keeps the old assignment here, so nobody reads a new topic until something else causes a rebalance.
+    if (hasOtherTopics(group, old, member)) {
+      return this.#rebalance.membersChanged(group, `the static member ${newId} restarted with other topics`);
+    }
     return this.#keepGeneration(group, { old, member, leaderBefore, join });
   }
 
@@ -246,6 +252,14 @@ interface Replacement {
   readonly member: ClassicMember;
   readonly leaderBefore: string;
   readonly join: Join;
+}
+
+/** Compares only the topics of two subscriptions: owned partitions and user data change with every restart. */
+function hasOtherTopics(group: ClassicGroup, old: ClassicMember, member: ClassicMember): boolean {
+  if (group.protocolType !== CONSUMER_PROTOCOL_TYPE) return false;
+  const before = subscribedTopicsOf(old.metadataOf(group.protocolName));
+  const now = subscribedTopicsOf(member.metadataOf(group.protocolName));
+  return before !== undefined && now !== undefined && !isSameSet(new Set(before), new Set(now));
 }
 
 function presentGeneration(
