@@ -10,6 +10,7 @@ import type { MessageInput } from '../protocol/schema.ts';
 import type { ControllerContext } from './controller_context.ts';
 import { atomically, type Decision } from './decision.ts';
 import {
+  inResponseOrder,
   keyOfEntity,
   QUOTA_ENTITY_TYPES,
   type QuotaEntity,
@@ -48,7 +49,7 @@ export function alterClientQuotas(
   const records: MetadataRecord[] = [];
   const seen = new Set<string>();
   const entries = request.entries.map(entry => {
-    const { entity: parts } = entry;
+    const parts = inResponseOrder(entry.entity);
     const entity = entityOf(entry);
     const changed = failed(entity)
       ? entity

@@ -1,4 +1,8 @@
-import { QUOTA_ENTITY_TYPES, type QuotaEntity } from '../controller/image/client_quotas_image.ts';
+import {
+  inResponseOrder,
+  QUOTA_ENTITY_TYPES,
+  type QuotaEntity,
+} from '../controller/image/client_quotas_image.ts';
 import type {
   DescribeClientQuotas,
   DescribeClientQuotasRequest,
@@ -29,7 +33,7 @@ export function handleDescribeClientQuotas(
   const entries = [...metadata.image.clientQuotas.entries()]
     .filter(({ entity }) => matches(entity, filter, strict))
     .map(({ entity, values }) => ({
-      entity: Array.from(entity, ([entityType, entityName]) => ({ entityType, entityName })),
+      entity: inResponseOrder(Array.from(entity, ([entityType, entityName]) => ({ entityType, entityName }))),
       values: Array.from(values, ([key, value]) => ({ key, value })),
     }));
   return { throttleTimeMs: 0, errorCode: Errors.NONE, errorMessage: null, entries };

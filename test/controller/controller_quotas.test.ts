@@ -65,7 +65,7 @@ test('quotas are set, changed, removed, and listed by a filter', async () => {
   assert.deepEqual(await alter(harness, entries), ['NONE', 'NONE', 'NONE', 'NONE']);
   const ann = { entityType: 'user', matchType: 0, match: 'ann' };
   const annAlone = ['user=ann', 'producer_byte_rate=1000,request_percentage=12.5'];
-  const annApp = ['user=ann,client-id=app', 'consumer_byte_rate=5'];
+  const annApp = ['client-id=app,user=ann', 'consumer_byte_rate=5'];
   assert.deepEqual(describe(harness, [ann]), [annAlone, annApp]);
   assert.deepEqual(describe(harness, [ann], true), [annAlone]);
   const anyClient = { entityType: 'client-id', matchType: 2, match: null };

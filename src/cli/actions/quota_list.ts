@@ -9,6 +9,7 @@ export const quotaList: Action<[], object> = async context => {
   const quotas = await listQuotas(client);
   if (failed(quotas)) return quotas;
   const rows = quotas
+    .map(({ entity, values }) => ({ entity: userFirst(entity), values }))
     .map(({ entity, values }) => ({ clients: clientsText(entity), entity, values }))
     .sort((left, right) => (left.clients < right.clients ? -1 : 1));
   const lines = rows.flatMap(({ clients, values }) => values.map(each => ({ clients, ...each })));
@@ -28,4 +29,10 @@ export const quotaList: Action<[], object> = async context => {
 /** Names the clients of a quota, such as `user alice, client-id *`. */
 export function clientsText(entity: QuotaEntity): string {
   return entity.map(({ entityName, entityType }) => `${entityType} ${entityName ?? '*'}`).join(', ');
+}
+
+function userFirst(entity: QuotaEntity): QuotaEntity {
+  return [...entity].sort(
+    (left, right) => Number(right.entityType === 'user') - Number(left.entityType === 'user'),
+  );
 }

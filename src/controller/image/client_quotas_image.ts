@@ -78,3 +78,10 @@ export function quotaRecord(entity: QuotaEntity, key: string, value: number | un
 export function keyOfEntity(entity: QuotaEntity): string {
   return JSON.stringify([...entity].sort(([left], [right]) => (left < right ? -1 : 1)));
 }
+
+/** Sorts the parts of an entity as Kafka's responses have them, `client-id` first. Some clients read them by position. */
+export function inResponseOrder<Part extends { readonly entityType: string }>(
+  parts: readonly Part[],
+): Part[] {
+  return [...parts].sort((left, right) => (left.entityType < right.entityType ? -1 : 1));
+}
