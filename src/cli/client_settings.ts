@@ -212,20 +212,13 @@ export const CLIENT_SETTING_KEYS: readonly string[] = [...Object.keys(KEYS), ...
 
 const isSecuritySetting = (key: string): boolean => key === 'security.protocol' || /^(sasl|ssl)\./.test(key);
 
-/** Long enough to wait for the election of a leader, and short enough for a person who waits. */
-const TIMEOUTS: Partial<ClientTimeouts> = {
-  requestTimeoutMs: 10_000,
-  connectTimeoutMs: 5_000,
-  apiTimeoutMs: 15_000,
-};
-
 export function defaultClientSettings(): ClientSettings {
   return {
     bootstrapServers: [{ host: 'localhost', port: DEFAULT_PORT }],
     clientId: 'odradek-cli',
     securityTexts: new Map(),
     security: NO_SECURITY,
-    timeouts: { ...TIMEOUTS },
+    timeouts: {},
     producer: {},
     consumer: {},
     registry: {},

@@ -1,3 +1,4 @@
+import { DeliveryFailure } from '../client/producer/delivery.ts';
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import type { Failure } from '../model/failure.ts';
 
@@ -45,7 +46,13 @@ const HINTS: ReadonlyMap<ErrorCode, string> = new Map([
   [Errors.MESSAGE_TOO_LARGE, '"odradek topic alter NAME -c max.message.bytes=…" allows larger records'],
 ]);
 
-export function hintFor({ code, message }: Failure): string | undefined {
+export function hintFor(failure: Failure): string | undefined {
+  const { code, message } = failure;
+  // Producers have timeouts of their own.
+  if (code === Errors.REQUEST_TIMED_OUT && failure instanceof DeliveryFailure) {
+    const key = message.includes('buffer.memory') ? 'max.block.ms' : 'delivery.timeout.ms';
+    return `"odradek cluster health" shows what is wrong; -X ${key}=600000 waits longer`;
+  }
   // If a node has closed the connection, the error says what it may expect.
   if (code === Errors.NETWORK_EXCEPTION && !message.includes('ECONNREFUSED')) return undefined;
   // The limit of the client, not of the topic.

@@ -8,6 +8,7 @@ import type { LogFields, Logger } from '../model/ports.ts';
 import { LoginTokens } from '../security/oauth/login_tokens.ts';
 import type { ClientSettings } from './client_settings.ts';
 import type { CommandContext, ConnectOptions, Preview } from './command_context.ts';
+import { commandTimeouts } from './command_timeouts.ts';
 import { Output, type OutputFormat } from './output/output.ts';
 import { painterFor } from './output/painter.ts';
 import { Progress } from './output/progress.ts';
@@ -90,6 +91,7 @@ export class TerminalContext implements CommandContext {
     if (failed(settings)) return settings;
     const logger = new NoteLogger(text => this.note(`odradek: ${text}`));
     const clock = new NodeClock();
+    const timeouts = commandTimeouts(settings.timeouts);
     const client = new ClusterClient({
       ports: {
         clock,
@@ -101,11 +103,11 @@ export class TerminalContext implements CommandContext {
       bootstrapServers: settings.bootstrapServers,
       clientId: settings.clientId,
       security: () => settings.security,
-      timeouts: settings.timeouts,
+      timeouts,
       allowAutoTopicCreation,
     });
     this.#clients.push(client);
-    const failure = await client.connect(client.timeouts.connectTimeoutMs);
+    const failure = await client.connect(timeouts.bootstrapTimeoutMs);
     return failure ?? client;
   }
 

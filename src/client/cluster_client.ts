@@ -134,10 +134,11 @@ export class ClusterClient {
   }
 
   /**
-   * Asks each bootstrap server once for the cluster's metadata. A program can report at once that none answers.
+   * Asks the bootstrap servers for the cluster's metadata. Only silent servers are asked again, so that a program can
+   * report a refusal at once.
    */
   async connect(timeoutMs: number): Promise<Failure | undefined> {
-    return await this.#keeper.refreshOnce(new Deadline(this.ports.clock, timeoutMs));
+    return await this.#keeper.connect(new Deadline(this.ports.clock, timeoutMs));
   }
 
   /** Refreshes the metadata, after the pause that is due since the last refresh. */

@@ -126,20 +126,29 @@ export class MetadataKeeper {
     const waitMs = this.#notBeforeMs - clock.monotonicMs();
     if (waitMs > 0) await wait(clock, waitMs);
     this.#next = undefined;
-    const sent = this.refreshOnce(new Deadline(clock, Math.max(1, deadline.leftMs)));
+    const sent = this.#ask([...this.#watched], new Deadline(clock, Math.max(1, deadline.leftMs)));
     this.#current = sent;
     return await sent;
   }
 
-  /** Asks the known brokers and then the bootstrap servers, one after the other, until one answers. */
-  async refreshOnce(deadline: Deadline): Promise<Failure | undefined> {
-    return await this.#ask([...this.#watched], deadline);
+  async connect(deadline: Deadline): Promise<Failure | undefined> {
+    return await this.#askWhileSilent([...this.#watched], deadline);
   }
 
   async refreshAllTopics(deadline: Deadline): Promise<Failure | undefined> {
-    return await this.#ask(null, deadline);
+    return await this.#askWhileSilent(null, deadline);
   }
 
+  /** Retries after timeouts until the deadline. Other errors are returned at once. */
+  async #askWhileSilent(topics: readonly string[] | null, deadline: Deadline): Promise<Failure | undefined> {
+    for (;;) {
+      const failure = await this.#ask(topics, deadline);
+      const hasTime = deadline.leftMs > this.#options.timeouts.retryBackoffMs;
+      if (failure?.code !== Errors.REQUEST_TIMED_OUT || !hasTime) return failure;
+    }
+  }
+
+  /** Asks the known brokers and then the bootstrap servers, one after the other, until one answers. */
   async #ask(topics: readonly string[] | null, deadline: Deadline): Promise<Failure | undefined> {
     const { clock, random } = this.#options.ports;
     if (this.#isClosed) return new Failure(Errors.NETWORK_EXCEPTION, 'The client is closed');
@@ -151,9 +160,11 @@ export class MetadataKeeper {
         this.#learn(response);
         return undefined;
       }
-      failure = response;
       // The others would refuse the same login.
-      if (deadline.isOver || response.code === Errors.SASL_AUTHENTICATION_FAILED) break;
+      const isFinal = response.code === Errors.SASL_AUTHENTICATION_FAILED;
+      // A silent server may answer later, even if the others are down.
+      if (isFinal || failure.code !== Errors.REQUEST_TIMED_OUT) failure = response;
+      if (deadline.isOver || isFinal) break;
     }
     this.#failures++;
     this.#notBeforeMs = clock.monotonicMs() + backoffMs(this.#failures, this.#options.timeouts, random);
