@@ -238,7 +238,7 @@ function canWait({ code }: Failure): boolean {
 }
 
 function countFrom(offset: bigint, batches: readonly PlacedBatch[]): number {
-  return batches.reduce((sum, { first, last, isHidden }) => {
-    return isHidden ? sum : sum + Number(last - (first > offset ? first : offset)) + 1;
+  return batches.reduce((sum, { first, last, isHidden, recordCount }) => {
+    return isHidden ? sum : sum + Math.min(recordCount, Number(last - (first > offset ? first : offset)) + 1);
   }, 0);
 }

@@ -40,6 +40,8 @@ export interface ReadBatch {
   readonly last: bigint;
   /** Whether no member may get its records: it is a control batch, or its transaction was aborted. */
   readonly isHidden: boolean;
+  /** Set if compaction has removed records from the batch. Reads the offsets of those that are left, in order. */
+  readonly remaining?: (() => readonly Range[]) | undefined;
 }
 
 export interface AcquireRequest {
@@ -190,22 +192,23 @@ export class ShareTable {
     const acquired: AcquiredRange[] = [];
     let left = maxRecords;
     let next = larger(from, this.#startOffset);
-    for (const batch of batches) {
+    reading: for (const batch of batches) {
       if (left <= 0) break;
       if (batch.last < next) continue;
-      const first = larger(batch.first, next);
-      if (first > next) this.#skip(next, first - 1n);
-      next = batch.last + 1n;
-      if (batch.isHidden) {
-        this.#skip(first, batch.last);
-        continue;
+      for (const part of batch.isHidden ? [] : (batch.remaining?.() ?? [batch])) {
+        if (part.last < next) continue;
+        const first = larger(part.first, next);
+        this.#skipGap(next, first - 1n);
+        next = part.last + 1n;
+        const most = isExact ? left : Number.POSITIVE_INFINITY;
+        const found = this.#find({ first, last: part.last, most, isAlone: acquired.length === 0 }, rules);
+        this.#take(found.ranges, { memberId, lockEndsMs: nowMs + rules.lockMs });
+        for (const range of found.ranges) left -= lengthOf(range);
+        acquired.push(...found.ranges);
+        if (found.isOver || (isExact && left <= 0)) break reading;
       }
-      const most = isExact ? left : Number.POSITIVE_INFINITY;
-      const found = this.#find({ first, last: batch.last, most, isAlone: acquired.length === 0 }, rules);
-      this.#take(found.ranges, { memberId, lockEndsMs: nowMs + rules.lockMs });
-      for (const range of found.ranges) left -= lengthOf(range);
-      acquired.push(...found.ranges);
-      if (found.isOver) break;
+      this.#skipGap(next, batch.last);
+      next = batch.last + 1n;
     }
     // Otherwise the next acknowledgement stores this too.
     if (acquired.length === 0 && this.#advance()) this.#storeSkipped();
@@ -261,6 +264,13 @@ export class ShareTable {
     for (const { deliveryCount, last } of ranges.slice(known.length)) {
       this.#append(last, { ...NEW, ...acquired, deliveryCount });
     }
+  }
+
+  /** Archives offsets without a record, unless an earlier read of the same batch has done so. */
+  #skipGap(first: bigint, last: bigint): void {
+    if (first > last) return;
+    const run = this.#runs.all[this.#runs.positionOf(first)];
+    if (run === undefined || run.last < last || !isFinished(run.state)) this.#skip(first, last);
   }
 
   /** Archives the records that are available from `first` to `last`, and those that were never acquired. */
