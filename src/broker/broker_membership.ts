@@ -1,3 +1,4 @@
+import { OWN_RELEASE } from '../controller/capabilities.ts';
 import { FEATURES } from '../controller/features.ts';
 import type { ListenerEndpoint } from '../controller/image/broker_registration.ts';
 import type { ControllerChannel } from '../handlers/controller_channel.ts';
@@ -190,6 +191,7 @@ export class BrokerMembership {
       wholeLogs: byTopic(this.#options.wholeLogs()),
       lastChanges: this.#options.lastChanges(),
       knowsTransactions: true,
+      release: OWN_RELEASE,
       machine,
     };
     for (let attempt = 0; ; attempt++) {
@@ -267,6 +269,7 @@ export class BrokerMembership {
         cordonedLogDirs: this.#hasCordoned ? cordoned : null,
         lastChanges: lastChanges(),
         knowsTransactions: true,
+        release: OWN_RELEASE,
         machine: this.#options.machine,
         logEnds: logEnds(this.#wantedLogEnds),
       },

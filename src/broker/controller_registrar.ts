@@ -1,3 +1,4 @@
+import { OWN_RELEASE } from '../controller/capabilities.ts';
 import { FEATURES } from '../controller/features.ts';
 import type { ListenerEndpoint } from '../controller/image/broker_registration.ts';
 import type { MetadataDelta } from '../controller/image/metadata_delta.ts';
@@ -8,7 +9,7 @@ import type { ControllerChannel } from '../handlers/controller_channel.ts';
 import { ControllerRegistration } from '../messages/70_controller_registration.ts';
 import { Errors, errorText } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
-import type { NodeId, Uuid } from '../model/ids.ts';
+import type { LeaderEpoch, NodeId, Uuid } from '../model/ids.ts';
 import type { Clock, Logger, Timer } from '../model/ports.ts';
 import type { RivalWatch } from './rival_watch.ts';
 
@@ -29,8 +30,9 @@ const REQUEST_TIMEOUT_MS = 4_500;
 const RETRY_MS = 500;
 
 /**
- * Registers this controller's listeners and features with the cluster (KIP-919), whenever the metadata has no registration
- * of this process.
+ * Registers this controller's listeners, features and release with the cluster (KIP-919), whenever the metadata has no
+ * registration of this process. It registers again in each epoch of the quorum, since the previous leader may have
+ * dropped the release (`controller/node_releases.ts`).
  */
 export class ControllerRegistrar implements MetadataSubscriber {
   readonly #options: ControllerRegistrarOptions;
@@ -38,6 +40,8 @@ export class ControllerRegistrar implements MetadataSubscriber {
   #isStopped = false;
   #retry: Timer | undefined;
   #image: MetadataImage | undefined;
+  /** The quorum's epoch when the last accepted registration was sent. */
+  #registeredEpoch: LeaderEpoch | undefined;
 
   constructor(options: ControllerRegistrarOptions) {
     this.#options = options;
@@ -45,15 +49,22 @@ export class ControllerRegistrar implements MetadataSubscriber {
 
   metadataChanged(_delta: MetadataDelta, image: MetadataImage): void {
     this.#image = image;
-    if (this.#isNeeded && !this.#isRegistering) void this.#register();
+    if (!this.#isNeeded || this.#isRegistering) return;
+    // A new leader has more urgent work than a repeated registration.
+    if (this.#isRegistered) this.#checkLater();
+    else void this.#register();
+  }
+
+  get #isRegistered(): boolean {
+    const { nodeId, incarnationId } = this.#options;
+    return this.#image?.cluster.controllers.get(nodeId)?.incarnationId === incarnationId;
   }
 
   get #isNeeded(): boolean {
-    const { nodeId, incarnationId } = this.#options;
-    const { metadataVersion, cluster } = this.#image ?? {};
+    const { metadataVersion, lastEpoch } = this.#image ?? {};
     if (this.#isStopped || metadataVersion === undefined || !hasControllerRegistrations(metadataVersion))
       return false;
-    return cluster?.controllers.get(nodeId)?.incarnationId !== incarnationId;
+    return !this.#isRegistered || lastEpoch !== this.#registeredEpoch;
   }
 
   async #register(): Promise<void> {
@@ -76,16 +87,24 @@ export class ControllerRegistrar implements MetadataSubscriber {
         minSupportedVersion: lowest,
         maxSupportedVersion: highest,
       })),
+      release: OWN_RELEASE,
     };
+    const epoch = this.#image?.lastEpoch;
     const response = await controller.send(ControllerRegistration, request, REQUEST_TIMEOUT_MS);
     if (this.#isStopped) return;
-    if (failed(response) || response.errorCode !== Errors.NONE) {
+    if (!failed(response) && response.errorCode === Errors.NONE) this.#registeredEpoch = epoch;
+    else if (!this.#isRegistered) {
       const error = failed(response)
         ? response.message
         : (response.errorMessage ?? errorText(response.errorCode as never));
       logger.warn('Cannot register this controller: trying again', { error });
     }
     // The record may be lost together with the active controller, so the metadata is checked again later.
+    this.#checkLater();
+  }
+
+  #checkLater(): void {
+    this.#isRegistering = true;
     this.#retry = this.#options.clock.startTimer(RETRY_MS, () => {
       this.#isRegistering = false;
       if (this.#isNeeded) void this.#register();

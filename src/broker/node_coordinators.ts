@@ -2,12 +2,9 @@ import { GroupCoordinator } from '../group/group_coordinator.ts';
 import { endOffsets } from '../group/share/end_offsets.ts';
 import type { AutoTopics } from '../handlers/auto_topics.ts';
 import type { BrokerServices } from '../handlers/broker_services.ts';
-import { BrokerSupport } from '../handlers/broker_support.ts';
 import type { ProducerIdPool } from '../handlers/producer_id_pool.ts';
 import { ShareStateTopic } from '../handlers/share_state_topic.ts';
 import { TransactionTopic } from '../handlers/transaction_topic.ts';
-import { WriteTxnMarkers } from '../messages/27_write_txn_markers.ts';
-import { WriteShareGroupState } from '../messages/85_write_share_group_state.ts';
 import { failed } from '../model/failure.ts';
 import { asPartitionIndex, asUuid, NO_NODE } from '../model/ids.ts';
 import { GROUP_OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC } from '../model/topic_name.ts';
@@ -124,14 +121,6 @@ export function makeTransactions(
       peers,
       controller: channel,
       autoTopics,
-      support: new BrokerSupport({
-        nodeId,
-        metadata,
-        cluster,
-        peers,
-        what: 'transactions',
-        api: WriteTxnMarkers,
-      }),
       logger,
     }),
   };
@@ -141,7 +130,7 @@ export function makeShareStates(
   { loggers, node, ports }: StartContext,
   parts: CoordinatorNeeds & { readonly autoTopics: AutoTopics },
 ): Pick<BrokerServices, 'shareCoordinator' | 'shareStates' | 'shareStateTopic'> {
-  const { autoTopics, cluster, metadata, peers, toBrokers } = parts;
+  const { autoTopics, cluster, metadata, toBrokers } = parts;
   const { clock } = ports;
   const logger = loggers.of('share');
   const { nodeId } = node.current;
@@ -159,14 +148,6 @@ export function makeShareStates(
   const shareStateTopic = new ShareStateTopic({
     metadata,
     autoTopics,
-    support: new BrokerSupport({
-      nodeId,
-      metadata,
-      cluster,
-      peers,
-      what: 'share groups',
-      api: WriteShareGroupState,
-    }),
     logger,
   });
   const shareStates = new ShareStateClient({

@@ -65,6 +65,7 @@ export function brokerViews(node: ConsoleNode, addresses: HttpAddresses): Broker
       id,
       rack,
       machine,
+      version: broker.release?.version ?? null,
       host: own?.host ?? null,
       port: own?.port ?? null,
       listeners: listeners.map(({ host, name, port }) => ({ name, host, port })),

@@ -9,7 +9,8 @@ import { type Decision, separately } from './decision.ts';
 import { type BrokerRegistration, changesFromRecord, isActive } from './image/broker_registration.ts';
 import type { MetadataRecord } from './metadata_record.ts';
 import { hasCordonedDirectories, hasDirectories } from './metadata_version.ts';
-import { hasTransactions, lacksTransactions, TOO_OLD } from './older_brokers.ts';
+import { checkRelease, learnRelease } from './node_releases.ts';
+import { isTooOld, TOO_OLD } from './older_brokers.ts';
 
 /*
  * The states of a broker (KIP-631, KIP-841):
@@ -53,10 +54,11 @@ export function nextBrokerState(state: BrokerState, facts: HeartbeatFacts): Brok
 export function heartbeat(
   context: ControllerContext,
   request: BrokerHeartbeatRequest,
-  clientId: string,
 ): Decision<MessageInput<typeof BrokerHeartbeatResponse>> | Failure {
   const broker = registeredBroker(context, request.brokerId, request.brokerEpoch);
   if (failed(broker)) return broker;
+  const refused = checkRelease(`Broker ${broker.id}`, request.release);
+  if (refused !== undefined) return refused;
   const metadataOffset = asOffset(request.currentMetadataOffset);
   const hasReadRegistration = metadataOffset >= broker.registeredAt;
   const before = brokerState(context, broker);
@@ -67,11 +69,9 @@ export function heartbeat(
     leadsPartitions: () => context.image.topics.hasLeader(broker.id),
     newLeadersKnown: () => areNewLeadersKnown(context, broker),
   });
-  if (before === 'fenced' && after === 'unfenced' && hasTransactions(context.image)) {
-    if (lacksTransactions(request, clientId)) {
-      // The error makes the broker register again. The answer to that names the reason.
-      return new Failure(Errors.STALE_BROKER_EPOCH, `Broker ${broker.id} runs ${TOO_OLD}`);
-    }
+  if (after === 'unfenced' && isTooOld(context.image, broker)) {
+    // The error makes the broker register again. The answer to that names the reason.
+    return new Failure(Errors.STALE_BROKER_EPOCH, `Broker ${broker.id} runs ${TOO_OLD}`);
   }
   const records = [
     ...stateChange(broker, before, after),
@@ -79,6 +79,7 @@ export function heartbeat(
     ...(before === after ? directoryChanges(context, broker, request) : firstStep(context, broker, after)),
     ...newDirectoryChanges(broker, request),
     ...newMachine(broker, request),
+    ...learnRelease(broker, request.release),
   ];
   context.liveness.heartbeat(broker, metadataOffset);
   if (after === 'shutdown now') context.liveness.end(broker.id);

@@ -9,6 +9,7 @@ import { asBrokerEpoch, asNodeId, type Offset, type Uuid } from '../model/ids.ts
 import { MAX_ABSENT_DIRECTORIES } from '../model/limits.ts';
 import { isReservedUuid } from '../model/uuid.ts';
 import type { MessageInput } from '../protocol/schema.ts';
+import { hasCapability } from './capabilities.ts';
 import type { ControllerContext } from './controller_context.ts';
 import { type Decision, separately } from './decision.ts';
 import { KRAFT_VERSION_FEATURE, METADATA_VERSION_FEATURE, UNSUPPORTED, withinBounds } from './features.ts';
@@ -18,10 +19,12 @@ import {
   changesFromRecord,
   featuresFromRecord,
 } from './image/broker_registration.ts';
+import { releaseFromRecord } from './image/node_release.ts';
 import { metadataRecord } from './metadata_record.ts';
 import { hasDirectories } from './metadata_version.ts';
 import { checkListeners } from './node_listeners.ts';
-import { hasTransactions, lacksTransactions, TOO_OLD } from './older_brokers.ts';
+import { checkRelease, repeatReleases } from './node_releases.ts';
+import { hasTransactions, TOO_OLD } from './older_brokers.ts';
 import { isInSyncOrEligible, PartitionChanger } from './partition_changer.ts';
 import { NO_REPLACEMENT, replaceProcess } from './process_replacement.ts';
 
@@ -32,7 +35,7 @@ import { NO_REPLACEMENT, replaceProcess } from './process_replacement.ts';
 export function registerBroker(
   context: ControllerContext,
   request: BrokerRegistrationRequest,
-  { version, clientId }: { readonly version: number; readonly clientId: string },
+  version: number,
 ): Decision<MessageInput<typeof BrokerRegistrationResponse>> | Failure {
   const { image, liveness, metadataVersion } = context;
   const id = asNodeId(request.brokerId);
@@ -42,10 +45,13 @@ export function registerBroker(
     checkIdentity(context, request, isAmendment ? undefined : existing) ??
     checkDirectories(context, request) ??
     checkListeners(`Broker ${id}`, request.listeners) ??
+    checkRelease(`Broker ${id}`, request.release) ??
     checkFeatures(context, request);
   if (refused !== undefined) return refused;
-  const isFirstRelease = lacksTransactions(request, clientId);
-  const staysFenced = isFirstRelease && hasTransactions(image);
+  const features = featuresFromRecord(request.features);
+  const release = releaseFromRecord(request.release);
+  const lacksTransactions = !hasCapability({ features, release }, 'transactions');
+  const staysFenced = lacksTransactions && hasTransactions(image);
   // The broker retries forever, and its registration already says why it stays fenced.
   if (staysFenced && isAmendment && existing.fenced && existing.lacksTransactions) {
     return invalid(Errors.UNSUPPORTED_VERSION, id, `it runs ${TOO_OLD}`);
@@ -56,7 +62,8 @@ export function registerBroker(
     epoch,
     incarnationId: request.incarnationId as Uuid,
     listeners: request.listeners,
-    features: featuresFromRecord(request.features),
+    features,
+    release,
     rack: request.rack,
     machine: request.machine,
     fenced: isAmendment ? existing.fenced : true,
@@ -65,11 +72,15 @@ export function registerBroker(
     directories: hasDirectories(metadataVersion) ? (request.logDirs as Uuid[]) : [],
     cordonedDirectories: null,
     lastChanges: knownChanges(request, existing),
-    lacksTransactions: isFirstRelease,
+    lacksTransactions,
     registeredAt: context.nextOffset,
   };
   const { changes, outdated } = isAmendment ? NO_REPLACEMENT : replaceProcess(context, request, version);
-  const records = [...changes, brokerToRecord(registration, metadataVersion)];
+  const records = [
+    ...changes,
+    brokerToRecord(registration, metadataVersion),
+    ...repeatReleases(image.cluster, existing),
+  ];
   const response = {
     throttleTimeMs: 0,
     // The broker is registered all the same, so that the metadata shows why it is fenced.

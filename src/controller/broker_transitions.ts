@@ -3,6 +3,7 @@ import { NO_NODE, type NodeId, type Offset, type PartitionIndex, type Uuid } fro
 import type { ControllerContext } from './controller_context.ts';
 import { type BrokerRegistration, changesToRecord } from './image/broker_registration.ts';
 import type { MetadataImage } from './image/metadata_image.ts';
+import { type NodeRelease, releaseToRecord } from './image/node_release.ts';
 import type { PartitionRegistration } from './image/partition_registration.ts';
 import { type MetadataRecord, metadataRecord } from './metadata_record.ts';
 import { PartitionChanger } from './partition_changer.ts';
@@ -19,6 +20,7 @@ interface RegistrationChange {
   readonly cordonedDirectories?: readonly Uuid[];
   readonly lastChanges?: ReadonlyMap<Uuid, Offset>;
   readonly machine?: string;
+  readonly release?: NodeRelease;
 }
 
 export function registrationChange(broker: BrokerRegistration, change: RegistrationChange): MetadataRecord {
@@ -36,6 +38,7 @@ export function registrationChange(broker: BrokerRegistration, change: Registrat
     cordonedLogDirs: change.cordonedDirectories === undefined ? null : [...change.cordonedDirectories],
     lastChanges: changesToRecord(change.lastChanges ?? new Map()),
     machine: change.machine ?? null,
+    release: releaseToRecord(change.release ?? null),
   });
 }
 

@@ -199,9 +199,8 @@ export class Controller implements MetadataSubscriber {
   registerBroker(
     request: BrokerRegistrationRequest,
     version: number,
-    clientId: string,
   ): Answer<typeof BrokerRegistrationResponse> {
-    const answer = this.#decide(context => registerBroker(context, request, { version, clientId }));
+    const answer = this.#decide(context => registerBroker(context, request, version));
     this.#warnIfTooOld(asNodeId(request.brokerId));
     return answer;
   }
@@ -216,8 +215,8 @@ export class Controller implements MetadataSubscriber {
     this.#options.logger.warn(`Broker ${id} runs ${TOO_OLD}`, { broker: id });
   }
 
-  heartbeat(request: BrokerHeartbeatRequest, clientId: string): Answer<typeof BrokerHeartbeatResponse> {
-    return this.#decide(context => heartbeat(context, request, clientId));
+  heartbeat(request: BrokerHeartbeatRequest): Answer<typeof BrokerHeartbeatResponse> {
+    return this.#decide(context => heartbeat(context, request));
   }
 
   unregisterBroker(request: UnregisterBrokerRequest): Answer<typeof UnregisterBrokerResponse> {

@@ -11,7 +11,7 @@ import { Failure } from '../model/failure.ts';
 import { asNodeId } from '../model/ids.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import type { ControllerContext } from './controller_context.ts';
-import { atomically, type Decision } from './decision.ts';
+import { atomically, type Decision, separately } from './decision.ts';
 import { metadataRecord } from './metadata_record.ts';
 import {
   hasControllerRegistrations,
@@ -19,12 +19,13 @@ import {
   metadataVersionName,
 } from './metadata_version.ts';
 import { checkListeners } from './node_listeners.ts';
+import { checkRelease, repeatReleases } from './node_releases.ts';
 
 const DONE = { throttleTimeMs: 0, errorCode: Errors.NONE, errorMessage: null } as const;
 
-/** Registers a controller with its listeners and supported features. */
+/** Registers a controller with its listeners, supported features and release. */
 export function registerController(
-  { metadataVersion }: ControllerContext,
+  { image, metadataVersion }: ControllerContext,
   request: ControllerRegistrationRequest,
 ): Decision<MessageInput<typeof ControllerRegistrationResponse>> | Failure {
   const { controllerId } = request;
@@ -34,7 +35,8 @@ export function registerController(
       `Controllers can't register at metadata.version ${metadataVersionName(metadataVersion)}: that needs 3.7-IV0`,
     );
   }
-  const refused = checkListeners(`Controller ${controllerId}`, request.listeners);
+  const name = `Controller ${controllerId}`;
+  const refused = checkListeners(name, request.listeners) ?? checkRelease(name, request.release);
   if (refused !== undefined) return refused;
   const record = metadataRecord('RegisterControllerRecord', 0, {
     controllerId,
@@ -42,8 +44,10 @@ export function registerController(
     zkMigrationReady: false,
     endPoints: request.listeners,
     features: request.features,
+    release: request.release,
   });
-  return atomically(DONE, [record]);
+  const replaced = image.cluster.controllers.get(asNodeId(controllerId));
+  return separately(DONE, [record, ...repeatReleases(image.cluster, replaced)]);
 }
 
 /** Removes a controller that will not come back, so that it can't block the upgrade of features (KIP-1312). */

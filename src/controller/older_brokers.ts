@@ -1,6 +1,6 @@
-import { nodeClientId } from '../model/ids.ts';
 import { TRANSACTION_STATE_TOPIC } from '../model/topic_name.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
+import { hasCapability } from './capabilities.ts';
 import type { BrokerRegistration } from './image/broker_registration.ts';
 import type { MetadataImage } from './image/metadata_image.ts';
 
@@ -8,19 +8,6 @@ import type { MetadataImage } from './image/metadata_image.ts';
  * Brokers of the first release accept transactional batches, but never write the markers that end transactions. Once a
  * cluster has transactions, such a broker must not lead, so it stays fenced.
  */
-
-interface BrokerRequest {
-  readonly brokerId: number;
-  readonly knowsTransactions: boolean;
-}
-
-/**
- * Whether a request comes from a broker of the first release. Kafka's brokers support transactions, but don't say so
- * either.
- */
-export function lacksTransactions({ brokerId, knowsTransactions }: BrokerRequest, clientId: string): boolean {
-  return !knowsTransactions && clientId === nodeClientId(brokerId);
-}
 
 /**
  * Whether the cluster may have transactions. The first release let clients create a topic with the name of the
@@ -34,7 +21,7 @@ export function hasTransactions({ configs, topics }: MetadataImage): boolean {
 
 /** Whether the broker is fenced because of its release, and not because it is down. */
 export function isTooOld(image: MetadataImage, broker: BrokerRegistration): boolean {
-  return broker.fenced && broker.lacksTransactions && hasTransactions(image);
+  return broker.fenced && !hasCapability(broker, 'transactions') && hasTransactions(image);
 }
 
 /** The problem of a broker for which {@link isTooOld} holds, and how to fix it. */

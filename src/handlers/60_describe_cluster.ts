@@ -1,5 +1,6 @@
 import type { DescribeCluster, DescribeClusterRequest } from '../messages/60_describe_cluster.ts';
 import { Errors } from '../model/error_codes.ts';
+import { asNodeId } from '../model/ids.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf } from './access.ts';
 import { OPERATIONS_NOT_ASKED_FOR } from './authorized_operations.ts';
@@ -33,13 +34,18 @@ export function handleDescribeCluster(
     served === BROKERS
       ? controllerForClients(image, leader.leaderId, context.client.listenerName)
       : (leader.leaderId ?? -1);
+  const registered = served === BROKERS ? image.cluster.brokers : image.cluster.controllers;
+  const withVersion = (node: Node): Node => ({
+    ...node,
+    version: registered.get(asNodeId(node.brokerId))?.release?.version ?? null,
+  });
   return {
     throttleTimeMs: 0,
     errorCode: Errors.NONE,
     endpointType,
     clusterId: services.clusterId,
     controllerId: nodes.some(node => node.brokerId === controllerId) ? controllerId : -1,
-    brokers: nodes,
+    brokers: request.includeVersions ? nodes.map(withVersion) : nodes,
     clusterAuthorizedOperations: includeClusterAuthorizedOperations
       ? access.clusterOperations
       : OPERATIONS_NOT_ASKED_FOR,

@@ -3,7 +3,6 @@ import { decidedByController } from './decided_by_controller.ts';
 
 export const handleBrokerRegistration = decidedByController(
   BrokerRegistration,
-  ({ controller }, request, { apiVersion, clientId }) =>
-    controller.registerBroker(request, apiVersion, clientId),
+  ({ controller }, request, { apiVersion }) => controller.registerBroker(request, apiVersion),
   (_request, { code }) => ({ throttleTimeMs: 0, errorCode: code }),
 );

@@ -5,7 +5,7 @@ import { decidedByController } from './decided_by_controller.ts';
 
 const decide = decidedByController(
   BrokerHeartbeat,
-  ({ controller }, request, { clientId }) => controller.heartbeat(request, clientId),
+  ({ controller }, request) => controller.heartbeat(request),
   (_request, { code }) => ({ throttleTimeMs: 0, errorCode: code, shouldShutDown: false }),
 );
 

@@ -1,16 +1,15 @@
+import { findIncapableNode } from '../controller/capabilities.ts';
 import type { MetadataPublisher } from '../controller/metadata_publisher.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import type { Logger } from '../model/ports.ts';
 import { SHARE_STATE_TOPIC } from '../model/topic_name.ts';
 import type { AutoTopics } from './auto_topics.ts';
-import type { BrokerSupport } from './broker_support.ts';
 import { CreationOnDemand } from './creation_on_demand.ts';
 
 export interface ShareStateTopicOptions {
   readonly metadata: MetadataPublisher;
   readonly autoTopics: AutoTopics;
-  readonly support: BrokerSupport;
   readonly logger: Logger;
 }
 
@@ -40,9 +39,9 @@ export class ShareStateTopic {
   }
 
   async #create(): Promise<Failure | undefined> {
-    const { autoTopics, support } = this.#options;
-    const tooOld = await support.check();
-    if (tooOld !== undefined) return tooOld;
+    const { autoTopics, metadata } = this.#options;
+    const tooOld = findIncapableNode(metadata.image.cluster, 'share.groups', 'unfenced brokers');
+    if (tooOld !== undefined) return new Failure(Errors.COORDINATOR_NOT_AVAILABLE, tooOld);
     const errors = await autoTopics.create([SHARE_STATE_TOPIC]);
     if (errors.size === 0) return undefined;
     return new Failure(

@@ -1,3 +1,4 @@
+import { findIncapableNode } from '../controller/capabilities.ts';
 import type { TopicImage } from '../controller/image/topics_image.ts';
 import type { MetadataPublisher } from '../controller/metadata_publisher.ts';
 import { hasTransactions } from '../controller/older_brokers.ts';
@@ -11,7 +12,6 @@ import { TRANSACTION_STATE_TOPIC } from '../model/topic_name.ts';
 import type { PeerSender } from '../peers/peer_sender.ts';
 import type { ReplicaCluster } from '../replica/replica_cluster.ts';
 import type { AutoTopics } from './auto_topics.ts';
-import type { BrokerSupport } from './broker_support.ts';
 import type { ControllerChannel } from './controller_channel.ts';
 import { CreationOnDemand } from './creation_on_demand.ts';
 
@@ -21,8 +21,6 @@ export interface TransactionTopicOptions {
   readonly peers: PeerSender;
   readonly controller: ControllerChannel;
   readonly autoTopics: AutoTopics;
-  /** Brokers of the first release write no markers, so `read_committed` consumers would wait for ever. */
-  readonly support: BrokerSupport;
   readonly logger: Logger;
 }
 
@@ -60,12 +58,22 @@ export class TransactionTopic {
 
   /** Makes sure that the topic exists, and that no broker in use would leave a transaction open. */
   async readyForProducers(): Promise<Failure | undefined> {
-    return (await this.#options.support.check()) ?? (await this.ready());
+    return this.#checkBrokers() ?? (await this.ready());
+  }
+
+  /** Brokers of the first release write no markers, so `read_committed` consumers would wait forever. */
+  #checkBrokers(): Failure | undefined {
+    const tooOld = findIncapableNode(
+      this.#options.metadata.image.cluster,
+      'transactions',
+      'unfenced brokers',
+    );
+    return tooOld === undefined ? undefined : unavailable(tooOld);
   }
 
   async #create(): Promise<Failure | undefined> {
-    const { autoTopics, metadata, support } = this.#options;
-    const missing = await support.check();
+    const { autoTopics, metadata } = this.#options;
+    const missing = this.#checkBrokers();
     if (missing !== undefined) return missing;
     const wrong = metadata.image.topics.byName(TRANSACTION_STATE_TOPIC);
     const failure = wrong === undefined ? undefined : await this.#remove(wrong);

@@ -1,4 +1,5 @@
 import { api, array, bool, int8, int16, int32, type MessageOf, message, string } from '../protocol/schema.ts';
+import { RELEASE_TAG } from './node_release.ts';
 
 /* Returns the cluster id and lists the brokers or the controllers (KIP-700, KIP-919). */
 
@@ -10,6 +11,8 @@ export const DescribeClusterRequest = message(
     includeClusterAuthorizedOperations: bool('0+'),
     endpointType: int8('1+', { default: 1 }),
     includeFencedBrokers: bool('2+'),
+    /** Odradek's own field. Only clients that ask get the versions, since not all can skip unknown tags. */
+    includeVersions: bool('0+', { default: false, tag: RELEASE_TAG }),
   },
 );
 export type DescribeClusterRequest = MessageOf<typeof DescribeClusterRequest>;
@@ -31,6 +34,8 @@ export const DescribeClusterResponse = message(
       isFenced: bool('2+'),
       /** Odradek's own field: the machine that the broker shares with others; null if it names none. */
       machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+      /** Odradek's own field: the version that the node has registered, if any. */
+      version: string('0+', { nullable: '0+', default: null, tag: RELEASE_TAG }),
     }),
     clusterAuthorizedOperations: int32('0+', { default: -2147483648 }),
   },

@@ -11,6 +11,7 @@ import {
   uint16,
   uuid,
 } from '../protocol/schema.ts';
+import { NODE_RELEASE } from './node_release.ts';
 
 /* Registers a run of a broker with the controller. */
 
@@ -57,12 +58,13 @@ export const BrokerRegistrationRequest = message(
      */
     lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: LAST_CHANGES_TAG }),
     /**
-     * Odradek's own field: whether the broker writes the markers that end transactions. Brokers of the first release
-     * don't.
+     * Odradek's own field: whether the broker writes the markers that end transactions. Only controllers that don't
+     * know `release` read it.
      */
     knowsTransactions: bool('0+', { default: false, tag: KNOWS_TRANSACTIONS_TAG }),
     /** Odradek's own field: the machine that the broker shares with others; null if it names none. */
     machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+    release: NODE_RELEASE,
   },
 );
 export type BrokerRegistrationRequest = MessageOf<typeof BrokerRegistrationRequest>;

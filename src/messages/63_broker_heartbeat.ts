@@ -10,6 +10,7 @@ import {
   string,
   uuid,
 } from '../protocol/schema.ts';
+import { NODE_RELEASE } from './node_release.ts';
 
 /* Keeps a broker unfenced, and requests a controlled shutdown. */
 
@@ -51,6 +52,7 @@ export const BrokerHeartbeatRequest = message(
      * registration.
      */
     machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+    release: NODE_RELEASE,
   },
 );
 export type BrokerHeartbeatRequest = MessageOf<typeof BrokerHeartbeatRequest>;

@@ -10,6 +10,7 @@ import {
   uint16,
   uuid,
 } from '../protocol/schema.ts';
+import { NODE_RELEASE } from './node_release.ts';
 
 /* Registers a controller with the active controller (KIP-919). */
 
@@ -30,6 +31,7 @@ export const ControllerRegistrationRequest = message(
       minSupportedVersion: int16('0+'),
       maxSupportedVersion: int16('0+'),
     }),
+    release: NODE_RELEASE,
   },
 );
 export type ControllerRegistrationRequest = MessageOf<typeof ControllerRegistrationRequest>;

@@ -61,9 +61,7 @@ test('at every metadata.version, the proposed state equals the committed state',
     await harness.settle();
     for (const id of [1, 2, 3]) {
       const registration = request(BrokerRegistrationRequest, harness.registration(id, { rack: 'r' }));
-      const registered = await active.decide(context =>
-        registerBroker(context, registration, { version: 4, clientId: '' }),
-      );
+      const registered = await active.decide(context => registerBroker(context, registration, 4));
       assert.ok(!(registered instanceof Failure), String(registered));
       const beat = {
         brokerId: id,
@@ -72,7 +70,7 @@ test('at every metadata.version, the proposed state equals the committed state',
         wantFence: false,
         wantShutDown: false,
       };
-      await active.decide(context => heartbeat(context, request(BrokerHeartbeatRequest, beat), ''));
+      await active.decide(context => heartbeat(context, request(BrokerHeartbeatRequest, beat)));
     }
     const topic = { name: 'a', numPartitions: 3, replicationFactor: 2, assignments: [], configs: [] };
     await active.decide(context =>

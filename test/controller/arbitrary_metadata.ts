@@ -26,6 +26,10 @@ const features = fc.uniqueArray(
   fc.record({ name, minSupportedVersion: fc.nat(3), maxSupportedVersion: fc.nat(9) }),
   { maxLength: 3, selector: feature => feature.name },
 );
+const release = fc.oneof(
+  fc.constant({ version: '', capabilities: [] as string[] }),
+  fc.record({ version: name, capabilities: fc.array(name, { maxLength: 2 }) }),
+);
 
 const broker = fc.record<MetadataRecordValue<'RegisterBrokerRecord'>>({
   brokerId: nodeId,
@@ -34,6 +38,7 @@ const broker = fc.record<MetadataRecordValue<'RegisterBrokerRecord'>>({
   brokerEpoch: fc.bigInt({ min: 0n, max: 1n << 40n }),
   endPoints: listeners,
   features,
+  release,
   rack: fc.option(name),
   fenced: fc.boolean(),
   inControlledShutdown: fc.boolean(),
@@ -53,6 +58,7 @@ const controller = fc.record<MetadataRecordValue<'RegisterControllerRecord'>>({
   zkMigrationReady: fc.boolean(),
   endPoints: listeners,
   features,
+  release,
 });
 
 const partition = fc

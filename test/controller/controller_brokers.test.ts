@@ -54,7 +54,7 @@ async function refusal(
   change: Partial<MessageInput<typeof BrokerRegistrationRequest>>,
 ): Promise<string> {
   const registration = request(BrokerRegistrationRequest, { ...harness.registration(id), ...change });
-  const answer = await harness.controller.registerBroker(registration, 4, '');
+  const answer = await harness.controller.registerBroker(registration, 4);
   return answer instanceof Failure ? nameOf(answer.code) : 'registered';
 }
 
@@ -154,7 +154,7 @@ test('heartbeats of a process that is not registered are refused', async () => {
     [2, 0n],
   ] as const) {
     const beat = { brokerId, brokerEpoch, currentMetadataOffset: 9n, wantFence: false, wantShutDown: false };
-    const answer = await harness.controller.heartbeat(request(BrokerHeartbeatRequest, beat), '');
+    const answer = await harness.controller.heartbeat(request(BrokerHeartbeatRequest, beat));
     assert.ok(answer instanceof Failure);
     assert.equal(answer.code, Errors.STALE_BROKER_EPOCH);
   }

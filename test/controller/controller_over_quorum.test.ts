@@ -71,7 +71,7 @@ async function startBroker(
     rack: null,
     logDirs: [directoryOf(id)],
   });
-  const answer = await machine.time.run(controller.registerBroker(registration, 4, ''));
+  const answer = await machine.time.run(controller.registerBroker(registration, 4));
   assert.ok(!(answer instanceof Failure), String(answer));
   const beat = {
     brokerId: id,
@@ -80,7 +80,7 @@ async function startBroker(
     wantFence: false,
     wantShutDown: false,
   };
-  const alive = await machine.time.run(controller.heartbeat(request(BrokerHeartbeatRequest, beat), ''));
+  const alive = await machine.time.run(controller.heartbeat(request(BrokerHeartbeatRequest, beat)));
   assert.ok(!(alive instanceof Failure) && alive.isFenced === false);
 }
 

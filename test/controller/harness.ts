@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { Controller } from '../../src/controller/controller.ts';
 import type { DiskReport, LogNames } from '../../src/controller/disk_reports.ts';
 import { FEATURES } from '../../src/controller/features.ts';
+import type { NodeRelease } from '../../src/controller/image/node_release.ts';
 import type { PartitionRegistration } from '../../src/controller/image/partition_registration.ts';
 import type { TopicImage } from '../../src/controller/image/topics_image.ts';
 import { MetadataPublisher } from '../../src/controller/metadata_publisher.ts';
@@ -63,9 +64,9 @@ export interface BrokerOptions {
   /** The logs that the broker reports as whole. */
   readonly wholeLogs?: readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
   readonly version?: number;
-  /** The client id of its requests: `node-ID` for Odradek's brokers. */
-  readonly clientId?: string;
-  readonly knowsTransactions?: boolean;
+  /** The highest supported levels that differ from this release's, by feature. */
+  readonly levels?: Readonly<Record<string, number>>;
+  readonly release?: NodeRelease;
 }
 
 export interface HarnessOptions {
@@ -173,7 +174,7 @@ export class Harness {
       features: FEATURES.map(feature => ({
         name: feature.name,
         minSupportedVersion: feature.lowest,
-        maxSupportedVersion: feature.highest,
+        maxSupportedVersion: options.levels?.[feature.name] ?? feature.highest,
       })),
       rack: options.rack ?? null,
       logDirs: Array.from({ length: options.directories ?? 1 }, (_, index) =>
@@ -185,14 +186,14 @@ export class Harness {
         directory: directoryOf(id, index),
         offset,
       })),
-      knowsTransactions: options.knowsTransactions ?? false,
+      release: options.release,
       machine: options.machine ?? null,
     };
   }
 
   tryRegister(id: number, options: BrokerOptions = {}) {
     const registration = request(BrokerRegistrationRequest, this.registration(id, options), options.version);
-    return this.controller.registerBroker(registration, options.version ?? 4, options.clientId ?? '');
+    return this.controller.registerBroker(registration, options.version ?? 4);
   }
 
   /** Registers a broker, which stays fenced. @returns its epoch */
@@ -213,7 +214,7 @@ export class Harness {
       wantShutDown: false,
       ...rest,
     });
-    const answer = await this.controller.heartbeat(heartbeat, '');
+    const answer = await this.controller.heartbeat(heartbeat);
     assert.ok(!(answer instanceof Failure), String(answer));
     return answer;
   }

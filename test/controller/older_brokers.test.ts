@@ -4,13 +4,7 @@ import { BrokerHeartbeatRequest } from '../../src/messages/63_broker_heartbeat.t
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { type BrokerOptions, Harness, request } from './harness.ts';
-
-/** The requests of a broker differ by the software that it runs. */
-const RELEASES = {
-  'the first release': { clientId: 'node-3' },
-  'this release': { clientId: 'node-3', knowsTransactions: true },
-  Kafka: { clientId: '3' },
-} satisfies Record<string, BrokerOptions>;
+import { RELEASES } from './releases.ts';
 
 const TOPICS = {
   none: undefined,
@@ -30,16 +24,16 @@ const warnings = (harness: Harness): number =>
   harness.logger.lines.filter(({ message }) => /^Broker 3 runs an older release/.test(message)).length;
 
 /** Broker 3 asks to be unfenced. @returns the error code of the response */
-async function askToUnfence(harness: Harness, { clientId = '', knowsTransactions = false }: BrokerOptions) {
+async function askToUnfence(harness: Harness, { release }: BrokerOptions) {
   const beat = {
     brokerId: 3,
     brokerEpoch: harness.broker(3).epoch,
     currentMetadataOffset: harness.image.lastOffset,
     wantFence: false,
     wantShutDown: false,
-    knowsTransactions,
+    release,
   };
-  const answer = await harness.controller.heartbeat(request(BrokerHeartbeatRequest, beat), clientId);
+  const answer = await harness.controller.heartbeat(request(BrokerHeartbeatRequest, beat));
   return answer instanceof Failure ? answer.code : answer.errorCode;
 }
 
@@ -70,13 +64,15 @@ test('a broker that stays fenced writes no record when it registers again', asyn
   assert.equal(harness.image.lastOffset, lastOffset);
 });
 
-for (const [controller, known] of [
-  ['this release', RELEASES['the first release']],
-  ['the first release', {}],
-] as const) {
+for (const controller of ['this release', 'the first release']) {
   test(`a broker that was away when transactions began stays fenced, registered by ${controller} before`, async () => {
     const harness = await clusterWith(undefined);
-    await harness.tryRegister(3, known);
+    await harness.tryRegister(3, RELEASES['the first release']);
+    if (controller === 'the first release') {
+      // Its registrations have no tagged fields. A new term starts from the published image.
+      Object.assign(harness.broker(3), { lacksTransactions: false });
+      await harness.lead();
+    }
     await harness.createAssigned('__transaction_state', [[1, 2]], TOPICS["the coordinators' topic"]);
     const options = RELEASES['the first release'];
     assert.equal(await askToUnfence(harness, options), Errors.STALE_BROKER_EPOCH);

@@ -47,6 +47,7 @@ const VARYING: ReadonlySet<string> = new Set([
   'topicId',
   'totalBytes',
   'usableBytes',
+  'version',
 ]);
 
 /** The fields that identify an element of a list whose order does not matter. */

@@ -1,5 +1,6 @@
 import type { MetadataDelta } from '../../src/controller/image/metadata_delta.ts';
 import { MetadataImage } from '../../src/controller/image/metadata_image.ts';
+import { type NodeRelease, releaseToRecord } from '../../src/controller/image/node_release.ts';
 import {
   type MetadataRecordType,
   type MetadataRecordValue,
@@ -28,7 +29,13 @@ export class ImageBuilder {
 
   broker(
     id: number,
-    { fenced = false, epoch = 1n, lacksTransactions = false, machine = null as string | null } = {},
+    {
+      fenced = false,
+      epoch = 1n,
+      lacksTransactions = false,
+      machine = null as string | null,
+      release = null as NodeRelease | null,
+    } = {},
   ): this {
     return this.record('RegisterBrokerRecord', {
       brokerId: id,
@@ -45,6 +52,7 @@ export class ImageBuilder {
       lastChanges: [],
       lacksTransactions,
       machine,
+      release: releaseToRecord(release),
     });
   }
 

@@ -211,7 +211,7 @@ export class ReplicaWorld {
       logDirs: [directoryOf(id)],
       previousBrokerEpoch,
     });
-    const decision = registerBroker(this.#context, request, { version: 4, clientId: '' });
+    const decision = registerBroker(this.#context, request, 4);
     assert.ok(!failed(decision), String(decision));
     this.commit(decision.records);
     this.#lastHeardMs.set(id, this.time.nowMs);

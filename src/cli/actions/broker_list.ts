@@ -55,6 +55,7 @@ export const brokerList: Action<[], object> = async context => {
         value: row => (row.sizeBytes === null ? null : formatSize(row.sizeBytes)),
         isRight: true,
       },
+      { header: 'VERSION', value: row => row.version },
     ],
     rows,
     { empty: 'There are no brokers.' },

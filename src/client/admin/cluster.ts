@@ -25,6 +25,7 @@ export async function describeCluster(client: ClusterClient): Promise<DescribeCl
     version => ({
       includeClusterAuthorizedOperations: false,
       includeFencedBrokers: version >= FIRST_WITH_FENCED,
+      includeVersions: true,
     }),
     {
       errorOf: ({ errorCode, errorMessage }) =>

@@ -56,6 +56,8 @@ export interface Broker {
   readonly rack: string | null;
   /** The machine that the broker names (`broker.machine`), if others run there too. */
   readonly machine: string | null;
+  /** The version that the broker has registered; null for Kafka, and for releases that report none. */
+  readonly version: string | null;
   /** The host of the inter-broker listener; null if the broker has none. */
   readonly host: string | null;
   readonly port: number | null;

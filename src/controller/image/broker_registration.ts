@@ -11,6 +11,7 @@ import { LOST_DIRECTORY, MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY } from '../..
 import type { VersionBounds } from '../features.ts';
 import { type MetadataRecord, type MetadataRecordValue, metadataRecord } from '../metadata_record.ts';
 import { hasCordonedDirectories, hasDirectories, type MetadataVersion } from '../metadata_version.ts';
+import { type NodeRelease, releaseFromRecord, releaseToRecord } from './node_release.ts';
 
 /** The address of one of a node's listeners. */
 export interface ListenerEndpoint {
@@ -47,8 +48,10 @@ export interface BrokerRegistration {
    * offsets, since they may come back.
    */
   readonly lastChanges: ReadonlyMap<Uuid, Offset>;
-  /** Whether the broker runs the first release, which does not write the markers that end transactions. */
+  /** Marks a broker of the first release for nodes that don't know capabilities. Ask `hasCapability` instead. */
   readonly lacksTransactions: boolean;
+  /** Null if the node reported none, or an older controller dropped it. */
+  readonly release: NodeRelease | null;
   /** The offset of the registration's record; after a snapshot, the snapshot's last offset. */
   readonly registeredAt: Offset;
 }
@@ -72,6 +75,7 @@ export function brokerFromRecord(
     cordonedDirectories: record.cordonedLogDirs as Uuid[] | null,
     lastChanges: changesFromRecord(record.lastChanges),
     lacksTransactions: record.lacksTransactions,
+    release: releaseFromRecord(record.release),
     registeredAt,
   };
 }
@@ -95,6 +99,7 @@ export function brokerToRecord(broker: BrokerRegistration, metadataVersion: Meta
         : null,
     lastChanges: changesToRecord(broker.lastChanges),
     lacksTransactions: broker.lacksTransactions,
+    release: releaseToRecord(broker.release),
   });
 }
 

@@ -13,6 +13,7 @@ import {
   type ListenerEndpoint,
 } from './broker_registration.ts';
 import type { MetadataDelta } from './metadata_delta.ts';
+import { isSameRelease, type NodeRelease, releaseFromRecord, releaseToRecord } from './node_release.ts';
 
 /** A controller's registration in the metadata. Immutable: each change creates a new one. */
 export interface ControllerRegistration {
@@ -21,6 +22,19 @@ export interface ControllerRegistration {
   readonly zkMigrationReady: boolean;
   readonly listeners: readonly ListenerEndpoint[];
   readonly features: ReadonlyMap<string, VersionBounds>;
+  /** Null if the node reported none, or an older controller dropped it. */
+  readonly release: NodeRelease | null;
+}
+
+export function controllerToRecord(controller: ControllerRegistration): MetadataRecord {
+  return metadataRecord('RegisterControllerRecord', 0, {
+    controllerId: controller.id,
+    incarnationId: controller.incarnationId,
+    zkMigrationReady: controller.zkMigrationReady,
+    endPoints: controller.listeners.map(listener => ({ ...listener })),
+    features: featuresToRecord(controller.features),
+    release: releaseToRecord(controller.release),
+  });
 }
 
 interface BrokerChange {
@@ -29,6 +43,7 @@ interface BrokerChange {
   readonly directories?: readonly Uuid[];
   readonly cordonedDirectories?: readonly Uuid[];
   readonly machine?: string;
+  readonly release?: NodeRelease;
 }
 
 const FENCING: Readonly<Record<number, BrokerChange>> = {
@@ -103,12 +118,14 @@ export class ClusterImage {
     const shutdown = record.inControlledShutdown;
     assert(shutdown === 0 || shutdown === 1, `a record has the invalid shutdown change ${shutdown}`);
     const broker = this.#broker(record.brokerId, record.brokerEpoch as BrokerEpoch);
+    const release = releaseFromRecord(record.release);
     const change: BrokerChange = {
       ...fencing,
       ...(shutdown === 1 ? { inControlledShutdown: true } : {}),
       ...(record.logDirs.length > 0 ? { directories: record.logDirs as Uuid[] } : {}),
       ...(record.cordonedLogDirs !== null ? { cordonedDirectories: record.cordonedLogDirs as Uuid[] } : {}),
       ...(record.machine !== null ? { machine: record.machine } : {}),
+      ...(release !== null && !isSameRelease(release, broker.release) ? { release } : {}),
     };
     const lastChanges = new Map([...broker.lastChanges, ...changesFromRecord(record.lastChanges)]);
     const known = { ...broker, lastChanges };
@@ -127,6 +144,7 @@ export class ClusterImage {
       zkMigrationReady: record.zkMigrationReady,
       listeners: record.endPoints.map(endpoint => ({ ...endpoint })),
       features: featuresFromRecord(record.features),
+      release: releaseFromRecord(record.release),
     };
     delta?.controllerChanged(controller.id, this.#controllers.get(controller.id), controller);
     this.#controllers.set(controller.id, controller);
@@ -148,15 +166,7 @@ export class ClusterImage {
   *records(metadataVersion: MetadataVersion): Iterable<MetadataRecord> {
     for (const broker of this.#brokers.values()) yield brokerToRecord(broker, metadataVersion);
     if (!hasControllerRegistrations(metadataVersion)) return;
-    for (const controller of this.#controllers.values()) {
-      yield metadataRecord('RegisterControllerRecord', 0, {
-        controllerId: controller.id,
-        incarnationId: controller.incarnationId,
-        zkMigrationReady: controller.zkMigrationReady,
-        endPoints: controller.listeners.map(listener => ({ ...listener })),
-        features: featuresToRecord(controller.features),
-      });
-    }
+    for (const controller of this.#controllers.values()) yield controllerToRecord(controller);
   }
 
   #broker(id: number, epoch: BrokerEpoch): BrokerRegistration {

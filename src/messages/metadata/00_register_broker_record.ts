@@ -10,6 +10,7 @@ import {
   uint16,
   uuid,
 } from '../../protocol/schema.ts';
+import { NODE_RELEASE } from '../node_release.ts';
 
 /* A broker registered. */
 
@@ -51,6 +52,7 @@ export const RegisterBrokerRecord = message(
     lacksTransactions: bool('0+', { default: false, tag: LACKS_TRANSACTIONS_TAG }),
     /** Odradek's own field: the machine that the broker shares with others; null if it names none. */
     machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+    release: NODE_RELEASE,
   },
 );
 export type RegisterBrokerRecord = MessageOf<typeof RegisterBrokerRecord>;

@@ -1,4 +1,5 @@
 import { array, int8, int32, int64, type MessageOf, message, string, uuid } from '../../protocol/schema.ts';
+import { NODE_RELEASE } from '../node_release.ts';
 
 /* A broker was fenced or unfenced, shuts down, or has other log directories. */
 
@@ -21,6 +22,7 @@ export const BrokerRegistrationChangeRecord = message(
     lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: LAST_CHANGES_TAG }),
     /** Odradek's own field: the machine of the broker, if the registration lacks it; else null. */
     machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+    release: NODE_RELEASE,
   },
 );
 export type BrokerRegistrationChangeRecord = MessageOf<typeof BrokerRegistrationChangeRecord>;

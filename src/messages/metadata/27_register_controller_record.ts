@@ -9,6 +9,7 @@ import {
   uint16,
   uuid,
 } from '../../protocol/schema.ts';
+import { NODE_RELEASE } from '../node_release.ts';
 
 /* A controller registered. */
 
@@ -29,6 +30,7 @@ export const RegisterControllerRecord = message(
       minSupportedVersion: int16('0+'),
       maxSupportedVersion: int16('0+'),
     }),
+    release: NODE_RELEASE,
   },
 );
 export type RegisterControllerRecord = MessageOf<typeof RegisterControllerRecord>;

@@ -107,6 +107,7 @@ export class FixtureData {
       listeners: [{ name: 'PLAINTEXT', host: '127.0.0.1', port: 9091 + id }],
       isFenced: id === 2 && this.isBroker2Gone,
       isInControlledShutdown: false,
+      version: '0.1.0',
       roles: ['broker', 'controller'],
       isController: id === 1,
       leaders: rows.filter(({ leader }) => leader === id).length,

@@ -39,6 +39,13 @@ const COLUMNS: readonly Column<Broker>[] = [
     cell: ({ machine }) => <Name text={machine ?? '–'} />,
   },
   {
+    key: 'version',
+    title: 'Version',
+    width: '90px',
+    isWide: true,
+    cell: ({ version }) => <Name text={version ?? '–'} />,
+  },
+  {
     key: 'leaders',
     title: 'Leads',
     width: '76px',

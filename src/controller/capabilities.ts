@@ -1,0 +1,89 @@
+import type { NodeId } from '../model/ids.ts';
+import { VERSION } from '../model/version.ts';
+import { METADATA_VERSION_FEATURE } from './features.ts';
+import type { BrokerRegistration } from './image/broker_registration.ts';
+import type { ClusterImage } from './image/cluster_image.ts';
+import type { NodeRelease } from './image/node_release.ts';
+
+/*
+ * Capabilities are things that not every release can do. A feature asks `findIncapableNode` before the cluster begins
+ * to use it. Unlike Kafka's feature levels, capabilities are never finalized, so a rollback stays possible: the older
+ * process registers without the capability, and the answer changes back.
+ *
+ * A node lists its capabilities in its registration (`node_releases.ts`). The list is missing for Kafka, for older
+ * releases, and for a while after an older controller has dropped it. Then the answer follows from the node's supported
+ * feature levels, which every controller and snapshot keeps.
+ */
+
+type Node = Pick<BrokerRegistration, 'features' | 'release'> & { readonly lacksTransactions?: boolean };
+
+interface CapabilityFacts {
+  /** The name in messages. */
+  readonly title: string;
+  /** Whether a node without a list has the capability. For a new one that Kafka lacks too, this is never so. */
+  readonly isImplied: (node: Node) => boolean;
+}
+
+/** The keys are stored in the metadata, and must not change. */
+const CAPABILITIES = {
+  transactions: { title: 'transactions', isImplied: node => !isFirstRelease(node) },
+  'share.groups': {
+    title: 'share groups',
+    isImplied: node => !isFirstRelease(node) && highestLevel(node, 'share.version') >= 1,
+  },
+} satisfies Record<string, CapabilityFacts>;
+
+export type Capability = keyof typeof CAPABILITIES;
+
+/** The version and capabilities that this node registers. */
+export const OWN_RELEASE: NodeRelease = { version: VERSION, capabilities: Object.keys(CAPABILITIES) };
+
+/** The nodes that need a capability: the brokers in service, or all brokers and controllers, also those that are down. */
+type Scope = 'unfenced brokers' | { readonly voterIds: readonly NodeId[] };
+
+/**
+ * Checks that all nodes have a capability.
+ * @returns a sentence that names the first node without it; undefined if all have it
+ */
+export function findIncapableNode(
+  { brokers, controllers }: ClusterImage,
+  capability: Capability,
+  scope: Scope,
+): string | undefined {
+  const { title } = CAPABILITIES[capability];
+  const tooOld = (node: string) => `${node} runs a release without ${title}: upgrade it first`;
+  for (const broker of brokers.values()) {
+    if (scope === 'unfenced brokers' && broker.fenced) continue;
+    if (!hasCapability(broker, capability)) return tooOld(`Broker ${broker.id}`);
+  }
+  if (scope === 'unfenced brokers') return undefined;
+  for (const controller of controllers.values()) {
+    if (!hasCapability(controller, capability)) return tooOld(`Controller ${controller.id}`);
+  }
+  const missing = scope.voterIds.find(id => !controllers.has(id));
+  if (missing === undefined) return undefined;
+  return `Controller ${missing} has not registered, and may not support ${title}: start it first`;
+}
+
+export function hasCapability(node: Node, capability: Capability): boolean {
+  return node.release?.capabilities.includes(capability) ?? CAPABILITIES[capability].isImplied(node);
+}
+
+/** The highest metadata.version of Odradek's first release: 4.4-IV2. */
+const FIRST_RELEASE_METADATA_VERSION = 33;
+
+/**
+ * The first release claims feature levels that it does not implement. Their combination identifies it: Kafka and later
+ * releases with that metadata.version support share.version 2.
+ */
+function isFirstRelease(node: Node): boolean {
+  if (node.lacksTransactions === true) return true;
+  return (
+    highestLevel(node, METADATA_VERSION_FEATURE) === FIRST_RELEASE_METADATA_VERSION &&
+    highestLevel(node, 'share.version') === 1
+  );
+}
+
+function highestLevel({ features }: Node, feature: string): number {
+  return features.get(feature)?.highest ?? 0;
+}

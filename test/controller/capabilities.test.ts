@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { findIncapableNode, hasCapability, OWN_RELEASE } from '../../src/controller/capabilities.ts';
+import { ControllerRegistrationRequest } from '../../src/messages/70_controller_registration.ts';
+import { Errors } from '../../src/model/error_codes.ts';
+import { Failure } from '../../src/model/failure.ts';
+import { asNodeId } from '../../src/model/ids.ts';
+import { type BrokerOptions, Harness, request } from './harness.ts';
+import { RELEASES } from './releases.ts';
+
+const CURRENT = RELEASES['this release'];
+
+function registerController(harness: Harness, controllerId: number, options: BrokerOptions) {
+  const registration = {
+    controllerId,
+    zkMigrationReady: false,
+    ...harness.registration(controllerId, options),
+  };
+  return harness.controller.registerController(request(ControllerRegistrationRequest, registration));
+}
+
+for (const [name, options] of Object.entries(RELEASES)) {
+  const isTooOld = name === 'the first release';
+  test(`a broker of ${name} ${isTooOld ? 'lacks' : 'has'} transactions and share groups`, async () => {
+    const harness = await new Harness().lead();
+    await harness.start([1], CURRENT);
+    await harness.start([2], options);
+    for (const capability of ['transactions', 'share.groups'] as const) {
+      const expected = `Broker 2 runs a release without ${capability.replace('.', ' ')}: upgrade it first`;
+      const found = findIncapableNode(harness.image.cluster, capability, 'unfenced brokers');
+      assert.equal(found, isTooOld ? expected : undefined);
+      // An older controller keeps the features, and none of the tagged fields.
+      assert.equal(
+        hasCapability({ features: harness.broker(2).features, release: null }, capability),
+        !isTooOld,
+      );
+    }
+  });
+}
+
+test('Kafka without share.version has transactions, but no share groups', () => {
+  const node = { features: new Map([['metadata.version', { lowest: 7, highest: 25 }]]), release: null };
+  assert.deepEqual([hasCapability(node, 'transactions'), hasCapability(node, 'share.groups')], [true, false]);
+});
+
+test('a registered list decides, and keeps the names of later releases', async () => {
+  const harness = await new Harness().lead();
+  const release = { version: '9.0.0', capabilities: ['transactions', 'later'] };
+  await harness.start([1], { release });
+  assert.deepEqual(harness.broker(1).release, release);
+  assert.equal(hasCapability(harness.broker(1), 'share.groups'), false);
+});
+
+test('all nodes include fenced brokers, controllers and voters that have not registered', async () => {
+  const harness = await new Harness().lead();
+  const find = () => findIncapableNode(harness.image.cluster, 'transactions', { voterIds: [asNodeId(7)] });
+  assert.match(find()!, /^Controller 7 has not registered/);
+  await registerController(harness, 7, RELEASES['the first release']);
+  assert.match(find()!, /^Controller 7 runs a release without transactions/);
+  await registerController(harness, 7, { ...CURRENT, run: 2 });
+  assert.equal(find(), undefined);
+  await harness.register(2, RELEASES['the first release']);
+  assert.match(find()!, /^Broker 2 runs/);
+  assert.equal(findIncapableNode(harness.image.cluster, 'transactions', 'unfenced brokers'), undefined);
+});
+
+test('a rollback removes the version and the capabilities', async () => {
+  const harness = await new Harness().lead();
+  await harness.start([1, 2], CURRENT);
+  await harness.heartbeat(2, { wantShutDown: true });
+  await harness.start([2], { ...RELEASES['the first release'], run: 2 });
+  assert.equal(harness.broker(2).release, null);
+  assert.match(findIncapableNode(harness.image.cluster, 'transactions', 'unfenced brokers')!, /^Broker 2/);
+});
+
+test('a heartbeat restores the release that an older controller dropped, with one record', async () => {
+  const harness = await new Harness().lead();
+  await harness.start([1]);
+  const { lastOffset } = harness.image;
+  await harness.heartbeat(1, CURRENT);
+  await harness.heartbeat(1, CURRENT);
+  assert.deepEqual(harness.broker(1).release, OWN_RELEASE);
+  assert.equal(harness.image.lastOffset, lastOffset + 1n);
+});
+
+test('an oversized release is refused', async () => {
+  const harness = await new Harness().lead();
+  const answers = [
+    await harness.tryRegister(1, { release: { version: 'v'.repeat(129), capabilities: [] } }),
+    await registerController(harness, 1, { release: { version: '1', capabilities: Array(257).fill('a') } }),
+  ];
+  for (const answer of answers)
+    assert.equal(answer instanceof Failure && answer.code, Errors.INVALID_REGISTRATION);
+});

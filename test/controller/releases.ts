@@ -1,0 +1,10 @@
+import { OWN_RELEASE } from '../../src/controller/capabilities.ts';
+import type { BrokerOptions } from './harness.ts';
+
+/** The differences between the registrations of nodes, by the software that they run. */
+export const RELEASES = {
+  'the first release': { levels: { 'metadata.version': 33, 'share.version': 1 } },
+  'the second release': { levels: { 'metadata.version': 33, 'share.version': 2 } },
+  'this release': { release: OWN_RELEASE },
+  'Kafka 4.3': { levels: { 'metadata.version': 30, 'share.version': 1 } },
+} satisfies Record<string, BrokerOptions>;
