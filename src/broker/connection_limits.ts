@@ -21,7 +21,7 @@ export interface LimitedConnection {
 
 export interface ConnectionLimitsOptions {
   readonly clock: Clock;
-  readonly network: Pick<Network, 'addressesOf'>;
+  readonly network: Pick<Network, 'addressesOf' | 'connectionBudget'>;
   readonly logger: Logger;
   readonly settings: () => BrokerSettings;
   /** Counts a connection for the quota of an address. @returns a throttle time above 0 if the quota is exceeded */
@@ -57,7 +57,7 @@ class ListenerSlots {
 /**
  * Applies the connection limits. As in Kafka, new connections wait while `max.connections` or
  * `max.connection.creation.rate` is exceeded, for the broker or for their listener, and are refused above
- * `max.connections.per.ip`.
+ * `max.connections.per.ip`. They are also refused when clients have used up their share of the file descriptors.
  *
  * The limits do not apply to other brokers and controllers, which are recognized by the client id of their first request
  * on a listener that nodes use. If clients log in at that listener, the login has to show that it is a node. On others a
@@ -92,6 +92,11 @@ export class ConnectionLimits {
   }
 
   arrive(connection: LimitedConnection): void {
+    const shortage = this.#descriptorShortage();
+    if (shortage !== undefined) {
+      this.#doubt(connection, shortage);
+      return;
+    }
     const slots = this.#slotsOf(connection.listenerName);
     slots.waiting.add(connection);
     this.#admitWaiting(connection.listenerName);
@@ -207,6 +212,15 @@ export class ConnectionLimits {
     this.#closeExcess();
   }
 
+  /** @returns the reason why there is no descriptor for a further client. Waiting connections hold one too. */
+  #descriptorShortage(): string | undefined {
+    const budget = this.#options.network.connectionBudget;
+    let count = this.#clients.size;
+    for (const { waiting } of this.#listeners.values()) count += waiting.size;
+    if (budget === undefined || count < budget.clients) return undefined;
+    return `clients have ${budget.clients} connections, as many as the limit of ${budget.limit} open files allows. Raise it (ulimit -n, or LimitNOFILE of systemd)`;
+  }
+
   #hasRoom(listenerName: string): boolean {
     const { maxConnections, listeners } = this.#options.settings();
     const ofListener = listeners.find(each => each.name === listenerName)?.maxConnections ?? Infinity;
@@ -253,8 +267,9 @@ export class ConnectionLimits {
   #suspect(connection: LimitedConnection, reason: string, delayMs: number): void {
     const timer = this.#options.clock.startTimer(delayMs, () => this.#refuse(connection, reason));
     this.#doubted.set(connection, { reason, timer });
+    const maxDoubted = this.#options.network.connectionBudget?.doubted ?? MAX_DOUBTED_CONNECTIONS;
     for (const [oldest, doubt] of this.#doubted) {
-      if (this.#doubted.size <= MAX_DOUBTED_CONNECTIONS) return;
+      if (this.#doubted.size <= maxDoubted) return;
       this.#refuse(oldest, doubt.reason);
     }
   }

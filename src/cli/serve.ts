@@ -17,6 +17,7 @@ import { NodeNetwork } from '../io/node_network.ts';
 import { NodeProcess } from '../io/node_process.ts';
 import { NodeRandom } from '../io/node_random.ts';
 import { NodeWeb } from '../io/node_web.ts';
+import { reserveResources } from '../io/process_resources.ts';
 import { sseCrc32c } from '../io/sse_crc32c.ts';
 import { failed } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
@@ -119,6 +120,7 @@ export async function serve(options: ServeOptions): Promise<number> {
   );
   const logger = loggers.of('broker');
   crashOnSurprise(logger);
+  reserveResources(logger);
   for (const text of [...warnings, ...openAccess(settings)]) logger.warn(text);
   const ending = new Ending();
   if (options.untilStdinEnds === true) process.stdin.on('close', () => ending.end(OK)).resume();

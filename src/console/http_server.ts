@@ -1,6 +1,7 @@
 import http from 'node:http';
 import net, { type AddressInfo, type Socket } from 'node:net';
 import type { Hono } from 'hono';
+import { descriptorBudget } from '../io/descriptor_budget.ts';
 import { listen } from '../io/listen.ts';
 import type { ListenerCredentials } from '../io/tls/listener_credentials.ts';
 import { Errors } from '../model/error_codes.ts';
@@ -11,8 +12,6 @@ import { formatHttpAddress, type HttpAddress } from '../settings/address.ts';
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 60_000;
 const MAX_HEADER_BYTES = 16 * 1024;
-/** Simultaneous connections of monitoring systems, probes and people. */
-const MAX_CONNECTIONS = 500;
 
 export type AppLoader = () => Promise<Hono>;
 
@@ -47,7 +46,6 @@ class Endpoint {
       this.#server.emit('connection', credentials?.accept(socket) ?? socket);
     };
     this.listener = net.createServer({ allowHalfOpen: true, noDelay: true }, serve);
-    this.listener.maxConnections = MAX_CONNECTIONS;
   }
 
   /** Closes the listener and all its connections at once. */
@@ -89,7 +87,8 @@ export class HttpServer {
     const { listener } = endpoint;
     try {
       await new Promise<void>((resolve, reject) => {
-        listener.once('error', reject).once('listening', resolve);
+        // The handler stays: a connection that can't be accepted for lack of descriptors is an error too.
+        listener.on('error', reject).once('listening', resolve);
         listen(listener, host, port);
       });
     } catch (error) {
@@ -102,6 +101,8 @@ export class HttpServer {
       return new Failure(Errors.INVALID_CONFIG, text);
     }
     this.#endpoints.push(endpoint);
+    const share = Math.ceil(descriptorBudget().http / this.#endpoints.length);
+    for (const each of this.#endpoints) each.listener.maxConnections = share;
     const address = { host, isSecure, port: (listener.address() as AddressInfo).port };
     this.#addresses.push(address);
     return address;

@@ -1,33 +1,175 @@
-/** A file descriptor of the system. It stays open until its last user is done. */
-export class Descriptor {
-  readonly number: number;
-  readonly #close: (descriptor: number) => void;
-  #users = 0;
-  #isClosed = false;
+import fs from 'node:fs';
+import path from 'node:path';
+import process from 'node:process';
+import type { TaskSlots } from '../log/task_slots.ts';
+import { assert } from '../model/assert.ts';
+import type { DescriptorTable, TableEntry } from './descriptor_table.ts';
+import { withDiskErrors } from './disk_errors.ts';
+import { backgroundThreads, syncThreads } from './thread_pool.ts';
 
-  /** @param close called once, when the descriptor is closed and has no users */
-  constructor(descriptor: number, close: (descriptor: number) => void) {
-    this.number = descriptor;
-    this.#close = close;
+/**
+ * Files from this size on are closed on the thread pool: freeing the blocks of a removed file takes up to a quarter of
+ * a second for each gigabyte.
+ */
+export const LARGE_FILE_BYTES = 16 * 2 ** 20;
+
+/**
+ * An open file or directory. It stays usable until its owner has closed it and its last user is done. Its
+ * {@link DescriptorTable} may park it whenever no call is running.
+ */
+export class Descriptor implements TableEntry {
+  path: string;
+  readonly #table: DescriptorTable;
+  readonly #reopenFlags: number;
+  /** Undefined while the file is parked, and at the end. */
+  #number: number | undefined;
+  /** Ranges, and calls that are queued or running. */
+  #users = 0;
+  #runningCalls = 0;
+  #writes = 0;
+  #syncedWrites = 0;
+  /** The error of the fsync before the file was parked. The system reports it only once; all later syncs fail with it. */
+  #syncError: unknown;
+  #isUnlinked = false;
+  #isClosed = false;
+  #isLarge = false;
+
+  /** Opens the file. Throws the system's errors. */
+  constructor(table: DescriptorTable, file: string, flags: number) {
+    this.path = path.resolve(file);
+    this.#table = table;
+    this.#reopenFlags = flags & ~(fs.constants.O_CREAT | fs.constants.O_EXCL);
+    this.#number = table.open(this, flags);
+    table.add(this);
   }
 
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /** To be called before an asynchronous use: the system could give the same number to another file. */
+  get canPark(): boolean {
+    return this.#isDone || (this.#runningCalls === 0 && !this.#isUnlinked);
+  }
+
+  get isUnsynced(): boolean {
+    return this.#writes > this.#syncedWrites && !this.#isDone;
+  }
+
+  get #isDone(): boolean {
+    return this.#isClosed && this.#users === 0;
+  }
+
+  /** The system's number, for one synchronous call. @throws {DiskError} */
+  number(): number {
+    if (this.#isDone) assert(false, `${this.path} is used after it was closed`);
+    this.#number ??= withDiskErrors('open', this.path, () => this.#table.open(this, this.#reopenFlags));
+    return this.#number;
+  }
+
+  /** As {@link number}, for a call that changes the file. */
+  numberToWrite(): number {
+    const number = this.number();
+    this.#writes++;
+    return number;
+  }
+
+  /** Runs an asynchronous call when one of `threads` is free. The number is valid until the call ends. */
+  run<T>(threads: TaskSlots, call: (number: number) => Promise<T>): Promise<T> {
+    this.begin();
+    return threads.run(async () => {
+      this.#runningCalls++;
+      try {
+        return await call(this.number());
+      } finally {
+        this.#runningCalls--;
+        this.end();
+      }
+    });
+  }
+
+  /** Makes the writes before the call durable. Rejects with the system's errors. */
+  sync(call: 'fsync' | 'fdatasync'): Promise<void> {
+    return this.run(syncThreads, async number => {
+      if (this.#syncError !== undefined) throw this.#syncError;
+      const writes = this.#writes;
+      await new Promise<void>((resolve, reject) => {
+        fs[call](number, error => (error === null ? resolve() : reject(error)));
+      });
+      this.#syncedWrites = Math.max(this.#syncedWrites, writes);
+    });
+  }
+
+  /** Keeps the file usable until {@link end}, even if its owner closes it. */
   begin(): void {
     this.#users++;
   }
 
   end(): void {
     this.#users--;
-    if (this.#isClosed && this.#users === 0) this.#close(this.number);
+    if (this.#isDone) this.#finish();
   }
 
-  close(): void {
+  close(sizeBytes = 0): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    if (this.#users === 0) this.#close(this.number);
+    this.#isLarge = sizeBytes >= LARGE_FILE_BYTES;
+    if (this.#isDone) this.#finish();
   }
+
+  park(): void {
+    const number = this.#release();
+    if (number === undefined) return;
+    // The system may forget a failed write once no process has the file open.
+    if (this.isUnsynced) {
+      try {
+        fs.fdatasyncSync(number);
+      } catch (error) {
+        this.#syncError ??= error;
+      }
+      this.#syncedWrites = this.#writes;
+    }
+    closeNow(number);
+  }
+
+  unlinking(): void {
+    this.number();
+    this.#isUnlinked = true;
+  }
+
+  #release(): number | undefined {
+    const number = this.#number;
+    this.#number = undefined;
+    this.#table.released(this);
+    return number;
+  }
+
+  #finish(): void {
+    this.#table.delete(this);
+    // Windows refuses to rename a directory with open files, so there the file must be closed on return.
+    if (this.#isLarge && process.platform !== 'win32') {
+      void backgroundThreads.run(() => this.#closeInThread());
+      return;
+    }
+    this.park();
+    this.#table.refill();
+  }
+
+  async #closeInThread(): Promise<void> {
+    const number = this.#release();
+    if (number === undefined) return;
+    if (this.#table.refill()) {
+      await new Promise(resolve => fs.close(number, resolve));
+      return;
+    }
+    // The table needs this descriptor as a spare, and a connection could take it from a thread.
+    closeNow(number);
+    this.#table.refill();
+  }
+}
+
+/** Ignores errors: only a sync tells whether the bytes are on the disk, and the descriptor is closed in any case. */
+function closeNow(number: number): void {
+  try {
+    fs.closeSync(number);
+  } catch {}
 }

@@ -1,11 +1,9 @@
-import fs from 'node:fs';
 import type net from 'node:net';
 import { assert } from '../model/assert.ts';
 import { DiskError, type FileRange, NetworkError } from '../model/ports.ts';
 import { after } from './chunks.ts';
-import { Descriptor } from './descriptor.ts';
 import { NodeFileRange } from './node_file_range.ts';
-import { duplicate, MAX_CACHED_READ_BYTES, sendNow } from './system_calls.ts';
+import { MAX_CACHED_READ_BYTES, sendNow } from './system_calls.ts';
 
 /** While the socket takes nothing from a file, this many bytes are written to it, and Node tells when they are sent. */
 const PIECE_BYTES = MAX_CACHED_READ_BYTES;
@@ -33,11 +31,8 @@ export class FileSender {
   #pieceBytes = FIRST_PIECE_BYTES;
   /** Ends the wait of the last {@link #flush}. */
   #endFlush = (): void => {};
-  /**
-   * A second descriptor of the socket. Node closes its own at any time, and the system may give the number to the
-   * connection of another client.
-   */
-  #descriptor: Descriptor | undefined;
+  /** The descriptor is looked up for each call: once the socket is closed, its number may belong to another one. */
+  readonly #descriptor = (): number => descriptorOf(this.#socket);
 
   /**
    * @param write writes the bytes after the last part of a file
@@ -47,10 +42,7 @@ export class FileSender {
     this.#socket = socket;
     this.#write = write;
     this.#idle = idle;
-    socket.once('close', () => {
-      this.#descriptor?.close();
-      this.#endFlush();
-    });
+    socket.once('close', () => this.#endFlush());
   }
 
   get isBusy(): boolean {
@@ -118,14 +110,14 @@ export class FileSender {
 
   /** @returns the number of bytes that the system took */
   #sendNow(bytes: Uint8Array, hasMore: boolean): number {
-    return this.#socket.writableLength > 0 ? 0 : Math.max(0, sendNow(this.#open().number, bytes, hasMore));
+    return this.#socket.writableLength > 0 ? 0 : Math.max(0, sendNow(this.#descriptor(), bytes, hasMore));
   }
 
   /** Sends a range from `start` on. Returns a promise if it has to wait for the disk or the socket. */
   #send(range: NodeFileRange, start: number): Promise<void> | undefined {
     let at = start;
     while (at < range.byteLength) {
-      const sent = range.sendTo(this.#open(), at);
+      const sent = range.sendTo(this.#descriptor, at);
       if (typeof sent !== 'number') return sent.then(count => this.#sendRest(range, at, count));
       if (sent <= 0) return this.#sendRest(range, at, sent);
       at += sent;
@@ -160,15 +152,5 @@ export class FileSender {
       this.#socket.write(bytes, () => resolve());
       if (this.#socket.writableLength === 0) resolve();
     });
-  }
-
-  #open(): Descriptor {
-    if (this.#descriptor === undefined) {
-      const descriptor = duplicate(descriptorOf(this.#socket));
-      if (descriptor < 0)
-        throw new NetworkError('EBADF', 'The system gave no second descriptor for a socket');
-      this.#descriptor = new Descriptor(descriptor, number => fs.closeSync(number));
-    }
-    return this.#descriptor;
   }
 }

@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
+import { processDescriptors } from './descriptor_table.ts';
 import { StderrSink } from './stderr_sink.ts';
 
 /** The lines may name users and addresses. */
@@ -30,7 +31,9 @@ export class FileSink {
 
   write(line: string): void {
     try {
-      fs.appendFileSync(this.#path, line, { mode: ONLY_OWNER });
+      processDescriptors.withRoom(this.#path, () =>
+        fs.appendFileSync(this.#path, line, { mode: ONLY_OWNER }),
+      );
     } catch {
       this.#stderr.write(line);
     }

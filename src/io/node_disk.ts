@@ -9,11 +9,13 @@ import {
   type OpenMode,
 } from '../model/ports.ts';
 import { RecentHistogram } from '../model/recent_histogram.ts';
+import { Descriptor, LARGE_FILE_BYTES } from './descriptor.ts';
+import { type DescriptorTable, processDescriptors } from './descriptor_table.ts';
 import { lockDirectory } from './directory_lock.ts';
 import { DirectorySpaces } from './directory_space.ts';
 import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
 import { makeFolder } from './make_folder.ts';
-import { closeDescriptor, LARGE_FILE_BYTES, NodeFile } from './node_file.ts';
+import { NodeFile } from './node_file.ts';
 
 const { O_CREAT, O_EXCL, O_RDONLY, O_RDWR } = fs.constants;
 
@@ -38,16 +40,30 @@ export class NodeDisk implements Disk {
   readonly #spaces = new DirectorySpaces();
   /** All the memory of a read counts against the limit for fetches, so most of it must be used. */
   readonly #buffers = new BufferPool(2);
+  readonly #table: DescriptorTable;
+
+  constructor(table = processDescriptors) {
+    this.#table = table;
+  }
+
+  /** A quarter of the budget is left for files that are open only for a moment. */
+  get maxKeptFiles(): number {
+    return Math.ceil(0.75 * this.#table.budget);
+  }
 
   open(path: string, mode: OpenMode): NodeFile {
     return withDiskErrors('open', path, () => {
-      const descriptor = fs.openSync(path, FLAGS[mode]);
-      const shared = { descriptor, syncTimes: this.syncTimes, buffers: this.#buffers };
+      const descriptor = new Descriptor(this.#table, path, FLAGS[mode]);
+      const shared = { descriptor, table: this.#table, syncTimes: this.syncTimes, buffers: this.#buffers };
       if (mode === 'create-new') return new NodeFile(path, { sizeBytes: 0, ...shared });
-      const stats = fs.fstatSync(descriptor);
-      if (!stats.isDirectory()) return new NodeFile(path, { sizeBytes: stats.size, ...shared });
-      fs.closeSync(descriptor);
-      throw new DiskError('EISDIR', path, `Cannot open ${path}: EISDIR: it is a directory`);
+      try {
+        const stats = fs.fstatSync(descriptor.number());
+        if (!stats.isDirectory()) return new NodeFile(path, { sizeBytes: stats.size, ...shared });
+        throw new DiskError('EISDIR', path, `Cannot open ${path}: EISDIR: it is a directory`);
+      } catch (error) {
+        descriptor.close();
+        throw error;
+      }
     });
   }
 
@@ -57,7 +73,7 @@ export class NodeDisk implements Disk {
   }
 
   list(path: string): readonly string[] {
-    return withDiskErrors('list', path, () => fs.readdirSync(path).sort());
+    return withDiskErrors('list', path, () => this.#table.withRoom(path, () => fs.readdirSync(path)).sort());
   }
 
   exists(path: string): boolean {
@@ -85,15 +101,27 @@ export class NodeDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    withDiskErrors(`rename to ${to}:`, from, () => fs.renameSync(from, to));
+    withDiskErrors(`rename to ${to}:`, from, () => {
+      const isDirectory = fs.lstatSync(from).isDirectory();
+      this.#table.unlinking(to);
+      fs.renameSync(from, to);
+      this.#table.renamed(from, to, { isDirectory });
+    });
   }
 
   remove(path: string): void {
     withDiskErrors('remove', path, () => {
       const stats = fs.lstatSync(path, { throwIfNoEntry: false });
       if (stats === undefined) return;
-      if (stats.isFile() && stats.size >= LARGE_FILE_BYTES) removeLarge(path, stats.size);
-      else fs.unlinkSync(path);
+      this.#table.unlinking(path);
+      // The name goes at once. The thread pool frees the blocks of a large file when it closes the last descriptor.
+      const isLarge = stats.isFile() && stats.size >= LARGE_FILE_BYTES;
+      const last = isLarge ? new Descriptor(this.#table, path, O_RDONLY) : undefined;
+      try {
+        fs.unlinkSync(path);
+      } finally {
+        last?.close(stats.size);
+      }
     });
   }
 
@@ -101,7 +129,7 @@ export class NodeDisk implements Disk {
     withDiskErrors('remove the directory', folder, () => {
       let entries: fs.Dirent[];
       try {
-        entries = fs.readdirSync(folder, { withFileTypes: true });
+        entries = this.#table.withRoom(folder, () => fs.readdirSync(folder, { withFileTypes: true }));
       } catch (error) {
         if (errorCode(error) === 'ENOENT') return;
         throw error;
@@ -111,6 +139,7 @@ export class NodeDisk implements Disk {
         if (entry.isDirectory()) this.removeDirectory(below);
         else this.remove(below);
       }
+      this.#table.unlinking(folder);
       fs.rmdirSync(folder);
     });
   }
@@ -118,18 +147,16 @@ export class NodeDisk implements Disk {
   async syncDirectory(path: string): Promise<void> {
     if (process.platform === 'win32') {
       // Windows can't sync directories. Its file systems keep the order of renames in their journal.
-      withDiskErrors('sync', path, () => fs.readdirSync(path));
+      withDiskErrors('sync', path, () => this.#table.withRoom(path, () => fs.readdirSync(path)));
       return;
     }
-    const descriptor = withDiskErrors('sync', path, () => fs.openSync(path, O_RDONLY));
+    const descriptor = withDiskErrors('sync', path, () => new Descriptor(this.#table, path, O_RDONLY));
     try {
-      await new Promise<void>((resolve, reject) => {
-        fs.fsync(descriptor, error => (error === null ? resolve() : reject(error)));
-      });
+      await descriptor.sync('fsync');
     } catch (error) {
       if (!CANNOT_SYNC.has(errorCode(error))) throw asDiskError(error, 'sync', path);
     } finally {
-      closeDescriptor(descriptor, 0);
+      descriptor.close();
     }
   }
 
@@ -150,21 +177,11 @@ export class NodeDisk implements Disk {
     return withDiskErrors('look at', path, () => {
       // A copy of the directory has another inode. It may have been made while the files changed.
       const { dev, ino } = fs.statSync(path);
-      return `${fs.readFileSync(BOOT_ID, 'utf8').trim()} ${dev} ${ino}`;
+      return `${this.#table.withRoom(BOOT_ID, () => fs.readFileSync(BOOT_ID, 'utf8')).trim()} ${dev} ${ino}`;
     });
   }
 
   absolutePath(relative: string): string {
     return path.resolve(relative).replaceAll(path.sep, '/');
-  }
-}
-
-/** Removes the name at once. The thread pool frees the blocks when it closes the last handle. */
-function removeLarge(path: string, sizeBytes: number): void {
-  const descriptor = fs.openSync(path, O_RDONLY);
-  try {
-    fs.unlinkSync(path);
-  } finally {
-    closeDescriptor(descriptor, sizeBytes);
   }
 }

@@ -5,26 +5,26 @@ import { DiskError, type DiskFile, type FileRange } from '../model/ports.ts';
 import type { RecentHistogram } from '../model/recent_histogram.ts';
 import { blocking } from './blocked_time.ts';
 import { after } from './chunks.ts';
-import { Descriptor } from './descriptor.ts';
+import type { Descriptor } from './descriptor.ts';
+import type { DescriptorTable } from './descriptor_table.ts';
 import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
 import { NodeFileRange } from './node_file_range.ts';
 import { realTimers } from './real_timers.ts';
 import { canSendFiles, dropCached, MAX_CACHED_READ_BYTES, readCached } from './system_calls.ts';
+import { backgroundThreads, readThreads } from './thread_pool.ts';
 
 /** The most chunks that a system call takes (IOV_MAX of Linux and macOS). */
 const MAX_CHUNKS_PER_WRITE = 1_024;
-/**
- * Files from this size on are closed on the thread pool: freeing the blocks of a removed file takes up to a quarter of
- * a second for each gigabyte.
- */
-export const LARGE_FILE_BYTES = 16 * 2 ** 20;
+/** While so many background calls wait, pages are left in the cache, where the system drops them when it needs room. */
+const MAX_QUEUED_UNCACHES = 10_000;
 /** Node reads at most 2³¹ - 1 bytes in one call; this is a round number below that. */
 const MAX_BYTES_PER_READ = 2 ** 30;
 
 const MICROSECONDS_A_MS = 1000;
 
 export interface OpenFile {
-  readonly descriptor: number;
+  readonly descriptor: Descriptor;
+  readonly table: DescriptorTable;
   readonly sizeBytes: number;
   /** Records how long syncs take, in microseconds. */
   readonly syncTimes: RecentHistogram;
@@ -39,13 +39,15 @@ export class NodeFile implements DiskFile {
   readonly path: string;
   /** Reads, syncs and ranges use it. */
   readonly #descriptor: Descriptor;
+  readonly #table: DescriptorTable;
   readonly #syncTimes: RecentHistogram;
   readonly #buffers: BufferPool;
   #sizeBytes: number;
 
-  constructor(path: string, { descriptor, sizeBytes, syncTimes, buffers }: OpenFile) {
+  constructor(path: string, { descriptor, table, sizeBytes, syncTimes, buffers }: OpenFile) {
     this.path = path;
-    this.#descriptor = new Descriptor(descriptor, () => closeDescriptor(descriptor, this.#sizeBytes));
+    this.#descriptor = descriptor;
+    this.#table = table;
     this.#sizeBytes = sizeBytes;
     this.#syncTimes = syncTimes;
     this.#buffers = buffers;
@@ -81,31 +83,21 @@ export class NodeFile implements DiskFile {
 
   #readCached(position: number, length: number): Buffer | undefined {
     const fits = length > 0 && length <= MAX_CACHED_READ_BYTES && position + length <= this.#sizeBytes;
-    return fits ? readCached(this.#descriptor.number, position, length) : undefined;
+    return fits ? readCached(this.#descriptor.number(), position, length) : undefined;
   }
 
-  #read(position: number, length: number): Promise<Buffer> {
-    const cached = this.#readCached(position, length);
-    if (cached !== undefined) return Promise.resolve(cached);
-    return this.#later('read', (resolve, reject) => {
-      const buffer = this.#buffers.take(this.#availableBytes(position, length));
-      let filled = 0;
-      const step = (): void => {
-        const count = Math.min(buffer.length - filled, MAX_BYTES_PER_READ);
-        fs.read(this.#descriptor.number, buffer, filled, count, position + filled, (error, bytesRead) => {
-          if (error !== null && errorCode(error) !== 'EINTR') {
-            reject(error);
-            return;
-          }
-          if (error === null) filled += bytesRead;
-          if (filled === buffer.length) resolve(buffer);
-          else if (error === null && bytesRead === 0) resolve(buffer.subarray(0, filled));
-          else step();
-        });
-      };
-      if (buffer.length === 0) resolve(buffer);
-      else step();
-    });
+  async #read(position: number, length: number): Promise<Buffer> {
+    try {
+      const cached = this.#readCached(position, length);
+      if (cached !== undefined) return cached;
+      const count = this.#availableBytes(position, length);
+      if (count === 0) return Buffer.alloc(0);
+      return await this.#descriptor.run(readThreads, file =>
+        readInto(this.#buffers.take(count), file, position),
+      );
+    } catch (error) {
+      throw asDiskError(error, 'read', this.path);
+    }
   }
 
   readNow(position: number, length: number): Buffer {
@@ -115,7 +107,7 @@ export class NodeFile implements DiskFile {
       let filled = 0;
       while (filled < buffer.length) {
         const count = Math.min(buffer.length - filled, MAX_BYTES_PER_READ);
-        const bytesRead = fs.readSync(this.#descriptor.number, buffer, filled, count, position + filled);
+        const bytesRead = fs.readSync(this.#descriptor.number(), buffer, filled, count, position + filled);
         if (bytesRead === 0) return buffer.subarray(0, filled);
         filled += bytesRead;
       }
@@ -125,51 +117,57 @@ export class NodeFile implements DiskFile {
 
   range(position: number, length: number, failed: (error: DiskError) => void): FileRange | undefined {
     this.#assertOpen();
-    if (!canSendFiles()) return undefined;
+    if (this.#table.isFull || !canSendFiles()) return undefined;
     const read = (start: number, count: number) => this.#read(start, count);
     return new NodeFileRange({ descriptor: this.#descriptor, position, length, read, failed });
   }
 
   uncache(position: number, length: number): void {
     this.#assertOpen();
-    this.#descriptor.begin();
-    dropCached(this.#descriptor.number, position, length, () => this.#descriptor.end());
+    if (backgroundThreads.waitingCount >= MAX_QUEUED_UNCACHES) return;
+    // If the file can't be opened again, its next read or write reports that.
+    this.#descriptor.run(backgroundThreads, file => dropCached(file, position, length)).catch(() => {});
   }
 
   truncate(sizeBytes: number): void {
     this.#assertOpen();
-    withDiskErrors('truncate', this.path, () => fs.ftruncateSync(this.#descriptor.number, sizeBytes));
+    const file = this.#descriptor.numberToWrite();
+    withDiskErrors('truncate', this.path, () => fs.ftruncateSync(file, sizeBytes));
     this.#sizeBytes = sizeBytes;
   }
 
   sync(isDeferred = false): Promise<void> {
     this.#assertOpen();
-    return this.#later('sync', (resolve, reject) => {
-      const start = (): void => {
-        const startedMs = performance.now();
-        fs.fdatasync(this.#descriptor.number, error => {
-          const nowMs = performance.now();
-          this.#syncTimes.record((nowMs - startedMs) * MICROSECONDS_A_MS, nowMs);
-          if (error === null) resolve();
-          else reject(error);
-        });
-      };
-      if (isDeferred) realTimers.setImmediate(start);
-      else start();
-    });
+    return this.#sync(isDeferred);
+  }
+
+  async #sync(isDeferred: boolean): Promise<void> {
+    this.#descriptor.begin();
+    if (isDeferred) await new Promise<void>(resolve => realTimers.setImmediate(resolve));
+    const startedMs = performance.now();
+    try {
+      await this.#descriptor.sync('fdatasync');
+    } catch (error) {
+      throw asDiskError(error, 'sync', this.path);
+    } finally {
+      this.#descriptor.end();
+      const nowMs = performance.now();
+      this.#syncTimes.record((nowMs - startedMs) * MICROSECONDS_A_MS, nowMs);
+    }
   }
 
   close(): void {
-    this.#descriptor.close();
+    this.#descriptor.close(this.#sizeBytes);
   }
 
   #writeSome(position: number, chunks: readonly Uint8Array[]): number {
+    const file = this.#descriptor.numberToWrite();
     for (;;) {
       try {
         const written = blocking(() =>
           chunks.length === 1
-            ? fs.writeSync(this.#descriptor.number, chunks[0]!, 0, chunks[0]!.length, position)
-            : fs.writevSync(this.#descriptor.number, chunks, position),
+            ? fs.writeSync(file, chunks[0]!, 0, chunks[0]!.length, position)
+            : fs.writevSync(file, chunks, position),
         );
         if (written > 0) return written;
         throw new DiskError('EIO', this.path, `Cannot write to ${this.path}: the system took 0 bytes`);
@@ -184,31 +182,8 @@ export class NodeFile implements DiskFile {
   #availableBytes(position: number, length: number): number {
     if (position + length <= this.#sizeBytes) return length;
     // Other handles may have written more.
-    const { size } = fs.fstatSync(this.#descriptor.number);
+    const { size } = fs.fstatSync(this.#descriptor.number());
     return Math.max(0, Math.min(length, size - position));
-  }
-
-  /** Starts an asynchronous call, and keeps the descriptor open until it ends. */
-  #later<T>(
-    action: string,
-    start: (resolve: (value: T) => void, reject: (error: unknown) => void) => void,
-  ): Promise<T> {
-    this.#descriptor.begin();
-    return new Promise<T>((resolve, reject) => {
-      const fail = (error: unknown): void => {
-        this.#descriptor.end();
-        reject(asRejection(error, action, this.path));
-      };
-      const succeed = (value: T): void => {
-        this.#descriptor.end();
-        resolve(value);
-      };
-      try {
-        start(succeed, fail);
-      } catch (error) {
-        fail(error);
-      }
-    });
   }
 
   #assertOpen(): void {
@@ -216,22 +191,21 @@ export class NodeFile implements DiskFile {
   }
 }
 
-/** Ignores errors: only a sync tells whether the bytes are on the disk, and the descriptor is closed in any case. */
-export function closeDescriptor(descriptor: number, sizeBytes: number): void {
-  // Windows refuses to rename a directory with open files, so there the file must be closed on return.
-  if (sizeBytes >= LARGE_FILE_BYTES && process.platform !== 'win32') {
-    fs.close(descriptor, () => {});
-    return;
+/** Fills the buffer on the thread pool. @returns the filled part, which is shorter at the end of the file */
+async function readInto(buffer: Buffer, file: number, position: number): Promise<Buffer> {
+  for (let filled = 0; filled < buffer.length; ) {
+    const count = Math.min(buffer.length - filled, MAX_BYTES_PER_READ);
+    try {
+      const bytesRead = await new Promise<number>((resolve, reject) => {
+        fs.read(file, buffer, filled, count, position + filled, (error, bytes) =>
+          error === null ? resolve(bytes) : reject(error),
+        );
+      });
+      if (bytesRead === 0) return buffer.subarray(0, filled);
+      filled += bytesRead;
+    } catch (error) {
+      if (errorCode(error) !== 'EINTR') throw error;
+    }
   }
-  try {
-    fs.closeSync(descriptor);
-  } catch {}
-}
-
-function asRejection(error: unknown, action: string, path: string): unknown {
-  try {
-    return asDiskError(error, action, path);
-  } catch (bug) {
-    return bug;
-  }
+  return buffer;
 }

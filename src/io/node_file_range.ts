@@ -1,6 +1,7 @@
 import { DiskError, type FileRange } from '../model/ports.ts';
 import type { Descriptor } from './descriptor.ts';
 import { isCached, sendFile, sendFileNow } from './system_calls.ts';
+import { readThreads } from './thread_pool.ts';
 
 /** The system keeps what was just read in its cache for at least this long. */
 const STAYS_CACHED_MS = 100;
@@ -35,24 +36,25 @@ export class NodeFileRange implements FileRange {
     this.#options.descriptor.end();
   }
 
-  /** Sends the bytes from `start` on, as {@link sendFile} does; at once if they are in the system's cache. */
-  sendTo(socket: Descriptor, start: number): number | Promise<number> {
+  /**
+   * Sends the bytes from `start` on, as {@link sendFile} does; at once if they are in the system's cache.
+   * @param socket returns the present descriptor of the socket, which is negative once it is closed
+   * @throws {DiskError}
+   */
+  sendTo(socket: () => number, start: number): number | Promise<number> {
+    // The range of a closed connection may be released already.
+    if (socket() < 0) return -1;
     const { descriptor, position, length } = this.#options;
     const from = position + start;
     const count = length - start;
-    if (this.#isCached(from, count)) return sendFileNow(socket.number, descriptor.number, from, count);
-    socket.begin();
-    descriptor.begin();
-    return sendFile(socket.number, descriptor.number, from, count).finally(() => {
-      descriptor.end();
-      socket.end();
-    });
+    if (this.#isCached(from, count)) return sendFileNow(socket(), descriptor.number(), from, count);
+    return descriptor.run(readThreads, file => sendFile(socket(), file, from, count));
   }
 
   #isCached(position: number, length: number): boolean {
     const nowMs = performance.now();
     if (nowMs - this.#cachedMs < STAYS_CACHED_MS) return true;
-    this.#isOnDisk ||= !isCached(this.#options.descriptor.number, position, length);
+    this.#isOnDisk ||= !isCached(this.#options.descriptor.number(), position, length);
     if (this.#isOnDisk) return false;
     this.#cachedMs = nowMs;
     return true;

@@ -3,6 +3,7 @@ import net from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import {
   type Connection,
+  type ConnectionBudget,
   type ConnectionHandler,
   type Listener,
   type Logger,
@@ -11,6 +12,7 @@ import {
 } from '../model/ports.ts';
 import type { TlsSettings } from '../model/security.ts';
 import { formatHostPort } from '../settings/address.ts';
+import { descriptorBudget } from './descriptor_budget.ts';
 import { listen } from './listen.ts';
 import { NodeConnection } from './node_connection.ts';
 import { realTimers } from './real_timers.ts';
@@ -35,6 +37,8 @@ const WHAT_TO_DO: Readonly<Record<string, string>> = {
   EADDRINUSE: 'another process listens there; stop it or choose another port',
   EADDRNOTAVAIL: 'this machine does not have that address',
   ECONNREFUSED: 'no process listens there',
+  EMFILE: 'this process has too many open files; raise its limit (ulimit -n)',
+  ENFILE: 'this machine has too many open files',
   ENOTFOUND: 'the host name is unknown',
   ETIMEDOUT: 'no answer in time',
 };
@@ -53,6 +57,10 @@ export class NodeNetwork implements Network {
   constructor(logger: Logger, { keepsRunning = true }: NodeNetworkOptions = {}) {
     this.#logger = logger;
     this.#keepsRunning = keepsRunning;
+  }
+
+  get connectionBudget(): ConnectionBudget {
+    return descriptorBudget();
   }
 
   async listen(

@@ -2,6 +2,7 @@ import fs from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import type { EventLoopDelay, ProcessFacts } from '../monitor/process_facts.ts';
+import { descriptorLimit } from './descriptor_budget.ts';
 
 const MICROSECONDS_A_SECOND = 1e6;
 /** The most delays that are kept: those of a minute. They are taken every second. */
@@ -10,7 +11,6 @@ const MAX_DELAYS = 1_200;
 /** This process. Some facts come from `/proc`, and are unknown on other systems than Linux. */
 export class NodeProcess implements ProcessFacts {
   readonly startedMs = Date.now() - process.uptime() * 1000;
-  readonly #mostFiles = readMostFiles();
   #utilization = performance.eventLoopUtilization();
   #delaysMs: number[] = [];
 
@@ -31,7 +31,7 @@ export class NodeProcess implements ProcessFacts {
 
   openFiles(): { open: number; most: number | undefined } | undefined {
     try {
-      return { open: fs.readdirSync('/proc/self/fd').length, most: this.#mostFiles };
+      return { open: fs.readdirSync('/proc/self/fd').length, most: descriptorLimit() };
     } catch {
       return undefined;
     }
@@ -63,14 +63,5 @@ export class NodeProcess implements ProcessFacts {
     const quantile = (fraction: number) => delays[Math.ceil(fraction * delays.length) - 1] ?? 0;
     const meanMs = delays.reduce((sum, each) => sum + each / delays.length, 0);
     return { meanMs, p50Ms: quantile(0.5), p99Ms: quantile(0.99), maxMs: quantile(1) };
-  }
-}
-
-function readMostFiles(): number | undefined {
-  try {
-    const match = /^Max open files\s+(\d+)/m.exec(fs.readFileSync('/proc/self/limits', 'utf8'));
-    return match === null ? undefined : Number(match[1]);
-  } catch {
-    return undefined;
   }
 }

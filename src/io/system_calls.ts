@@ -1,20 +1,34 @@
-import process from 'node:process';
-import { loadKoffi, type NativeFunction } from '../records/load_native.ts';
-
 /*
- * Functions of Linux that Node.js does not offer. The binary that calls them takes 10 ms to load, so it is loaded when
- * one of them is first needed.
+ * Functions of Linux that Node.js does not offer. They are loaded when one of them is first needed. Each may be missing
+ * or fail: the caller then takes Node's own way, which also reports the errors of disks and sockets.
  */
+import fs from 'node:fs';
+import type { Logger } from '../model/ports.ts';
+import { bindFunctions, callInThread, type ForeignFunction, loadKoffi } from './foreign_functions.ts';
 
-interface SystemCalls {
-  readonly dup: NativeFunction;
-  readonly fadvise: NativeFunction;
-  readonly preadv2: NativeFunction;
-  readonly send: NativeFunction;
-  readonly sendfile: NativeFunction;
-  /** The address and the length of {@link CACHED}, into which preadv2 reads. */
-  readonly target: BigUint64Array;
-}
+const COPIES = 'records are copied to consumers, which takes more CPU time';
+
+const DECLARATIONS = {
+  dup: { prototype: 'int dup(int descriptor)', without: COPIES },
+  posix_fadvise: {
+    prototype: 'int posix_fadvise(int descriptor, int64_t position, int64_t length, int advice)',
+    without: 'replica.page.cache.bytes has no effect',
+  },
+  preadv2: {
+    prototype: 'int64_t preadv2(int descriptor, const void *target, int count, int64_t position, int flags)',
+    without: 'reads from the page cache wait for a thread, as those from the disk do',
+  },
+  send: {
+    prototype: 'int64_t send(int socket, const void *bytes, size_t length, int flags)',
+    without: 'fetch responses take more packets',
+  },
+  sendfile: {
+    prototype: 'int64_t sendfile(int to, int from, int64_t *position, size_t length)',
+    without: COPIES,
+  },
+};
+
+type SystemCalls = Partial<Record<keyof typeof DECLARATIONS, ForeignFunction>>;
 
 const MSG_DONTWAIT = 0x40;
 const MSG_NOSIGNAL = 0x4000;
@@ -40,44 +54,42 @@ const HEADER_BYTES = 64;
 const CACHED = Buffer.allocUnsafeSlow(MAX_CACHED_READ_BYTES);
 /** Koffi passes this as it is, and would copy an array. */
 const POSITION = new BigInt64Array(new ArrayBuffer(8));
+/** The address of {@link CACHED}, and the length that preadv2 reads into it. */
+const TARGET = new BigUint64Array(new ArrayBuffer(16));
 
 let calls: SystemCalls | undefined;
-let isLoaded = false;
+let logger: Logger | undefined;
 
-function load(): SystemCalls | undefined {
-  // The functions of other systems have other parameters.
-  if (isLoaded || process.platform !== 'linux') return calls;
-  isLoaded = true;
-  const koffi = loadKoffi();
-  if (koffi === undefined) return undefined;
+/** Sets the logger that is told which calls are in use when they are loaded. */
+export function logSystemCallsTo(target: Logger): void {
+  logger = target;
+}
+
+function load(): SystemCalls {
+  if (calls !== undefined) return calls;
   try {
-    const library = koffi.load(null);
-    calls = {
-      dup: library.func('int dup(int descriptor)'),
-      fadvise: library.func(
-        'int posix_fadvise(int descriptor, int64_t position, int64_t length, int advice)',
-      ),
-      preadv2: library.func(
-        'int64_t preadv2(int descriptor, const void *target, int count, int64_t position, int flags)',
-      ),
-      send: library.func('int64_t send(int socket, const void *bytes, size_t length, int flags)'),
-      sendfile: library.func('int64_t sendfile64(int to, int from, int64_t *position, size_t length)'),
-      target: new BigUint64Array([koffi.address(CACHED), 0n]),
-    };
-  } catch {}
+    const koffi = loadKoffi();
+    TARGET[0] = koffi.address(CACHED);
+    calls = bindFunctions(koffi, DECLARATIONS, logger);
+    logger?.info('System calls are in use', { calls: Object.keys(calls) });
+  } catch (error) {
+    calls = {};
+    const [reason] = (error as Error).message.split('\n');
+    logger?.info('System calls such as sendfile are not available', { effect: COPIES, reason });
+  }
   return calls;
 }
 
 /** Whether the system can send files by itself, and there is a binary that lets it. */
 export function canSendFiles(): boolean {
-  return load() !== undefined;
+  const { dup, sendfile } = load();
+  return dup !== undefined && sendfile !== undefined;
 }
 
 /** Reads into {@link CACHED}. @returns the number of bytes; -1 if the first ones are not in the system's cache */
 function readNoWait(descriptor: number, position: number, length: number): number {
-  const { preadv2, target } = calls!;
-  target[1] = BigInt(length);
-  return preadv2(descriptor, target, 1, position, RWF_NOWAIT);
+  TARGET[1] = BigInt(Math.max(0, Math.min(length, CACHED.length)));
+  return calls?.preadv2?.(descriptor, TARGET, 1, position, RWF_NOWAIT) ?? -1;
 }
 
 /**
@@ -85,7 +97,7 @@ function readNoWait(descriptor: number, position: number, length: number): numbe
  * them all, or nothing was sent from a file yet.
  */
 export function readCached(descriptor: number, position: number, length: number): Buffer | undefined {
-  if (calls === undefined || readNoWait(descriptor, position, length) < length) return undefined;
+  if (readNoWait(descriptor, position, length) < length) return undefined;
   const bytes = length <= HEADER_BYTES ? Buffer.allocUnsafe(length) : Buffer.allocUnsafeSlow(length);
   CACHED.copy(bytes, 0, 0, length);
   return bytes;
@@ -107,19 +119,24 @@ export function isCached(descriptor: number, position: number, length: number): 
  */
 export function sendFileNow(socket: number, file: number, position: number, length: number): number {
   POSITION[0] = BigInt(position);
-  return calls!.sendfile(socket, file, POSITION, length);
+  return load().sendfile?.(socket, file, POSITION, length) ?? -1;
 }
 
-/** As {@link sendFileNow}, but on the thread pool. Both descriptors must stay open until the end. */
-export function sendFile(socket: number, file: number, position: number, length: number): Promise<number> {
-  const { sendfile, fadvise } = calls!;
-  fadvise(file, 0, 0, POSIX_FADV_SEQUENTIAL);
-  return new Promise((resolve, reject) => {
-    sendfile.async(socket, file, [position], length, (error, sent) => {
-      if (error === null) resolve(sent);
-      else reject(error);
-    });
-  });
+/** As {@link sendFileNow}, but on a thread, which the caller holds. The file must stay open until the end. */
+export async function sendFile(
+  socket: number,
+  file: number,
+  position: number,
+  length: number,
+): Promise<number> {
+  const { dup, posix_fadvise, sendfile } = load();
+  // Node closes its own descriptor at any time, and the system may give that number to another connection or a file.
+  const duplicate = dup?.(socket) ?? -1;
+  if (duplicate < 0) return -1;
+  posix_fadvise?.(file, 0, 0, POSIX_FADV_SEQUENTIAL);
+  const sent = await callInThread(sendfile, [duplicate, file, [position], length]);
+  fs.closeSync(duplicate);
+  return sent;
 }
 
 /**
@@ -128,17 +145,14 @@ export function sendFile(socket: number, file: number, position: number, length:
  * @returns the number of bytes that the socket took; -1 if it takes none now, or after an error
  */
 export function sendNow(socket: number, bytes: Uint8Array, hasMore: boolean): number {
-  return calls!.send(socket, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | (hasMore ? MSG_MORE : 0));
+  return (
+    load().send?.(socket, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | (hasMore ? MSG_MORE : 0)) ?? -1
+  );
 }
 
-/** Has the system drop a part of a file from its cache, on the thread pool. The descriptor must stay open until `done`. */
-export function dropCached(descriptor: number, position: number, length: number, done: () => void): void {
-  const fadvise = load()?.fadvise;
-  if (fadvise === undefined) done();
-  else fadvise.async(descriptor, position, length, POSIX_FADV_DONTNEED, done);
-}
-
-/** A second descriptor for the same socket; -1 after an error. */
-export function duplicate(descriptor: number): number {
-  return calls!.dup(descriptor);
+/** Drops a part of a file from the page cache, on a thread that the caller holds. The file must stay open until the end. */
+export async function dropCached(descriptor: number, position: number, length: number): Promise<void> {
+  // A length of 0 would mean the rest of the file.
+  if (length > 0)
+    await callInThread(load().posix_fadvise, [descriptor, position, length, POSIX_FADV_DONTNEED]);
 }

@@ -4,10 +4,7 @@ import { TaskSlots } from './task_slots.ts';
 
 /** Default for the number of files that the logs of a broker keep open. */
 export const DEFAULT_MAX_OPEN_FILES = 2_000;
-/**
- * Maximum number of logs that sync at a time. Node has as many threads for disk operations: more syncs would only wait
- * there, and delay the reads of others.
- */
+/** Maximum number of logs that sync at a time. The others wait here, where later appends still join their sync. */
 const SYNCS_AT_ONCE = 4;
 
 /**
@@ -23,7 +20,7 @@ export class OpenFiles {
   /** The open files, the least recently used first. */
   readonly #open = new Set<LogFile>();
 
-  constructor(disk: Disk, maxOpen = DEFAULT_MAX_OPEN_FILES) {
+  constructor(disk: Disk, maxOpen = Math.min(DEFAULT_MAX_OPEN_FILES, disk.maxKeptFiles ?? Infinity)) {
     this.#disk = disk;
     this.#maxOpen = maxOpen;
   }

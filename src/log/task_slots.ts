@@ -14,6 +14,10 @@ export class TaskSlots {
     this.#limit = limit;
   }
 
+  get waitingCount(): number {
+    return this.#later.length + this.#next.length;
+  }
+
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#running < this.#limit()) this.#running++;
     else await new Promise<void>(start => this.#later.push(start));

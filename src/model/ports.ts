@@ -115,7 +115,18 @@ export interface CertificateFacts {
   readonly validUntilMs: number;
 }
 
+/** The file descriptors that incoming connections may take. The rest is for files and other nodes. */
+export interface ConnectionBudget {
+  /** The limit of open files of the process. */
+  readonly limit: number;
+  readonly clients: number;
+  /** Connections above a limit that may still turn out to be another node's. */
+  readonly doubted: number;
+}
+
 export interface Network {
+  /** Undefined if connections take no file descriptors. */
+  readonly connectionBudget?: ConnectionBudget | undefined;
   /**
    * Accepts connections on `host:port` (port 0: any free one). `accept` returns the handler for each.
    *
@@ -206,8 +217,8 @@ export interface DiskFile {
    */
   readCached(position: number, length: number): Buffer | undefined;
   /**
-   * A part of the file for {@link Connection.write}. Undefined if the system can't send files. `failed` is called if the
-   * disk fails while the range is sent.
+   * A part of the file for {@link Connection.write}. Undefined if the system can't send files, or too many are in use.
+   * `failed` is called if the disk fails while the range is sent.
    */
   range(position: number, length: number, failed: (error: DiskError) => void): FileRange | undefined;
   /** Tells the system that a synced part will hardly be read, so that its cache has room for others. Never throws. */
@@ -249,6 +260,8 @@ export interface DirectorySpace {
 export interface Disk {
   /** From this size on, to send a part of a file costs less than to read it. */
   readonly minRangeBytes: number;
+  /** The number of files that logs may keep open between uses; undefined without a limit. */
+  readonly maxKeptFiles?: number | undefined;
   open(path: string, mode: OpenMode): DiskFile;
   /**
    * Takes back a buffer that {@link DiskFile.read} has returned: a later read may write into the same memory. Nothing may

@@ -10,6 +10,7 @@ import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
 
 const LISTENERS = 'listeners=PLAINTEXT://:9092,CLIENTS://:9094,CONTROLLER://:9093';
 const PROTOCOLS = 'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CLIENTS:PLAINTEXT,CONTROLLER:PLAINTEXT';
+const BUDGET = { limit: 4_096, clients: 2_000, doubted: 500 };
 
 let time: SimulatedTime;
 let clock: SimulatedClock;
@@ -23,7 +24,10 @@ function make(...properties: string[]): void {
   node = new DynamicSettings(configuration);
   limits = new ConnectionLimits({
     clock,
-    network: { addressesOf: async name => (name === 'known' ? ['10.0.0.9', 'fd00::9'] : []) },
+    network: {
+      connectionBudget: BUDGET,
+      addressesOf: async name => (name === 'known' ? ['10.0.0.9', 'fd00::9'] : []),
+    },
     logger: new SimulatedLogger(clock),
     settings: () => node.current,
     connected: () => 0,
@@ -231,4 +235,16 @@ test('at a listener with logins, the client id of a node counts only for clients
   await time.advance(10_000);
   assert.equal(silent.state, 'refused');
   assert.equal(new Caller().begins('kafkajs').mayLogIn, false);
+});
+
+test('clients above their share of the file descriptors are refused, and nodes are not', () => {
+  make();
+  const served = callers(BUDGET.clients);
+  assert.ok(served.every(({ state }) => state === 'served'));
+  assert.match(new Caller().says('app').reason, /the limit of 4096 open files allows. Raise it/);
+  const silent = callers(BUDGET.doubted + 7);
+  assert.equal(silent.filter(({ state }) => state === 'refused').length, 7);
+  assert.equal(new Caller().says('node-2').state, 'served');
+  served[0]!.leaves();
+  assert.equal(new Caller().says('app').state, 'served');
 });

@@ -4,6 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { Descriptor } from '../../src/io/descriptor.ts';
+import { processDescriptors } from '../../src/io/descriptor_table.ts';
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import { NodeFileRange } from '../../src/io/node_file_range.ts';
 import { NodeNetwork } from '../../src/io/node_network.ts';
@@ -63,7 +64,8 @@ test('a part of a file that the cache lacks is sent by a thread to its end', {
   skip: canSendFiles() ? false : 'this system can not send files',
 }, async context => {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-sender-'));
-  const opened = (name: string) => new Descriptor(fs.openSync(path.join(folder, name), 'w+'), fs.closeSync);
+  const opened = (name: string) =>
+    new Descriptor(processDescriptors, path.join(folder, name), fs.constants.O_RDWR | fs.constants.O_CREAT);
   // The system sends to files as it does to sockets.
   const [descriptor, target] = [opened('from'), opened('to')];
   context.after(() => {
@@ -72,8 +74,8 @@ test('a part of a file that the cache lacks is sent by a thread to its end', {
     fs.rmSync(folder, { recursive: true });
   });
   const length = FILE_BYTES;
-  fs.writeSync(descriptor.number, Buffer.alloc(length, 1));
-  fs.fdatasyncSync(descriptor.number);
+  fs.writeSync(descriptor.number(), Buffer.alloc(length, 1));
+  fs.fdatasyncSync(descriptor.number());
   const withRange = async (use: (range: NodeFileRange) => Promise<void>) => {
     const range = new NodeFileRange({
       descriptor,
@@ -84,13 +86,18 @@ test('a part of a file that the cache lacks is sent by a thread to its end', {
     });
     await use(range).finally(() => range.release());
   };
-  await withRange(async range => assert.equal(range.sendTo(target, 0), length));
-  await new Promise<void>(resolve => dropCached(descriptor.number, 0, length, resolve));
+  await withRange(async range =>
+    assert.equal(
+      range.sendTo(() => target.number(), 0),
+      length,
+    ),
+  );
+  await dropCached(descriptor.number(), 0, length);
   await withRange(async range => {
-    const first = range.sendTo(target, 0);
+    const first = range.sendTo(() => target.number(), 0);
     if (typeof first === 'number') return context.skip('this file system keeps files in memory');
     assert.equal(await first, length);
-    const rest = range.sendTo(target, length - 10);
+    const rest = range.sendTo(() => target.number(), length - 10);
     assert.ok(rest instanceof Promise);
     assert.equal(await rest, 10);
   });

@@ -1,0 +1,43 @@
+/*
+ * The shares of Node's thread pool. The pool has one queue, so an fsync would wait behind all reads that came before it.
+ * Each kind of call therefore waits in a queue of its own here, and takes only its share of the threads.
+ *
+ * The callers bound these queues: a request reads one partition at a time, and a log has one fsync at a time.
+ */
+import process from 'node:process';
+import { TaskSlots } from '../log/task_slots.ts';
+
+/** The size of the pool without UV_THREADPOOL_SIZE. `bin/odradek` sets that variable for a node. */
+const DEFAULT_THREADS = 4;
+/** Further threads stay unused. This keeps the calls through Koffi far below 256, at which it throws. */
+const MAX_THREADS = 128;
+
+interface ThreadShares {
+  readonly reads: number;
+  readonly background: number;
+  readonly syncs: number;
+}
+
+/**
+ * Divides the pool. Lookups of host names take up to half of it, so the share of reads is only a quarter.
+ * @param poolSize the value of UV_THREADPOOL_SIZE
+ */
+export function threadShares(poolSize: string | undefined): ThreadShares {
+  const wanted = poolSize === undefined ? DEFAULT_THREADS : Number.parseInt(poolSize, 10) || 1;
+  const threads = Math.min(wanted, MAX_THREADS);
+  const reads = Math.max(threads < DEFAULT_THREADS ? 1 : 2, Math.floor(threads / 4));
+  const background = Math.max(1, Math.floor(threads / 8));
+  return { reads, background, syncs: Math.max(DEFAULT_THREADS, threads - reads - background) };
+}
+
+const shares = threadShares(process.env.UV_THREADPOOL_SIZE);
+
+/** The most calls that run at a time. */
+export const MAX_RUNNING_CALLS = shares.reads + shares.background + shares.syncs;
+
+/** Reads of files, including `sendfile`. */
+export const readThreads = new TaskSlots(() => shares.reads);
+/** Slow calls that no record waits for: dropping pages from the cache and freeing large files. */
+export const backgroundThreads = new TaskSlots(() => shares.background);
+/** Fsyncs of files and directories. */
+export const syncThreads = new TaskSlots(() => shares.syncs);

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { bindFunctions, callInThread, loadKoffi } from '../../src/io/foreign_functions.ts';
+import { NodeDisk } from '../../src/io/node_disk.ts';
+import type { NodeFileRange } from '../../src/io/node_file_range.ts';
+import { canSendFiles } from '../../src/io/system_calls.ts';
+import { backgroundThreads, threadShares } from '../../src/io/thread_pool.ts';
+
+const withKoffi = { skip: !canSendFiles() && 'this system has no sendfile' };
+const FILE_BYTES = 100_000;
+
+function writtenFile(context: TestContext) {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-threads-'));
+  const file = new NodeDisk().open(`${folder}/file`, 'create');
+  file.write(0, [Buffer.alloc(FILE_BYTES, 'a')]);
+  context.after(() => {
+    file.close();
+    fs.rmSync(folder, { recursive: true });
+  });
+  return file;
+}
+
+test('pools of all sizes keep threads for fsync, and stay below the limit of Koffi', () => {
+  for (const threads of [3, 4, 5, 16, 1_024]) {
+    const { reads, background } = threadShares(String(threads));
+    assert.ok(Math.min(reads, background) >= 1 && reads + background < Math.min(threads, 256));
+  }
+  for (const text of ['', '0', 'many']) assert.equal(threadShares(text).reads, 1);
+});
+
+test('reads that hang take only their share of the threads', async context => {
+  const file = writtenFile(context);
+  const hanging = context.mock.method(fs, 'read', () => {});
+  const reads = Array.from({ length: 100 }, () => file.read(0, FILE_BYTES));
+  await file.sync();
+  const { calls } = hanging.mock;
+  hanging.mock.restore();
+  for (const call of calls) Reflect.apply(fs.read, fs, call.arguments);
+  assert.equal(calls.length, threadShares(process.env.UV_THREADPOOL_SIZE).reads);
+  assert.ok((await Promise.all(reads)).every(bytes => bytes.length === FILE_BYTES));
+});
+
+test('1,000 calls of sendfile and of fadvise at once all complete', withKoffi, async context => {
+  const file = writtenFile(context);
+  const target = fs.openSync(`${file.path}.sent`, 'w');
+  context.after(() => fs.closeSync(target));
+  // No cache has the byte after the end of the file, so each call needs a thread.
+  const range = file.range(FILE_BYTES - 10, 11, assert.fail) as NodeFileRange;
+  const sends = Array.from({ length: 1_000 }, () => {
+    file.uncache(0, 4_096);
+    return range.sendTo(() => target, 0);
+  });
+  range.release();
+  assert.ok(sends.every(sent => sent instanceof Promise));
+  assert.deepEqual(new Set(await Promise.all(sends)), new Set([10]));
+  await backgroundThreads.run(async () => {});
+});
+
+test('a queued sendfile does not use the number of a socket that has closed', withKoffi, async context => {
+  const file = writtenFile(context);
+  const target = fs.openSync(`${file.path}.sent`, 'w');
+  context.after(() => fs.closeSync(target));
+  const range = file.range(FILE_BYTES - 10, 11, assert.fail) as NodeFileRange;
+  let socket = target;
+  const sends = Array.from({ length: 100 }, () => range.sendTo(() => socket, 0));
+  socket = -1;
+  range.release();
+  const sent = await Promise.all(sends);
+  assert.deepEqual([sent[0], sent.at(-1)], [10, -1]);
+});
+
+test('a missing function is logged, and the others work', withKoffi, async () => {
+  const logged: unknown[] = [];
+  const declarations = {
+    absent: { prototype: 'int absent_from_libc(int value)', without: 'it is slower' },
+    abs: { prototype: 'int abs(int value)', without: 'signs stay' },
+  };
+  const calls = bindFunctions(loadKoffi(), declarations, {
+    warn: (_, fields) => logged.push([fields?.call, fields?.effect]),
+  });
+  assert.deepEqual(logged, [['absent', 'it is slower']]);
+  assert.deepEqual([await callInThread(calls.abs, [-7]), await callInThread(calls.absent, [-7])], [7, -1]);
+});
