@@ -2,7 +2,8 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { build, type Plugin } from 'esbuild';
+import { build, type Metafile, type Plugin } from 'esbuild';
+import type { Job, TestFile } from './test_jobs.ts';
 
 const EXTENSION = '.mjs';
 
@@ -24,9 +25,8 @@ const SOURCE_PLACES: Plugin = {
   },
 };
 
-/** @returns the bundled files, in the order of the tests */
-export async function bundleTests(tests: readonly string[], folder: string): Promise<string[]> {
-  await build({
+export async function bundleTests(tests: readonly string[], folder: string): Promise<TestFile[]> {
+  const { metafile } = await build({
     entryPoints: [...tests],
     outbase: '.',
     outdir: folder,
@@ -45,7 +45,44 @@ export async function bundleTests(tests: readonly string[], folder: string): Pro
       'import.meta.dirname': 'sourceFolder',
       'import.meta.filename': 'sourceFile',
     },
+    metafile: true,
     logLevel: 'warning',
   });
-  return tests.map(test => path.join(folder, test.replace(/\.ts$/, EXTENSION)));
+  return tests.map(file => ({
+    file,
+    sources: withHelpers(file, metafile).map(each => fs.readFileSync(each, 'utf8')),
+  }));
+}
+
+function withHelpers(test: string, { inputs }: Metafile): string[] {
+  const files = new Set([test]);
+  for (const file of files) {
+    for (const { path: imported, external } of inputs[file]!.imports) {
+      if (external !== true && !imported.startsWith('src/')) files.add(imported);
+    }
+  }
+  return [...files];
+}
+
+/** Writes a program for each job, beside the bundled tests. @returns their paths, which sort as the jobs do */
+export function writeJobs(jobs: readonly Job[], folder: string): string[] {
+  return jobs.map(({ name, files }, at) => {
+    const program = path.join(folder, 'jobs', String(at).padStart(4, '0'), `${name}${EXTENSION}`);
+    fs.mkdirSync(path.dirname(program), { recursive: true });
+    fs.writeFileSync(program, programOf(files, folder));
+    return program;
+  });
+}
+
+/** Each of several files becomes a suite, so that its hooks apply to its own tests only. */
+function programOf(files: readonly string[], folder: string): string {
+  const bundled = (file: string) => path.join(folder, file.replace(/\.ts$/, EXTENSION));
+  const quote = JSON.stringify;
+  if (files.length === 1) return `import ${quote(pathToFileURL(bundled(files[0]!)))};`;
+  return [
+    "import { createRequire } from 'node:module';",
+    "import { describe } from 'node:test';",
+    'const require = createRequire(import.meta.url);',
+    ...files.map(file => `describe(${quote(file)}, () => void require(${quote(bundled(file))}));`),
+  ].join('\n');
 }

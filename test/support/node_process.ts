@@ -54,7 +54,10 @@ export class Workplace {
           fs.symlinkSync(path.resolve('node_modules', name), path.join(packages, name), 'junction');
       }
     }
-    await bundle(path.join(installed, 'dist'));
+    // `npm test` builds once for all files.
+    const built = process.env['ODRADEK_TEST_BUILD'];
+    if (built === undefined) await bundle(path.join(installed, 'dist'));
+    else fs.cpSync(built, path.join(installed, 'dist'), { recursive: true });
     after(async () => {
       for (const process of place.#processes) await process.kill();
       fs.rmSync(place.folder, { recursive: true, force: true });

@@ -5,7 +5,7 @@ import { sourceOf } from './source_of.js';
 const LINE_MS = 20_000;
 const REDRAW_MS = 200;
 
-/** Shows on stdout how many test files are done: in one changing line on a terminal, else in a line now and then. */
+/** Shows on stdout how many jobs are done: in one changing line on a terminal, else in a line now and then. */
 export class Progress {
   #startMs = performance.now();
   #done = 0;
@@ -16,7 +16,7 @@ export class Progress {
   #isTerminal = process.stdout.isTTY === true;
   #timer = setInterval(() => this.#show(), this.#isTerminal ? REDRAW_MS : LINE_MS).unref();
 
-  /** @param {string | undefined} total the number of files */
+  /** @param {string | undefined} total the number of jobs */
   constructor(total) {
     this.#total = total;
   }
@@ -25,7 +25,7 @@ export class Progress {
   note({ type, data }) {
     if (type !== 'test:dequeue' && type !== 'test:complete') return;
     const { file, name } = data;
-    // Node reports each file as a test, too, with its path as the name.
+    // Node reports each job as a test, too, with its path as the name.
     if (!file?.endsWith(name)) return;
     if (type === 'test:dequeue') this.#running.add(name);
     else if (this.#running.delete(name)) {
@@ -39,7 +39,7 @@ export class Progress {
     const time = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
     const failed = this.#failed === 0 ? '' : `, ${this.#failed} with failures`;
     const running = [...this.#running].map(name => path.relative('test', sourceOf(name))).join(', ');
-    const text = `${time}  ${this.#done} of ${this.#total} files${failed}; now ${running}`;
+    const text = `${time}  ${this.#done} of ${this.#total} jobs${failed}; now ${running}`;
     if (this.#isTerminal) process.stdout.write(`\r\x1b[K${text.slice(0, process.stdout.columns - 1)}`);
     else process.stdout.write(`${text}\n`);
   }

@@ -1,3 +1,4 @@
+import { FileTimes } from './file_times.js';
 import { Progress } from './progress.js';
 import { sourceOf } from './source_of.js';
 
@@ -10,9 +11,11 @@ export default async function* report(source) {
   let passed = 0;
   let failed = 0;
   let skipped = 0;
-  const progress = new Progress(process.env['ODRADEK_TEST_FILES']);
+  const progress = new Progress(process.env['ODRADEK_TEST_JOBS']);
+  const times = new FileTimes();
   for await (const event of source) {
     progress.note(event);
+    times.note(event);
     if (event.type === 'test:stderr' || event.type === 'test:stdout') {
       yield progress.eraser + event.data.message;
       continue;
@@ -35,7 +38,8 @@ export default async function* report(source) {
     }
   }
   progress.end();
-  yield `${progress.eraser}${passed} passed, ${failed} failed, ${skipped} skipped\n`;
+  times.write(process.env['ODRADEK_TEST_TIMES']);
+  yield `${progress.eraser}${times.slowest}${passed} passed, ${failed} failed, ${skipped} skipped\n`;
 }
 
 /** @param {string} text */
