@@ -1,13 +1,13 @@
-/* Services as users test them, with @platformatic/kafka. */
+/* Producers and consumers while brokers fail. */
 import assert from 'node:assert/strict';
-import { after, describe, test } from 'node:test';
 import { Consumer, Producer, stringDeserializers, stringSerializers } from '@platformatic/kafka';
-import { type Cluster, startCluster } from '../../src/testing/index.ts';
+import { startCluster } from 'odradek/testing';
+import { afterAll, describe, test } from 'vitest';
 
 const RETRIES = { retries: 50, retryDelay: 50 };
-const connect = (cluster: Cluster) => ({ clientId: 'shop', bootstrapBrokers: cluster.bootstrap, ...RETRIES });
+const connect = cluster => ({ clientId: 'shop', bootstrapBrokers: cluster.bootstrap, ...RETRIES });
 
-async function send(cluster: Cluster, topic: string, ...values: string[]): Promise<void> {
+async function send(cluster, topic, ...values) {
   const producer = new Producer({
     ...connect(cluster),
     serializers: stringSerializers,
@@ -21,9 +21,9 @@ async function send(cluster: Cluster, topic: string, ...values: string[]): Promi
 }
 
 /** Reads in a group until `count` records came, and commits them. */
-async function read(cluster: Cluster, groupId: string, topic: string, count: number): Promise<string[]> {
+async function read(cluster, groupId, topic, count) {
   const consumer = new Consumer({ ...connect(cluster), groupId, deserializers: stringDeserializers });
-  const values: string[] = [];
+  const values = [];
   const stream = await consumer.consume({
     topics: [topic],
     mode: 'committed',
@@ -39,12 +39,11 @@ async function read(cluster: Cluster, groupId: string, topic: string, count: num
   return values;
 }
 
-const textsOf = async (cluster: Cluster, topic: string) =>
-  (await cluster.records(topic)).map(({ value }) => value);
+const textsOf = async (cluster, topic) => (await cluster.records(topic)).map(({ value }) => value);
 
-describe('services that use @platformatic/kafka', async () => {
+describe('services that use @platformatic/kafka', { timeout: 120_000 }, async () => {
   const cluster = await startCluster({ brokers: 3 });
-  after(() => cluster.stop());
+  afterAll(() => cluster.stop());
 
   test('a consumer continues at its offset after a change of the coordinator', async () => {
     await cluster.createTopic('orders');
@@ -68,7 +67,7 @@ describe('services that use @platformatic/kafka', async () => {
   test('a producer finds the new leader when its own is cut off', async () => {
     await cluster.createTopic('parcels');
     await send(cluster, 'parcels', 'one');
-    const lonely = cluster.leader('parcels')!.id;
+    const lonely = cluster.leader('parcels').id;
     cluster.partition(
       [lonely],
       cluster.brokers.map(({ id }) => id).filter(id => id !== lonely),
