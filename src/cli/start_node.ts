@@ -9,7 +9,7 @@ import type * as NodeMain from './node_main.ts';
 
 const BUNDLE = path.join(import.meta.dirname, 'chunks', 'node_main.cjs');
 /** Node's modules that every node needs. Once a flag has changed, V8 would compile them from their source. */
-const BUILT_INS = ['child_process', 'crypto', 'dns', 'fs/promises', 'net', 'os', 'perf_hooks'];
+const BUILT_INS = ['child_process', 'crypto', 'dns', 'http', 'net', 'os', 'perf_hooks', 'worker_threads'];
 
 /**
  * Runs `odradek serve` with the code that V8 compiled at an earlier start, if there is any: compiling takes half of a

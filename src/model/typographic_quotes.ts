@@ -1,4 +1,5 @@
-const TYPOGRAPHIC = /[“”„‟‘’‚‛«»]/;
+/** The characters ‘’‚‛“”„‟«». The build does not escape patterns, and a bundle beyond ASCII takes twice the memory. */
+const TYPOGRAPHIC = /[\u2018-\u201f\u00ab\u00bb]/;
 const QUOTED = /"(?:[^"\\]|\\.)*"/g;
 
 /** Completes the sentence "it …" for a text that can't be read because a word processor replaced its quotes. */
