@@ -19,7 +19,7 @@ export interface Job {
 }
 
 const IMPURE = [
-  /'node:(child_process|worker_threads|net|tls|https?|dns|v8)'/,
+  /'node:(child_process|worker_threads|net|tls|https?|dns|v8|inspector|async_hooks)\b/,
   /src\/(io\/node_|testing\/index)/,
   /\b(globalThis|process\.(on|once|chdir|umask|cpuUsage|memoryUsage|getActiveResourcesInfo))\b/,
   /\bprocess\.env\S* =(?!=)/,

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { planJobs } from '../../scripts/test_jobs.ts';
+
+const PURE = "test('a', async () => {\n  await start('process.roles=broker');\n});";
+const testFile = (name: string, ...helpers: string[]) => ({
+  file: `test/${name}.test.ts`,
+  sources: [PURE, ...helpers],
+});
+const FIRST_RUN = { isolate: false, timesMs: {} };
+
+test('pure files of a folder share a job, unless they are long or isolated', () => {
+  const files = ['log/a', 'log/compaction/b', 'log/c.long', 'raft/d'].map(name => testFile(name));
+  assert.deepEqual(planJobs(files, FIRST_RUN), [
+    { name: 'test/log/c.long.test.ts', files: ['test/log/c.long.test.ts'] },
+    { name: 'test/log', files: ['test/log/a.test.ts', 'test/log/compaction/b.test.ts'] },
+    { name: 'test/raft/d.test.ts', files: ['test/raft/d.test.ts'] },
+  ]);
+  assert.equal(planJobs(files, { ...FIRST_RUN, isolate: true }).length, files.length);
+});
+
+test('a file runs alone if its helper uses the system or state of the process', () => {
+  for (const helper of [
+    "import net from 'node:net';",
+    "import { NodeClock } from '../../src/io/node_clock.ts';",
+    "process.env['TZ'] = 'UTC';",
+    "mock.method(fs, 'readSync');",
+    'const place = await makePlace();',
+  ]) {
+    assert.equal(planJobs([testFile('log/a'), testFile('log/b', helper)], FIRST_RUN).length, 2, helper);
+  }
+});
+
+test('the job that took longest starts first', () => {
+  const files = ['io/a', 'log/b', 'log/c'].map(name => testFile(name));
+  const first = (ms: number) => {
+    const timesMs = { 'test/io/a.test.ts': ms, 'test/log/b.test.ts': 20, 'test/log/c.test.ts': 20 };
+    return planJobs(files, { isolate: false, timesMs })[0]?.name;
+  };
+  assert.equal(first(30), 'test/log');
+  assert.equal(first(50), 'test/io/a.test.ts');
+});
