@@ -2,6 +2,9 @@ import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import type { ClientSecurity, SaslLogin } from '../model/security.ts';
 import { clientLogin, TOKEN_KEYS } from '../settings/client_login.ts';
+import { ALLOWED_URLS, allowedUrlsIn } from '../settings/identity_address.ts';
+import type { Environment } from '../settings/java_properties.ts';
+import { splitList } from '../settings/setting.ts';
 import { TLS_SETTINGS } from '../settings/tables/tls.ts';
 import { clientTls } from '../settings/tls_settings.ts';
 import { readValues } from '../settings/values.ts';
@@ -24,6 +27,7 @@ const SASL_KEYS = new Set<string>([
   JAAS,
   USERNAME,
   PASSWORD,
+  ALLOWED_URLS,
   ...Object.values(TOKEN_KEYS),
   // Chooses the token's source in Java. Here the other settings do.
   'sasl.login.callback.handler.class',
@@ -33,6 +37,7 @@ const SASL_KEYS = new Set<string>([
 export function readClientSecurity(
   given: ReadonlyMap<string, string>,
   warn: (text: string) => void,
+  environment: Environment = {},
 ): ClientSecurity | Misuse {
   const texts = new Map([...given].map(([key, text]) => [ALIASES[key] ?? key, text]));
   const protocol = (texts.get(PROTOCOL) ?? 'PLAINTEXT').toUpperCase();
@@ -49,18 +54,19 @@ export function readClientSecurity(
   }
   const [problem] = hasTls ? readValues(TLS_SETTINGS, texts).problems : [];
   if (problem !== undefined) return new Misuse(problem.text);
-  const sasl = hasSasl ? readLogin(texts) : undefined;
+  const sasl = hasSasl ? readLogin(texts, environment) : undefined;
   if (failed(sasl)) return sasl;
   return { tls: hasTls ? clientTls(texts) : undefined, sasl };
 }
 
-function readLogin(texts: ReadonlyMap<string, string>): SaslLogin | Misuse {
+function readLogin(texts: ReadonlyMap<string, string>, environment: Environment): SaslLogin | Misuse {
   const mechanism = texts.get(MECHANISM) ?? '';
   const [username, password] = [texts.get(USERNAME), texts.get(PASSWORD)];
   const login = clientLogin({
     mechanism,
     jaasConfig: texts.get(JAAS),
     credentials: username === undefined || password === undefined ? undefined : { username, password },
+    allowedUrls: splitList(texts.get(ALLOWED_URLS) ?? allowedUrlsIn(environment) ?? ''),
     textOf: key => texts.get(key),
   });
   if (!failed(login)) return login;

@@ -1,6 +1,8 @@
 import fs from 'node:fs';
 import os from 'node:os';
+import path from 'node:path';
 import process from 'node:process';
+import { providerHost } from '../io/provider_host.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { fileText, firstLineOf } from '../model/file_text.ts';
@@ -11,6 +13,7 @@ import {
 } from '../settings/configuration.ts';
 import { firstAdmin } from '../settings/first_admin.ts';
 import { jaasFileIn } from '../settings/jaas_file.ts';
+import { javaProperties } from '../settings/java_properties.ts';
 
 export interface ConfigurationOptions {
   /** The path of server.properties. */
@@ -38,6 +41,7 @@ export function readConfiguration(
     ...(file && { file }),
     ...(jaas && { jaasFile: jaas }),
     environment,
+    providerHost: providerHost(environment),
     overrides: override,
     hostname: os.hostname(),
     platform: process.platform,
@@ -52,10 +56,21 @@ function readJaasFile(environment: NodeJS.ProcessEnv): ConfigurationSources['jaa
   const name = jaasFileIn(environment['KAFKA_OPTS'] ?? '');
   if (name === undefined) return undefined;
   try {
-    return { name, text: fileText(fs.readFileSync(name)) };
+    return { name, text: fileText(fs.readFileSync(name)), properties: systemProperties(environment) };
   } catch (error) {
     return invalid(`Cannot read the JAAS file that KAFKA_OPTS names: ${(error as Error).message}`);
   }
+}
+
+/** The system properties for JAAS files: those that Java predefines for paths, and those that the user has set. */
+function systemProperties(environment: NodeJS.ProcessEnv): ReadonlyMap<string, string> {
+  const home = environment['HOME'] ?? environment['USERPROFILE'];
+  return new Map([
+    ['file.separator', path.sep],
+    ['user.dir', process.cwd()],
+    ...(home === undefined ? [] : [['user.home', home] as const]),
+    ...javaProperties(environment),
+  ]);
 }
 
 /** Reads the file of `first.admin.file`. The file is needed for the first start only, so it may be gone later. */

@@ -54,8 +54,10 @@ export type SaslLogin =
 
 /** Where a node or client gets its token for OAUTHBEARER. */
 export interface TokenSource {
-  /** `sasl.oauthbearer.token.endpoint.url`: an https:// or file:// address; undefined makes unsecured tokens. */
+  /** `sasl.oauthbearer.token.endpoint.url`; undefined makes unsecured tokens. */
   readonly endpointUrl: string | undefined;
+  /** `sasl.oauthbearer.allowed.urls`. */
+  readonly allowedUrls?: readonly string[];
   readonly clientId: string | undefined;
   readonly clientSecret: string | undefined;
   readonly scope: string | undefined;

@@ -5,8 +5,7 @@ import { isTooOld } from '../controller/older_brokers.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { Clock } from '../model/ports.ts';
 import { CLUSTER_METADATA_TOPIC } from '../model/topic_name.ts';
-import { formatHostPort } from '../settings/address.ts';
-import { isLoopback } from '../settings/open_access.ts';
+import { formatHostPort, isLoopback } from '../settings/address.ts';
 import { minInsyncReplicas } from './cluster_tally.ts';
 import type { ClusterState, TopicState, VoterState } from './judge_cluster.ts';
 

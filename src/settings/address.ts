@@ -76,3 +76,8 @@ export function parseQuorumVoter(text: string): QuorumVoter | undefined {
 export function formatHostPort({ host, port }: HostPort): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
+
+/** Whether only this machine reaches the host. A name such as 127.example.com may be anywhere. */
+export function isLoopback(host: string): boolean {
+  return /^(localhost|127(\.\d+){3}|::1)$/i.test(host);
+}

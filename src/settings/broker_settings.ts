@@ -22,6 +22,8 @@ const REPLACED = [
   'security.inter.broker.protocol',
   'sasl.mechanism.controller.protocol',
   'sasl.mechanism.inter.broker.protocol',
+  'config.providers',
+  'sasl.oauthbearer.allowed.urls',
   'sasl.oauthbearer.scope',
   'sasl.oauthbearer.client.credentials.client.id',
   'sasl.oauthbearer.client.credentials.client.secret',

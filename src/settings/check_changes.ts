@@ -7,6 +7,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import type { ResolvedBroker } from './broker_settings.ts';
 import { applyChanges, type ConfigChange, tableOf } from './config_changes.ts';
+import { hasPlaceholder } from './config_providers.ts';
 import { type ConfigResource, ConfigResourceType, checkResource } from './config_resource.ts';
 import { limitNames } from './group_settings.ts';
 import { LISTENER_SETTINGS, lookUpKey, nearestName } from './known_keys.ts';
@@ -175,6 +176,11 @@ export function checkBrokerChange(scope: string, name: string, value: string): F
     listener === undefined ? setting.update === 'per-broker' : !LISTENER_SETTINGS.has(setting.name);
   if (scope === '' && forOneBroker)
     return refuse(`${name} can be changed only for a single broker: name the broker by its id`);
+  if (setting.type === 'password' && hasPlaceholder(value)) {
+    return refuse(
+      `${name} has a placeholder, but config providers do not resolve settings that are changed at run time: send the value itself, or set it in server.properties and restart`,
+    );
+  }
   return setting.parse(value) === undefined ? refuse(notAllowed(setting, value, name)) : undefined;
 }
 

@@ -27,6 +27,8 @@ export interface LoginSources {
   readonly jaasConfig: string | undefined;
   /** Credentials from elsewhere, which replace those of {@link jaasConfig}. */
   readonly credentials?: { readonly username: string; readonly password: string } | undefined;
+  /** `sasl.oauthbearer.allowed.urls`. */
+  readonly allowedUrls: readonly string[];
   readonly textOf: (key: TokenKey) => string | null | undefined;
 }
 
@@ -36,7 +38,7 @@ export interface LoginSources {
  *   UNSUPPORTED_SASL_MECHANISM
  */
 export function clientLogin(sources: LoginSources): SaslLogin | Failure {
-  const { credentials, jaasConfig, textOf, mechanism: name } = sources;
+  const { allowedUrls, credentials, jaasConfig, textOf, mechanism: name } = sources;
   const mechanism = SASL_MECHANISMS.find(each => each === name);
   if (mechanism === undefined) {
     return new Failure(Errors.UNSUPPORTED_SASL_MECHANISM, `must be one of ${SASL_MECHANISMS.join(', ')}`);
@@ -55,7 +57,7 @@ export function clientLogin(sources: LoginSources): SaslLogin | Failure {
       textOf(TOKEN_KEYS[what]) || TOKEN_OPTIONS[what].map(option => options.get(option)).find(Boolean);
     const [endpointUrl, clientId] = [of('endpointUrl'), of('clientId')];
     const [clientSecret, scope] = [of('clientSecret'), of('scope')];
-    return { mechanism, source: { endpointUrl, clientId, clientSecret, scope, options } };
+    return { mechanism, source: { endpointUrl, allowedUrls, clientId, clientSecret, scope, options } };
   }
   const [username, password] = [options.get('username'), options.get('password')];
   if (username === undefined || password === undefined) {

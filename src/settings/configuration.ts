@@ -6,22 +6,31 @@ import {
   resolveBrokerSettings,
   withOwnController,
 } from './broker_settings.ts';
+import {
+  ConfigProviders,
+  isProviderKey,
+  maskProvided,
+  type ProviderHost,
+  type Resolution,
+} from './config_providers.ts';
 import { readEnvironment } from './environment.ts';
-import { settingsInJaasFile } from './jaas_file.ts';
+import { ALLOWED_URLS, allowedUrlsIn } from './identity_address.ts';
+import { type JaasFile, settingsInJaasFile } from './jaas_file.ts';
 import { isPerListener, type KnownKey, lookUpKey } from './known_keys.ts';
 import { misreading } from './misread_value.ts';
-import { listenerAddresses } from './parsers.ts';
 import { parsePropertiesFile } from './properties_file.ts';
 import { splitList } from './setting.ts';
 import { namesOfSameThing } from './synonyms.ts';
-import { notAllowed, type Problem, shownOfKey } from './values.ts';
+import { cut, notAllowed, type Problem, type Properties, shownOfKey, withoutLogin } from './values.ts';
 
 /** The sources of a node's settings; later ones take precedence. */
 export interface ConfigurationSources {
   /** server.properties. */
   readonly file?: { readonly name: string; readonly text: string };
   /** The JAAS file that `KAFKA_OPTS` names. */
-  readonly jaasFile?: { readonly name: string; readonly text: string };
+  readonly jaasFile?: JaasFile;
+  /** The variables and files for config providers. */
+  readonly providerHost?: ProviderHost;
   /** All environment variables; those that are not settings are ignored. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
   /** `key=value`; the last one of a key takes precedence. */
@@ -45,6 +54,8 @@ interface Given {
   readonly written?: string;
   /** For messages: `server.properties, line 3`. */
   readonly origin: string;
+  /** The value after config providers have replaced its placeholders. */
+  readonly resolution?: Resolution;
 }
 
 /**
@@ -56,16 +67,20 @@ export function loadConfiguration(sources: ConfigurationSources): Configuration 
   const failures: Failure[] = [];
   const warnings: string[] = [];
   const given = collect(sources, failures, warnings);
-  const known = new Map([...given.keys()].map(key => [key, lookUpKey(key)] as const));
-  const set = new Map([...given].map(([key, { value }]) => [key, value]));
-  const resolved = resolveBrokerSettings(withOwnController(set), sources.hostname);
+  const providers = new ConfigProviders(valuesOf(given), sources.providerHost);
+  const unresolved = resolvePlaceholders(given, providers);
+  if (unresolved.length > 0) return [...failures, ...unresolved];
+  if (sources.jaasFile !== undefined) addJaasFile(given, sources.jaasFile, failures);
+  const keys = [...given.keys()].filter(key => !providers.uses(key));
+  const known = new Map(keys.map(key => [key, lookUpKey(key)] as const));
+  const resolved = resolveBrokerSettings(withOwnController(valuesOf(given)), sources.hostname);
   for (const problem of [...resolved.problems, ...keyProblems(given, known, sources.platform)])
     failures.push(asFailure(problem, given));
   if (failures.length > 0) return failures;
   warnings.push(
     ...withoutEffect(known),
     ...withoutListener(known, resolved),
-    ...unresolvedVariables(given, known),
+    ...unresolvedPlaceholders(given, known),
     ...withoutKerberos(given, known),
     ...hardlyIntended(resolved.settings),
   );
@@ -74,11 +89,13 @@ export function loadConfiguration(sources: ConfigurationSources): Configuration 
 
 /** Merges the sources: for each key the value that takes precedence. */
 function collect(
-  { file, environment = {}, jaasFile, overrides = [] }: ConfigurationSources,
+  { file, environment = {}, overrides = [] }: ConfigurationSources,
   failures: Failure[],
   warnings: string[],
 ): Map<string, Given> {
   const given = new Map<string, Given>();
+  const allowedUrls = allowedUrlsIn(environment);
+  if (allowedUrls !== undefined) given.set(ALLOWED_URLS, { value: allowedUrls, origin: 'KAFKA_OPTS' });
   const lines = file === undefined ? [] : parsePropertiesFile(file.text);
   const fromFile = new Map<string, Given & { line: number }>();
   for (const { key: writtenKey, value, written, line } of lines) {
@@ -93,7 +110,8 @@ function collect(
   }
   for (const [key, { line: _, ...entry }] of fromFile) given.set(key, entry);
 
-  const fromEnvironment = readEnvironment(environment, listenerNamesIn(given, environment));
+  const listeners = environment['KAFKA_LISTENERS'] ?? given.get('listeners')?.value;
+  const fromEnvironment = readEnvironment(environment, listenerNamesIn(listeners));
   warnings.push(...fromEnvironment.warnings);
   const fromVariables = new Map<string, Given>();
   for (const { variable, key, value } of fromEnvironment.settings) {
@@ -113,10 +131,32 @@ function collect(
     fromOverrides.set(key, { value: override.slice(equals + 1), origin: '--override' });
   }
   supersede(given, fromOverrides);
-  if (jaasFile === undefined) return given;
-  const fromJaas = settingsInJaasFile(jaasFile.text, listenerNamesIn(given, environment), key =>
-    given.has(key),
-  );
+  return given;
+}
+
+function valuesOf(given: ReadonlyMap<string, Given>): Properties {
+  return new Map([...given].map(([key, { resolution, value }]) => [key, resolution?.value ?? value]));
+}
+
+/** Adds its resolution to each setting that has a placeholder. @returns the problems that stop the start */
+function resolvePlaceholders(given: Map<string, Given>, providers: ConfigProviders): Failure[] {
+  const failures: Failure[] = [];
+  for (const [key, entry] of given) {
+    if (!entry.value.includes('${') || isProviderKey(key)) continue;
+    const what = lookUpKey(key);
+    if (what.kind !== 'setting') continue;
+    const resolution = providers.resolve(entry.value, { isSecret: what.setting.type === 'password' });
+    given.set(key, { ...entry, resolution });
+    if (resolution.isFatal) {
+      failures.push(new Failure(Errors.INVALID_CONFIG, `${entry.origin}: ${key}: ${resolution.problem}`));
+    }
+  }
+  return failures;
+}
+
+function addJaasFile(given: Map<string, Given>, jaasFile: JaasFile, failures: Failure[]): void {
+  const listeners = listenerNamesIn(valuesOf(given).get('listeners'));
+  const fromJaas = settingsInJaasFile(jaasFile, listeners, key => given.has(key));
   if (failed(fromJaas)) {
     failures.push(
       new Failure(Errors.INVALID_CONFIG, `Cannot read the JAAS file ${jaasFile.name}: ${fromJaas.message}`),
@@ -124,7 +164,6 @@ function collect(
   } else {
     for (const [key, value] of fromJaas) given.set(key, { value, origin: jaasFile.name });
   }
-  return given;
 }
 
 /** Settings of single listeners have the listener's name in lower case. People write it as in `listeners`, too. */
@@ -140,12 +179,9 @@ function supersede(given: Map<string, Given>, later: ReadonlyMap<string, Given>)
   for (const [key, value] of later) given.set(key, value);
 }
 
-function listenerNamesIn(
-  given: ReadonlyMap<string, Given>,
-  environment: Readonly<Record<string, string | undefined>>,
-): ReadonlySet<string> {
-  const text = environment['KAFKA_LISTENERS'] ?? given.get('listeners')?.value ?? '';
-  return new Set(listenerAddresses.parse(text)?.map(listener => listener.name.toLowerCase()));
+/** The names in a value of `listeners`, in lower case. Its hosts and ports may still be placeholders. */
+function listenerNamesIn(listeners = ''): ReadonlySet<string> {
+  return new Set(splitList(listeners).map(listener => listener.split('://')[0]!.toLowerCase()));
 }
 
 /** Unknown keys, and values that a listener may not have. */
@@ -155,7 +191,7 @@ function* keyProblems(
   platform: string | undefined,
 ): Generator<Problem> {
   for (const [key, what] of known) {
-    const { value, written } = given.get(key)!;
+    const { resolution, value, written } = given.get(key)!;
     const misread = misreading({ key, value, written, platform });
     if (misread !== undefined) {
       yield { keys: [key], text: `${key}=${shownOfKey(key, written ?? value)} ${misread}` };
@@ -166,7 +202,7 @@ function* keyProblems(
       const shown = shownOfKey(`${key} ${what.advice}`, value);
       yield { keys: [key], text: `${key}=${shown}: no such setting: ${what.advice}` };
     } else if (what.kind === 'setting' && what.listener !== undefined) {
-      if (what.setting.parse(value) === undefined) {
+      if (what.setting.parse(resolution?.value ?? value) === undefined) {
         yield { keys: [key], text: notAllowed(what.setting, value, key) };
       }
     }
@@ -176,7 +212,21 @@ function* keyProblems(
 function asFailure({ keys, text }: Problem, given: ReadonlyMap<string, Given>): Failure {
   const origins = new Set(keys.flatMap(key => given.get(key)?.origin ?? []));
   const where = origins.size === 0 ? '' : `${[...origins].join('; ')}: `;
-  return new Failure(Errors.INVALID_CONFIG, `${where}${text}`);
+  const shown = keys.reduce((sofar, key) => withPlaceholders(sofar, key, given.get(key)), text);
+  return new Failure(Errors.INVALID_CONFIG, `${where}${shown}`);
+}
+
+/** Shows a setting in a message as it was written, and adds why a placeholder is left. */
+function withPlaceholders(text: string, key: string, entry: Given | undefined): string {
+  if (entry?.resolution === undefined) return text;
+  // Secrets are in no message, and masking one that is a common word would reveal it.
+  const what = lookUpKey(key);
+  if (what.kind === 'setting' && what.setting.type === 'password') return text;
+  const { problem, provided, value } = entry.resolution;
+  const assignment = (assigned: string) => `${key}=${cut(withoutLogin(assigned))}`;
+  const parts = text.split(assignment(value)).map(part => maskProvided(part, provided));
+  const shown = parts.join(assignment(entry.value));
+  return problem === undefined ? shown : `${shown}; ${problem}`;
 }
 
 /** One warning for each reason why settings have no effect. */
@@ -217,18 +267,15 @@ function reasonWithoutEffect(key: string, what: KnownKey): string | undefined {
   return `it can not be set for a single listener: set ${key.slice(key.indexOf(what.setting.name))}`;
 }
 
-/** Values with `${provider:…}`, which Kafka's config providers would replace. */
-function* unresolvedVariables(
+/** Placeholders that are left in settings other than secrets. Kafka uses such values as they are, too. */
+function* unresolvedPlaceholders(
   given: ReadonlyMap<string, Given>,
   known: ReadonlyMap<string, KnownKey>,
 ): Generator<string> {
-  for (const [key, { value, origin }] of given) {
+  for (const [key, { origin, resolution, value }] of given) {
     const what = known.get(key);
-    if (what?.kind !== 'setting' || what.setting.unused !== undefined) continue;
-    if (/\$\{[^}:]+:[^}]*\}/.test(value)) {
-      const shown = what.setting.type === 'password' ? '[hidden]' : value;
-      yield `${origin}: ${key}=${shown} is used as it is written: config providers are not supported`;
-    }
+    if (resolution?.problem === undefined || what?.kind !== 'setting' || what.setting.unused) continue;
+    yield `${origin}: ${key}=${withoutLogin(value)} is used as it is written: ${resolution.problem}`;
   }
 }
 
@@ -237,10 +284,10 @@ function* withoutKerberos(
   given: ReadonlyMap<string, Given>,
   known: ReadonlyMap<string, KnownKey>,
 ): Generator<string> {
-  for (const [key, { value, origin }] of given) {
+  for (const [key, { origin, resolution, value }] of given) {
     const what = known.get(key);
     if (what?.kind !== 'setting' || what.setting.name !== 'sasl.enabled.mechanisms') continue;
-    if (splitList(value).includes('GSSAPI')) {
+    if (splitList(resolution?.value ?? value).includes('GSSAPI')) {
       yield `${origin}: ${key} has GSSAPI, which is left out: Kerberos is not supported`;
     }
   }

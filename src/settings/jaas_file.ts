@@ -1,5 +1,8 @@
-import { type Failure, failed } from '../model/failure.ts';
+import { Errors } from '../model/error_codes.ts';
+import { Failure, failed } from '../model/failure.ts';
 import { formatJaasConfig, type JaasLogin, parseJaasFile } from './jaas.ts';
+import { javaProperties } from './java_properties.ts';
+import type { Properties } from './values.ts';
 
 /** The mechanisms of each login module, as they are in keys. */
 const MECHANISMS: Readonly<Record<JaasLogin['module'], readonly string[]>> = {
@@ -10,10 +13,16 @@ const MECHANISMS: Readonly<Record<JaasLogin['module'], readonly string[]>> = {
 };
 const JAAS = 'sasl.jaas.config';
 
+export interface JaasFile {
+  readonly name: string;
+  readonly text: string;
+  /** The system properties that replace `${name}` in the values of options. */
+  readonly properties?: Properties;
+}
+
 /** The path of the JAAS file in `KAFKA_OPTS`: Kafka's users give it to Java as a system property. */
 export function jaasFileIn(kafkaOptions: string): string | undefined {
-  const option = /(?:^|\s)-Djava\.security\.auth\.login\.config=(?:"([^"]+)"|(\S+))/.exec(kafkaOptions);
-  return option?.[1] ?? option?.[2];
+  return javaProperties({ KAFKA_OPTS: kafkaOptions }).get('java.security.auth.login.config') || undefined;
 }
 
 /**
@@ -22,7 +31,7 @@ export function jaasFileIn(kafkaOptions: string): string | undefined {
  * @param listeners in lower case
  */
 export function settingsInJaasFile(
-  text: string,
+  { text, properties = new Map() }: JaasFile,
   listeners: Iterable<string>,
   isSet: (key: string) => boolean,
 ): ReadonlyMap<string, string> | Failure {
@@ -34,9 +43,36 @@ export function settingsInJaasFile(
       for (const mechanism of MECHANISMS[login.module]) {
         const prefix = `listener.name.${listener}.`;
         const keys = [`${prefix}${mechanism}.${JAAS}`, `${prefix}${JAAS}`, JAAS] as const;
-        if (!keys.some(isSet)) settings.set(keys[0], formatJaasConfig(login));
+        if (keys.some(isSet)) continue;
+        const expanded = expand(login, properties);
+        if (failed(expanded)) return expanded;
+        settings.set(keys[0], formatJaasConfig(expanded));
       }
     }
   }
   return settings;
+}
+
+const PROPERTY = /\$\{([^{}]*)\}/g;
+
+/** Replaces `${name}` by a system property. As in Java, a missing property or an empty result is an error. */
+function expand({ module, options }: JaasLogin, properties: Properties): JaasLogin | Failure {
+  const expanded = new Map<string, string>();
+  for (const [option, text] of options) {
+    let isMissing = false;
+    const value = text.replace(PROPERTY, (_, name: string) => {
+      const found = properties.get(name === '/' ? 'file.separator' : name);
+      isMissing ||= found === undefined;
+      return found ?? '';
+    });
+    if (isMissing || (value === '' && text !== '')) {
+      // The property is not named: its name may be a part of a real password.
+      return new Failure(
+        Errors.INVALID_CONFIG,
+        `the option ${option} has a placeholder \${NAME} whose system property is missing or empty: add -DNAME=VALUE to KAFKA_OPTS. Config providers work only in ${JAAS}`,
+      );
+    }
+    expanded.set(option, value);
+  }
+  return { module, options: expanded };
 }

@@ -5,7 +5,7 @@
 import { SASL_MECHANISMS } from '../model/security.ts';
 import { entryOf, type Setting } from './setting.ts';
 import { TOPIC_DEFAULTS } from './synonyms.ts';
-import { NO_PROVIDERS, NO_TIERING } from './tables/unused.ts';
+import { NO_TIERING } from './tables/unused.ts';
 import { BROKER_SETTINGS } from './tables.ts';
 
 /** The meaning of a key. */
@@ -49,7 +49,7 @@ const REMOVED_KEYS: Readonly<Record<string, string>> = {
 const TOLERATED_PREFIXES: readonly (readonly [string, string])[] = [
   ['zookeeper.', ZOOKEEPER],
   ['password.encoder.', 'there is no ZooKeeper to store passwords in'],
-  ['config.providers.', NO_PROVIDERS],
+  ['config.providers.', 'it belongs to no built-in provider that config.providers names'],
   ['rsm.config.', NO_TIERING],
   ['rlmm.config.', NO_TIERING],
   ['confluent.', PLUGIN],

@@ -19,8 +19,12 @@ export interface ListenerSasl {
 
 /** How tokens of OAUTHBEARER are validated. */
 export interface OauthValidation {
-  /** An https:// or file:// address; undefined accepts only unsecured tokens, if `allowsUnsecured`. */
+  /** The address of the keys; undefined accepts only unsecured tokens, if `allowsUnsecured`. */
   readonly jwksUrl: string | undefined;
+  /** `sasl.oauthbearer.allowed.urls`. */
+  readonly allowedUrls?: readonly string[];
+  /** TLS for {@link jwksUrl}; without it, the certificates that Node trusts count. */
+  readonly providerTls?: TlsSettings | undefined;
   readonly jwksRefreshMs: number;
   readonly jwksRetryBackoffMs: number;
   readonly jwksMaxRetryBackoffMs: number;

@@ -4,6 +4,7 @@ import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import { type ClientSecurity, NO_SECURITY, type SaslLogin, type SaslMechanism } from '../model/security.ts';
 import { clientLogin } from './client_login.ts';
+import { ALLOWED_URLS } from './identity_address.ts';
 import type { NodeSecurity } from './listener_security.ts';
 import { listenerValue } from './listener_value.ts';
 import type { BROKER_SETTINGS, Values } from './tables.ts';
@@ -76,6 +77,7 @@ function loginTo(
   const login = clientLogin({
     mechanism,
     jaasConfig: jaas.value,
+    allowedUrls: listenerValue(scope, ALLOWED_URLS).value,
     textOf: name => listenerValue(scope, name).value,
   });
   if (!failed(login)) return login;

@@ -1,7 +1,7 @@
 /* The access that a node gives to people who did not log in, or who know a password from a manual. */
 
 import { ANONYMOUS } from '../model/principal.ts';
-import { formatHostPort } from './address.ts';
+import { formatHostPort, isLoopback } from './address.ts';
 import type { BrokerSettings } from './broker_settings.ts';
 
 type Rights = Pick<BrokerSettings, 'authorizerClassName' | 'superUsers'>;
@@ -14,11 +14,6 @@ const PRINTED_PASSWORDS: ReadonlySet<string> = new Set([
   'changeme',
   'test1234',
 ]);
-
-/** Whether only this machine reaches the host. A name such as 127.example.com may be anywhere. */
-export function isLoopback(host: string): boolean {
-  return /^(localhost|127(\.\d+){3}|::1)$/i.test(host);
-}
 
 /** Whether clients that do not log in may do everything. */
 export function isOpenToAll({ authorizerClassName, superUsers }: Rights): boolean {

@@ -1,8 +1,8 @@
 /* How clients log in at a listener: `sasl.*` and its prefixes. The rules are Kafka's. */
 
 import { failed } from '../model/failure.ts';
-import { SASL_MECHANISMS, type SaslMechanism } from '../model/security.ts';
-import { addressProblem } from './identity_address.ts';
+import { SASL_MECHANISMS, type SaslMechanism, type TlsSettings } from '../model/security.ts';
+import { ALLOWED_URLS, addressProblem, identityProviderTls } from './identity_address.ts';
 import { parseJaasConfig } from './jaas.ts';
 import type { ListenerSasl, OauthValidation } from './listener_security.ts';
 import { type ListenerScope, listenerValue } from './listener_value.ts';
@@ -110,6 +110,16 @@ function isOfTokens(handler: string): boolean {
   return handler === UNSECURED_TOKENS || SIGNED_TOKENS.includes(handler);
 }
 
+function providerTls(scope: ListenerScope, problems: Problem[]): TlsSettings | undefined {
+  const { key, value } = listenerValue(scope, JAAS);
+  // Validation needs no other JAAS options.
+  if (!value?.includes('ssl.')) return undefined;
+  const login = parseJaasConfig(value);
+  if (!failed(login)) return identityProviderTls(login.options);
+  problems.push({ keys: [key], text: `${key}=[hidden] is not allowed: ${login.message}` });
+  return undefined;
+}
+
 function oauthValidation(scope: ListenerScope, problems: Problem[]): OauthValidation {
   const ofOauth = { ...scope, mechanism: 'OAUTHBEARER' } as const;
   const read = <Name extends Parameters<typeof listenerValue>[1]>(name: Name) =>
@@ -124,9 +134,13 @@ function oauthValidation(scope: ListenerScope, problems: Problem[]): OauthValida
       text: `the listener ${scope.listener} offers OAUTHBEARER: ${text}`,
     });
   if (jwksUrl === undefined && !allowsUnsecured) {
-    missing(JWKS_URL, `set ${JWKS_URL} to the keys that verify tokens`);
+    missing(
+      JWKS_URL,
+      `set ${JWKS_URL} to the keys that verify tokens. Unlike Kafka, a node does not accept unsigned tokens by default; for development, set listener.name.${scope.listener.toLowerCase()}.oauthbearer.${HANDLER}=${UNSECURED_TOKENS}`,
+    );
   }
-  const wrongUrl = jwksUrl === undefined ? undefined : addressProblem(jwksUrl);
+  const allowedUrls = read(ALLOWED_URLS);
+  const wrongUrl = jwksUrl === undefined ? undefined : addressProblem(jwksUrl, allowedUrls);
   if (wrongUrl !== undefined) missing(JWKS_URL, `the address in ${JWKS_URL} is not allowed: ${wrongUrl}`);
   if (
     jwksUrl !== undefined &&
@@ -150,6 +164,8 @@ function oauthValidation(scope: ListenerScope, problems: Problem[]): OauthValida
   }
   return {
     jwksUrl,
+    allowedUrls,
+    providerTls: providerTls(ofOauth, problems),
     jwksRefreshMs: read('sasl.oauthbearer.jwks.endpoint.refresh.ms'),
     jwksRetryBackoffMs: read('sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'),
     jwksMaxRetryBackoffMs: read('sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { providerHost } from '../../src/io/provider_host.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import type { Failure } from '../../src/model/failure.ts';
 import {
@@ -42,7 +43,7 @@ const FILES: Record<string, { nodeId: number; noEffect: string[]; more?: RegExp 
   'zookeeper_era.properties': { nodeId: 0, noEffect: ['zookeeper.connect', 'inter.broker.protocol.version'] },
   'strimzi.properties': {
     nodeId: 5,
-    noEffect: ['config.providers.strimzienv.class', 'cruise.control.metrics.topic', 'metric.reporters'],
+    noEffect: ['config.providers.strimzisecrets.class', 'cruise.control.metrics.topic', 'metric.reporters'],
     more: /broker.rack=\$\{strimzidir:.* is used as it is written/,
   },
   'confluent.properties': { nodeId: 1, noEffect: ['confluent.balancer.enable'] },
@@ -60,7 +61,10 @@ test('every sample file is tested', () => {
 
 for (const [name, { nodeId, noEffect, more = /./ }] of Object.entries(FILES)) {
   test(`${name} is accepted`, () => {
-    const { settings, warnings } = loaded({ file: readFileSync(new URL(name, FIXTURES), 'utf8') });
+    const { settings, warnings } = loaded({
+      file: readFileSync(new URL(name, FIXTURES), 'utf8'),
+      providerHost: providerHost({ BROKER_CRT: 'certificate', BROKER_KEY: 'key' }),
+    });
     assert.equal(settings.nodeId, nodeId);
     for (const key of noEffect) {
       assert.ok(

@@ -8,8 +8,7 @@ import {
   HTTP_BELOW,
   LOCAL_HOST,
 } from '../../cluster/local_layout.ts';
-import { formatHostPort } from '../../settings/address.ts';
-import { isLoopback } from '../../settings/open_access.ts';
+import { formatHostPort, isLoopback } from '../../settings/address.ts';
 import { certificatePemOf, type Identity, keyPemOf, makeIdentity, pemOf } from './certificates.ts';
 
 /*

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { configFileOf, dataOf, type LocalNode } from '../../cluster/local_layout.ts';
 import { fileText } from '../../model/file_text.ts';
-import { isLoopback } from '../../settings/open_access.ts';
+import { isLoopback } from '../../settings/address.ts';
 import { listenerAddresses } from '../../settings/parsers.ts';
 import { parsePropertiesFile } from '../../settings/properties_file.ts';
 import { AUTHORITY_FILE, CLIENT_FILE_ENDINGS } from './secured_cluster.ts';

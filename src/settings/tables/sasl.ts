@@ -239,6 +239,11 @@ export const SASL_SETTINGS = table({
     importance: 'medium',
     doc: 'URL of the identity provider that issues tokens, with https://; or file:// for a file that holds a token.',
   }),
+  'sasl.oauthbearer.allowed.urls': list('', {
+    importance: 'low',
+    ours: true,
+    doc: 'Exact http:// addresses of other machines from which keys and tokens may be read, although that traffic is not protected. Default: -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls in KAFKA_OPTS.',
+  }),
   'sasl.oauthbearer.jwks.endpoint.url': string(null, {
     importance: 'medium',
     doc: 'URL of the keys (JWKS) that verify tokens, with https:// or file://. If your own CA has signed the certificate of the server, name its file in the environment variable NODE_EXTRA_CA_CERTS.',

@@ -3,7 +3,7 @@
 import { firstAdmin } from '../first_admin.ts';
 import { authorizerClass, principals } from '../parsers.ts';
 import { boolean, className, custom, list, long, password, string, table } from '../setting.ts';
-import { NO_PLUGINS, NO_PROVIDERS } from './unused.ts';
+import { NO_PLUGINS } from './unused.ts';
 
 export const SECURITY_SETTINGS = table({
   'first.admin': custom('password', null, firstAdmin, {
@@ -63,8 +63,7 @@ export const SECURITY_SETTINGS = table({
   'config.providers': list('', {
     importance: 'low',
     update: 'cluster-wide',
-    unused: NO_PROVIDERS,
-    doc: 'Providers that replace variables in values.',
+    doc: "Names of the providers that replace placeholders when the node starts. config.providers.NAME.class is Kafka's EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider. Settings that are changed at run time are never resolved.",
   }),
   'delegation.token.secret.key': password({
     importance: 'medium',

@@ -23,7 +23,6 @@ export const NO_OFFLOAD =
   'assignments are computed in a few milliseconds, with the heartbeat that needs them';
 export const NO_PLUGINS = 'Java classes can not be loaded';
 export const NO_PREALLOCATE = 'files grow as they are written';
-export const NO_PROVIDERS = 'config providers are not supported, so values are used as they are written';
 export const NO_PURGATORY = 'a waiting request is removed as soon as it is complete';
 export const NO_REGISTRATION_TIMEOUT =
   'a broker that can not register logs it and keeps trying, because its controllers may start later';
