@@ -285,7 +285,9 @@ export class LoginGate {
         { refused, user },
       );
     if ('refused' in answer) {
-      const text = `Authentication failed due to invalid credentials with SASL mechanism ${mechanism}`;
+      const text = answer.isPublic
+        ? `Authentication failed with SASL mechanism ${mechanism}: ${answer.refused}`
+        : `Authentication failed due to invalid credentials with SASL mechanism ${mechanism}`;
       return refuse(answer.refused, text, answer.user);
     }
     const { bytes: authBytes, identity } = answer;

@@ -31,7 +31,11 @@ const PROVIDERS = [
   `config.providers.file.class=${PACKAGE}.FileConfigProvider`,
   `config.providers.dir.class=${PACKAGE}.DirectoryConfigProvider`,
 ];
-const LISTENERS = ['listeners=PLAINTEXT://:9092,SASL_PLAINTEXT://:9094', 'sasl.enabled.mechanisms=PLAIN'];
+const LISTENERS = [
+  'listeners=PLAINTEXT://:9092,SASL_PLAINTEXT://:9094',
+  'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
+  'sasl.enabled.mechanisms=PLAIN',
+];
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
 const withPassword = (text: string) => [
   ...PROVIDERS,

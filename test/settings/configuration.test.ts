@@ -310,7 +310,7 @@ test('settings of a single listener are checked', () => {
 test('messages hide secrets', () => {
   const shown = [
     ...refused({ overrides: ['my.reporter.password=hunter2', 'node.id=x', 'a.jaas.config=hunter2'] }),
-    ...loaded({ overrides: ['sasl.jaas.config=hunter2 $' + '{file:name:key}'] }).warnings,
+    ...refused({ overrides: ['sasl.jaas.config=hunter2 $' + '{file:name:key}'] }),
   ];
   assert.ok(shown.length >= 3);
   assert.doesNotMatch(shown.join('\n'), /hunter2/);

@@ -161,6 +161,8 @@ test('every dynamic setting takes effect when it changes', () => {
       update !== 'read-only' &&
       unused === undefined &&
       !TOGETHER.test(name) &&
+      // Providers must have no effect at run time.
+      name !== 'config.providers' &&
       // These can change for a single listener only.
       !name.startsWith('ssl.'),
   );

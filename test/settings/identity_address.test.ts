@@ -21,7 +21,9 @@ function load(environment: Record<string, string>, ...more: string[]) {
     ...more,
   ];
   const loaded = loadConfiguration({ environment, overrides, hostname: 'a' });
-  return 'settings' in loaded ? { oauth: loaded.settings.listeners[1]!.sasl!.oauth, why: '' } : { why: loaded.join() };
+  return 'settings' in loaded
+    ? { oauth: loaded.settings.listeners[1]!.sasl!.oauth, why: '' }
+    : { why: loaded.join() };
 }
 
 test('an http:// address of another machine must be allowed exactly, and not by a client', () => {

@@ -7,7 +7,7 @@ import type { WebToken } from './web_token.ts';
 
 export interface KeySourceOptions {
   readonly url: string;
-  readonly settings: Pick<OauthValidation, 'jwksRefreshMs' | 'jwksRetryBackoffMs' | 'jwksMaxRetryBackoffMs'>;
+  readonly settings: OauthValidation;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly web: Web;
@@ -86,8 +86,8 @@ export class KeySource {
 
   /** @returns the reason if there are no new keys */
   async #readOnce(): Promise<string | undefined> {
-    const { url, web } = this.#options;
-    const refused = addressProblem(url);
+    const { settings, url, web } = this.#options;
+    const refused = addressProblem(url, settings.allowedUrls);
     if (refused !== undefined) return refused;
     try {
       const request = { url, timeoutMs: TIMEOUT_MS, maxBytes: MAX_IDENTITY_DOCUMENT_BYTES };

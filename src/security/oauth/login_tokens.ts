@@ -76,7 +76,7 @@ export class LoginTokens implements TokenProvider {
       const text = `Cannot get a token from ${shownAddress(url)}: ${why}`;
       return new Failure(Errors.SASL_AUTHENTICATION_FAILED, text);
     };
-    const refused = addressProblem(url);
+    const refused = addressProblem(url, source.allowedUrls);
     if (refused !== undefined) return refuse(refused);
     const limits = { timeoutMs: TIMEOUT_MS, maxBytes: MAX_IDENTITY_DOCUMENT_BYTES };
     try {

@@ -1,4 +1,5 @@
 import type { Failure } from '../../model/failure.ts';
+import { refuseToken } from './web_token.ts';
 
 /** The client that a valid token of OAUTHBEARER names. */
 export interface TokenIdentity {
@@ -15,3 +16,8 @@ export interface TokenValidator {
   /** Stops to fetch keys. */
   stop(): void;
 }
+
+/** The refusal of a token without a signature. Clients get its text: it says nothing about users or keys. */
+export const UNSIGNED_TOKEN = refuseToken(
+  'it is unsigned (alg "none"), and this listener accepts only tokens that the identity provider has signed. Set sasl.oauthbearer.token.endpoint.url at the client, with OAuthBearerLoginCallbackHandler in Java or sasl.oauthbearer.method=oidc in librdkafka',
+);

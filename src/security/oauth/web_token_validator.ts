@@ -4,7 +4,7 @@ import type { OauthValidation } from '../../settings/listener_security.ts';
 import { cut } from '../../settings/values.ts';
 import { KeySource } from './key_source.ts';
 import { isSignedBy, isTokenAlgorithm, TOKEN_ALGORITHMS } from './token_keys.ts';
-import type { TokenIdentity, TokenValidator } from './token_validator.ts';
+import { type TokenIdentity, type TokenValidator, UNSIGNED_TOKEN } from './token_validator.ts';
 import { type Claims, parseWebToken, refuseToken, timeMs, type WebToken } from './web_token.ts';
 
 /** Entries of a list in a token that messages show. */
@@ -49,6 +49,7 @@ export class WebTokenValidator implements TokenValidator {
 
   async #verify(token: WebToken, source: KeySource): Promise<Failure | undefined> {
     const { alg, crit, kid } = token.header;
+    if (alg === 'none') return UNSIGNED_TOKEN;
     if (!isTokenAlgorithm(alg)) {
       return refuseToken(`its algorithm is ${shown(alg)}, but must be one of ${TOKEN_ALGORITHMS}`);
     }

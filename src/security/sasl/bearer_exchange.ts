@@ -1,6 +1,6 @@
 import { failed } from '../../model/failure.ts';
-import type { TokenValidator } from '../oauth/token_validator.ts';
-import { type SaslAnswer, type SaslExchange, textOf } from './sasl_exchange.ts';
+import { type TokenValidator, UNSIGNED_TOKEN } from '../oauth/token_validator.ts';
+import { type SaslAnswer, type SaslExchange, type SaslRefusal, textOf } from './sasl_exchange.ts';
 
 const SEPARATOR = '\x01';
 /** The token and its extensions. */
@@ -12,10 +12,10 @@ const INVALID_TOKEN = Buffer.from('{"status":"invalid_token"}');
 
 /** Lets a client log in with OAUTHBEARER (RFC 7628). */
 export function bearerExchange(validator: Pick<TokenValidator, 'validate'>): SaslExchange {
-  let refused: string | undefined;
+  let refusal: SaslRefusal | undefined;
   return {
     async next(message): Promise<SaslAnswer> {
-      if (refused !== undefined) return { refused };
+      if (refusal !== undefined) return refusal;
       // Besides `auth` there may be extensions (KIP-342), which have no effect here.
       const [header = '', ...fields] = (textOf(message) ?? '').split(SEPARATOR, MAX_FIELDS);
       const names = HEADER.exec(header);
@@ -27,7 +27,7 @@ export function bearerExchange(validator: Pick<TokenValidator, 'validate'>): Sas
       const authorizationId = names[1] ?? '';
       const identity = await validator.validate(token);
       if (failed(identity)) {
-        refused = identity.message;
+        refusal = { refused: identity.message, isPublic: identity === UNSIGNED_TOKEN };
         return { bytes: INVALID_TOKEN };
       }
       const { user, expiryMs } = identity;

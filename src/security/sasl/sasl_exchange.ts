@@ -10,8 +10,10 @@ export interface SaslIdentity {
 
 /** Refuses a login. */
 export interface SaslRefusal {
-  /** For the audit log. Clients don't get it, because it may tell which users exist. */
+  /** For the audit log. It may tell which users exist, so clients get it only if {@link isPublic}. */
   readonly refused: string;
+  /** Whether the reason follows from the client's messages alone. */
+  readonly isPublic?: boolean;
   /** The name of the user that the client gave, if it gave one. */
   readonly user?: string | undefined;
 }

@@ -8,6 +8,8 @@ import { type ClientFirst, parseClientFinal, parseClientFirst } from './scram_me
 
 /** The channel binding of Kafka's clients, also when they give an authorization id. */
 const NO_BINDING = 'n,,';
+const REPEATED_NONCE =
+  'the client repeats its nonce in the final message, as librdkafka before 2.6.1 does (also in kcat and confluent-kafka): upgrade to librdkafka 2.6.1 or later';
 
 export interface ScramAccount {
   readonly credential: ScramCredential;
@@ -68,6 +70,7 @@ export class ScramExchange implements SaslExchange {
     const { user } = first;
     const final = parseClientFinal(message);
     if (final === undefined) return { refused: 'the final message is not one of SCRAM', user };
+    if (final.nonce === `${first.nonce}${nonce}`) return { refused: REPEATED_NONCE, isPublic: true, user };
     // Otherwise a message of another login could be used again (CVE-2024-56128).
     if (final.nonce !== nonce) return { refused: 'the final message belongs to another login', user };
     if (final.binding !== first.header && final.binding !== NO_BINDING) {

@@ -237,7 +237,7 @@ export const SASL_SETTINGS = table({
   }),
   'sasl.oauthbearer.token.endpoint.url': string(null, {
     importance: 'medium',
-    doc: 'URL of the identity provider that issues tokens, with https://; or file:// for a file that holds a token.',
+    doc: 'URL of the identity provider that issues tokens, with https:// (for http:// see sasl.oauthbearer.allowed.urls); or file:// for a file that holds a token.',
   }),
   'sasl.oauthbearer.allowed.urls': list('', {
     importance: 'low',
@@ -246,7 +246,7 @@ export const SASL_SETTINGS = table({
   }),
   'sasl.oauthbearer.jwks.endpoint.url': string(null, {
     importance: 'medium',
-    doc: 'URL of the keys (JWKS) that verify tokens, with https:// or file://. If your own CA has signed the certificate of the server, name its file in the environment variable NODE_EXTRA_CA_CERTS.',
+    doc: 'URL of the keys (JWKS) that verify tokens, with https:// or file:// (for http:// see sasl.oauthbearer.allowed.urls). If your own CA has signed the certificate of the server, set the option ssl.truststore.location in sasl.jaas.config, or the environment variable NODE_EXTRA_CA_CERTS.',
   }),
   'sasl.oauthbearer.jwks.endpoint.refresh.ms': long(3_600_000, {
     importance: 'low',

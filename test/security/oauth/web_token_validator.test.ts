@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { failed } from '../../../src/model/failure.ts';
 import type { Web } from '../../../src/model/ports.ts';
 import { WebTokenValidator } from '../../../src/security/oauth/web_token_validator.ts';
+import { bearerExchange } from '../../../src/security/sasl/bearer_exchange.ts';
 import type { OauthValidation } from '../../../src/settings/listener_security.ts';
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../../src/simulation/simulated_logger.ts';
@@ -89,7 +90,7 @@ test('a token without the signature of the provider is refused', async () => {
     createHmac('sha256', publicPem).update(signed).digest(),
   );
   assert.match(await provider.user(forged), /^its algorithm is "HS256"/);
-  for (const alg of ['none', 'None', undefined, ['RS256'], 'toString']) {
+  for (const alg of ['None', undefined, ['RS256'], 'toString']) {
     assert.match(await provider.user(tokenOf({ alg, kid: 'rsa' }, claims)), /^its algorithm is/);
   }
   assert.match(await provider.user(signToken(rsa, claims, { crit: ['exp'] })), /critical/);
@@ -250,7 +251,7 @@ test('without an address for keys, signed and unsecured tokens are refused', asy
     const provider = new Provider([elliptic], { jwksUrl });
     const refused = await provider.user(signToken(elliptic, provider.claims()));
     assert.match(refused, /there are no keys|has no key/);
-    assert.match(await provider.user(tokenOf({ alg: 'none' }, provider.claims())), /no keys|its algorithm/);
+    assert.match(await provider.user(tokenOf({ alg: 'none' }, provider.claims())), /no keys|it is unsigned/);
     assert.equal(provider.asked, 0);
   }
 });
@@ -265,4 +266,24 @@ test('unsecured tokens are accepted only where the settings allow them', async (
   assert.equal(await provider.user(tokenOf({ alg: 'none' }, provider.claims())), 'ann');
   assert.match(await provider.user(tokenOf({ alg: 'none' }, provider.claims({ exp: 1 }))), /^it expired/);
   assert.match(await provider.user(signToken(elliptic, provider.claims())), /^it is signed/);
+});
+
+test('a client learns that its token is unsigned, but no other reason', async () => {
+  const provider = new Provider([elliptic], { allowsUnsecured: true });
+  const refusalOf = async (token: string) => {
+    const exchange = bearerExchange(provider.validator);
+    await exchange.next(Buffer.from(`n,,\x01auth=Bearer ${token}\x01\x01`));
+    const answer = await exchange.next(Buffer.from('\x01'));
+    return 'refused' in answer ? answer : assert.fail('accepted');
+  };
+  const unsigned = await refusalOf(tokenOf({ alg: 'none', kid: 'elliptic' }, provider.claims()));
+  assert.match(unsigned.refused, /it is unsigned/);
+  assert.equal(unsigned.isPublic, true);
+  assert.equal((await refusalOf(signToken(elliptic, provider.claims({ aud: 'x' })))).isPublic, false);
+});
+
+test('keys are read from an http:// address that is allowed', async () => {
+  const jwksUrl = 'http://login.example.com/keys';
+  const provider = new Provider([elliptic], { jwksUrl, allowedUrls: [jwksUrl] });
+  assert.equal(await provider.user(signToken(elliptic, provider.claims())), 'ann');
 });

@@ -179,3 +179,13 @@ test('messages of clients are read as by Kafka', () => {
     assert.equal(final(text), undefined, text);
   }
 });
+
+test('librdkafka before 2.6.1 learns why it is refused, whether its user exists or not', async () => {
+  for (const user of ['alice', 'nobody']) {
+    const exchange = server().begin('SCRAM-SHA-256');
+    const [, nonce] = /^r=([^,]+)/.exec(await answerTo(exchange, `n,,n=${user},r=own`))!;
+    const answer = await exchange.next(Buffer.from(`c=biws,r=own${nonce},p=AAAA`));
+    assert.ok('refused' in answer && answer.isPublic);
+    assert.match(answer.refused, /upgrade to librdkafka 2\.6\.1/);
+  }
+});
