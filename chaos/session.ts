@@ -52,7 +52,7 @@ export interface Session {
 
 const startedMs = performance.now();
 
-function progress(text: string): void {
+export function progress(text: string): void {
   const seconds = Math.round((performance.now() - startedMs) / 1000);
   console.log(
     `${String(Math.floor(seconds / 60)).padStart(3)}:${String(seconds % 60).padStart(2, '0')}  ${text}`,
