@@ -2,9 +2,9 @@
  * npm run bench:records: what record batches cost: the leader's checks, splitting, building and reading, and each codec
  * in its native and its portable form. The best of many short rounds: other work on the machine only makes it slower.
  */
+
 import os from 'node:os';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { sseCrc32c } from '../src/io/sse_crc32c.ts';
 import { buildBatch, type RecordInput } from '../src/records/build_batch.ts';
 import {
   checkProducedBytes,
@@ -25,16 +25,13 @@ import {
   portableSnappy,
   type SnappyBlocks,
 } from '../src/records/compression/snappy.ts';
-import { decompressFrames, nativeZstd, portableZstd } from '../src/records/compression/zstd.ts';
-import { systemZstd } from '../src/records/compression/zstd_library.ts';
-import { webAssemblyZstd } from '../src/records/compression/zstd_memory.ts';
-import { crc32c, folding, nativeCrc32c, portableCrc32c, preferCrc32c } from '../src/records/crc32c.ts';
+import { decompressZstd, nativeZstd, type ZstdCodec } from '../src/records/compression/zstd.ts';
+import { WebAssemblyZstd } from '../src/records/compression/zstd_wasm.ts';
+import { crc32c, portableCrc32c } from '../src/records/crc32c.ts';
 import { eachRecord, readRecords } from '../src/records/read_records.ts';
 import type { RecordBatch } from '../src/records/record_batch.ts';
 import { splitBatches } from '../src/records/split_batches.ts';
 import { type RecordRules, validateRecords } from '../src/records/validate_records.ts';
-
-preferCrc32c(sseCrc32c);
 
 const WARM_UP_MS = 200;
 const ROUND_MS = 5;
@@ -137,7 +134,6 @@ function benchBatches(): void {
   const { buffer } = batch;
   const checksums = {
     'as in a node': crc32c,
-    folded: folding(nativeCrc32c() ?? portableCrc32c),
     portable: portableCrc32c,
   };
   for (const [name, checksum] of Object.entries(checksums))
@@ -162,27 +158,25 @@ function snappyForm(blocks: SnappyBlocks): Codec {
 
 function lz4Form(blocks: Lz4Blocks): Codec {
   return {
-    compress: bytes => compressLz4(bytes, blocks),
+    compress: compressLz4,
     decompress: bytes => decompressLz4(bytes, MAX_BYTES, blocks),
   };
 }
 
-async function benchCodecs(): Promise<void> {
-  const [snappy, lz4, zstd, library] = [nativeSnappy(), fastLz4(), nativeZstd(), systemZstd()];
-  const zstdForm = (codec: typeof portableZstd): Codec => ({
+function benchCodecs(): void {
+  const [snappy, lz4, zstd] = [nativeSnappy(), fastLz4(), nativeZstd()];
+  const zstdForm = (codec: ZstdCodec): Codec => ({
     compress: bytes => codec.compress(bytes, undefined),
-    decompress: bytes => decompressFrames(bytes, MAX_BYTES, codec),
+    decompress: bytes => decompressZstd(bytes, MAX_BYTES, { codec }),
   });
   const codecs: readonly (readonly [string, Codec | undefined])[] = [
     ['gzip, Node', { compress: bytes => gzipSync(bytes), decompress: bytes => gunzipSync(bytes) }],
     ['snappy, native', snappy && snappyForm(snappy)],
     ['snappy, portable', snappyForm(portableSnappy)],
-    ['lz4, native and WebAssembly', lz4Form(lz4)],
+    ['lz4, WebAssembly', lz4 && lz4Form(lz4)],
     ['lz4, portable', lz4Form(portableLz4)],
     ['zstd, Node', zstd && zstdForm(zstd)],
-    ['zstd, library of the system', library && zstdForm(library)],
-    ['zstd, WebAssembly', zstdForm({ ...portableZstd, decodeFrame: await webAssemblyZstd() })],
-    ['zstd, portable', zstdForm(portableZstd)],
+    ['zstd, WebAssembly', zstdForm(new WebAssemblyZstd())],
   ];
   const plain = batchOf(1024, BATCH_BYTES).payload.subarray(0, BATCH_BYTES);
   row(['codec', 'compress', 'decompress', 'size left']);
@@ -201,5 +195,5 @@ async function benchCodecs(): Promise<void> {
 console.log(`Node ${process.versions.node}, ${os.cpus()[0]?.model}`);
 for (const bench of [benchChecks, benchBatches, benchCodecs]) {
   console.log();
-  await bench();
+  bench();
 }

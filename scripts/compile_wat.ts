@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import wabt from 'wabt';
 
-export const WAT_FILES = ['src/records/compression/lz4_decoder.wat', 'src/records/crc_fold.wat'] as const;
+export const WAT_FILES = ['src/records/compression/lz4_decoder.wat'] as const;
 
 /** The module for a program `name.wat`: `name.ts`, which exports the program as bytes. */
 export async function compileWat(file: string): Promise<{ readonly path: string; readonly source: string }> {

@@ -18,7 +18,6 @@ import { NodeProcess } from '../io/node_process.ts';
 import { NodeRandom } from '../io/node_random.ts';
 import { NodeWeb } from '../io/node_web.ts';
 import { reserveResources } from '../io/process_resources.ts';
-import { sseCrc32c } from '../io/sse_crc32c.ts';
 import { failed } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { LogFields, Logger } from '../model/ports.ts';
@@ -26,7 +25,6 @@ import { VERSION } from '../model/version.ts';
 import { wait } from '../model/wait.ts';
 import { UserRulesFile } from '../monitor/alerts/user_rules_file.ts';
 import { Monitor } from '../monitor/monitor.ts';
-import { preferCrc32c } from '../records/crc32c.ts';
 import { LoginTokens } from '../security/oauth/login_tokens.ts';
 import { formatHostPort } from '../settings/address.ts';
 import type { Configuration } from '../settings/configuration.ts';
@@ -212,7 +210,6 @@ export async function serve(options: ServeOptions): Promise<number> {
     },
   });
   monitor.expect(() => broker.waitsFor);
-  preferCrc32c(sseCrc32c);
   // A signal also ends a node that still waits for others to form a cluster.
   const started = await Promise.race([broker.start(), ending.code]);
   if (failed(started)) {

@@ -1,19 +1,14 @@
-import { AFTER_FOLDING, CrcFolder } from './crc_folder.ts';
 import { loadNative } from './load_native.ts';
 
 /*
  * CRC-32C (Castagnoli), the checksum of a batch from its attributes to its end. It uses tables in JavaScript for the
- * first bytes, and from then on native code if the prebuilt binary can be loaded. Many bytes are folded into a few before,
- * unless the process has a faster implementation.
+ * first bytes, and from then on native code if the prebuilt binary can be loaded.
  */
 
-export type Crc32c = (bytes: Uint8Array, initial?: number) => number;
+type Crc32c = (bytes: Uint8Array, initial?: number) => number;
 
 /** The native implementation is loaded after so many bytes. Loading it takes longer than all batches of a start. */
 const FEW_BYTES = 64 * 1024;
-
-/** Folding fewer bytes takes longer than it saves. */
-const FOLDED_BYTES = 24 * 1024;
 
 const POLYNOMIAL = 0x82f63b78;
 let tables: readonly Uint32Array[] | undefined;
@@ -65,38 +60,12 @@ export function portableCrc32c(bytes: Uint8Array, initial = 0): number {
   return ~crc >>> 0;
 }
 
-let loadFaster: (() => Crc32c | undefined) | undefined;
-
-/** Offers an implementation that is faster than folding. Call it before the first checksums; `load` is called after them. */
-export function preferCrc32c(load: () => Crc32c | undefined): void {
-  loadFaster = load;
-}
-
 let fewBytes = 0;
 let used: Crc32c = (bytes, initial) => {
   fewBytes += bytes.length;
-  if (fewBytes > FEW_BYTES) used = loadFaster?.() ?? folding(nativeCrc32c() ?? portableCrc32c);
+  if (fewBytes > FEW_BYTES) used = nativeCrc32c() ?? portableCrc32c;
   return portableCrc32c(bytes, initial);
 };
-
-/** Makes an implementation faster for many bytes, unless this process cannot run WebAssembly. */
-export function folding(plain: Crc32c): Crc32c {
-  let ofMany: Crc32c | undefined;
-  return (bytes, initial = 0) => {
-    if (bytes.length < FOLDED_BYTES) return plain(bytes, initial);
-    ofMany ??= afterFolding(plain);
-    return ofMany(bytes, initial);
-  };
-}
-
-function afterFolding(plain: Crc32c): Crc32c {
-  try {
-    const folder = new CrcFolder();
-    return (bytes, initial = 0) => plain(folder.fold(bytes, initial), AFTER_FOLDING);
-  } catch {
-    return plain;
-  }
-}
 
 /** The native implementation; undefined if there is none for this system. */
 export const nativeCrc32c = (): Crc32c | undefined =>

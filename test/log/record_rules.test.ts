@@ -5,8 +5,6 @@ import { Errors } from '../../src/model/error_codes.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
 import { asProducerEpoch, asProducerId } from '../../src/model/ids.ts';
 import { buildBatch, type RecordInput } from '../../src/records/build_batch.ts';
-import { nativeZstd } from '../../src/records/compression/zstd.ts';
-import { systemZstd } from '../../src/records/compression/zstd_library.ts';
 import { readRecords } from '../../src/records/read_records.ts';
 import { CompressionType, type RecordBatch } from '../../src/records/record_batch.ts';
 import { InvalidRecordsFailure } from '../../src/records/validate_records.ts';
@@ -62,9 +60,7 @@ describe('what a topic demands of records', () => {
     ['gzip', { compressionGzipLevel: 1 }, { compressionGzipLevel: 9 }],
     ['zstd', { compressionZstdLevel: 1 }, { compressionZstdLevel: 19 }],
   ] as const) {
-    const skip =
-      codec === 'zstd' && (nativeZstd() ?? systemZstd()) === undefined && 'zstd has one level here';
-    test(`a higher compression.${codec}.level makes batches smaller`, { skip }, async () => {
+    test(`a higher compression.${codec}.level makes batches smaller`, async () => {
       const value = SAMPLES['text']!(20_000);
       const sizes = [low, high].map(async level => {
         const config = { compressionType: codec, ...level };

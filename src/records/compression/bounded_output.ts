@@ -57,11 +57,10 @@ export class BoundedOutput {
   }
 
   /**
-   * The memory after what was written, for a decoder that writes there itself. It has at least `leastBytes`, or all
-   * that are still allowed.
+   * The memory after what was written, for a decoder that writes there itself. It is empty only at the limit.
    */
-  free(leastBytes = 1): Buffer {
-    this.#reserve(Math.min(leastBytes, this.leftBytes));
+  free(): Buffer {
+    this.#reserve(Math.min(1, this.leftBytes));
     return this.#buffer.subarray(this.#length, Math.min(this.#buffer.length, this.#maxBytes));
   }
 
@@ -102,13 +101,6 @@ export class BoundedOutput {
     const to = this.#length;
     this.#length = to + count;
     copyBytes(input, { from, count }, this.#buffer, to);
-  }
-
-  /** Appends one byte `count` times. @throws {TooMuchOutput} */
-  fill(byte: number, count: number): void {
-    this.#reserve(count);
-    this.#buffer.fill(byte, this.#length, this.#length + count);
-    this.#length += count;
   }
 
   /**

@@ -11,9 +11,13 @@ import { ZlibDecoder } from './zlib_decoder.ts';
 import { compressZstd, decompressZstd } from './zstd.ts';
 
 /*
- * Compresses and decompresses the records of a batch, in the formats that Kafka's clients write. For Snappy and LZ4
- * there are native modules, and Node has zstd from 22.15 on. Where they are missing, JavaScript is used. LZ4 is
- * decompressed in WebAssembly. A module is loaded when its codec is first used.
+ * Compresses and decompresses the records of a batch, in the formats that Kafka's clients write. Binaries are
+ * loaded when their codec is first used.
+ *
+ *     gzip     node:zlib
+ *     snappy   the native module `snappy`; `snappyjs` where no binary fits
+ *     lz4      compressed in JavaScript, which a broker seldom does; decompressed in WebAssembly
+ *     zstd     node:zlib from Node 22.15 on; libzstd in WebAssembly before
  */
 
 let gzipDecoder: ZlibDecoder | undefined;
@@ -64,7 +68,7 @@ export function decompress(
       case CompressionType.lz4:
         return decompressLz4(bytes, maxOutputBytes, undefined, reused);
       case CompressionType.zstd:
-        return decompressZstd(bytes, maxOutputBytes, reused);
+        return decompressZstd(bytes, maxOutputBytes, { reused });
       default:
         return unsupportedCompression(type);
     }

@@ -1,5 +1,4 @@
 import { Malformed } from '../../protocol/malformed.ts';
-import { loadNative } from '../load_native.ts';
 import { BoundedOutput, type ReusedMemory } from './bounded_output.ts';
 import { decodeLz4Block, encodeLz4Block } from './lz4_block.ts';
 import { Lz4Decoder } from './lz4_memory.ts';
@@ -37,9 +36,8 @@ const BLOCK_BYTES = 1 << 16;
 /** The largest factor by which a block can grow: one length byte stands for up to 255 bytes of a match. */
 const MAX_GROWTH = 256;
 
-/** Compresses and decompresses single blocks. */
+/** Decompresses single blocks. */
 export interface Lz4Blocks {
-  encode(bytes: Buffer): Buffer;
   /**
    * Decompresses a block, and appends the result to `output`.
    * @param maxBytes the largest result that a valid block can have
@@ -53,24 +51,21 @@ export interface Lz4Blocks {
 }
 
 export const portableLz4: Lz4Blocks = {
-  encode: encodeLz4Block,
   decode: (block, output, _maxBytes, isLinked) => {
     if (!isLinked) output.closeWindow();
     decodeLz4Block(block, output);
   },
 };
 
-interface Lz4Module {
-  /** Blocks start with the size of their uncompressed content (uint32, little endian). */
-  compressSync(bytes: Buffer): Buffer;
-}
-
-/** Compresses in native code if it can be loaded, and decompresses in WebAssembly. */
-export function fastLz4(): Lz4Blocks {
-  const native = loadNative<Lz4Module>('lz4-napi');
-  const decoder = new Lz4Decoder();
+/** Decompresses in WebAssembly. Undefined if the program can't run, as on a CPU without SIMD instructions. */
+export function fastLz4(): Lz4Blocks | undefined {
+  let decoder: Lz4Decoder;
+  try {
+    decoder = new Lz4Decoder();
+  } catch {
+    return undefined;
+  }
   return {
-    encode: native ? bytes => native.compressSync(bytes).subarray(LENGTH_BYTES) : encodeLz4Block,
     outputMemory: decoder.outputMemory,
     decode: (block, output, maxBytes, isLinked) => {
       // The portable implementation finds out what is wrong with a block.
@@ -83,11 +78,11 @@ export function fastLz4(): Lz4Blocks {
 
 let loaded: Lz4Blocks | undefined;
 function blocks(): Lz4Blocks {
-  loaded ??= fastLz4();
+  loaded ??= fastLz4() ?? portableLz4;
   return loaded;
 }
 
-export function compressLz4(bytes: Buffer, { encode } = blocks()): Buffer {
+export function compressLz4(bytes: Buffer): Buffer {
   const header = Buffer.allocUnsafe(FIXED_HEADER_BYTES + 1);
   header.writeUInt32LE(MAGIC);
   header[4] = VERSION | INDEPENDENT_BLOCKS;
@@ -96,7 +91,7 @@ export function compressLz4(bytes: Buffer, { encode } = blocks()): Buffer {
   const parts: Buffer[] = [header];
   for (let start = 0; start < bytes.length; start += BLOCK_BYTES) {
     const plain = bytes.subarray(start, start + BLOCK_BYTES);
-    const block = encode(plain);
+    const block = encodeLz4Block(plain);
     const isSmaller = block.length < plain.length;
     const length = Buffer.allocUnsafe(LENGTH_BYTES);
     length.writeUInt32LE(isSmaller ? block.length : plain.length + UNCOMPRESSED);

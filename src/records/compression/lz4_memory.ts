@@ -25,10 +25,7 @@ const PART_BYTES = MAX_BLOCK_BYTES + PAGE_BYTES;
 const BLOCK_OUTPUT_AT = PART_BYTES + WINDOW_BYTES;
 const BLOCK_AT = BLOCK_OUTPUT_AT + PART_BYTES;
 
-/**
- * Decompresses blocks of LZ4 in WebAssembly: twice as fast as the native module, which also leaves 64 KB for each block
- * to the garbage collector.
- */
+/** Decompresses blocks of LZ4 in WebAssembly. Native modules leave 64 KB for each block to the garbage collector. */
 export class Lz4Decoder {
   readonly #program = instantiate<Program>(PROGRAM);
   readonly #memory = Buffer.from(this.#program.memory.buffer);

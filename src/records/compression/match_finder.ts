@@ -1,5 +1,5 @@
 /*
- * Finds repeated bytes, for the compressors in JavaScript. Four bytes are looked up by their hash.
+ * Finds repeated bytes, for the LZ4 compressor. Four bytes are looked up by their hash.
  */
 
 const HASH_BITS = 14;

@@ -1,7 +1,8 @@
+import { compress } from 'snappyjs';
 import { Malformed } from '../../protocol/malformed.ts';
 import { loadNative } from '../load_native.ts';
 import { TooMuchOutput } from './bounded_output.ts';
-import { decodeSnappyBlock, encodeSnappyBlock, snappyLength } from './snappy_block.ts';
+import { decodeSnappyBlock, snappyLength } from './snappy_block.ts';
 
 /*
  * Snappy in the framing of snappy-java ("xerial"), as Kafka's clients write it: a header, and then chunks. A chunk is a
@@ -25,7 +26,7 @@ export interface SnappyBlocks {
   decode(block: Buffer): Buffer;
 }
 
-export const portableSnappy: SnappyBlocks = { encode: encodeSnappyBlock, decode: decodeSnappyBlock };
+export const portableSnappy: SnappyBlocks = { encode: compress, decode: decodeSnappyBlock };
 
 interface SnappyModule {
   compressSync(bytes: Uint8Array, options: { copyOutputData: boolean }): Buffer;

@@ -1,25 +1,19 @@
 import zlib from 'node:zlib';
 import { BoundedOutput, type ReusedMemory, TooMuchOutput } from './bounded_output.ts';
 import { ZlibDecoder, type ZlibFormat } from './zlib_decoder.ts';
-import { decodeZstdFrame } from './zstd/decoder.ts';
-import { encodeZstd } from './zstd/encoder.ts';
-import { eachFrame, readFrameHeader } from './zstd/frame.ts';
-import { systemZstd } from './zstd_library.ts';
+import { eachFrame, readFrameHeader } from './zstd_frame.ts';
+import { WebAssemblyZstd } from './zstd_wasm.ts';
 
 /** Compresses zstd, and decompresses single frames. */
 export interface ZstdCodec {
   compress(bytes: Buffer, level: number | undefined): Buffer;
-  decodeFrame: DecodeFrame;
+  /**
+   * Decompresses a whole frame, and appends the result to `output`.
+   * @throws {Malformed}
+   * @throws {TooMuchOutput}
+   */
+  decodeFrame(frame: Buffer, output: BoundedOutput): void;
 }
-
-/**
- * Decompresses a whole frame, and appends the result to `output`.
- * @throws {Malformed}
- * @throws {TooMuchOutput}
- */
-export type DecodeFrame = (frame: Buffer, output: BoundedOutput) => void;
-
-export const portableZstd: ZstdCodec = { compress: encodeZstd, decodeFrame: decodeZstdFrame };
 
 /** The part of node:zlib that exists from Node 22.15 on. */
 interface ZstdModule {
@@ -50,51 +44,36 @@ export function nativeZstd(): ZstdCodec | undefined {
   };
 }
 
-/** The fastest implementation that is loaded; undefined before the first use. */
-let fastest: ZstdCodec | undefined;
-
-function codec(): ZstdCodec {
-  fastest ??= nativeZstd() ?? systemZstd() ?? portableForNow();
-  return fastest;
+let loaded: ZstdCodec | undefined;
+function defaultCodec(): ZstdCodec {
+  loaded ??= nativeZstd() ?? new WebAssemblyZstd();
+  return loaded;
 }
 
-/** The implementation in JavaScript decompresses until the one in WebAssembly is loaded. */
-function portableForNow(): ZstdCodec {
-  void import('./zstd_memory.ts').then(async ({ webAssemblyZstd }) => {
-    fastest = { compress: portableZstd.compress, decodeFrame: await webAssemblyZstd() };
-  });
-  return portableZstd;
-}
-
-/** Compresses at `level` if Node or the system has zstd. The implementation in JavaScript has only one level. */
 export function compressZstd(bytes: Buffer, level: number | undefined): Buffer {
-  return codec().compress(bytes, level);
+  return defaultCodec().compress(bytes, level);
 }
 
-/**
- * @throws {Malformed}
- * @throws {TooMuchOutput}
- */
-export function decompressZstd(bytes: Buffer, maxOutputBytes: number, reused?: ReusedMemory): Buffer {
-  return decompressFrames(bytes, maxOutputBytes, { decodeFrame: codec().decodeFrame, reused });
-}
-
-interface FrameOptions {
-  readonly decodeFrame: DecodeFrame;
+interface DecompressOptions {
+  readonly codec?: ZstdCodec;
   readonly reused?: ReusedMemory | undefined;
 }
 
-/** Decompresses frame by frame, because Node's own decompressor ignores all frames but the first. */
-export function decompressFrames(
+/**
+ * Decompresses frame by frame, because Node's own decompressor ignores all frames but the first.
+ * @throws {Malformed}
+ * @throws {TooMuchOutput}
+ */
+export function decompressZstd(
   bytes: Buffer,
   maxOutputBytes: number,
-  { decodeFrame, reused }: FrameOptions,
+  { codec = defaultCodec(), reused }: DecompressOptions,
 ): Buffer {
   const output = new BoundedOutput(maxOutputBytes, 4 * bytes.length, reused);
   eachFrame(bytes, frame => {
     // A frame that declares too much content is refused before memory is allocated for it.
     if ((readFrameHeader(frame).contentSize ?? 0n) > output.leftBytes) throw new TooMuchOutput();
-    decodeFrame(frame, output);
+    codec.decodeFrame(frame, output);
   });
   return output.finish();
 }

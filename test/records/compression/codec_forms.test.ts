@@ -105,7 +105,7 @@ for (const [codec, { portable, native }] of Object.entries(CODEC_FORMS)) {
           const found = outcome(portable, changed, 100_000);
           const what = changed.toString('hex');
           if (typeof found === 'object') assert.deepEqual(found, wanted, what);
-          // The format demands that every bit of a stream is used. libzstd does not always check this.
+          // The format demands that every bit of a stream is used. Not all versions of libzstd check this.
           else if (!codec.startsWith('zstd')) assert.equal(typeof wanted, 'string', what);
         }
       }

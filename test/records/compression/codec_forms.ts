@@ -5,16 +5,10 @@ import {
   nativeSnappy,
   portableSnappy,
 } from '../../../src/records/compression/snappy.ts';
-import {
-  decompressFrames,
-  nativeZstd,
-  portableZstd,
-  type ZstdCodec,
-} from '../../../src/records/compression/zstd.ts';
-import { systemZstd } from '../../../src/records/compression/zstd_library.ts';
-import { webAssemblyZstd } from '../../../src/records/compression/zstd_memory.ts';
+import { decompressZstd, nativeZstd, type ZstdCodec } from '../../../src/records/compression/zstd.ts';
+import { WebAssemblyZstd } from '../../../src/records/compression/zstd_wasm.ts';
 
-/** One implementation of a codec, native or in JavaScript. */
+/** One implementation of a codec, native or portable. */
 export interface CodecForm {
   compress(bytes: Buffer): Buffer;
   decompress(bytes: Buffer, maxOutputBytes: number): Buffer;
@@ -29,16 +23,12 @@ export interface CodecForms {
 function zstdForm(codec: ZstdCodec): CodecForm {
   return {
     compress: bytes => codec.compress(bytes, undefined),
-    decompress: (bytes, max) => decompressFrames(bytes, max, codec),
+    decompress: (bytes, max) => decompressZstd(bytes, max, { codec }),
   };
 }
 
 const snappy = nativeSnappy();
 const lz4 = fastLz4();
-const zstdForms = (codec: ZstdCodec | undefined): CodecForms => ({
-  portable: zstdForm(portableZstd),
-  ...(codec && { native: zstdForm(codec) }),
-});
 const nodesZstd = nativeZstd();
 
 export const CODEC_FORMS: Readonly<Record<string, CodecForms>> = {
@@ -56,15 +46,13 @@ export const CODEC_FORMS: Readonly<Record<string, CodecForms>> = {
   },
   lz4: {
     portable: {
-      compress: bytes => compressLz4(bytes, portableLz4),
+      compress: compressLz4,
       decompress: (bytes, max) => decompressLz4(bytes, max, portableLz4),
     },
     native: {
-      compress: bytes => compressLz4(bytes, lz4),
+      compress: compressLz4,
       decompress: (bytes, max) => decompressLz4(bytes, max, lz4),
     },
   },
-  ...(nodesZstd && { 'zstd of Node': zstdForms(nodesZstd) }),
-  'zstd of the system': zstdForms(systemZstd()),
-  'zstd in WebAssembly': zstdForms({ ...portableZstd, decodeFrame: await webAssemblyZstd() }),
+  zstd: { portable: zstdForm(new WebAssemblyZstd()), ...(nodesZstd && { native: zstdForm(nodesZstd) }) },
 };

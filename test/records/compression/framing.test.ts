@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { init as initZstdPackage } from '@bokuweb/zstd-wasm';
 import { Errors } from '../../../src/model/error_codes.ts';
 import { Failure } from '../../../src/model/failure.ts';
+import { Malformed } from '../../../src/protocol/malformed.ts';
 import { ReusedMemory } from '../../../src/records/compression/bounded_output.ts';
 import { compress, decompress } from '../../../src/records/compression/compression.ts';
-import { decompressLz4, fastLz4, portableLz4 } from '../../../src/records/compression/lz4.ts';
+import { decompressLz4, fastLz4 } from '../../../src/records/compression/lz4.ts';
+import { encodeLz4Block } from '../../../src/records/compression/lz4_block.ts';
 import { portableSnappy } from '../../../src/records/compression/snappy.ts';
 import { xxhash32 } from '../../../src/records/compression/xxhash32.ts';
+import { decompressZstd } from '../../../src/records/compression/zstd.ts';
+import { readFrameHeader } from '../../../src/records/compression/zstd_frame.ts';
+import { WebAssemblyZstd } from '../../../src/records/compression/zstd_wasm.ts';
 import { CompressionType } from '../../../src/records/record_batch.ts';
 import { SAMPLES } from './sample_bytes.ts';
 
@@ -85,9 +91,21 @@ describe('snappy framing', () => {
   }
 });
 
+describe('snappy blocks without the native module', () => {
+  for (const [what, block] of [
+    ['a literal whose length is negative as an int32', '01 fc faffffff 61'],
+    ['an offset that is negative as an int32', '02 00 61 03 ffffffff'],
+    ['less content than declared', '05 00 61'],
+    ['more content than declared', '01 04 6162'],
+    ['a copy without its offset', '05 00 61 01'],
+  ] as const) {
+    test(`refuses ${what}`, () => assert.throws(() => portableSnappy.decode(hex(block)), Malformed));
+  }
+});
+
 describe('LZ4 frames', () => {
   const plain = Buffer.from('what a block holds, what a block holds, what a block holds');
-  const block = portableLz4.encode(plain);
+  const block = encodeLz4Block(plain);
 
   interface FrameParts {
     readonly flags?: number;
@@ -145,18 +163,25 @@ describe('LZ4 frames', () => {
   }
 
   test("the decoder's memory never grows, which would make V8 compile all code with buffers again", () => {
-    const decoder = fastLz4();
+    const decoder = fastLz4()!;
     const { buffer } = decoder.outputMemory!;
     const bytes = SAMPLES['skewed']!(1 << 16);
-    const large = portableLz4.encode(Buffer.alloc(4 << 20, bytes));
+    const large = encodeLz4Block(Buffer.alloc(4 << 20, bytes));
     decompressLz4(frame({ blockCode: 7, body: [uint32(large.length), large, END] }), 4 << 20, decoder);
     assert.equal(buffer.length, 4 << 20);
+  });
+
+  test('a process that cannot run the WebAssembly decoder goes on without it', context => {
+    context.mock.method(Reflect.get(globalThis, 'WebAssembly'), 'Module', () => {
+      throw new Error('Wasm SIMD unsupported');
+    });
+    assert.equal(fastLz4(), undefined);
   });
 
   test('accepts blocks of all sizes, one after the other', () => {
     for (const length of [4 << 20, 100, 1 << 20, 300_000, 0]) {
       const bytes = Buffer.alloc(length, 'a block that is as long as its frame allows');
-      const large = portableLz4.encode(bytes);
+      const large = encodeLz4Block(bytes);
       const whole = frame({ blockCode: 7, body: [uint32(large.length), large, END] });
       assert.ok((decompress(lz4, whole, 4 << 20) as Buffer).equals(bytes), `${length} bytes`);
     }
@@ -167,7 +192,7 @@ describe('LZ4 frames', () => {
       const pattern = Buffer.from('abcdefghijklmnopqrst'.slice(0, period));
       for (let length = 20; length < 60; length++) {
         const bytes = Buffer.concat([Buffer.alloc(length, pattern), Buffer.from('the last literals')]);
-        const repeated = portableLz4.encode(bytes);
+        const repeated = encodeLz4Block(bytes);
         const whole = frame({ body: [uint32(repeated.length), repeated, END] });
         assert.deepEqual(decompress(lz4, whole, MAX_BYTES), bytes);
       }
@@ -242,6 +267,27 @@ describe('zstd frames', () => {
       assert.deepEqual(decompress(zstd, bytes, MAX_BYTES), Buffer.from(wanted));
     });
   }
+
+  test('accepts streamed frames, which declare a window and no size, up to the exact limit', () => {
+    const bytes = Buffer.alloc(1_500_000, SAMPLES['text']!(100_000));
+    const sized = compress(zstd, bytes);
+    const blocks = sized.subarray(readFrameHeader(sized).end);
+    // Windows of 2 MB, 8 MB and 128 MB.
+    const frames = Buffer.concat(
+      ['58', '68', '88'].flatMap(window => [hex(`${magic} 00 ${window}`), blocks]),
+    );
+    const all = Buffer.concat([bytes, bytes, bytes]);
+    assert.ok((decompress(zstd, frames, all.length) as Buffer).equals(all));
+    assertFails(decompress(zstd, frames, all.length - 1), Errors.MESSAGE_TOO_LARGE, /more than/);
+  });
+
+  test('WebAssembly works after its memory has grown, and beside another user of its package', async () => {
+    const codec = new WebAssemblyZstd();
+    const bytes = Buffer.alloc(20 << 20, 'more than the initial memory');
+    const compressed = codec.compress(bytes);
+    await initZstdPackage();
+    assert.ok(decompressZstd(compressed, bytes.length, { codec }).equals(bytes));
+  });
 
   const refused: readonly [string, Buffer][] = [
     ['other bytes', hex('28b52ffe 20 02 110000 6869')],

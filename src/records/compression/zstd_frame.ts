@@ -1,12 +1,14 @@
-import { Malformed } from '../../../protocol/malformed.ts';
-import { BlockType, FRAME_MAGIC, MAX_BLOCK_BYTES } from './codes.ts';
+import { Malformed } from '../../protocol/malformed.ts';
 
 /* The frames of zstd (RFC 8878, section 3.1): where they begin and end, and what their headers say. */
 
+const FRAME_MAGIC = 0xfd2fb528;
 const SKIPPABLE_MAGIC = 0x184d2a50;
 const MAGIC_BYTES = 4;
 const BLOCK_HEADER_BYTES = 3;
 const CHECKSUM_BYTES = 4;
+const MAX_BLOCK_BYTES = 1 << 17;
+const BlockType = { raw: 0, rle: 1, compressed: 2 } as const;
 /** The largest window that is supported, as in Kafka: 2^27 bytes. */
 const MAX_WINDOW_BYTES = 1 << 27;
 
@@ -62,18 +64,17 @@ export function maxContentBytes(frame: Buffer): number {
   return bytes;
 }
 
-export interface BlockHeader {
+interface BlockHeader {
   readonly type: number;
   /** Size of the block's data; for a single repeated byte, the number of repetitions. */
   readonly size: number;
   readonly isLast: boolean;
-  /** Where the block's data starts and ends. */
-  readonly start: number;
+  /** Position after the block. */
   readonly end: number;
 }
 
 /** @throws {Malformed} if the block is incomplete */
-export function readBlockHeader(bytes: Buffer, position: number): BlockHeader {
+function readBlockHeader(bytes: Buffer, position: number): BlockHeader {
   const start = position + BLOCK_HEADER_BYTES;
   if (start > bytes.length) throw new Malformed('a zstd frame ends without its last block');
   const field = bytes.readUIntLE(position, BLOCK_HEADER_BYTES);
@@ -81,10 +82,10 @@ export function readBlockHeader(bytes: Buffer, position: number): BlockHeader {
   const size = field >>> 3;
   const end = start + (type === BlockType.rle ? 1 : size);
   if (end > bytes.length) throw new Malformed('a zstd frame ends within a block');
-  return { type, size, isLast: (field & 1) !== 0, start, end };
+  return { type, size, isLast: (field & 1) !== 0, end };
 }
 
-export interface FrameHeader {
+interface FrameHeader {
   readonly contentSize: bigint | undefined;
   readonly maxBlockBytes: number;
   readonly hasChecksum: boolean;
