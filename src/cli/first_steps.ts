@@ -1,4 +1,5 @@
 import { formatHttpAddress, type HttpAddress } from '../settings/address.ts';
+import { paddingOf, widthOf } from './output/text_width.ts';
 
 export interface StartedNode {
   readonly listeners: readonly { readonly name: string; readonly host: string; readonly port: number }[];
@@ -30,13 +31,13 @@ export function firstSteps({ example, http, listeners, logDirs, program }: Start
     [`${program} cluster health -B ${address}`, 'shows whether the cluster is healthy'],
     ['any Kafka client or tool', `bootstrap.servers=${address}`],
   ];
-  const width = Math.max(...steps.map(([command]) => command.length));
+  const width = Math.max(...steps.map(([command]) => widthOf(command)));
   return `
 Kafka clients can connect to ${address}. The data is in ${logDirs.join(', ')}.${console} Ctrl-C stops the node.
 
 Try next, from another terminal:
 
-${steps.map(([command, what]) => `  ${command.padEnd(width)}    ${what}`).join('\n')}
+${steps.map(([command, what]) => `  ${command}${paddingOf(command, width)}    ${what}`).join('\n')}
 
 Kill the node with kill -9 and start it again: all acknowledged records are still there.
 

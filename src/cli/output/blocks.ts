@@ -1,5 +1,6 @@
 import { asCalled } from '../program_name.ts';
 import type { Painter } from './painter.ts';
+import { cutToWidth, paddingOf, widthOf } from './text_width.ts';
 
 /** How to print a block. */
 export interface BlockStyle {
@@ -37,9 +38,6 @@ export interface Column<Row> {
 const GAP = '   ';
 /** Shown for an empty cell. */
 const EMPTY = '-';
-/** Escape sequences for colours, which do not count for the width of a column. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the escape character begins a colour
-const COLOURS = /\u001b\[\d+m/g;
 
 /** Stands for the rest of a value that is cut. */
 const CUT = '…';
@@ -48,8 +46,6 @@ const MIN_CUT_WIDTH = 16;
 
 /** Begins the lines below a row. */
 const INDENT = '    ';
-
-const widthOf = (text: string): number => text.replace(COLOURS, '').length;
 
 /** Makes a table with headers. Each column is as wide as its widest cell. */
 export function table<Row>(
@@ -84,9 +80,9 @@ export function table<Row>(
           line
             .map((cell, index) => {
               const width = widths[index]!;
-              if (widthOf(cell) > width) return cell.slice(0, width - CUT.length) + CUT;
-              const padding = ' '.repeat(width - widthOf(cell));
-              return shown[index]!.isRight === true ? padding + cell : cell + padding;
+              const fitted = widthOf(cell) > width ? cutToWidth(cell, width - CUT.length) + CUT : cell;
+              const padding = paddingOf(fitted, width);
+              return shown[index]!.isRight === true ? padding + fitted : fitted + padding;
             })
             .join(GAP)
             .trimEnd()
@@ -153,12 +149,12 @@ function cellText(cell: Cell): string {
 export function facts(pairs: readonly (readonly [string, Cell])[]): Block {
   return {
     render({ columns, paint }) {
-      const width = Math.max(...pairs.map(([name]) => name.length));
+      const width = Math.max(...pairs.map(([name]) => widthOf(name)));
       const indent = ' '.repeat(width + GAP.length);
       return pairs
         .map(([name, value]) => {
           const shown = wrapped(cellText(value), indent, columns);
-          return `${paint.bold(name.padEnd(width))}${GAP}${shown}`;
+          return `${paint.bold(name + paddingOf(name, width))}${GAP}${shown}`;
         })
         .join('\n');
     },
