@@ -37,8 +37,11 @@ const SHARED = {
   logLevel: 'warning',
 } satisfies BuildOptions;
 
-/** Programs of worker threads. They are in chunks/, beside the code that starts them. */
-const WORKERS = { 'chunks/batch_worker': 'src/io/batch_worker.ts' };
+/** Programs of worker threads and child processes. They are in chunks/, beside the code that starts them. */
+const WORKERS = {
+  'chunks/batch_worker': 'src/io/batch_worker.ts',
+  'chunks/schema_worker': 'src/schema/schema_worker.ts',
+};
 
 /** Commands are split into chunks, so that each loads only its own code. */
 const COMMANDS = {

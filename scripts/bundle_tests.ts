@@ -35,7 +35,7 @@ export async function bundleTests(tests: readonly string[], folder: string): Pro
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node20.19',
     packages: 'external',
     sourcemap: 'linked',
     sourcesContent: false,

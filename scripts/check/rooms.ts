@@ -38,6 +38,9 @@ export const ROOMS: readonly Room[] = [
   { name: 'monitor', kind: 'pure', packages: ['yaml', 're2js', 'node:zlib'] },
   { name: 'checker', kind: 'pure' },
   { name: 'io', kind: 'effects' },
+  // The commands and the console share these two.
+  { name: 'schema', kind: 'effects' },
+  { name: 'admin', kind: 'effects' },
   { name: 'simulation', kind: 'effects' },
   { name: 'testing', kind: 'host' },
   { name: 'cluster', kind: 'host' },

@@ -1,5 +1,5 @@
+import { hasLimitedMoves, liftLimit, limitMoves } from '../admin/move_limit.ts';
 import type { ClusterClient } from '../client/cluster_client.ts';
-import { hasLimitedMoves, liftLimit, limitMoves } from '../console/move_limit.ts';
 import type { PlannedMove } from '../controller/plan_moves.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { CommandContext } from './command_context.ts';

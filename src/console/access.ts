@@ -1,4 +1,5 @@
 import crypto from 'node:crypto';
+import { isPassword } from '../admin/password_hash.ts';
 import { MAX_COUNTED_LOGINS, MAX_REMEMBERED_LOGINS, MAX_WAITING_LOGINS } from '../model/limits.ts';
 import type { Clock } from '../model/ports.ts';
 import type { Audit } from '../security/audit.ts';
@@ -6,7 +7,6 @@ import type { CredentialStore } from '../security/credentials.ts';
 import { SCRAM_MECHANISMS } from '../security/scram_credential.ts';
 import type { ConsoleUser } from '../settings/console_users.ts';
 import type { Role } from './api/session.ts';
-import { isPassword } from './password_hash.ts';
 import { Refusal } from './refusal.ts';
 import { isScramPassword } from './scram_password.ts';
 import { WrongPasswords } from './wrong_passwords.ts';

@@ -6,9 +6,10 @@ import type { MetadataImage } from '../controller/image/metadata_image.ts';
 import type { TopicImage } from '../controller/image/topics_image.ts';
 import { asPartitionIndex } from '../model/ids.ts';
 import type { Monitor } from '../monitor/monitor.ts';
+import { SchemaProcess } from '../schema/schema_process.ts';
+import type { SchemaRegistry } from '../schema/schema_registry.ts';
 import type { HttpAddress } from '../settings/address.ts';
 import { Refusal } from './refusal.ts';
-import type { SchemaRegistry } from './schemas/schema_registry.ts';
 
 export interface ConsoleNodeOptions {
   readonly monitor: Monitor;
@@ -28,6 +29,7 @@ export class ConsoleNode {
   readonly ports: ClientPorts;
   readonly httpAddresses: () => readonly HttpAddress[];
   readonly schemas: SchemaRegistry | undefined;
+  readonly schemaProcess: SchemaProcess;
   #client: ClusterClient | undefined;
   #isClosed = false;
 
@@ -36,6 +38,7 @@ export class ConsoleNode {
     this.ports = ports;
     this.httpAddresses = httpAddresses;
     this.schemas = schemas;
+    this.schemaProcess = new SchemaProcess({ clock: ports.clock });
   }
 
   get isClosed(): boolean {
@@ -133,5 +136,6 @@ export class ConsoleNode {
   close(): void {
     this.#isClosed = true;
     this.#client?.close();
+    this.schemaProcess.close();
   }
 }

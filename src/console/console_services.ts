@@ -1,6 +1,7 @@
 import type { ClientPorts } from '../client/client_options.ts';
 import type { TlsSettings } from '../model/security.ts';
 import type { Monitor } from '../monitor/monitor.ts';
+import { configuredRegistry } from '../schema/schema_registry.ts';
 import type { HttpAddress } from '../settings/address.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { ListenerSecurity } from '../settings/listener_security.ts';
@@ -11,7 +12,6 @@ import { ClusterHistory } from './cluster_history.ts';
 import { ConsoleNode } from './console_node.ts';
 import type { GuardOptions } from './guard.ts';
 import { PeerNodes } from './peer_nodes.ts';
-import { configuredRegistry } from './schemas/schema_registry.ts';
 
 /** The parts of the node that the HTTP app uses. */
 export interface HttpServices {

@@ -31,9 +31,9 @@ export class RequestFields {
   static async ofBody(context: Context): Promise<RequestFields> {
     let body: unknown;
     try {
-      body = await context.req.json();
+      body = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(await context.req.arrayBuffer()));
     } catch {
-      throw new Refusal(400, 'The body must be JSON');
+      throw new Refusal(400, 'The body must be JSON in UTF-8');
     }
     const fields = new RequestFields(body);
     context.set('body', fields);

@@ -175,6 +175,14 @@ export const MAX_EXPORTS = 4;
 export const MAX_KEPT_SCHEMAS = 500;
 export const MAX_SCHEMA_BYTES = 1024 * 1024;
 export const MAX_SCHEMA_REFERENCES = 200;
+/** Time and heap for parsing a user's schema and converting one record, and the tasks that may wait for that. */
+export const MAX_SCHEMA_TASK_MS = 3_000;
+export const MAX_SCHEMA_HEAP_MB = 256;
+export const MAX_WAITING_SCHEMA_TASKS = 256;
+/** Length of the JSON of one decoded key or value. */
+export const MAX_DECODED_CHARACTERS = 16_000_000;
+/** Items of an Avro value's lists that take no bytes, such as nulls. */
+export const MAX_EMPTY_AVRO_ITEMS = 10_000;
 /** Bytes that look like a schema id may be none: a search asks for this many unknown ones at most. */
 export const MAX_UNKNOWN_SCHEMAS = 20;
 /** Records of one export. */

@@ -20,6 +20,7 @@ const TAKEN: readonly (readonly [line: string, expected: Record<string, unknown>
   ['{"value":"v"}', { key: 'all', value: 'v' }],
   ['{"key":null,"value":null}\r', { key: null, value: null }],
   ['\uFEFF{"key":"k","value":""}', { key: 'k', value: '' }],
+  ['{"value":{"n": 0.1234567890123456789}}', { key: 'all', value: '{"n":0.1234567890123456789}' }],
   ['{"value":{"n":[1,2.5]},"key":7}', { key: '7', value: '{"n":[1,2.5]}' }],
   ['{"value":"/w==","valueEncoding":"base64","timestamp":-1}', { key: 'all', value: '\xff' }],
   [

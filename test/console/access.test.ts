@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
+import { hashPassword } from '../../src/admin/password_hash.ts';
 import { runCommandLine } from '../../src/cli/main.ts';
 import { Access, type Account } from '../../src/console/access.ts';
 import type { Me } from '../../src/console/api/session.ts';
 import { declaredRoutes } from '../../src/console/needs.ts';
-import { hashPassword } from '../../src/console/password_hash.ts';
 import { MAX_COUNTED_LOGINS } from '../../src/model/limits.ts';
 import { consoleUsers } from '../../src/settings/console_users.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';

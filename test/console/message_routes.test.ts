@@ -223,6 +223,15 @@ describe('the messages of a topic over HTTP', () => {
     assert.match(((await refused.json()) as { error: string }).error, /^The schema is not valid Protobuf: /);
   });
 
+  test('a body in another encoding than UTF-8 is refused', async () => {
+    const answer = await node.app.request('/api/v1/topics/large/messages/produce', {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: Buffer.from('{"value":{"text":"Müller"}}', 'latin1'),
+    });
+    assert.deepEqual(await answer.json(), { error: 'The body must be JSON in UTF-8' });
+  });
+
   test('binary values are shown as hex', async () => {
     const { offset } = await produce('large', { value: { text: '00ff10', encoding: 'hex' } });
     const { messages } = await read(`from=${offset}`, 'large');
@@ -266,6 +275,13 @@ describe('the messages of a topic over HTTP', () => {
         400,
         /value does not match its schema/,
       ],
+      [
+        { value: { text: '{"id":"12x"}', encoding: 'protobuf', schema: { text: PROTO } } },
+        400,
+        /value does not match its schema: id is "12x"/,
+      ],
+      [{ value: { text: 'abcde', encoding: 'base64' } }, 400, /not valid base64/],
+      [{ value: { text: 'a\ud800' } }, 400, /unpaired surrogate/],
       [{ value: { text: 'x', encoding: 'morse' } }, 400, /value\.encoding is "morse"/],
     ] as const;
     for (const [body, status, text] of refusals) {

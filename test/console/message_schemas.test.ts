@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Message, Messages, Produced } from '../../src/console/api/messages.ts';
-import { avroCodec } from '../../src/console/schemas/avro_codec.ts';
+import { avroCodec } from '../../src/schema/avro_codec.ts';
 import { run } from '../support/command_line.ts';
 import { MonitoredNode } from '../support/monitored_node.ts';
 import { framed, RegistryServer } from '../support/registry_server.ts';
@@ -25,10 +25,12 @@ describe('records that were written with a Schema Registry', () => {
     );
     await until(() => node.monitor.readiness().isReady);
     await node.send('POST', '/api/v1/topics', { name: 'orders', partitions: 1 });
-    const codec = await avroCodec(ORDER);
+    const codec = avroCodec(ORDER);
     await produce(framed(schema, codec.encode(`{"id":${LARGE}}`)));
     await produce(framed(schema, codec.encode('{"id":7}')));
     await produce(Buffer.from('{"id":8}'));
+    // The start of the process for schemas may take a whole step of a search.
+    await node.get('/api/v1/topics/orders/messages/0/0');
   });
   after(async () => {
     await node.stop();

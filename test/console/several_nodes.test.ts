@@ -69,6 +69,19 @@ describe('the console of a cluster of three', { skip: process.platform === 'win3
     );
   });
 
+  test('the built program encodes and decodes with a schema', async () => {
+    const schema = { text: 'syntax = "proto3"; message Order { uint64 id = 1; }' };
+    const text = '{"id":"18446744073709551615"}';
+    await post(1, '/api/v1/topics', { name: 'typed', partitions: 1 });
+    await post(1, '/api/v1/topics/typed/messages/produce', { value: { text, encoding: 'protobuf', schema } });
+    const { messages } = await post<Messages>(1, '/api/v1/topics/typed/messages', {
+      valueForm: 'protobuf',
+      valueSchema: schema,
+    });
+    assert.equal(messages[0]?.value?.text, text);
+    await fetch(`${nodes[0]!.url}/api/v1/topics/typed`, { method: 'DELETE' });
+  });
+
   test("another broker's page shows a broker's death and the new leaders, and still reads records", async () => {
     await post(2, '/api/v1/topics', { name: 'orders', partitions: 6, replicationFactor: 3 });
     for (let index = 0; index < 20; index++) {

@@ -1,9 +1,9 @@
+import { moveLimit } from '../../admin/move_limit.ts';
 import { ALL_ACLS, listAcls } from '../../client/admin/acls.ts';
 import { describeCluster, describeLogDirs, describeQuorum } from '../../client/admin/cluster.ts';
 import { listReassignments } from '../../client/admin/reassignments.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
-import { moveLimit } from '../../console/move_limit.ts';
 import { counted } from '../../model/counted.ts';
 import { ERROR_NAMES, type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';

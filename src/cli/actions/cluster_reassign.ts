@@ -1,9 +1,9 @@
 import fs from 'node:fs';
+import { liftLimit, moveLimit } from '../../admin/move_limit.ts';
+import { planReassignment } from '../../admin/plan_reassignment.ts';
 import { alterReassignments, listReassignments, type Move } from '../../client/admin/reassignments.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
-import { liftLimit, moveLimit } from '../../console/move_limit.ts';
-import { planReassignment } from '../../console/plan_reassignment.ts';
 import type { PlannedMove } from '../../controller/plan_moves.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';

@@ -1,4 +1,4 @@
-import { hashPassword } from '../../console/password_hash.ts';
+import { hashPassword } from '../../admin/password_hash.ts';
 import { failed } from '../../model/failure.ts';
 import { consoleUsers } from '../../settings/console_users.ts';
 import { Misuse } from '../exit_codes.ts';

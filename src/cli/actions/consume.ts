@@ -66,7 +66,7 @@ export const consume: Action<[topics: string[]], Options> = async (context, [nam
   if (failed(source)) return source;
   context.handleInterrupts();
   void context.interrupted.then(() => source.interrupt());
-  const failure = await readAll(context, source, { ...request, decoder });
+  const failure = await readAll(context, source, { ...request, decoder }).finally(() => decoder?.close());
   await source.close();
   return failure;
 };
@@ -77,10 +77,10 @@ async function openDecoder(
   { registry }: ClientSettings,
 ): Promise<RecordDecoder | undefined> {
   if (registry.schemaRegistryUrl === undefined) return undefined;
-  const { configuredRegistry } = await import('../../console/schemas/schema_registry.ts');
+  const { configuredRegistry } = await import('../../schema/schema_registry.ts');
   const { RecordDecoder } = await import('../records/record_decoder.ts');
   const schemas = configuredRegistry(registry, ports);
-  return schemas && new RecordDecoder(schemas, text => context.note(text));
+  return schemas && new RecordDecoder(schemas, ports.clock, text => context.note(text));
 }
 
 function parseOptions(

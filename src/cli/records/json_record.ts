@@ -2,6 +2,8 @@ import type { ProducerRecord } from '../../client/producer/delivery.ts';
 import { failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { typographicQuotesIn } from '../../model/typographic_quotes.ts';
+import { compareNumbers } from '../../schema/compare_text.ts';
+import { findField, jsonTokens } from '../../schema/json_text.ts';
 import { Misuse } from '../exit_codes.ts';
 import type { InputOptions } from './record_input.ts';
 import { asText } from './record_text.ts';
@@ -73,10 +75,20 @@ function readFields(text: string): Fields | Misuse {
       return new Misuse(`a record has no field "${name}"${hint}`);
     }
     if (ownName in fields) return new Misuse(`it has both "${ownName}" and "${name}"`);
-    fields[ownName] = value;
+    const isJson = (ownName === 'key' || ownName === 'value') && typeof value !== 'string';
+    fields[ownName] = (isJson ? preciseJson(text, name) : undefined) ?? value;
   }
   if (!('value' in fields)) return new Misuse('it has no "value" (use null for a tombstone)');
   return fields;
+}
+
+/** The source of a field that has a fraction with more digits than a double; otherwise undefined. */
+function preciseJson(line: string, name: string): string | undefined {
+  if (!/[\d.]{17}|e-\d{3}/i.test(line)) return undefined;
+  const { text } = findField(line, [name], { isCompact: true })!;
+  const isRounded = (token: string) =>
+    /^-?\d+(\.|e-)/i.test(token) && compareNumbers(token, String(Number(token))) !== 0;
+  return jsonTokens(text).some(isRounded) ? text : undefined;
 }
 
 /** Returns the bytes of a text, which may be in base64. Other values become JSON. */

@@ -1,12 +1,6 @@
 import type { ConsumedRecord } from '../../client/consumer/consumer.ts';
-import {
-  type Comparison,
-  compareField,
-  compareNumbers,
-  type FieldValue,
-} from '../../console/messages/compare_text.ts';
-import { findField } from '../../console/messages/json_text.ts';
-import { isJson } from '../../console/messages/payload_forms.ts';
+import { type Comparison, compareField, compareNumbers, type FieldValue } from '../../schema/compare_text.ts';
+import { findField, isJson } from '../../schema/json_text.ts';
 import { Misuse } from '../exit_codes.ts';
 
 /*

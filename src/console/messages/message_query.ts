@@ -3,14 +3,17 @@ import { type LogPosition, parseLogPosition } from '../../client/log_position.ts
 import { partitionOfKey } from '../../client/producer/partitioner.ts';
 import type { TopicPartition } from '../../client/topic_partition.ts';
 import { MAX_SCAN_MESSAGES } from '../../model/limits.ts';
+import { fromBase64 } from '../../schema/base64.ts';
+import { isJson } from '../../schema/json_text.ts';
+import { PartDecoder } from '../../schema/part_decoder.ts';
 import type { Encoding, Schema } from '../api/messages.ts';
 import type { ConsoleNode } from '../console_node.ts';
 import { Refusal } from '../refusal.ts';
 import type { RequestFields } from '../request_fields.ts';
 import { type MessageForms, PartForm } from './part_form.ts';
-import { isJson, PayloadForm } from './payload_forms.ts';
+import { pastedSchema } from './pasted_schema.ts';
+import { PayloadForm } from './payload_forms.ts';
 import { type RecordFilter, recordFilter } from './record_filter.ts';
-import { schemaCodec } from './schema_codecs.ts';
 
 /** Which records a request reads, and how they are shown. */
 export interface MessageRequest {
@@ -76,16 +79,24 @@ export async function messageRequest(
 }
 
 /** The formats that a request chooses for keys and values. */
-export async function messageForms({ schemas }: ConsoleNode, fields: RequestFields): Promise<MessageForms> {
+export async function messageForms(
+  { schemaProcess: process, schemas }: ConsoleNode,
+  fields: RequestFields,
+): Promise<MessageForms> {
   const form = async (part: 'key' | 'value') => {
     const choice = fields.word(`${part}Form`, FORMS, 'auto');
     const schema = schemaOf(fields, `${part}Schema`);
     const isEncoded = choice === 'avro' || choice === 'protobuf';
-    if (isEncoded && schema !== undefined)
-      return new PartForm(part, new PayloadForm(choice, await schemaCodec(choice, schema)));
-    if (choice === 'auto' || (isEncoded && schemas !== undefined))
-      return new PartForm(part, new PayloadForm('auto', undefined), schemas);
-    if (!isEncoded) return new PartForm(part, new PayloadForm(choice, undefined));
+    if (isEncoded && schema !== undefined) {
+      const decoder = new PartDecoder(part, {
+        process,
+        schemas: await pastedSchema(process, choice, schema),
+      });
+      return new PartForm(part, new PayloadForm('hex'), decoder);
+    }
+    if (schemas !== undefined && (choice === 'auto' || isEncoded))
+      return new PartForm(part, new PayloadForm('auto'), new PartDecoder(part, { process, schemas }));
+    if (!isEncoded) return new PartForm(part, new PayloadForm(choice));
     throw new Refusal(
       400,
       `${part}Form=${choice} needs a schema: send a POST request with ${part}Schema, or set schema.registry.url`,
@@ -107,6 +118,11 @@ export function schemaOf(fields: RequestFields, name: string): Schema | undefine
 
 /** @throws {Refusal} 400 if the text does not have this encoding */
 export function decodeText(text: string, encoding: Encoding, name: string): Buffer {
+  if (/\p{Surrogate}/u.test(text))
+    throw new Refusal(
+      400,
+      `${name} has an unpaired surrogate, which UTF-8 cannot encode: send its bytes as hex`,
+    );
   switch (encoding) {
     case 'json':
       if (!isJson(text)) throw new Refusal(400, `${name} is not valid JSON`);
@@ -117,9 +133,11 @@ export function decodeText(text: string, encoding: Encoding, name: string): Buff
       if (!/^([0-9a-fA-F]{2})*$/.test(text))
         throw new Refusal(400, `${name} is not valid hex: write two digits per byte`);
       return Buffer.from(text, 'hex');
-    case 'base64':
-      if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text)) throw new Refusal(400, `${name} is not valid base64`);
-      return Buffer.from(text, 'base64');
+    case 'base64': {
+      const bytes = fromBase64(text);
+      if (bytes === undefined) throw new Refusal(400, `${name} is not valid base64`);
+      return bytes;
+    }
   }
 }
 

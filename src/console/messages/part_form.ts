@@ -1,7 +1,7 @@
 import type { ConsumedRecord } from '../../client/consumer/consumer.ts';
+import type { PartDecoder } from '../../schema/part_decoder.ts';
+import { SchemaProblem } from '../../schema/schema_problem.ts';
 import type { Payload } from '../api/messages.ts';
-import { PartDecoder } from '../schemas/part_decoder.ts';
-import { SchemaProblem, type SchemaRegistry } from '../schemas/schema_registry.ts';
 import { type PayloadForm, payloadOf } from './payload_forms.ts';
 
 /** How a request shows keys and values. */
@@ -16,30 +16,34 @@ export class PartForm {
   readonly #form: PayloadForm;
   readonly #decoder: PartDecoder | undefined;
 
-  /** @param registry decodes what was written with its schemas; `form` is for everything else */
-  constructor(part: 'key' | 'value', form: PayloadForm, registry?: SchemaRegistry) {
+  /** @param decoder decodes what was written with its schemas; `form` is for everything else */
+  constructor(part: 'key' | 'value', form: PayloadForm, decoder?: PartDecoder) {
     this.#part = part;
     this.#form = form;
-    this.#decoder = registry && new PartDecoder(part, registry);
+    this.#decoder = decoder;
   }
 
-  load(record: ConsumedRecord): Promise<void> | undefined {
-    return this.#decoder?.load(record);
+  /** Prepares the record at an index for {@link view} and {@link searchText}. */
+  decode(records: readonly ConsumedRecord[], at: number): Promise<void> | undefined {
+    return this.#decoder?.decode(records, at);
   }
 
   /** @param maxChars the maximum length of the text */
   view(record: ConsumedRecord, maxChars: number): Payload | null {
     const bytes = record[this.#part];
-    const decoded = this.#decoder?.decode(record);
+    const decoded = this.#decoder?.resultOf(record);
     if (bytes === null || decoded === undefined) return this.#form.view(bytes, maxChars);
     if (decoded instanceof SchemaProblem)
       return { ...this.#form.view(bytes, maxChars)!, problem: decoded.message };
-    return { ...payloadOf(decoded, { maxChars, sizeBytes: bytes.length }), schema: decoded.schema };
+    return {
+      ...payloadOf(decoded, { maxChars, sizeBytes: bytes.length }),
+      ...(decoded.schema !== undefined && { schema: decoded.schema }),
+    };
   }
 
   /** The full text for filters. */
   searchText(record: ConsumedRecord): string {
-    const decoded = this.#decoder?.decode(record);
+    const decoded = this.#decoder?.resultOf(record);
     return decoded === undefined || decoded instanceof SchemaProblem
       ? this.#form.searchText(record[this.#part])
       : decoded.text;

@@ -1,11 +1,9 @@
+import { isJson } from '../../schema/json_text.ts';
 import type { FormChoice, Payload } from '../api/messages.ts';
-import type { SchemaCodec } from '../schemas/schema_codec.ts';
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** Larger payloads are not checked for JSON. */
 const MAX_JSON_BYTES = 1024 * 1024;
-/** The possible first characters of JSON. */
-const JSON_START = /^\s*[[{"\-\d tfn]/;
 /** The maximum length of a character in UTF-8. */
 const BYTES_A_CHARACTER = 4;
 
@@ -18,14 +16,14 @@ export function asText(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Formats bytes. */
-export class PayloadForm {
-  readonly #choice: FormChoice;
-  readonly #codec: SchemaCodec | undefined;
+type PlainForm = Exclude<FormChoice, 'avro' | 'protobuf'>;
 
-  constructor(choice: FormChoice, codec: SchemaCodec | undefined) {
+/** Formats bytes without a schema. */
+export class PayloadForm {
+  readonly #choice: PlainForm;
+
+  constructor(choice: PlainForm) {
     this.#choice = choice;
-    this.#codec = codec;
   }
 
   /** @param maxChars the maximum length of the text */
@@ -37,7 +35,7 @@ export class PayloadForm {
   /** The full text for filters. It does not detect the format, because the text is the same. */
   searchText(bytes: Uint8Array | null): string {
     if (bytes === null) return '';
-    if (this.#codec !== undefined || this.#choice === 'hex' || this.#choice === 'base64') {
+    if (this.#choice === 'hex' || this.#choice === 'base64') {
       return this.#shown(bytes, Infinity).text;
     }
     return asText(bytes) ?? hex(bytes, Infinity);
@@ -57,21 +55,9 @@ export class PayloadForm {
             problem: 'Not valid UTF-8',
           }
         );
-      case 'avro':
-      case 'protobuf':
-        return this.#decoded(bytes, maxChars, this.#choice);
       case 'json':
       case 'auto':
         return this.#guessed(bytes, maxChars);
-    }
-  }
-
-  #decoded(bytes: Uint8Array, maxChars: number, form: 'avro' | 'protobuf'): Shown {
-    try {
-      return { form, text: this.#codec!.decode(bytes) };
-    } catch (error) {
-      const why = `Does not match the schema: ${(error as Error).message.slice(0, 300)}`;
-      return { form: 'hex', ...hexShown(bytes, maxChars), problem: why };
     }
   }
 
@@ -108,16 +94,6 @@ interface Shown {
   /** The text was shortened already. */
   readonly isCut?: boolean;
   readonly problem?: string;
-}
-
-export function isJson(text: string): boolean {
-  if (!JSON_START.test(text)) return false;
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 function textShown(bytes: Uint8Array, maxChars: number): Shown | undefined {

@@ -8,8 +8,8 @@ import type { ConsoleNode } from '../console_node.ts';
 import { orRefuse, Refusal } from '../refusal.ts';
 import { RequestFields } from '../request_fields.ts';
 import { decodeText, schemaOf } from './message_query.ts';
+import { encodeField, pastedSchema } from './pasted_schema.ts';
 import { readRecord } from './read_record.ts';
-import { schemaCodec } from './schema_codecs.ts';
 
 const COMPRESSIONS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 const ENCODINGS = ['text', 'json', 'hex', 'base64', 'avro', 'protobuf'] as const;
@@ -37,9 +37,9 @@ export class MessageWriter {
     const record: ProducerRecord = {
       topic: topic.name,
       ...(partition !== undefined && (await this.#node.partition(topic, partition))),
-      key: await inputOf(fields, 'key'),
-      value: await inputOf(fields, 'value'),
-      headers: await headersOf(fields),
+      key: await inputOf(this.#node, fields, 'key'),
+      value: await inputOf(this.#node, fields, 'value'),
+      headers: await headersOf(this.#node, fields),
       ...(timestamp !== undefined && { timestamp: BigInt(timestamp) }),
     };
     const count = fields.optionalWhole('count', { least: 1, most: MAX_COPIES }) ?? 1;
@@ -88,7 +88,11 @@ export class MessageWriter {
   }
 }
 
-async function inputOf(fields: RequestFields, name: string): Promise<Buffer | null> {
+async function inputOf(
+  { schemaProcess }: ConsoleNode,
+  fields: RequestFields,
+  name: string,
+): Promise<Buffer | null> {
   const input = fields.optionalFields(name);
   if (input === undefined) return null;
   const text = input.text('text', { least: 0, most: 8 * 1024 * 1024 });
@@ -97,20 +101,18 @@ async function inputOf(fields: RequestFields, name: string): Promise<Buffer | nu
   const schema = schemaOf(input, 'schema');
   if (schema === undefined)
     throw new Refusal(400, `${name} has the encoding ${encoding}, which needs a schema`);
-  const codec = await schemaCodec(encoding, schema);
-  try {
-    return codec.encode(text);
-  } catch (error) {
-    throw new Refusal(400, `${name} does not match its schema: ${(error as Error).message.slice(0, 500)}`);
-  }
+  const source = await pastedSchema(schemaProcess, encoding, schema);
+  return await encodeField(schemaProcess, source, { name, json: text });
 }
 
-async function headersOf(fields: RequestFields): Promise<NonNullable<ProducerRecord['headers']>> {
-  const headers = fields.optionalList('headers', MAX_HEADERS) ?? [];
-  return await Promise.all(
-    headers.map(async (each, index) => {
-      const header = new RequestFields(each, `headers.${index}`);
-      return { key: header.text('name', { least: 0 }), value: await inputOf(header, 'value') };
-    }),
-  );
+async function headersOf(
+  node: ConsoleNode,
+  fields: RequestFields,
+): Promise<NonNullable<ProducerRecord['headers']>> {
+  const headers = [];
+  for (const [index, each] of (fields.optionalList('headers', MAX_HEADERS) ?? []).entries()) {
+    const header = new RequestFields(each, `headers.${index}`);
+    headers.push({ key: header.text('name', { least: 0 }), value: await inputOf(node, header, 'value') });
+  }
+  return headers;
 }

@@ -1,10 +1,10 @@
 import type { ConsumedRecord } from '../../client/consumer/consumer.ts';
+import { compareField, compareNumbers } from '../../schema/compare_text.ts';
+import { findField, isJson } from '../../schema/json_text.ts';
 import { Refusal } from '../refusal.ts';
 import type { RequestFields } from '../request_fields.ts';
-import { compareField, compareNumbers } from './compare_text.ts';
-import { findField } from './json_text.ts';
 import type { MessageForms } from './part_form.ts';
-import { asText, isJson } from './payload_forms.ts';
+import { asText } from './payload_forms.ts';
 
 /** Whether a record matches; undefined matches all records. */
 export type RecordFilter = ((record: ConsumedRecord) => boolean) | undefined;

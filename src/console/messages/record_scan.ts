@@ -6,11 +6,11 @@ import { failed } from '../../model/failure.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
 import type { Clock } from '../../model/ports.ts';
+import { decodeParts } from '../../schema/part_decoder.ts';
 import type { Scan } from '../api/messages.ts';
 import type { ConsoleNode } from '../console_node.ts';
 import { findBounds, offsetsAt } from '../log_bounds.ts';
 import { Refusal } from '../refusal.ts';
-import { loadSchemas } from '../schemas/part_decoder.ts';
 import type { MessageRequest } from './message_query.ts';
 import type { MessageForms } from './part_form.ts';
 
@@ -105,11 +105,9 @@ export class RecordScan {
       if (this.#pacer.step()) await this.#pacer.rest();
       const first = this.#first();
       if (first !== undefined) {
-        const record = this.#give(first);
-        // Filters and views decode the record with them.
-        const loading = loadSchemas(this.#forms, record);
-        if (loading !== undefined) await loading;
-        return record;
+        const decoding = decodeParts(this.#forms, first.records, first.at);
+        if (decoding !== undefined) await decoding;
+        return this.#give(first);
       }
       if (this.isDone || this.hasFailed || isTimeOver()) return undefined;
       await this.#fill();

@@ -1,14 +1,15 @@
-import { Consumer } from '../../client/consumer/consumer.ts';
+import { type ConsumedRecord, Consumer } from '../../client/consumer/consumer.ts';
 import { failed } from '../../model/failure.ts';
 import { MAX_EVENT_STREAMS, MAX_TAIL_MESSAGES_A_SECOND } from '../../model/limits.ts';
+import { Pacer } from '../../model/pacer.ts';
 import { wait } from '../../model/wait.ts';
+import { decodeParts } from '../../schema/part_decoder.ts';
 import type { Message } from '../api/messages.ts';
 import type { ConsoleNode } from '../console_node.ts';
 import { EventStream, type EventStreamOptions } from '../event_stream.ts';
 import { Refusal } from '../refusal.ts';
-import { loadSchemas } from '../schemas/part_decoder.ts';
 import type { MessageRequest } from './message_query.ts';
-import { messageView, timestampTypeOf } from './message_view.ts';
+import { type MessageViewOptions, messageView, timestampTypeOf } from './message_view.ts';
 
 const FETCH_LIMITS = { fetchMaxBytes: 1024 * 1024, maxPartitionFetchBytes: 256 * 1024 };
 const POLL_MS = 1_000;
@@ -63,14 +64,34 @@ export class RecordTails {
         await wait(clock, INTERVAL_MS * 10);
         continue;
       }
-      for (const record of polled) await loadSchemas(request.forms, record);
-      const wanted = request.filter === undefined ? polled : polled.filter(request.filter);
-      const messages: Message[] = wanted.slice(0, MOST_AN_EVENT).map(record => messageView(record, shown));
-      let dropped = wanted.length - messages.length;
-      if (messages.length > 0 && !stream.send('messages', messages)) dropped = wanted.length;
+      const { matches, messages } = await this.#select(polled, stream, shown);
+      const isSent = messages.length > 0 && stream.send('messages', messages);
+      const dropped = isSent ? matches - messages.length : matches;
       if (dropped > 0) stream.send('dropped', { records: dropped });
       if (polled.length > 0) await wait(clock, INTERVAL_MS);
     }
     stream.close();
+  }
+
+  /** Counts the records that match the filter, and formats as many as one event holds. */
+  async #select(
+    records: readonly ConsumedRecord[],
+    stream: EventStream,
+    shown: MessageRequest & MessageViewOptions,
+  ) {
+    const { filter, forms } = shown;
+    const pacer = new Pacer(this.#node.ports.clock);
+    const messages: Message[] = [];
+    let matches = 0;
+    for (const [at, record] of records.entries()) {
+      if (stream.isClosed) break;
+      if (pacer.step()) await pacer.rest();
+      const isShown = messages.length < MOST_AN_EVENT;
+      if (isShown || filter !== undefined) await decodeParts(forms, records, at);
+      if (filter?.(record) === false) continue;
+      matches++;
+      if (isShown) messages.push(messageView(record, shown));
+    }
+    return { matches, messages };
   }
 }

@@ -1,5 +1,6 @@
 import { type Context, Hono } from 'hono';
 import { MAX_EXPORT_MESSAGES, MAX_EXPORTS, MAX_SCANS } from '../../model/limits.ts';
+import { decodeParts } from '../../schema/part_decoder.ts';
 import type { ConsoleServices } from '../console_services.ts';
 import { exportMessages } from '../messages/export_messages.ts';
 import { messageForms, messageRequest } from '../messages/message_query.ts';
@@ -11,7 +12,6 @@ import { RecordTails } from '../messages/record_tail.ts';
 import { needs } from '../needs.ts';
 import { Refusal } from '../refusal.ts';
 import { RequestFields } from '../request_fields.ts';
-import { loadSchemas } from '../schemas/part_decoder.ts';
 import { type AccessCheck, accessCheck, requireRight } from '../visitor.ts';
 
 /** Maximum characters of a payload in the view of a single record. */
@@ -79,7 +79,7 @@ export function messageRoutes({ node }: ConsoleServices): Hono {
       const forms = await messageForms(node, await RequestFields.of(context));
       const timestampType = timestampTypeOf(node.image, nameOf(context));
       const found = await record(context);
-      await loadSchemas(forms, found);
+      await decodeParts(forms, [found], 0);
       return context.json(messageView(found, { forms, maxChars: WHOLE_CHARACTERS, timestampType }));
     })
     .get(`${RECORD}/key`, needs('viewer', 'READ Topic'), context => payload(context, 'key'))

@@ -1,4 +1,5 @@
 import { type Context, Hono } from 'hono';
+import { planReassignment } from '../../admin/plan_reassignment.ts';
 import { electLeaders } from '../../client/admin/cluster.ts';
 import { alterReassignments } from '../../client/admin/reassignments.ts';
 import { removeBroker, removeController } from '../../client/admin/remove_nodes.ts';
@@ -9,7 +10,6 @@ import type { Election, Moves, Voters } from '../api/moves.ts';
 import type { StoredSizes } from '../cluster_facts.ts';
 import type { ConsoleServices } from '../console_services.ts';
 import { needs } from '../needs.ts';
-import { planReassignment } from '../plan_reassignment.ts';
 import { orRefuse } from '../refusal.ts';
 import { RequestFields } from '../request_fields.ts';
 import { requireRight } from '../visitor.ts';

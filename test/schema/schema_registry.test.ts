@@ -1,20 +1,19 @@
 import assert from 'node:assert/strict';
-import { afterEach, describe, test } from 'node:test';
-import { certificatePemOf, keyPemOf } from '../../../src/cli/secure/certificates.ts';
-import { avroCodec } from '../../../src/console/schemas/avro_codec.ts';
-import { protobufCodecs } from '../../../src/console/schemas/protobuf_codec.ts';
-import { type EncodedPart, schemaFrame } from '../../../src/console/schemas/schema_frame.ts';
-import {
-  type SchemaProblem,
-  SchemaRegistry,
-  type SchemaRegistryOptions,
-} from '../../../src/console/schemas/schema_registry.ts';
-import { MAX_KEPT_SCHEMAS } from '../../../src/model/limits.ts';
-import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
-import { SimulatedLogger } from '../../../src/simulation/simulated_logger.ts';
-import { SimulatedTime } from '../../../src/simulation/simulated_time.ts';
-import { clientSettings, identity } from '../../io/tls/tls_files.ts';
-import { framed, RegistryServer, type RegistryStyle } from '../../support/registry_server.ts';
+import { after, afterEach, describe, test } from 'node:test';
+import { certificatePemOf, keyPemOf } from '../../src/cli/secure/certificates.ts';
+import { MAX_KEPT_SCHEMAS } from '../../src/model/limits.ts';
+import { avroCodec } from '../../src/schema/avro_codec.ts';
+import { PartDecoder } from '../../src/schema/part_decoder.ts';
+import { protobufCodecs } from '../../src/schema/protobuf_codec.ts';
+import { schemaFrame } from '../../src/schema/schema_frame.ts';
+import { SchemaProblem } from '../../src/schema/schema_problem.ts';
+import { SchemaProcess } from '../../src/schema/schema_process.ts';
+import { SchemaRegistry, type SchemaRegistryOptions } from '../../src/schema/schema_registry.ts';
+import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
+import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
+import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
+import { clientSettings, identity } from '../io/tls/tls_files.ts';
+import { framed, RegistryServer, type RegistryStyle } from '../support/registry_server.ts';
 
 const ADDRESS = JSON.stringify({
   type: 'record',
@@ -42,7 +41,9 @@ const LARGE = '9007199254740993';
 describe('schemas of a Schema Registry', () => {
   const servers: RegistryServer[] = [];
   const time = new SimulatedTime();
+  const process = new SchemaProcess({ clock: new SimulatedClock(new SimulatedTime()) });
 
+  after(() => process.close());
   afterEach(async () => {
     for (const server of servers.splice(0)) await server.close();
   });
@@ -56,10 +57,16 @@ describe('schemas of a Schema Registry', () => {
     const clock = new SimulatedClock(time);
     return new SchemaRegistry({ clock, logger: new SimulatedLogger(clock), urls, ...options });
   };
-  const decode = async (registry: SchemaRegistry, bytes: Uint8Array, rest: Partial<EncodedPart> = {}) => {
-    const frame = schemaFrame({ part: 'value', bytes, headers: [], ...rest })!;
-    await registry.load(frame);
-    return registry.decode(frame);
+  const decode = async (
+    schemas: SchemaRegistry,
+    bytes: Uint8Array,
+    rest: { headers?: { key: string; value: Buffer }[] } = {},
+  ) => {
+    const record = { key: null, value: Buffer.from(bytes), headers: [], ...rest };
+    const decoder = new PartDecoder('value', { process, schemas });
+    await decoder.decode([record], 0);
+    const result = decoder.resultOf(record)!;
+    return result instanceof SchemaProblem ? result : { form: result.form, text: result.text };
   };
   const problem = async (registry: SchemaRegistry, bytes: Uint8Array) =>
     ((await decode(registry, bytes)) as SchemaProblem).message;
@@ -72,7 +79,7 @@ describe('schemas of a Schema Registry', () => {
       const order = server.add('orders-value', ORDER, {
         references: [{ name: 'shop.Address', subject: 'shop/address', version: 1 }],
       });
-      const codec = await avroCodec(ORDER, [{ name: 'shop.Address', text: ADDRESS }]);
+      const codec = avroCodec(ORDER, [{ name: 'shop.Address', text: ADDRESS }]);
       const text = `{"id":${LARGE},"to":{"city":"Brno"}}`;
       assert.deepEqual(await decode(registry, framed(order, codec.encode(text))), { form: 'avro', text });
 
@@ -81,7 +88,7 @@ describe('schemas of a Schema Registry', () => {
         schemaType: 'PROTOBUF',
         references: [{ name: 'shop/money.proto', subject: 'money', version: 1 }],
       });
-      const codecs = await protobufCodecs(SALE, [{ name: 'shop/money.proto', text: MONEY }]);
+      const codecs = protobufCodecs(SALE, [{ name: 'shop/money.proto', text: MONEY }]);
       const line = codecs('shop.Sale.Line').encode('{"kind":"WEB"}');
       // The second message, and the first one in it: zigzag numbers after their count.
       assert.deepEqual(await decode(registry, framed(sale, Buffer.from([4, 2, 0]), line)), {
@@ -173,7 +180,7 @@ describe('schemas of a Schema Registry', () => {
     const avro = framed(server.add('a', price), Buffer.from('0407c602ffffffffff', 'hex'));
     const text = '{"net":"19.90","tax":{"Tax":"-0.01"}}';
     assert.deepEqual(await decode(registry, avro), { form: 'avro', text });
-    const codec = await avroCodec(price);
+    const codec = avroCodec(price);
     assert.deepEqual(codec.encode(text.replace('-0.01', '-0.10')).toString('hex'), '0407c602fffffffff6');
     assert.throws(() => codec.encode(text.replace('19.90', '19.999')), /more than 2 digits/);
     const file = `syntax = "proto3"; import "confluent/meta.proto"; import "confluent/type/decimal.proto";

@@ -2,22 +2,29 @@
 
 import type { FieldValue } from './compare_text.ts';
 
-/** Formats a value as JSON, with all digits of bigints. Bytes become one character each, as in Avro's JSON encoding. */
-export function exactJson(value: unknown): string {
-  if (typeof value === 'bigint') return String(value);
-  if (typeof value === 'number') return Number.isFinite(value) ? String(value) : `"${value}"`;
-  if (value instanceof Uint8Array) return JSON.stringify(Buffer.from(value).toString('latin1'));
-  if (Array.isArray(value)) return `[${value.map(exactJson).join(',')}]`;
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null';
-  const fields = Object.entries(value).filter(([, field]) => field !== undefined);
-  return `{${fields.map(([name, field]) => `${JSON.stringify(name)}:${exactJson(field)}`).join(',')}}`;
-}
-
+/** The possible first characters of JSON. */
+const JSON_START = /^\s*[[{"\-\d tfn]/;
 /** The number of digits that a double always represents exactly. */
 const EXACT_DIGITS = 15;
 /** Matches strings and numbers. */
 const TOKENS = /"(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
 const STRINGS_AND_SPACES = /"(?:[^"\\]|\\.)*"|\s+/g;
+const VALUES_AND_BRACKETS = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]|[^\s,:{}[\]"]+/g;
+
+export function isJson(text: string): boolean {
+  if (!JSON_START.test(text)) return false;
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Splits valid JSON into its names, scalars and brackets. */
+export function jsonTokens(json: string): string[] {
+  return json.match(VALUES_AND_BRACKETS) ?? [];
+}
 
 /** Puts large integers in quotes, so that parsers of 64-bit fields get all digits. */
 export function quoteLargeNumbers(json: string): string {

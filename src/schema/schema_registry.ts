@@ -1,13 +1,14 @@
-import { explainHttpError, httpRequest } from '../../io/http_request.ts';
-import { ClientCredentials } from '../../io/tls/client_credentials.ts';
-import { MAX_KEPT_SCHEMAS, MAX_SCHEMA_BYTES, MAX_SCHEMA_REFERENCES } from '../../model/limits.ts';
-import type { Clock, Logger } from '../../model/ports.ts';
-import type { TlsSettings } from '../../model/security.ts';
-import type { BrokerSettings } from '../../settings/broker_settings.ts';
-import { clientTls } from '../../settings/tls_settings.ts';
+import { explainHttpError, httpRequest } from '../io/http_request.ts';
+import { ClientCredentials } from '../io/tls/client_credentials.ts';
+import { MAX_KEPT_SCHEMAS, MAX_SCHEMA_BYTES, MAX_SCHEMA_REFERENCES } from '../model/limits.ts';
+import type { Clock, Logger } from '../model/ports.ts';
+import type { TlsSettings } from '../model/security.ts';
+import type { BrokerSettings } from '../settings/broker_settings.ts';
+import { clientTls } from '../settings/tls_settings.ts';
 import type { ImportedSchema } from './schema_codec.ts';
-import { type DecodedPayload, type Decoder, decoderOf } from './schema_decoder.ts';
-import type { SchemaFrame } from './schema_frame.ts';
+import { schemaIdOf } from './schema_frame.ts';
+import { SchemaProblem } from './schema_problem.ts';
+import { type SchemaSource, schemaSource } from './schema_task.ts';
 
 export interface SchemaRegistryOptions {
   readonly clock: Clock;
@@ -34,23 +35,12 @@ interface SchemaReference {
 }
 
 interface Kept {
-  /** The decoder, or the reason why there is none. */
-  readonly decoder: Decoder | SchemaProblem | Promise<void>;
+  readonly source: Promise<SchemaSource | SchemaProblem>;
   /** The time when the registry is asked again, on the monotonic clock. A schema never changes. */
-  readonly untilMs: number;
+  untilMs: number;
 }
 
-/** The reason why a payload is not decoded. */
-export class SchemaProblem extends Error {
-  /** The registry has no schema with this id, so the bytes may have none. */
-  readonly isUnknown: boolean;
-
-  constructor(message: string, isUnknown = false) {
-    super(message);
-    this.isUnknown = isUnknown;
-  }
-}
-
+const FORMS = ['avro', 'protobuf', 'json'] as const;
 const TIMEOUT_MS = 3_000;
 /** After a failure, the registry is not asked for the same schema for this time. */
 const RETRY_MS = 10_000;
@@ -61,7 +51,7 @@ const ACCEPT = 'application/vnd.schemaregistry.v1+json, application/json';
 export class SchemaRegistry {
   readonly #options: SchemaRegistryOptions;
   readonly #credentials: ClientCredentials;
-  /** The schemas by {@link SchemaFrame.schema}; the one that was used last is the last. */
+  /** The schemas by their path; the one that was used last is the last. */
   readonly #kept = new Map<string, Kept>();
   /** The reason why no address answers, and the time until which no schema is asked for. */
   #away: { readonly problem: SchemaProblem; readonly untilMs: number } | undefined;
@@ -71,35 +61,27 @@ export class SchemaRegistry {
     this.#credentials = new ClientCredentials(options.logger);
   }
 
-  /** Gets the schema of a payload. @returns undefined if it is there already, or was asked for a moment ago */
-  load({ schema }: SchemaFrame): Promise<void> | undefined {
-    const kept = this.#kept.get(schema);
-    const nowMs = this.#options.clock.monotonicMs();
-    if (kept !== undefined && nowMs < kept.untilMs)
-      return kept.decoder instanceof Promise ? kept.decoder : undefined;
-    const loading = this.#decoder(schema).then(
-      decoder => this.#keep(schema, { decoder, untilMs: Infinity }),
-      (error: unknown) => {
-        const problem = error instanceof SchemaProblem ? error : invalid(schema, error as Error);
-        this.#keep(schema, { decoder: problem, untilMs: this.#options.clock.monotonicMs() + RETRY_MS });
-      },
-    );
-    this.#keep(schema, { decoder: loading, untilMs: Infinity });
-    return loading;
+  /** Gets a schema, unless it is there already or was asked for a moment ago. @param schema the path in a frame */
+  get(schema: string): Promise<SchemaSource | SchemaProblem> {
+    const { clock } = this.#options;
+    const known = this.#kept.get(schema);
+    const kept = known !== undefined && clock.monotonicMs() < known.untilMs ? known : this.#load(schema);
+    this.#keep(schema, kept);
+    return kept.source;
   }
 
-  /** Decodes a payload after {@link load}. @returns undefined if the schema was not loaded */
-  decode(frame: SchemaFrame): DecodedPayload | SchemaProblem | undefined {
-    const kept = this.#kept.get(frame.schema);
-    if (kept === undefined || kept.decoder instanceof Promise) return undefined;
-    if (kept.decoder instanceof SchemaProblem) return kept.decoder;
-    this.#keep(frame.schema, kept);
-    try {
-      return kept.decoder(frame);
-    } catch (error) {
-      const why = (error as Error).message.slice(0, 300);
-      return new SchemaProblem(`Does not match ${nameOf(frame.schema)}: ${why}`);
-    }
+  /** Like {@link get}, but never asks the registry. */
+  kept(schema: string): Promise<SchemaSource | SchemaProblem> | undefined {
+    return this.#kept.get(schema)?.source;
+  }
+
+  #load(schema: string): Kept {
+    const source = this.#source(schema).catch((error: Error) => {
+      kept.untilMs = this.#options.clock.monotonicMs() + RETRY_MS;
+      return error instanceof SchemaProblem ? error : invalid(schema, error);
+    });
+    const kept: Kept = { source, untilMs: Infinity };
+    return kept;
   }
 
   #keep(schema: string, kept: Kept): void {
@@ -108,12 +90,15 @@ export class SchemaRegistry {
     if (this.#kept.size > MAX_KEPT_SCHEMAS) this.#kept.delete(this.#kept.keys().next().value!);
   }
 
-  async #decoder(schema: string): Promise<Decoder> {
+  async #source(schema: string): Promise<SchemaSource> {
     const found = await this.#get(`/schemas/${schema}`, nameOf(schema));
     const imports = new Map<string, ImportedSchema>();
     await this.#follow(found, imports);
     const { schema: text, schemaType = 'AVRO' } = found;
-    return await decoderOf(schemaType, text, [...imports.values()]);
+    const form = FORMS.find(each => each.toUpperCase() === schemaType);
+    if (form === undefined)
+      throw new Error(`it has the type ${schemaType} instead of AVRO, PROTOBUF or JSON`);
+    return schemaSource({ form, text, imports: [...imports.values()], framing: 'registry' });
   }
 
   /** Collects the schemas that a schema refers to, each after those that it refers to itself. */
@@ -216,7 +201,7 @@ function schemaIn(
   { url, what }: { readonly url: string; readonly what: string },
 ): RegisteredSchema {
   const place = `The Schema Registry ${url}`;
-  if (status === NOT_FOUND) throw new SchemaProblem(`${place} does not know ${what}`, true);
+  if (status === NOT_FOUND) throw new SchemaProblem(`${place} does not know ${what}`, 'unknown');
   if (status === 401 || status === 403) {
     throw new SchemaProblem(
       `${place} refuses ${what} with the status ${status}: check schema.registry.basic.auth.user.info`,
@@ -244,9 +229,9 @@ function parsed(text: string): RegisteredSchema | undefined {
 }
 
 function nameOf(schema: string): string {
-  return `the schema ${schema.slice(schema.indexOf('/') + 1)}`;
+  return `the schema ${schemaIdOf(schema)}`;
 }
 
 function invalid(schema: string, error: Error): SchemaProblem {
-  return new SchemaProblem(`Cannot use ${nameOf(schema)}: ${error.message.slice(0, 300)}`);
+  return new SchemaProblem(`Cannot use ${nameOf(schema)}: ${error.message.slice(0, 300)}`, 'invalid');
 }

@@ -32,6 +32,17 @@ export function schemaFrame({ bytes, headers, part }: EncodedPart): SchemaFrame 
   return found && { schema: found.schema, bytes: found.rest, indexes: undefined };
 }
 
+/** The id or GUID in {@link SchemaFrame.schema}. */
+export function schemaIdOf(schema: string): string {
+  return schema.slice(schema.indexOf('/') + 1);
+}
+
+/** Removes the magic byte and the schema id. @throws {Error} if there are none */
+export function withoutSchemaId(bytes: Uint8Array): Uint8Array {
+  if (bytes.length >= ID_BYTES && bytes[0] === 0) return bytes.subarray(ID_BYTES);
+  throw new Error('the bytes do not start with 0 and a schema id, as those of a schema registry do');
+}
+
 /** Reads the version 0 with an id of four bytes, or 1 with a GUID. */
 function idIn(bytes: Uint8Array): { readonly schema: string; readonly rest: Uint8Array } | undefined {
   if (bytes[0] === 0 && bytes.length >= ID_BYTES) {

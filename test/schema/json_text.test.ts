@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareField, compareNumbers } from '../../src/console/messages/compare_text.ts';
-import { findField } from '../../src/console/messages/json_text.ts';
+import { compareField, compareNumbers } from '../../src/schema/compare_text.ts';
+import { findField } from '../../src/schema/json_text.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
 
 const JSON_TEXT =

@@ -1,0 +1,85 @@
+import avro from 'avsc';
+import { MAX_EMPTY_AVRO_ITEMS } from '../model/limits.ts';
+import { decimalText } from './avro_decimal.ts';
+import { DecimalType, declaredName } from './avro_schema.ts';
+
+const INT = avro.Type.forSchema('int');
+const STRING = avro.Type.forSchema('string');
+
+/**
+ * Converts one Avro value to JSON. The library reads the scalars. Lists and maps are walked here, because it trusts
+ * their counts: with the wrong schema a timestamp becomes a count, and it reads a trillion items past the end.
+ */
+export class AvroReader {
+  readonly #bytes: Buffer;
+  #at = 0;
+  #itemsLeft: number;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.#itemsLeft = bytes.length + MAX_EMPTY_AVRO_ITEMS;
+  }
+
+  /** @throws {Error} unless the bytes are exactly one value of the type */
+  read(type: avro.Type): string {
+    const json = this.#json(type);
+    if (this.#at < this.#bytes.length) throw new Error('trailing data');
+    return json;
+  }
+
+  #json(type: avro.Type): string {
+    switch (type.typeName) {
+      case 'record':
+      case 'error':
+        return `{${(type as avro.types.RecordType).fields.map(field => this.#named(field.name, field.type))}}`;
+      case 'array':
+        return `[${this.#blocks(() => this.#json((type as avro.types.ArrayType).itemsType))}]`;
+      case 'map':
+        return `{${this.#blocks(() => `${this.#json(STRING)}:${this.#json((type as avro.types.MapType).valuesType as avro.Type)}`)}}`;
+      case 'union:wrapped': {
+        const index = this.#scalar(INT) as number;
+        const branch = (type as avro.types.WrappedUnionType).types[index];
+        if (branch === undefined) throw new Error(`invalid union index: ${index}`);
+        return branch.typeName === 'null' ? 'null' : `{${this.#named(branch.branchName!, branch)}}`;
+      }
+      default:
+        return scalarJson(this.#scalar(type), type);
+    }
+  }
+
+  #named(name: string, type: avro.Type): string {
+    return `${JSON.stringify(declaredName(name))}:${this.#json(type)}`;
+  }
+
+  #blocks(readItem: () => string): string[] {
+    const items: string[] = [];
+    for (let signed = this.#scalar(INT) as number; signed !== 0; signed = this.#scalar(INT) as number) {
+      const count = Math.abs(signed);
+      if (!(count <= this.#itemsLeft))
+        throw new Error(`${this.#bytes.length} bytes cannot hold a list or map of ${count} items`);
+      this.#itemsLeft -= count;
+      // A negative count is followed by the size of the block.
+      if (signed < 0) this.#scalar(INT);
+      for (let index = 0; index < count; index++) items.push(readItem());
+    }
+    return items;
+  }
+
+  #scalar(type: avro.Type): unknown {
+    const { offset, value } = type.decode(this.#bytes, this.#at);
+    // A string with a negative length moves the offset back.
+    if (offset < this.#at + (type.typeName === 'string' ? 1 : 0)) throw new Error('truncated buffer');
+    this.#at = offset;
+    return value;
+  }
+}
+
+/** Bytes become one character each, as in Avro's own JSON. */
+function scalarJson(value: unknown, type: avro.Type): string {
+  if (type.typeName === 'enum') return JSON.stringify(declaredName(value as string));
+  if (type.typeName === 'int' && !type.isValid(value)) throw new Error(`${value} is too large for an int`);
+  if (typeof value === 'bigint') return String(value);
+  if (typeof value === 'number' && !Number.isFinite(value)) return `"${value}"`;
+  if (!Buffer.isBuffer(value)) return JSON.stringify(value);
+  return JSON.stringify(type instanceof DecimalType ? decimalText(value, type) : value.toString('latin1'));
+}

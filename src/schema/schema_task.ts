@@ -1,0 +1,40 @@
+/* The messages between a `SchemaProcess` and its program, schema_worker.ts. */
+
+import { createHash } from 'node:crypto';
+import type { ImportedSchema } from './schema_codec.ts';
+import type { SchemaFrame } from './schema_frame.ts';
+
+/** A user's schema, not parsed yet. */
+export interface SchemaSource {
+  /** The hash of the other fields. */
+  readonly key: string;
+  readonly form: 'avro' | 'protobuf' | 'json';
+  readonly text: string;
+  readonly imports?: readonly ImportedSchema[];
+  /** `confluent`: payloads start with a schema id, which is skipped. `registry`: they come from `schemaFrame`. */
+  readonly framing: 'none' | 'confluent' | 'registry';
+  /** The name of the Protobuf message; by default, the first one. */
+  readonly messageType?: string | undefined;
+}
+
+export function schemaSource(source: Omit<SchemaSource, 'key'>): SchemaSource {
+  return { ...source, key: createHash('sha256').update(JSON.stringify(source)).digest('base64') };
+}
+
+export type EncodedPayload = Pick<SchemaFrame, 'bytes' | 'indexes'>;
+
+export interface SchemaTask {
+  readonly schema: SchemaSource;
+  /** Payloads to decode, or JSON to encode. */
+  readonly inputs: readonly (EncodedPayload | string)[];
+  readonly timeoutMs: number;
+}
+
+/** JSON for a payload, bytes for JSON, or the reason why the input does not match the schema. */
+export type SchemaOutput = string | Buffer | { readonly mismatch: string };
+
+export type SchemaAnswer =
+  /** The outputs of the first inputs; at least one, if there is an input. */
+  | { readonly outputs: readonly SchemaOutput[] }
+  | { readonly invalid: string }
+  | { readonly isTimedOut: true };

@@ -1,0 +1,128 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import avro from 'avsc';
+import { avroCodec } from '../../src/schema/avro_codec.ts';
+
+const DECIMAL = { type: 'bytes', logicalType: 'decimal', precision: 5, scale: 2 };
+const KIND = { type: 'enum', name: 'Kind', symbols: ['SHOP', 'WEB'] };
+const LINE = { type: 'record', name: 'Line', fields: [{ name: 'count', type: 'int' }] };
+
+const recordWith = (type: unknown, more: object = {}) => ({
+  type: 'record',
+  name: 'Order',
+  fields: [{ name: 'x', type, ...more }],
+});
+const codecOf = (schema: unknown) => avroCodec(JSON.stringify(schema));
+
+test("bytes and JSON are those of the library's own codec", () => {
+  const cases: [type: unknown, json: string][] = [
+    ['null', 'null'],
+    ['boolean', 'true'],
+    ['int', '-2147483648'],
+    ['long', '5'],
+    ['float', '1.5'],
+    ['double', '1e+21'],
+    ['string', '"ž😀\\""'],
+    ['string', '""'],
+    ['bytes', '"\\u0000ÿ"'],
+    [KIND, '"WEB"'],
+    [{ type: 'fixed', name: 'Two', size: 2 }, '"ab"'],
+    [{ type: 'array', items: 'null' }, '[null,null,null,null]'],
+    [{ type: 'map', values: { type: 'array', items: LINE } }, '{"a":[],"b":[{"count":1},{"count":2}]}'],
+    [['null', 'long', 'Order'], '{"Order":{"x":{"long":1}}}'],
+  ];
+  for (const [type, value] of cases) {
+    const library = avro.Type.forSchema(recordWith(type) as avro.Schema, { wrapUnions: true });
+    const json = `{"x":${value}}`;
+    const bytes = library.toBuffer(library.fromString(json));
+    assert.deepEqual(codecOf(recordWith(type)).encode(json), bytes, json);
+    assert.equal(codecOf(recordWith(type)).decode(bytes), json);
+  }
+  // Two blocks, the first with its size.
+  assert.equal(
+    codecOf({ type: 'array', items: 'int' }).decode(Buffer.from('03040204020600', 'hex')),
+    '[1,2,3]',
+  );
+});
+
+test('schemas that serializers accept decode and encode', () => {
+  const price = { ...DECIMAL, type: 'fixed', name: 'Price', size: 3 };
+  const cases: [schema: unknown, hex: string, json: string][] = [
+    [{ type: 'long', logicalType: 'timestamp-nanos' }, '8280808080808020', '9007199254740993'],
+    [['null', { type: 'long', 'connect.version': 1 }], '028280808080808020', '{"long":9007199254740993}'],
+    [['null', { ...LINE, namespace: 'my-shop.1st' }], '0202', '{"my-shop.1st.Line":{"count":1}}'],
+    [
+      { ...recordWith(['null', 'my-shop.Order']), namespace: 'my-shop' },
+      '0200',
+      '{"x":{"my-shop.Order":{"x":null}}}',
+    ],
+    [recordWith({ ...KIND, symbols: ['in-shop'] }, { name: 'größe' }), '00', '{"größe":"in-shop"}'],
+    [[price, { type: 'array', items: { type: 'Price' } }], '0202ffffff00', '{"array":["-0.01"]}'],
+    [['null', DECIMAL], '02040080', '{"bytes":"1.28"}'],
+    [{ type: 'map', values: 'int' }, '02125f5f70726f746f5f5f0200', '{"__proto__":1}'],
+    ['float', '0000807f', '"Infinity"'],
+  ];
+  for (const [schema, hex, json] of cases) {
+    assert.equal(codecOf(schema).decode(Buffer.from(hex, 'hex')), json);
+    assert.equal(codecOf(schema).encode(json).toString('hex'), hex);
+  }
+  assert.equal(codecOf(DECIMAL).encode('19.9').toString('hex'), '0407c6');
+  assert.equal(codecOf(DECIMAL).encode('"\\u0007\\u00c6"').toString('hex'), '0407c6');
+});
+
+test('missing fields get their defaults', () => {
+  const cases: [type: unknown, fallback: string, json: string][] = [
+    [DECIMAL, '"\\u0000"', '"0.00"'],
+    [DECIMAL, '"2"', '"0.50"'],
+    [DECIMAL, '"1.50"', '"1.50"'],
+    [['string', 'null'], 'null', 'null'],
+    [['null', 'string'], '"a"', '{"string":"a"}'],
+    ['long', '9223372036854775807', '9223372036854775807'],
+    [LINE, '{"count":2}', '{"count":2}'],
+  ];
+  for (const [type, fallback, json] of cases) {
+    const codec = avroCodec(JSON.stringify(recordWith(type, { default: '?' })).replace('"?"', fallback));
+    assert.equal(codec.decode(codec.encode('{}')), `{"x":${json}}`);
+  }
+});
+
+test('a value that does not fit is refused with its field', () => {
+  const cases: [type: unknown, ...values: string[]][] = [
+    ['int', '3000000000', '1.5', '"12x"', 'null'],
+    ['long', '9223372036854775808', '""', '"0x10"', 'true', '[]', '1.0000000000000000001'],
+    ['float', '1e39', '1e-60', '"x"'],
+    ['double', '1e999'],
+    ['boolean', '"false"', '0'],
+    ['string', '12345678901234567890', '"\\ud800"'],
+    ['bytes', '"€"'],
+    [KIND, '"WEBB"', '0'],
+    [{ type: 'fixed', name: 'Two', size: 2 }, '"abc"'],
+    [DECIMAL, '"19,90"', '"12x"', '""', '"£5"', '"1.999"', '"1000.00"', '"1.5\\n"'],
+    [['null', 'string'], '"a"', '{"int":1}', '{"string":"a","null":null}'],
+    [{ type: 'map', values: 'int' }, '[]'],
+  ];
+  for (const [type, ...values] of cases) {
+    for (const value of values)
+      assert.throws(
+        () => codecOf(recordWith(type)).encode(`{"x":${value}}`),
+        /: x is .*, but must be /,
+        value,
+      );
+  }
+  const { encode } = codecOf(recordWith({ type: 'array', items: LINE }));
+  assert.throws(() => encode('{"x":[{"count":1,"cuont":1}]}'), /x\[0\]\.cuont is unknown/);
+  assert.throws(() => encode('{"x":[{"count":1},{}]}'), /x\[1\]\.count is missing/);
+  assert.throws(() => encode('{"x":[],"x":[]}'), /x is given twice/);
+});
+
+test('a timestamp that is read as a count is refused without reading its items', () => {
+  const bytes = codecOf('long').encode('1767225600000');
+  for (const schema of [
+    { type: 'map', values: 'string' },
+    { type: 'array', items: 'string' },
+    { type: 'array', items: 'null' },
+  ])
+    assert.throws(() => codecOf(schema).decode(bytes), /6 bytes cannot hold a list or map of 1767225600000/);
+  for (const schema of ['string', 'bytes']) assert.throws(() => codecOf(schema).decode(bytes), /truncated/);
+  assert.throws(() => codecOf('int').decode(bytes), /too large for an int/);
+});
