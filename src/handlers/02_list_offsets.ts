@@ -145,9 +145,11 @@ async function find(
   }
   const replica = findPartition(name, partitionIndex, services);
   if (failed(replica)) return replica;
+  const isConsumer = request.replicaId === CONSUMER_ID;
+  const dependsOnEnd = timestamp >= LATEST || timestamp === MAX_TIMESTAMP;
+  if (isConsumer && dependsOnEnd) await replica.awaitAcknowledged();
   const log = replica.leaderLog(currentLeaderEpoch);
   if (failed(log)) return log;
-  const isConsumer = request.replicaId === CONSUMER_ID;
   const visibleEnd = !isConsumer
     ? log.endOffset
     : request.isolationLevel === READ_COMMITTED

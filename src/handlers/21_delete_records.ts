@@ -53,6 +53,7 @@ async function deleteBefore(
       `Cannot delete records of ${topic}: it is an internal topic`,
     );
   }
+  await partition.awaitAcknowledged();
   const log = partition.leaderLog();
   if (failed(log)) return log;
   const { cleanupPolicy } = partition.config;

@@ -18,6 +18,7 @@ import type { Clock } from '../model/ports.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
+import { AcknowledgedEnd } from './acknowledged_end.ts';
 import { CommitWaiters } from './commit_waiters.ts';
 import type { FollowerFetch, FollowerProgress } from './follower_progress.ts';
 import type { IsrChange } from './isr_change.ts';
@@ -114,6 +115,8 @@ export class Partition {
   /** Set exactly while this broker leads. */
   #leadership: PartitionLeadership | undefined;
   #isTruncating = false;
+  /** Set from the first append with acks=0 or acks=1 until this broker stops leading. */
+  #acknowledged: AcknowledgedEnd | undefined;
   /** Set once the high watermark has risen in this process. The one of a checkpoint may be older than a truncation. */
   #isHighWatermarkCertain = false;
   readonly #commits = new CommitWaiters();
@@ -247,6 +250,7 @@ export class Partition {
   }
 
   #stopLeading(): void {
+    this.#acknowledged = undefined;
     const reason =
       this.#offline ??
       new Failure(
@@ -426,6 +430,10 @@ export class Partition {
       transaction,
     });
     if (failed(appended)) return appended;
+    if (requiredAcks !== -1) {
+      this.#acknowledged ??= new AcknowledgedEnd(log, this.#environment.clock);
+      this.#acknowledged.advance();
+    }
     // With write.caching and without followers, the append already commits the batch.
     if (log.durableOffset === log.endOffset) this.#advanceHighWatermark();
     this.#leadership!.reviewIdle(log);
@@ -452,6 +460,20 @@ export class Partition {
       Errors.OFFSET_NOT_AVAILABLE,
       `The high watermark of ${this.name} is not known yet in leader epoch ${this.leaderEpoch}: try again`,
     );
+  }
+
+  /** The end of the acknowledged records, if only this leader's fsync keeps the high watermark below it. */
+  get unsyncedAcknowledgedOffset(): Offset | undefined {
+    const offset = this.#acknowledged?.unsyncedOffset;
+    return offset !== undefined && this.isr.length === 1 ? offset : undefined;
+  }
+
+  /**
+   * Call this before a response reveals the high watermark, and check the leadership afterwards: see
+   * {@link AcknowledgedEnd}. Returns a promise only if there is something to wait for.
+   */
+  awaitAcknowledged(offset = this.unsyncedAcknowledgedOffset): Promise<void> | undefined {
+    return offset === undefined ? undefined : this.#acknowledged?.awaitSynced(offset);
   }
 
   /** Calls `done` once: when everything before `offset` is committed, or with the reason why it will not be. */

@@ -15,6 +15,7 @@ export async function startOffsetOf(
   { partition, log, nowMs }: Place,
 ): Promise<Offset | Failure> {
   if (reset === 'earliest') return log.logStartOffset;
+  await partition.awaitAcknowledged();
   const [, duration] = reset.split(':');
   const found =
     duration === undefined ? undefined : await log.offsetForTimestamp(BigInt(nowMs - durationMs(duration)));
