@@ -1,6 +1,6 @@
-import { OWN_RELEASE } from '../controller/capabilities.ts';
 import { FEATURES } from '../controller/features.ts';
 import type { ListenerEndpoint } from '../controller/image/broker_registration.ts';
+import type { NodeRelease } from '../controller/image/node_release.ts';
 import type { ControllerChannel } from '../handlers/controller_channel.ts';
 import type { DirectoryChange } from '../log/directories/log_directories.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
@@ -23,6 +23,7 @@ import type { Registered, RivalWatch } from './rival_watch.ts';
 export interface BrokerMembershipOptions {
   readonly nodeId: NodeId;
   readonly clusterId: string;
+  readonly release: NodeRelease;
   /** New with each start of the process. */
   readonly incarnationId: Uuid;
   /** The advertised listeners. */
@@ -191,7 +192,7 @@ export class BrokerMembership {
       wholeLogs: byTopic(this.#options.wholeLogs()),
       lastChanges: this.#options.lastChanges(),
       knowsTransactions: true,
-      release: OWN_RELEASE,
+      release: this.#options.release,
       machine,
     };
     for (let attempt = 0; ; attempt++) {
@@ -269,7 +270,7 @@ export class BrokerMembership {
         cordonedLogDirs: this.#hasCordoned ? cordoned : null,
         lastChanges: lastChanges(),
         knowsTransactions: true,
-        release: OWN_RELEASE,
+        release: this.#options.release,
         machine: this.#options.machine,
         logEnds: logEnds(this.#wantedLogEnds),
       },

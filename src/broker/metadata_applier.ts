@@ -137,7 +137,11 @@ export class MetadataApplier implements MetadataSubscriber {
     const directoryId = partition.directoryOf(nodeId);
     if (directoryId === undefined) return;
     const isLastCopy = !isElsewhere(partition, nodeId);
-    const identity = { topic: name, topicId: id, index, directoryId, isLastCopy };
+    const { topics } = this.#image!;
+    const caseVariants = topics
+      .caseVariantsOf(name)
+      .filter(other => topics.byName(other)?.partitions[index]?.replicas.includes(nodeId));
+    const identity = { topic: name, topicId: id, index, directoryId, isLastCopy, caseVariants };
     replicas.assign(identity, this.#stateOf(partition), settings);
   }
 

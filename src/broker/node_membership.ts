@@ -1,3 +1,4 @@
+import { brokerRelease } from '../controller/capabilities.ts';
 import type { MetadataImage } from '../controller/image/metadata_image.ts';
 import type { TopicsImage } from '../controller/image/topics_image.ts';
 import type { PartitionHealth } from '../log/directories/stray_logs.ts';
@@ -39,6 +40,7 @@ export function makeMembership(
     clusterId: directories.identity.clusterId ?? '',
     incarnationId,
     listeners: () => served.endpointsOf(node.current.advertisedListeners),
+    release: brokerRelease(directories),
     rack: brokerRack ?? null,
     machine: brokerMachine ?? null,
     directories: directories.onlineDirectoryIds,

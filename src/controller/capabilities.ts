@@ -31,12 +31,20 @@ const CAPABILITIES = {
     title: 'share groups',
     isImplied: node => !isFirstRelease(node) && highestLevel(node, 'share.version') >= 1,
   },
+  'case.sensitive.disks': { title: 'topics that differ only in letter case', isImplied: () => true },
 } satisfies Record<string, CapabilityFacts>;
 
 export type Capability = keyof typeof CAPABILITIES;
 
 /** The version and capabilities that this node registers. */
 export const OWN_RELEASE: NodeRelease = { version: VERSION, capabilities: Object.keys(CAPABILITIES) };
+
+/** The release that this broker registers: one capability depends on its disks. */
+export function brokerRelease({ ignoresCase }: { readonly ignoresCase: boolean }): NodeRelease {
+  if (!ignoresCase) return OWN_RELEASE;
+  const lacking: Capability = 'case.sensitive.disks';
+  return { ...OWN_RELEASE, capabilities: OWN_RELEASE.capabilities.filter(name => name !== lacking) };
+}
 
 /** The nodes that need a capability: the brokers in service, or all brokers and controllers, also those that are down. */
 type Scope = 'unfenced brokers' | { readonly voterIds: readonly NodeId[] };

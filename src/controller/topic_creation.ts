@@ -4,13 +4,14 @@ import { Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
 import type { NodeId } from '../model/ids.ts';
 import { MAX_METADATA_BATCH_RECORDS } from '../model/limits.ts';
-import { CLUSTER_METADATA_TOPIC, topicNameProblem } from '../model/topic_name.ts';
+import { CLUSTER_METADATA_TOPIC, isInternalTopic, topicNameProblem } from '../model/topic_name.ts';
 import { randomUuid } from '../model/uuid.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { newTopicConfigs } from '../settings/check_changes.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
 import { describeTopic } from '../settings/describe_configs.ts';
 import type { Properties } from '../settings/values.ts';
+import { hasCapability } from './capabilities.ts';
 import type { ControllerContext } from './controller_context.ts';
 import { atomically, type Decision } from './decision.ts';
 import { collisionForm } from './image/topics_image.ts';
@@ -37,7 +38,7 @@ interface CreatedTopic {
 export const NEW_TOPICS: StepRules<CreateTopicsRequest, 'topics', 'topics'> = {
   entriesIn: 'topics',
   resultsIn: 'topics',
-  keyOf: topic => collisionForm(topic.name),
+  keyOf: topic => collisionForm(topic.name).toLowerCase(),
   sizeOf: partitionsOf,
   maxSize: MAX_METADATA_BATCH_RECORDS,
 };
@@ -50,11 +51,16 @@ export function createTopics(
 ): Decision<MessageInput<typeof CreateTopicsResponse>> {
   const records: MetadataRecord[] = [];
   const created = new Map<string, string>();
+  const spellings = new Map<string, string>();
   const byName = groupBy(request.topics, topic => topic.name);
   const topics = Array.from(byName, ([name, asked]): TopicResponse => {
-    const topic = checkName(context, name, asked.length, created) ?? createTopic(context, asked[0]!, charge);
+    const topic =
+      checkName(context, name, asked.length, created) ??
+      checkLetterCase(context, name, spellings) ??
+      createTopic(context, asked[0]!, charge);
     if (failed(topic)) return { name, errorCode: topic.code, errorMessage: topic.message };
     created.set(collisionForm(name), name);
+    spellings.set(name.toLowerCase(), name);
     for (const record of topic.records) records.push(record);
     return topic.response;
   });
@@ -93,6 +99,30 @@ function checkName(
   return new Failure(
     Errors.INVALID_TOPIC_EXCEPTION,
     `Cannot create topic ${name}: it differs from ${other} only in "." and "_", which metrics cannot distinguish`,
+  );
+}
+
+/**
+ * Refuses a name whose logs would share their directories with another topic's. Every broker counts, also one that is
+ * down or gets no replica now, because replicas move.
+ * @param created the earlier topics of this request, by their lower case
+ */
+function checkLetterCase(
+  { image }: ControllerContext,
+  name: string,
+  created: ReadonlyMap<string, string>,
+): Failure | undefined {
+  const lower = name.toLowerCase();
+  const isReserved = isInternalTopic(lower) || lower === CLUSTER_METADATA_TOPIC;
+  const other = isReserved ? lower : (image.topics.caseVariantsOf(name)[0] ?? created.get(lower));
+  if (other === undefined || other === name) return undefined;
+  const broker = [...image.cluster.brokers.values()].find(
+    each => !hasCapability(each, 'case.sensitive.disks'),
+  );
+  if (broker === undefined) return undefined;
+  return new Failure(
+    Errors.INVALID_TOPIC_EXCEPTION,
+    `Cannot create topic ${name}: it differs from ${other} only in letter case, which the disk of broker ${broker.id} ignores. Choose another name.`,
   );
 }
 

@@ -29,9 +29,6 @@ const FLAGS: Readonly<Record<OpenMode, number>> = {
 /** The errors of systems that can't sync a directory: Windows, and some network file systems. */
 const CANNOT_SYNC: ReadonlySet<string | undefined> = new Set(['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'EISDIR']);
 
-/** Linux has another id here after each start of the system. */
-const BOOT_ID = '/proc/sys/kernel/random/boot_id';
-
 /** The files of this machine. */
 export class NodeDisk implements Disk {
   readonly minRangeBytes = 64 * 1024;
@@ -170,15 +167,6 @@ export class NodeDisk implements Disk {
 
   space(path: string): DirectorySpace {
     return withDiskErrors('read the space of', path, () => this.#spaces.of(path));
-  }
-
-  cacheId(path: string): string | undefined {
-    if (process.platform !== 'linux' || !fs.existsSync(BOOT_ID)) return undefined;
-    return withDiskErrors('look at', path, () => {
-      // A copy of the directory has another inode. It may have been made while the files changed.
-      const { dev, ino } = fs.statSync(path);
-      return `${this.#table.withRoom(BOOT_ID, () => fs.readFileSync(BOOT_ID, 'utf8')).trim()} ${dev} ${ino}`;
-    });
   }
 
   absolutePath(relative: string): string {

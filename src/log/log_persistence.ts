@@ -268,6 +268,8 @@ export class LogPersistence {
     this.#checkpointedBytes = Math.min(this.#checkpointedBytes, segments.active.sizeBytes);
     this.#recoveryPoint = minOffset(this.#recoveryPoint, offset);
     this.#isStored = false;
+    // A log that starts over at a later offset needs its topic id before it has records.
+    if (this.#unsyncedPath !== undefined) await syncFile(environment.disk, this.#unsyncedPath);
     await this.#storeEpochs();
     await this.#syncDirectory();
   }

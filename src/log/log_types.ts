@@ -45,11 +45,6 @@ export interface OpenLogOptions {
   readonly config: LogConfig;
   /** Whether the last broker that had the log open closed it. */
   readonly isClean: boolean;
-  /**
-   * If the log was not closed: the bytes at the end of each segment whose checksums are verified. All by default. Fewer
-   * are enough if only the process has ended, since the system's cache still has what it wrote.
-   */
-  readonly verifiedBytes?: number | undefined;
   /** The stored recovery point: everything below is on the disk and needs no check. 0 if none is stored. */
   readonly recoveryPoint: Offset;
   /** The stored log start offset: records below are deleted, even if their segment still exists. */

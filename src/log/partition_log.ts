@@ -13,7 +13,7 @@ import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { acceptFollowerBatches } from './append_checks.ts';
 import { baseOffsetAt, lastOffsetAt } from './batch_headers.ts';
 import { clearFailedSync, markFailedSync } from './failed_sync_mark.ts';
-import { FileState } from './file_names.ts';
+import { FileState, PARTITION_METADATA_FILE } from './file_names.ts';
 import type { EpochEnd, EpochEntry } from './leader_epochs.ts';
 import { LogAppender } from './log_appender.ts';
 import type { LogConfig } from './log_config.ts';
@@ -106,7 +106,6 @@ export class PartitionLog {
         clock,
         isNew,
         isClean: options.isClean,
-        verifiedBytes: options.verifiedBytes,
         recoveryPoint: options.recoveryPoint,
         logStartOffset: options.logStartOffset,
         producerIdExpirationMs: options.producerIdExpirationMs(),
@@ -114,6 +113,10 @@ export class PartitionLog {
       core = new LogCore(services, options, environment, loaded);
       if (topicId.isToBeWritten)
         core.persistence.writtenAt(writePartitionMetadata(disk, directory, topicId.id));
+      else if (topicId.id !== undefined && (!loaded.isStored || core.endOffset === 0n)) {
+        // The last process may not have synced the file. Without it, a later topic of this name would adopt the log.
+        core.persistence.writtenAt(`${directory}/${PARTITION_METADATA_FILE}`);
+      }
       if (!loaded.isStored || topicId.isToBeWritten) makeDurable(core);
       if (loaded.hadFailedSync) void trustOnceSynced(core);
       return new PartitionLog(core, topicId.id, loaded);

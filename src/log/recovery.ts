@@ -4,7 +4,6 @@ import type { Clock } from '../model/ports.ts';
 import { applyToProducers } from './batch_effects.ts';
 import { batchSizeAt, lastOffsetAt, maxTimestampAt } from './batch_headers.ts';
 import { type ScannedBatch, type ScanResult, scanBatches, scanHeadersNow } from './batch_scan.ts';
-import { skimBatches } from './batch_skim.ts';
 import { writeFile } from './durable_file.ts';
 import { FileState } from './file_names.ts';
 import type { LeaderEpochs } from './leader_epochs.ts';
@@ -62,11 +61,6 @@ export interface RecoveryOptions {
   readonly producerIdExpirationMs: number;
   /** Whether a sync of the log has failed before. Then everything that is checked is written again, to be synced. */
   readonly hadFailedSync: boolean;
-  /**
-   * The bytes at the end of each segment whose checksums are verified; all by default. Of the batches before them, only
-   * the headers are read.
-   */
-  readonly verifiedBytes?: number | undefined;
 }
 
 /** Where the check of a segment starts. */
@@ -79,9 +73,9 @@ interface Start {
 
 /**
  * Checks a log from its recovery point on after an unclean shutdown: the length, format, checksum and offsets of every
- * batch. If only the process has ended, its writes are whole, and the headers of most batches are enough. At the first
- * invalid byte the log is truncated, since nothing after it was acknowledged. The indexes, leader epochs and producer
- * state of the checked part are rebuilt.
+ * batch. That includes a kill of the process alone, because a remount or a failed write-back loses unsynced pages
+ * without a trace. At the first invalid byte the log is truncated, since nothing after it was acknowledged. The indexes,
+ * leader epochs and producer state of the checked part are rebuilt.
  *
  * A recovery may be interrupted at any point and run again. Later segments are deleted first, from the last one on, and
  * then the damaged one is truncated. So there is never a gap in the log.
@@ -173,21 +167,13 @@ export class Recovery {
   }
 
   async #check(first: number, start: Start): Promise<void> {
-    const {
-      segments,
-      trustedOffset,
-      hadFailedSync,
-      verifiedBytes = Number.POSITIVE_INFINITY,
-    } = this.#options;
+    const { segments, trustedOffset, hadFailedSync } = this.#options;
     for (let index = first; index < segments.length; index++) {
       const segment = segments[index]!;
       const next = segments[index + 1];
       const from = index === first ? start : startOf(segment);
       const isTrusted = next !== undefined && next.baseOffset <= trustedOffset;
-      const verifyFrom = hadFailedSync ? 0 : segment.sizeBytes - verifiedBytes;
-      const { problem, endPosition, nextOffset } = await this.#scan(segment, from, {
-        verifyFrom: isTrusted ? segment.sizeBytes : verifyFrom,
-      });
+      const { problem, endPosition, nextOffset } = await this.#scan(segment, from, { verify: !isTrusted });
       segment.recovered(from.indexes, isTrusted ? next.baseOffset : nextOffset);
       if (hadFailedSync) await rewrite(segment, from.position, endPosition);
       if (problem !== undefined && !isTrusted) return this.#truncate(index, endPosition, problem);
@@ -241,7 +227,7 @@ export class Recovery {
   async #scan(
     segment: Segment,
     { position: from, offset: minOffset, indexes }: Start,
-    { verifyFrom }: { verifyFrom: number },
+    { verify }: { verify: boolean },
   ): Promise<ScanResult> {
     const { epochs } = this.#options;
     const interval = this.#environment.indexIntervalBytes();
@@ -256,11 +242,7 @@ export class Recovery {
     const { file, sizeBytes, endOffset } = segment;
     const range = { from, to: sizeBytes, minOffset, endOffset };
     const progress = (bytes: number): void => this.#progressed(bytes, segment);
-    const skim = { upTo: verifyFrom, clock: this.#options.clock, progress };
-    const skimmed = await skimBatches(file, range, skim, visit);
-    if (skimmed.problem !== undefined) return skimmed;
-    const rest = { ...range, from: skimmed.endPosition, minOffset: skimmed.nextOffset };
-    return scanBatches(file, rest, { verify: verifyFrom < sizeBytes, progress }, visit);
+    return scanBatches(file, range, { verify, progress }, visit);
   }
 
   #progressed(bytes: number, segment: Segment): void {

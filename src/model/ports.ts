@@ -290,11 +290,6 @@ export interface Disk {
   /** Undefined when another process has the lock. */
   lockDirectory(path: string): Promise<DirectoryLock | undefined>;
   space(path: string): DirectorySpace;
-  /**
-   * Identifies the system's cache of a directory. While it is the same, everything that was written can be read, even
-   * if the process that wrote it died without a sync. Undefined if the system does not tell.
-   */
-  cacheId(path: string): string | undefined;
   /** The path from the root on, which is the same for every process. */
   absolutePath(path: string): string;
 }

@@ -283,7 +283,9 @@ export class ReplicaManager {
     for (const partition of this.partitions()) partition.close(reason);
   }
 
-  #enqueue(name: string, task: () => Promise<void>): void {
+  #enqueue(partitionName: string, task: () => Promise<void>): void {
+    // On some disks, a topic that is created again in another letter case needs the same directory.
+    const name = partitionName.toLowerCase();
     const next = (this.#pending.get(name) ?? Promise.resolve()).then(task);
     this.#pending.set(name, next);
     void next.then(() => {

@@ -43,8 +43,8 @@ export interface SimulatedDiskOptions {
   readonly readMs?: number;
   /** As {@link Disk.minRangeBytes}. */
   readonly minRangeBytes?: number;
-  /** Different for each disk that the files of another one are copied to. */
-  readonly name?: string;
+  /** Whether names that differ only in letter case are the same file, as on macOS and Windows. */
+  readonly ignoresCase?: boolean;
 }
 
 /**
@@ -59,9 +59,7 @@ export class SimulatedDisk {
   readonly syncMs: number;
   readonly readMs: number;
   readonly minRangeBytes: number;
-  readonly #name: string;
-  #copies = 0;
-  readonly namespace = new SimulatedNamespace(0);
+  readonly namespace: SimulatedNamespace;
   /** Locked directories. */
   readonly locks = new Map<SimulatedDirectory, SimulatedMount>();
   readonly #mounts = new Set<SimulatedMount>();
@@ -84,25 +82,20 @@ export class SimulatedDisk {
     syncMs = 0,
     readMs = 0,
     minRangeBytes = 64 * 1024,
-    name = 'disk',
+    ignoresCase = false,
   }: SimulatedDiskOptions) {
     this.time = time;
     this.random = random;
     this.syncMs = syncMs;
     this.readMs = readMs;
     this.minRangeBytes = minRangeBytes;
-    this.#name = name;
+    this.namespace = new SimulatedNamespace(0, { ignoresCase });
     this.capacityBytes = capacityBytes;
     this.initialCapacityBytes = capacityBytes;
   }
 
   get usedBytes(): number {
     return this.#usedPages * PAGE_BYTES;
-  }
-
-  /** Changes when the power fails. */
-  get cacheId(): string {
-    return `${this.#name} ${this.#crashes}`;
   }
 
   /** How often the power failed. */
@@ -142,8 +135,8 @@ export class SimulatedDisk {
   /** Another disk with the same files, as processes see them now, and all durable: a snapshot of the volume. */
   copy(): SimulatedDisk {
     const { capacityBytes, random, readMs, syncMs, time } = this;
-    const name = `${this.#name}.${++this.#copies}`;
-    const disk = new SimulatedDisk({ time, random, capacityBytes, syncMs, readMs, name });
+    const { ignoresCase } = this.namespace;
+    const disk = new SimulatedDisk({ time, random, capacityBytes, syncMs, readMs, ignoresCase });
     copyEntries(this.namespace.root, disk.namespace.root, file => disk.retain(file));
     return disk;
   }

@@ -97,7 +97,7 @@ export class SimulatedMount implements Disk {
     let directory = this.disk.namespace.root;
     const names = this.disk.namespace.split(path);
     for (const [index, name] of names.entries()) {
-      let entry = directory.entries.get(name);
+      let entry = directory.entries.get(this.disk.namespace.storedName(directory, name));
       if (entry instanceof SimulatedFile) {
         throw diskError(index === names.length - 1 ? 'EEXIST' : 'ENOTDIR', 'make the directory', path);
       }
@@ -182,10 +182,6 @@ export class SimulatedMount implements Disk {
       totalBytes: this.disk.capacityBytes,
       usableBytes: this.disk.capacityBytes - this.disk.usedBytes,
     };
-  }
-
-  cacheId(): string {
-    return this.disk.cacheId;
   }
 
   absolutePath(path: string): string {

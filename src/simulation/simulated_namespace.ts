@@ -45,10 +45,12 @@ interface Change {
 /** The directories of a simulated disk. A change is durable when all directories that it touches are synced. */
 export class SimulatedNamespace {
   readonly root: SimulatedDirectory;
+  readonly ignoresCase: boolean;
   /** Oldest first. */
   readonly #unsynced = new Set<Change>();
 
-  constructor(modifiedMs: number) {
+  constructor(modifiedMs: number, { ignoresCase }: { readonly ignoresCase: boolean }) {
+    this.ignoresCase = ignoresCase;
     this.root = new SimulatedDirectory(modifiedMs);
   }
 
@@ -67,11 +69,23 @@ export class SimulatedNamespace {
     return names;
   }
 
+  /** The spelling with which the directory's entry was created; `name` itself if there is no such entry. */
+  storedName({ entries }: SimulatedDirectory, name: string): string {
+    if (!this.ignoresCase || entries.has(name)) return name;
+    const key = this.#keyOf(name);
+    return [...entries.keys()].find(each => this.#keyOf(each) === key) ?? name;
+  }
+
+  #keyOf(name: string): string {
+    return this.ignoresCase ? name.toLowerCase() : name;
+  }
+
   /** The entry at `path`; undefined if there is none. */
   find(path: string): Entry | undefined {
     let entry: Entry | undefined = this.root;
     for (const name of this.split(path)) {
-      entry = entry instanceof SimulatedDirectory ? entry.entries.get(name) : undefined;
+      entry =
+        entry instanceof SimulatedDirectory ? entry.entries.get(this.storedName(entry, name)) : undefined;
     }
     return entry;
   }
@@ -84,7 +98,8 @@ export class SimulatedNamespace {
     const directory = this.find(names.join('/'));
     if (directory === undefined) return 'ENOENT';
     if (directory instanceof SimulatedFile) return 'ENOTDIR';
-    return { directory, name, entry: directory.entries.get(name) };
+    const stored = this.storedName(directory, name);
+    return { directory, name: stored, entry: directory.entries.get(stored) };
   }
 
   /** Whether `inner` is `outer` or somewhere inside of it. */
@@ -100,7 +115,7 @@ export class SimulatedNamespace {
     const after = new Set<Change>();
     const removed: SimulatedDirectory[] = [];
     for (const { directory, name } of rebindings) {
-      const earlier = directory.unsynced.get(name);
+      const earlier = directory.unsynced.get(this.#keyOf(name));
       if (earlier !== undefined) after.add(earlier);
       const entry = directory.entries.get(name);
       const isMoved = rebindings.some(each => each.entry === entry);
@@ -115,7 +130,7 @@ export class SimulatedNamespace {
     this.#unsynced.add(change);
     for (const { directory, name, entry } of rebindings) {
       bind(directory.entries, name, entry);
-      directory.unsynced.set(name, change);
+      directory.unsynced.set(this.#keyOf(name), change);
       directory.modifiedMs = modifiedMs;
     }
   }
@@ -168,7 +183,8 @@ export class SimulatedNamespace {
       change.after.clear();
       for (const { directory, name, entry } of change.rebindings) {
         bind(directory.stable, name, entry);
-        if (directory.unsynced.get(name) === change) directory.unsynced.delete(name);
+        if (directory.unsynced.get(this.#keyOf(name)) === change)
+          directory.unsynced.delete(this.#keyOf(name));
       }
       // A deleted directory can't be synced any more, so changes that wait for that are durable as well.
       for (const directory of change.removed) this.#settle(directory, this.#unsynced);

@@ -47,7 +47,6 @@ export class FolderMount implements NodeMount {
   removeDirectory = (path: string): void => this.#live(path).removeDirectory(path);
   syncDirectory = (path: string): Promise<void> => this.answer(this.#live(path).syncDirectory(path));
   space = (path: string): DirectorySpace => this.#live(path).space(path);
-  cacheId = (path: string): string | undefined => this.#live(path).cacheId(path);
   absolutePath = (path: string): string => this.#live(path).absolutePath(path);
 
   async lockDirectory(path: string): Promise<DirectoryLock | undefined> {

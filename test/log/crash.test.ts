@@ -55,8 +55,6 @@ class CrashRun {
   epoch = 0;
   sequences = new Array<number>(PRODUCERS).fill(0);
   isCrashed = false;
-  /** Whether the log was opened since the power was last cut. */
-  isCached = false;
   log!: PartitionLog;
   counter = 0;
 
@@ -99,7 +97,6 @@ class CrashRun {
     if (this.random.chance(0.3)) {
       this.world.disk.kill();
     } else {
-      this.isCached = false;
       this.world.device.crash({ random: this.random });
     }
   }
@@ -124,10 +121,8 @@ class CrashRun {
 
   async open(): Promise<void> {
     // Opening can be interrupted, too.
-    const { isCached, storedStart: logStartOffset } = this;
-    const verifiedBytes = isCached ? 0 : undefined;
-    this.log = this.good(await this.world.open({ config: CONFIG, logStartOffset, verifiedBytes }));
-    this.isCached = true;
+    const { storedStart: logStartOffset } = this;
+    this.log = this.good(await this.world.open({ config: CONFIG, logStartOffset }));
     await this.check();
   }
 

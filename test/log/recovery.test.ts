@@ -40,14 +40,11 @@ async function expectEqual(world: LogWorld, log: PartitionLog, expected: readonl
 }
 
 test('after a kill all records are there, whatever the recovery point', async () => {
-  const points = [0n, 20n, 57n, 80n];
-  for (const [point, verifiedBytes] of points.flatMap(each =>
-    [undefined, 0, 700].map(bytes => [each, bytes] as const),
-  )) {
+  for (const point of [0n, 20n, 57n, 80n]) {
     const { world, before } = await written(40);
     world.kill();
     world.recoveryPoint = asOffset(point);
-    const log = await world.open({ config: SMALL, verifiedBytes });
+    const log = await world.open({ config: SMALL });
     await expectEqual(world, log, before);
     assert.equal(log.recoveryReport.reason, undefined);
     assert.equal(append(log, batchOf('next')).firstOffset, log.endOffset - 1n);
@@ -314,42 +311,4 @@ test('a check that takes long logs its progress', async () => {
   assert.ok(lines.length >= 2);
   assert.ok(lines.every(line => Number(line.fields['percent']) <= 100));
   assert.equal(log.endOffset, 12n);
-});
-
-/** Opens a log of 10 MB after the end of its process. Returns the number of bytes that were read. */
-async function readAtOpen(verifiedBytes: number | undefined, { isSlow = false } = {}): Promise<number> {
-  const config = { segmentBytes: 100_000_000 };
-  const world = new LogWorld();
-  const log = await world.open({ config });
-  for (let index = 0; index < 500; index++) {
-    append(log, batchOf('large', { valueBytes: 20_000, key: null }));
-  }
-  await world.durable(log);
-  const before = shown(await world.batches(log));
-  world.kill();
-  let bytes = 0;
-  world.device.faults = ({ kind, length }) => {
-    if (kind === 'read') bytes += length;
-    return undefined;
-  };
-  const { clock } = world;
-  let nowMs = 0;
-  // As if each read had to wait for the disk.
-  if (isSlow) clock.monotonicMs = () => (nowMs += 5);
-  const opened = await world.open({ config, verifiedBytes });
-  world.device.faults = undefined;
-  assert.deepEqual(shown(await world.batches(opened)), before);
-  return bytes;
-}
-
-test('after the end of a process alone, most records are not read', async () => {
-  const bytes = await readAtOpen(100_000);
-  assert.ok(bytes < 800_000, `${bytes} bytes were read`);
-  const all = await readAtOpen(undefined);
-  assert.ok(all > 10_000_000, `only ${all} bytes were read`);
-});
-
-test('a log that is no longer in the cache is read in large pieces', async () => {
-  const all = await readAtOpen(0, { isSlow: true });
-  assert.ok(all > 9_000_000, `only ${all} bytes were read`);
 });

@@ -243,10 +243,6 @@ export function testDisk(name: string, create: () => DiskUnderTest): void {
     assert.ok(totalBytes >= usableBytes && usableBytes > 0);
   });
 
-  contract('all processes find the same cache', ({ disk, root, another }) => {
-    assert.equal(another().cacheId(root), disk.cacheId(root));
-  });
-
   contract('a directory has one holder at a time', async ({ disk, root, another }) => {
     const lock = await disk.lockDirectory(root);
     assert.ok(lock !== undefined);

@@ -84,13 +84,16 @@ test('a removed file comes back unless its directory was synced', async () => {
   assert.equal(device.usedBytes, PAGE);
 });
 
-test('the cache is another one after a power failure, and on a copy', () => {
-  const { device, mount, disk } = createDisk();
-  const id = disk.cacheId();
-  assert.equal(mount().cacheId(), id);
-  const copies = [device.copy(), device.copy()].map(copy => copy.cacheId);
-  device.crash('drop-unsynced');
-  assert.equal(new Set([id, ...copies, mount().cacheId()]).size, 4);
+test('a disk that ignores letter case finds a name in any spelling, and keeps the first', () => {
+  const { device, disk } = createDisk({ ignoresCase: true });
+  disk.makeDirectory('/Data');
+  disk.makeDirectory('/data');
+  disk.open('/DATA/File', 'create').close();
+  assert.throws(() => disk.open('/data/file', 'create-new'), { code: 'EEXIST' });
+  assert.deepEqual([disk.list('/'), disk.list('/data')], [['Data'], ['File']]);
+  assert.ok(device.copy().namespace.find('/data/FILE') !== undefined);
+  disk.rename('/data/FILE', '/data/other');
+  assert.deepEqual(disk.list('/data'), ['other']);
 });
 
 test('nothing is lost when only the process dies', async () => {

@@ -113,7 +113,7 @@ export class DirectoriesWorld extends LogWorld {
 
   /** The names in a directory, except for the files that every log directory has. */
   list(directory: string): readonly string[] {
-    const everywhere = ['.lock', '.last-change', '.checked'];
+    const everywhere = ['.lock', '.last-change'];
     return this.disk.list(directory).filter(name => !everywhere.includes(name));
   }
 

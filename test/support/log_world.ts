@@ -59,6 +59,7 @@ export const NOW = BigInt(WORLD_START_MS);
 export const DAY_MS = 86_400_000;
 
 export interface WorldOptions {
+  readonly ignoresCase?: boolean;
   readonly seed?: number;
   readonly syncMs?: number;
   readonly readMs?: number;
@@ -91,8 +92,14 @@ export class LogWorld {
   constructor(options: WorldOptions = {}) {
     this.#options = options;
     this.random = new SeededRandom(options.seed ?? 1);
-    const { syncMs = 1, readMs = 1 } = options;
-    this.device = new SimulatedDisk({ time: this.time, random: this.random.fork(), syncMs, readMs });
+    const { syncMs = 1, readMs = 1, ignoresCase = false } = options;
+    this.device = new SimulatedDisk({
+      time: this.time,
+      random: this.random.fork(),
+      syncMs,
+      readMs,
+      ignoresCase,
+    });
     this.restart();
   }
 

@@ -28,6 +28,8 @@ export class TopicsImage {
    * check.
    */
   readonly #colliding = new Map<string, readonly string[]>();
+  /** Topic names with capital letters, by their lower case. */
+  readonly #capitalized = new Map<string, Set<string>>();
   #partitionCount = 0;
 
   get size(): number {
@@ -53,6 +55,13 @@ export class TopicsImage {
   /** An existing topic whose name differs from `name` only in `.` and `_`. */
   collidingWith(name: string): string | undefined {
     return this.#colliding.get(collisionForm(name))?.find(other => other !== name);
+  }
+
+  /** The existing topics whose names differ from `name` only in letter case. */
+  caseVariantsOf(name: string): string[] {
+    const lower = name.toLowerCase();
+    const spellings = [lower, ...(this.#capitalized.get(lower) ?? [])];
+    return spellings.filter(other => other !== name && this.#byName.has(other));
   }
 
   /** Whether the broker leads any partition. */
@@ -101,6 +110,10 @@ export class TopicsImage {
     const topic = this.#topic(record.topicId as Uuid);
     this.#byId.delete(topic.id);
     this.#byName.delete(topic.name);
+    const lower = topic.name.toLowerCase();
+    const spellings = this.#capitalized.get(lower);
+    spellings?.delete(topic.name);
+    if (spellings?.size === 0) this.#capitalized.delete(lower);
     const form = collisionForm(topic.name);
     const others = this.#colliding.get(form)?.filter(name => name !== topic.name) ?? [];
     if (others.length > 0) this.#colliding.set(form, others);
@@ -157,6 +170,9 @@ export class TopicsImage {
   #add(topic: Topic): void {
     this.#byId.set(topic.id, topic);
     this.#byName.set(topic.name, topic);
+    const lower = topic.name.toLowerCase();
+    if (lower !== topic.name)
+      this.#capitalized.set(lower, (this.#capitalized.get(lower) ?? new Set<string>()).add(topic.name));
     if (!/[._]/.test(topic.name)) return;
     const form = collisionForm(topic.name);
     this.#colliding.set(form, [...(this.#colliding.get(form) ?? []), topic.name]);

@@ -1,33 +1,13 @@
-import { type Disk, DiskError } from '../../model/ports.ts';
-import { readText } from '../durable_file.ts';
+import type { Disk } from '../../model/ports.ts';
 
-/*
- * `.checked`: while the system's cache of the directory has this id, all logs are intact, except for writes that the end
- * of a process has interrupted. The mark needs no sync, because the system has another cache after a power failure.
+/**
+ * Removes `.checked`, durably. An earlier release writes this file, and skips most checksums after a crash while it is
+ * there, although a remount may have lost unsynced pages. After a rollback it must not trust logs that were written since.
+ * @throws {DiskError}
  */
-
-const CHECKED_FILE = '.checked';
-
-/** Whether all logs were checked since the system started. @throws {DiskError} */
-export function hasCheckedMark(disk: Disk, directory: string): boolean {
-  const stored = readText(disk, `${directory}/${CHECKED_FILE}`)?.trimEnd();
-  return stored !== undefined && stored === disk.cacheId(directory);
-}
-
-/** To be called when all logs are checked. */
-export function markChecked(disk: Disk, directory: string): void {
-  try {
-    const cacheId = disk.cacheId(directory);
-    if (cacheId === undefined) return;
-    const file = disk.open(`${directory}/${CHECKED_FILE}`, 'create');
-    try {
-      file.truncate(0);
-      file.write(0, [Buffer.from(`${cacheId}\n`)]);
-    } finally {
-      file.close();
-    }
-  } catch (error) {
-    // Without the mark, as on a full disk, the next start only takes longer.
-    if (!(error instanceof DiskError)) throw error;
-  }
+export async function removeCheckedMark(disk: Disk, directory: string): Promise<void> {
+  const path = `${directory}/.checked`;
+  if (!disk.exists(path)) return;
+  disk.remove(path);
+  await disk.syncDirectory(directory);
 }

@@ -1,8 +1,12 @@
-/** Runs tasks with the same key one after the other, in call order, and tasks with different keys concurrently. */
+/**
+ * Runs tasks with the same name one after the other, in call order, and others concurrently. Names that differ only in
+ * letter case count as the same, as they do on some disks.
+ */
 export class KeyedTasks {
   readonly #last = new Map<string, Promise<unknown>>();
 
-  run<T>(key: string, task: () => Promise<T>): Promise<T> {
+  run<T>(name: string, task: () => Promise<T>): Promise<T> {
+    const key = name.toLowerCase();
     const before = this.#last.get(key);
     const running = before === undefined ? task() : before.then(task);
     const settled = running.then(

@@ -249,6 +249,11 @@ export class LogDirectories {
     return this.#directories.flatMap(({ isOnline, id }) => (isOnline || id === undefined ? [] : [id]));
   }
 
+  /** Whether the disk of any directory takes names that differ only in letter case for the same. */
+  get ignoresCase(): boolean {
+    return this.#directories.some(directory => directory.ignoresCase);
+  }
+
   /** Ids of the directories that are online. */
   get onlineDirectoryIds(): readonly Uuid[] {
     return this.#directories.flatMap(({ isOnline, id }) => (isOnline && id !== undefined ? [id] : []));

@@ -12,7 +12,7 @@ import {
 import { readText, writeFileDurably } from '../durable_file.ts';
 import { clearIncomplete } from '../incomplete_mark.ts';
 import type { PartitionLog } from '../partition_log.ts';
-import { hasCheckedMark, markChecked } from './checked_mark.ts';
+import { removeCheckedMark } from './checked_mark.ts';
 import { type CleanShutdown, consumeCleanShutdown, writeCleanShutdown } from './clean_shutdown_file.ts';
 import { DirectoryOffsets } from './directory_offsets.ts';
 import { loadLastChange, NEVER_CHANGED } from './last_change.ts';
@@ -71,12 +71,8 @@ export class LogDirectory {
   readonly checkedStrayLogs = new Set<string>();
   /** Directory names of deleted logs. */
   readonly deletedLogs = new Set<string>();
-  /**
-   * Whether everything that was written to the logs can be read, because the system has not been restarted since they
-   * were checked.
-   */
-  isCached = false;
-  #hasCheckedMark = false;
+  /** If the disk ignores letter case: the names of the logs that are here or on their way here, by their lower case. */
+  #spellings: Map<string, string> | undefined;
   /** Whether a log of the directory could not be opened or closed, so that the next start has to check the logs. */
   hasUncheckedLogs = false;
   /** Whether a log has lost records since its broker closed it, because the disk did not keep them. */
@@ -137,6 +133,34 @@ export class LogDirectory {
    */
   get previousBrokerEpoch(): BrokerEpoch | undefined {
     return this.hasDamagedLogs ? undefined : this.#cleanShutdown?.brokerEpoch;
+  }
+
+  /** Whether names that differ only in letter case are the same directory, as on macOS and Windows. */
+  get ignoresCase(): boolean {
+    return this.#spellings !== undefined;
+  }
+
+  /** The name of another log that has the directory which this name leads to. */
+  occupantOf(name: string): string | undefined {
+    const occupant = this.#spellings?.get(name.toLowerCase());
+    return occupant === name ? undefined : occupant;
+  }
+
+  /** Reserves a name for a log that is created, restored or moved here, unless it has an {@link occupantOf}. */
+  reserveName(name: string): Failure | undefined {
+    const occupant = this.occupantOf(name);
+    if (occupant === undefined) {
+      this.#spellings?.set(name.toLowerCase(), name);
+      return undefined;
+    }
+    return new Failure(
+      Errors.KAFKA_STORAGE_ERROR,
+      `Cannot store ${name} in ${this.path}: its disk ignores letter case, and ${occupant} is there. Move one of the two to another broker, or delete one of the topics and restart this broker.`,
+    );
+  }
+
+  releaseName(name: string): void {
+    if (this.occupantOf(name) === undefined) this.#spellings?.delete(name.toLowerCase());
   }
 
   hasLog(name: string): boolean {
@@ -237,21 +261,16 @@ export class LogDirectory {
     return this.attempt(async () => {
       this.#cleanShutdown = await consumeCleanShutdown(this.#disk, this.path);
       this.lastChange = await loadLastChange(this.#disk, this.path);
-      for (const name of this.#disk.list(this.path)) this.#addFound(name);
+      const names = this.#disk.list(this.path);
+      if (this.#findsOtherSpelling(names)) this.#spellings = new Map();
+      for (const name of names) this.#addFound(name);
+      for (const name of this.unopenedLogs.keys()) this.reserveName(name);
+      this.reserveName(METADATA_LOG);
       const services = { disk: this.#disk, logger: this.#logger };
       this.#offsets = new DirectoryOffsets(services, this.path, this);
-      this.isCached = hasCheckedMark(this.#disk, this.path);
-      this.#hasCheckedMark = this.isCached;
-      this.checked();
+      await removeCheckedMark(this.#disk, this.path);
       return undefined;
     });
-  }
-
-  /** To be called when a log was checked. Notes it on the disk if that was the last one. */
-  checked(): void {
-    if (this.#hasCheckedMark || this.#isUnchecked) return;
-    markChecked(this.#disk, this.path);
-    this.#hasCheckedMark = true;
   }
 
   /** Whether there are logs that the last process may have left damaged. */
@@ -260,6 +279,12 @@ export class LogDirectory {
     if (this.wasCleanShutdown) return false;
     // Logs that were not opened are in the state in which they were found.
     return this.unopenedLogs.size > 0 || [...this.strayLogs].some(name => !this.checkedStrayLogs.has(name));
+  }
+
+  /** Looks a name up in upper case, which needs no room on the disk. A locked directory has at least its lock file. */
+  #findsOtherSpelling(names: readonly string[]): boolean {
+    const probe = names.find(name => /^\.?[a-z][\w.-]*$/.test(name))?.toUpperCase();
+    return probe !== undefined && !names.includes(probe) && this.#disk.exists(this.pathOf(probe));
   }
 
   #addFound(name: string): void {
@@ -309,9 +334,14 @@ export class LogDirectory {
    * @throws {DiskError}
    */
   async setAside(name: string, kind: Exclude<PartitionDirectoryKind, 'log'>, uuid: Uuid): Promise<string> {
+    assert(
+      this.occupantOf(name) === undefined,
+      `${name} is set aside, but its directory belongs to another log`,
+    );
     const renamed = suffixedName(name, uuid, kind);
     this.#disk.rename(this.pathOf(name), this.pathOf(renamed));
     this.unopenedLogs.delete(name);
+    this.releaseName(name);
     this.#otherDirectories[kind].add(renamed);
     await this.#sync.run();
     return renamed;

@@ -89,7 +89,7 @@ export class LogMoves {
     const log = from.logs.get(name)!;
     const turn = (bytes: number, isStopping: () => boolean) => this.#throttle.turn(bytes, isStopping);
     const move = new LogMove({ clock, random, opener, removal, name, log, from, to, turn });
-    const failure = await move.createCopy();
+    const failure = to.reserveName(name) ?? (await move.createCopy());
     if (failure !== undefined) return failure;
     this.#moves.set(name, move);
     logger.info('moving a log to another log directory', { log: name, from: from.path, to: to.path });

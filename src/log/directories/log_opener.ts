@@ -117,7 +117,6 @@ export class LogOpener {
       topicId,
       config,
       isClean: directory.wasCleanShutdown && !isNew,
-      verifiedBytes: this.#verifiedBytes(directory),
       ...offsets.of(name),
     });
     if (failed(log)) return log;
@@ -135,13 +134,7 @@ export class LogOpener {
     }
     unopenedLogs.delete(name);
     directory.logs.set(name, log);
-    directory.checked();
     return log;
-  }
-
-  /** See {@link OpenLogOptions.verifiedBytes}. */
-  #verifiedBytes({ isCached }: LogDirectory): number | undefined {
-    return isCached ? this.#settings.current.logRecoveryVerifyBytes : undefined;
   }
 
   /** Finds out whether the log is complete. @param stored its offsets as stored at the start @throws {DiskError} */
@@ -215,12 +208,10 @@ export class LogOpener {
         partition: index,
         config: topicSettings(current, new Map()),
         isClean: false,
-        verifiedBytes: this.#verifiedBytes(directory),
       }),
     );
     if (failed(log) || failed(await log.close())) return;
     directory.checkedStrayLogs.add(name);
-    directory.checked();
   }
 
   /** Opens no more logs. Logs that are being opened are finished. */

@@ -15,6 +15,8 @@ export interface LogIdentity {
   readonly isLastCopy?: boolean;
   /** Whether the replica is new, so that this broker can't have a log of it. */
   readonly isNew?: boolean;
+  /** The other topics whose names differ only in letter case, and whose partition of this index this broker has too. */
+  readonly caseVariants?: readonly string[];
 }
 
 /**

@@ -16,7 +16,7 @@ import { LogOpener } from './log_opener.ts';
 import { type LogIdentity, placeLog } from './log_placement.ts';
 import { normalizePath } from './open_directories.ts';
 import { partitionName } from './partition_name.ts';
-import { type PartitionHealth, StrayLogs } from './stray_logs.ts';
+import { type PartitionHealth, removeStrayMarks, StrayLogs } from './stray_logs.ts';
 
 /** Looks up the state of a partition's replicas in the metadata. */
 export type HealthOf = (topicId: Uuid, index: PartitionIndex) => PartitionHealth;
@@ -32,6 +32,8 @@ export interface LogTableOptions {
   /** Called when a log has moved to another log directory. */
   readonly moved: (log: PartitionLog) => void;
 }
+
+const NOT_ASSIGNED = 'the metadata does not assign it to this broker';
 
 /** Knows which directory has which log. Opens, creates and deletes logs. */
 export class LogTable {
@@ -97,7 +99,8 @@ export class LogTable {
     for (;;) {
       const open = this.#online(directory => directory.logs.has(name))[0]?.logs.get(name);
       if (open !== undefined) return reuse(open, identity, config);
-      const failure = await this.#keepLongest(name, identity, config);
+      const failure =
+        (await this.#setAsideOccupants(name, identity)) ?? (await this.#keepLongest(name, identity, config));
       if (failure !== undefined) return failure;
       if (this.#online(directory => directory.logs.has(name)).length > 0) continue;
       const directory = await this.#directoryFor(name, identity);
@@ -110,6 +113,21 @@ export class LogTable {
       const notAside = await this.#setAside(directory, name, log.message);
       if (notAside !== undefined) return notAside;
     }
+  }
+
+  /** Sets logs aside that this broker lost while it was down, and that a disk takes for this one because of their names. */
+  async #setAsideOccupants(
+    name: string,
+    { caseVariants = [], index }: LogIdentity,
+  ): Promise<Failure | undefined> {
+    for (const directory of this.#online(each => each.ignoresCase)) {
+      const occupant = directory.occupantOf(name);
+      if (occupant === undefined || !directory.unopenedLogs.has(occupant)) continue;
+      if (caseVariants.some(topic => partitionName(topic, index) === occupant)) continue;
+      const failure = await this.#setAside(directory, occupant, NOT_ASSIGNED);
+      if (failure !== undefined) return failure;
+    }
+    return undefined;
   }
 
   #online(condition: (directory: LogDirectory) => boolean): LogDirectory[] {
@@ -128,9 +146,10 @@ export class LogTable {
     if (failed(directory)) return directory;
     directory.creating.add(name);
     const withStray = await this.#strays.restore(name, identity);
-    if (withStray === undefined) return directory;
+    const instead = withStray ?? directory.reserveName(name);
+    if (instead === undefined) return directory;
     directory.creating.delete(name);
-    return withStray;
+    return instead;
   }
 
   /**
@@ -175,7 +194,11 @@ export class LogTable {
 
   async #setAside(directory: LogDirectory, name: string, why: string): Promise<Failure | undefined> {
     const uuid = randomUuid(this.#services.random);
-    const renamed = await directory.attempt(() => directory.setAside(name, 'stray', uuid));
+    const renamed = await directory.attempt(() => {
+      // A mark that a release has overlooked when it restored the log would shorten the retention.
+      removeStrayMarks(this.#services.disk, directory.pathOf(name));
+      return directory.setAside(name, 'stray', uuid);
+    });
     if (failed(renamed)) return renamed;
     this.#services.logger.warn('set a stray log aside', { path: directory.pathOf(renamed), why });
     return undefined;
@@ -189,8 +212,7 @@ export class LogTable {
         if (assignedTopicId(topic, index) !== undefined) continue;
         tasks.push(
           this.#tasks.run(name, async () => {
-            if (directory.unopenedLogs.has(name))
-              await this.#setAside(directory, name, 'the metadata does not assign it to this broker');
+            if (directory.unopenedLogs.has(name)) await this.#setAside(directory, name, NOT_ASSIGNED);
           }),
         );
       }
@@ -209,6 +231,8 @@ export class LogTable {
 
   async #delete(name: string, topicId: Uuid): Promise<Failure | undefined> {
     await this.moves.cancel(name);
+    // A move or a creation that did not finish has left its reservation.
+    for (const directory of this.#online(each => !each.hasLog(name))) directory.releaseName(name);
     for (const directory of this.#online(each => each.hasLog(name))) {
       const log = directory.logs.get(name);
       const stored = await directory.attempt(() =>

@@ -1,4 +1,6 @@
+import { type Failure, failed } from '../../model/failure.ts';
 import type { PartitionIndex, Uuid } from '../../model/ids.ts';
+import type { Disk } from '../../model/ports.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import { markIncomplete } from '../incomplete_mark.ts';
 import type { LogServices } from '../log_types.ts';
@@ -23,8 +25,11 @@ export interface StrayLogsOptions {
   readonly removal: DirectoryRemoval;
 }
 
-/** An empty file in the directory of a stray log. Its age is the time since the log was found to be stray. */
-const SET_ASIDE_MARK = '.set-stray';
+/**
+ * The names of an empty file in the directory of a stray log. Its age is the time since the log was found to be stray.
+ * Only the first is written, since the last release knows no other. Builds before it wrote the second.
+ */
+const STRAY_MARKS = ['.set-stray', '.set-aside'] as const;
 /** Delay before stray logs are first reviewed: other replicas may still be catching up after a restart. */
 const FIRST_REVIEW_MS = 30_000;
 
@@ -61,9 +66,12 @@ export class StrayLogs {
 
   /**
    * Makes a stray log of this partition the replica's log again.
-   * @returns its directory; undefined if there is no such log
+   * @returns its directory; undefined if there is no such log; KAFKA_STORAGE_ERROR if another log has its name
    */
-  async restore(name: string, { topic, topicId, index }: LogIdentity): Promise<LogDirectory | undefined> {
+  async restore(
+    name: string,
+    { topic, topicId, index }: LogIdentity,
+  ): Promise<LogDirectory | Failure | undefined> {
     const { disk } = this.#services;
     for (const [directory, stray] of this.#strays()) {
       if (!isOf(stray, topic, index)) continue;
@@ -71,14 +79,18 @@ export class StrayLogs {
         directory.attempt(async () => {
           const path = directory.pathOf(stray);
           if (!directory.strayLogs.has(stray) || storedTopicId(disk, path) !== topicId) return false;
+          const refused = directory.reserveName(name);
+          if (refused !== undefined) return { refused };
           // The log lacks what was written since it was set aside, so it must not count as complete.
           if (directory.incompleteLogs !== undefined) await markIncomplete(disk, path);
-          disk.remove(`${path}/${SET_ASIDE_MARK}`);
+          removeStrayMarks(disk, path);
           await directory.offsets.forget(name);
           await directory.restoreStrayLog(stray, name);
           return true;
         }),
       );
+      // An empty log in another directory must not take the place of this one.
+      if (typeof restored === 'object' && !failed(restored)) return restored.refused;
       if (restored !== true) continue;
       this.#services.logger.info('took a stray log back', { path: directory.pathOf(name) });
       return directory;
@@ -116,9 +128,9 @@ export class StrayLogs {
     const topicId = storedTopicId(disk, path);
     const health = topicId === undefined ? 'gone' : healthOf(topicId, parsePartitionDirectory(name)!.index);
     if (health === 'replicated') return true;
-    const mark = `${path}/${SET_ASIDE_MARK}`;
-    if (!disk.exists(mark)) {
-      disk.open(mark, 'create').close();
+    const mark = STRAY_MARKS.map(each => `${path}/${each}`).find(each => disk.exists(each));
+    if (mark === undefined) {
+      disk.open(`${path}/${STRAY_MARKS[0]}`, 'create').close();
       return false;
     }
     const { logStrayRetentionMs } = this.#options.settings.current;
@@ -126,8 +138,14 @@ export class StrayLogs {
   }
 }
 
+/** @throws {DiskError} */
+export function removeStrayMarks(disk: Disk, directory: string): void {
+  for (const mark of STRAY_MARKS)
+    if (disk.exists(`${directory}/${mark}`)) disk.remove(`${directory}/${mark}`);
+}
+
 function isOf(stray: string, topic: string, index: PartitionIndex): boolean {
   const parsed = parsePartitionDirectory(stray);
-  // The names of stray logs may have only the start of a long topic name. The topic id decides.
-  return parsed?.index === index && topic.startsWith(parsed.topic);
+  // The names of stray logs may have only the start of a long topic name, or another letter case. The topic id decides.
+  return parsed?.index === index && topic.toLowerCase().startsWith(parsed.topic.toLowerCase());
 }

@@ -34,7 +34,8 @@ export const LOG_SETTINGS = table({
     atLeast: 0,
     ours: true,
     importance: 'low',
-    doc: 'After the end of a process that closed no logs: bytes at the end of each segment whose checksums are verified. After a crash of the system, all are verified.',
+    unused: 'all records above the recovery point are verified',
+    doc: 'Bytes at the end of each segment whose checksums are verified after a crash of the process.',
   }),
   'log.scrub.interval.ms': long(604_800_000, {
     atLeast: 0,

@@ -154,15 +154,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'torn-tail-kept',
     bug: 'a recovery ignores checksums',
     file: 'log/recovery.ts',
-    find: 'verify: verifyFrom < sizeBytes',
+    find: 'verify: !isTrusted',
     replace: 'verify: false',
-  },
-  {
-    name: 'cache-taken-for-disk',
-    bug: 'a recovery ignores checksums after a power failure, too',
-    file: 'log/directories/checked_mark.ts',
-    find: 'stored === disk.cacheId(directory)',
-    replace: "stored !== ''",
   },
   {
     name: 'hole-kept',

@@ -73,8 +73,6 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
         `replica.fetch.wait.max.ms=${pick([500, 1_500])}`,
         'log.segment.delete.delay.ms=5000',
         'log.scrub.interval.ms=15000',
-        // The logs are small, and the default would verify all of them.
-        'log.recovery.verify.bytes=0',
       ],
       latencyMs: pick([0.2, 0.5, 2]),
       diskSyncMs: pick([0.2, 1, 5]),

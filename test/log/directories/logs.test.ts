@@ -260,6 +260,27 @@ for (const [health, retention, isThereAfter] of [
   });
 }
 
+for (const mark of ['.set-stray', '.set-aside']) {
+  test(`the retention of a stray log counts from its ${mark}, which goes when the log is used again`, async () => {
+    for (const isUsedAgain of [false, true]) {
+      const { world, asides } = await withStray('fragile', { 'log.stray.retention.ms': '7200000' });
+      await world.write(`/data/${asides()[0]}/${mark}`, '');
+      await world.shutDown();
+      await world.time.advance(7_200_000);
+      const directories = await world.start();
+      if (isUsedAgain) assert.ok(!world.list((await world.log()).directory).includes(mark));
+      await world.run(
+        directories.setAsideStrays(
+          () => undefined,
+          () => 'fragile',
+        ),
+      );
+      await world.time.advance(60_000);
+      assert.deepEqual(asides(), []);
+    }
+  });
+}
+
 test('if two directories have a log of the same name, the one with the right topic id is used', async () => {
   const world = new DirectoriesWorld({ 'log.dirs': '/a,/b' });
   const [a] = (await world.start()).onlineDirectoryIds;
@@ -475,4 +496,19 @@ test('stray logs are checked after an unclean shutdown', async () => {
   assert.equal(world.said('truncated a log').length, 1);
   assert.equal((await world.shutDown()).isClean, true);
   assert.ok(world.disk.exists(`/data/events-0.${uuid}-stray`));
+});
+
+test('a new topic does not adopt the records of a log that was still empty at a restart', async () => {
+  for (const isClean of [false, true]) {
+    const world = new DirectoriesWorld();
+    await world.start();
+    await world.log();
+    if (isClean) await world.shutDown();
+    else world.kill();
+    await world.start();
+    await fill(world, await world.log());
+    world.crash('drop-unsynced');
+    await world.start();
+    assert.equal((await world.log({ topicId: OTHER_TOPIC_ID })).endOffset, 0n);
+  }
 });

@@ -336,24 +336,25 @@ test('a process that opens no logs leaves them as clean as they were', async () 
   assert.equal((await world.shutDown()).isClean, false);
 });
 
-test('logs count as checked once all of them were checked since the power failed', async () => {
+test('after a kill, damage far from the end of the unsynced records is found', async () => {
   const world = new DirectoriesWorld();
-  const isChecked = (): boolean => world.text('/data/.checked') === `${world.disk.cacheId()}\n`;
+  const config = { segmentBytes: 10_000_000, writeCaching: true };
   await world.start();
-  assert.ok(isChecked());
-  for (const log of await world.logs(2)) {
-    append(log, batchOf('a'));
-    await world.durable(log);
-  }
+  const log = await world.log({}, config);
+  for (let at = 0; at < 30; at++) append(log, batchOf('large', { valueBytes: 20_000, key: null }));
+  world.kill();
+  // A remount has lost a page of the second batch. The system was not restarted.
+  world.device.flipBit('/data/events-0/00000000000000000000.log', 30_000, 0);
+  await world.start();
+  assert.equal((await world.log({}, config)).endOffset, 1n);
+});
+
+test('the .checked of an earlier release is removed for good, so that a rollback verifies the logs', async () => {
+  const world = new DirectoriesWorld();
+  await world.write('/data/.checked', 'boot device inode\n');
+  await world.start();
   world.crash();
-  for (const count of [1, 2]) {
-    await world.start();
-    await world.logs(count);
-    assert.equal(isChecked(), count === 2);
-    world.kill();
-  }
-  await world.start();
-  assert.ok(isChecked());
+  assert.equal(world.disk.exists('/data/.checked'), false);
 });
 
 test('after a crash at any moment of the start, the next start works', async () => {
