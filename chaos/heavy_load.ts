@@ -55,7 +55,9 @@ function readOptions() {
 }
 
 const options = readOptions();
-const folder = mkdtempSync(join(statfsSync(tmpdir()).type === TMPFS ? '/var/tmp' : tmpdir(), 'odradek-load-'));
+const folder = mkdtempSync(
+  join(statfsSync(tmpdir()).type === TMPFS ? '/var/tmp' : tmpdir(), 'odradek-load-'),
+);
 const brokerAddress = (id: number) => `127.0.0.1:${Number(options.port) + id - 1}`;
 const controllerAddress = (id: number) => brokerAddress(id + IDS.length);
 
@@ -84,14 +86,25 @@ function installPython(): Promise<string> {
 
 /** Starts heavy_load.py. `answer` returns its next line, and throws if it has found something wrong or has exited. */
 function startClients(python: string) {
-  const args = [join(here, 'heavy_load.py'), IDS.map(brokerAddress).join(), folder, options.partitions, options.readers];
+  const args = [
+    join(here, 'heavy_load.py'),
+    IDS.map(brokerAddress).join(),
+    folder,
+    options.partitions,
+    options.readers,
+  ];
   const env = { PYTHONDONTWRITEBYTECODE: '1', PYTHONOPTIMIZE: '' };
-  const child = start({ file: python, args, env }, ['pipe', 'pipe', openSync(join(folder, 'clients.log'), 'w')]);
+  const child = start({ file: python, args, env }, [
+    'pipe',
+    'pipe',
+    openSync(join(folder, 'clients.log'), 'w'),
+  ]);
   if (child.pid === undefined) throw new Error(`Cannot start ${python}`);
   const lines = createInterface({ input: child.stdout! })[Symbol.asyncIterator]();
   const answer = async (): Promise<string> => {
     const line = await Promise.race([lines.next(), sleep(CLIENTS_TIMEOUT_MS)]);
-    if (line === undefined || line.done === true) throw new Error('the clients hang or have exited: see clients.log');
+    if (line === undefined || line.done === true)
+      throw new Error('the clients hang or have exited: see clients.log');
     if (line.value.startsWith('wrong: ')) throw new Error(line.value);
     return line.value;
   };
@@ -133,7 +146,10 @@ const clients = await run(nodes).then(
 );
 const exits = nodes.flatMap(node => node.surprises);
 await Promise.all(nodes.map(node => node.end('SIGKILL')));
-const results = [clients, exits.length === 0 ? 'ok  no node exited by itself' : `FAILED  ${exits.join(', ')}`];
+const results = [
+  clients,
+  exits.length === 0 ? 'ok  no node exited by itself' : `FAILED  ${exits.join(', ')}`,
+];
 const failed = results.filter(line => line.startsWith('FAILED')).length;
 console.log(results.join('\n'));
 if (failed > 0 || options.keep) console.log(`Kept: ${folder}`);
