@@ -1,0 +1,169 @@
+/* Other releases, Kafka's tools and operators' scripts find files by these names. Add to the lists, but never rename. */
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { test } from 'node:test';
+import { FileSuffix } from '../../src/log/file_names.ts';
+import type { SimulatedDisk } from '../../src/simulation/simulated_disk.ts';
+import { SimulatedDirectory } from '../../src/simulation/simulated_namespace.ts';
+import { DirectoriesWorld, identityOf } from '../support/directories_world.ts';
+import { append, batchOf, ok } from '../support/log_world.ts';
+import { SingleNode } from '../support/single_node.ts';
+import { missing, RELEASES, readFixture } from './releases.ts';
+
+/** The names in log directories, as the manual writes them. */
+const NAMES = [
+  '.lock',
+  '.kafka_cleanshutdown',
+  '.last-change',
+  'meta.properties',
+  'cleaner-offset-checkpoint',
+  'log-start-offset-checkpoint',
+  'recovery-point-offset-checkpoint',
+  'replication-offset-checkpoint',
+  '__cluster_metadata-0/',
+  'quorum-state',
+  '*.checkpoint',
+  '*.checkpoint.part',
+  'TOPIC-NUMBER',
+  '*-delete',
+  '*-future',
+  '*-stray',
+  '*.log',
+  '*.index',
+  '*.timeindex',
+  '*.txnindex',
+  '*.snapshot',
+  '*.deleted',
+  '*.cleaned',
+  '*.swap',
+  '*.tmp',
+  'leader-epoch-checkpoint',
+  'partition.metadata',
+  '.failed-sync',
+  '.incomplete',
+  '.set-stray',
+];
+
+/** The names that only real processes write, or that are only read, by the module that has them. */
+const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
+  cli: ['.http-port', 'brokers', 'ca.pem', 'ca.key'],
+  cluster: ['broker-', 'dev.pid'],
+  io: ['.lock', '.lock-'],
+  log: ['.set-aside', '.checked'],
+  raft: ['bootstrap.checkpoint'],
+};
+
+function patternOf(name: string): string {
+  if (name === '__cluster_metadata-0') return `${name}/`;
+  return name
+    .replace(/^.*(?=\.(tmp|deleted|cleaned|swap)$)/, '*')
+    .replace(/^\d{20}(-\d{10})?(?=\.)/, '*')
+    .replace(/^\w+-\d+\.[0-9a-f]{32}(?=-)/, '*')
+    .replace(/^\w+-\d+$/, 'TOPIC-NUMBER');
+}
+
+/** Notes the names below the log directories of a disk. */
+function note(seen: Set<string>, disk: SimulatedDisk): undefined {
+  const walk = (directory: unknown): void => {
+    if (!(directory instanceof SimulatedDirectory)) return;
+    for (const [name, entry] of directory.entries) {
+      seen.add(name);
+      walk(entry);
+    }
+  };
+  for (const directory of disk.namespace.root.entries.values()) walk(directory);
+  return undefined;
+}
+
+/** Compacts, trims, moves, damages, sets aside and deletes logs. */
+async function exerciseLogs(seen: Set<string>): Promise<void> {
+  const world = new DirectoriesWorld({ 'log.dirs': '/a,/b' });
+  let isFailing = false;
+  world.device.faults = ({ kind }) =>
+    note(seen, world.device) ?? (isFailing && kind === 'sync' ? { code: 'EIO' } : undefined);
+  await world.run((await world.start()).registered());
+  for (const log of await world.logs(3, {
+    segmentBytes: 500,
+    cleanupPolicy: { compact: true, delete: false },
+  })) {
+    for (let at = 0; at < 4; at++) {
+      append(log, batchOf('same', { valueBytes: 300 }));
+      await world.durable(log);
+    }
+    log.setHighWatermark(log.endOffset);
+  }
+  await world.time.advance(90_000);
+  const trimmed = await world.log();
+  ok(trimmed.incrementLogStartOffset(trimmed.endOffset));
+  ok(await world.run(world.directories.moveLog('events', identityOf().index, '/b')));
+  await world.delete({ index: 1 });
+  await world.time.advance(1_000);
+  await world.shutDown();
+  await world.start();
+  world.kill();
+  await world.start();
+  await world.log({}, { writeCaching: true });
+  await world.run(
+    world.directories.setAsideStrays(
+      () => undefined,
+      () => 'gone',
+    ),
+  );
+  await world.time.advance(60_000);
+  isFailing = true;
+  append(await world.log(), batchOf('lost'));
+  await world.time.advance(1_000);
+  note(seen, world.device);
+}
+
+async function exerciseQuorum(seen: Set<string>): Promise<void> {
+  const node = await SingleNode.start(['metadata.log.max.record.bytes.between.snapshots=1']);
+  node.disk.faults = () => note(seen, node.disk);
+  await node.restart();
+  await node.time.advance(5_000);
+  await node.stop();
+}
+
+test('a node writes exactly the listed names', async () => {
+  // Only an aborted transaction creates this index.
+  const seen = new Set([`*${FileSuffix.transactionIndex}`]);
+  await exerciseLogs(seen);
+  await exerciseQuorum(seen);
+  assert.deepEqual([...new Set([...seen].map(patternOf))].sort(), [...NAMES].sort());
+});
+
+test('the names that releases wrote are listed', () => {
+  const paths = RELEASES.map(readFixture).flatMap(({ killed, stopped }) =>
+    Object.keys({ ...killed, ...stopped }),
+  );
+  assert.deepEqual(
+    missing(paths.flatMap(path => path.split('/')).map(patternOf), [
+      ...NAMES,
+      ...Object.values(OTHER_NAMES).flat(),
+    ]),
+    [],
+  );
+});
+
+test('the other names are unchanged in the sources', () => {
+  for (const [module, names] of Object.entries(OTHER_NAMES)) {
+    const files = fs
+      .readdirSync(`src/${module}`, { recursive: true, encoding: 'utf8' })
+      .filter(file => file.endsWith('.ts'));
+    const source = files.map(file => fs.readFileSync(`src/${module}/${file}`, 'utf8')).join('');
+    for (const name of names)
+      assert.ok(
+        source.includes(` = '${name}';`) || source.includes(`'${name}']`) || source.includes(`}/${name}\``),
+        `${name} in src/${module}`,
+      );
+  }
+});
+
+test('the manual explains each name', () => {
+  const pages = fs.readdirSync('docs').filter(file => file.endsWith('.md'));
+  const manual = pages.map(file => fs.readFileSync(`docs/${file}`, 'utf8')).join('');
+  assert.deepEqual(
+    NAMES.filter(name => !manual.includes(`\`${name}\``)),
+    [],
+  );
+});

@@ -1,0 +1,29 @@
+import { test } from 'node:test';
+import { buildProgram } from '../../src/cli/program.ts';
+import { processTerminal } from '../../src/cli/terminal.ts';
+import { GROUP_SETTINGS } from '../../src/settings/tables/group.ts';
+import { TOPIC_SETTINGS } from '../../src/settings/tables/topic.ts';
+import { BROKER_SETTINGS } from '../../src/settings/tables.ts';
+import { MonitoredNode } from '../support/monitored_node.ts';
+import { until } from '../support/until.ts';
+import { listInterfaces } from './interfaces.ts';
+import { missing, RELEASES, readFixture } from './releases.ts';
+import { sampleSettings, writeSample } from './sample_data.ts';
+
+test('the commands, flags, settings, routes, metrics, protocol versions and test API of all releases exist', async context => {
+  const latest = RELEASES.at(-1)!;
+  const node = await MonitoredNode.start(...sampleSettings(latest));
+  context.after(() => node.stop());
+  await writeSample(node, latest);
+  const program = buildProgram({ terminal: { ...processTerminal(), program: 'odradek' }, exitCode: 0 });
+  const settings = { broker: BROKER_SETTINGS, topic: TOPIC_SETTINGS, group: GROUP_SETTINGS };
+  let lacking = [...new Set(RELEASES.flatMap(release => readFixture(release).interfaces))];
+  // Some metrics appear only after the monitor's next poll.
+  await until(
+    async () => {
+      lacking = missing(lacking, await listInterfaces({ root: '.', program, settings, node }));
+      return lacking.length === 0;
+    },
+    { what: () => lacking.join('\n') },
+  );
+});

@@ -1,0 +1,32 @@
+/* The releases with which this build stays compatible, and the fixtures that keep_release.ts has recorded of them. */
+import fs from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+
+/** The first release has no transactions, users or ACLs, and only classic groups. */
+export const FIRST_RELEASE = '932f649';
+export const RELEASES = [FIRST_RELEASE, '0867ca3'];
+
+/** The files of a log directory in base64, by their paths in it. */
+export type Files = Readonly<Record<string, string>>;
+
+export interface ReleaseFixture {
+  /** See interfaces.ts. */
+  readonly interfaces: readonly string[];
+  /** The release's own answers about the data: see sample_data.ts. */
+  readonly answers: readonly string[];
+  /** The log directory while the node ran, as a kill leaves it, and after its shutdown. */
+  readonly killed: Files;
+  readonly stopped: Files;
+}
+
+export const fixturePath = (release: string): string => `test/fixtures/releases/${release}.json.gz`;
+
+export function readFixture(release: string): ReleaseFixture {
+  return JSON.parse(gunzipSync(fs.readFileSync(fixturePath(release))).toString());
+}
+
+/** The lines of a release that this build lacks. It may have more. */
+export function missing(expected: readonly string[], actual: readonly string[]): string[] {
+  const present = new Set(actual);
+  return expected.filter(line => !present.has(line));
+}
