@@ -1,30 +1,31 @@
-import type { MetadataDelta } from '../controller/image/metadata_delta.ts';
 import type { MetadataImage } from '../controller/image/metadata_image.ts';
 import type { BrokerServices } from '../handlers/broker_services.ts';
+import type { ClientInfo } from '../handlers/request_context.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
 import { lockout } from '../settings/open_access.ts';
 import type { BrokerOptions } from './broker_options.ts';
 import type { BrokerParts } from './broker_parts.ts';
-import { ControllerHost } from './controller_host.ts';
 import { endSession } from './end_session.ts';
-import { MetadataApplier } from './metadata_applier.ts';
-import { joinCluster, makeMembership } from './node_membership.ts';
-import { type NodeMetadata, openMetadata } from './node_metadata.ts';
-import { listen, makeNetwork, type NodeNetwork } from './node_network.ts';
-import { makeReplication, type NodeReplication } from './node_replication.ts';
-import { makeServices } from './node_services.ts';
-import { shutDown } from './node_shutdown.ts';
-import { type NodeStorage, openStorage } from './node_storage.ts';
 import type { ServedListener } from './served_listeners.ts';
-import { type NodeParts, type StartContext, startContext } from './start_context.ts';
+import { openController } from './start/controller.ts';
+import { followMetadata } from './start/follow_metadata.ts';
+import { joinCluster, makeMembership } from './start/membership.ts';
+import { type NodeMetadata, openMetadata } from './start/metadata.ts';
+import { listen, makeNetwork, type NodeNetwork } from './start/network.ts';
+import { makeReplication } from './start/replication.ts';
+import { type CoreParts, makeServices, type StartFeatures } from './start/services.ts';
+import { type StartContext, startContext } from './start/start_context.ts';
+import { openStorage } from './start/storage.ts';
 
 /** Partitions that {@link Broker.waitsFor} names. */
 const MAX_NAMED_PARTITIONS = 10;
+const STOPPED = new Failure(Errors.BROKER_NOT_AVAILABLE, 'The node was stopped');
 
 /**
- * A node: broker, controller, or both.
+ * The part of a node that speaks Kafka's protocol: broker, controller, or both. It starts in stages, one file of
+ * `start/` each. `node/` gives it its features, and adds the monitor and the HTTP routes.
  *
  *     starting → running → stopping → stopped
  */
@@ -32,6 +33,8 @@ export class Broker {
   readonly #context: StartContext;
   readonly #network: NodeNetwork;
   readonly #watch: ((services: BrokerServices) => void) | undefined;
+  readonly #startFeatures: StartFeatures;
+  #isNewNode = false;
   #started: Promise<Failure | undefined> | undefined;
   #isServing = false;
   #stopped: Promise<void> | undefined;
@@ -39,7 +42,8 @@ export class Broker {
   readonly #stopAsked: Promise<void>;
   #askToStop = () => {};
 
-  constructor(options: BrokerOptions) {
+  constructor(options: BrokerOptions, startFeatures: StartFeatures) {
+    this.#startFeatures = startFeatures;
     this.#context = startContext(options);
     this.#network = makeNetwork(this.#context);
     this.#watch = options.watch;
@@ -48,16 +52,8 @@ export class Broker {
     });
   }
 
-  /**
-   * Starts a node. Resolves when the node serves its clients.
-   * @returns why the node can't start
-   */
-  static async start(options: BrokerOptions): Promise<Broker | Failure> {
-    const broker = new Broker(options);
-    const failure = await broker.start();
-    if (failure === undefined) return broker;
-    await broker.stop();
-    return failure;
+  get #services(): BrokerServices {
+    return this.#context.late.opened.value.services;
   }
 
   get nodeId(): NodeId {
@@ -66,23 +62,23 @@ export class Broker {
 
   /** Empty while the node belongs to no cluster. */
   get clusterId(): string {
-    return this.#context.started.directories?.identity.clusterId ?? '';
+    return this.#context.late.opened.ifSet?.services.clusterId ?? '';
   }
 
   get isActiveController(): boolean {
-    return this.#context.started.controllerHost?.controller.isActive === true;
+    return this.#context.late.controller.ifSet?.controller.isActive === true;
   }
 
   /** The metadata that this node has applied. */
   get image(): MetadataImage {
-    return this.#context.started.metadata!.image;
+    return this.#services.metadata.image;
   }
 
   /** Why the start takes long, if the node knows. */
   get waitsFor(): string | undefined {
-    const { lostData, quorum } = this.#context.started;
-    const { missing = [] } = lostData ?? {};
-    if (missing.length === 0) return quorum?.waitsFor;
+    const { broker, opened } = this.#context.late;
+    const missing = broker.ifSet?.lostData.missing ?? [];
+    if (missing.length === 0) return opened.ifSet?.services.quorum.waitsFor;
     const named = missing.slice(0, MAX_NAMED_PARTITIONS).join(', ');
     const more = missing.length - MAX_NAMED_PARTITIONS;
     return `the broker restarted without its log directories, and no other broker has an in-sync replica of ${named}${more > 0 ? ` and ${more} more` : ''}`;
@@ -92,12 +88,26 @@ export class Broker {
     return this.#network.served.all;
   }
 
-  /** The parts of the node for monitoring and the console. Complete once the node has started. */
+  /** The connected clients and nodes. */
+  clients(): Iterable<ClientInfo> {
+    return this.#network.listeners.clients();
+  }
+
+  /** The parts of the node for monitoring and the console. They exist once the node has opened its metadata log. */
   get parts(): BrokerParts {
-    const { audit, loop, node, started } = this.#context;
-    const { channel, listeners, peers, quorumPeers, requests } = this.#network;
-    const { controllerHost, directories, membership, metadata, quorum, replicas, services } =
-      started as NodeParts & Partial<NodeParts>;
+    const { audit, late, loop, node } = this.#context;
+    const { listeners, peers, quorumPeers, requests } = this.#network;
+    const {
+      authorizer,
+      controller: channel,
+      credentials,
+      directories,
+      metadata,
+      quorum,
+      replicas,
+      sharePartitions,
+      transactions,
+    } = this.#services;
     return {
       nodeId: this.nodeId,
       clusterId: this.clusterId,
@@ -105,22 +115,19 @@ export class Broker {
       node,
       metadata,
       quorum,
-      controller: controllerHost?.controller,
+      isNewNode: this.#isNewNode,
+      controller: late.controller.ifSet?.controller,
       channel,
-      membership,
+      membership: late.broker.ifSet?.membership,
       replicas,
-      groups: services?.groups,
-      transactions: services?.transactions,
-      transactionGate: services?.transactionGate,
-      sharePartitions: services?.sharePartitions,
-      shareSessions: services?.shareSessions,
-      shareCoordinator: services?.shareCoordinator,
+      sharePartitions,
+      transactions,
       directories,
       listeners,
       loop,
       requests,
-      authorizer: services?.authorizer,
-      credentials: services?.credentials,
+      authorizer,
+      credentials,
       audit,
       peers,
       quorumPeers,
@@ -137,30 +144,58 @@ export class Broker {
     return this.#started;
   }
 
-  /** Runs the stages of the start. Each gets the parts that the stages before it made. */
   async #start(): Promise<Failure | undefined> {
+    if (this.#stopped !== undefined) return STOPPED;
+    const parts = await this.#open();
+    if (failed(parts)) return parts;
+    const failure = this.#unlessStopped(await this.#join(parts));
+    if (failure !== undefined) return failure;
+    this.#isServing = true;
+    this.#warnOfLockout(parts);
+    return undefined;
+  }
+
+  /** Runs the stages that need no cluster. Each gets the parts that the stages before it made. */
+  async #open(): Promise<CoreParts | Failure> {
     const context = this.#context;
     const network = this.#network;
-    const storage = this.#keep(await openStorage(context));
+    const storage = this.#unlessStopped(await openStorage(context));
     if (failed(storage)) return storage;
-    const listening = this.#keep(await listen(context, network));
+    this.#isNewNode = storage.isNewNode;
+    const listening = this.#unlessStopped(await listen(context, network));
     if (failed(listening)) return listening;
-    const metadata = this.#keep(await openMetadata(context, { ...network, ...storage }));
+    const metadata = this.#unlessStopped(await openMetadata(context, { ...network, ...storage }));
     if (failed(metadata)) return metadata;
     const opened = { ...network, ...storage, ...metadata };
     const parts = { ...opened, ...makeReplication(context, opened) };
-    const services = makeServices(context, parts);
-    Object.assign(context.started, parts, { services });
+    const { features, services: ofFeatures } = this.#startFeatures(context, parts);
+    for (const feature of features) context.shutdown.at('fail waiting requests', () => feature.stop?.());
+    const services = makeServices(context, parts, ofFeatures);
+    context.late.opened.set({ services, features, reports: parts.reports });
     this.#watch?.(services);
-    const following = this.#keep(await this.#followMetadata(parts, services));
-    if (failed(following)) return following;
-    const controlling = this.#keep(await this.#openController(parts));
-    if (failed(controlling)) return controlling;
-    storage.directories.start();
-    const joined = this.#keep(await this.#joinAsBroker(parts));
-    if (failed(joined)) return joined;
-    this.#isServing = true;
-    this.#warnOfLockout(metadata);
+    return this.#unlessStopped(await followMetadata(context, parts, features)) ?? parts;
+  }
+
+  /** Waits until the node belongs to a cluster, and takes up its roles there. */
+  async #join(parts: CoreParts): Promise<Failure | undefined> {
+    const context = this.#context;
+    const { roles } = context.node.current;
+    const clusterId = await Promise.race([parts.joinedCluster, this.#stopAsked]);
+    if (clusterId === undefined) return STOPPED;
+    if (roles.includes('controller')) {
+      const host = await openController(context, parts, clusterId);
+      if (failed(host)) return host;
+      context.late.controller.set(host);
+      // Requests of this node may wait for its own controller already.
+      parts.channel.leaderChanged();
+    }
+    if (this.#stopped !== undefined) return STOPPED;
+    parts.directories.start();
+    if (roles.includes('broker')) {
+      const membership = makeMembership(context, parts);
+      context.late.broker.set(membership);
+      await Promise.race([joinCluster(context, { ...parts, ...membership }), this.#stopAsked]);
+    }
     return undefined;
   }
 
@@ -170,115 +205,21 @@ export class Broker {
     if (problem !== undefined) this.#context.loggers.of('broker').warn(problem);
   }
 
-  /**
-   * Stores the parts that a stage made.
-   * @returns these parts, or a failure if the stage failed or the node was stopped during it
-   */
-  #keep<Made extends Partial<NodeParts> | undefined>(made: Made | Failure): Made | Failure {
-    if (failed(made)) return made;
-    Object.assign(this.#context.started, made);
-    if (this.#stopped === undefined) return made;
-    return new Failure(Errors.BROKER_NOT_AVAILABLE, 'The node was stopped');
-  }
-
-  /** Joins the quorum and applies the metadata from now on. */
-  async #followMetadata(
-    parts: NodeNetwork & NodeMetadata & NodeReplication,
-    { groups, shareCoordinator }: BrokerServices,
-  ): Promise<Failure | undefined> {
-    const { incarnationId, loggers, node } = this.#context;
-    const { controllerRivals, listeners, metadata, neighbours, quorum, replicas } = parts;
-    metadata.subscribe(
-      new MetadataApplier({
-        nodeId: this.nodeId,
-        incarnationId,
-        node,
-        replicas,
-        clock: this.#context.ports.clock,
-        logger: loggers.of('broker'),
-        topicsDeleted: topics => {
-          groups.topicsDeleted(topics);
-          shareCoordinator.topicsDeleted();
-        },
-        topicsChanged: () => groups.topicsChanged(),
-      }),
-    );
-    if (node.current.roles.includes('broker')) metadata.subscribe(neighbours);
-    // From here on the node can tell others, and itself, which process answers.
-    listeners.serve('controller');
-    const { voterEndpoint } = quorum;
-    const rival = voterEndpoint === undefined ? undefined : await controllerRivals.rivalAt(voterEndpoint);
-    if (rival !== undefined) return rival;
-    metadata.start();
-    quorum.start();
-    return undefined;
-  }
-
-  /** Waits until the node belongs to a cluster, and opens its controller if it has the role. */
-  async #openController(
-    parts: NodeNetwork & NodeStorage & NodeMetadata,
-  ): Promise<{ readonly controllerHost?: ControllerHost } | Failure> {
-    const { fatal, incarnationId, loggers, node, ports, started } = this.#context;
-    const { channel, controllerRivals, directories, metadata, peers, quorum, served } = parts;
-    const clusterId = await Promise.race([parts.joinedCluster, this.#stopAsked]);
-    if (clusterId === undefined) return {};
-    if (node.current.roles.includes('controller')) {
-      const host = await ControllerHost.open({
-        ports: { ...ports, logger: loggers.of('controller') },
-        clusterId,
-        incarnationId,
-        node,
-        quorum,
-        metadata,
-        metadataDirectory: directories.metadataDirectory,
-        listeners: served.endpointsOf(node.current.advertisedControllerListeners),
-        channel,
-        peers,
-        rivals: controllerRivals,
-        fatal,
-      });
-      if (failed(host)) return host;
-      started.controllerHost = host;
-    }
-    // Subscribed last: a request that waits for a change continues only after this node has applied the change.
-    metadata.subscribe({
-      metadataChanged: delta => {
-        channel.metadataChanged();
-        if (this.#isFencedBy(delta)) started.membership?.sendHeartbeat();
-      },
-      leaderChanged: () => {
-        channel.leaderChanged();
-        started.membership?.sendHeartbeat();
-      },
-    });
-    return {};
-  }
-
-  /** Whether this change of the metadata fences this broker. */
-  #isFencedBy({ brokers }: MetadataDelta): boolean {
-    const change = brokers.get(this.nodeId);
-    return change?.after?.fenced === true && change.before?.fenced !== true;
-  }
-
-  /** Resolves when the broker serves clients; at once for a node that is only a controller. */
-  async #joinAsBroker(parts: NodeNetwork & NodeStorage & NodeMetadata & NodeReplication): Promise<undefined> {
-    const context = this.#context;
-    if (!context.node.current.roles.includes('broker')) return;
-    const membership = makeMembership(context, parts);
-    Object.assign(context.started, membership);
-    await Promise.race([joinCluster(context, { ...parts, ...membership }), this.#stopAsked]);
+  /** @returns the result of a stage, or a failure if the node was stopped during it */
+  #unlessStopped<Result>(result: Result): Result | Failure {
+    return failed(result) || this.#stopped === undefined ? result : STOPPED;
   }
 
   /** Runs the tasks that depend on the date now, instead of at their next interval: for tests that advance the clock. */
   async runDatedTasks(): Promise<void> {
-    const { directories, services } = this.#context.started;
-    await directories!.runDatedTasks();
-    await Promise.all([services!.groups.expireOffsets(), services!.transactions.runDatedTasks()]);
+    const { features, services } = this.#context.late.opened.value;
+    await services.directories.runDatedTasks();
+    await Promise.all(features.map(feature => feature.runDatedTasks?.()));
   }
 
   /** See {@link endSession}. */
   async endSession(groupId: string, memberId: string): Promise<boolean> {
-    return await endSession(this.#context.started.services!.groups, groupId, memberId);
+    return await endSession(this.#services.groups, groupId, memberId);
   }
 
   /** Stops the node cleanly: all acknowledged records are on disk afterwards. May be called twice. */
@@ -290,6 +231,6 @@ export class Broker {
 
   async #stop(): Promise<void> {
     await this.#started;
-    await shutDown(this.#context, this.#network);
+    await this.#context.shutdown.run();
   }
 }

@@ -2,7 +2,7 @@ import type { ApiHandler } from '../handlers/api_handler.ts';
 import type { BrokerServices } from '../handlers/broker_services.ts';
 import type { Failure } from '../model/failure.ts';
 import type { Loggers } from '../model/loggers.ts';
-import type { Clock, Disk, Logger, Network, Random, Web } from '../model/ports.ts';
+import type { Clock, Disk, Network, Random, Web } from '../model/ports.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { TokenProvider } from '../security/login/token_provider.ts';
 import type { Configuration } from '../settings/configuration.ts';
@@ -13,14 +13,12 @@ export interface BrokerPorts {
   readonly random: Random;
   readonly network: Network;
   readonly disk: Disk;
-  readonly logger: Logger;
+  readonly loggers: Loggers;
   readonly batchThread: BatchThread;
   /** For logins to other nodes with OAUTHBEARER. */
   readonly tokens?: TokenProvider;
   /** For the keys of identity providers. Without it, clients can't log in with signed tokens of OAUTHBEARER. */
   readonly web?: Web;
-  /** For hosts whose log levels can change at run time; without it everything goes to `logger`. */
-  readonly loggers?: Loggers;
   /** The host's watch over its event loop. */
   readonly loop?: LoopWatch;
 }
@@ -30,10 +28,10 @@ export interface BrokerOptions {
   readonly ports: BrokerPorts;
   /** Set when the node had data before and finds none: it must not form a new cluster then. */
   readonly missingData?: Failure | undefined;
-  /** Called when the node cannot continue: the host calls {@link Broker.stop} and ends the process. */
+  /** Called when the node cannot continue: the host stops it and ends the process. */
   readonly fatal: (failure: Failure) => void;
   /** Called once with the node's services, before they do anything: for hosts that watch the node. */
   readonly watch?: (services: BrokerServices) => void;
-  /** The APIs that the node serves; by default all. */
-  readonly handlers?: readonly ApiHandler[];
+  /** The APIs that the node serves. */
+  readonly handlers: readonly ApiHandler[];
 }

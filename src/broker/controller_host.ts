@@ -94,7 +94,8 @@ export class ControllerHost {
       clock,
       logger,
     });
-    for (const subscriber of [this.controller, this.#registrar, this.watch]) metadata.subscribe(subscriber);
+    for (const subscriber of [this.controller, this.#registrar, this.watch])
+      metadata.subscribe('controller', subscriber);
   }
 
   stop(): void {

@@ -136,11 +136,6 @@ function parse(text: string | undefined): Note | undefined {
   }
 }
 
-/** Whether the directory of the metadata log contains the data of a cluster. */
-export function hasClusterData(directory: string): boolean {
-  return clusterIdAt(path.resolve(directory)) !== undefined;
-}
-
 /** Returns the cluster id of the directory, or an empty text if its meta.properties cannot be read. */
 function clusterIdAt(directory: string): string | undefined {
   const file = path.join(directory, META_PROPERTIES_FILE);

@@ -1,14 +1,19 @@
 import { HTTP_STEP } from '../cluster/local_layout.ts';
-import type { HttpServices } from '../console/console_services.ts';
-import { HttpServer } from '../console/http_server.ts';
+import { type AppLoader, HttpServer } from '../console/http_server.ts';
 import type { ListenerCredentials } from '../io/tls/listener_credentials.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { type Logger, NetworkError } from '../model/ports.ts';
 import type { TlsSettings } from '../model/security.ts';
+import type { HttpListeners } from '../node/odradek_node.ts';
 import { formatHttpAddress, type HttpAddress } from '../settings/address.ts';
 
-export interface ServeHttpOptions extends Omit<HttpServices, 'httpAddresses'> {
+export interface ServeHttpOptions {
+  readonly addresses: readonly HttpAddress[];
+  readonly loadApp: AppLoader;
+  /** The TLS settings of https:// addresses. */
+  readonly tls: TlsSettings | undefined;
+  readonly logger: Logger;
   /** Whether `http.listeners` is set. If so, the start fails if an address cannot be used. */
   readonly isConfigured: boolean;
   /** The port of the last start. */
@@ -23,23 +28,14 @@ const MOST_STEPS = 9;
  * it. The others use a port {@link HTTP_STEP} higher, or twice that. A node prefers the port that it had, so that the
  * consoles of a machine keep their addresses in whatever order the nodes start.
  */
-export async function serveHttp({
-  isConfigured,
-  lastPort,
-  ...services
-}: ServeHttpOptions): Promise<HttpServer | Failure> {
-  const { ports, settings, tls } = services;
-  const addresses = settings().httpListeners;
+export async function serveHttp(options: ServeHttpOptions): Promise<HttpListeners | Failure> {
+  const { addresses, isConfigured, lastPort, loadApp, logger, tls } = options;
   const server = new HttpServer();
-  const httpAddresses = () => server.addresses;
-  const loadApp = async () =>
-    (await import('../console/http_app.ts')).createHttpApp({ ...services, httpAddresses });
   let credentials: ListenerCredentials | undefined;
   if (addresses.some(({ isSecure }) => isSecure)) {
-    const loaded = await loadCredentials(tls!, ports.logger);
+    const loaded = await loadCredentials(tls!, logger);
     if (failed(loaded)) return loaded;
     credentials = loaded;
-    services.monitor.watchHttp(credentials);
   }
   for (const address of addresses) {
     if (isConfigured) {
@@ -58,15 +54,15 @@ export async function serveHttp({
       if (port === address.port) reason = listening.message;
     }
     if (listening === undefined || failed(listening)) {
-      ports.logger.warn('This node has no HTTP server for metrics, health and console', { reason });
+      logger.warn('This node has no HTTP server for metrics, health and console', { reason });
     } else if (listening.port !== address.port) {
-      ports.logger.warn('The console, metrics and health of this node are at another address than usual', {
+      logger.warn('The console, metrics and health of this node are at another address than usual', {
         address: formatHttpAddress(listening),
         reason,
       });
     }
   }
-  return server;
+  return { addresses: server.addresses, tls: credentials, close: () => server.close() };
 }
 
 async function loadCredentials(tls: TlsSettings, logger: Logger): Promise<ListenerCredentials | Failure> {

@@ -28,6 +28,20 @@ export interface MetadataSubscriber {
   leaderChanged?(leader: LeaderAndEpoch): void;
 }
 
+/** Subscribers are notified in the order of these phases, whenever they subscribed. */
+const PHASES = [
+  // Checks see a change before the node acts on it.
+  'check',
+  // The broker applies it to its settings, replicas and coordinators.
+  'broker',
+  // The controller answers the requests that made it.
+  'controller',
+  // Requests and stages of the start that wait for a change continue only when this node has applied it.
+  'waiters',
+  'monitor',
+] as const;
+type Phase = (typeof PHASES)[number];
+
 export interface MetadataPublisherOptions {
   readonly quorum: MetadataQuorum;
   readonly clock: Clock;
@@ -59,7 +73,8 @@ interface PendingRecord {
  */
 export class MetadataPublisher implements QuorumListener {
   readonly #options: MetadataPublisherOptions;
-  readonly #subscribers: MetadataSubscriber[] = [];
+  /** Sorted by phase. */
+  #subscribers: readonly { readonly phase: Phase; readonly subscriber: MetadataSubscriber }[] = [];
   #image = new MetadataImage();
   #leader: LeaderAndEpoch;
   /** Subscribers are notified once this is set. */
@@ -107,12 +122,11 @@ export class MetadataPublisher implements QuorumListener {
     this.#options.quorum.register(this);
   }
 
-  /**
-   * Adds a subscriber, which is notified after all earlier ones. A late subscriber first gets the whole state as one
-   * delta.
-   */
-  subscribe(subscriber: MetadataSubscriber): void {
-    this.#subscribers.push(subscriber);
+  /** Adds a subscriber as the last of its phase. A late subscriber first gets the whole state as one delta. */
+  subscribe(phase: Phase, subscriber: MetadataSubscriber): void {
+    this.#subscribers = [...this.#subscribers, { phase, subscriber }].sort(
+      (one, other) => PHASES.indexOf(one.phase) - PHASES.indexOf(other.phase),
+    );
     if (this.#image.lastOffset >= 0n && this.#isCaughtUp) {
       subscriber.metadataChanged(deltaBetween(new MetadataImage(), this.#image), this.#image);
     }
@@ -162,7 +176,7 @@ export class MetadataPublisher implements QuorumListener {
 
   #publish(delta: MetadataDelta): void {
     if (this.#isCaughtUp) {
-      for (const subscriber of this.#subscribers) subscriber.metadataChanged(delta, this.#image);
+      for (const { subscriber } of this.#subscribers) subscriber.metadataChanged(delta, this.#image);
       return;
     }
     const { highWatermark, isHighWatermarkReported } = this.#options.quorum;
@@ -180,7 +194,7 @@ export class MetadataPublisher implements QuorumListener {
     if (this.#stopped) return;
     // A new leader has received everything that was committed before.
     if (leader.leaderId === this.#options.quorum.nodeId && !this.#isCaughtUp) this.#publishFirst();
-    for (const subscriber of this.#subscribers) subscriber.leaderChanged?.(leader);
+    for (const { subscriber } of this.#subscribers) subscriber.leaderChanged?.(leader);
   }
 
   #apply(batch: CommittedBatch, delta: MetadataDelta): void {

@@ -33,8 +33,39 @@ import type { ShareStateTopic } from './share_state_topic.ts';
 import type { StreamsTopics } from './streams_topics.ts';
 import type { TransactionTopic } from './transaction_topic.ts';
 
+/** The services that features provide (`node/features/`). */
+export interface FeatureServices {
+  /** The groups that this broker coordinates. */
+  readonly groups: GroupCoordinator;
+  /** The transactional ids that this broker coordinates. */
+  readonly transactions: TransactionCoordinator;
+  /** Asks transaction coordinators whether partitions belong to transactions. */
+  readonly transactionGate: TransactionGate;
+  readonly transactionTopic: TransactionTopic;
+  /** The share partitions that this broker coordinates. */
+  readonly shareCoordinator: ShareStateCoordinator;
+  /** The stored states of share partitions, at all brokers. */
+  readonly shareStates: ShareStateClient;
+  readonly shareStateTopic: ShareStateTopic;
+  /** The partitions that share groups read from this broker. */
+  readonly sharePartitions: SharePartitions;
+  readonly shareSessions: ShareSessions;
+  readonly fetchSessions: FetchSessions;
+  readonly fetchMemory: FetchMemory;
+  readonly autoTopics: AutoTopics;
+  readonly streamsTopics: StreamsTopics;
+  readonly producerIds: ProducerIdPool;
+  readonly quotas: ClientQuotas;
+  /** Decides what clients may do. */
+  readonly authorizer: Authorizer;
+  /** The SCRAM credentials and delegation tokens of the cluster. */
+  readonly credentials: CredentialStore;
+  /** Undefined if delegation tokens are off. */
+  readonly tokenPasswords: TokenPasswords | undefined;
+}
+
 /** The parts of the node that handlers use. */
-export interface BrokerServices {
+export interface BrokerServices extends FeatureServices {
   readonly nodeId: NodeId;
   /** Empty until the node belongs to a cluster. */
   readonly clusterId: string;
@@ -59,38 +90,11 @@ export interface BrokerServices {
   readonly cluster: ReplicaCluster;
   /** The partitions that have a replica on this broker. */
   readonly replicas: ReplicaManager;
-  /** The groups that this broker coordinates. */
-  readonly groups: GroupCoordinator;
-  /** The transactional ids that this broker coordinates. */
-  readonly transactions: TransactionCoordinator;
-  /** Asks transaction coordinators whether partitions belong to transactions. */
-  readonly transactionGate: TransactionGate;
-  readonly transactionTopic: TransactionTopic;
-  /** The share partitions that this broker coordinates. */
-  readonly shareCoordinator: ShareStateCoordinator;
-  /** The stored states of share partitions, at all brokers. */
-  readonly shareStates: ShareStateClient;
-  readonly shareStateTopic: ShareStateTopic;
-  /** The partitions that share groups read from this broker. */
-  readonly sharePartitions: SharePartitions;
-  readonly shareSessions: ShareSessions;
-  readonly fetchSessions: FetchSessions;
-  readonly fetchMemory: FetchMemory;
   readonly controller: ControllerChannel;
   readonly peerLiveness: PeerLiveness;
   /** Undefined on a node that is not a controller. */
   readonly heartbeatListener: HeartbeatListener | undefined;
-  readonly autoTopics: AutoTopics;
-  readonly streamsTopics: StreamsTopics;
-  readonly producerIds: ProducerIdPool;
-  readonly quotas: ClientQuotas;
-  /** Decides what clients may do. */
-  readonly authorizer: Authorizer;
   readonly audit: Audit;
-  /** The SCRAM credentials and delegation tokens of the cluster. */
-  readonly credentials: CredentialStore;
-  /** Undefined if delegation tokens are off. */
-  readonly tokenPasswords: TokenPasswords | undefined;
   /** This node's part of the KRaft quorum. */
   readonly quorum: KraftNode;
   /** The APIs that this node serves. */

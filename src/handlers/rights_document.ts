@@ -6,7 +6,7 @@ const HEAD = `# Rights
 
 The rights that Kafka's clients need. Nodes check them if \`authorizer.class.name\` is set; otherwise every client can
 send every request. The table lists the APIs that Odradek serves. \`npm run docs:rights\` makes it from
-\`src/handlers/api_table.ts\`.
+\`src/node/features/all_features.ts\`.
 
 A right is an operation on a resource, as in Kafka's ACLs. \`READ\`, \`WRITE\`, \`DELETE\` and \`ALTER\` include
 \`DESCRIBE\`, and \`ALTER_CONFIGS\` includes \`DESCRIBE_CONFIGS\`. If a request names several topics, groups or

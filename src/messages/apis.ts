@@ -91,7 +91,7 @@ import { DeleteShareGroupOffsets } from './92_delete_share_group_offsets.ts';
 import { StreamsGroupTopologyDescriptionUpdate } from './93_streams_group_topology_description_update.ts';
 import { UnregisterController } from './94_unregister_controller.ts';
 
-/** All APIs of Kafka 4.4, by key. handlers/api_table.ts has those that this node serves. */
+/** All APIs of Kafka 4.4, by key. node/features/all_features.ts has those that this node serves. */
 export const APIS: readonly Api[] = [
   Produce,
   Fetch,

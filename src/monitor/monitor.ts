@@ -10,17 +10,10 @@ import { ClusterChanges } from './cluster_changes.ts';
 import { ClusterOffsets } from './cluster_offsets.ts';
 import { ClusterPoll } from './cluster_poll.ts';
 import { alertMetrics } from './collect/alert_metrics.ts';
-import { controllerMetrics } from './collect/controller_metrics.ts';
 import { exporterMetrics } from './collect/exporter_metrics.ts';
-import { groupMetrics } from './collect/group_metrics.ts';
 import { processMetrics } from './collect/process_metrics.ts';
-import { quorumMetrics } from './collect/quorum_metrics.ts';
-import { replicaMetrics } from './collect/replica_metrics.ts';
 import { requestMetrics } from './collect/request_metrics.ts';
 import { brokerState, serverMetrics } from './collect/server_metrics.ts';
-import { shareMetrics } from './collect/share_metrics.ts';
-import { topicMetrics } from './collect/topic_metrics.ts';
-import { transactionMetrics } from './collect/transaction_metrics.ts';
 import { type ClusterHealth, clusterHealth, type Readiness, readiness } from './health.ts';
 import { History, type HistorySource } from './history.ts';
 import { quorumVoters } from './image_state.ts';
@@ -42,8 +35,9 @@ export interface MonitorOptions {
   readonly random: Random;
   readonly transport: AlertTransport;
   readonly rulesFile: UserRulesFile;
-  /** Whether the node has had no data before this process. */
-  readonly isNewNode: boolean;
+  /** Says why the start of the node takes long, if the node knows. */
+  readonly waitsFor: () => string | undefined;
+  readonly featureMetrics: (source: NodeSource) => Iterable<MetricFamily>;
 }
 
 /**
@@ -59,7 +53,6 @@ export class Monitor {
   readonly #changes: ClusterChanges;
   readonly #history: History;
   #parts: (() => BrokerParts) | undefined;
-  #waitsFor: () => string | undefined = () => undefined;
   #watch: MetadataWatch | undefined;
   #poll: ClusterPoll | undefined;
   #alerting: Alerting | undefined;
@@ -79,11 +72,6 @@ export class Monitor {
     this.#history.start();
   }
 
-  /** @param waitsFor says why the start of the node takes long, if the node knows */
-  expect(waitsFor: () => string | undefined): void {
-    this.#waitsFor = waitsFor;
-  }
-
   /** Includes the certificate of the HTTP listener in the alerts. */
   watchHttp(tls: SecuredListener['tls']): void {
     this.#http = { name: 'HTTP', tls };
@@ -92,21 +80,21 @@ export class Monitor {
   /** Begins to watch a node that has started. @param parts returns its current parts */
   attach(parts: () => BrokerParts): void {
     if (this.#isStopped) return;
-    const { metadata, nodeId, node } = parts();
+    const { isNewNode, metadata, nodeId, node } = parts();
     this.#parts = parts;
     this.#watch = new MetadataWatch({
       nodeId,
       clock: this.#options.clock,
       isActiveController: () => parts().controller?.isActive === true,
     });
-    metadata.subscribe(new UnhurriedSubscriber(this.#options.clock, [this.#watch, this.#changes]));
+    metadata.subscribe('monitor', new UnhurriedSubscriber(this.#options.clock, [this.#watch, this.#changes]));
     this.#poll = new ClusterPoll({
       peers: parts().peers,
       image: () => parts().metadata.image,
       listenerName: () => node.current.interBrokerListenerName,
       offsets: this.#offsets,
     });
-    const { clock, isNewNode, logger, random, transport, rulesFile } = this.#options;
+    const { clock, logger, random, transport, rulesFile } = this.#options;
     this.#alerting = new Alerting({
       clock,
       logger,
@@ -160,13 +148,7 @@ export class Monitor {
     }
     yield* serverMetrics(source);
     yield* requestMetrics(source);
-    yield* topicMetrics(source);
-    yield* replicaMetrics(source);
-    yield* groupMetrics(source);
-    yield* transactionMetrics(source);
-    yield* shareMetrics(source);
-    yield* controllerMetrics(source);
-    yield* quorumMetrics(source);
+    yield* this.#options.featureMetrics(source);
     if (isActiveController(source)) yield* exporterMetrics(source, this.#offsets);
     if (this.#alerting !== undefined) yield* alertMetrics(this.#alerting);
   }
@@ -198,7 +180,7 @@ export class Monitor {
   }
 
   readiness(): Readiness {
-    return readiness(this.#parts?.() ?? { waitsFor: this.#waitsFor() });
+    return readiness(this.#parts?.() ?? { waitsFor: this.#options.waitsFor() });
   }
 
   /** Undefined before the node has started. */

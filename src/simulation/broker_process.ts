@@ -1,9 +1,13 @@
-import { Broker } from '../broker/broker.ts';
+import type { Broker } from '../broker/broker.ts';
 import type { BrokerServices } from '../handlers/broker_services.ts';
 import { assert } from '../model/assert.ts';
 import type { Failure } from '../model/failure.ts';
+import { Loggers } from '../model/loggers.ts';
 import type { Logger, Random } from '../model/ports.ts';
+import { OdradekNode } from '../node/odradek_node.ts';
 import { type Configuration, loadConfiguration } from '../settings/configuration.ts';
+import { IDLE_PROCESS } from './idle_process.ts';
+import { NO_ALERT_RECEIVERS } from './no_alert_receivers.ts';
 import { SimulatedBatchThread } from './simulated_batch_thread.ts';
 import type { SimulatedDisk } from './simulated_disk.ts';
 import type { SimulatedHost } from './simulated_host.ts';
@@ -25,7 +29,7 @@ export interface BrokerProcessOptions {
 
 /** A process that runs a whole node on a machine of a simulated world. */
 export class BrokerProcess extends SimulatedProcess {
-  readonly broker: Broker;
+  readonly node: OdradekNode;
   /** Undefined until the node has created them. */
   services: BrokerServices | undefined;
   /** Whether the node has finished its start. */
@@ -35,14 +39,16 @@ export class BrokerProcess extends SimulatedProcess {
     super(host, disk, options);
     const configuration = loadConfiguration({ overrides: properties, hostname: host.name });
     assert(!Array.isArray(configuration), String(configuration));
-    this.broker = new Broker({
+    this.node = new OdradekNode({
       configuration: configuration as Configuration,
       ports: {
         clock: this.clock,
         random,
         network: this.sockets,
         disk: this.mount,
-        logger: logger(this),
+        loggers: new Loggers(logger(this), 'TRACE'),
+        facts: IDLE_PROCESS,
+        alertTransport: NO_ALERT_RECEIVERS,
         batchThread: new SimulatedBatchThread(this.clock),
       },
       fatal,
@@ -53,11 +59,15 @@ export class BrokerProcess extends SimulatedProcess {
     });
   }
 
+  get broker(): Broker {
+    return this.node.broker;
+  }
+
   /** Resolves when the node serves, or with the reason why it can't. */
   async start(): Promise<Failure | undefined> {
-    const failure = await this.broker.start();
+    const failure = await this.node.start();
     if (failure === undefined) this.isReady = true;
-    else await this.broker.stop();
+    else await this.node.stop();
     return failure;
   }
 }

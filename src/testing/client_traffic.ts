@@ -1,9 +1,9 @@
 import { type ApiHandler, type Handle, NoResponse } from '../handlers/api_handler.ts';
-import { API_TABLE } from '../handlers/api_table.ts';
 import type { ClientInfo, RequestContext } from '../handlers/request_context.ts';
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import type { Clock } from '../model/ports.ts';
 import { wait } from '../model/wait.ts';
+import { API_TABLE } from '../node/features/all_features.ts';
 import type { Api } from '../protocol/schema.ts';
 import type { ActiveFault, ClientRequest, Fault, RequestFilter } from './api.ts';
 import { milliseconds } from './duration.ts';
@@ -79,7 +79,7 @@ export class ClientTraffic {
   connected(nodes: readonly TestNode[]): string[] {
     const names = new Set<string>();
     for (const { broker } of nodes) {
-      for (const client of broker?.parts.listeners.clients() ?? []) {
+      for (const client of broker?.clients() ?? []) {
         if (client.listenerName === CLIENT_LISTENER)
           names.add(this.#clientIds.get(client) ?? client.softwareName);
       }

@@ -65,8 +65,11 @@ export function nodeSettings(
     'controller.quorum.election.timeout.ms=150',
     'controller.quorum.election.backoff.max.ms=100',
     'controller.quorum.fetch.timeout.ms=600',
+    // Tests cause faults on purpose.
+    'alerts.log.enable=false',
     ...(users === undefined ? [] : loginSettings(users)),
-    ...settingLines(settings),
+    // The disk of a node has no files of the user.
+    ...settingLines(settings).filter(line => !line.startsWith('alerts.rules.file=')),
   ];
 }
 

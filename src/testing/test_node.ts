@@ -1,9 +1,13 @@
-import { Broker } from '../broker/broker.ts';
+import type { Broker } from '../broker/broker.ts';
 import type { ApiHandler } from '../handlers/api_handler.ts';
 import { NodeRandom } from '../io/node_random.ts';
 import type { Failure } from '../model/failure.ts';
+import { Loggers } from '../model/loggers.ts';
 import type { Disk, Logger } from '../model/ports.ts';
+import { OdradekNode } from '../node/odradek_node.ts';
 import { type Configuration, loadConfiguration } from '../settings/configuration.ts';
+import { IDLE_PROCESS } from '../simulation/idle_process.ts';
+import { NO_ALERT_RECEIVERS } from '../simulation/no_alert_receivers.ts';
 import { SimulatedBatchThread } from '../simulation/simulated_batch_thread.ts';
 import type { SimulatedNetwork } from '../simulation/simulated_network.ts';
 import { LiveClock, type WallShift } from './live_clock.ts';
@@ -36,7 +40,7 @@ interface NodeProcess {
   readonly clock: LiveClock;
   readonly mount: NodeMount;
   readonly network: LiveNetwork;
-  readonly broker: Broker;
+  readonly node: OdradekNode;
 }
 
 /**
@@ -69,7 +73,7 @@ export class TestNode {
 
   /** The running node. */
   get broker(): Broker | undefined {
-    return this.#process?.broker;
+    return this.#process?.node.broker;
   }
 
   /** Starts the node. Resolves when it serves clients. @throws if it cannot start */
@@ -81,30 +85,32 @@ export class TestNode {
     const sockets = nodes.host(hostOf(this.id)).open(clock);
     const isNode = (host: string) => nodes.find(host) !== undefined;
     const network = new LiveNetwork({ clock, logger, sockets, isNode });
-    const broker = new Broker({
+    const node = new OdradekNode({
       configuration: configurationOf(settings(this.#port)),
       ports: {
         clock,
         random: this.#random,
         network,
         disk: mount,
-        logger,
+        loggers: new Loggers(logger, 'TRACE'),
+        facts: IDLE_PROCESS,
+        alertTransport: NO_ALERT_RECEIVERS,
         batchThread: new SimulatedBatchThread(clock),
       },
       handlers: handlers(clock),
       fatal: failure => {
         logger.error('This node cannot continue', { error: failure.message });
-        if (this.#process?.broker === broker) this.kill();
+        if (this.#process?.node === node) this.kill();
       },
     });
-    const process = { clock, mount, network, broker };
+    const process = { clock, mount, network, node };
     this.#process = process;
-    const failure = await broker.start();
+    const failure = await node.start();
     if (failure !== undefined) {
       if (this.#process === process) this.kill();
       throw new Error(`Broker ${this.id} cannot start: ${failure.message}`);
     }
-    this.#port = broker.listeners.find(({ name }) => name === CLIENT_LISTENER)?.port ?? 0;
+    this.#port = node.broker.listeners.find(({ name }) => name === CLIENT_LISTENER)?.port ?? 0;
   }
 
   /** Kills the node, as SIGKILL does. */
@@ -121,7 +127,7 @@ export class TestNode {
     const process = this.#process;
     if (process === undefined) return;
     process.clock.resume();
-    await process.broker.stop();
+    await process.node.stop();
     if (this.#process === process) this.kill();
   }
 

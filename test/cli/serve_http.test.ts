@@ -19,8 +19,8 @@ async function served(port: number, isConfigured: boolean, lastPort?: number) {
   const options = {
     isConfigured,
     lastPort,
-    settings: () => ({ httpListeners: [{ host, port, isSecure: false }] }),
-    ports: { logger: { warn: (message: string) => logged.push(message) } },
+    addresses: [{ host, port, isSecure: false }],
+    logger: { warn: (message: string) => logged.push(message) },
   };
   const server = await serveHttp(options as unknown as ServeHttpOptions);
   if (failed(server)) return { error: server.message };

@@ -8,20 +8,14 @@ import { serveHttp } from '../../src/cli/serve_http.ts';
 import { HTTP_STEP } from '../../src/cluster/local_layout.ts';
 import { HttpServer } from '../../src/console/http_server.ts';
 import { type HttpPlace, httpRequest } from '../../src/io/http_request.ts';
-import { NodeAlertTransport } from '../../src/io/node_alert_transport.ts';
 import { NodeClock } from '../../src/io/node_clock.ts';
-import { NodeDisk } from '../../src/io/node_disk.ts';
-import { NodeNetwork } from '../../src/io/node_network.ts';
-import { NodeRandom } from '../../src/io/node_random.ts';
 import { failed } from '../../src/model/failure.ts';
-import { UserRulesFile } from '../../src/monitor/alerts/user_rules_file.ts';
-import { Monitor } from '../../src/monitor/monitor.ts';
 import { type Configuration, loadConfiguration } from '../../src/settings/configuration.ts';
 import { httpAddresses } from '../../src/settings/parsers.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
 import { AUTHORITY, identity, inline, serverSettings } from '../io/tls/tls_files.ts';
 import { run } from '../support/command_line.ts';
-import { IDLE_PROCESS } from '../support/idle_process.ts';
+import { realNode } from '../support/real_broker.ts';
 
 const toClose: { close(): unknown }[] = [];
 afterEach(async () => {
@@ -42,24 +36,8 @@ function servicesFor(listeners: string) {
   const configuration = loadConfiguration({ hostname: 'h', overrides: [`http.listeners=${listeners}`] });
   assert.ok(!Array.isArray(configuration), JSON.stringify(configuration));
   const { settings } = configuration as Configuration;
-  const clock = new NodeClock();
-  const random = new NodeRandom();
-  const monitor = new Monitor({
-    clock,
-    random,
-    logger,
-    facts: IDLE_PROCESS,
-    syncTimes: undefined,
-    transport: new NodeAlertTransport(),
-    rulesFile: new UserRulesFile({ disk: new NodeDisk(), clock, logger }),
-    isNewNode: true,
-  });
-  return {
-    monitor,
-    ports: { clock, random, network: new NodeNetwork(logger), logger },
-    settings: () => settings,
-    ending: new AbortController().signal,
-  };
+  const node = realNode(configuration as Configuration, logger);
+  return { addresses: settings.httpListeners, loadApp: () => node.httpApp(), logger };
 }
 
 async function serve(listeners: string, isConfigured: boolean, tls = serverSettings({})) {

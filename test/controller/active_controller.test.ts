@@ -51,7 +51,7 @@ function activeAt(metadataVersion: number) {
     committed: publisher.image,
     hasOpenTransaction: false,
   });
-  publisher.subscribe({ metadataChanged: (_, image) => active.committed(image.lastOffset) });
+  publisher.subscribe('controller', { metadataChanged: (_, image) => active.committed(image.lastOffset) });
   return { harness, active, quorum, publisher };
 }
 

@@ -44,7 +44,7 @@ async function boot(machine: QuorumMachine, maxBytesBetweenSnapshots = 1 << 30) 
     kraftVersion: () => node.status.kraftVersion,
     formatted: undefined,
   });
-  publisher.subscribe(controller);
+  publisher.subscribe('controller', controller);
   publisher.start();
   await machine.time.runUntil(() => controller.isActive && publisher.image.metadataVersion !== undefined);
   return { node, publisher, controller };

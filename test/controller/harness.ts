@@ -123,7 +123,7 @@ export class Harness {
       kraftVersion: () => 1,
       formatted,
     });
-    this.publisher.subscribe(this.controller);
+    this.publisher.subscribe('controller', this.controller);
     this.publisher.start();
   }
 

@@ -38,7 +38,7 @@ function setUp(settings: SnapshotSettings = NO_SNAPSHOTS) {
       notifications.push({ topics, lastOffset: image.lastOffset });
     },
   };
-  publisher.subscribe(subscriber);
+  publisher.subscribe('controller', subscriber);
   publisher.start();
   const receive = (...records: MetadataRecord[]) => quorum.receive(records.map(encodeMetadataRecord));
   receive(feature(30));
@@ -104,10 +104,21 @@ test('a snapshot replaces the image, and subscribers get the difference', () => 
   assert.deepEqual(notifications.at(-1), { topics: ['+d'], lastOffset: 100n });
 });
 
+test('subscribers are notified by phase, and within a phase in the order in which they subscribed', () => {
+  const { publisher, receive } = setUp();
+  const calls: string[] = [];
+  for (const [index, phase] of (['waiters', 'broker', 'controller', 'broker'] as const).entries()) {
+    publisher.subscribe(phase, { metadataChanged: () => calls.push(`${phase} ${index}`) });
+  }
+  calls.length = 0;
+  receive(topic('a'));
+  assert.deepEqual(calls, ['broker 1', 'broker 3', 'controller 2', 'waiters 0']);
+});
+
 test('a late subscriber gets the whole state', () => {
   const { publisher, subscriber, notifications, receive } = setUp();
   receive(topic('a'));
-  publisher.subscribe(subscriber);
+  publisher.subscribe('controller', subscriber);
   assert.deepEqual(notifications.at(-1), { topics: ['+a'], lastOffset: 1n });
 });
 
@@ -162,7 +173,10 @@ test('a starting node notifies subscribers of the end of the log, not of earlier
   const stop = () => {};
   const restarted = new MetadataPublisher({ quorum: again, clock, logger, settings: NO_SNAPSHOTS, stop });
   notifications.length = 0;
-  restarted.subscribe({ ...subscriber, leaderChanged: leader => leaders.push(leader.leaderId) });
+  restarted.subscribe('controller', {
+    ...subscriber,
+    leaderChanged: leader => leaders.push(leader.leaderId),
+  });
   restarted.start();
   again.highWatermarkAhead = quorum.highWatermark;
   for (const batch of quorum.log.slice(0, -1)) again.receive(batch.values);
@@ -170,7 +184,7 @@ test('a starting node notifies subscribers of the end of the log, not of earlier
   assert.deepEqual([notifications, leaders], [[], [undefined, 2]]);
   // A subscriber that comes during the replay is notified with the others.
   const late: Notification[] = [];
-  restarted.subscribe({
+  restarted.subscribe('controller', {
     metadataChanged: (delta, image) => {
       late.push({ topics: [...delta.topics.values()].map(each => each.name), lastOffset: image.lastOffset });
     },
@@ -194,7 +208,7 @@ test('a new leader notifies its subscribers of the metadata before the leadershi
   const logger = new SimulatedLogger(clock);
   const stop = () => {};
   const restarted = new MetadataPublisher({ quorum: again, clock, logger, settings: NO_SNAPSHOTS, stop });
-  restarted.subscribe({
+  restarted.subscribe('controller', {
     metadataChanged: (_delta, image) => notifications.push(`image ${image.lastOffset}`),
     leaderChanged: leader => notifications.push(`leader ${leader.leaderId}`),
   });

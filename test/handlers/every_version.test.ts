@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { API_TABLE } from '../../src/handlers/api_table.ts';
 import { Produce } from '../../src/messages/00_produce.ts';
 import { Fetch } from '../../src/messages/01_fetch.ts';
 import { Metadata } from '../../src/messages/03_metadata.ts';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { ZERO_UUID } from '../../src/model/uuid.ts';
+import { API_TABLE } from '../../src/node/features/all_features.ts';
 import type { Api } from '../../src/protocol/schema.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
 import { SingleNode } from '../support/single_node.ts';

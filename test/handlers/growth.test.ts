@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { API_TABLE } from '../../src/handlers/api_table.ts';
 import { FindCoordinator } from '../../src/messages/10_find_coordinator.ts';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { ZERO_UUID } from '../../src/model/uuid.ts';
+import { API_TABLE } from '../../src/node/features/all_features.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
 import { subtopology } from '../group/streams/streams_client.ts';
 import { ReplicaWorld } from '../support/replica_world.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { API_TABLE } from '../../src/handlers/api_table.ts';
 import { denialOf, type RequiredRight } from '../../src/handlers/rights.ts';
 import { rightsDocument } from '../../src/handlers/rights_document.ts';
+import { API_TABLE } from '../../src/node/features/all_features.ts';
 
 /*
  * The rights that Kafka's broker and controller check, by API key. `each` is checked for every resource that the

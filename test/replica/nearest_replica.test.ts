@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { handleFetch } from '../../src/handlers/01_fetch.ts';
-import { API_TABLE } from '../../src/handlers/api_table.ts';
 import type { ClientInfo } from '../../src/handlers/request_context.ts';
 import { Fetch, type FetchRequest } from '../../src/messages/01_fetch.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { asUuid } from '../../src/model/ids.ts';
+import { API_TABLE } from '../../src/node/features/all_features.ts';
 import { decode, encodeToBuffer } from '../../src/protocol/codec.ts';
 import type { ReplicaMachine } from '../support/replica_machine.ts';
 import { ReplicaWorld } from '../support/replica_world.ts';

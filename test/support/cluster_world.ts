@@ -247,7 +247,7 @@ export class Machine {
 
   /** SIGTERM; resolves when the process has ended. */
   async stop(): Promise<void> {
-    await this.broker?.stop();
+    await this.#process?.node.stop();
     this.kill();
   }
 

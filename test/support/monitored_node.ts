@@ -2,21 +2,14 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { Broker } from '../../src/broker/broker.ts';
+import type { Broker } from '../../src/broker/broker.ts';
 import type { ClientPorts } from '../../src/client/client_options.ts';
-import { createHttpApp } from '../../src/console/http_app.ts';
-import { NodeAlertTransport } from '../../src/io/node_alert_transport.ts';
-import { NodeClock } from '../../src/io/node_clock.ts';
-import { NodeDisk } from '../../src/io/node_disk.ts';
-import { NodeNetwork } from '../../src/io/node_network.ts';
-import { NodeProcess } from '../../src/io/node_process.ts';
-import { NodeRandom } from '../../src/io/node_random.ts';
-import { failed } from '../../src/model/failure.ts';
-import { UserRulesFile } from '../../src/monitor/alerts/user_rules_file.ts';
-import { Monitor } from '../../src/monitor/monitor.ts';
+import type { createHttpApp } from '../../src/console/http_app.ts';
+import type { Monitor } from '../../src/monitor/monitor.ts';
+import type { OdradekNode } from '../../src/node/odradek_node.ts';
 import { type Configuration, loadConfiguration } from '../../src/settings/configuration.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
-import { realBatchThread } from './real_broker.ts';
+import { realPorts, startRealNode } from './real_broker.ts';
 
 /** A single node with real ports, and its HTTP server. */
 export class MonitoredNode {
@@ -25,22 +18,20 @@ export class MonitoredNode {
   readonly monitor: Monitor;
   readonly ports: ClientPorts & { readonly logger: SimulatedLogger };
   readonly #folder: string;
-  readonly #ending: AbortController;
+  readonly #node: OdradekNode;
 
   private constructor(parts: {
     readonly app: ReturnType<typeof createHttpApp>;
-    readonly broker: Broker;
-    readonly monitor: Monitor;
     readonly ports: MonitoredNode['ports'];
     readonly folder: string;
-    readonly ending: AbortController;
+    readonly node: OdradekNode;
   }) {
     this.app = parts.app;
-    this.broker = parts.broker;
-    this.monitor = parts.monitor;
+    this.broker = parts.node.broker;
+    this.monitor = parts.node.monitor;
     this.ports = parts.ports;
     this.#folder = parts.folder;
-    this.#ending = parts.ending;
+    this.#node = parts.node;
   }
 
   /** @param overrides further settings, `key=value` */
@@ -51,7 +42,7 @@ export class MonitoredNode {
 
   /** Ends the node's process, and starts another one on the same directory. */
   async restart(...overrides: string[]): Promise<MonitoredNode> {
-    await this.#end();
+    await this.#node.stop();
     return await MonitoredNode.#startIn(this.#folder, overrides);
   }
 
@@ -70,41 +61,9 @@ export class MonitoredNode {
       ],
     });
     assert.ok(!Array.isArray(configuration), JSON.stringify(configuration));
-    const clock = new NodeClock();
-    const disk = new NodeDisk();
-    const logger = new SimulatedLogger(clock);
-    const facts = new NodeProcess();
-    const random = new NodeRandom();
-    const monitor = new Monitor({
-      clock,
-      random,
-      logger,
-      facts,
-      syncTimes: disk.syncTimes,
-      transport: new NodeAlertTransport(),
-      rulesFile: new UserRulesFile({ disk, clock, logger }),
-      isNewNode: !fs.existsSync(`${folder}/data/meta.properties`),
-    });
-    const { settings } = configuration as Configuration;
-    const network = new NodeNetwork(logger);
-    const ending = new AbortController();
-    const ports = { clock, random, network, logger };
-    const app = createHttpApp({
-      monitor,
-      ports,
-      settings: () => settings,
-      httpAddresses: () => [],
-      ending: ending.signal,
-    });
-    monitor.start();
-    const broker = await Broker.start({
-      configuration: configuration as Configuration,
-      ports: { clock, random, network, disk, logger, batchThread: realBatchThread() },
-      fatal: failure => assert.fail(failure.message),
-    });
-    if (failed(broker)) throw new Error(broker.message);
-    monitor.attach(() => broker.parts);
-    return new MonitoredNode({ app, broker, monitor, ports, folder, ending });
+    const logger = new SimulatedLogger(realPorts.clock);
+    const node = await startRealNode(configuration as Configuration, logger);
+    return new MonitoredNode({ app: await node.httpApp(), node, ports: { ...realPorts, logger }, folder });
   }
 
   get bootstrap(): string {
@@ -131,14 +90,8 @@ export class MonitoredNode {
     });
   }
 
-  async #end(): Promise<void> {
-    this.monitor.stop();
-    this.#ending.abort();
-    await this.broker.stop();
-  }
-
   async stop(): Promise<void> {
-    await this.#end();
+    await this.#node.stop();
     fs.rmSync(this.#folder, { recursive: true, force: true });
   }
 }

@@ -2,15 +2,18 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { Broker } from '../../src/broker/broker.ts';
+import type { Broker } from '../../src/broker/broker.ts';
+import { NodeAlertTransport } from '../../src/io/node_alert_transport.ts';
 import { NodeBatchThread } from '../../src/io/node_batch_thread.ts';
 import { NodeClock } from '../../src/io/node_clock.ts';
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import { NodeNetwork } from '../../src/io/node_network.ts';
+import { NodeProcess } from '../../src/io/node_process.ts';
 import { NodeRandom } from '../../src/io/node_random.ts';
 import { NodeWeb } from '../../src/io/node_web.ts';
-import { failed } from '../../src/model/failure.ts';
+import { Loggers } from '../../src/model/loggers.ts';
 import type { Logger } from '../../src/model/ports.ts';
+import { OdradekNode } from '../../src/node/odradek_node.ts';
 import { type Configuration, loadConfiguration } from '../../src/settings/configuration.ts';
 
 const QUIET: Logger = { debug() {}, info() {}, warn() {}, error() {}, with: () => QUIET };
@@ -31,13 +34,41 @@ export const realPorts = {
   batchThread: realBatchThread(),
 };
 
+/** A node with the ports of this machine, but without sockets for HTTP. */
+export function realNode(configuration: Configuration, logger = QUIET): OdradekNode {
+  const disk = new NodeDisk();
+  return new OdradekNode({
+    configuration,
+    ports: {
+      ...realPorts,
+      network: new NodeNetwork(logger),
+      disk,
+      syncTimes: disk.syncTimes,
+      loggers: new Loggers(logger, 'TRACE'),
+      facts: new NodeProcess(),
+      alertTransport: new NodeAlertTransport(),
+    },
+    fatal: failure => assert.fail(failure.toString()),
+  });
+}
+
+export async function startRealNode(configuration: Configuration, logger = QUIET): Promise<OdradekNode> {
+  const node = realNode(configuration, logger);
+  const failure = await node.start();
+  if (failure === undefined) return node;
+  await node.stop();
+  assert.fail(failure.toString());
+}
+
 /** A node in the test's own process, with real sockets and a real disk. */
 export class RealBroker {
   readonly broker: Broker;
   readonly folder: string;
+  readonly #node: OdradekNode;
 
-  private constructor(broker: Broker, folder: string) {
-    this.broker = broker;
+  private constructor(node: OdradekNode, folder: string) {
+    this.#node = node;
+    this.broker = node.broker;
     this.folder = folder;
   }
 
@@ -58,13 +89,7 @@ export class RealBroker {
       hostname: '127.0.0.1',
     });
     assert.ok(!Array.isArray(configuration), String(configuration));
-    const broker = await Broker.start({
-      configuration: configuration as Configuration,
-      ports: realPorts,
-      fatal: failure => assert.fail(failure.toString()),
-    });
-    if (failed(broker)) assert.fail(broker.toString());
-    return new RealBroker(broker, folder);
+    return new RealBroker(await startRealNode(configuration as Configuration), folder);
   }
 
   get port(): number {
@@ -76,7 +101,7 @@ export class RealBroker {
   }
 
   async stop(): Promise<void> {
-    await this.broker.stop();
+    await this.#node.stop();
     fs.rmSync(this.folder, { recursive: true, force: true });
   }
 }

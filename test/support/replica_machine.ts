@@ -8,7 +8,6 @@ import { RequestDispatcher } from '../../src/broker/request_dispatcher.ts';
 import { RequestStatistics } from '../../src/broker/request_statistics.ts';
 import { MetadataImage } from '../../src/controller/image/metadata_image.ts';
 import { handleDeleteRecords } from '../../src/handlers/21_delete_records.ts';
-import { API_TABLE } from '../../src/handlers/api_table.ts';
 import type { BrokerServices } from '../../src/handlers/broker_services.ts';
 import { ClientQuotas } from '../../src/handlers/quotas/client_quotas.ts';
 import type { RequestContext } from '../../src/handlers/request_context.ts';
@@ -34,6 +33,7 @@ import {
   type Uuid,
 } from '../../src/model/ids.ts';
 import { wait } from '../../src/model/wait.ts';
+import { API_TABLE } from '../../src/node/features/all_features.ts';
 import { PeerClient } from '../../src/peers/peer_client.ts';
 import { recordBytes } from '../../src/records/read_records.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';

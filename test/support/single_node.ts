@@ -103,7 +103,7 @@ export class SingleNode {
 
   /** Shuts the process down. */
   async stop(): Promise<void> {
-    await this.time.run(this.broker.stop());
+    await this.time.run(this.#process!.node.stop());
     this.kill();
   }
 

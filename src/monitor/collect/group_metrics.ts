@@ -1,7 +1,7 @@
 import type { GroupType } from '../../group/group.ts';
 import type { GroupCoordinator } from '../../group/group_coordinator.ts';
+import type { Clock } from '../../model/ports.ts';
 import { gauge, gauges, type MetricFamily, NO_LABELS } from '../metric.ts';
-import type { NodeSource } from '../scrape_source.ts';
 import { recentTimes } from './recent_times.ts';
 
 const PREFIX = 'kafka_server_group_coordinator_metrics';
@@ -14,9 +14,7 @@ const STATES: Readonly<Record<GroupType, readonly string[]>> = {
 const TYPES = Object.keys(STATES) as GroupType[];
 
 /** Metrics of the groups that this node coordinates. */
-export function* groupMetrics({ clock, parts }: NodeSource): Iterable<MetricFamily> {
-  const { groups } = parts;
-  if (groups === undefined) return;
+export function* groupMetrics(groups: GroupCoordinator, clock: Clock): Iterable<MetricFamily> {
   yield* countMetrics(groups);
   yield* rebalanceMetrics(groups);
   yield* recentTimes(groups.loadTimes, {

@@ -1,3 +1,5 @@
+import type { FeatureServices } from '../../handlers/broker_services.ts';
+import type { Clock } from '../../model/ports.ts';
 import { SHARE_STATE_TOPIC } from '../../model/topic_name.ts';
 import type { SharePartition } from '../../share/partitions/share_partition.ts';
 import type { SharePartitions } from '../../share/partitions/share_partitions.ts';
@@ -12,17 +14,19 @@ import {
   NO_LABELS,
   type Sample,
 } from '../metric.ts';
-import type { NodeSource } from '../scrape_source.ts';
 import { recentTimes } from './recent_times.ts';
 import { summary } from './summary.ts';
 
 /** Metrics of the partitions that share groups read from this node, and of those whose state it stores. */
-export function* shareMetrics({ clock, parts }: NodeSource): Iterable<MetricFamily> {
-  if (parts.shareCoordinator !== undefined) {
-    yield* coordinatorMetrics(parts.shareCoordinator, clock.monotonicMs());
-  }
-  const { sharePartitions, shareSessions } = parts;
-  if (sharePartitions === undefined || shareSessions === undefined) return;
+export function* shareMetrics(
+  {
+    shareCoordinator,
+    sharePartitions,
+    shareSessions,
+  }: Pick<FeatureServices, 'shareCoordinator' | 'sharePartitions' | 'shareSessions'>,
+  clock: Clock,
+): Iterable<MetricFamily> {
+  yield* coordinatorMetrics(shareCoordinator, clock.monotonicMs());
   const cache = 'kafka_server_sharesessioncache';
   yield gauge(
     { name: `${cache}_sharesessionscount`, help: 'Members of share groups that read from this node.' },

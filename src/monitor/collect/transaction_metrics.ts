@@ -1,14 +1,16 @@
+import type { FeatureServices } from '../../handlers/broker_services.ts';
+import type { Clock } from '../../model/ports.ts';
 import type { TransactionCoordinator } from '../../transaction/transaction_coordinator.ts';
 import type { TransactionGate } from '../../transaction/transaction_gate.ts';
 import { gauge, type MetricFamily, NO_LABELS } from '../metric.ts';
-import type { NodeSource } from '../scrape_source.ts';
 import { recentTimes } from './recent_times.ts';
 import { summary } from './summary.ts';
 
 /** Metrics of the transactions that this node coordinates, and of its requests to verify partitions in transactions. */
-export function* transactionMetrics({ clock, parts }: NodeSource): Iterable<MetricFamily> {
-  const { transactionGate, transactions } = parts;
-  if (transactions === undefined || transactionGate === undefined) return;
+export function* transactionMetrics(
+  { transactionGate, transactions }: Pick<FeatureServices, 'transactionGate' | 'transactions'>,
+  clock: Clock,
+): Iterable<MetricFamily> {
   const nowMs = clock.monotonicMs();
   yield* openMetrics(transactions, clock.nowMs());
   yield* coordinatorMetrics(transactions, nowMs);

@@ -35,7 +35,7 @@ export class EligibilityInvariants {
 
   opened(node: WorldNode, process: BrokerProcess): void {
     this.#predecessors.set(node.id, this.#image?.cluster.brokers.get(node.id as NodeId)?.incarnationId);
-    process.services!.metadata.subscribe({
+    process.services!.metadata.subscribe('check', {
       metadataChanged: (delta, image) => {
         if (image.lastOffset <= this.#lastOffset) return;
         this.#lastOffset = image.lastOffset;

@@ -43,7 +43,7 @@ export class Invariants {
     this.#metadata.opened(node, process);
     this.#eligibility.opened(node, process);
     this.#partitions.opened(node, process);
-    process.services!.metadata.subscribe({
+    process.services!.metadata.subscribe('check', {
       metadataChanged: delta => {
         this.#partitions.metadataChanged(node);
         for (const { topicId, topicName, index, after } of delta.partitions()) {

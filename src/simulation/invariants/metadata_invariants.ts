@@ -29,7 +29,7 @@ export class MetadataInvariants {
   }
 
   opened(node: WorldNode, process: BrokerProcess): void {
-    process.services!.metadata.subscribe({
+    process.services!.metadata.subscribe('check', {
       metadataChanged: (delta, image) => this.#changed(node, delta, image),
     });
   }

@@ -170,7 +170,7 @@ export class WorldNode {
     if (process === undefined || this.#isStopping) return;
     this.#isStopping = true;
     // A process that has not finished its start is killed.
-    await (process.isReady ? process.broker.stop() : undefined);
+    await (process.isReady ? process.node.stop() : undefined);
     if (this.#process === process) this.kill();
   }
 

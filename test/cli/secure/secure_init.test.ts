@@ -5,15 +5,13 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { Kafka, logLevel } from 'kafkajs';
-import { Broker } from '../../../src/broker/broker.ts';
 import { readConfiguration } from '../../../src/cli/read_configuration.ts';
 import { readSecuredFolder } from '../../../src/cli/secure/secured_folder.ts';
-import { failed } from '../../../src/model/failure.ts';
 import type { Configuration } from '../../../src/settings/configuration.ts';
 import { openAccess } from '../../../src/settings/open_access.ts';
 import { clusterPort } from '../../support/cluster_port.ts';
 import { type CommandResult, run } from '../../support/command_line.ts';
-import { realPorts } from '../../support/real_broker.ts';
+import { startRealNode } from '../../support/real_broker.ts';
 
 const place = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-secure-'));
 after(() => fs.rmSync(place, { recursive: true, force: true }));
@@ -71,12 +69,7 @@ test('a node starts from the files, and only users with a password get in', asyn
   assert.equal(fs.readFileSync(path.join(folder, 'ca.pem'), 'utf8'), before);
 
   fs.appendFileSync(path.join(folder, 'broker-1.properties'), 'delegation.token.secret.key=a secret\n');
-  const broker = await Broker.start({
-    configuration: configured(folder, 1),
-    ports: realPorts,
-    fatal: failure => assert.fail(failure.toString()),
-  });
-  if (failed(broker)) assert.fail(broker.toString());
+  const broker = await startRealNode(configured(folder, 1));
   const profile = path.join(folder, 'admin.properties');
   const cli = (words: string, file = profile): Promise<CommandResult> =>
     run([...words.split(' '), '--profile', file]);

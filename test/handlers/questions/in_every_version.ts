@@ -1,4 +1,4 @@
-import { API_TABLE } from '../../../src/handlers/api_table.ts';
+import { API_TABLE } from '../../../src/node/features/all_features.ts';
 import { encodeRequest } from '../../../src/protocol/framing.ts';
 import type { Question } from './question.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { accessOf } from '../../../src/handlers/access.ts';
-import { API_TABLE } from '../../../src/handlers/api_table.ts';
 import type { RequestContext } from '../../../src/handlers/request_context.ts';
 import { Errors } from '../../../src/model/error_codes.ts';
+import { API_TABLE } from '../../../src/node/features/all_features.ts';
 import { StandardAuthorizer } from '../../../src/security/acl/standard_authorizer.ts';
 import { NO_AUDIT } from '../../../src/security/audit.ts';
 

@@ -1,4 +1,4 @@
-import type { ProcessFacts } from '../../src/monitor/process_facts.ts';
+import type { ProcessFacts } from '../monitor/process_facts.ts';
 
 /** The facts of a process that does nothing. */
 export const IDLE_PROCESS: ProcessFacts = {

@@ -1,16 +1,16 @@
-import { coordinatorKindOf } from '../coordinator/coordinator_kinds.ts';
-import { AlterPartition } from '../messages/56_alter_partition.ts';
-import { PeerClient } from '../peers/peer_client.ts';
-import { ReplicaManager } from '../replica/replica_manager.ts';
-import { ReplicaScrub } from '../replica/replica_scrub.ts';
-import { NO_BROKER_EPOCH } from './broker_membership.ts';
-import { DirectoryReports } from './directory_reports.ts';
-import { MetadataCluster } from './metadata_cluster.ts';
-import { NeighbourWatch } from './neighbour_watch.ts';
-import type { NodeMetadata } from './node_metadata.ts';
-import type { NodeNetwork } from './node_network.ts';
-import type { NodeStorage } from './node_storage.ts';
+import { coordinatorKindOf } from '../../coordinator/coordinator_kinds.ts';
+import { AlterPartition } from '../../messages/56_alter_partition.ts';
+import { PeerClient } from '../../peers/peer_client.ts';
+import { ReplicaManager } from '../../replica/replica_manager.ts';
+import { ReplicaScrub } from '../../replica/replica_scrub.ts';
+import { NO_BROKER_EPOCH } from '../broker_membership.ts';
+import { DirectoryReports } from '../directory_reports.ts';
+import { MetadataCluster } from '../metadata_cluster.ts';
+import { NeighbourWatch } from '../neighbour_watch.ts';
+import type { NodeMetadata } from './metadata.ts';
+import type { NodeNetwork } from './network.ts';
 import type { StartContext } from './start_context.ts';
+import type { NodeStorage } from './storage.ts';
 
 /** The partitions of a broker, and the other brokers that replicate them. */
 export interface NodeReplication {
@@ -25,17 +25,17 @@ export interface NodeReplication {
 const ALTER_PARTITION_TIMEOUT_MS = 5_000;
 
 export function makeReplication(
-  { loggers, node, ports, started }: StartContext,
+  { late, loggers, node, ports, shutdown }: StartContext,
   { channel, directories, metadata, peers, toBrokers }: NodeNetwork & NodeStorage & NodeMetadata,
 ): NodeReplication {
   const { batchThread, clock } = ports;
   const { nodeId } = node.current;
   const settings = () => node.current;
   const listenerName = () => node.current.interBrokerListenerName;
-  const brokerEpoch = () => started.membership?.brokerEpoch ?? NO_BROKER_EPOCH;
+  const brokerEpoch = () => late.broker.ifSet?.membership.brokerEpoch ?? NO_BROKER_EPOCH;
   const coordinatorOf = (topic: string) => {
     const kind = coordinatorKindOf(topic);
-    return kind && started.services?.[kind.service];
+    return kind && late.opened.value.services[kind.service];
   };
   const cluster = new MetadataCluster({ cluster: () => metadata.image.cluster, listenerName });
   const reports = new DirectoryReports({
@@ -57,7 +57,8 @@ export function makeReplication(
     settings,
     cluster,
     brokerEpoch,
-    isControllerSilent: () => (started.membership?.silentMs ?? 0) > node.current.brokerSessionTimeoutMs,
+    isControllerSilent: () =>
+      (late.broker.ifSet?.membership.silentMs ?? 0) > node.current.brokerSessionTimeoutMs,
     alterPartition: request => channel.send(AlterPartition, request, ALTER_PARTITION_TIMEOUT_MS),
     opened: partition => reports.opened(partition),
     leadershipChanged: ({ index, isLeader, leaderEpoch, topic }) => {
@@ -79,6 +80,12 @@ export function makeReplication(
     ...toBrokers,
     nodeId,
     listenerName,
+  });
+  shutdown.at('fail waiting requests', () => replicas.close());
+  shutdown.at('stop tasks', () => {
+    reports.stop();
+    scrub.stop();
+    neighbours.close();
   });
   return { cluster, replicas, reports, scrub, neighbours };
 }

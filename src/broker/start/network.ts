@@ -1,27 +1,25 @@
-import type { Failure } from '../model/failure.ts';
-import { asNodeId, nodeClientId } from '../model/ids.ts';
-import type { ClientSecurity } from '../model/security.ts';
-import { PeerClient } from '../peers/peer_client.ts';
-import type { PeerConnectionOptions } from '../peers/peer_connection.ts';
-import type { Endpoint } from '../peers/peer_sender.ts';
-import { ConnectionSecurity } from '../security/login/connection_security.ts';
-import type { BrokerSettings } from '../settings/broker_settings.ts';
-import { ActiveControllerChannel } from './active_controller_channel.ts';
-import { Listeners } from './listeners.ts';
-import { Logins } from './logins.ts';
-import { refusalLog } from './refusal_log.ts';
-import { RemoteController } from './remote_controller.ts';
-import { RequestDispatcher } from './request_dispatcher.ts';
-import { RequestStatistics } from './request_statistics.ts';
-import { RivalWatch } from './rival_watch.ts';
-import { ServedListeners } from './served_listeners.ts';
+import type { Failure } from '../../model/failure.ts';
+import { asNodeId, nodeClientId } from '../../model/ids.ts';
+import type { ClientSecurity } from '../../model/security.ts';
+import { wait } from '../../model/wait.ts';
+import { PeerClient } from '../../peers/peer_client.ts';
+import type { PeerConnectionOptions } from '../../peers/peer_connection.ts';
+import type { Endpoint } from '../../peers/peer_sender.ts';
+import { ConnectionSecurity } from '../../security/login/connection_security.ts';
+import type { BrokerSettings } from '../../settings/broker_settings.ts';
+import { Listeners } from '../listeners.ts';
+import { Logins } from '../logins.ts';
+import { refusalLog } from '../refusal_log.ts';
+import { RequestDispatcher } from '../request_dispatcher.ts';
+import { RequestStatistics } from '../request_statistics.ts';
+import { RivalWatch } from '../rival_watch.ts';
+import { ServedListeners } from '../served_listeners.ts';
+import { TokenValidators } from '../token_validators.ts';
 import type { StartContext } from './start_context.ts';
-import { TokenValidators } from './token_validators.ts';
 
 /** The connections of a node: those that it accepts and those that it opens. */
 export interface NodeNetwork {
   readonly listeners: Listeners;
-  readonly tokenValidators: TokenValidators;
   readonly served: ServedListeners;
   readonly requests: RequestStatistics;
   /** For brokers, at their inter-broker listener. */
@@ -32,18 +30,21 @@ export interface NodeNetwork {
   readonly quorumPeers: PeerClient;
   /** For further connections to brokers. */
   readonly toBrokers: PeerConnectionOptions;
+  readonly toControllers: Omit<PeerConnectionOptions, 'traffic'>;
   /** The processes that answer as a broker with this node's id. */
   readonly brokerRivals: RivalWatch;
   /** The processes that answer as a controller with this node's id. */
   readonly controllerRivals: RivalWatch;
-  readonly channel: ActiveControllerChannel;
 }
 
 /** Settings that limit connections and may change at run time; `listeners` has the limits of single listeners. */
 const CONNECTION_LIMITS = ['maxConnections', 'maxConnectionsPerIpOverrides', 'listeners'] as const;
+/** Requests in flight have this time to complete. After it, those that wait for records or replicas fail. */
+const GRACE_MS = 100;
+const DRAIN_MS = 5_000;
 
 export function makeNetwork(context: StartContext): NodeNetwork {
-  const { audit, handlers, incarnationId, loggers, loop, node, ports, started } = context;
+  const { audit, handlers, incarnationId, late, loggers, loop, node, ports, shutdown } = context;
   const { clock, network, random, tokens, web } = ports;
   const logger = loggers.of('broker');
   const { nodeId } = node.current;
@@ -59,21 +60,21 @@ export function makeNetwork(context: StartContext): NodeNetwork {
       clock,
       random,
       settings,
-      services: () => started.services,
+      services: () => late.opened.ifSet?.services,
       audit,
       tokens: listenerName => tokenValidators.of(listenerName),
     }),
     // The ports are opened before the metadata is read: no client has a quota until then.
-    connected: host => started.services?.quotas.connected(host) ?? 0,
-    isKnownNode: id => started.metadata?.image.cluster.isNode(asNodeId(id)) ?? false,
+    connected: host => late.opened.ifSet?.services.quotas.connected(host) ?? 0,
+    isKnownNode: id => late.opened.ifSet?.services.metadata.image.cluster.isNode(asNodeId(id)) ?? false,
     closed: connectionId => {
-      started.controllerHost?.watch.connectionClosed(connectionId);
-      started.services?.shareSessions.connectionClosed(connectionId);
+      late.controller.ifSet?.watch.connectionClosed(connectionId);
+      for (const feature of late.opened.ifSet?.features ?? []) feature.connectionClosed?.(connectionId);
     },
   });
   node.subscribe(CONNECTION_LIMITS, () => listeners.limitsChanged());
   const requests = new RequestStatistics(clock);
-  const services = () => started.services!;
+  const services = () => late.opened.value.services;
   const dispatcher = new RequestDispatcher({ handlers, services, logger, statistics: requests });
   const clientId = nodeClientId(nodeId);
   const refused = refusalLog(clock, logger);
@@ -88,17 +89,23 @@ export function makeNetwork(context: StartContext): NodeNetwork {
   const toControllers = connect(() => settings().controllerSecurity);
   const peers = new PeerClient(toBrokers);
   const controllerPeers = new PeerClient(toControllers);
-  const self = () => ({ nodeId, clusterId: started.directories?.identity.clusterId, incarnationId });
+  const quorumPeers = new PeerClient(toControllers);
+  drainAtShutdown(context, listeners);
+  shutdown.at('close connections', () => {
+    for (const each of [peers, controllerPeers, quorumPeers]) each.close();
+    tokenValidators.stop();
+  });
+  const self = () => ({ nodeId, clusterId: services().directories.identity.clusterId, incarnationId });
   const served = new ServedListeners({ listeners, dispatcher, logger });
   const isOwn = (endpoint: Endpoint) => served.isOwn(endpoint);
   return {
     listeners,
-    tokenValidators,
     served,
     requests,
     peers,
     controllerPeers,
-    quorumPeers: new PeerClient(toControllers),
+    quorumPeers,
+    toControllers,
     toBrokers: { ...toBrokers, traffic: peers.traffic },
     brokerRivals: new RivalWatch({
       peers,
@@ -112,17 +119,16 @@ export function makeNetwork(context: StartContext): NodeNetwork {
       listenerName: () => settings().controllerListenerNames[0]!,
       isOwn,
     }),
-    channel: new ActiveControllerChannel({
-      quorum: () => started.quorum!,
-      controller: () => started.controllerHost?.controller,
-      remote: new RemoteController(toControllers),
-      clock,
-      settings,
-      handlers,
-      services,
-      metadataOffset: () => started.metadata!.image.lastOffset,
-    }),
   };
+}
+
+function drainAtShutdown({ ports, shutdown }: StartContext, listeners: Listeners): void {
+  shutdown.at('stop accepting', async () => {
+    await listeners.stopAccepting();
+    const drained = listeners.drain(DRAIN_MS);
+    shutdown.at('send last responses', () => drained);
+    await Promise.race([drained, wait(ports.clock, GRACE_MS)]);
+  });
 }
 
 /**
@@ -130,7 +136,7 @@ export function makeNetwork(context: StartContext): NodeNetwork {
  * them.
  */
 export async function listen(
-  { loggers, node, started }: StartContext,
+  { late, loggers, node }: StartContext,
   { served }: NodeNetwork,
 ): Promise<Failure | undefined> {
   const change = async (settings: BrokerSettings): Promise<void> => {
@@ -138,7 +144,7 @@ export async function listen(
     const failure = await served.become(settings);
     if (failure !== undefined)
       loggers.of('broker').error('Cannot open a listener', { error: failure.message });
-    if (served.all !== before) started.membership?.listenersChanged();
+    if (served.all !== before) late.broker.ifSet?.membership.listenersChanged();
   };
   const failure = await served.become(node.current);
   if (failure === undefined) node.subscribe(['listeners'], settings => void change(settings));

@@ -1,25 +1,25 @@
-import { brokerRelease } from '../controller/capabilities.ts';
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
-import type { TopicsImage } from '../controller/image/topics_image.ts';
-import type { PartitionHealth } from '../log/directories/stray_logs.ts';
-import type { NodeId, PartitionIndex, Uuid } from '../model/ids.ts';
-import { BrokerMembership } from './broker_membership.ts';
-import { logEndsOf } from './log_ends.ts';
-import { LostData } from './lost_data.ts';
-import type { NodeMetadata } from './node_metadata.ts';
-import type { NodeNetwork } from './node_network.ts';
-import type { NodeReplication } from './node_replication.ts';
-import type { NodeStorage } from './node_storage.ts';
+import { brokerRelease } from '../../controller/capabilities.ts';
+import type { MetadataImage } from '../../controller/image/metadata_image.ts';
+import type { TopicsImage } from '../../controller/image/topics_image.ts';
+import type { PartitionHealth } from '../../log/directories/stray_logs.ts';
+import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
+import { BrokerMembership } from '../broker_membership.ts';
+import { logEndsOf } from '../log_ends.ts';
+import { LostData } from '../lost_data.ts';
+import type { NodeMetadata } from './metadata.ts';
+import type { NodeNetwork } from './network.ts';
+import type { NodeReplication } from './replication.ts';
 import type { StartContext } from './start_context.ts';
+import type { NodeStorage } from './storage.ts';
 
 /** The state of a broker in its cluster. */
-export interface NodeMembership {
+interface NodeMembership {
   readonly lostData: LostData;
   readonly membership: BrokerMembership;
 }
 
 export function makeMembership(
-  { fatal, incarnationId, loggers, node, ports }: StartContext,
+  { fatal, incarnationId, loggers, node, ports, shutdown }: StartContext,
   { channel, directories, metadata, brokerRivals: rivals, served }: NodeNetwork & NodeStorage & NodeMetadata,
 ): NodeMembership {
   const { clock } = ports;
@@ -59,6 +59,7 @@ export function makeMembership(
     fatal,
     cordonedDirectories: () => directories.cordonedDirectoryIds,
   });
+  shutdown.at('begin', () => lostData.stop());
   return { lostData, membership };
 }
 
@@ -105,7 +106,7 @@ function metadataHas(
 ): Promise<void> {
   return new Promise(resolve => {
     let isMet = false;
-    metadata.subscribe({
+    metadata.subscribe('waiters', {
       metadataChanged: (_, image) => {
         isMet ||= condition(image);
         if (isMet) resolve();

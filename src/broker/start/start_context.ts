@@ -1,0 +1,72 @@
+import type { BrokerServices } from '../../handlers/broker_services.ts';
+import type { Uuid } from '../../model/ids.ts';
+import type { Loggers } from '../../model/loggers.ts';
+import { randomUuid } from '../../model/uuid.ts';
+import { AuditLog } from '../../security/audit.ts';
+import { DynamicSettings } from '../../settings/dynamic_settings.ts';
+import type { BrokerMembership } from '../broker_membership.ts';
+import type { BrokerOptions } from '../broker_options.ts';
+import type { ControllerHost } from '../controller_host.ts';
+import type { DirectoryReports } from '../directory_reports.ts';
+import { LoopWatch } from '../loop_watch.ts';
+import type { LostData } from '../lost_data.ts';
+import type { FeatureHooks } from './feature_hooks.ts';
+import { Late } from './late.ts';
+import { Shutdown } from './shutdown.ts';
+
+/**
+ * The three results of later stages that callbacks of earlier ones need. A stage gets everything else as arguments.
+ */
+interface LateParts {
+  /** Set before the node reads its first request or metadata record. Its directories and ports are open earlier. */
+  readonly opened: Late<{
+    readonly services: BrokerServices;
+    readonly features: readonly FeatureHooks[];
+    readonly reports: DirectoryReports;
+  }>;
+  /** Set when the node belongs to a cluster, if it has the controller role. */
+  readonly controller: Late<ControllerHost>;
+  /** Set when the node belongs to a cluster, if it has the broker role. */
+  readonly broker: Late<{ readonly membership: BrokerMembership; readonly lostData: LostData }>;
+}
+
+/** The options and parts that every stage of a node's start works with. */
+export interface StartContext extends Pick<BrokerOptions, 'ports' | 'fatal' | 'handlers' | 'missingData'> {
+  readonly node: DynamicSettings;
+  readonly loggers: Loggers;
+  readonly audit: AuditLog;
+  readonly loop: LoopWatch;
+  /** New with each start of the process. */
+  readonly incarnationId: Uuid;
+  readonly late: LateParts;
+  readonly shutdown: Shutdown;
+}
+
+export function startContext(options: BrokerOptions): StartContext {
+  const { configuration, fatal, handlers, missingData, ports } = options;
+  const { clock, loggers, random } = ports;
+  const audit = new AuditLog({
+    clock,
+    logger: loggers.of('audit'),
+    isVerbose: () => loggers.shows('audit', 'DEBUG'),
+  });
+  const shutdown = new Shutdown();
+  shutdown.at('close logs', () => audit.stop());
+  return {
+    ports,
+    fatal,
+    missingData,
+    handlers,
+    node: new DynamicSettings(configuration),
+    loggers,
+    audit,
+    loop: ports.loop ?? new LoopWatch({ clock, logger: loggers.of('broker'), busyMs: () => 0 }),
+    incarnationId: randomUuid(random),
+    late: {
+      opened: new Late('services'),
+      controller: new Late('controller'),
+      broker: new Late('membership'),
+    },
+    shutdown,
+  };
+}

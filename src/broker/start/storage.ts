@@ -1,0 +1,58 @@
+import { LogDirectories } from '../../log/directories/log_directories.ts';
+import { IndexCache } from '../../log/index_cache.ts';
+import type { LogServices } from '../../log/log_types.ts';
+import { OpenFiles } from '../../log/open_files.ts';
+import { TailCache } from '../../log/tail_cache.ts';
+import { type Failure, failed } from '../../model/failure.ts';
+import { NO_BROKER_EPOCH } from '../broker_membership.ts';
+import type { StartContext } from './start_context.ts';
+
+/** The log directories of a node, and what the logs in them share. */
+export interface NodeStorage {
+  readonly logServices: LogServices;
+  readonly directories: LogDirectories;
+  /** Whether the directories belonged to no cluster when this process opened them. */
+  readonly isNewNode: boolean;
+}
+
+export async function openStorage(context: StartContext): Promise<NodeStorage | Failure> {
+  const { fatal, late, loggers, node, ports, shutdown } = context;
+  const { clock, disk, random } = ports;
+  const logServices: LogServices = {
+    disk,
+    clock,
+    random,
+    logger: loggers.of('log'),
+    files: new OpenFiles(disk),
+    indexCache: new IndexCache(),
+    tailCache: new TailCache(),
+  };
+  const directories = await LogDirectories.open(logServices, {
+    settings: node,
+    directoryFailed: (directory, failure) =>
+      late.opened.ifSet?.services.replicas.directoryFailed(directory, failure),
+    metadataOffset: () => late.opened.value.services.metadata.image.lastOffset,
+    moved: ({ topic, partition: index }) => {
+      const { reports, services } = late.opened.value;
+      const partition = services.replicas.partition(topic, index);
+      if (!failed(partition)) reports.opened(partition);
+    },
+    marked: () => late.broker.ifSet?.membership.sendHeartbeat(),
+    fatal,
+  });
+  if (failed(directories)) return directories;
+  let brokerEpoch = NO_BROKER_EPOCH;
+  shutdown.at('begin', () => {
+    brokerEpoch = late.broker.ifSet?.membership.brokerEpoch ?? NO_BROKER_EPOCH;
+  });
+  shutdown.at('close logs', async () => {
+    const report = await directories.close({ brokerEpoch });
+    for (const { name, failure } of report.unclosed) {
+      loggers.of('log').error('Cannot close a log cleanly: it is checked at the next start', {
+        log: name,
+        error: failure.toString(),
+      });
+    }
+  });
+  return { logServices, directories, isNewNode: directories.identity.clusterId === undefined };
+}

@@ -1,0 +1,28 @@
+import type { ApiHandler } from '../../handlers/api_handler.ts';
+import { CLUSTER } from './cluster.ts';
+import { FeatureList } from './feature.ts';
+import { GROUPS } from './groups.ts';
+import { QUOTAS } from './quotas.ts';
+import { RECORDS } from './records.ts';
+import { SECURITY } from './security.ts';
+import { SHARES } from './shares.ts';
+import { TOPICS } from './topics.ts';
+import { TRANSACTIONS } from './transactions.ts';
+
+/** The features of every node. */
+export const FEATURES = FeatureList.EMPTY.with(SECURITY)
+  .with(QUOTAS)
+  .with(TOPICS)
+  .with(RECORDS)
+  .with(SHARES)
+  .with(GROUPS)
+  .with(TRANSACTIONS)
+  .with(CLUSTER);
+
+/**
+ * The APIs that this node serves, with the versions that it answers. ApiVersions advertises these and no others.
+ * Kafka's declaration of an API names the listeners that serve it.
+ */
+export const API_TABLE: readonly ApiHandler[] = [...FEATURES.apis].sort(
+  (one, other) => one.api.key - other.api.key,
+);
