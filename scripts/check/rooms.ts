@@ -13,7 +13,11 @@ export const ROOMS: readonly Room[] = [
   { name: 'protocol', kind: 'pure' },
   { name: 'messages', kind: 'pure' },
   // Hashes, signatures and comparisons in constant time; rules for the names in certificates are regular expressions.
-  { name: 'security', kind: 'pure', packages: ['node:crypto', 're2js'] },
+  {
+    name: 'security',
+    kind: 'pure',
+    packages: ['node:crypto', 're2js', 'asn1js', 'jose/jwt/decode', 'jose/decode/protected_header'],
+  },
   {
     name: 'records',
     kind: 'pure',

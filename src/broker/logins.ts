@@ -103,10 +103,10 @@ export class Logins {
    * Gives a client the name in its certificate, if it has one. Not for clients that log in with SASL.
    * @returns why the client must be refused
    */
-  identify({ peerCertificate }: Connection, client: ClientInfo): string | undefined {
+  identify({ peerSubject }: Connection, client: ClientInfo): string | undefined {
     const listener = this.#listener(client.listenerName);
-    if (peerCertificate === undefined || listener === undefined) return undefined;
-    const principal = principalOfCertificate(peerCertificate, listener.principalRules);
+    if (peerSubject === undefined || listener === undefined) return undefined;
+    const principal = principalOfCertificate(peerSubject, listener.principalRules);
     if (principal === undefined)
       return 'no rule of ssl.principal.mapping.rules matches the name in its certificate';
     client.principal = principal;

@@ -6,6 +6,7 @@ import { mergeSmallChunks } from './chunks.ts';
 import { descriptorOf, FileSender } from './file_sender.ts';
 import { realTimers } from './real_timers.ts';
 import { SocketReader } from './socket_reader.ts';
+import type { AcceptedSocket } from './tls/accept_tls.ts';
 import { explainHandshake, isTlsCode } from './tls/handshake_problems.ts';
 
 /** Time for which a connection that is closing waits for progress in sending the rest. */
@@ -88,9 +89,8 @@ export class NodeConnection implements Connection {
     });
   }
 
-  get peerCertificate(): Buffer | undefined {
-    if (this.#isSecuring || !('encrypted' in this.#socket)) return undefined;
-    return (this.#socket as TLSSocket).getPeerX509Certificate()?.raw;
+  get peerSubject(): string | undefined {
+    return (this.#socket as AcceptedSocket).peerSubject;
   }
 
   get unsentBytes(): number {

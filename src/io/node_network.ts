@@ -121,6 +121,8 @@ export class NodeNetwork implements Network {
         isConnected = true;
       });
       socket.once(secure === undefined ? 'connect' : 'secureConnect', () => {
+        // The server is not trusted: the error follows.
+        if (socket.destroyed) return;
         realTimers.clearTimeout(timer);
         socket.off('error', fail);
         const connection = new NodeConnection(socket, reader);

@@ -1,18 +1,29 @@
 import { open } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { fileText } from '../model/file_text.ts';
-import { NetworkError, type Web, type WebAnswer, type WebRequest } from '../model/ports.ts';
-import { httpRequest } from './http_request.ts';
+import { type KeySet, NetworkError, type Web, type WebAnswer, type WebRequest } from '../model/ports.ts';
+import type { TlsSettings } from '../model/security.ts';
+import { type HttpRequest, httpRequest } from './http_request.ts';
+import { UNKNOWN_AUTHORITY } from './tls/handshake_problems.ts';
 
-/** Gets documents over HTTP and from files. For HTTPS, it trusts the certificates that Node trusts. */
+/** Gets documents over HTTP and from files. */
 export class NodeWeb implements Web {
   async request(request: WebRequest): Promise<WebAnswer> {
     try {
       return request.url.startsWith('file:') ? await readFile(request) : await send(request);
     } catch (error) {
       if (error instanceof NetworkError) throw error;
-      throw new NetworkError('EWEB', (error as Error).message);
+      const { code = '', message } = error as NodeJS.ErrnoException;
+      const advice = UNKNOWN_AUTHORITY.test(code)
+        ? ': name its CA with the option ssl.truststore.location in sasl.jaas.config'
+        : '';
+      throw new NetworkError('EWEB', `${message}${advice}`);
     }
+  }
+
+  async parseKeySet(text: string): Promise<KeySet | undefined> {
+    const { parseKeySet } = await import('./jose_key_set.ts');
+    return parseKeySet(text);
   }
 }
 
@@ -33,13 +44,23 @@ async function readFile({ maxBytes, url }: WebRequest): Promise<WebAnswer> {
   }
 }
 
-function send({ body, headers, url, ...limits }: WebRequest): Promise<WebAnswer> {
-  return httpRequest(new URL(url), {
+async function send({ body, headers, tls, url, ...limits }: WebRequest): Promise<WebAnswer> {
+  const address = new URL(url);
+  return httpRequest(address, {
     ...limits,
+    connect: tls !== undefined && address.protocol === 'https:' ? await connector(tls) : undefined,
     method: body === undefined ? 'GET' : 'POST',
     headers: { accept: 'application/json', 'user-agent': 'odradek', ...headers },
     ...(body !== undefined && { body }),
   });
+}
+
+/** Requests are rare, so each reads the stores again and uses their newest content. */
+async function connector(settings: TlsSettings): Promise<HttpRequest['connect']> {
+  const { loadCredentials } = await import('./tls/credentials.ts');
+  const { connectTls } = await import('./tls/connect_tls.ts');
+  const credentials = await loadCredentials(settings, 'client');
+  return place => connectTls(place, credentials, settings);
 }
 
 function tooLarge(maxBytes: number): NetworkError {

@@ -66,10 +66,10 @@ export interface Connection {
   /** Whether the system sends parts of files by itself, which costs less than to read them. */
   readonly sendsFiles: boolean;
   /**
-   * The certificate of the peer in DER, once the TLS handshake has verified it. Undefined without TLS, before the first
+   * The subject of a client's certificate, once the handshake has verified it. Undefined without TLS, before the first
    * bytes arrive, and if the peer presented none.
    */
-  readonly peerCertificate?: Buffer | undefined;
+  readonly peerSubject?: string | undefined;
   /** Sends the chunks in order. They are not copied, so they must not change before they are sent. */
   write(chunks: readonly (Uint8Array | FileRange)[]): void;
   /**
@@ -171,6 +171,8 @@ export interface WebRequest {
   /** An address with `https://` or `http://`; or `file://`, whose file is the answer. */
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
+  /** The stores for `https://`; without them, the certificates that Node trusts count. */
+  readonly tls?: TlsSettings | undefined;
   /** Sent with POST. Without it, the request is a GET. */
   readonly body?: string;
   readonly timeoutMs: number;
@@ -188,6 +190,18 @@ export interface WebAnswer {
 export interface Web {
   /** @throws {NetworkError} when there is no answer in time, or a larger one, with `code` EWEB */
   request(request: WebRequest): Promise<WebAnswer>;
+  /** Reads the document with a provider's keys. @returns undefined if it is not a JSON Web Key Set */
+  parseKeySet(text: string): Promise<KeySet | undefined>;
+}
+
+export type SignatureVerdict = 'valid' | 'invalid' | 'unknown key';
+
+/** The public keys of an identity provider. */
+export interface KeySet {
+  /** The number of keys that can verify tokens. */
+  readonly size: number;
+  /** Verifies the signature of a JSON Web Token, but not its claims. Never rejects. */
+  verify(token: string): Promise<SignatureVerdict>;
 }
 
 /** A file that is open for reading and, except in the mode `read`, for writing. Positions and sizes are in bytes. */

@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import http from 'node:http';
+import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { pemOf } from '../../src/cli/secure/certificates.ts';
 import { NodeWeb } from '../../src/io/node_web.ts';
 import { NetworkError } from '../../src/model/ports.ts';
+import { clientSettings, identity } from './tls/tls_files.ts';
 
 const web = new NodeWeb();
 const limits = { timeoutMs: 5_000, maxBytes: 100 };
@@ -53,4 +56,17 @@ test('documents come from files', async t => {
   fs.appendFileSync(file, 'x');
   await assert.rejects(web.request({ url, ...limits }), /larger than 100 bytes/);
   await assert.rejects(web.request({ url: pathToFileURL(directory).href, ...limits }), NetworkError);
+});
+
+test('a server with its own CA is trusted by the TLS settings of the request', async t => {
+  const pem = pemOf(identity('provider'));
+  const server = https.createServer({ key: pem, cert: pem }, (_, response) => response.end('keys'));
+  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve));
+  t.after(() => server.close());
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  assert.equal((await web.request({ url, tls: clientSettings(), ...limits })).text, 'keys');
+  const others = clientSettings({ 'ssl.truststore.certificates': pemOf(identity('Other', [])) });
+  for (const tls of [undefined, others]) {
+    await assert.rejects(web.request({ url, tls, ...limits }), /ssl.truststore.location in sasl.jaas.config/);
+  }
 });

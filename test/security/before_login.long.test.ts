@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { test } from 'node:test';
 import { hashPassword } from '../../src/admin/password_hash.ts';
 import { makeIdentity } from '../../src/cli/secure/certificates.ts';
+import { parseKeySet } from '../../src/io/jose_key_set.ts';
 import { SaslHandshake } from '../../src/messages/17_sasl_handshake.ts';
 import { ApiVersions } from '../../src/messages/18_api_versions.ts';
 import { SaslAuthenticate } from '../../src/messages/36_sasl_authenticate.ts';
@@ -13,6 +14,7 @@ import type { Web } from '../../src/model/ports.ts';
 import { decodeRequestBody, decodeRequestHeader, encodeRequest } from '../../src/protocol/framing.ts';
 import type { Api } from '../../src/protocol/schema.ts';
 import { parseVersions } from '../../src/protocol/versions.ts';
+import { subjectOf } from '../../src/security/names/distinguished_name.ts';
 import { principalOfCertificate } from '../../src/security/names/principal_of_certificate.ts';
 import { WebTokenValidator } from '../../src/security/oauth/web_token_validator.ts';
 import { bearerExchange } from '../../src/security/sasl/bearer_exchange.ts';
@@ -58,7 +60,10 @@ const VALIDATION: OauthValidation = {
   subClaim: 'sub',
   allowsUnsecured: false,
 };
-const web: Web = { request: async () => ({ status: 200, text: keySet(signing) }) };
+const web: Web = {
+  parseKeySet: async text => parseKeySet(text),
+  request: async () => ({ status: 200, text: keySet(signing) }),
+};
 const validatorWith = (settings: Partial<OauthValidation>) =>
   new WebTokenValidator({
     settings: { ...VALIDATION, ...settings },
@@ -132,7 +137,7 @@ const DECODERS: Readonly<Record<string, Decoder>> = {
     maxBytes: 102_400,
     conversations: [[makeIdentity({ name: 'alice', days: 1, nowMs: Date.now(), hosts: ['a'] }).certificate]],
     begin: () => bytes =>
-      principalOfCertificate(bytes, [
+      principalOfCertificate(subjectOf(bytes) ?? '', [
         { pattern: 'CN=(.*?),.*', replacement: '$1', letters: 'kept' },
         'DEFAULT',
       ]),

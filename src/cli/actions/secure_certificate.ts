@@ -5,13 +5,8 @@ import { Failure } from '../../model/failure.ts';
 import { fileText } from '../../model/file_text.ts';
 import { Misuse } from '../exit_codes.ts';
 import type { Action } from '../run_action.ts';
-import {
-  AUTHORITY_FILE,
-  AUTHORITY_KEY_FILE,
-  isHost,
-  nodePem,
-  readAuthority,
-} from '../secure/secured_cluster.ts';
+import { AUTHORITY_KEY_FILE, isHost, nodePem, readAuthority } from '../secure/secured_cluster.ts';
+import { AUTHORITY_FILE } from '../secure/secured_folder.ts';
 import { shownPath } from '../shown_path.ts';
 
 export const secureCertificate: Action<[folder: string, name: string, hosts: string[]], object> = async (

@@ -11,14 +11,13 @@ import { table, text } from '../output/blocks.ts';
 import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 import {
-  AUTHORITY_FILE,
   AUTHORITY_KEY_FILE,
-  CLIENT_FILE_ENDINGS,
   isHost,
   placeNodes,
   type SecuredNode,
   securedFiles,
 } from '../secure/secured_cluster.ts';
+import { AUTHORITY_FILE, CLIENT_FILE_ENDINGS } from '../secure/secured_folder.ts';
 import { shownPath } from '../shown_path.ts';
 
 interface Options {

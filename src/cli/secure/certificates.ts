@@ -5,12 +5,15 @@ import {
   type KeyObject,
   randomBytes,
   sign,
+  X509Certificate,
 } from 'node:crypto';
+import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
+import * as x509 from '@peculiar/asn1-x509';
 import { addressBytes } from '../../model/ip_address.ts';
 
 /*
  * A certificate authority for one cluster. Its keys are elliptic (P-256): they are made at once, and handshakes cost a
- * server less than with RSA. The certificates are X.509 version 3 (RFC 5280), encoded here as DER.
+ * server less than with RSA. The certificates are X.509 version 3 (RFC 5280).
  */
 
 /** A private key with its certificate. */
@@ -33,26 +36,31 @@ const DAY_MS = 86_400_000;
 /** Certificates are valid a day earlier, for machines whose clocks are slow. */
 const EARLIER_MS = DAY_MS;
 const SERIAL_BYTES = 16;
-/** Bytes of a public key of P-256. It is the end of the key's DER. */
-const POINT_BYTES = 65;
+const COMMON_NAME = '2.5.4.3';
+const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
 
 /** Makes a key with a certificate that `authority` signs; without one, an authority that signs itself. */
 export function makeIdentity(options: CertificateOptions, authority?: Identity): Identity {
   const { privateKey: key } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const issuer = authority ?? { name: options.name, key };
-  const start = options.nowMs - EARLIER_MS;
-  const signed = sequence(
-    explicit(0, integer(Buffer.from([2]))),
-    integer(Buffer.concat([Buffer.from([1]), randomBytes(SERIAL_BYTES - 1)])),
-    SIGNATURE,
-    commonName(issuer.name),
-    sequence(time(start), time(options.nowMs + options.days * DAY_MS)),
-    commonName(options.name),
-    publicKeyOf(key),
-    explicit(3, sequence(...(authority === undefined ? ofAuthority(key) : ofNode(options, authority)))),
-  );
-  const signature = sign('sha256', signed, issuer.key);
-  return { name: options.name, key, certificate: sequence(signed, SIGNATURE, bits(signature, 0)) };
+  const signatureAlgorithm = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
+  const tbsCertificate = new x509.TBSCertificate({
+    version: x509.Version.v3,
+    // The first byte keeps the number positive.
+    serialNumber: Uint8Array.of(1, ...randomBytes(SERIAL_BYTES - 1)).buffer,
+    signature: signatureAlgorithm,
+    issuer: commonName(issuer.name),
+    validity: new x509.Validity({
+      notBefore: wholeSecond(options.nowMs - EARLIER_MS),
+      notAfter: wholeSecond(options.nowMs + options.days * DAY_MS),
+    }),
+    subject: commonName(options.name),
+    subjectPublicKeyInfo: publicKeyOf(key),
+    extensions: new x509.Extensions(authority === undefined ? ofAuthority(key) : ofNode(options, authority)),
+  });
+  const signatureValue = Uint8Array.from(sign('sha256', encode(tbsCertificate), issuer.key)).buffer;
+  const certificate = encode(new x509.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue }));
+  return { name: options.name, key, certificate };
 }
 
 /** The key and the certificate as PEM, in one text: Kafka's key store of the type PEM. */
@@ -65,95 +73,66 @@ export function keyPemOf(key: KeyObject): string {
 }
 
 export function certificatePemOf(certificate: Buffer): string {
-  const lines = certificate.toString('base64').match(/.{1,64}/g)!;
-  return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n');
+  return new X509Certificate(certificate).toString();
 }
 
-function ofAuthority(key: KeyObject): Buffer[] {
+function ofAuthority(key: KeyObject): x509.Extension[] {
+  const { cRLSign, keyCertSign } = x509.KeyUsageFlags;
   return [
-    extension(BASIC_CONSTRAINTS, sequence(TRUE), { isCritical: true }),
-    // keyCertSign and cRLSign
-    extension(KEY_USAGE, bits(Buffer.from([0b0000_0110]), 1), { isCritical: true }),
-    extension(SUBJECT_KEY_ID, der(0x04, keyIdOf(key))),
+    extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: true }), { critical: true }),
+    extension(x509.id_ce_keyUsage, new x509.KeyUsage(keyCertSign | cRLSign), { critical: true }),
+    extension(x509.id_ce_subjectKeyIdentifier, keyIdOf(key)),
   ];
 }
 
-function ofNode({ hosts }: CertificateOptions, authority: Identity): Buffer[] {
+function ofNode({ hosts }: CertificateOptions, authority: Identity): x509.Extension[] {
+  const keyIdentifier = keyIdOf(authority.key);
+  // A node is a server for clients, and a client of other nodes.
+  const purposes = [x509.id_kp_serverAuth, x509.id_kp_clientAuth];
   return [
-    extension(BASIC_CONSTRAINTS, sequence(), { isCritical: true }),
-    // digitalSignature
-    extension(KEY_USAGE, bits(Buffer.from([0b1000_0000]), 7), { isCritical: true }),
-    // A node is a server for clients, and a client of other nodes.
-    extension(EXTENDED_KEY_USAGE, sequence(SERVER_AUTH, CLIENT_AUTH)),
-    extension(AUTHORITY_KEY_ID, sequence(der(0x80, keyIdOf(authority.key)))),
-    extension(ALTERNATIVE_NAMES, sequence(...hosts.map(alternativeName))),
+    extension(x509.id_ce_basicConstraints, new x509.BasicConstraints(), { critical: true }),
+    extension(x509.id_ce_keyUsage, new x509.KeyUsage(x509.KeyUsageFlags.digitalSignature), {
+      critical: true,
+    }),
+    extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage(purposes)),
+    extension(x509.id_ce_authorityKeyIdentifier, new x509.AuthorityKeyIdentifier({ keyIdentifier })),
+    extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(hosts.map(alternativeName))),
   ];
 }
 
-function alternativeName(host: string): Buffer {
-  const address = addressBytes(host);
-  return address === undefined ? der(0x82, Buffer.from(host, 'ascii')) : der(0x87, address);
+function alternativeName(host: string): x509.GeneralName {
+  const bytes = addressBytes(host);
+  if (bytes === undefined) return new x509.GeneralName({ dNSName: host });
+  // The full form leaves no doubt about addresses such as ::ffff:10.0.0.1.
+  const iPAddress = bytes.length === 4 ? bytes.join('.') : bytes.toString('hex').match(/.{4}/g)!.join(':');
+  return new x509.GeneralName({ iPAddress });
 }
 
-function publicKeyOf(key: KeyObject): Buffer {
-  return createPublicKey(key).export({ type: 'spki', format: 'der' });
+function publicKeyOf(key: KeyObject): x509.SubjectPublicKeyInfo {
+  const der = createPublicKey(key).export({ type: 'spki', format: 'der' });
+  return AsnConvert.parse(der, x509.SubjectPublicKeyInfo);
 }
 
-function keyIdOf(key: KeyObject): Buffer {
-  return createHash('sha1').update(publicKeyOf(key).subarray(-POINT_BYTES)).digest();
+function keyIdOf(key: KeyObject): x509.KeyIdentifier {
+  const point = Buffer.from(publicKeyOf(key).subjectPublicKey);
+  return new x509.KeyIdentifier(createHash('sha1').update(point).digest());
 }
 
-/* DER. Object identifiers are written as they are encoded. */
-
-const identifier = (hex: string) => der(0x06, Buffer.from(hex, 'hex'));
-const BASIC_CONSTRAINTS = identifier('551d13');
-const KEY_USAGE = identifier('551d0f');
-const EXTENDED_KEY_USAGE = identifier('551d25');
-const SUBJECT_KEY_ID = identifier('551d0e');
-const AUTHORITY_KEY_ID = identifier('551d23');
-const ALTERNATIVE_NAMES = identifier('551d11');
-const SERVER_AUTH = identifier('2b06010505070301');
-const CLIENT_AUTH = identifier('2b06010505070302');
-const COMMON_NAME = identifier('550403');
-/** ecdsa-with-SHA256 */
-const SIGNATURE = sequence(identifier('2a8648ce3d040302'));
-const TRUE = der(0x01, Buffer.from([0xff]));
-
-function der(tag: number, ...contents: readonly Buffer[]): Buffer {
-  const content = Buffer.concat(contents);
-  const { length } = content;
-  const size =
-    length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.from([tag, ...size]), content]);
+function commonName(utf8String: string): x509.Name {
+  const value = new x509.AttributeValue({ utf8String });
+  const attribute = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value });
+  return new x509.Name([new x509.RelativeDistinguishedName([attribute])]);
 }
 
-function sequence(...contents: readonly Buffer[]): Buffer {
-  return der(0x30, ...contents);
+/** RFC 5280 forbids fractions of seconds. */
+function wholeSecond(ms: number): Date {
+  return new Date(ms - (ms % 1000));
 }
 
-function explicit(tag: number, content: Buffer): Buffer {
-  return der(0xa0 + tag, content);
+function extension(extnID: string, value: object, { critical = false } = {}): x509.Extension {
+  return new x509.Extension({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) });
 }
 
-/** @param value big-endian, without a sign: its first bit is 0 */
-function integer(value: Buffer): Buffer {
-  return der(0x02, value);
-}
-
-function bits(value: Buffer, unusedBits: number): Buffer {
-  return der(0x03, Buffer.from([unusedBits]), value);
-}
-
-function commonName(name: string): Buffer {
-  return sequence(der(0x31, sequence(COMMON_NAME, der(0x0c, Buffer.from(name)))));
-}
-
-/** Years from 2050 on need GeneralizedTime. */
-function time(ms: number): Buffer {
-  const digits = `${new Date(ms).toISOString().replaceAll(/[-:T]|\.\d+/g, '')}`;
-  return digits < '2050' ? der(0x17, Buffer.from(digits.slice(2))) : der(0x18, Buffer.from(digits));
-}
-
-function extension(id: Buffer, value: Buffer, { isCritical = false } = {}): Buffer {
-  return sequence(id, ...(isCritical ? [TRUE] : []), der(0x04, value));
+function encode(value: object): Buffer {
+  return Buffer.from(AsnConvert.serialize(value));
 }

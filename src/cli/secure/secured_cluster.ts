@@ -10,6 +10,7 @@ import {
 } from '../../cluster/local_layout.ts';
 import { formatHostPort, isLoopback } from '../../settings/address.ts';
 import { certificatePemOf, type Identity, keyPemOf, makeIdentity, pemOf } from './certificates.ts';
+import { AUTHORITY_FILE, CLIENT_FILE_ENDINGS } from './secured_folder.ts';
 
 /*
  * The files of a new cluster with TLS, logins and rights. Clients log in with SCRAM. Nodes show each other certificates:
@@ -36,15 +37,7 @@ export interface SecuredNode {
   readonly port: number;
 }
 
-/** The certificate of the authority, which is all that clients need of it. */
-export const AUTHORITY_FILE = 'ca.pem';
 export const AUTHORITY_KEY_FILE = 'ca.key';
-/** The endings of the files for clients, after the name of the user. */
-export const CLIENT_FILE_ENDINGS = {
-  java: '.properties',
-  librdkafka: '.librdkafka.properties',
-  kafkajs: '.kafkajs.json',
-} as const;
 /** The common name of all nodes: `super.users` has it, so a new node needs no change at the others. */
 const NODE_NAME = 'odradek-node';
 const AUTHORITY_NAME = 'Odradek cluster';

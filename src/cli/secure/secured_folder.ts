@@ -5,7 +5,15 @@ import { fileText } from '../../model/file_text.ts';
 import { isLoopback } from '../../settings/address.ts';
 import { listenerAddresses } from '../../settings/parsers.ts';
 import { parsePropertiesFile } from '../../settings/properties_file.ts';
-import { AUTHORITY_FILE, CLIENT_FILE_ENDINGS } from './secured_cluster.ts';
+
+/** The certificate of the authority, which is all that clients need of it. */
+export const AUTHORITY_FILE = 'ca.pem';
+/** The endings of the files for clients, after the name of the user. */
+export const CLIENT_FILE_ENDINGS = {
+  java: '.properties',
+  librdkafka: '.librdkafka.properties',
+  kafkajs: '.kafkajs.json',
+} as const;
 
 /** A folder that `odradek secure init` has filled for this machine. */
 export interface SecuredFolder {

@@ -1,7 +1,9 @@
 import type net from 'node:net';
 import tls from 'node:tls';
+import { subjectOf } from '../../security/names/distinguished_name.ts';
 import { realTimers } from '../real_timers.ts';
-import { explainHandshake } from './handshake_problems.ts';
+import type { Credentials } from './credentials.ts';
+import { explainHandshake, WRONG_SIGNATURE } from './handshake_problems.ts';
 import type { RenewedCredentials } from './renewed_credentials.ts';
 import { tlsError } from './store.ts';
 
@@ -13,20 +15,25 @@ const HANDSHAKE_TIMEOUT_MS = 30_000;
  * when a client could have opened any number of them.
  */
 interface TlsInside {
-  readonly _handle: { verifyError(): Error | null | undefined } | null;
+  readonly _handle: { verifyError(): NodeJS.ErrnoException | null | undefined } | null;
   /** Without this call the socket reports no errors after the handshake. */
   _releaseControl(): boolean;
+}
+
+export interface AcceptedSocket extends tls.TLSSocket {
+  /** The subject of the client's certificate, once that is verified. */
+  peerSubject?: string | undefined;
 }
 
 /**
  * Starts TLS on a socket that a server has accepted. The socket ends with an error if the handshake fails, and passes no
  * bytes on before it is over.
  */
-export function acceptTls(accepted: net.Socket, { context, settings }: RenewedCredentials): tls.TLSSocket {
+export function acceptTls(accepted: net.Socket, { current, settings }: RenewedCredentials): AcceptedSocket {
   const { clientAuth } = settings;
   const socket = new tls.TLSSocket(accepted, {
     isServer: true,
-    secureContext: context,
+    secureContext: current.context,
     requestCert: clientAuth !== 'none',
     // OpenSSL itself refuses clients without a certificate, and tells them why.
     rejectUnauthorized: clientAuth === 'required',
@@ -45,19 +52,31 @@ export function acceptTls(accepted: net.Socket, { context, settings }: RenewedCr
   socket.once('secure', () => {
     realTimers.clearTimeout(timer);
     (socket as unknown as TlsInside)._releaseControl();
-    const problem = clientAuth === 'none' ? undefined : clientProblem(socket, clientAuth);
+    const problem = clientAuth === 'none' ? undefined : identifyClient(socket, clientAuth, current);
     if (problem !== undefined) socket.destroy(tlsError(`TLS with the other side failed: ${problem}`));
   });
   return socket;
 }
 
-/** As in Java a certificate that is not trusted is refused, even if none was required. */
-function clientProblem(socket: tls.TLSSocket, clientAuth: 'requested' | 'required'): string | undefined {
-  if (socket.getPeerX509Certificate() === undefined) {
+/**
+ * Sets the subject of the client. As in Java a certificate that is not trusted is refused, even if none was required.
+ * @returns the reason to refuse the client
+ */
+function identifyClient(
+  socket: AcceptedSocket,
+  clientAuth: 'requested' | 'required',
+  { isIssuedByNamesake }: Credentials,
+): string | undefined {
+  const certificate = socket.getPeerX509Certificate();
+  if (certificate === undefined) {
     // OpenSSL has refused the client already, unless it counts a resumed session as good.
     return clientAuth === 'required' ? 'there is no client certificate' : undefined;
   }
   const { _handle: handle } = socket as unknown as TlsInside;
-  const error = handle === null ? new Error('the connection is closed') : handle.verifyError();
-  return error ? explainHandshake(error) : undefined;
+  if (handle === null) return 'the connection is closed';
+  const error = handle.verifyError();
+  if (error && !(error.code === WRONG_SIGNATURE && isIssuedByNamesake?.(certificate)))
+    return explainHandshake(error);
+  socket.peerSubject = subjectOf(certificate.raw);
+  return socket.peerSubject === undefined ? 'the subject of its certificate can not be read' : undefined;
 }

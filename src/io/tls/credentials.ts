@@ -8,7 +8,7 @@ import { realTimers } from '../real_timers.ts';
 import { opensslCiphers, protocolRange } from './java_names.ts';
 import { readPem } from './pem.ts';
 import { readStore } from './read_store.ts';
-import { type KeyEntry, type StoreContent, tlsError } from './store.ts';
+import { type KeyEntry, type Side, type StoreContent, tlsError } from './store.ts';
 
 /** The keys and certificates of one side of a connection. */
 export interface Credentials {
@@ -17,9 +17,12 @@ export interface Credentials {
   readonly chain: readonly X509Certificate[];
   /** Whether the own trust store has the own certificate or its authority. Nodes that share it trust each other then. */
   readonly isTrustedHere: boolean;
+  /**
+   * Decides about a peer's certificate whose signature OpenSSL finds wrong, since it may have tried the wrong CA.
+   * Undefined unless several trusted CAs have one subject.
+   */
+  readonly isIssuedByNamesake: ((certificate: X509Certificate) => boolean) | undefined;
 }
-
-export type Side = 'server' | 'client';
 
 /** TLS sessions can be resumed only with the same name, which matters to nobody else. */
 const SESSION_CONTEXT = 'odradek';
@@ -66,13 +69,26 @@ async function load(settings: TlsSettings, side: Side): Promise<Credentials> {
     options.key = entry.key.export({ type: 'pkcs8', format: 'pem' });
     options.cert = entry.chain.map(String).join('');
   }
+  const isIssuedByNamesake = await namesakeCheck(trusted ?? [], side === 'server' ? 'client' : 'server');
   try {
     const chain = entry?.chain ?? [];
     const isTrustedHere = chain.some(each => trusted?.some(other => isSameOrIssuer(other, each)));
-    return { context: tls.createSecureContext(options), chain, isTrustedHere };
+    return { context: tls.createSecureContext(options), chain, isTrustedHere, isIssuedByNamesake };
   } catch (error) {
     throw tlsError(`OpenSSL refuses the key, the certificates or the cipher suites: ${String(error)}`);
   }
+}
+
+async function namesakeCheck(
+  trusted: readonly X509Certificate[],
+  peer: Side,
+): Promise<Credentials['isIssuedByNamesake']> {
+  const counts = new Map<string, number>();
+  for (const { subject } of trusted) counts.set(subject, (counts.get(subject) ?? 0) + 1);
+  const namesakes = trusted.filter(({ subject }) => counts.get(subject)! > 1);
+  if (namesakes.length === 0) return undefined;
+  const { isIssuedByOneOf } = await import('./namesake_authorities.ts');
+  return certificate => isIssuedByOneOf(namesakes, certificate, peer);
 }
 
 function isSameOrIssuer(trusted: X509Certificate, certificate: X509Certificate): boolean {
@@ -150,7 +166,7 @@ async function trustedCertificates({
 }
 
 function passwordsOf({ password }: StoreSettings) {
-  return { password, keyPassword: undefined, passwordSetting: 'ssl.truststore.password' };
+  return { password, keyPassword: undefined, passwordSetting: 'ssl.truststore.password', isTrustStore: true };
 }
 
 const WHY: Readonly<Record<string, string>> = {

@@ -7,10 +7,19 @@ const REFUSED = 'it refuses the certificate of this side: it trusts another auth
 const NO_COMMON =
   'both sides have no protocol or cipher suite in common: compare ssl.enabled.protocols and ssl.cipher.suites';
 
+/** OpenSSL's codes for a certificate whose CA is not in the trust store. */
+export const UNKNOWN_AUTHORITY = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_UNTRUSTED/;
+/** OpenSSL's code for a certificate that the trusted CA with its issuer's name has not signed. */
+export const WRONG_SIGNATURE = 'CERT_SIGNATURE_FAILURE';
+
 const PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/CERT_HAS_EXPIRED/, 'its certificate has expired'],
   [/CERT_NOT_YET_VALID/, 'its certificate is not valid yet, or the clock of this machine is wrong'],
-  [/SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_UNTRUSTED/, UNTRUSTED],
+  [UNKNOWN_AUTHORITY, UNTRUSTED],
+  [
+    new RegExp(WRONG_SIGNATURE),
+    'its certificate is not signed by the trusted authority of that name: add the right authority to the trust store. If it is there beside another of the same name, issue the certificate with an authority key identifier',
+  ],
   [/INVALID_PURPOSE/, 'its certificate is not made for this side of a connection (extended key usage)'],
   [/WRONG_VERSION_NUMBER|HTTP_REQUEST|PACKET_LENGTH|RECORD_LAYER_FAILURE|UNKNOWN_PROTOCOL/, NO_TLS],
   [

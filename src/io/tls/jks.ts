@@ -25,8 +25,7 @@ export async function readJks(bytes: Buffer, source: StoreSource): Promise<Store
     // Java trusts the own certificate of each key, but none that signed it.
     trusted.push(...chain.slice(0, 1));
     const secret = keyPassword ?? password;
-    // A trust store may have keys that nobody needs, and no password for them.
-    if (secret === undefined) continue;
+    if (source.isTrustStore || secret === undefined) continue;
     try {
       entries.push({ key: createPrivateKey(jks.decrypt(entry.protectedPrivateKey, secret)), chain });
     } catch {

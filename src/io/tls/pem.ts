@@ -26,7 +26,7 @@ export function readPem(text: string, source: StoreSource): StoreContent {
       }
     });
   const keys = blocks
-    .filter(({ label }) => label.endsWith('PRIVATE KEY'))
+    .filter(({ label }) => !source.isTrustStore && label.endsWith('PRIVATE KEY'))
     .map(({ text: pem, label }) => readKey(pem, label, source));
   return {
     entries: keys.map(key => ({ key, chain: chainOf(key, certificates) })),

@@ -1,11 +1,10 @@
 import type { X509Certificate } from 'node:crypto';
 import fs from 'node:fs/promises';
-import type tls from 'node:tls';
 import { type Logger, NetworkError } from '../../model/ports.ts';
 import type { TlsSettings } from '../../model/security.ts';
 import { subjectOf } from '../../security/names/distinguished_name.ts';
-import { type Credentials, filesOf, loadCredentials, type Side, validityProblem } from './credentials.ts';
-import { tlsError } from './store.ts';
+import { type Credentials, filesOf, loadCredentials, validityProblem } from './credentials.ts';
+import { type Side, tlsError } from './store.ts';
 
 interface Loaded {
   readonly credentials: Credentials;
@@ -62,8 +61,8 @@ export class RenewedCredentials {
     return filesOf(this.#wanted);
   }
 
-  get context(): tls.SecureContext {
-    return this.#current.context;
+  get current(): Credentials {
+    return this.#current;
   }
 
   get chain(): readonly X509Certificate[] {

@@ -1,6 +1,8 @@
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import { NetworkError } from '../../model/ports.ts';
 
+export type Side = 'server' | 'client';
+
 /** A private key with its certificate and those that signed it. */
 export interface KeyEntry {
   readonly key: KeyObject;
@@ -22,6 +24,8 @@ export interface StoreSource {
   readonly keyPassword: string | undefined;
   /** The setting of the password, for error messages. */
   readonly passwordSetting: string;
+  /** A trust store may have private keys with passwords of their own. Nobody needs them, so they stay encrypted. */
+  readonly isTrustStore?: boolean;
 }
 
 /** An error of certificates, keys or handshakes. */
@@ -36,7 +40,9 @@ export function chainOf(key: KeyObject, certificates: readonly X509Certificate[]
   while (next !== undefined) {
     const current = next;
     chain.push(current);
-    next = certificates.find(each => !chain.includes(each) && current.checkIssued(each));
+    next = certificates.find(
+      each => !chain.includes(each) && current.checkIssued(each) && current.verify(each.publicKey),
+    );
   }
   return chain;
 }

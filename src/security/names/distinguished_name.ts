@@ -1,9 +1,9 @@
 /*
  * Distinguished names as Java writes them (X500Principal in RFC 2253): ACLs and `super.users` of Kafka's users have
- * their exact text.
+ * their exact text. That text depends on the tags and bytes of the values, which X509Certificate does not reveal.
  */
 
-import { DerTag, type DerValue, oidText, readDerValues } from './der.ts';
+import { Set as AsnSet, type BaseBlock, fromBER, ObjectIdentifier, Sequence } from 'asn1js';
 
 /** The attributes that have a name; all others are written as numbers. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([
@@ -21,43 +21,51 @@ const KEYWORDS: ReadonlyMap<string, string> = new Map([
 /** Longer identifiers take long to write as numbers, and no authority has one. */
 const MAX_OID_BYTES = 64;
 
+/** The tag of a certificate's version. */
+const VERSION_TAG = 0xa0;
+
 /** The tags of strings that are written as text; Java reads the bytes of all of them as UTF-8. */
 const TEXT_TAGS: ReadonlySet<number> = new Set([0x0c, 0x13, 0x14, 0x16, 0x1b, 0x1e]);
 
 /** The subject of a certificate in DER, such as `CN=alice,OU=sales,C=DE`; undefined if the certificate is malformed. */
 export function subjectOf(certificate: Buffer): string | undefined {
-  const fields = contentOf(contentOf(readDerValues(certificate)?.[0])?.[0]);
+  const fields = itemsOf(itemsOf(decode(certificate))?.[0]);
   // The version is left out in certificates of version 1.
-  const subject = fields?.[fields[0]?.tag === DerTag.EXPLICIT_0 ? 5 : 4];
-  return subject === undefined ? undefined : nameText(subject);
+  const subject = itemsOf(fields?.[fields[0]?.valueBeforeDecodeView[0] === VERSION_TAG ? 5 : 4]);
+  return joined(subject?.map(partText).reverse(), ',');
 }
 
-function contentOf(value: DerValue | undefined): readonly DerValue[] | undefined {
-  return value?.tag === DerTag.SEQUENCE ? readDerValues(value.content) : undefined;
-}
-
-function nameText(name: DerValue): string | undefined {
-  const parts: string[] = [];
-  for (const part of contentOf(name) ?? [undefined]) {
-    const attributes = part?.tag === DerTag.SET ? readDerValues(part.content) : undefined;
-    if (attributes === undefined) return undefined;
-    const texts = attributes.map(attributeText);
-    if (texts.includes(undefined)) return undefined;
-    parts.push(texts.join('+'));
-  }
-  return parts.reverse().join(',');
-}
-
-function attributeText(attribute: DerValue): string | undefined {
-  const [type, value] = contentOf(attribute) ?? [];
-  if (type?.tag !== DerTag.OID || value === undefined || type.content.length > MAX_OID_BYTES)
+function decode(bytes: Buffer): BaseBlock | undefined {
+  try {
+    const { offset, result } = fromBER(bytes, { parseEmbedded: false });
+    return offset < 0 ? undefined : result;
+  } catch {
     return undefined;
-  const oid = oidText(type.content);
-  const keyword = KEYWORDS.get(oid);
-  if (keyword === undefined || !TEXT_TAGS.has(value.tag)) {
-    return `${keyword ?? oid}=#${value.encoded.toString('hex')}`;
   }
-  return `${keyword}=${escaped(value.content.toString('utf8'))}`;
+}
+
+function itemsOf(value: BaseBlock | undefined): readonly BaseBlock[] | undefined {
+  return value instanceof Sequence ? value.valueBlock.value : undefined;
+}
+
+function joined(texts: readonly (string | undefined)[] | undefined, separator: string): string | undefined {
+  return texts?.includes(undefined) ? undefined : texts?.join(separator);
+}
+
+function partText(part: BaseBlock): string | undefined {
+  return part instanceof AsnSet ? joined(part.valueBlock.value.map(attributeText), '+') : undefined;
+}
+
+function attributeText(attribute: BaseBlock): string | undefined {
+  const [type, value] = itemsOf(attribute) ?? [];
+  if (!(type instanceof ObjectIdentifier) || value === undefined || type.lenBlock.length > MAX_OID_BYTES)
+    return undefined;
+  const oid = type.getValue();
+  const keyword = KEYWORDS.get(oid);
+  const encoded = Buffer.from(value.valueBeforeDecodeView);
+  if (keyword === undefined || !TEXT_TAGS.has(encoded[0]!))
+    return `${keyword ?? oid}=#${encoded.toString('hex')}`;
+  return `${keyword}=${escaped(encoded.toString('utf8', encoded.length - value.lenBlock.length))}`;
 }
 
 function escaped(text: string): string {

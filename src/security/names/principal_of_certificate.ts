@@ -1,18 +1,13 @@
 import { RE2JS, RE2JSException } from 're2js';
 import type { PrincipalPattern, PrincipalRule } from '../../settings/principal_rules.ts';
-import { subjectOf } from './distinguished_name.ts';
 
 /**
- * The principal of a client with this certificate, such as `User:CN=alice,OU=sales`.
- * @param certificate in DER, verified
+ * The principal of a client with a certificate, such as `User:CN=alice,OU=sales`.
+ * @param subject the name in the verified certificate
  * @returns undefined if no rule matches the name. Such a client must be refused
  */
-export function principalOfCertificate(
-  certificate: Buffer,
-  rules: readonly PrincipalRule[],
-): string | undefined {
-  const subject = subjectOf(certificate);
-  const name = subject === undefined ? undefined : mapName(subject, rules);
+export function principalOfCertificate(subject: string, rules: readonly PrincipalRule[]): string | undefined {
+  const name = mapName(subject, rules);
   return name === undefined ? undefined : `User:${name}`;
 }
 

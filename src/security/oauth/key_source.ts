@@ -1,9 +1,7 @@
 import { MAX_IDENTITY_DOCUMENT_BYTES } from '../../model/limits.ts';
-import type { Clock, Logger, Timer, Web } from '../../model/ports.ts';
+import type { Clock, KeySet, Logger, SignatureVerdict, Timer, Web } from '../../model/ports.ts';
 import { addressProblem, shownAddress } from '../../settings/identity_address.ts';
 import type { OauthValidation } from '../../settings/listener_security.ts';
-import { keysFor, parseKeySet, type TokenKey } from './token_keys.ts';
-import type { WebToken } from './web_token.ts';
 
 export interface KeySourceOptions {
   readonly url: string;
@@ -23,7 +21,7 @@ const MIN_EARLY_INTERVAL_MS = 10_000;
  */
 export class KeySource {
   readonly #options: KeySourceOptions;
-  #keys: readonly TokenKey[] = [];
+  #keys: KeySet | undefined;
   /** Set while the keys are being read. */
   #reading: Promise<void> | undefined;
   /** The timer for the next reading; undefined while one runs. */
@@ -38,18 +36,22 @@ export class KeySource {
     this.#read();
   }
 
-  /** The keys that may have signed a token. */
-  async keysFor(token: WebToken): Promise<readonly TokenKey[]> {
-    if (this.#keys.length === 0) await this.#reading;
-    const known = keysFor(token, this.#keys);
-    if (known.length > 0) return known;
+  /** Verifies the signature of a token. */
+  async verify(token: string): Promise<SignatureVerdict> {
+    if (this.#keys === undefined) await this.#reading;
+    const verdict = await this.#verifyNow(token);
+    if (verdict !== 'unknown key') return verdict;
     const nowMs = this.#options.clock.monotonicMs();
     if (this.#reading === undefined && nowMs - this.#earlyMs >= MIN_EARLY_INTERVAL_MS) {
       this.#earlyMs = nowMs;
       this.#read();
     }
     await this.#reading;
-    return keysFor(token, this.#keys);
+    return this.#verifyNow(token);
+  }
+
+  async #verifyNow(token: string): Promise<SignatureVerdict> {
+    return (await this.#keys?.verify(token)) ?? 'unknown key';
   }
 
   stop(): void {
@@ -90,12 +92,17 @@ export class KeySource {
     const refused = addressProblem(url, settings.allowedUrls);
     if (refused !== undefined) return refused;
     try {
-      const request = { url, timeoutMs: TIMEOUT_MS, maxBytes: MAX_IDENTITY_DOCUMENT_BYTES };
+      const request = {
+        url,
+        tls: settings.providerTls,
+        timeoutMs: TIMEOUT_MS,
+        maxBytes: MAX_IDENTITY_DOCUMENT_BYTES,
+      };
       const { status, text } = await web.request(request);
       if (status !== 200) return `the answer has the status ${status}`;
-      const keys = parseKeySet(text);
+      const keys = await web.parseKeySet(text);
       if (keys === undefined) return 'the answer is not a JSON Web Key Set';
-      if (keys.length === 0) return 'the answer has no public key that can verify tokens';
+      if (keys.size === 0) return 'the answer has no public key that can verify tokens';
       this.#keys = keys;
       return undefined;
     } catch (error) {

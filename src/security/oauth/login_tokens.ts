@@ -3,14 +3,14 @@ import { Failure, failed } from '../../model/failure.ts';
 import { MAX_IDENTITY_DOCUMENT_BYTES } from '../../model/limits.ts';
 import type { Clock, Web } from '../../model/ports.ts';
 import type { TokenSource } from '../../model/security.ts';
-import { addressProblem, shownAddress } from '../../settings/identity_address.ts';
+import { addressProblem, identityProviderTls, shownAddress } from '../../settings/identity_address.ts';
 import type { BearerToken, TokenProvider } from '../login/token_provider.ts';
 import { unsecuredToken } from './unsecured_token.ts';
 import { parseWebToken, timeMs } from './web_token.ts';
 
 export interface LoginTokensOptions {
   readonly clock: Clock;
-  readonly web: Web;
+  readonly web: Pick<Web, 'request'>;
 }
 
 const TIMEOUT_MS = 10_000;
@@ -92,6 +92,7 @@ export class LoginTokens implements TokenProvider {
       const credentials = Buffer.from(`${clientId}:${clientSecret}`).toString('base64');
       const { status, text } = await web.request({
         url,
+        tls: identityProviderTls(source.options),
         headers: {
           authorization: `Basic ${credentials}`,
           'content-type': 'application/x-www-form-urlencoded',

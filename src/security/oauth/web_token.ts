@@ -1,3 +1,5 @@
+import { decodeProtectedHeader } from 'jose/decode/protected_header';
+import { decodeJwt } from 'jose/jwt/decode';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 
@@ -7,13 +9,19 @@ export type Claims = Readonly<Record<string, unknown>>;
 export interface WebToken {
   readonly header: Claims;
   readonly claims: Claims;
-  /** The part of the text that the signature is for. */
-  readonly signed: string;
-  /** Empty for unsecured tokens. */
-  readonly signature: Buffer;
+  readonly text: string;
 }
 
-const COMPACT = /^([\w-]+)\.([\w-]+)\.([\w-]*)$/;
+/**
+ * The algorithms of RFC 7518 that sign with a private key. With `none` nobody signs, and with `HS256` everyone who knows
+ * the public key can sign.
+ */
+export const TOKEN_ALGORITHMS: readonly string[] = ['RS', 'PS', 'ES'].flatMap(kind =>
+  [256, 384, 512].map(bits => `${kind}${bits}`),
+);
+
+/** jose would also accept spaces and padding. */
+const COMPACT = /^[\w-]+\.[\w-]+\.[\w-]*$/;
 
 /** The failure of a login with a token. Its text may go to the log, so it has nothing of the token but its claims. */
 export function refuseToken(why: string): Failure {
@@ -21,25 +29,12 @@ export function refuseToken(why: string): Failure {
 }
 
 export function parseWebToken(text: string): WebToken | Failure {
-  const parts = COMPACT.exec(text);
-  const header = objectIn(parts?.[1]);
-  const claims = objectIn(parts?.[2]);
-  if (parts === null || header === undefined || claims === undefined) {
-    return refuseToken('it is not a JSON Web Token in the compact form, which has three parts');
-  }
-  const [, head, body, signature] = parts;
-  return { header, claims, signed: `${head}.${body}`, signature: Buffer.from(signature!, 'base64url') };
-}
-
-function objectIn(part: string | undefined): Claims | undefined {
-  if (part === undefined) return undefined;
+  const malformed = refuseToken('it is not a JSON Web Token in the compact form, which has three parts');
+  if (!COMPACT.test(text)) return malformed;
   try {
-    const value: unknown = JSON.parse(Buffer.from(part, 'base64url').toString('utf8'));
-    return typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? (value as Claims)
-      : undefined;
+    return { header: decodeProtectedHeader(text), claims: decodeJwt(text), text };
   } catch {
-    return undefined;
+    return malformed;
   }
 }
 

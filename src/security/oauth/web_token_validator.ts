@@ -3,9 +3,15 @@ import type { Clock, Logger, Web } from '../../model/ports.ts';
 import type { OauthValidation } from '../../settings/listener_security.ts';
 import { cut } from '../../settings/values.ts';
 import { KeySource } from './key_source.ts';
-import { isSignedBy, isTokenAlgorithm, TOKEN_ALGORITHMS } from './token_keys.ts';
 import { type TokenIdentity, type TokenValidator, UNSIGNED_TOKEN } from './token_validator.ts';
-import { type Claims, parseWebToken, refuseToken, timeMs, type WebToken } from './web_token.ts';
+import {
+  type Claims,
+  parseWebToken,
+  refuseToken,
+  TOKEN_ALGORITHMS,
+  timeMs,
+  type WebToken,
+} from './web_token.ts';
 
 /** Entries of a list in a token that messages show. */
 const MAX_SHOWN_VALUES = 5;
@@ -50,25 +56,25 @@ export class WebTokenValidator implements TokenValidator {
   async #verify(token: WebToken, source: KeySource): Promise<Failure | undefined> {
     const { alg, crit, kid } = token.header;
     if (alg === 'none') return UNSIGNED_TOKEN;
-    if (!isTokenAlgorithm(alg)) {
-      return refuseToken(`its algorithm is ${shown(alg)}, but must be one of ${TOKEN_ALGORITHMS}`);
+    if (!TOKEN_ALGORITHMS.some(each => each === alg)) {
+      return refuseToken(`its algorithm is ${shown(alg)}, but must be one of ${TOKEN_ALGORITHMS.join(', ')}`);
     }
     // The header lists parameters that a reader has to understand.
     if (crit !== undefined) return refuseToken(`its header has critical parameters: ${shown(crit)}`);
-    const keys = await source.keysFor(token);
-    if (keys.length === 0) {
+    const verdict = await source.verify(token.text);
+    if (verdict === 'unknown key') {
       const named = kid === undefined ? '' : ` with the id ${shown(kid)}`;
       return refuseToken(`the identity provider has no key${named} for ${String(alg)}`);
     }
-    return keys.some(key => isSignedBy(token, key)) ? undefined : refuseToken('its signature is wrong');
+    return verdict === 'valid' ? undefined : refuseToken('its signature is wrong');
   }
 
-  #checkUnsecured({ header, signature }: WebToken): Failure | undefined {
+  #checkUnsecured({ header, text }: WebToken): Failure | undefined {
     const { allowsUnsecured, jwksUrl } = this.#options.settings;
     if (!allowsUnsecured || jwksUrl !== undefined) {
       return refuseToken('there are no keys to verify it: set sasl.oauthbearer.jwks.endpoint.url');
     }
-    if (header['alg'] === 'none' && signature.length === 0) return undefined;
+    if (header['alg'] === 'none' && text.endsWith('.')) return undefined;
     return refuseToken('it is signed, but this listener has no keys and accepts only unsecured tokens');
   }
 }

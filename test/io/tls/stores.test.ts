@@ -192,3 +192,16 @@ test('a damaged store is an error that names a setting, and never ends the node'
     assert.match(await load(keystore(file(bytes), password)), /^ssl\.|^server/, String(index));
   }
 });
+
+test('a private key in a trust store needs no password', async () => {
+  const encrypted = SERVER.key.export({
+    type: 'pkcs8',
+    format: 'pem',
+    cipher: 'aes-256-cbc',
+    passphrase: 'other',
+  });
+  for (const location of [path.join(FIXTURES, 'keytool-key-password.jks'), file(`${encrypted}${CHAIN}`)]) {
+    const trust = { 'ssl.truststore.location': location, 'ssl.truststore.password': 'changeit' };
+    assert.equal(await load({ ...keystore(file(PEM)), ...trust }), 'server, Test authority');
+  }
+});

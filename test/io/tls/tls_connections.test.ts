@@ -32,8 +32,8 @@ async function serve(properties: Record<string, string> = {}, owner = SERVER): P
   const settings = serverSettings({ ...inline(owner), ...TRUSTED, ...properties });
   const accept = (connection: Connection): ConnectionHandler => ({
     data: chunk => {
-      const { peerCertificate } = connection;
-      const principal = peerCertificate && principalOfCertificate(peerCertificate, ['DEFAULT']);
+      const { peerSubject } = connection;
+      const principal = peerSubject && principalOfCertificate(peerSubject, ['DEFAULT']);
       events.push(`${principal ?? 'User:ANONYMOUS'}: ${chunk}`);
       connection.write([Buffer.from('answer')]);
     },

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { makeIdentity } from '../../../src/cli/secure/certificates.ts';
+import { subjectOf } from '../../../src/security/names/distinguished_name.ts';
 import {
   mapName,
   principalOfCertificate,
@@ -104,8 +105,9 @@ test('references to groups in the replacement', () => {
 
 test('the principal of a client', () => {
   const { certificate } = makeIdentity({ name: 'Alice', days: 1, nowMs: Date.now(), hosts: [] });
-  assert.equal(principalOfCertificate(certificate, ['DEFAULT']), 'User:CN=Alice');
-  assert.equal(principalOfCertificate(certificate, rulesOf('RULE:^CN=(.*)$/$1/L')), 'User:alice');
-  assert.equal(principalOfCertificate(certificate, rulesOf('RULE:^OU=(.*)$/$1/L')), undefined);
-  assert.equal(principalOfCertificate(certificate.subarray(5), ['DEFAULT']), undefined);
+  const subject = subjectOf(certificate)!;
+  assert.equal(principalOfCertificate(subject, ['DEFAULT']), 'User:CN=Alice');
+  assert.equal(principalOfCertificate(subject, rulesOf('RULE:^CN=(.*)$/$1/L')), 'User:alice');
+  assert.equal(principalOfCertificate(subject, rulesOf('RULE:^OU=(.*)$/$1/L')), undefined);
+  assert.equal(subjectOf(certificate.subarray(5)), undefined);
 });

@@ -131,3 +131,12 @@ test('clients make unsecured tokens from their options', async () => {
   assert.deepEqual(parsed.claims, { iat, exp: iat + 60, sub: 'ann', level: 3, groups: ['a', 'b'] });
   assert.deepEqual(provider.requests, []);
 });
+
+test('requests for tokens use the allowed addresses and the trust store of the JAAS options', async () => {
+  const provider = new Provider();
+  provider.answer = () => ({ text: '{"access_token":"a"}' });
+  await provider.get({ ...SOURCE, options: new Map([['ssl.truststore.location', '/ca.pem']]) });
+  assert.equal(provider.requests[0]?.tls?.truststore.location, '/ca.pem');
+  const endpointUrl = 'http://login.example.com/token';
+  assert.equal(await provider.get({ ...SOURCE, endpointUrl, allowedUrls: [endpointUrl] }), 'a');
+});

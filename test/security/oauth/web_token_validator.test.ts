@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHmac, createPublicKey } from 'node:crypto';
 import { test } from 'node:test';
+import { parseKeySet } from '../../../src/io/jose_key_set.ts';
 import { failed } from '../../../src/model/failure.ts';
 import type { Web } from '../../../src/model/ports.ts';
 import { WebTokenValidator } from '../../../src/security/oauth/web_token_validator.ts';
@@ -41,6 +42,7 @@ class Provider {
   constructor(keys: readonly SigningKey[], settings: Partial<OauthValidation> = {}) {
     this.answer = () => keySet(...keys);
     const web: Web = {
+      parseKeySet: async text => parseKeySet(text),
       request: async () => {
         this.asked++;
         return { status: 200, text: this.answer() };
