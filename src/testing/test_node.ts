@@ -1,6 +1,8 @@
+import process from 'node:process';
 import type { Broker } from '../broker/broker.ts';
 import type { ApiHandler } from '../handlers/api_handler.ts';
 import { NodeRandom } from '../io/node_random.ts';
+import { providerHost } from '../io/provider_host.ts';
 import type { Failure } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { Disk, Logger } from '../model/ports.ts';
@@ -141,7 +143,11 @@ export class TestNode {
 }
 
 function configurationOf(settings: readonly string[]): Configuration {
-  const configuration = loadConfiguration({ overrides: settings, hostname: 'localhost' });
+  const configuration = loadConfiguration({
+    overrides: settings,
+    hostname: 'localhost',
+    providerHost: providerHost(process.env),
+  });
   if (!Array.isArray(configuration)) return configuration as Configuration;
   const problems = (configuration as readonly Failure[]).map(({ message }) => message);
   throw new TypeError(`The settings of the cluster are invalid: ${problems.join('; ')}`);
