@@ -1,4 +1,5 @@
 import { GROUP_MUTANTS } from './group_mutants.ts';
+import { HEALTH_MUTANTS } from './health_mutants.ts';
 import { TRANSACTION_MUTANTS } from './transaction_mutants.ts';
 
 /** A deliberate bug: a text in a source file, and what replaces it. */
@@ -326,4 +327,5 @@ export const MUTANTS: readonly Mutant[] = [
   },
   ...TRANSACTION_MUTANTS,
   ...GROUP_MUTANTS,
+  ...HEALTH_MUTANTS,
 ];

@@ -73,6 +73,11 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
         `replica.fetch.wait.max.ms=${pick([500, 1_500])}`,
         'log.segment.delete.delay.ms=5000',
         'log.scrub.interval.ms=15000',
+        'alert.broker.down.for.ms=2000',
+        'alert.under.min.isr.for.ms=2000',
+        'alert.under.replicated.partitions.for.ms=2000',
+        // The default is more than a simulated disk holds.
+        'alert.out.of.space.threshold=1000000',
       ],
       latencyMs: pick([0.2, 0.5, 2]),
       diskSyncMs: pick([0.2, 1, 5]),

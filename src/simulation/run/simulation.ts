@@ -14,6 +14,7 @@ import { compareReplicas } from './compare_replicas.ts';
 import { drawCluster } from './draw_cluster.ts';
 import { hasMajority, isLive, isWhole } from './liveness.ts';
 import type { Profile } from './profiles.ts';
+import { demandReports, showsDeadBrokers, showsNoFault } from './reported_health.ts';
 
 export interface SimulationOptions {
   readonly seed: number;
@@ -174,6 +175,7 @@ export class Simulation {
     await this.#healCore();
     await this.#healAll();
     const checked = await this.#readBack();
+    await demandReports(world, world.nodes, showsNoFault);
     return {
       seed: this.seed,
       shape: this.#shape,
@@ -206,6 +208,8 @@ export class Simulation {
     await this.#demand(`nodes ${names} work without the others`, CORE_LIVENESS_MS, () =>
       isLive(core, world, this.#workload.topics),
     );
+    const dead = world.brokers.filter(node => !core.includes(node));
+    if (dead.length > 0) await demandReports(world, core, showsDeadBrokers(dead));
   }
 
   /** A random majority of the controllers, and of the brokers. */

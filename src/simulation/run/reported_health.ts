@@ -1,0 +1,109 @@
+/*
+ * Compares what nodes report with what the simulator has done to them. Reports come from the HTTP routes that operators
+ * use. Simulated time stands still while they are read.
+ */
+import type { Alert, Alerts } from '../../console/api/alerts.ts';
+import type { Health } from '../../console/api/cluster.ts';
+import type { World } from '../world/world.ts';
+import type { WorldNode } from '../world/world_node.ts';
+
+/** A node's answers at `/health/ready`, `/api/v1/health` and `/api/v1/alerts`. */
+interface NodeReport {
+  readonly isReady: boolean;
+  readonly health: Health;
+  readonly firing: readonly Alert[];
+}
+
+/** @returns what is wrong with a report */
+type ReportCheck = (report: NodeReport, node: WorldNode) => string | undefined;
+
+const READ_EVERY_MS = 1_000;
+const REPORTED_WITHIN_MS = 60_000;
+
+/** Alerts that end with their fault. Others look back for minutes, or are about clients. */
+const FAULT_ALERTS: ReadonlySet<string> = new Set([
+  'BrokerDown',
+  'BrokersDown',
+  'NoActiveController',
+  'OfflineLogDirectory',
+  'OfflinePartitions',
+  'OutOfSpace',
+  'QuorumVoterLagging',
+  'UnderMinIsr',
+  'UnderReplicatedPartitions',
+]);
+
+/** Health and firing alerts name these brokers as dead, and no others. */
+export function showsDeadBrokers(dead: readonly WorldNode[]): ReportCheck {
+  const listed = (ids: readonly unknown[]) => `[${ids.map(String).sort().join(', ')}]`;
+  const expected = listed(dead.map(({ id }) => id));
+  return ({ firing, health }) => {
+    const named = listed(health.reasons.find(({ what }) => what === 'BrokerDown')?.subjects ?? []);
+    if (named !== expected) return `its health names the dead brokers ${named} instead of ${expected}`;
+    if (health.status === 'green') return `its health is green although brokers ${expected} are dead`;
+    const alerted = listed(
+      firing.filter(({ name }) => name === 'BrokerDown').map(({ labels }) => labels['broker']),
+    );
+    return alerted === expected ? undefined : `BrokerDown fires for ${alerted} instead of ${expected}`;
+  };
+}
+
+/**
+ * The node is ready, the alerts of faults have resolved, and the cluster is green. It is yellow only while leaders are not
+ * back at their preferred replicas, which takes minutes.
+ */
+export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { services }) => {
+  if (!isReady) return 'it is not ready';
+  const fault = health.reasons.find(
+    ({ status, what }) => status !== 'green' && what !== 'PreferredReplicaImbalance',
+  );
+  if (fault !== undefined) return `its health says: ${fault.text}`;
+  const partitions = [...services!.metadata.image.topics.all()].flatMap(topic => topic.partitions);
+  const expected = partitions.every(({ leader, replicas }) => leader === replicas[0]) ? 'green' : 'yellow';
+  if (health.status !== expected) return `its health is ${health.status} instead of ${expected}`;
+  const stale = firing.find(({ name }) => FAULT_ALERTS.has(name));
+  return stale && `${stale.name} still fires: ${stale.text}`;
+};
+
+/**
+ * Runs the world until the reports of all these nodes pass the check at the same moment.
+ * @throws if that takes too long
+ */
+export async function demandReports(
+  world: World,
+  nodes: readonly WorldNode[],
+  check: ReportCheck,
+): Promise<void> {
+  const endMs = world.time.nowMs + REPORTED_WITHIN_MS;
+  for (;;) {
+    const problem = await findProblem(nodes, check);
+    if (problem === undefined) return;
+    if (world.time.nowMs >= endMs) {
+      throw new Error(`Wrong report after ${REPORTED_WITHIN_MS / 1000} simulated seconds: ${problem}`);
+    }
+    await world.runUntil(() => false, READ_EVERY_MS);
+  }
+}
+
+async function findProblem(nodes: readonly WorldNode[], check: ReportCheck): Promise<string | undefined> {
+  for (const node of nodes) {
+    const problem = node.isServing ? check(await readReport(node), node) : 'it does not serve';
+    if (problem !== undefined) return `${node.name}: ${problem}`;
+  }
+  return undefined;
+}
+
+async function readReport({ name, process }: WorldNode): Promise<NodeReport> {
+  const app = await process!.node.httpApp();
+  const read = async <Body>(path: string): Promise<Body> => {
+    const response = await app.request(path);
+    if (!response.ok)
+      throw new Error(`${name} answers ${path} with ${response.status}: ${await response.text()}`);
+    return (await response.json()) as Body;
+  };
+  return {
+    isReady: (await app.request('/health/ready')).ok,
+    health: await read<Health>('/api/v1/health'),
+    firing: (await read<Alerts>('/api/v1/alerts')).alerts.filter(({ state }) => state === 'firing'),
+  };
+}
