@@ -72,7 +72,11 @@ const VALUES: Readonly<Record<string, FieldValues>> = {
   DeleteTopics: { name: index => `new${index}`, topicId: () => ZERO_UUID },
   AlterPartition: { brokerId: () => 1, 'newIsrWithEpochs.brokerEpoch': () => -1n },
   AssignReplicasToDirs: { brokerId: () => 1 },
-  BrokerHeartbeat: { brokerId: () => 1, currentMetadataOffset: () => 1_000_000n },
+  BrokerHeartbeat: {
+    brokerId: () => 1,
+    currentMetadataOffset: () => 1_000_000n,
+    release: () => ({ version: '1', capabilities: [] }),
+  },
   AllocateProducerIds: { brokerId: () => 1 },
   ApiVersions: { clientSoftwareName: () => 'test', clientSoftwareVersion: () => '1' },
   InitProducerId: { transactionalId: () => null, producerId: () => -1n, producerEpoch: () => -1 },

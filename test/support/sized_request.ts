@@ -45,7 +45,7 @@ export function sizedRequest<A extends Api>(
   const value = (field: Field, name: string, list: string, index: number, length: number): unknown => {
     const known = values[`${list}.${name}`] ?? values[name];
     const { kind, options } = field;
-    if (kind.type === 'struct') return struct(kind.fields, name, index, length);
+    if (kind.type === 'struct') return known?.(index, length) ?? struct(kind.fields, name, index, length);
     if (kind.type !== 'array') {
       if (known !== undefined) return known(index, length);
       return 'default' in options ? options.default : PLAIN[kind.type];
