@@ -1,6 +1,6 @@
 import { MAX_EVENT_STREAMS } from '../model/limits.ts';
 import type { Timer } from '../model/ports.ts';
-import type { ClusterChange } from '../monitor/cluster_changes.ts';
+import type { ClusterChange } from '../monitor/cluster_change.ts';
 import { alertNews } from './alert_news.ts';
 import { alertView } from './alert_views.ts';
 import type { Alert } from './api/alerts.ts';

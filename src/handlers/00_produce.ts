@@ -13,12 +13,16 @@ import { InvalidRecordsFailure, type ValidationBudget } from '../records/validat
 import type { Partition } from '../replica/partition.ts';
 import { type Access, accessOf } from './access.ts';
 import { NoResponse } from './api_handler.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { countProduced } from './count_produced.ts';
 import { CurrentLeaders, isLeadershipError } from './current_leader.ts';
 import { findPartition, topicNameOf } from './find_partition.ts';
 import type { RequestContext } from './request_context.ts';
 import { admitTransaction } from './transaction_admission.ts';
+
+type Uses = Services<
+  'authorizer' | 'clock' | 'metadata' | 'quotas' | 'replicas' | 'settings' | 'transactionGate'
+>;
 
 type Response = MessageInput<(typeof Produce)['response']>;
 type PartitionResponse = Response['responses'][number]['partitionResponses'][number];
@@ -76,7 +80,7 @@ function checkTransaction(
 export function handleProduce(
   request: ProduceRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Response | NoResponse | Promise<Response | NoResponse> {
   const append: AppendContext = {
     acks: request.acks,
@@ -111,7 +115,7 @@ function whenAppended(
   results: readonly Produced[],
   request: ProduceRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Response | NoResponse | Promise<Response> {
   const { acks, timeoutMs } = request;
   const throttleTimeMs = services.quotas.produced(recordBytes(request), context);
@@ -156,7 +160,7 @@ interface AppendContext {
   readonly acks: number;
   readonly transactionalId: string | null;
   readonly context: RequestContext;
-  readonly services: BrokerServices;
+  readonly services: Uses;
   /** Shared by all batches of the request. */
   readonly budget: ValidationBudget;
 }
@@ -275,7 +279,7 @@ function recordBytes({ topicData }: ProduceRequest): number {
 function whenAllCommitted(
   waiting: readonly Produced[],
   timeoutMs: number,
-  { clock }: BrokerServices,
+  { clock }: Services<'clock'>,
 ): Promise<void> {
   return new Promise(resolve => {
     let left = waiting.length;
@@ -327,7 +331,7 @@ function response(
   request: ProduceRequest,
   results: readonly Produced[],
   { client, apiVersion }: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Response {
   const canNameLeaders = apiVersion >= FIRST_VERSION_WITH_LEADER;
   const { metadata } = services;
@@ -344,7 +348,7 @@ function response(
 function partitionResponse(
   produced: Produced,
   leaders: CurrentLeaders,
-  image: BrokerServices['metadata']['image'],
+  image: Uses['metadata']['image'],
 ): PartitionResponse {
   const { failure, index, logAppendTimeMs, logStartOffset, topic } = produced;
   if (failure === undefined) {

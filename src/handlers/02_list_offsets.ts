@@ -6,9 +6,11 @@ import { type LeaderEpoch, type Offset, UNKNOWN_LEADER_EPOCH, UNKNOWN_OFFSET } f
 import type { MessageInput } from '../protocol/schema.ts';
 import { countDeliveries } from '../share/partitions/count_deliveries.ts';
 import { accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { findPartition } from './find_partition.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<'authorizer' | 'metadata' | 'replicas' | 'sharePartitions'>;
 
 type Response = MessageInput<(typeof ListOffsets)['response']>;
 type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number];
@@ -48,7 +50,7 @@ const NOTHING: Found = { timestamp: -1n, offset: UNKNOWN_OFFSET, leaderEpoch: UN
 export async function handleListOffsets(
   request: ListOffsetsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   const seen = new Set<string>();
   const duplicates = new Set<string>();
@@ -94,7 +96,7 @@ interface Question {
 async function answer(
   question: Question,
   { apiVersion }: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<PartitionResponse> {
   const { partitionIndex } = question.partition;
   const found = await find(question, apiVersion, services);
@@ -113,7 +115,7 @@ async function answer(
 
 function deliveriesOf(
   { name, partition: { partitionIndex }, request }: Question,
-  services: BrokerServices,
+  services: Uses,
 ): PartitionResponse['deliveries'] {
   const replica = findPartition(name, partitionIndex, services);
   const table = failed(replica)
@@ -131,7 +133,7 @@ function errorCode({ code }: Failure, apiVersion: number) {
 async function find(
   { request, name, partition, isDuplicate }: Question,
   apiVersion: number,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Found | Failure> {
   const { partitionIndex, timestamp, currentLeaderEpoch } = partition;
   if (isDuplicate) {

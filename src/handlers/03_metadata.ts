@@ -10,7 +10,7 @@ import type { MessageInput } from '../protocol/schema.ts';
 import type { ReplicaManager } from '../replica/replica_manager.ts';
 import { type Access, accessOf } from './access.ts';
 import { OPERATIONS_NOT_ASKED_FOR } from './authorized_operations.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import {
   aliveBrokerNodes,
   brokerNode,
@@ -19,6 +19,10 @@ import {
   offlineReplicas,
 } from './cluster_view.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<
+  'authorizer' | 'autoTopics' | 'clusterId' | 'metadata' | 'nodeId' | 'peerLiveness' | 'replicas' | 'settings'
+>;
 
 type Response = MessageInput<(typeof Metadata)['response']>;
 type TopicResponse = Response['topics'][number];
@@ -35,7 +39,7 @@ const FIRST_VERSION_WITH_LISTENER_ERROR = 6;
 export async function handleMetadata(
   request: MetadataRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   const { apiVersion, client } = context;
   const access = accessOf(context, services);
@@ -77,7 +81,7 @@ export async function handleMetadata(
 function shownBrokers(
   image: MetadataImage,
   listenerName: string,
-  { peerLiveness }: BrokerServices,
+  { peerLiveness }: Services<'peerLiveness'>,
 ): Response['brokers'] {
   const nodes = aliveBrokerNodes(image, listenerName);
   for (const { id, fenced } of image.cluster.brokers.values()) {
@@ -147,7 +151,7 @@ function requestedTopics(
 async function createMissing(
   request: MetadataRequest,
   access: Access,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Map<string, ErrorCode>> {
   const { image } = services.metadata;
   const missing = new Set<string>();
@@ -182,7 +186,7 @@ class TopicView {
   isLeaderLeftOut = false;
 
   constructor(
-    services: BrokerServices,
+    services: Uses,
     context: RequestContext,
     { access, withOperations }: { readonly access: Access; readonly withOperations: boolean },
   ) {

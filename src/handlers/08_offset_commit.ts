@@ -2,7 +2,7 @@ import type { OffsetCommit, OffsetCommitRequest } from '../messages/08_offset_co
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf } from './access.ts';
 import type { Refuse } from './api_handler.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { commitKnownOffsets, refuseTopics } from './known_offsets.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -19,7 +19,7 @@ export const refuseOffsetCommit: Refuse<typeof OffsetCommit> = ({ topics }, fail
 export async function handleOffsetCommit(
   request: OffsetCommitRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'groups' | 'metadata'>,
 ): Promise<Response> {
   const { apiVersion } = context;
   const topics = await commitKnownOffsets(request.topics, {

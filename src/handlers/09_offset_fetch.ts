@@ -6,8 +6,10 @@ import { asUuid } from '../model/ids.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { type Access, accessOf, sortOut } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<'authorizer' | 'groups' | 'metadata'>;
 
 type Response = MessageInput<(typeof OffsetFetch)['response']>;
 type RequestGroup = OffsetFetchRequest['groups'][number];
@@ -26,7 +28,7 @@ const NO_OFFSET = -1n;
 export async function handleOffsetFetch(
   request: OffsetFetchRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   const { apiVersion } = context;
   const { groupId, topics, requireStable } = request;
@@ -55,7 +57,7 @@ type RequestedOffsets = Pick<RequestGroup, 'groupId' | 'topics'> & Partial<Reque
 interface FetchOptions {
   readonly access: Access;
   readonly requireStable: boolean;
-  readonly services: BrokerServices;
+  readonly services: Uses;
 }
 
 /** Fetches the offsets of the topics that the client may describe, and refuses those that it may not. */
@@ -100,7 +102,7 @@ async function fetchById(group: RequestGroup, options: FetchOptions): Promise<Fe
 /** Adds the topics' ids. Leaves out deleted topics, which have none. */
 function withIds(
   topics: readonly FetchedTopic[],
-  images: BrokerServices['metadata']['image']['topics'],
+  images: Uses['metadata']['image']['topics'],
 ): FetchedTopic[] {
   const named: FetchedTopic[] = [];
   for (const topic of topics) {

@@ -7,9 +7,19 @@ import { asPartitionIndex } from '../model/ids.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { isSharePartitionKey } from '../share/state/share_partition_key.ts';
 import { accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { type BrokerNode, brokerNode, isAlive } from './cluster_view.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<
+  | 'authorizer'
+  | 'autoTopics'
+  | 'metadata'
+  | 'peerLiveness'
+  | 'replicas'
+  | 'shareStateTopic'
+  | 'transactionTopic'
+>;
 
 type Response = MessageInput<(typeof FindCoordinator)['response']>;
 
@@ -27,7 +37,7 @@ const NO_COORDINATOR = { id: -1, host: '', port: -1 };
 export async function handleFindCoordinator(
   request: FindCoordinatorRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   const { apiVersion } = context;
   const isBatched = apiVersion >= FIRST_VERSION_WITH_KEYS;
@@ -49,7 +59,7 @@ async function find(
   keyType: number,
   key: string,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<BrokerNode | Failure> {
   const denied = checkKey(keyType, key, context, services);
   if (denied !== undefined) return denied;
@@ -83,7 +93,7 @@ function checkKey(
   keyType: number,
   key: string,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Failure | undefined {
   const access = accessOf(context, services);
   if (keyType === GROUP) return access.check('DESCRIBE Group', key);
@@ -103,7 +113,12 @@ function checkKey(
 /** Creates the topic of a kind of coordinator, unless it exists. */
 async function createTopic(
   { service, topic }: CoordinatorKind,
-  { autoTopics, metadata, shareStateTopic, transactionTopic }: BrokerServices,
+  {
+    autoTopics,
+    metadata,
+    shareStateTopic,
+    transactionTopic,
+  }: Services<'autoTopics' | 'metadata' | 'shareStateTopic' | 'transactionTopic'>,
 ): Promise<Failure | undefined> {
   // Both refuse to create the topic while a broker is too old for it.
   if (service === 'transactions') return await transactionTopic.ready();

@@ -2,7 +2,7 @@ import { type JoinResponse, joinRefused } from '../group/classic/classic_respons
 import type { JoinGroup, JoinGroupRequest } from '../messages/11_join_group.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import type { Refuse } from './api_handler.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { groupClient } from './group_client.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -16,7 +16,7 @@ export const refuseJoin: Refuse<typeof JoinGroup> = (_request, { code }, version
 export async function handleJoinGroup(
   request: JoinGroupRequest,
   context: RequestContext,
-  { groups }: BrokerServices,
+  { groups }: Services<'groups'>,
 ): Promise<MessageInput<(typeof JoinGroup)['response']>> {
   return forVersion(await groups.join(request, groupClient(context)), context.apiVersion);
 }

@@ -1,7 +1,7 @@
 import type { LeaveGroup, LeaveGroupRequest } from '../messages/13_leave_group.ts';
 import { Errors } from '../model/error_codes.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 /** From this version on, several members can leave at once. */
@@ -11,7 +11,7 @@ const FIRST_VERSION_WITH_MEMBERS = 3;
 export async function handleLeaveGroup(
   { groupId, memberId, members }: LeaveGroupRequest,
   { apiVersion }: RequestContext,
-  { groups }: BrokerServices,
+  { groups }: Services<'groups'>,
 ): Promise<MessageInput<(typeof LeaveGroup)['response']>> {
   if (apiVersion >= FIRST_VERSION_WITH_MEMBERS) return groups.leave(groupId, members);
   const { errorCode, members: left } = await groups.leave(groupId, [

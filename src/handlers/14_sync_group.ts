@@ -2,7 +2,7 @@ import { syncRefused } from '../group/classic/classic_responses.ts';
 import type { SyncGroup, SyncGroupRequest } from '../messages/14_sync_group.ts';
 import { Errors } from '../model/error_codes.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 /** From this version on, a request must name the group's protocol. */
@@ -12,7 +12,7 @@ const FIRST_VERSION_WITH_PROTOCOL = 5;
 export async function handleSyncGroup(
   request: SyncGroupRequest,
   { apiVersion }: RequestContext,
-  { groups }: BrokerServices,
+  { groups }: Services<'groups'>,
 ): Promise<MessageInput<(typeof SyncGroup)['response']>> {
   const { protocolType, protocolName } = request;
   const isMissing = protocolType === null || protocolName === null;

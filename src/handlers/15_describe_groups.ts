@@ -2,7 +2,7 @@ import type { DescribeGroups, DescribeGroupsRequest } from '../messages/15_descr
 import { Errors } from '../model/error_codes.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf, sortOut } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 type Response = MessageInput<(typeof DescribeGroups)['response']>;
@@ -16,7 +16,7 @@ const NOTHING = { groupState: '', protocolType: '', protocolData: '', members: [
 export async function handleDescribeGroups(
   { groups: groupIds, includeAuthorizedOperations }: DescribeGroupsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'groups'>,
 ): Promise<Response> {
   const access = accessOf(context, services);
   const hasTexts = context.apiVersion >= FIRST_VERSION_WITH_NOT_FOUND;

@@ -3,14 +3,14 @@ import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 /** Lists the groups that this broker coordinates and that the client may describe. */
 export async function handleListGroups(
   { statesFilter, typesFilter }: ListGroupsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'groups'>,
 ): Promise<MessageInput<(typeof ListGroups)['response']>> {
   const listed = await services.groups.list(statesFilter, typesFilter);
   if (failed(listed)) return { errorCode: listed.code, groups: [] };

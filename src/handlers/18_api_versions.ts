@@ -2,8 +2,10 @@ import { FEATURES } from '../controller/features.ts';
 import type { ApiVersions, ApiVersionsRequest } from '../messages/18_api_versions.ts';
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<'clusterId' | 'handlers' | 'incarnationId' | 'metadata' | 'nodeId'>;
 
 type Response = MessageInput<(typeof ApiVersions)['response']>;
 
@@ -22,7 +24,7 @@ const SOFTWARE_PATTERN = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 export function handleApiVersions(
   request: ApiVersionsRequest,
   { apiVersion, client }: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Response {
   if (apiVersion >= FIRST_VERSION_WITH_SOFTWARE) {
     const { clientSoftwareName, clientSoftwareVersion } = request;
@@ -59,15 +61,12 @@ export function handleApiVersions(
   };
 }
 
-function processOf({ nodeId, clusterId, incarnationId }: BrokerServices) {
+function processOf({ nodeId, clusterId, incarnationId }: Services<'clusterId' | 'incarnationId' | 'nodeId'>) {
   return { nodeId, clusterId, incarnationId };
 }
 
 /** An address may belong to another node or cluster by now. The client then starts again from its bootstrap servers. */
-function checkNode(
-  { clusterId, nodeId }: ApiVersionsRequest,
-  services: BrokerServices,
-): ErrorCode | undefined {
+function checkNode({ clusterId, nodeId }: ApiVersionsRequest, services: Uses): ErrorCode | undefined {
   if ((clusterId === null) !== (nodeId === NO_NODE)) return Errors.INVALID_REQUEST;
   if (clusterId === null) return undefined;
   return clusterId === services.clusterId && nodeId === services.nodeId

@@ -6,9 +6,11 @@ import { isInternalTopic } from '../model/topic_name.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import type { Partition } from '../replica/partition.ts';
 import { accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { findPartition } from './find_partition.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<'authorizer' | 'clock' | 'directories' | 'metadata' | 'replicas'>;
 
 type Response = MessageInput<(typeof DeleteRecords)['response']>;
 
@@ -22,7 +24,7 @@ const HIGH_WATERMARK = -1n;
 export async function handleDeleteRecords(
   request: DeleteRecordsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   const access = accessOf(context, services);
   const { timeoutMs } = request;
@@ -43,7 +45,7 @@ async function deleteBefore(
   topic: string,
   index: number,
   offset: bigint,
-  { services, timeoutMs }: { readonly services: BrokerServices; readonly timeoutMs: number },
+  { services, timeoutMs }: { readonly services: Uses; readonly timeoutMs: number },
 ): Promise<Offset | Failure> {
   const partition = findPartition(topic, index, services);
   if (failed(partition)) return partition;
@@ -85,7 +87,7 @@ function whenDeleted(
   partition: Partition,
   before: Offset,
   timeoutMs: number,
-  { clock }: BrokerServices,
+  { clock }: Services<'clock'>,
 ): Promise<Offset | Failure> {
   return new Promise(resolve => {
     const timer = clock.startTimer(Math.max(0, timeoutMs), () =>

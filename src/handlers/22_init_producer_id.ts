@@ -5,7 +5,7 @@ import { asProducerEpoch, asProducerId, NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from
 import type { MessageInput } from '../protocol/schema.ts';
 import type { ProducerIdAndEpoch } from '../transaction/producer_start.ts';
 import { type Access, accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 import { producerError } from './transactional_errors.ts';
 
@@ -20,7 +20,7 @@ const FIRST_VERSION_WITH_FENCED = 4;
 export async function handleInitProducerId(
   request: InitProducerIdRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'producerIds' | 'transactionTopic' | 'transactions'>,
 ): Promise<Response> {
   const { transactionalId, producerId, producerEpoch } = request;
   const denied = checkProducer(transactionalId, accessOf(context, services));
@@ -53,7 +53,7 @@ function checkProducer(transactionalId: string | null, access: Access): Failure 
 async function start(
   transactionalId: string,
   { producerEpoch, producerId, transactionTimeoutMs }: InitProducerIdRequest,
-  { transactions, transactionTopic }: BrokerServices,
+  { transactions, transactionTopic }: Services<'transactionTopic' | 'transactions'>,
 ): Promise<ProducerIdAndEpoch | Failure> {
   const missing = await transactionTopic.readyForProducers();
   if (missing !== undefined) return missing;

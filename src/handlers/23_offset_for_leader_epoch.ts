@@ -7,7 +7,7 @@ import { failed } from '../model/failure.ts';
 import { asLeaderEpoch } from '../model/ids.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { findPartition } from './find_partition.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -17,7 +17,7 @@ type Response = MessageInput<(typeof OffsetForLeaderEpoch)['response']>;
 export function handleOffsetForLeaderEpoch(
   request: OffsetForLeaderEpochRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'metadata' | 'replicas'>,
 ): Response {
   const access = accessOf(context, services);
   const isNode = access.allows('CLUSTER_ACTION Cluster');

@@ -7,7 +7,7 @@ import type { MessageInput } from '../protocol/schema.ts';
 import type { ProducerIdAndEpoch } from '../transaction/producer_start.ts';
 import type { PartitionsByTopic } from '../transaction/transaction.ts';
 import { type Access, accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 import { FIRST_VERSION_WITH_FENCED, producerError } from './transactional_errors.ts';
 
@@ -23,7 +23,7 @@ const FIRST_BROKER_VERSION = 4;
 export async function handleAddPartitionsToTxn(
   request: AddPartitionsToTxnRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'metadata' | 'transactions'>,
 ): Promise<Response> {
   const access = accessOf(context, services);
   if (context.apiVersion >= FIRST_BROKER_VERSION) {
@@ -49,7 +49,7 @@ type CodeOf = (topic: string, partition: number) => ErrorCode;
 async function addForClient(
   request: AddPartitionsToTxnRequest,
   { access, apiVersion }: { readonly access: Access; readonly apiVersion: number },
-  { metadata, transactions }: BrokerServices,
+  { metadata, transactions }: Services<'metadata' | 'transactions'>,
 ): Promise<CodeOf> {
   const { v3AndBelowProducerEpoch, v3AndBelowProducerId, v3AndBelowTopics, v3AndBelowTransactionalId } =
     request;
@@ -86,7 +86,7 @@ async function admit(
     transactionalId,
     verifyOnly,
   }: AddPartitionsToTxnRequest['transactions'][number],
-  { transactions }: BrokerServices,
+  { transactions }: Services<'transactions'>,
 ): Promise<TransactionResult> {
   const producer = identity(producerId, producerEpoch);
   const partitions = byTopic(topics);

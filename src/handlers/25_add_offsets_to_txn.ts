@@ -4,7 +4,7 @@ import { Errors } from '../model/error_codes.ts';
 import { asProducerEpoch, asProducerId } from '../model/ids.ts';
 import { GROUP_OFFSETS_TOPIC } from '../model/topic_name.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 import { FIRST_VERSION_WITH_FENCED, producerError } from './transactional_errors.ts';
 
@@ -14,7 +14,7 @@ type Response = MessageInput<(typeof AddOffsetsToTxn)['response']>;
 export async function handleAddOffsetsToTxn(
   { groupId, producerEpoch, producerId, transactionalId }: AddOffsetsToTxnRequest,
   { apiVersion }: RequestContext,
-  { autoTopics, metadata, transactions }: BrokerServices,
+  { autoTopics, metadata, transactions }: Services<'autoTopics' | 'metadata' | 'transactions'>,
 ): Promise<Response> {
   if (transactionalId === '') return { throttleTimeMs: 0, errorCode: Errors.INVALID_REQUEST };
   // The first offsets of a cluster may be committed in a transaction.

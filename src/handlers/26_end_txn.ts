@@ -3,7 +3,7 @@ import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import { asProducerEpoch, asProducerId } from '../model/ids.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 import { FIRST_VERSION_WITH_FENCED, producerError } from './transactional_errors.ts';
 
@@ -16,7 +16,7 @@ const FIRST_VERSION_OF_V2 = 5;
 export async function handleEndTxn(
   { committed, producerEpoch, producerId, transactionalId }: EndTxnRequest,
   { apiVersion }: RequestContext,
-  { transactions }: BrokerServices,
+  { transactions }: Services<'transactions'>,
 ): Promise<Response> {
   if (transactionalId === '') return { throttleTimeMs: 0, errorCode: Errors.INVALID_REQUEST };
   const request = {

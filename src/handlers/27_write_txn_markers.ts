@@ -6,9 +6,11 @@ import { asPartitionIndex, asProducerEpoch, asProducerId, offsetAfter } from '..
 import { GROUP_OFFSETS_TOPIC } from '../model/topic_name.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import type { Refuse } from './api_handler.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { findPartition } from './find_partition.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<'clock' | 'groups' | 'metadata' | 'replicas'>;
 
 type Response = MessageInput<(typeof WriteTxnMarkers)['response']>;
 type Marker = WriteTxnMarkersRequest['markers'][number];
@@ -32,12 +34,12 @@ export const refuseMarkers: Refuse<typeof WriteTxnMarkers> = ({ markers }, { cod
 export async function handleWriteTxnMarkers(
   request: WriteTxnMarkersRequest,
   _context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   return { markers: await Promise.all(request.markers.map(marker => writeMarker(marker, services))) };
 }
 
-async function writeMarker(marker: Marker, services: BrokerServices): Promise<Response['markers'][number]> {
+async function writeMarker(marker: Marker, services: Uses): Promise<Response['markers'][number]> {
   const { coordinatorEpoch, producerEpoch, producerId, topics, transactionResult, transactionVersion } =
     marker;
   const end: TransactionEnd = {
@@ -63,7 +65,7 @@ async function endIn(
   topic: string,
   index: number,
   end: TransactionEnd,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Failure | undefined> {
   if (topic !== GROUP_OFFSETS_TOPIC) return await appendTo(topic, index, end, services);
   const failure = await services.groups.endTransaction(asPartitionIndex(index), end);
@@ -85,7 +87,7 @@ async function appendTo(
   topic: string,
   index: number,
   end: TransactionEnd,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Failure | undefined> {
   const { clock } = services;
   const partition = findPartition(topic, index, services);

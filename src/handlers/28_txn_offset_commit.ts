@@ -9,11 +9,13 @@ import { GROUP_OFFSETS_TOPIC } from '../model/topic_name.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf } from './access.ts';
 import type { Refuse } from './api_handler.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { findPartition } from './find_partition.ts';
 import { commitKnownOffsets, refuseTopics } from './known_offsets.ts';
 import type { RequestContext } from './request_context.ts';
 import { admitTransaction } from './transaction_admission.ts';
+
+type Uses = Services<'authorizer' | 'groups' | 'metadata' | 'replicas' | 'settings' | 'transactionGate'>;
 
 type Response = MessageInput<(typeof TxnOffsetCommit)['response']>;
 
@@ -36,7 +38,7 @@ export const refuseTxnOffsetCommit: Refuse<typeof TxnOffsetCommit> = ({ topics }
 export async function handleTxnOffsetCommit(
   request: TxnOffsetCommitRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   const { apiVersion } = context;
   const commit = async (topics: TxnOffsetCommitRequest['topics']) => {
@@ -61,7 +63,7 @@ export async function handleTxnOffsetCommit(
 async function admit(
   { groupId, producerEpoch, producerId, transactionalId }: TxnOffsetCommitRequest,
   apiVersion: number,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<TransactionOrigin | Failure> {
   if (groupId === '') {
     return new Failure(

@@ -4,7 +4,7 @@ import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import { Pacer } from '../model/pacer.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import type { Acl } from '../security/acl/acl.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 interface Pattern extends Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'> {
@@ -17,7 +17,7 @@ type Response = MessageInput<(typeof DescribeAcls)['response']>;
 export async function handleDescribeAcls(
   request: DescribeAclsRequest,
   _context: RequestContext,
-  { authorizer, clock, metadata }: BrokerServices,
+  { authorizer, clock, metadata }: Services<'authorizer' | 'clock' | 'metadata'>,
 ): Promise<Response> {
   // After this error, clients such as MirrorMaker go on without ACLs.
   if (!authorizer.isEnabled) {

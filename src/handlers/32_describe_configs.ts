@@ -15,7 +15,7 @@ import {
 } from '../settings/describe_configs.ts';
 import { accessOf } from './access.ts';
 import { checkLoggersOf, describeLoggers } from './broker_loggers.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { checkConfigRight } from './config_right.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -25,7 +25,7 @@ type Response = MessageInput<(typeof DescribeConfigs)['response']>;
 export function handleDescribeConfigs(
   request: DescribeConfigsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'loggers' | 'metadata' | 'node' | 'nodeId'>,
 ): Response {
   const { includeSynonyms, includeDocumentation } = request;
   const access = accessOf(context, services);
@@ -51,7 +51,7 @@ function describe(
   type: number,
   name: string,
   options: DescribeOptions,
-  { metadata: { image }, node, nodeId, loggers }: BrokerServices,
+  { metadata: { image }, node, nodeId, loggers }: Services<'loggers' | 'metadata' | 'node' | 'nodeId'>,
 ): DescribedConfig[] | Failure {
   const nameProblem = type === ConfigResourceType.TOPIC ? topicNameProblem(name) : undefined;
   if (nameProblem !== undefined) return new Failure(Errors.INVALID_TOPIC_EXCEPTION, nameProblem);

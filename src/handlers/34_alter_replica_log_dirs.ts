@@ -7,9 +7,11 @@ import { failed } from '../model/failure.ts';
 import { asPartitionIndex } from '../model/ids.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import type { Refuse } from './api_handler.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { findPartition } from './find_partition.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<'directories' | 'metadata' | 'replicas'>;
 
 type Response = MessageInput<(typeof AlterReplicaLogDirs)['response']>;
 type PartitionResult = Response['results'][number]['partitions'][number];
@@ -28,7 +30,7 @@ export const refuseMoves: Refuse<typeof AlterReplicaLogDirs> = ({ dirs }, { code
 export async function handleAlterReplicaLogDirs(
   { dirs }: AlterReplicaLogDirsRequest,
   _context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   const results = new Map<string, PartitionResult[]>();
   for (const { path, topics } of dirs) {
@@ -47,12 +49,7 @@ export async function handleAlterReplicaLogDirs(
   };
 }
 
-async function move(
-  topic: string,
-  index: number,
-  path: string,
-  services: BrokerServices,
-): Promise<ErrorCode> {
+async function move(topic: string, index: number, path: string, services: Uses): Promise<ErrorCode> {
   const { directories } = services;
   const refused = directories.checkDestination(path);
   if (refused !== undefined) return refused.code;

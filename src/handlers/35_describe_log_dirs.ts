@@ -3,7 +3,7 @@ import type { PartitionLog } from '../log/partition_log.ts';
 import type { DescribeLogDirs, DescribeLogDirsRequest } from '../messages/35_describe_log_dirs.ts';
 import { Errors } from '../model/error_codes.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 type Response = MessageInput<(typeof DescribeLogDirs)['response']>;
@@ -16,7 +16,7 @@ type IsWanted = (log: PartitionLog) => boolean;
 export function handleDescribeLogDirs(
   { topics }: DescribeLogDirsRequest,
   _context: RequestContext,
-  { directories }: BrokerServices,
+  { directories }: Services<'directories'>,
 ): Response {
   const isWanted = wanted(topics);
   return {

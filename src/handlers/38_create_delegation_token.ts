@@ -8,7 +8,7 @@ import { partsOfPrincipal } from '../model/principal.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf } from './access.ts';
 import { auditChanges } from './audit_changes.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { decidedByController } from './decided_by_controller.ts';
 import type { RequestContext } from './request_context.ts';
 import { tokenRequestProblem, tokenText } from './token_requests.ts';
@@ -62,7 +62,7 @@ function ownerOf(
 export async function handleCreateDelegationToken(
   request: CreateDelegationTokenRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'controller' | 'replicas' | 'settings'>,
 ): Promise<Response> {
   const problem = tokenRequestProblem(context, services);
   const response = problem === undefined ? await forward(request, context, services) : refusal(problem.code);

@@ -3,7 +3,7 @@ import {
   type ExpireDelegationTokenRequest,
 } from '../messages/40_expire_delegation_token.ts';
 import type { ErrorCode } from '../model/error_codes.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { decidedByController } from './decided_by_controller.ts';
 import type { RequestContext } from './request_context.ts';
 import { changeToken, tokenRequestProblem } from './token_requests.ts';
@@ -26,7 +26,7 @@ const forward = decidedByController(
 export async function handleExpireDelegationToken(
   request: ExpireDelegationTokenRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'controller' | 'replicas' | 'settings'>,
 ): ReturnType<typeof forward> {
   const problem = tokenRequestProblem(context, services);
   return problem === undefined ? await forward(request, context, services) : refusal(problem.code);

@@ -7,7 +7,7 @@ import { partsOfPrincipal } from '../model/principal.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import type { DelegationToken } from '../security/credentials.ts';
 import { accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 import { tokenRequestProblem } from './token_requests.ts';
 
@@ -19,7 +19,7 @@ const refuse = (errorCode: ErrorCode): Response => ({ errorCode, tokens: [], thr
 export function handleDescribeDelegationToken(
   { owners }: DescribeDelegationTokenRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'metadata' | 'settings' | 'tokenPasswords'>,
 ): Response {
   const problem = tokenRequestProblem(context, services);
   if (problem !== undefined) return refuse(problem.code);

@@ -2,14 +2,14 @@ import type { OffsetDelete, OffsetDeleteRequest } from '../messages/47_offset_de
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 /** Deletes a group's offsets for topics that it does not subscribe to. */
 export async function handleOffsetDelete(
   request: OffsetDeleteRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'groups' | 'metadata'>,
 ): Promise<MessageInput<(typeof OffsetDelete)['response']>> {
   const { groups, metadata } = services;
   const access = accessOf(context, services);

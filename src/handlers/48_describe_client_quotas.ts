@@ -10,7 +10,7 @@ import type {
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 type Response = MessageInput<(typeof DescribeClientQuotas)['response']>;
@@ -24,7 +24,7 @@ const ANY = 2;
 export function handleDescribeClientQuotas(
   { components, strict }: DescribeClientQuotasRequest,
   _context: RequestContext,
-  { metadata }: BrokerServices,
+  { metadata }: Services<'metadata'>,
 ): Response {
   const filter = filterOf(components);
   if (failed(filter)) {

@@ -5,7 +5,7 @@ import type {
 import { Errors } from '../model/error_codes.ts';
 import { groupBy } from '../model/group_by.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 type Response = MessageInput<(typeof DescribeUserScramCredentials)['response']>;
@@ -14,7 +14,7 @@ type Response = MessageInput<(typeof DescribeUserScramCredentials)['response']>;
 export function handleDescribeUserScramCredentials(
   { users: named }: DescribeUserScramCredentialsRequest,
   _context: RequestContext,
-  { metadata }: BrokerServices,
+  { metadata }: Services<'metadata'>,
 ): Response {
   const { users } = metadata.image.scramCredentials;
   // Like null, an empty list stands for all users.

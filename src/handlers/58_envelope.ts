@@ -6,10 +6,10 @@ import { FRAME_SIZE_BYTES } from '../protocol/codec.ts';
 import { decodeRequestBody, decodeRequestHeader, encodeResponse } from '../protocol/framing.ts';
 import type { Api, MessageInput } from '../protocol/schema.ts';
 import { bytesOf } from '../protocol/writer.ts';
-import { type ApiHandler, NoResponse } from './api_handler.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { decodePrincipal } from './principal.ts';
 import type { RequestContext } from './request_context.ts';
+import type { ServedApi } from './served_api.ts';
 
 type Response = MessageInput<(typeof Envelope)['response']>;
 
@@ -21,7 +21,7 @@ type Response = MessageInput<(typeof Envelope)['response']>;
 export async function handleEnvelope(
   request: EnvelopeRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'dispatch' | 'handlers' | 'logger'>,
 ): Promise<Response> {
   const embedded = unwrap(request, services.handlers);
   if (failed(embedded)) {
@@ -38,10 +38,10 @@ export async function handleEnvelope(
   const forwarded = { isNotController: false };
   const client = { ...context.client, ...principal, host };
   const embeddedContext = { handler, apiVersion: version, clientId, client, forwarded };
-  const answer = await handler.handle(body, embeddedContext, services);
+  const answer = await services.dispatch(body, embeddedContext);
   if (forwarded.isNotController) return refusal(Errors.NOT_CONTROLLER);
   // Every API that can be forwarded has a response.
-  if (answer instanceof NoResponse) return refusal(Errors.UNKNOWN_SERVER_ERROR);
+  if (answer === undefined) return refusal(Errors.UNKNOWN_SERVER_ERROR);
   const response = bytesOf(encodeResponse(api, version, correlationId, answer));
   return { responseData: response.subarray(FRAME_SIZE_BYTES), errorCode: Errors.NONE };
 }
@@ -51,13 +51,13 @@ function refusal(errorCode: ErrorCode): Response {
 }
 
 interface Embedded {
-  readonly handler: ApiHandler;
+  readonly handler: ServedApi;
   readonly frame: Exclude<ReturnType<typeof decodeRequestHeader>, Failure>;
   readonly principal: Exclude<ReturnType<typeof decodePrincipal>, Failure>;
   readonly host: string;
 }
 
-function unwrap(request: EnvelopeRequest, handlers: readonly ApiHandler[]): Embedded | Failure {
+function unwrap(request: EnvelopeRequest, handlers: readonly ServedApi[]): Embedded | Failure {
   const principal = decodePrincipal(request.requestPrincipal);
   if (failed(principal)) return principal;
   const host = addressText(request.clientHostAddress);

@@ -4,7 +4,7 @@ import { asNodeId } from '../model/ids.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf } from './access.ts';
 import { OPERATIONS_NOT_ASKED_FOR } from './authorized_operations.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { aliveBrokerNodes, brokerNode, controllerForClients } from './cluster_view.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -20,7 +20,7 @@ const NOTHING = { throttleTimeMs: 0, clusterId: '', brokers: [] };
 export function handleDescribeCluster(
   request: DescribeClusterRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'clusterId' | 'metadata'>,
 ): Response {
   const { endpointType, includeClusterAuthorizedOperations } = request;
   const access = accessOf(context, services);
@@ -69,7 +69,7 @@ function refusal(endpointType: number, { apiVersion, client }: RequestContext): 
 function brokers(
   { includeFencedBrokers }: DescribeClusterRequest,
   { client }: RequestContext,
-  { metadata: { image } }: BrokerServices,
+  { metadata: { image } }: Services<'metadata'>,
 ): Node[] {
   const nodes: Node[] = aliveBrokerNodes(image, client.listenerName).map(({ id, ...node }) => ({
     brokerId: id,
@@ -87,7 +87,7 @@ function brokers(
   return nodes;
 }
 
-function controllers({ client }: RequestContext, { metadata: { image } }: BrokerServices): Node[] {
+function controllers({ client }: RequestContext, { metadata: { image } }: Services<'metadata'>): Node[] {
   const nodes: Node[] = [];
   for (const { id, listeners } of image.cluster.controllers.values()) {
     const listener = listeners.find(each => each.name === client.listenerName);

@@ -4,9 +4,11 @@ import { failed } from '../model/failure.ts';
 import { topicNameProblem } from '../model/topic_name.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { type Access, accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { findPartition } from './find_partition.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<'authorizer' | 'metadata' | 'replicas'>;
 
 type Response = MessageInput<(typeof DescribeProducers)['response']>;
 type PartitionResponse = Response['topics'][number]['partitions'][number];
@@ -15,7 +17,7 @@ type PartitionResponse = Response['topics'][number]['partitions'][number];
 export function handleDescribeProducers(
   request: DescribeProducersRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Response {
   const access = accessOf(context, services);
   const topics = request.topics.map(({ name, partitionIndexes }) => ({
@@ -28,7 +30,7 @@ export function handleDescribeProducers(
 function describe(
   topic: string,
   partitionIndex: number,
-  { access, services }: { readonly access: Access; readonly services: BrokerServices },
+  { access, services }: { readonly access: Access; readonly services: Uses },
 ): PartitionResponse {
   const fail = (errorCode: ErrorCode, errorMessage: string): PartitionResponse => ({
     partitionIndex,

@@ -9,7 +9,10 @@ const decide = decidedByController(
   (_request, { code }) => ({ throttleTimeMs: 0, errorCode: code, shouldShutDown: false }),
 );
 
-export const handleBrokerHeartbeat: Handle<typeof BrokerHeartbeat> = (request, context, services) => {
+export const handleBrokerHeartbeat: Handle<
+  typeof BrokerHeartbeat,
+  'controller' | 'heartbeatListener' | 'replicas'
+> = (request, context, services) => {
   const { brokerId, brokerEpoch } = request;
   const { connectionId } = context.client;
   services.heartbeatListener?.heartbeatReceived(connectionId, asNodeId(brokerId), asBrokerEpoch(brokerEpoch));

@@ -6,7 +6,7 @@ import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { type Access, accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 type Response = MessageInput<(typeof DescribeTransactions)['response']>;
@@ -16,7 +16,7 @@ type Described = Response['transactionStates'][number];
 export async function handleDescribeTransactions(
   { transactionalIds }: DescribeTransactionsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'transactions'>,
 ): Promise<Response> {
   const access = accessOf(context, services);
   const transactionStates = await Promise.all(transactionalIds.map(id => describe(id, access, services)));
@@ -26,7 +26,7 @@ export async function handleDescribeTransactions(
 async function describe(
   transactionalId: string,
   access: Access,
-  { transactions }: BrokerServices,
+  { transactions }: Services<'transactions'>,
 ): Promise<Described> {
   const denied = access.check('DESCRIBE TransactionalId', transactionalId);
   if (denied !== undefined) return unknown(transactionalId, denied.code);

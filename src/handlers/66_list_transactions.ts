@@ -4,7 +4,7 @@ import { failed } from '../model/failure.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { TRANSACTION_STATES, type Transaction } from '../transaction/transaction.ts';
 import { accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 type Response = MessageInput<(typeof ListTransactions)['response']>;
@@ -19,7 +19,7 @@ const NEVER_SHOWN = ['Dead', 'PrepareEpochFence'];
 export async function handleListTransactions(
   { durationFilter, producerIdFilters, stateFilters, transactionalIdPattern }: ListTransactionsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'clock' | 'transactions'>,
 ): Promise<Response> {
   const { clock, transactions } = services;
   const known: readonly string[] = [...TRANSACTION_STATES, ...NEVER_SHOWN];

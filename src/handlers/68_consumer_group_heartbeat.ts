@@ -2,7 +2,7 @@ import type { ConsumerHeartbeatResponse } from '../group/consumer/consumer_heart
 import type { ConsumerGroupHeartbeatRequest } from '../messages/68_consumer_group_heartbeat.ts';
 import { failed } from '../model/failure.ts';
 import { accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { groupClient } from './group_client.ts';
 import { checkGroupProtocol } from './group_protocols.ts';
 import type { RequestContext } from './request_context.ts';
@@ -12,7 +12,7 @@ import { checkSubscription, heartbeatRefused } from './subscriptions.ts';
 export async function handleConsumerGroupHeartbeat(
   request: ConsumerGroupHeartbeatRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'groups' | 'metadata' | 'settings'>,
 ): Promise<ConsumerHeartbeatResponse> {
   const access = accessOf(context, services);
   const refused =

@@ -3,7 +3,7 @@ import type {
   ConsumerGroupDescribeRequest,
 } from '../messages/69_consumer_group_describe.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { describeGroups } from './described_groups.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -11,7 +11,7 @@ import type { RequestContext } from './request_context.ts';
 export function handleConsumerGroupDescribe(
   request: ConsumerGroupDescribeRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'groups' | 'metadata' | 'settings'>,
 ): Promise<MessageInput<(typeof ConsumerGroupDescribe)['response']>> {
   return describeGroups(
     request,

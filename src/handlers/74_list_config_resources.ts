@@ -5,7 +5,7 @@ import type {
 import { Errors } from '../model/error_codes.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 
 type Response = MessageInput<(typeof ListConfigResources)['response']>;
@@ -17,7 +17,7 @@ const ALL_TYPES: readonly number[] = [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRI
 export function handleListConfigResources(
   request: ListConfigResourcesRequest,
   { apiVersion }: RequestContext,
-  services: BrokerServices,
+  services: Services<'metadata'>,
 ): Response {
   const asked = apiVersion === 0 ? [CLIENT_METRICS] : request.resourceTypes;
   const types = asked.length === 0 ? ALL_TYPES : [...new Set(asked)];
@@ -30,7 +30,7 @@ export function handleListConfigResources(
   return { throttleTimeMs: 0, errorCode: Errors.NONE, configResources };
 }
 
-function namesOf(type: number, { metadata: { image } }: BrokerServices): Iterable<string> {
+function namesOf(type: number, { metadata: { image } }: Services<'metadata'>): Iterable<string> {
   switch (type) {
     case TOPIC:
       return Array.from(image.topics.all(), topic => topic.name);

@@ -11,9 +11,11 @@ import { ZERO_UUID } from '../model/uuid.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf } from './access.ts';
 import { OPERATIONS_NOT_ASKED_FOR } from './authorized_operations.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { brokerNode, offlineReplicas } from './cluster_view.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<'authorizer' | 'metadata' | 'peerLiveness' | 'settings'>;
 
 type Response = MessageInput<(typeof DescribeTopicPartitions)['response']>;
 type TopicResponse = Response['topics'][number];
@@ -22,7 +24,7 @@ type TopicResponse = Response['topics'][number];
 export async function handleDescribeTopicPartitions(
   request: DescribeTopicPartitionsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   await services.peerLiveness.confirmed();
   return describeTopicPartitions(request, context, services);
@@ -31,7 +33,7 @@ export async function handleDescribeTopicPartitions(
 function describeTopicPartitions(
   request: DescribeTopicPartitionsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Response {
   const access = accessOf(context, services);
   const { image } = services.metadata;

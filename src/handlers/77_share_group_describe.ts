@@ -1,6 +1,6 @@
 import type { ShareGroupDescribe, ShareGroupDescribeRequest } from '../messages/77_share_group_describe.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { describeGroups } from './described_groups.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -8,7 +8,7 @@ import type { RequestContext } from './request_context.ts';
 export function handleShareGroupDescribe(
   request: ShareGroupDescribeRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'groups' | 'metadata' | 'settings'>,
 ): Promise<MessageInput<(typeof ShareGroupDescribe)['response']>> {
   return describeGroups(
     request,

@@ -15,7 +15,7 @@ import {
   type ShareSession,
 } from '../share/share_sessions.ts';
 import { accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { countAcknowledged, countShareFetched } from './count_shared.ts';
 import { CurrentLeaders } from './current_leader.ts';
 import type { RequestContext } from './request_context.ts';
@@ -29,6 +29,18 @@ import {
   readablePartition,
 } from './share_requests.ts';
 
+type Uses = Services<
+  | 'authorizer'
+  | 'clock'
+  | 'fetchMemory'
+  | 'metadata'
+  | 'quotas'
+  | 'replicas'
+  | 'settings'
+  | 'sharePartitions'
+  | 'shareSessions'
+>;
+
 type Response = MessageInput<(typeof ShareFetch)['response']>;
 
 /** The acquire mode in which batches are divided to keep to the number of records. */
@@ -41,7 +53,7 @@ const RECORD_LIMIT = 1;
 export async function handleShareFetch(
   request: ShareFetchRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   const member = memberIn(request, context, services);
   const session = failed(member) ? member : openSession(request, member, services);
@@ -85,7 +97,7 @@ export function refuseShareFetch(_request: unknown, { code, message }: Failure):
 function openSession(
   request: ShareFetchRequest,
   member: ShareMember,
-  { shareSessions }: BrokerServices,
+  { shareSessions }: Services<'shareSessions'>,
 ): ShareSession | Failure {
   const { isRenewAck, maxBytes, maxRecords, maxWaitMs, minBytes, shareSessionEpoch } = request;
   if (isRenewAck && (maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0)) {
@@ -109,7 +121,7 @@ function openSession(
 function targetsOf(
   { groupId, partitions }: ShareSession,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): ShareFetchTarget[] {
   const access = accessOf(context, services);
   return Array.from(partitions.values(), ({ topicId, index }) => {
@@ -126,7 +138,7 @@ async function acquire(
   targets: readonly ShareFetchTarget[],
   { request, session }: { readonly request: ShareFetchRequest; readonly session: ShareSession },
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<readonly ShareFetched[]> {
   const { clock, fetchMemory: memory, quotas, settings, sharePartitions } = services;
   const maxBytes = Math.min(request.maxBytes, settings.fetchMaxBytes, quotas.maxFetchBytes(context));
@@ -167,7 +179,7 @@ interface Results {
 function respond(
   { request, session, targets, fetched, acknowledged }: Results,
   { client }: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Response {
   const leaders = new CurrentLeaders(services, client.listenerName, { canNameLeaders: true });
   const unanswered = new Map(acknowledged);

@@ -3,7 +3,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH } from '../share/share_sessions.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { countAcknowledged } from './count_shared.ts';
 import { CurrentLeaders } from './current_leader.ts';
 import type { RequestContext } from './request_context.ts';
@@ -15,7 +15,9 @@ type Response = MessageInput<(typeof ShareAcknowledge)['response']>;
 export async function handleShareAcknowledge(
   request: ShareAcknowledgeRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<
+    'authorizer' | 'metadata' | 'replicas' | 'settings' | 'sharePartitions' | 'shareSessions'
+  >,
 ): Promise<Response> {
   const member = memberIn(request, context, services);
   if (failed(member)) return refuse(member);

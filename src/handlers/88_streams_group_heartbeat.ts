@@ -10,7 +10,8 @@ import { Failure, failed } from '../model/failure.ts';
 import { isInternalTopic, topicNameProblem } from '../model/topic_name.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { type Access, accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
+import { createStreamsTopics } from './create_streams_topics.ts';
 import { groupClient } from './group_client.ts';
 import { checkGroupProtocol } from './group_protocols.ts';
 import type { RequestContext } from './request_context.ts';
@@ -22,7 +23,16 @@ import type { RequestContext } from './request_context.ts';
 export async function handleStreamsGroupHeartbeat(
   request: StreamsGroupHeartbeatRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<
+    | 'authorizer'
+    | 'controller'
+    | 'groups'
+    | 'handlers'
+    | 'metadata'
+    | 'replicas'
+    | 'settings'
+    | 'streamsTopics'
+  >,
 ): Promise<MessageInput<(typeof StreamsGroupHeartbeat)['response']>> {
   const access = accessOf(context, services);
   const refused = checkGroupProtocol('streams', services) ?? checkTopics(request, access);
@@ -45,7 +55,9 @@ export async function handleStreamsGroupHeartbeat(
   if (missingTopics.length === 0) return response;
   const problem =
     notAllowed(missingTopics, access) ??
-    services.streamsTopics.create(request.groupId, missingTopics, { context, services });
+    services.streamsTopics.create(request.groupId, () =>
+      createStreamsTopics(missingTopics, { context, services }),
+    );
   return problem === undefined
     ? response
     : { ...response, status: response.status.map(withProblem(problem)) };

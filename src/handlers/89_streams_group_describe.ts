@@ -4,7 +4,7 @@ import type {
   StreamsGroupDescribeRequest,
 } from '../messages/89_streams_group_describe.ts';
 import type { MessageInput } from '../protocol/schema.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { describeGroups } from './described_groups.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -12,7 +12,7 @@ import type { RequestContext } from './request_context.ts';
 export function handleStreamsGroupDescribe(
   request: StreamsGroupDescribeRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'groups' | 'metadata' | 'settings'>,
 ): Promise<MessageInput<(typeof StreamsGroupDescribe)['response']>> {
   return describeGroups(
     request,

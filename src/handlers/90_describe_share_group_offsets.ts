@@ -8,7 +8,7 @@ import type { Failure } from '../model/failure.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { type Access, accessOf, sortOut } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { checkGroupProtocol } from './group_protocols.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -20,7 +20,7 @@ const FIRST_VERSION_WITH_LAG = 1;
 export async function handleDescribeShareGroupOffsets(
   { groups }: DescribeShareGroupOffsetsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'groups' | 'metadata' | 'settings'>,
 ): Promise<MessageInput<(typeof DescribeShareGroupOffsets)['response']>> {
   const access = accessOf(context, services);
   const unserved = checkGroupProtocol('share', services);

@@ -6,7 +6,7 @@ import { Errors } from '../model/error_codes.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { accessOf, sortOut } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { checkGroupProtocol } from './group_protocols.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -14,7 +14,7 @@ import type { RequestContext } from './request_context.ts';
 export async function handleAlterShareGroupOffsets(
   request: AlterShareGroupOffsetsRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<'authorizer' | 'groups' | 'metadata' | 'settings'>,
 ): Promise<MessageInput<(typeof AlterShareGroupOffsets)['response']>> {
   const unserved = checkGroupProtocol('share', services);
   if (unserved !== undefined) {

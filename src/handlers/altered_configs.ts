@@ -8,10 +8,22 @@ import { type ConfigResource, ConfigResourceType } from '../settings/config_reso
 import type { Properties } from '../settings/values.ts';
 import { type Access, accessOf, sortOut } from './access.ts';
 import { auditChanges } from './audit_changes.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { checkConfigRight } from './config_right.ts';
 import type { ControllerNode } from './controller_channel.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<
+  | 'audit'
+  | 'authorizer'
+  | 'checkListeners'
+  | 'controller'
+  | 'loggers'
+  | 'metadata'
+  | 'node'
+  | 'nodeId'
+  | 'replicas'
+>;
 
 interface AlteredResource {
   readonly resourceType: number;
@@ -92,7 +104,7 @@ function refusalOf(resource: AlteredResource, access: Access): AlterResult | und
 /** Returns the result for a resource that only this node can check, and undefined if the controller decides. */
 type HandleLocally<Resource> = (
   resource: Resource,
-  services: BrokerServices,
+  services: Uses,
   context: RequestContext,
 ) => Promise<AlterResult | undefined>;
 
@@ -102,17 +114,9 @@ type HandleLocally<Resource> = (
  */
 export function handledLocallyFirst<Resource extends AlteredResource, Request extends AlterRequest<Resource>>(
   handleLocally: (request: Request) => HandleLocally<Resource>,
-  askController: (
-    request: Request,
-    context: RequestContext,
-    services: BrokerServices,
-  ) => Promise<AlterResponse>,
+  askController: (request: Request, context: RequestContext, services: Uses) => Promise<AlterResponse>,
 ) {
-  return async (
-    request: Request,
-    context: RequestContext,
-    services: BrokerServices,
-  ): Promise<AlterResponse> => {
+  return async (request: Request, context: RequestContext, services: Uses): Promise<AlterResponse> => {
     if (context.forwarded !== undefined) return await askController(request, context, services);
     const names = new Set(
       request.resources.map(({ resourceType, resourceName }) => `${resourceType}:${resourceName}`),
@@ -148,7 +152,7 @@ export function handledLocallyFirst<Resource extends AlteredResource, Request ex
 export async function checkOwnSettings(
   { type, name }: ConfigResource,
   changesOf: (current: Properties) => readonly ConfigChange[] | Failure,
-  { checkListeners, node, nodeId, metadata }: BrokerServices,
+  { checkListeners, node, nodeId, metadata }: Services<'checkListeners' | 'metadata' | 'node' | 'nodeId'>,
 ): Promise<Failure | undefined> {
   if (type !== ConfigResourceType.BROKER || (name !== '' && name !== String(nodeId))) return undefined;
   const current = metadata.image.configs.of({ type, name });

@@ -1,10 +1,11 @@
 import type { Failure } from '../model/failure.ts';
 import type { Api, ListenerKind, MessageInput, MessageOf } from '../protocol/schema.ts';
-import { parseVersions, type VersionRange, type Versions } from '../protocol/versions.ts';
+import { parseVersions, type VersionRange } from '../protocol/versions.ts';
 import { checkRequest, isForWholeRequests } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { ServiceName, Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 import type { RequiredRight } from './rights.ts';
+import type { ServedApi } from './served_api.ts';
 
 type MaybePromise<T> = T | Promise<T>;
 
@@ -25,11 +26,11 @@ export class NoResponse {
   }
 }
 
-/** Handles the requests of one API. */
-export type Handle<A extends Api> = (
+/** Handles the requests of one API, with the services that `Uses` names. */
+export type Handle<A extends Api, Uses extends ServiceName = ServiceName> = (
   request: MessageOf<A['request']>,
   context: RequestContext,
-  services: BrokerServices,
+  services: Services<Uses>,
 ) => MaybePromise<MessageInput<A['response']> | NoResponse>;
 
 /** Makes the response for a request that is refused as a whole. */
@@ -39,26 +40,8 @@ export type Refuse<A extends Api> = (
   version: number,
 ) => MessageInput<A['response']>;
 
-/** An API that this node serves. */
-export interface ApiHandler {
-  readonly api: Api;
-  /** The versions that this node answers. */
-  readonly versions: Versions;
-  /**
-   * The lowest version in ApiVersions responses. For Produce it is below the lowest version that is answered
-   * (KAFKA-18659).
-   */
-  readonly advertisedLowest: number;
-  readonly listeners: readonly ListenerKind[];
-  /** The rights that requests need; none for an empty list. */
-  readonly rights: readonly RequiredRight[];
-  /** Whether brokers forward the request to the active controller, in an envelope (KIP-590). */
-  readonly isForwardable: boolean;
-  /**
-   * Whether a request takes effect as soon as it starts. The connection's next request then need not wait for the
-   * response.
-   */
-  readonly isPipelined: boolean;
+/** A row of the API table: an API and its handler. */
+export interface ApiHandler extends ServedApi {
   readonly handle: Handle<Api>;
 }
 

@@ -5,6 +5,7 @@ import type { Failure } from '../model/failure.ts';
 import type { NodeId, Uuid } from '../model/ids.ts';
 import type { Loggers } from '../model/loggers.ts';
 import type { Clock, Logger, Random } from '../model/ports.ts';
+import type { Api, MessageInput, MessageOf } from '../protocol/schema.ts';
 import type { KraftNode } from '../raft/kraft_node.ts';
 import type { FetchMemory } from '../replica/fetch_memory.ts';
 import type { FetchSessions } from '../replica/fetch_sessions.ts';
@@ -22,13 +23,14 @@ import type { ShareStateClient } from '../share/state/share_state_client.ts';
 import type { ShareStateCoordinator } from '../share/state/share_state_coordinator.ts';
 import type { TransactionCoordinator } from '../transaction/transaction_coordinator.ts';
 import type { TransactionGate } from '../transaction/transaction_gate.ts';
-import type { ApiHandler } from './api_handler.ts';
 import type { AutoTopics } from './auto_topics.ts';
 import type { ControllerChannel } from './controller_channel.ts';
 import type { HeartbeatListener } from './heartbeat_listener.ts';
 import type { PeerLiveness } from './peer_liveness.ts';
 import type { ProducerIdPool } from './producer_id_pool.ts';
 import type { ClientQuotas } from './quotas/client_quotas.ts';
+import type { RequestContext } from './request_context.ts';
+import type { ServedApi } from './served_api.ts';
 import type { ShareStateTopic } from './share_state_topic.ts';
 import type { StreamsTopics } from './streams_topics.ts';
 import type { TransactionTopic } from './transaction_topic.ts';
@@ -64,7 +66,7 @@ export interface FeatureServices {
   readonly tokenPasswords: TokenPasswords | undefined;
 }
 
-/** The parts of the node that handlers use. */
+/** All parts of the node that handlers may use. A handler names its own with {@link Services}. */
 export interface BrokerServices extends FeatureServices {
   readonly nodeId: NodeId;
   /** Empty until the node belongs to a cluster. */
@@ -98,5 +100,15 @@ export interface BrokerServices extends FeatureServices {
   /** This node's part of the KRaft quorum. */
   readonly quorum: KraftNode;
   /** The APIs that this node serves. */
-  readonly handlers: readonly ApiHandler[];
+  readonly handlers: readonly ServedApi[];
+  /** Runs the handler that the context names, for a request inside another. Undefined means that there is no response. */
+  readonly dispatch: (
+    request: MessageOf<Api['request']>,
+    context: RequestContext,
+  ) => Promise<MessageInput<Api['response']> | undefined>;
 }
+
+export type ServiceName = keyof BrokerServices;
+
+/** The services that one handler uses: `Services<'groups' | 'metadata'>`. */
+export type Services<Name extends ServiceName> = Pick<BrokerServices, Name>;

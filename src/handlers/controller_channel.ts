@@ -4,7 +4,6 @@ import type { Api, MessageInput, MessageOf } from '../protocol/schema.ts';
 import type { KraftNode } from '../raft/kraft_node.ts';
 import type { Audit } from '../security/audit.ts';
 import type { Authorizer } from '../security/authorizer.ts';
-import type { Decide } from './decided_by_controller.ts';
 import type { ClientQuotas } from './quotas/client_quotas.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -17,6 +16,15 @@ export interface ControllerNode {
   readonly authorizer: Authorizer;
   readonly audit: Audit;
 }
+
+type MaybePromise<T> = T | Promise<T>;
+
+/** Handles a request on the active controller. A failure applies to the whole request. */
+export type Decide<A extends Api> = (
+  here: ControllerNode,
+  request: MessageOf<A['request']>,
+  context: RequestContext,
+) => MaybePromise<MessageInput<A['response']> | Failure>;
 
 /** A client's request to the active controller. */
 export interface ForwardedRequest<A extends Api> {

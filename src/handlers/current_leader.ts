@@ -1,6 +1,6 @@
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import { asNodeId, type PartitionIndex } from '../model/ids.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { type BrokerNode, brokerNode } from './cluster_view.ts';
 
 /** A partition's leader, for a client that asked another broker. */
@@ -19,7 +19,7 @@ export function isLeadershipError(errorCode: ErrorCode): boolean {
  * client can then go on without a Metadata request (KIP-951).
  */
 export class CurrentLeaders {
-  readonly #services: Pick<BrokerServices, 'metadata' | 'replicas'>;
+  readonly #services: Services<'metadata' | 'replicas'>;
   readonly #listenerName: string;
   readonly #canNameLeaders: boolean;
   /** Undefined for most responses, which name no leader. */
@@ -27,7 +27,7 @@ export class CurrentLeaders {
 
   /** @param canNameLeaders whether the response's version can name leaders; if not, none are collected */
   constructor(
-    services: Pick<BrokerServices, 'metadata' | 'replicas'>,
+    services: Services<'metadata' | 'replicas'>,
     listenerName: string,
     { canNameLeaders }: { readonly canNameLeaders: boolean },
   ) {

@@ -1,20 +1,11 @@
 import { Errors } from '../model/error_codes.ts';
-import { type Failure, failed } from '../model/failure.ts';
+import { failed } from '../model/failure.ts';
 import type { Api, MessageInput, MessageOf } from '../protocol/schema.ts';
 import { checkRequest } from './access.ts';
 import type { Refuse } from './api_handler.ts';
-import type { BrokerServices } from './broker_services.ts';
-import type { ControllerNode } from './controller_channel.ts';
+import type { Services } from './broker_services.ts';
+import type { Decide } from './controller_channel.ts';
 import type { RequestContext } from './request_context.ts';
-
-type MaybePromise<T> = T | Promise<T>;
-
-/** Handles a request on the active controller. A failure applies to the whole request. */
-export type Decide<A extends Api> = (
-  here: ControllerNode,
-  request: MessageOf<A['request']>,
-  context: RequestContext,
-) => MaybePromise<MessageInput<A['response']> | Failure>;
 
 /**
  * Makes the handler of an API that the active controller decides. At a controller's listener, this node's controller
@@ -28,7 +19,7 @@ export function decidedByController<A extends Api>(api: A, decide: Decide<A>, re
   return async (
     request: MessageOf<A['request']>,
     context: RequestContext,
-    services: BrokerServices,
+    services: Services<'controller' | 'replicas'>,
   ): Promise<MessageInput<A['response']>> => {
     const { apiVersion, client } = context;
     const answer =

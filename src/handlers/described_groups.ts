@@ -1,7 +1,7 @@
 import { undescribed } from '../group/undescribed.ts';
 import { Errors } from '../model/error_codes.ts';
 import { accessOf, sortOut } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { checkGroupProtocol, type GroupProtocol } from './group_protocols.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -22,7 +22,13 @@ export async function describeGroups<
   Description extends { readonly groupId: string; readonly errorCode: number },
 >(
   { groupIds, includeAuthorizedOperations }: DescribeRequest,
-  { context, services }: { readonly context: RequestContext; readonly services: BrokerServices },
+  {
+    context,
+    services,
+  }: {
+    readonly context: RequestContext;
+    readonly services: Services<'authorizer' | 'metadata' | 'settings'>;
+  },
   { describe, protocol, topicsOf }: Kind<Description>,
 ) {
   const unserved = checkGroupProtocol(protocol, services);

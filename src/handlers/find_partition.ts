@@ -3,13 +3,17 @@ import { Failure, failed } from '../model/failure.ts';
 import { asPartitionIndex, asUuid } from '../model/ids.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
 import type { Partition } from '../replica/partition.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 
 /**
  * Returns the name of a topic that a request names by name or by id.
  * @returns UNKNOWN_TOPIC_ID if no topic has the id
  */
-export function topicNameOf(name: string, topicId: string, { metadata }: BrokerServices): string | Failure {
+export function topicNameOf(
+  name: string,
+  topicId: string,
+  { metadata }: Services<'metadata'>,
+): string | Failure {
   if (topicId === ZERO_UUID && name !== '') return name;
   const topic = metadata.image.topics.byId(asUuid(topicId));
   if (topic !== undefined) return topic.name;
@@ -27,7 +31,7 @@ export function topicNameOf(name: string, topicId: string, { metadata }: BrokerS
 export function findPartition(
   topic: string,
   index: number,
-  { metadata, replicas }: BrokerServices,
+  { metadata, replicas }: Services<'metadata' | 'replicas'>,
 ): Partition | Failure {
   const partition = replicas.partition(topic, asPartitionIndex(index));
   if (!failed(partition)) return partition;

@@ -1,6 +1,6 @@
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 
 /** The features that groups of each protocol need (KIP-848, KIP-932, KIP-1071). */
 const FEATURES = {
@@ -14,7 +14,7 @@ export type GroupProtocol = keyof typeof FEATURES;
 /** @returns the error if the cluster or this broker does not serve groups of the protocol */
 export function checkGroupProtocol(
   protocol: GroupProtocol,
-  { metadata, settings }: Pick<BrokerServices, 'metadata' | 'settings'>,
+  { metadata, settings }: Services<'metadata' | 'settings'>,
 ): Failure | undefined {
   const feature = FEATURES[protocol];
   if (metadata.image.features.levelOf(feature) === 0) {

@@ -1,12 +1,11 @@
-import type { Connection } from '../model/ports.ts';
 import type { ListenerKind } from '../protocol/schema.ts';
 import type { QuorumContext } from '../raft/metadata_partition.ts';
-import type { ApiHandler } from './api_handler.ts';
+import type { ServedApi } from './served_api.ts';
 
 /** The facts about a request that a handler may need besides the body. */
 export interface RequestContext {
   /** The row of the API table that serves the request. */
-  readonly handler: ApiHandler;
+  readonly handler: ServedApi;
   readonly apiVersion: number;
   /** Empty if the client sent none. */
   readonly clientId: string;

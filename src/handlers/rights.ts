@@ -2,7 +2,7 @@ import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import type { Operation, RESOURCE_OPERATIONS, ResourceType } from '../security/operations.ts';
 
 /*
- * The rights that Kafka asks for, as each API's row in api_table.ts declares them. Rights that all requests of an API
+ * The rights that Kafka asks for, as each API's row in its feature declares them. Rights that all requests of an API
  * need on one resource are checked from the table, before the handler runs. Handlers check the others: see access.ts.
  */
 

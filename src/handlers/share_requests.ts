@@ -6,11 +6,13 @@ import type { Partition } from '../replica/partition.ts';
 import { type AcknowledgementBatch, readAcknowledgements } from '../share/acknowledgements.ts';
 import { keyOf, type SharedPartition, type ShareMember } from '../share/share_sessions.ts';
 import { type Access, accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { type CurrentLeader, type CurrentLeaders, isLeadershipError } from './current_leader.ts';
 import { findPartition, topicNameOf } from './find_partition.ts';
 import { checkGroupProtocol } from './group_protocols.ts';
 import type { RequestContext } from './request_context.ts';
+
+type Uses = Services<'authorizer' | 'metadata' | 'replicas' | 'settings' | 'sharePartitions'>;
 
 /** The parts that the requests of a share group's members have in common. */
 interface ShareRequest {
@@ -41,7 +43,7 @@ export type Acknowledged = ReadonlyMap<
 export function memberIn(
   { groupId, memberId }: ShareRequest,
   { client }: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): ShareMember | Failure {
   const refused = checkGroupProtocol('share', services);
   if (refused !== undefined) return refused;
@@ -67,7 +69,7 @@ export function partitionsIn({ topics }: Pick<ShareRequest, 'topics'>): Requeste
 export function readablePartition(
   { topicId, index }: { readonly topicId: Uuid; readonly index: PartitionIndex },
   access: Access,
-  services: BrokerServices,
+  services: Uses,
 ): Partition | Failure {
   const name = topicNameOf('', topicId, services);
   if (failed(name)) return name;
@@ -82,7 +84,7 @@ export async function acknowledge(
   member: ShareMember,
   request: ShareRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Acknowledged> {
   const access = accessOf(context, services);
   const { shareRenewAcknowledgeEnable } = services.sharePartitions.settingsOf(member.groupId);
@@ -114,7 +116,7 @@ export function leaderFor(
   failure: Failure | undefined,
   { topicId, index }: SharedPartition,
   leaders: CurrentLeaders,
-  services: BrokerServices,
+  services: Uses,
 ): CurrentLeader {
   if (failure === undefined || !isLeadershipError(failure.code)) return NOT_ASKED;
   const name = topicNameOf('', topicId, services);

@@ -3,7 +3,7 @@ import { Failure, failed } from '../model/failure.ts';
 import { ANONYMOUS } from '../model/principal.ts';
 import type { DelegationToken } from '../security/credentials.ts';
 import { auditChanges } from './audit_changes.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import type { ControllerNode } from './controller_channel.ts';
 import type { RequestContext } from './request_context.ts';
 
@@ -13,7 +13,7 @@ import type { RequestContext } from './request_context.ts';
  */
 export function tokenRequestProblem(
   { client, forwarded }: RequestContext,
-  { settings }: Pick<BrokerServices, 'settings'>,
+  { settings }: Services<'settings'>,
 ): Failure | undefined {
   const refuse = (why: string) =>
     new Failure(

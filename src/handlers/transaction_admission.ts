@@ -1,7 +1,7 @@
 import type { FirstBatch, TransactionGuard, TransactionProtocol } from '../log/transaction_guards.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { Partition } from '../replica/partition.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 
 /** The first write of a transaction to a partition. */
 export interface TransactionalWrite extends FirstBatch {
@@ -18,7 +18,7 @@ export interface TransactionalWrite extends FirstBatch {
 export function admitTransaction(
   partition: Partition,
   write: TransactionalWrite,
-  { settings, transactionGate }: BrokerServices,
+  { settings, transactionGate }: Services<'settings' | 'transactionGate'>,
 ): TransactionGuard | 'open' | Failure | Promise<TransactionGuard | Failure> {
   const guard = partition.beginTransaction(write, write.protocol);
   if (failed(guard) || guard === 'open') return guard;

@@ -3,7 +3,7 @@ import { hasOthers, type PartitionRegistration } from '../controller/image/parti
 import { counted } from '../model/counted.ts';
 import { NO_NODE } from '../model/ids.ts';
 import { MAX_EVENT_ITEMS } from '../model/limits.ts';
-import type { ClusterChange, IsrChange, LeaderMove } from './cluster_changes.ts';
+import type { ClusterChange, IsrChange, LeaderMove } from './cluster_change.ts';
 
 /** The most ways that a text names. */
 const MOST_WAYS = 6;

@@ -1,3 +1,4 @@
+import { NoResponse } from '../../handlers/api_handler.ts';
 import type { BrokerServices, FeatureServices } from '../../handlers/broker_services.ts';
 import type { FeatureHooks } from './feature_hooks.ts';
 import type { NodeMetadata } from './metadata.ts';
@@ -52,6 +53,11 @@ export function makeServices(
     audit,
     quorum,
     handlers,
+    async dispatch(request, inner) {
+      const { handle } = handlers.find(({ api }) => api === inner.handler.api)!;
+      const answer = await handle(request, inner, late.opened.value.services);
+      return answer instanceof NoResponse ? undefined : answer;
+    },
     ...ofFeatures,
   };
 }

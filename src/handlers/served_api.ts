@@ -1,0 +1,25 @@
+import type { Api, ListenerKind } from '../protocol/schema.ts';
+import type { Versions } from '../protocol/versions.ts';
+import type { RequiredRight } from './rights.ts';
+
+/** An API that this node serves. */
+export interface ServedApi {
+  readonly api: Api;
+  /** The versions that this node answers. */
+  readonly versions: Versions;
+  /**
+   * The lowest version in ApiVersions responses. For Produce it is below the lowest version that is answered
+   * (KAFKA-18659).
+   */
+  readonly advertisedLowest: number;
+  readonly listeners: readonly ListenerKind[];
+  /** The rights that requests need; none for an empty list. */
+  readonly rights: readonly RequiredRight[];
+  /** Whether brokers forward the request to the active controller, in an envelope (KIP-590). */
+  readonly isForwardable: boolean;
+  /**
+   * Whether a request takes effect as soon as it starts. The connection's next request then need not wait for the
+   * response.
+   */
+  readonly isPipelined: boolean;
+}
