@@ -4,11 +4,12 @@ import { buildBatch, type RecordInput } from '../../records/build_batch.ts';
 import { eachRecord } from '../../records/read_records.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import type { RecordView } from '../../records/record_view.ts';
+import type { AbortedTransaction } from '../transaction_index.ts';
 import type { CleanedTransactions } from './cleaned_transactions.ts';
+import { isPastHorizon, type LatestOffsets } from './latest_offsets.ts';
 
 export interface BatchCleaningOptions {
-  /** Whether a record is the latest of its key, or too new to be compacted yet. */
-  readonly isLatest: (record: RecordView) => boolean;
+  readonly latest: LatestOffsets;
   readonly transactions: CleanedTransactions;
   /** Whether this is the producer's last batch: its header must stay, to preserve the sequence number and the epoch. */
   readonly remembersProducer: (batch: RecordBatch) => boolean;
@@ -25,11 +26,16 @@ export interface CleanedBatch {
 
 /**
  * Decides which records of a batch stay. Tombstones stay for a while, so that consumers see the deletion: the first
- * compaction that finds a tombstone writes into the batch when it may go, the delete horizon (KIP-534). Markers of
+ * compaction that notes a tombstone writes into the batch when it may go, the delete horizon (KIP-534). Markers of
  * transactions without batches are treated the same way.
+ *
+ * The first batch of each leader epoch keeps its header. A new replica learns from it where the epoch starts, and needs
+ * that as a leader, to tell a follower which of its records were never committed.
  */
 export class BatchCleaning {
   readonly #options: BatchCleaningOptions;
+  /** The leader epoch of the batch before. */
+  #leaderEpoch: number | undefined;
 
   constructor(options: BatchCleaningOptions) {
     this.#options = options;
@@ -40,11 +46,13 @@ export class BatchCleaning {
    * @returns the failures of {@link eachRecord}
    */
   clean(batch: RecordBatch, { isLast }: { readonly isLast: boolean }): CleanedBatch | Failure {
-    const { transactions, remembersProducer } = this.#options;
+    const { latest, transactions, remembersProducer } = this.#options;
     const { isControl } = batch;
     const isOfNoUse = isControl ? transactions.isMarkerWithoutBatches(batch) : transactions.isAborted(batch);
     const dropsAll = isOfNoUse && (!isControl || this.#isPastHorizon(batch));
-    const keepsHeader = isLast || (batch.producerId >= 0n && remembersProducer(batch));
+    const startsEpoch = batch.partitionLeaderEpoch !== this.#leaderEpoch;
+    this.#leaderEpoch = batch.partitionLeaderEpoch;
+    const keepsHeader = isLast || startsEpoch || (batch.producerId >= 0n && remembersProducer(batch));
     const kept: RecordInput[] = [];
     let hasTombstones = false;
     if (!dropsAll) {
@@ -60,18 +68,28 @@ export class BatchCleaning {
       if (!keepsHeader) return { batch: undefined, removedRecords };
       return { batch: batch.recordCount === 0 ? batch : emptied(batch), removedRecords };
     }
-    const needsHorizon = !batch.hasDeleteHorizon && (isControl ? isOfNoUse : hasTombstones);
+    const isNoted = batch.nextOffset <= latest.end;
+    const needsHorizon = isNoted && !batch.hasDeleteHorizon && (isControl ? isOfNoUse : hasTombstones);
     if (removedRecords === 0 && !needsHorizon) return { batch, removedRecords };
     return { batch: this.#rebuilt(batch, kept, needsHorizon), removedRecords };
   }
 
-  #stays(batch: RecordBatch, record: RecordView): boolean {
-    if (record.key === null || !this.#options.isLatest(record)) return false;
-    return record.value !== null || !this.#isPastHorizon(batch);
+  /** The entry of the transaction index for the batch that {@link clean} has just returned, if it is an abort marker. */
+  abortedBy(batch: RecordBatch): AbortedTransaction | undefined {
+    if (!batch.isControl || batch.recordCount === 0) return undefined;
+    const transaction = this.#options.transactions.abortOf(batch);
+    return transaction?.lastOffset === batch.baseOffset ? transaction : undefined;
+  }
+
+  #stays(batch: RecordBatch, { key, value, offset }: RecordView): boolean {
+    if (key === null) return false;
+    const latest = this.#options.latest.of(key);
+    if (latest !== undefined && latest > offset) return false;
+    return !(value === null && latest === offset && this.#isPastHorizon(batch));
   }
 
   #isPastHorizon(batch: RecordBatch): boolean {
-    return batch.hasDeleteHorizon && BigInt(this.#options.nowMs) >= batch.baseTimestamp;
+    return isPastHorizon(batch, this.#options.nowMs);
   }
 
   #rebuilt(batch: RecordBatch, kept: readonly RecordInput[], needsHorizon: boolean): RecordBatch {

@@ -28,7 +28,7 @@ export async function findCleanableRange(
 ): Promise<CleanableRange | undefined> {
   const closed = log.closedSegments;
   const last = closed.at(-1);
-  if (last === undefined) return undefined;
+  if (last === undefined || log.isTruncating) return undefined;
   const firstDirty = firstDirtyOf(log, cleanedUpTo, last.endOffset);
   const dirty = closed.filter(segment => segment.endOffset > firstDirty);
   const end = minOffset(await endOf(log, dirty, nowMs), log.lastStableOffset);

@@ -4,6 +4,8 @@ import { SipHash } from './sip_hash.ts';
 
 /** Four 32-bit words of a hash, and a 64-bit offset. */
 const SLOT_BYTES = 24;
+/** The smallest table that has a free slot when it is full. The search for a missing key ends at a free slot. */
+const MIN_SLOTS = 4;
 const FIRST_SLOTS = 1024;
 /** Share of the slots that may be taken before the table grows or counts as full. */
 const MAX_LOAD = 0.75;
@@ -35,7 +37,7 @@ export class KeyOffsets {
   constructor({ base, maxBytes, secret }: KeyOffsetsOptions) {
     this.#base = base;
     this.#hash = new SipHash(secret);
-    this.#maxSlots = 2 ** Math.floor(Math.log2(Math.max(2, maxBytes / SLOT_BYTES)));
+    this.#maxSlots = 2 ** Math.floor(Math.log2(Math.max(MIN_SLOTS, maxBytes / SLOT_BYTES)));
     this.#slots = Math.min(FIRST_SLOTS, this.#maxSlots);
     this.#hashes = new Int32Array(4 * this.#slots);
     this.#offsets = new Float64Array(this.#slots);
@@ -45,9 +47,14 @@ export class KeyOffsets {
     return this.#size;
   }
 
+  /** The number of keys that fit. */
+  get capacity(): number {
+    return this.#maxSlots * MAX_LOAD;
+  }
+
   /** Whether there is no room for another key. */
   get isFull(): boolean {
-    return this.#size >= this.#maxSlots * MAX_LOAD;
+    return this.#size >= this.capacity;
   }
 
   /**

@@ -1,9 +1,7 @@
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { Offset, ProducerId } from '../../model/ids.ts';
-import { MAX_RECORD_BYTES } from '../../model/limits.ts';
 import type { Clock } from '../../model/ports.ts';
-import { eachRecord } from '../../records/read_records.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { isMissingFile } from '../log_reader.ts';
 import { MAX_RELATIVE_OFFSET } from '../offset_index.ts';
@@ -14,6 +12,7 @@ import { BatchCleaning } from './batch_cleaning.ts';
 import type { CleanableRange } from './cleanable.ts';
 import { CleanedTransactions } from './cleaned_transactions.ts';
 import { KeyOffsets } from './key_offsets.ts';
+import { LatestOffsets } from './latest_offsets.ts';
 import { segmentBatches } from './segment_batches.ts';
 import { SegmentWriter } from './segment_writer.ts';
 
@@ -41,17 +40,11 @@ export interface CompactionReport {
   readonly bytesAfter: number;
 }
 
-/** The latest offset of each key in the dirty part of the log. */
-interface LatestOffsets {
-  readonly keys: KeyOffsets;
-  /** The keys of all records below this offset are included. */
-  readonly end: Offset;
-}
-
 /**
- * One compaction of one log: only the latest record of each key stays, and tombstones go in time. The first pass reads
- * the dirty part and notes the latest offset of each key, until the table of keys is full. The second pass rewrites the
- * log up to that point, some segments at a time, without the records that have a later one.
+ * One compaction of one log: only the latest record of each key stays, and tombstones go in time. The first pass notes
+ * the latest offset of each key, until the key table is full (latest_offsets.ts). The second pass rewrites the log up
+ * to that point, some segments at a time, without the records that have a later one. It starts with the oldest
+ * segments, so a crash in between never leaves a value without its tombstone, or a transaction without its marker.
  */
 export class LogCompaction {
   readonly #log: PartitionLog;
@@ -88,17 +81,17 @@ export class LogCompaction {
   }
 
   async #run({ firstDirty, end }: CleanableRange): Promise<CompactionReport | Failure> {
-    const aborted = await this.#log.abortedTransactions(this.#log.logStartOffset, end);
-    if (failed(aborted)) return aborted;
+    // The log may have changed since the range was found.
+    const isBoundary = this.#segments.some(({ endOffset }) => endOffset === end);
+    const start = this.#segments[0]?.baseOffset;
+    if (start === undefined || end > this.#log.lastStableOffset || !isBoundary) {
+      return this.#stopped('the log was truncated or moved');
+    }
+    const aborted = await this.#log.abortedTransactions(start, end);
+    if (failed(aborted)) return this.#interruption() ?? aborted;
     const latest = await this.#readLatest({ firstDirty, end, aborted });
     if (failed(latest)) return latest;
-    if (latest.end <= firstDirty) {
-      return new Failure(
-        Errors.UNKNOWN_SERVER_ERROR,
-        `Cannot compact ${this.#log.directory}: the keys of one batch need more than the ${this.#options.mapBytes} bytes of log.cleaner.dedupe.buffer.size`,
-      );
-    }
-    const failure = await this.#clean(latest, aborted);
+    const failure = (await this.#clean(latest, aborted)) ?? this.#interruption();
     if (failure !== undefined) return failure;
     return {
       cleanedUpTo: latest.end,
@@ -110,85 +103,57 @@ export class LogCompaction {
 
   #interruption(): Failure | undefined {
     if (this.#log.failure !== undefined) return this.#log.failure;
-    const isTruncated = this.#log.truncationCount !== this.#truncationCount;
-    if (!isTruncated && !this.#options.isStopping()) return undefined;
-    return new Failure(
-      Errors.OPERATION_NOT_ATTEMPTED,
-      `The compaction of ${this.#log.directory} was stopped: ${isTruncated ? 'the log was truncated or moved' : 'the broker is shutting down'}`,
-    );
+    const isTruncated = this.#log.isTruncating || this.#log.truncationCount !== this.#truncationCount;
+    if (isTruncated) return this.#stopped('the log was truncated or moved');
+    return this.#options.isStopping() ? this.#stopped('the broker is shutting down') : undefined;
   }
 
   /** Retention may delete segments while they are compacted. */
   #deletion(): Failure | undefined {
-    if (!this.#segments.some(({ isDeleted }) => isDeleted)) return undefined;
+    return this.#segments.some(({ isDeleted }) => isDeleted)
+      ? this.#stopped('segments were deleted')
+      : undefined;
+  }
+
+  #stopped(reason: string): Failure {
     return new Failure(
       Errors.OPERATION_NOT_ATTEMPTED,
-      `The compaction of ${this.#log.directory} was stopped: segments were deleted`,
+      `The compaction of ${this.#log.directory} was stopped: ${reason}`,
     );
   }
 
   async #readLatest({ firstDirty, end, aborted }: DirtyPart): Promise<LatestOffsets | Failure> {
-    const { mapBytes, bufferBytes, secret, turn } = this.#options;
-    const keys = new KeyOffsets({ base: firstDirty, maxBytes: mapBytes, secret });
-    const transactions = new CleanedTransactions(aborted);
-    let seen = firstDirty;
+    const { clock, mapBytes, bufferBytes, secret, turn } = this.#options;
+    const latest = new LatestOffsets({
+      keys: new KeyOffsets({ base: this.#segments[0]!.baseOffset, maxBytes: mapBytes, secret }),
+      transactions: new CleanedTransactions(aborted),
+      firstDirty,
+      end,
+      nowMs: clock.nowMs(),
+    });
     for (const segment of this.#segments) {
-      if (segment.endOffset <= firstDirty || segment.baseOffset >= end) continue;
+      if (segment.baseOffset >= end) break;
       for await (const batches of segmentBatches(segment, bufferBytes)) {
         const interruption = this.#interruption();
         if (interruption !== undefined) return interruption;
         if (failed(batches)) return batches;
         for (const batch of batches) {
-          const noted = this.#noteKeys(batch, { keys, transactions, firstDirty });
-          if (failed(noted)) return noted;
-          if (!noted) return { keys, end: seen };
-          if (batch.nextOffset > seen) seen = batch.nextOffset;
+          const failure = latest.note(batch);
+          if (failure !== undefined) return failure;
+          if (latest.isFull) return latest;
         }
         await turn(sizeOf(batches));
       }
     }
-    // If the last segment ends with a gap, there are no records to read in it.
-    return { keys, end };
-  }
-
-  /** @returns false if there is no room for all keys of the batch */
-  #noteKeys(
-    batch: RecordBatch,
-    {
-      keys,
-      transactions,
-      firstDirty,
-    }: { keys: KeyOffsets; transactions: CleanedTransactions; firstDirty: Offset },
-  ): boolean | Failure {
-    if (batch.isControl) {
-      transactions.isMarkerWithoutBatches(batch);
-      return true;
-    }
-    if (transactions.isAborted(batch) || batch.nextOffset <= firstDirty) return true;
-    let hasRoom = true;
-    const failure = eachRecord(batch, MAX_RECORD_BYTES, ({ key, offset }) => {
-      if (key === null || offset < firstDirty) return true;
-      hasRoom = !keys.isFull;
-      if (hasRoom) keys.set(key, offset);
-      return hasRoom;
-    });
-    return failure ?? hasRoom;
+    return latest;
   }
 
   async #clean(latest: LatestOffsets, aborted: readonly AbortedTransaction[]): Promise<Failure | undefined> {
     const segments = this.#segments.filter(({ baseOffset }) => baseOffset < latest.end);
-    const writer = { current: undefined as SegmentWriter | undefined };
-    const transactions = new CleanedTransactions(aborted, transaction =>
-      writer.current!.keepAborted(transaction),
-    );
     const lastBatches = this.#lastBatchesOfProducers();
     const cleaning = new BatchCleaning({
-      isLatest: ({ key, offset }) => {
-        if (offset >= latest.end) return true;
-        const last = latest.keys.get(key!);
-        return last === undefined || offset >= last;
-      },
-      transactions,
+      latest,
+      transactions: new CleanedTransactions(aborted),
       remembersProducer: batch => {
         const last = lastBatches.get(batch.producerId);
         if (last === undefined) return false;
@@ -199,7 +164,7 @@ export class LogCompaction {
       deleteRetentionMs: this.#log.config.deleteRetentionMs,
     });
     for (const group of groupsOf(segments, this.#log.config.segmentBytes)) {
-      const failure = await this.#cleanGroup(group, cleaning, writer);
+      const failure = await this.#cleanGroup(group, cleaning);
       if (failure !== undefined) return failure;
     }
     return undefined;
@@ -214,16 +179,11 @@ export class LogCompaction {
   }
 
   /** Writes one segment that replaces the group. */
-  async #cleanGroup(
-    group: readonly Segment[],
-    cleaning: BatchCleaning,
-    writer: { current: SegmentWriter | undefined },
-  ): Promise<Failure | undefined> {
+  async #cleanGroup(group: readonly Segment[], cleaning: BatchCleaning): Promise<Failure | undefined> {
     const output = new SegmentWriter(
       this.#log.createCleanedSegment(group[0]!.baseOffset),
       this.#options.bufferBytes,
     );
-    writer.current = output;
     let isReplacing = false;
     try {
       const changed = await this.#writeCleaned(group, cleaning, output);
@@ -253,7 +213,10 @@ export class LogCompaction {
       if (failed(cleaned)) return cleaned;
       this.#removedRecords += cleaned.removedRecords;
       if (cleaned.batch !== batch) changed = true;
-      if (cleaned.batch !== undefined) output.add(cleaned.batch);
+      if (cleaned.batch === undefined) return undefined;
+      output.add(cleaned.batch);
+      const aborted = cleaning.abortedBy(cleaned.batch);
+      if (aborted !== undefined) output.keepAborted(aborted);
       return undefined;
     };
     for (const segment of group) {

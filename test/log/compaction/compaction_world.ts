@@ -6,7 +6,7 @@ import type { Failure } from '../../../src/model/failure.ts';
 import type { Offset } from '../../../src/model/ids.ts';
 import { type BatchOptions, buildBatch } from '../../../src/records/build_batch.ts';
 import { readRecords } from '../../../src/records/read_records.ts';
-import { append, LogWorld, ok, type WorldOptions } from '../../support/log_world.ts';
+import { append, EPOCH, LogWorld, ok, type WorldOptions } from '../../support/log_world.ts';
 
 const MAX_BYTES = 10_000_000;
 export const COMPACT: Partial<LogConfig> = { cleanupPolicy: { delete: false, compact: true } };
@@ -37,13 +37,23 @@ export class CompactionWorld extends LogWorld {
 
   /** Appends entries as one batch. */
   write(entries: readonly Entry[], options: BatchOptions & { readonly timestamp?: bigint } = {}): void {
+    append(this.log, this.#batchOf(entries, options));
+  }
+
+  /** Appends entries as a batch that was fetched from a leader. */
+  replicate(entries: readonly Entry[], options: BatchOptions): void {
+    const batch = this.#batchOf(entries, { baseOffset: this.log.endOffset, leaderEpoch: EPOCH, ...options });
+    ok(this.log.appendAsFollower(batch, { leaderEpoch: EPOCH }));
+  }
+
+  #batchOf(entries: readonly Entry[], options: BatchOptions & { readonly timestamp?: bigint }): Buffer {
     const { timestamp = BigInt(this.clock.nowMs()), ...rest } = options;
     const records = entries.map(([key, value]) => ({
       timestamp,
       key: key === null ? null : Buffer.from(key),
       value: value === null ? null : Buffer.from(value),
     }));
-    append(this.log, buildBatch(records, rest).buffer);
+    return buildBatch(records, rest).buffer;
   }
 
   /** Closes the active segment, and makes everything durable and committed. */

@@ -248,14 +248,6 @@ test('with little memory for keys, a compaction takes several rounds', async () 
   assert.deepEqual(await world.contents(), expected);
 });
 
-test('if the keys of one batch need too much memory, the error names the setting', async () => {
-  const world = await CompactionWorld.start();
-  world.write(Array.from({ length: 50 }, (_, key) => [`key ${key}`, '1'] as const));
-  await world.roll();
-  const { message } = refused(await world.tryCompact({ mapBytes: 24 * 32 }));
-  assert.match(message, /log\.cleaner\.dedupe\.buffer\.size/);
-});
-
 test('a corrupt batch ends the compaction, and no file is changed', async () => {
   const world = await CompactionWorld.start();
   world.write([['a', '1']]);
