@@ -3,6 +3,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asBrokerEpoch, asNodeId, asOffset, asPartitionIndex, asUuid, type NodeId } from '../model/ids.ts';
 import type { MessageInput } from '../protocol/schema.ts';
+import { ConsumerFetch } from '../replica/consumer_fetch.ts';
 import {
   type FetchingFollower,
   FetchOperation,
@@ -87,7 +88,8 @@ export async function handleFetch(
     // Every partition of a follower must be read: its fetch offset says what the follower has.
     mayLeaveOut: follower === undefined && session.isIncremental,
   };
-  const operation = new FetchOperation(targets, bounds, { clock, memory: services.fetchMemory });
+  const Operation = follower === undefined ? ConsumerFetch : FetchOperation;
+  const operation = new Operation(targets, bounds, { clock, memory: services.fetchMemory });
   context.sent = isSent => operation.release(isSent);
   const fetched = await operation.run();
   if (follower !== undefined) {

@@ -25,8 +25,6 @@ export interface LoadOptions {
   readonly clock: Clock;
   /** Whether the last broker that had the log open closed it. */
   readonly isClean: boolean;
-  /** The bytes at the end of each segment whose checksums are verified; all by default. */
-  readonly verifiedBytes?: number | undefined;
   /** Whether the directory was just created, and is empty. */
   readonly isNew: boolean;
   /** Everything below this offset is on the disk and was checked before. */

@@ -11,7 +11,7 @@ export type EndOffsets = ReadonlyMap<string, ReadonlyMap<number, bigint>>;
 
 export interface EndOffsetsOptions {
   /** The end of a partition that this broker leads; undefined for others. */
-  readonly own: (topic: string, partition: number) => bigint | undefined;
+  readonly own: (topic: string, partition: number) => Promise<bigint | undefined>;
   /** The leader of a partition and its address; undefined if there is none at the moment. */
   readonly leader: (
     topic: string,
@@ -38,8 +38,10 @@ export async function endOffsets(
   for (const [topic, partitions] of asked) {
     const ofTopic = new Map<number, bigint>();
     ends.set(topic, ofTopic);
-    for (const partition of partitions) {
-      const end = own(topic, partition);
+    const indexes = [...partitions];
+    const ownEnds = await Promise.all(indexes.map(partition => own(topic, partition)));
+    for (const [at, partition] of indexes.entries()) {
+      const end = ownEnds[at];
       if (end !== undefined) {
         ofTopic.set(partition, end);
         continue;

@@ -148,9 +148,11 @@ function makeGroups(
     const endpoint = id === NO_NODE ? undefined : cluster.endpoint(id);
     return endpoint && { id, endpoint };
   };
-  const own = (topic: string, index: number) => {
+  const own = async (topic: string, index: number) => {
     const partition = parts.replicas.partition(topic, asPartitionIndex(index));
-    const log = failed(partition) ? partition : partition.leaderLog();
+    if (failed(partition)) return undefined;
+    await partition.awaitAcknowledged();
+    const log = partition.leaderLog();
     return failed(log) ? undefined : log.highWatermark;
   };
   return new GroupCoordinator({
