@@ -1,10 +1,13 @@
 /*
- * npm run chaos:upgrade [-- --rounds N] [--keep] [--require-all]: three brokers of the last release go to this build,
- * one by one, and back, while librdkafka's clients are at work. No client may get an error, and none may see an anomaly.
+ * npm run chaos:upgrade [-- --from first|last] [--rounds N] [--keep] [--require-all]: three brokers of an earlier release
+ * (by default the last) go to this build, one by one, and back, while librdkafka's clients are at work. No client may
+ * get an error, and none may see an anomaly.
  */
-import { parseArgs } from 'node:util';
-import { LAST_RELEASE, lastRelease } from '../conformance/runner/last_release.ts';
-import type { Program } from './chaos_cluster.ts';
+import { execFile } from 'node:child_process';
+import { parseArgs, promisify } from 'node:util';
+import { buildRelease, RELEASES } from '../conformance/runner/last_release.ts';
+import { VERSION } from '../src/model/version.ts';
+import { BROKER_PORT, hostOf, type Program } from './chaos_cluster.ts';
 import { runSession, type Session, THIS_BUILD } from './session.ts';
 import { until } from './until.ts';
 
@@ -31,8 +34,29 @@ async function exchange(
   return replaced > 0 ? `${replaced} members fell out of their group` : undefined;
 }
 
+/** Runs `broker list` on each host until it shows this version for all brokers. @returns what is wrong, if anything */
+async function checkVersions(
+  { cluster: { lab, nodes } }: Session,
+  expected: string | null,
+): Promise<string | undefined> {
+  const deadline = performance.now() + TO_CONVERGE_MS;
+  const [file, ...args] = THIS_BUILD;
+  for (const { id } of nodes) {
+    const address = `${lab.address(hostOf(id))}:${BROKER_PORT}`;
+    const list = lab.on(hostOf(id), { file, args: [...args, 'broker', 'list', '-o', 'json', '-B', address] });
+    for (;;) {
+      const { stdout } = await promisify(execFile)(list.file, list.args);
+      const versions = (JSON.parse(stdout) as { version: string | null }[]).map(({ version }) => version);
+      if (versions.length === nodes.length && versions.every(version => version === expected)) break;
+      if (performance.now() > deadline) return `${address} lists ${JSON.stringify(versions)}`;
+    }
+  }
+  return undefined;
+}
+
 const { values } = parseArgs({
   options: {
+    from: { type: 'string', default: 'last' },
     rounds: { type: 'string', default: '1' },
     keep: { type: 'boolean', default: false },
     'require-all': { type: 'boolean', default: false },
@@ -43,6 +67,11 @@ if (!Number.isInteger(rounds) || rounds < 1) {
   console.error('--rounds is a number from 1');
   process.exit(2);
 }
+const { from } = values;
+if (from !== 'first' && from !== 'last') {
+  console.error(`--from is first (${RELEASES.first}) or last (${RELEASES.last})`);
+  process.exit(2);
+}
 
 await runSession(
   {
@@ -50,7 +79,7 @@ await runSession(
     brokers: 3,
     keep: values.keep,
     requireAll: values['require-all'],
-    program: async workshop => [await lastRelease(workshop)],
+    program: async workshop => [await buildRelease(workshop, from)],
   },
   async session => {
     const { cluster, clients, progress, firstProgram } = session;
@@ -58,16 +87,17 @@ await runSession(
     const inSync = await until(() => clients.isInSync, TO_CONVERGE_MS);
     results.set('all replicas are in sync at first', inSync ? undefined : 'they are not');
     const ways = [
-      { to: 'this build', program: THIS_BUILD },
-      { to: LAST_RELEASE, program: firstProgram },
+      { to: 'this build', program: THIS_BUILD, version: VERSION },
+      { to: RELEASES[from], program: firstProgram, version: null },
     ];
     for (let round = 1; round <= rounds; round++) {
-      for (const { to, program } of ways) {
+      for (const { to, program, version } of ways) {
         for (const { id } of cluster.nodes) {
           progress(`broker ${id} goes to ${to}`);
           const name = `broker ${id} goes to ${to}${rounds === 1 ? '' : ` (${round})`}`;
           results.set(name, await exchange(id, program, session));
         }
+        results.set(`the versions with ${to} (${round})`, await checkVersions(session, version));
       }
     }
     return results;

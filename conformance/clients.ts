@@ -7,7 +7,7 @@ import { cases as javaToolCases, loginCases as javaToolLoginCases } from './java
 import { cases as commandCases, loginCases as commandLoginCases } from './odradek-cli/cases.ts';
 import { cases as prometheusCases } from './prometheus/cases.ts';
 import type { Command } from './runner/children.ts';
-import { lastRelease } from './runner/last_release.ts';
+import { buildRelease } from './runner/last_release.ts';
 import { build, requireTool, TOOLS, type Workshop } from './runner/toolchain.ts';
 import {
   type ClientOptions,
@@ -105,7 +105,8 @@ const files: Client = {
   async prepare(workshop) {
     const env = {
       CONFORMANCE_CLASS_PATH: await javaClassPath(workshop),
-      CONFORMANCE_LAST_RELEASE: await lastRelease(workshop),
+      CONFORMANCE_FIRST_RELEASE: await buildRelease(workshop, 'first'),
+      CONFORMANCE_LAST_RELEASE: await buildRelease(workshop, 'last'),
     };
     return { file: process.execPath, args: ['--import', 'tsx', join(here, 'files/main.ts')], env };
   },

@@ -15,9 +15,11 @@ import { checkWork, doWork, type Work } from './work.ts';
 
 const kafka = (): Engine => kafkaEngine(process.env['CONFORMANCE_CLASS_PATH']!);
 
-/** The last release has no authorizer, and does not start with one. */
-const lastRelease = (): Engine => ({
-  ...odradekEngine(process.env['CONFORMANCE_LAST_RELEASE']!),
+const lastRelease = (): Engine => odradekEngine(process.env['CONFORMANCE_LAST_RELEASE']!);
+
+/** The first release has no authorizer, and does not start with one. */
+const firstRelease = (): Engine => ({
+  ...odradekEngine(process.env['CONFORMANCE_FIRST_RELEASE']!),
   async prepare(file) {
     writeFileSync(file, readFileSync(file, 'utf8').replace(/^authorizer\.class\.name=.*\n/m, ''));
   },
@@ -30,7 +32,7 @@ function kafkaAsItIs(): Engine {
 }
 
 interface PlaceOptions {
-  /** Whether all of its nodes know transactions: the last release does not. */
+  /** Whether all of its nodes know transactions: the first release does not. */
   readonly transactions: boolean;
 }
 
@@ -129,11 +131,24 @@ export const cases: Readonly<Record<string, Case>> = {
     await place.live(odradekEngine());
     await place.live(lastRelease());
     await place.live(odradekEngine());
-  }, WITHOUT_TRANSACTIONS),
+  }),
 
   'open-what-the-last-release-left-killed': inPlace(async place => {
     await place.live(lastRelease(), node => node.kill());
     await place.live(odradekEngine(), node => node.kill());
     await place.live(lastRelease());
+  }),
+
+  'open-what-the-first-release-left': inPlace(async place => {
+    await place.live(firstRelease());
+    await place.live(odradekEngine());
+    await place.live(firstRelease());
+    await place.live(odradekEngine());
+  }, WITHOUT_TRANSACTIONS),
+
+  'open-what-the-first-release-left-killed': inPlace(async place => {
+    await place.live(firstRelease(), node => node.kill());
+    await place.live(odradekEngine(), node => node.kill());
+    await place.live(firstRelease());
   }, WITHOUT_TRANSACTIONS),
 };

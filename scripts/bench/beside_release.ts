@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { lastRelease } from '../../conformance/runner/last_release.ts';
+import { buildRelease } from '../../conformance/runner/last_release.ts';
 import { BenchCluster, odradekEngine } from './bench_cluster.ts';
 import { type Comparison, compareCosts } from './compare_costs.ts';
 import type { LoadTarget } from './load.ts';
@@ -51,7 +51,7 @@ export async function compareWithRelease({
 }: BesideReleaseOptions): Promise<string> {
   const cache = path.join(import.meta.dirname, '../../conformance/.cache');
   fs.mkdirSync(cache, { recursive: true });
-  const release = await lastRelease({ cache, logPath: path.join(folder, 'build.log'), progress });
+  const release = await buildRelease({ cache, logPath: path.join(folder, 'build.log'), progress }, 'last');
   const ours = await start('this build', program, folder);
   const theirs = await start('last release', release, folder);
   try {
