@@ -184,24 +184,6 @@ export function checkBrokerChange(scope: string, name: string, value: string): F
   return setting.parse(value) === undefined ? refuse(notAllowed(setting, value, name)) : undefined;
 }
 
-/**
- * With eligible leader replicas (KIP-966) `min.insync.replicas` must be the same on all brokers. So it can't be set for
- * one broker, and the value for all brokers can't be removed.
- */
-export function checkMinInsyncReplicas(
-  { type, name: scope }: ConfigResource,
-  changes: readonly ConfigChange[],
-): Failure | undefined {
-  const change = changes.find(({ name }) => name === 'min.insync.replicas');
-  if (type !== ConfigResourceType.BROKER || change === undefined) return undefined;
-  if (scope !== '')
-    return invalid('min.insync.replicas can not differ between brokers: set it for all of them');
-  if (change.value === null) {
-    return invalid('min.insync.replicas of all brokers can be changed but not removed');
-  }
-  return undefined;
-}
-
 function invalid(text: string): Failure {
   return new Failure(Errors.INVALID_CONFIG, text);
 }

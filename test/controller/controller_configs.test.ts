@@ -195,3 +195,18 @@ test('settings of thousands of topics change in steps, and a request for too man
   const refused = await alterAll(Array.from({ length: 20_001 }, (_, index) => `x${index}`));
   assert.match(String(refused), /POLICY_VIOLATION.*20001 resources/);
 });
+
+test('a refused min.insync.replicas of brokers names the reason', async () => {
+  const harness = await cluster();
+  for (const [resourceName, value, configOperation, reason] of [
+    ['1', '2', 0, /cannot be set for a single broker/],
+    ['', null, 1, /cannot be removed for all brokers/],
+  ] as const) {
+    const configs = [{ name: 'min.insync.replicas', value, configOperation }];
+    const input = { resources: [{ resourceType: BROKER, resourceName, configs }], validateOnly: true };
+    const answer = await harness.controller.incrementalAlterConfigs(
+      request(IncrementalAlterConfigsRequest, input),
+    );
+    assert.match(answered(IncrementalAlterConfigsResponse, answer).responses[0]!.errorMessage!, reason);
+  }
+});

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ERROR_NAMES } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { resolveBrokerSettings } from '../../src/settings/broker_settings.ts';
-import { checkChanges, checkMinInsyncReplicas, newTopicConfigs } from '../../src/settings/check_changes.ts';
+import { checkChanges, newTopicConfigs } from '../../src/settings/check_changes.ts';
 import {
   AlterOperation,
   type ConfigChange,
@@ -25,10 +25,7 @@ function alter(resource: string, operation: Operation, name: string, value: stri
   const current = new Map();
   const changes = incrementalChanges(of, [{ name, configOperation, value }], current);
   const refused =
-    changes instanceof Failure
-      ? changes
-      : (checkChanges({ resource: of, changes, current, broker: BROKER }) ??
-        checkMinInsyncReplicas(of, changes));
+    changes instanceof Failure ? changes : checkChanges({ resource: of, changes, current, broker: BROKER });
   return refused === undefined ? 'OK' : String(refused);
 }
 
@@ -148,8 +145,6 @@ const CASES: [string, Operation, string, string | null, RegExp][] = [
   ['BROKER:', 'SET', 'listeners', 'PLAINTEXT://:1', /^INVALID_REQUEST: .* only for a single broker/],
   ['BROKER:', 'SET', 'cordoned.log.dirs', '/x', /^INVALID_REQUEST: .* only for a single broker/],
   ['BROKER:1', 'APPEND', 'num.io.threads', '3', /^INVALID_CONFIG/],
-  ['BROKER:1', 'SET', 'min.insync.replicas', '2', /^INVALID_CONFIG: .* can not differ between brokers/],
-  ['BROKER:', 'DELETE', 'min.insync.replicas', null, /^INVALID_CONFIG: .* changed but not removed$/],
   ['BROKER:', 'SET', 'min.insync.replicas', '2', /^OK$/],
   [
     'BROKER:x',
