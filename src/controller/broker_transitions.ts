@@ -1,11 +1,11 @@
 import { assert } from '../model/assert.ts';
 import { NO_NODE, type NodeId, type Offset, type PartitionIndex, type Uuid } from '../model/ids.ts';
-import type { ControllerContext } from './controller_context.ts';
 import { type BrokerRegistration, changesToRecord } from './image/broker_registration.ts';
 import type { MetadataImage } from './image/metadata_image.ts';
 import { type NodeRelease, releaseToRecord } from './image/node_release.ts';
 import type { PartitionRegistration } from './image/partition_registration.ts';
 import { type MetadataRecord, metadataRecord } from './metadata_record.ts';
+import type { MetadataView } from './metadata_view.ts';
 import { PartitionChanger } from './partition_changer.ts';
 
 /*
@@ -81,7 +81,7 @@ export function partitionsToHandOver(
  * @param added a broker that the same decision unfences
  */
 export function handOver(
-  context: ControllerContext,
+  context: MetadataView,
   departures: Departures,
   keys: readonly PartitionKey[],
   added: NodeId = NO_NODE,
@@ -103,7 +103,7 @@ export function handOver(
  * Fences brokers and elects new leaders for the partitions that they still have. Several must be fenced together: one
  * by one, a partition could move from one dead broker to the next.
  */
-export function fenceBrokers(context: ControllerContext, ids: ReadonlySet<NodeId>): MetadataRecord[] {
+export function fenceBrokers(context: MetadataView, ids: ReadonlySet<NodeId>): MetadataRecord[] {
   const changer = new PartitionChanger(context, { removed: ids });
   const changes = changer.changeWhere(concerns({ gone: ids, isOneBack: false }));
   for (const id of ids) {
@@ -116,7 +116,7 @@ export function fenceBrokers(context: ControllerContext, ids: ReadonlySet<NodeId
 
 /** Handles failed log directories: their replicas stop leading and leave the in-sync replicas. */
 export function loseDirectories(
-  context: ControllerContext,
+  context: MetadataView,
   broker: BrokerRegistration,
   offline: readonly Uuid[],
 ): MetadataRecord[] {

@@ -2,33 +2,25 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { asNodeId, type BrokerEpoch, type NodeId, type Offset, type Uuid } from '../model/ids.ts';
 import type { Random } from '../model/ports.ts';
-import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { DynamicSettings } from '../settings/dynamic_settings.ts';
 import type { BrokerLiveness } from './broker_liveness.ts';
 import type { DiskReports } from './disk_reports.ts';
 import type { BrokerRegistration } from './image/broker_registration.ts';
-import type { MetadataImage } from './image/metadata_image.ts';
 import type { LogSurvey } from './log_survey.ts';
-import type { MetadataVersion } from './metadata_version.ts';
+import type { MetadataView } from './metadata_view.ts';
 import type { PartitionHandover } from './partition_handover.ts';
 
 /** The state that decisions are based on. Decisions only read it. They return changes as records. */
-export interface ControllerContext {
-  /** This node, which is the active controller. */
-  readonly nodeId: NodeId;
+export interface ControllerContext extends MetadataView {
   readonly clusterId: string;
   /** The settings of this node, with all committed changes. */
   readonly node: DynamicSettings;
-  readonly settings: BrokerSettings;
   readonly random: Random;
   readonly liveness: BrokerLiveness;
   readonly survey: LogSurvey;
   readonly handover: PartitionHandover;
   /** The last report of each broker about its disks. */
   readonly disks: DiskReports;
-  /** The metadata with all proposed records, committed or not. */
-  readonly image: MetadataImage;
-  readonly metadataVersion: MetadataVersion;
   /** Not above the offset of the next record, and above the offsets of all earlier ones. */
   readonly nextOffset: Offset;
   /** The incarnation of the broker in this process. */

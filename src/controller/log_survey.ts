@@ -8,10 +8,10 @@ import {
 } from '../model/ids.ts';
 import { MAX_REPORTED_REPLICAS } from '../model/limits.ts';
 import type { Clock } from '../model/ports.ts';
-import type { ControllerContext } from './controller_context.ts';
 import { type BrokerRegistration, isActive } from './image/broker_registration.ts';
 import type { PartitionRegistration } from './image/partition_registration.ts';
 import type { MetadataRecord } from './metadata_record.ts';
+import type { MetadataView } from './metadata_view.ts';
 import { PartitionChanger } from './partition_changer.ts';
 
 /** After this time without a leader, the partition is led by the longest log among the available replicas. */
@@ -88,7 +88,7 @@ export class LogSurvey {
   }
 
   /** Elects leaders where enough log ends are known, and notes which partitions still need some. */
-  round(context: ControllerContext): MetadataRecord[] {
+  round(context: MetadataView): MetadataRecord[] {
     const changer = new PartitionChanger(context);
     const records: MetadataRecord[] = [];
     const left = new Set<string>();
@@ -116,7 +116,7 @@ export class LogSurvey {
     return records;
   }
 
-  #choose({ image }: ControllerContext, { replicas, sinceMs, ends }: Surveyed): NodeId | undefined {
+  #choose({ image }: MetadataView, { replicas, sinceMs, ends }: Surveyed): NodeId | undefined {
     let best: (LogEnd & { readonly id: NodeId }) | undefined;
     let isComplete = true;
     for (const id of replicas) {

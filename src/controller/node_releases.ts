@@ -2,7 +2,8 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { registrationChange } from './broker_transitions.ts';
 import type { BrokerRegistration } from './image/broker_registration.ts';
-import { type ClusterImage, type ControllerRegistration, controllerToRecord } from './image/cluster_image.ts';
+import type { ClusterImage } from './image/cluster_image.ts';
+import { type ControllerRegistration, controllerToRecord } from './image/controller_registration.ts';
 import { isSameRelease, type NodeRelease, releaseFromRecord } from './image/node_release.ts';
 import type { MetadataRecord } from './metadata_record.ts';
 

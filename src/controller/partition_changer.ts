@@ -1,11 +1,11 @@
 import { NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '../model/ids.ts';
 import { UNASSIGNED_DIRECTORY } from '../model/uuid.ts';
-import type { ControllerContext } from './controller_context.ts';
 import { ELIGIBLE_LEADER_REPLICAS_FEATURE } from './features.ts';
 import { defaultDirectory, hasOnlineDirectory, isActive } from './image/broker_registration.ts';
 import type { PartitionRegistration } from './image/partition_registration.ts';
 import type { TopicImage } from './image/topics_image.ts';
 import type { MetadataRecord } from './metadata_record.ts';
+import type { MetadataView } from './metadata_view.ts';
 import { type ElectionType, type PartitionTarget, partitionChange } from './partition_change.ts';
 import { type TopicPolicies, topicPolicies } from './topic_policies.ts';
 
@@ -33,7 +33,7 @@ export interface PartitionPlace {
 
 /** Creates the records of one decision that change partitions. */
 export class PartitionChanger {
-  readonly #context: ControllerContext;
+  readonly #context: MetadataView;
   readonly #removed: ReadonlySet<NodeId>;
   readonly #added: NodeId;
   readonly #unclean: readonly NodeId[];
@@ -42,7 +42,7 @@ export class PartitionChanger {
   readonly #elrEnabled: boolean;
   readonly #policies = new Map<Uuid, TopicPolicies>();
 
-  constructor(context: ControllerContext, changes: BrokerChanges = {}) {
+  constructor(context: MetadataView, changes: BrokerChanges = {}) {
     this.#context = context;
     this.#removed = changes.removed ?? NO_BROKERS;
     this.#added = changes.added ?? NO_NODE;

@@ -1,11 +1,12 @@
-import { NO_NODE, type NodeId, type Uuid } from '../model/ids.ts';
+import { NO_NODE, type NodeId, type Offset, type Uuid } from '../model/ids.ts';
 import type { Clock, Logger } from '../model/ports.ts';
 import { wait } from '../model/wait.ts';
-import type { ActiveController } from './active_controller.ts';
+import type { BrokerLiveness } from './broker_liveness.ts';
 import { type Departures, fenceBrokers, handOver, partitionsToHandOver } from './broker_transitions.ts';
-import { separately } from './decision.ts';
+import { type Decision, separately } from './decision.ts';
 import type { BrokerRegistration } from './image/broker_registration.ts';
 import type { MetadataRecord } from './metadata_record.ts';
+import type { MetadataView } from './metadata_view.ts';
 
 /** The number of partitions that one step changes. That takes the controller and each broker some 20 ms. */
 const STEP_PARTITIONS = 1_000;
@@ -22,6 +23,15 @@ const CLIENTS_MS = 100;
  */
 type Fate = 'lost' | 'stopping' | 'returned';
 
+/** The part of the active controller that a handover uses. */
+interface Proposer extends MetadataView {
+  readonly liveness: BrokerLiveness;
+  readonly lastProposedOffset: Offset;
+  readonly hasEnded: boolean;
+  propose(decision: Decision<unknown>): unknown;
+  untilCommitted(timeoutMs: number): Promise<void>;
+}
+
 interface Moving {
   /** The registration that the broker had when this began. */
   readonly broker: BrokerRegistration;
@@ -35,7 +45,7 @@ interface Moving {
  * partitions without a leader when it begins.
  */
 export class PartitionHandover {
-  readonly #active: ActiveController;
+  readonly #active: Proposer;
   readonly #logger: Logger;
   readonly #clock: Clock;
   readonly #moving = new Map<NodeId, Moving>();
@@ -50,7 +60,7 @@ export class PartitionHandover {
   #newLeaders = 0;
   #leaderless = 0;
 
-  constructor(active: ActiveController, clock: Clock, logger: Logger) {
+  constructor(active: Proposer, clock: Clock, logger: Logger) {
     this.#active = active;
     this.#logger = logger;
     this.#clock = clock;

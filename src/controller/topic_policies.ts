@@ -1,8 +1,8 @@
 import type { NodeId } from '../model/ids.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
 import { TOPIC_SETTINGS } from '../settings/tables.ts';
-import type { ControllerContext } from './controller_context.ts';
 import type { TopicImage } from './image/topics_image.ts';
+import type { MetadataView } from './metadata_view.ts';
 
 export const MIN_ISR_CONFIG = 'min.insync.replicas';
 export const UNCLEAN_ELECTION_CONFIG = 'unclean.leader.election.enable';
@@ -18,7 +18,7 @@ export interface TopicPolicies {
  * The effective policies of a topic. The order: the topic's setting, this node's, that of all brokers, the
  * configuration file, the default.
  */
-export function topicPolicies(context: ControllerContext, topic: TopicImage): TopicPolicies {
+export function topicPolicies(context: MetadataView, topic: TopicImage): TopicPolicies {
   const { settings } = context;
   const minIsrText = setAtRunTime(context, topic.name, MIN_ISR_CONFIG);
   const uncleanText = setAtRunTime(context, topic.name, UNCLEAN_ELECTION_CONFIG);
@@ -28,11 +28,7 @@ export function topicPolicies(context: ControllerContext, topic: TopicImage): To
   return { minIsr: Math.min(minIsr, topic.partitions[0]?.replicas.length ?? minIsr), uncleanElection };
 }
 
-function setAtRunTime(
-  { image, nodeId }: ControllerContext,
-  topicName: string,
-  name: string,
-): string | undefined {
+function setAtRunTime({ image, nodeId }: MetadataView, topicName: string, name: string): string | undefined {
   const { TOPIC, BROKER } = ConfigResourceType;
   const { configs } = image;
   return (

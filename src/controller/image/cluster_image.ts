@@ -1,7 +1,6 @@
 import { assert } from '../../model/assert.ts';
 import { asNodeId, type BrokerEpoch, type NodeId, type Offset, type Uuid } from '../../model/ids.ts';
-import type { VersionBounds } from '../features.ts';
-import { type MetadataRecord, type MetadataRecordValue, metadataRecord } from '../metadata_record.ts';
+import type { MetadataRecord, MetadataRecordValue } from '../metadata_record.ts';
 import { hasControllerRegistrations, type MetadataVersion } from '../metadata_version.ts';
 import {
   type BrokerRegistration,
@@ -9,33 +8,10 @@ import {
   brokerToRecord,
   changesFromRecord,
   featuresFromRecord,
-  featuresToRecord,
-  type ListenerEndpoint,
 } from './broker_registration.ts';
+import { type ControllerRegistration, controllerToRecord } from './controller_registration.ts';
 import type { MetadataDelta } from './metadata_delta.ts';
-import { isSameRelease, type NodeRelease, releaseFromRecord, releaseToRecord } from './node_release.ts';
-
-/** A controller's registration in the metadata. Immutable: each change creates a new one. */
-export interface ControllerRegistration {
-  readonly id: NodeId;
-  readonly incarnationId: Uuid;
-  readonly zkMigrationReady: boolean;
-  readonly listeners: readonly ListenerEndpoint[];
-  readonly features: ReadonlyMap<string, VersionBounds>;
-  /** Null if the node reported none, or an older controller dropped it. */
-  readonly release: NodeRelease | null;
-}
-
-export function controllerToRecord(controller: ControllerRegistration): MetadataRecord {
-  return metadataRecord('RegisterControllerRecord', 0, {
-    controllerId: controller.id,
-    incarnationId: controller.incarnationId,
-    zkMigrationReady: controller.zkMigrationReady,
-    endPoints: controller.listeners.map(listener => ({ ...listener })),
-    features: featuresToRecord(controller.features),
-    release: releaseToRecord(controller.release),
-  });
-}
+import { isSameRelease, type NodeRelease, releaseFromRecord } from './node_release.ts';
 
 interface BrokerChange {
   readonly fenced?: boolean;

@@ -2,7 +2,7 @@ import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
 import type { ConfigResource } from '../../settings/config_resource.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { BrokerRegistration } from './broker_registration.ts';
-import type { ControllerRegistration } from './cluster_image.ts';
+import type { ControllerRegistration } from './controller_registration.ts';
 import { isUncleanElection, type PartitionRegistration } from './partition_registration.ts';
 import type { TopicImage } from './topics_image.ts';
 

@@ -2,7 +2,6 @@ import { assert } from '../../model/assert.ts';
 import { asPartitionIndex, type NodeId, type PartitionIndex, type Uuid } from '../../model/ids.ts';
 import { type MetadataRecord, type MetadataRecordValue, metadataRecord } from '../metadata_record.ts';
 import type { MetadataVersion } from '../metadata_version.ts';
-import type { MetadataDelta } from './metadata_delta.ts';
 import { PartitionRegistration } from './partition_registration.ts';
 
 /** A topic with its partitions. */
@@ -11,6 +10,18 @@ export interface TopicImage {
   readonly name: string;
   /** Partitions by index. May have gaps only between two records of the batch that creates the topic. */
   readonly partitions: readonly PartitionRegistration[];
+}
+
+/** The part of a `MetadataDelta` that collects the changes of topics. */
+interface TopicsDelta {
+  topicCreated(topic: TopicImage): void;
+  topicDeleted(topic: TopicImage): void;
+  partitionChanged(
+    topic: TopicImage,
+    index: PartitionIndex,
+    before: PartitionRegistration | undefined,
+    after: PartitionRegistration,
+  ): void;
 }
 
 interface Topic extends TopicImage {
@@ -93,7 +104,7 @@ export class TopicsImage {
     return clone;
   }
 
-  addTopic(record: MetadataRecordValue<'TopicRecord'>, delta: MetadataDelta | undefined): void {
+  addTopic(record: MetadataRecordValue<'TopicRecord'>, delta: TopicsDelta | undefined): void {
     const { name } = record;
     const id = record.topicId as Uuid;
     assert(!this.#byName.has(name), `a record creates topic ${name}, which exists`);
@@ -103,10 +114,7 @@ export class TopicsImage {
     delta?.topicCreated(topic);
   }
 
-  removeTopic(
-    record: MetadataRecordValue<'RemoveTopicRecord'>,
-    delta: MetadataDelta | undefined,
-  ): TopicImage {
+  removeTopic(record: MetadataRecordValue<'RemoveTopicRecord'>, delta: TopicsDelta | undefined): TopicImage {
     const topic = this.#topic(record.topicId as Uuid);
     this.#byId.delete(topic.id);
     this.#byName.delete(topic.name);
@@ -123,7 +131,7 @@ export class TopicsImage {
     return topic;
   }
 
-  setPartition(record: MetadataRecordValue<'PartitionRecord'>, delta: MetadataDelta | undefined): void {
+  setPartition(record: MetadataRecordValue<'PartitionRecord'>, delta: TopicsDelta | undefined): void {
     const topic = this.#topic(record.topicId as Uuid);
     const index = asPartitionIndex(record.partitionId);
     assert(index >= 0, `a record creates partition ${index} of topic ${topic.name}`);
@@ -133,7 +141,7 @@ export class TopicsImage {
 
   changePartition(
     record: MetadataRecordValue<'PartitionChangeRecord'>,
-    delta: MetadataDelta | undefined,
+    delta: TopicsDelta | undefined,
   ): void {
     const topic = this.#topic(record.topicId as Uuid);
     const index = asPartitionIndex(record.partitionId);
@@ -143,7 +151,7 @@ export class TopicsImage {
   }
 
   /** Clears the eligible leader replicas of a topic, or of all topics when the name is empty. */
-  clearElr(record: MetadataRecordValue<'ClearElrRecord'>, delta: MetadataDelta | undefined): void {
+  clearElr(record: MetadataRecordValue<'ClearElrRecord'>, delta: TopicsDelta | undefined): void {
     const one = this.#byName.get(record.topicName);
     assert(
       record.topicName === '' || one !== undefined,
@@ -188,7 +196,7 @@ export class TopicsImage {
     topic: Topic,
     index: PartitionIndex,
     after: PartitionRegistration,
-    delta: MetadataDelta | undefined,
+    delta: TopicsDelta | undefined,
   ): void {
     delta?.partitionChanged(topic, index, topic.partitions[index], after);
     topic.partitions[index] = after;

@@ -1,0 +1,14 @@
+import type { NodeId } from '../model/ids.ts';
+import type { BrokerSettings } from '../settings/broker_settings.ts';
+import type { MetadataImage } from './image/metadata_image.ts';
+import type { MetadataVersion } from './metadata_version.ts';
+
+/** The part of the active controller's state from which changes of partitions are computed. */
+export interface MetadataView {
+  /** This node, which is the active controller. */
+  readonly nodeId: NodeId;
+  readonly settings: BrokerSettings;
+  /** The metadata with all proposed records, committed or not. */
+  readonly image: MetadataImage;
+  readonly metadataVersion: MetadataVersion;
+}
