@@ -4,6 +4,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { Kafka, logLevel } from 'kafkajs';
 import { parse as parseYaml } from 'yaml';
+import { VERSION } from '../../src/model/version.ts';
 import { type CommandOptions, type CommandResult, run } from '../support/command_line.ts';
 import { RealBroker } from '../support/real_broker.ts';
 
@@ -319,7 +320,7 @@ test('cluster, broker, logdirs, api-versions', async () => {
   assert.match(await ok('cluster reassign -t moving --brokers 1'), /No replica has to move/);
   assert.equal(await ok('cluster reassign --list'), 'No replicas are being moved.\n');
   const brokers = await json('broker list');
-  assert.deepEqual([brokers[0].nodeId, brokers[0].isFenced], [1, false]);
+  assert.deepEqual([brokers[0].nodeId, brokers[0].isFenced, brokers[0].version], [1, false, VERSION]);
   const described = await json('broker describe 1');
   assert.ok(described.configs.some(({ name }: { name: string }) => name === 'log.dirs'));
   assert.equal(described.logDirs[0].path, broker.folder);

@@ -5,6 +5,7 @@ import type { Configs, Page } from '../../src/console/api/common.ts';
 import type { Snapshot, TopicChanges } from '../../src/console/api/events.ts';
 import type { SettingsTable } from '../../src/console/api/settings.ts';
 import type { CreatedTopic, Topic, TopicDetails, TrimResult } from '../../src/console/api/topics.ts';
+import { VERSION } from '../../src/model/version.ts';
 import { EventReader } from '../support/event_reader.ts';
 import { MonitoredNode } from '../support/monitored_node.ts';
 import { until } from '../support/until.ts';
@@ -49,6 +50,7 @@ describe('the routes for clusters, brokers and topics', () => {
   test('a broker with its log directories; the error for an unknown one lists all brokers', async () => {
     const { nodeId } = node.broker;
     const broker = await node.json<BrokerDetails>(`/api/v1/brokers/${nodeId}`);
+    assert.equal(broker.version, VERSION);
     assert.equal(broker.logDirs?.length, 1);
     assert.equal(broker.logDirs[0]?.partitions, 6);
     const refused = await node.get('/api/v1/brokers/77');

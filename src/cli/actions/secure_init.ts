@@ -8,6 +8,7 @@ import { Failure, failed } from '../../model/failure.ts';
 import { formatHostPort, isLoopback } from '../../settings/address.ts';
 import { Misuse } from '../exit_codes.ts';
 import { table, text } from '../output/blocks.ts';
+import { paddingOf, widthOf } from '../output/text_width.ts';
 import { parseCount } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 import {
@@ -116,7 +117,7 @@ function nextSteps({ folder, name, nodes }: Steps): string {
 
   odradek serve -c ${configFileOf(folder, 1)}`;
   const files = CLIENTS.map(([kind, clients]) => [shown(`${name}${CLIENT_FILE_ENDINGS[kind]}`), clients]);
-  const width = Math.max(...files.map(([file]) => file!.length));
+  const width = Math.max(...files.map(([file]) => widthOf(file!)));
   return `${start}
 
 Then, from another terminal, as the administrator "${name}":
@@ -127,7 +128,7 @@ Then, from another terminal, as the administrator "${name}":
 
 Settings for clients, with the administrator's password:
 
-${files.map(([file, clients]) => `  ${file!.padEnd(width)}   ${clients}`).join('\n')}
+${files.map(([file, clients]) => `  ${file}${paddingOf(file!, width)}   ${clients}`).join('\n')}
 
 Keep ${shown(AUTHORITY_KEY_FILE)} where only you can read it: it makes certificates of nodes, which may do everything.`;
 }
