@@ -11,6 +11,7 @@ import type { PlannedMove } from '../controller/plan_moves.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { splitList } from '../settings/setting.ts';
+import { STORAGE_KEYS, StoredSetting } from '../settings/storage.ts';
 
 /*
  * Limits the rate at which moves copy replicas (KIP-73): topics list the replicas that are limited, and the default of
@@ -18,7 +19,10 @@ import { splitList } from '../settings/setting.ts';
  * The limit is in force as long as that setting exists.
  */
 
-const KEPT = 'replication.throttled.before';
+const KEPT = new StoredSetting<Kept>(STORAGE_KEYS.throttlesBefore, {
+  encode: JSON.stringify,
+  decode: readKept,
+});
 const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate'] as const;
 const LISTS = ['leader.replication.throttled.replicas', 'follower.replication.throttled.replicas'] as const;
 const ALL_BROKERS = { type: 'broker', name: '' } as const;
@@ -55,15 +59,15 @@ export async function limitMoves(
   const lists = await readLists(client);
   if (failed(lists)) return lists;
   const kept = found.kept ?? { rates: found.rates, lists: Object.fromEntries(lists) };
-  const text = JSON.stringify(kept);
-  if (text.length > MAX_VALUE_CHARACTERS) {
+  const text = KEPT.encode(kept);
+  if (text === undefined) {
     const why = `the topics have too many values of ${LISTS.join(' and ')} to keep them meanwhile`;
     return new Failure(
       Errors.INVALID_CONFIG,
       `Cannot limit the moves: ${why}. Unset those that nobody needs`,
     );
   }
-  const failure = await alterConfigs(client, ALL_BROKERS, [change(KEPT, text)]);
+  const failure = await alterConfigs(client, ALL_BROKERS, [change(KEPT.key, text)]);
   if (failure !== undefined) return failure;
   const wanted = new Map(
     Array.from(copied, ([topic, added]) => {
@@ -101,7 +105,7 @@ export async function liftLimit(client: ClusterClient): Promise<Failure | undefi
   const failure = await setLists(client, before, lists);
   if (failure !== undefined) return failure;
   const rates = RATES.map((name, side) => change(name, kept.rates[side]!));
-  return await alterConfigs(client, ALL_BROKERS, [...rates, change(KEPT, null)]);
+  return await alterConfigs(client, ALL_BROKERS, [...rates, change(KEPT.key, null)]);
 }
 
 /** Whether replicas with a limit are being moved, by this command or another. */
@@ -146,12 +150,12 @@ function withReplicas(list: string | null, added: readonly string[]): string {
 }
 
 async function readRates(client: ClusterClient): Promise<{ rates: Pair; kept: Kept | undefined } | Failure> {
-  const described = await describeConfigs(client, [ALL_BROKERS], { keys: [KEPT, ...RATES] });
+  const described = await describeConfigs(client, [ALL_BROKERS], { keys: [KEPT.key, ...RATES] });
   if (failed(described)) return described;
   const entries = described[0]!;
   if (failed(entries)) return entries;
-  const kept = entries.find(({ name }) => name === KEPT);
-  return { rates: pairOf(entries, RATES), kept: kept && readKept(kept.value) };
+  const kept = entries.find(({ name }) => name === KEPT.key);
+  return { rates: pairOf(entries, RATES), kept: kept && KEPT.decode(kept.value) };
 }
 
 function pairOf(entries: readonly ConfigEntry[], names: readonly [string, string]): Pair {
@@ -159,10 +163,24 @@ function pairOf(entries: readonly ConfigEntry[], names: readonly [string, string
   return [leader!, follower!];
 }
 
-/** Apache Kafka keeps settings that it does not know, but doesn't tell their values. */
-function readKept(text: string | null): Kept {
-  return text === null ? { rates: NOTHING, lists: {} } : (JSON.parse(text) as Kept);
+/**
+ * An unreadable value counts as "nothing was set", so that the limit can still be lifted. Apache Kafka keeps settings
+ * that it does not know, but hides their values.
+ */
+function readKept(text: string): Kept {
+  try {
+    const { lists, rates } = JSON.parse(text) as Kept;
+    if (isPair(rates) && Object.values(lists).every(isPair)) return { rates, lists };
+  } catch {
+    // The text is not JSON, or lacks the lists.
+  }
+  return { rates: NOTHING, lists: {} };
 }
+
+const isPair = (value: unknown): boolean =>
+  Array.isArray(value) &&
+  value.length === 2 &&
+  value.every(side => side === null || typeof side === 'string');
 
 /** Reads the lists of all topics that have one. */
 async function readLists(client: ClusterClient): Promise<Map<string, Pair> | Failure> {

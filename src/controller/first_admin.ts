@@ -9,13 +9,13 @@ import {
   saltPassword,
   scramCredential,
 } from '../security/scram_credential.ts';
-import { ConfigResourceType } from '../settings/config_resource.ts';
-import { type FirstAdmin, SECURITY_HISTORY } from '../settings/first_admin.ts';
-import { splitList } from '../settings/setting.ts';
+import type { FirstAdmin } from '../settings/first_admin.ts';
+import { STORAGE_KEYS, storedMarkers } from '../settings/storage.ts';
 import type { ControllerContext } from './controller_context.ts';
 import { scramRecord } from './image/scram_image.ts';
 import { type MetadataRecord, metadataRecord } from './metadata_record.ts';
 import { hasScramCredentials, type MetadataVersion } from './metadata_version.ts';
+import { storedRecord } from './stored_record.ts';
 
 /*
  * The user of `first.admin`. A controller creates it when it becomes active, unless the cluster has had a user before.
@@ -23,9 +23,9 @@ import { hasScramCredentials, type MetadataVersion } from './metadata_version.ts
  * could do everything, and ACLs keep it so.
  */
 
-const CLUSTER = { type: ConfigResourceType.BROKER, name: '' };
 const USERS = 'users';
 const RIGHTS = 'rights';
+const HISTORY = storedMarkers<typeof USERS | typeof RIGHTS>(STORAGE_KEYS.securityHistory);
 
 type Context = Pick<ControllerContext, 'image' | 'node' | 'random'>;
 
@@ -40,7 +40,7 @@ export interface Activation extends Context {
 /** Creates the first administrator if the cluster needs one, and notes what the cluster has had. */
 export function firstAdminRecords(activation: Activation): MetadataRecord[] {
   const { founding = [], image, metadataVersion, node } = activation;
-  const history = new Set(historyOf(activation));
+  const history = new Set(HISTORY.read(image.configs));
   const hasUsers =
     image.scramCredentials.users.size > 0 ||
     founding.some(({ type }) => type === 'UserScramCredentialRecord');
@@ -62,7 +62,9 @@ export function firstAdminRecords(activation: Activation): MetadataRecord[] {
     history.add(USERS);
   }
   if (node.current.authorizerClassName !== '') history.add(RIGHTS);
-  return history.size === historyOf(activation).length ? records : [...records, historyRecord(history)];
+  return history.size === HISTORY.read(image.configs).length
+    ? records
+    : [...records, storedRecord(HISTORY, [...history])];
 }
 
 /** The message to log after these records are proposed; undefined if they create no first administrator. */
@@ -80,21 +82,8 @@ export function firstAdminNote(records: readonly MetadataRecord[]): string | und
 
 /** Notes that the cluster has had a user, unless that is known. */
 export function userWasAdded(context: Pick<Context, 'image'>): MetadataRecord[] {
-  const history = historyOf(context);
-  return history.includes(USERS) ? [] : [historyRecord([...history, USERS])];
-}
-
-function historyOf({ image }: Pick<Context, 'image'>): readonly string[] {
-  return splitList(image.configs.of(CLUSTER).get(SECURITY_HISTORY) ?? '');
-}
-
-function historyRecord(history: Iterable<string>): MetadataRecord {
-  return metadataRecord('ConfigRecord', 0, {
-    resourceType: CLUSTER.type,
-    resourceName: CLUSTER.name,
-    name: SECURITY_HISTORY,
-    value: [...history].join(','),
-  });
+  const history = HISTORY.read(context.image.configs);
+  return history.includes(USERS) ? [] : [storedRecord(HISTORY, [...history, USERS])];
 }
 
 function credentials({ random }: Context, { name, password }: FirstAdmin): MetadataRecord[] {

@@ -1,9 +1,9 @@
 import { countMachines } from '../model/machines.ts';
-import { ConfigResourceType } from '../settings/config_resource.ts';
-import { splitList } from '../settings/setting.ts';
+import { STORAGE_KEYS, storedMarkers } from '../settings/storage.ts';
 import type { ControllerContext } from './controller_context.ts';
-import { type MetadataRecord, metadataRecord } from './metadata_record.ts';
+import type { MetadataRecord } from './metadata_record.ts';
 import { placeableBrokers } from './new_partitions.ts';
+import { storedRecord } from './stored_record.ts';
 import { MIN_ISR_CONFIG } from './topic_policies.ts';
 
 /*
@@ -12,10 +12,10 @@ import { MIN_ISR_CONFIG } from './topic_policies.ts';
  * written when a cluster is created, marks those with the new defaults.
  */
 
-const BY_SIZE_CONFIG = 'topic.defaults.by.size';
-const CLUSTER = { type: ConfigResourceType.BROKER, name: '' };
 const REPLICAS = 'replicas';
 const MIN_ISR = 'min.isr';
+type Default = typeof REPLICAS | typeof MIN_ISR;
+const BY_SIZE = storedMarkers<Default>(STORAGE_KEYS.topicDefaults);
 
 /** More replicas are seldom worth their cost. */
 const MAX_DEFAULT_REPLICAS = 3;
@@ -26,14 +26,17 @@ type Context = Pick<ControllerContext, 'image' | 'node'>;
 
 /** The record that marks a new cluster as one with defaults by size. */
 export function foundingDefaults({ node }: Pick<Context, 'node'>): MetadataRecord {
-  return markRecord(node.resolved.properties.has(MIN_ISR_CONFIG) ? [REPLICAS] : [REPLICAS, MIN_ISR]);
+  return storedRecord(
+    BY_SIZE,
+    node.resolved.properties.has(MIN_ISR_CONFIG) ? [REPLICAS] : [REPLICAS, MIN_ISR],
+  );
 }
 
 /**
  * The record that ends the default of `min.insync.replicas` by size, after a value was set for all topics.
  */
 export function minIsrWasSet(context: Pick<Context, 'image'>): MetadataRecord[] {
-  return marksOf(context).includes(MIN_ISR) ? [markRecord([REPLICAS])] : [];
+  return BY_SIZE.read(context.image.configs).includes(MIN_ISR) ? [storedRecord(BY_SIZE, [REPLICAS])] : [];
 }
 
 /** The default number of replicas of a new topic. */
@@ -52,20 +55,7 @@ export function defaultMinIsr(context: Context, replicationFactor: number): numb
 }
 
 /** Whether the default depends on the size of the cluster. It does not if the number of replicas is configured. */
-function isBySize({ image, node }: Context, what: string): boolean {
+function isBySize({ image, node }: Context, what: Default): boolean {
   if (node.resolved.properties.has('default.replication.factor')) return false;
-  return marksOf({ image }).includes(what);
-}
-
-function marksOf({ image }: Pick<Context, 'image'>): readonly string[] {
-  return splitList(image.configs.of(CLUSTER).get(BY_SIZE_CONFIG) ?? '');
-}
-
-function markRecord(defaults: readonly string[]): MetadataRecord {
-  return metadataRecord('ConfigRecord', 0, {
-    resourceType: CLUSTER.type,
-    resourceName: CLUSTER.name,
-    name: BY_SIZE_CONFIG,
-    value: defaults.join(','),
-  });
+  return BY_SIZE.read(image.configs).includes(what);
 }

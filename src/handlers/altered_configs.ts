@@ -5,6 +5,7 @@ import type { MessageInput } from '../protocol/schema.ts';
 import { checkBrokerChanges } from '../settings/check_changes.ts';
 import { applyChanges, type ConfigChange } from '../settings/config_changes.ts';
 import { type ConfigResource, ConfigResourceType } from '../settings/config_resource.ts';
+import { STORAGE_KEYS } from '../settings/storage.ts';
 import type { Properties } from '../settings/values.ts';
 import { type Access, accessOf, sortOut } from './access.ts';
 import { auditChanges } from './audit_changes.ts';
@@ -77,7 +78,8 @@ export async function alterAllowed<Resource extends ChangedResource, Request ext
 }
 
 /** Whether only what nodes keep there for each other has changed. Otherwise each alert would look like a change by somebody. */
-const isKeptByNodes = ({ configs }: ChangedResource) => configs.every(({ name }) => name === 'alerts.state');
+const isKeptByNodes = ({ configs }: ChangedResource) =>
+  configs.every(({ name }) => name === STORAGE_KEYS.alertState);
 
 const keyOf = ({ resourceType, resourceName }: AlteredResource) => `${resourceType}:${resourceName}`;
 

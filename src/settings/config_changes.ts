@@ -3,9 +3,8 @@
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { type ConfigResource, ConfigResourceType } from './config_resource.ts';
-import { SECURITY_HISTORY } from './first_admin.ts';
 import { entryOf, type Setting, splitList, type Table } from './setting.ts';
-import { isStorage } from './storage.ts';
+import { isStorage, STORAGE_KEYS } from './storage.ts';
 import { BROKER_SETTINGS, CLIENT_METRICS_SETTINGS, GROUP_SETTINGS, TOPIC_SETTINGS } from './tables.ts';
 import { cut, type Properties } from './values.ts';
 
@@ -155,7 +154,9 @@ function effective(
 
 /** Clients that replace all settings send this one back as it is. */
 function checkHistory(changes: readonly ConfigChange[], current: Properties): Failure | undefined {
-  const change = changes.find(({ name }) => name === SECURITY_HISTORY);
-  if (change === undefined || change.value === (current.get(SECURITY_HISTORY) ?? null)) return undefined;
-  return new Failure(Errors.INVALID_REQUEST, `${SECURITY_HISTORY} can be changed only by the controller`);
+  // Without this setting, a removed administrator could come back with the old password.
+  const key = STORAGE_KEYS.securityHistory;
+  const change = changes.find(({ name }) => name === key);
+  if (change === undefined || change.value === (current.get(key) ?? null)) return undefined;
+  return new Failure(Errors.INVALID_REQUEST, `${key} can be changed only by the controller`);
 }

@@ -1,9 +1,3 @@
-/**
- * The setting in which the controller notes that the cluster has had a user. Clients can't change it: a removed
- * administrator could come back, with the old password.
- */
-export const SECURITY_HISTORY = 'security.history';
-
 /** The administrator whom `first.admin` names. */
 export interface FirstAdmin {
   readonly name: string;

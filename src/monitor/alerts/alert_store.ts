@@ -6,6 +6,7 @@ import { Failure, failed } from '../../model/failure.ts';
 import { MAX_SILENCES } from '../../model/limits.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { splitList } from '../../settings/setting.ts';
+import { STORAGE_KEYS, StoredSetting, WHOLE_CLUSTER } from '../../settings/storage.ts';
 import type { Silence } from './silences.ts';
 import {
   type AlertMemory,
@@ -20,11 +21,15 @@ export interface AlertStoreOptions {
   readonly channel: ControllerChannel;
 }
 
-const SILENCES = 'alerts.silences';
-const STATE = 'alerts.state';
-/** A node's state belongs to its broker, the cluster's to the default of all brokers. */
-const ofNode = (name: string) => ({ type: ConfigResourceType.BROKER, name });
-const CLUSTER = '';
+const SILENCES = new StoredSetting<ReturnType<typeof decodeSilences>>(STORAGE_KEYS.alertSilences, {
+  encode: found => found.map(({ element }) => element).join(','),
+  decode: text => decodeSilences(splitList(text)),
+});
+/** Each node owns the state of its alerts, and the cluster that of the others. */
+const STATE = new StoredSetting<AlertMemory | undefined>(STORAGE_KEYS.alertState, {
+  encode: memory => (memory === undefined ? '' : encodeMemory(memory)),
+  decode: text => (text === '' ? undefined : decodeMemory(text)),
+});
 const TIMEOUT_MS = 10_000;
 /** Length of the setting that lists the silences. */
 const MAX_SILENCES_CHARACTERS = 32_000;
@@ -38,42 +43,22 @@ const Operation = { set: 0, delete: 1, append: 2, subtract: 3 } as const;
  */
 export class AlertStore {
   readonly #options: AlertStoreOptions;
-  /** The silences of the setting's last value, so that each value is decoded once. */
-  #silences: { readonly text: string; readonly found: ReturnType<typeof decodeSilences> } = {
-    text: '',
-    found: [],
-  };
-
-  /** The states that were read last, by node: decoding one takes milliseconds. */
-  readonly #memories = new Map<string, { readonly text: string; readonly found: AlertMemory | undefined }>();
 
   constructor(options: AlertStoreOptions) {
     this.#options = options;
   }
 
   get silences(): readonly Silence[] {
-    return this.#found().map(({ silence }) => silence);
+    return SILENCES.read(this.#configs).map(({ silence }) => silence);
   }
 
-  #found(): ReturnType<typeof decodeSilences> {
-    const text = this.#value(SILENCES);
-    if (text !== this.#silences.text) this.#silences = { text, found: decodeSilences(splitList(text)) };
-    return this.#silences.found;
+  get #configs() {
+    return this.#options.image().configs;
   }
 
   /** @param node its id; without it the state of the cluster's alerts is returned */
-  memory(node = CLUSTER): AlertMemory | undefined {
-    const text = this.#value(STATE, node);
-    if (text === '') {
-      this.#memories.delete(node);
-      return undefined;
-    }
-    let memory = this.#memories.get(node);
-    if (memory?.text !== text) {
-      memory = { text, found: decodeMemory(text) };
-      this.#memories.set(node, memory);
-    }
-    return memory.found;
+  memory(node = WHOLE_CLUSTER): AlertMemory | undefined {
+    return STATE.read(this.#configs, node);
   }
 
   /** Nodes that are not registered any more, but have state left. */
@@ -81,49 +66,51 @@ export class AlertStore {
     const { cluster, configs } = this.#options.image();
     const registered = new Set([...cluster.brokers.keys(), ...cluster.controllers.keys()].map(String));
     for (const name of configs.namesOf(ConfigResourceType.BROKER)) {
-      if (name !== CLUSTER && !registered.has(name) && this.#value(STATE, name) !== '') yield name;
+      if (name !== WHOLE_CLUSTER && !registered.has(name) && STATE.text(this.#configs, name) !== '')
+        yield name;
     }
-  }
-
-  #value(name: string, node = CLUSTER): string {
-    return this.#options.image().configs.of(ofNode(node)).get(name) ?? '';
   }
 
   async addSilence(silence: Silence): Promise<Failure | undefined> {
     const element = encodeSilence(silence);
-    const text = this.#value(SILENCES);
-    if (this.#found().length >= MAX_SILENCES || text.length + element.length >= MAX_SILENCES_CHARACTERS) {
+    const text = SILENCES.text(this.#configs);
+    if (
+      SILENCES.read(this.#configs).length >= MAX_SILENCES ||
+      text.length + element.length >= MAX_SILENCES_CHARACTERS
+    ) {
       return new Failure(
         Errors.POLICY_VIOLATION,
-        `There is no room for another silence: end some of the ${this.#found().length} that exist`,
+        `There is no room for another silence: end some of the ${SILENCES.read(this.#configs).length} that exist`,
       );
     }
-    return await this.#change(SILENCES, Operation.append, element);
+    return await this.#change(SILENCES.key, Operation.append, element);
   }
 
   /** @returns RESOURCE_NOT_FOUND when there is no such silence */
   async removeSilence(id: string): Promise<Failure | undefined> {
-    const found = this.#found().find(({ silence }) => silence.id === id);
+    const found = SILENCES.read(this.#configs).find(({ silence }) => silence.id === id);
     if (found === undefined) return new Failure(Errors.RESOURCE_NOT_FOUND, `There is no silence ${id}`);
-    return await this.#change(SILENCES, Operation.subtract, found.element);
+    return await this.#change(SILENCES.key, Operation.subtract, found.element);
   }
 
-  async saveMemory(memory: AlertMemory, node = CLUSTER): Promise<Failure | undefined> {
-    const text = encodeMemory(memory);
-    return text === this.#value(STATE, node)
+  async saveMemory(memory: AlertMemory, node = WHOLE_CLUSTER): Promise<Failure | undefined> {
+    const text = STATE.encode(memory);
+    if (text === undefined)
+      return new Failure(Errors.INVALID_CONFIG, `The state of alerts is too large for ${STATE.key}`);
+    return text === STATE.text(this.#configs, node)
       ? undefined
-      : await this.#change(STATE, Operation.set, text, node);
+      : await this.#change(STATE.key, Operation.set, text, node);
   }
 
   async forgetMemory(node: string): Promise<Failure | undefined> {
-    return await this.#change(STATE, Operation.delete, null, node);
+    return await this.#change(STATE.key, Operation.delete, null, node);
   }
 
   async #change(
     name: string,
     configOperation: number,
     value: string | null,
-    node = CLUSTER,
+    node = WHOLE_CLUSTER,
   ): Promise<Failure | undefined> {
     const { channel } = this.#options;
     const request = {

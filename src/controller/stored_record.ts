@@ -1,0 +1,16 @@
+import { assert } from '../model/assert.ts';
+import { ConfigResourceType } from '../settings/config_resource.ts';
+import { type StoredSetting, WHOLE_CLUSTER } from '../settings/storage.ts';
+import { type MetadataRecord, metadataRecord } from './metadata_record.ts';
+
+/** The record that stores a value for the whole cluster. The value must fit into a setting. */
+export function storedRecord<Value>(setting: StoredSetting<Value>, value: NoInfer<Value>): MetadataRecord {
+  const text = setting.encode(value);
+  assert(text !== undefined, `the value of ${setting.key} is too long`);
+  return metadataRecord('ConfigRecord', 0, {
+    resourceType: ConfigResourceType.BROKER,
+    resourceName: WHOLE_CLUSTER,
+    name: setting.key,
+    value: text,
+  });
+}
