@@ -3,7 +3,7 @@
  * against one that is there already. See README.md for what is covered.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { CLUSTER_CASES, SECURED_CASES } from './cases.ts';
@@ -27,6 +27,8 @@ const USAGE = `npm run conformance [-- OPTIONS]
                          of each client and those about logins, and all of a client that --only names
   --engine COMMAND       starts the node, {file} is its server.properties: 'bin/odradek serve -c {file}';
                          'kafka' is Apache Kafka itself, to check the suite
+  --jobs N               clients that run at the same time, each with its own nodes; by default one more than there
+                         are cores, and one with --bootstrap or --engine
   --keep                 keep the folder with the node's data and all logs
   --list                 print the clients and their cases`;
 
@@ -39,6 +41,7 @@ function readOptions() {
         bootstrap: { type: 'string' },
         engine: { type: 'string' },
         brokers: { type: 'string', default: '1' },
+        jobs: { type: 'string' },
         security: { type: 'string' },
         keep: { type: 'boolean', default: false },
         list: { type: 'boolean', default: false },
@@ -114,30 +117,48 @@ function withKillAmong(cases: readonly string[]): string[] {
 
 const hasCases = ({ cases }: Selection): boolean => cases.length > 0;
 
+/** Clients mostly wait, for rebalances and timeouts. Many more than there are cores would make those expire. */
+function jobCount({ jobs, bootstrap, engine }: ReturnType<typeof readOptions>): number {
+  if (jobs === undefined)
+    return bootstrap === undefined && engine === undefined ? availableParallelism() + 1 : 1;
+  if (/^[1-9]\d?$/.test(jobs) && (bootstrap === undefined || jobs === '1')) return Number(jobs);
+  console.error(`--jobs: a number from 1 to 99, and 1 with --bootstrap, not ${jobs}`);
+  process.exit(2);
+}
+
+interface Prepared extends Selection {
+  readonly command: Command;
+}
+
 class Run {
   readonly #options: ReturnType<typeof readOptions>;
   readonly #report = new Report();
-  /** The node's files and every log. */
+  /** The nodes' files and every log. */
   readonly #folder = mkdtempSync(join(tmpdir(), 'odradek-conformance-'));
   readonly #security: SecuredNodes | undefined;
-  #node: NodeUnderTest | undefined;
+  #engine: Promise<Engine> | undefined;
 
   constructor(options: ReturnType<typeof readOptions>) {
     this.#options = options;
     if (options.security !== undefined) this.#security = new SecuredNodes(join(this.#folder, 'security'));
   }
 
-  async main(selected: readonly Selection[]): Promise<void> {
+  async main(selected: readonly Selection[], jobs: number): Promise<void> {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => this.#interrupted());
     this.#report.progress(`${selected.map(({ client }) => client.name).join(', ')}; logs in ${this.#folder}`);
-    try {
-      const bootstrap = this.#options.bootstrap ?? (await this.#startNode());
-      for (const each of selected) await this.#runClient(each, bootstrap);
-    } catch (error) {
-      const ofNode = this.#options.brokers === '1' ? 'node.log' : '1/node.log';
-      this.#failed('node', 'start', error, join(this.#folder, 'node', ofNode));
+    // Builds come first: they share folders, and would take the cores from cases that have timeouts.
+    const waiting: Prepared[] = [];
+    for (const each of selected) {
+      const command = await this.#prepare(each.client, each.cases.length);
+      if (command !== undefined) waiting.push({ ...each, command });
     }
-    await this.#node?.stop();
+    const work = async () => {
+      for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
+        await this.#runWithNode(next);
+    };
+    await Promise.all(Array.from({ length: jobs }, work));
+    // A cluster that did not start may have left nodes.
+    killAll();
     this.#report.close();
     if (this.#report.failed > 0) process.exitCode = 1;
     if (this.#report.failed > 0 || this.#options.keep) console.log(`Kept: ${this.#folder}`);
@@ -155,24 +176,34 @@ class Run {
     return { cache, logPath: join(this.#folder, `${name}-setup.log`), progress };
   }
 
-  async #startNode(): Promise<string> {
-    const engine = await this.#engine();
+  /** Each client has new nodes, so its cases don't depend on which clients run before or beside it. */
+  async #runWithNode(prepared: Prepared): Promise<void> {
+    const { name } = prepared.client;
+    const folder = join(this.#folder, `${name}-node`);
     const startedMs = performance.now();
-    this.#report.progress(`starting the node: ${engine.name}`);
-    const folder = join(this.#folder, 'node');
-    const count = Number(this.#options.brokers);
-    const security = this.#security;
-    this.#node =
-      count === 1
-        ? await Node.start(engine, folder, { security })
-        : await Cluster.start(engine, folder, { count, security });
-    const { bootstrap } = this.#node;
-    const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
-    this.#report.progress(`the node is ready at ${bootstrap} after ${seconds} s`);
-    return bootstrap;
+    let node: NodeUnderTest | undefined;
+    try {
+      if (this.#options.bootstrap === undefined) node = await this.#startNode(folder);
+      await this.#runClient(prepared, node);
+    } catch (error) {
+      const log = this.#options.brokers === '1' ? 'node.log' : '1/node.log';
+      this.#failed(name, 'start of the node', error, join(folder, log));
+    }
+    await node?.stop();
+    this.#report.progress(`${name}: done after ${((performance.now() - startedMs) / 1000).toFixed(0)} s`);
   }
 
-  async #engine(): Promise<Engine> {
+  async #startNode(folder: string): Promise<NodeUnderTest> {
+    this.#engine ??= this.#prepareEngine();
+    const engine = await this.#engine;
+    const count = Number(this.#options.brokers);
+    const security = this.#security;
+    return count === 1
+      ? await Node.start(engine, folder, { security })
+      : await Cluster.start(engine, folder, { count, security });
+  }
+
+  async #prepareEngine(): Promise<Engine> {
     const { engine } = this.#options;
     if (engine === undefined) return odradekEngine();
     return engine === 'kafka'
@@ -180,18 +211,16 @@ class Run {
       : commandEngine(engine);
   }
 
-  async #runClient({ client, cases }: Selection, bootstrap: string): Promise<void> {
+  async #runClient({ client, cases, command }: Prepared, node: NodeUnderTest | undefined): Promise<void> {
     const { name } = client;
-    const command = await this.#prepare(client, cases.length);
-    if (command === undefined) return;
-    const runnable = cases.filter(each => this.#node !== undefined || !each.startsWith('kill-9'));
+    const runnable = cases.filter(each => node !== undefined || !each.startsWith('kill-9'));
     const prefix = `${name}-${Date.now().toString(36)}`;
     const logPath = join(this.#folder, `${name}.log`);
     const clientRun = {
       client: name,
       command,
-      access: this.#accessOf(client, bootstrap),
-      node: this.#node,
+      access: this.#accessOf(client, node),
+      node,
       prefix,
       logPath,
       caseTimeoutMs: client.caseTimeoutMs,
@@ -207,9 +236,9 @@ class Run {
     }
   }
 
-  #accessOf({ secured }: Client, bootstrap: string) {
-    if (this.#security === undefined) return { bootstrap };
-    return this.#security.accessOf(this.#options.security as SecurityMode, this.#node!, secured!.optionsOf);
+  #accessOf({ secured }: Client, node: NodeUnderTest | undefined) {
+    if (this.#security === undefined) return { bootstrap: this.#options.bootstrap ?? node!.bootstrap };
+    return this.#security.accessOf(this.#options.security as SecurityMode, node!, secured!.optionsOf);
   }
 
   async #prepare(client: Client, cases: number): Promise<Command | undefined> {
@@ -233,5 +262,6 @@ class Run {
 
 const options = readOptions();
 const selected = select(options);
+const jobs = jobCount(options);
 if (options.list) for (const { client, cases } of selected) console.log(`${client.name}: ${cases.join(' ')}`);
-else await new Run(options).main(selected);
+else await new Run(options).main(selected, jobs);

@@ -2,11 +2,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, mkdirSync, mkdtempSync, rmSync, type WriteStream, writeFileSync } from 'node:fs';
-import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { kafkaEngine, odradekEngine } from '../engines.ts';
 import { environment, hasEnded } from '../runner/children.ts';
+import { freePorts } from '../runner/free_ports.ts';
 import type { Engine } from '../runner/node.ts';
 import { expectReady, untilReady } from '../runner/ready.ts';
 
@@ -76,7 +76,7 @@ export class MixedCluster {
       odradek: odradekEngine(),
       kafka: kafkaEngine(classPath),
     };
-    const [controllerPort, odradekPort, kafkaPort] = await freePorts();
+    const [controllerPort, odradekPort, kafkaPort] = (await freePorts(3)) as [number, number, number];
     const ports: Readonly<Record<Make, number>> = { odradek: odradekPort, kafka: kafkaPort };
     const node = async (make: Make, id: number, properties: readonly string[]) => {
       const file = join(folder, `${id}.properties`);
@@ -129,15 +129,4 @@ export class MixedCluster {
     if (keep) console.error(`Kept: ${this.#folder}`);
     else rmSync(this.#folder, { recursive: true, force: true });
   }
-}
-
-async function freePorts(): Promise<[number, number, number]> {
-  const servers: Server[] = [createServer(), createServer(), createServer()];
-  const ports: number[] = [];
-  for (const server of servers) {
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    ports.push((server.address() as { port: number }).port);
-  }
-  for (const server of servers) await once(server.close(), 'close');
-  return ports as [number, number, number];
 }

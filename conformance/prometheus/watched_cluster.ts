@@ -2,12 +2,12 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { odradekEngine } from '../engines.ts';
 import { type Command, end, hasEnded, signalGroup, start } from '../runner/children.ts';
+import { freePorts } from '../runner/free_ports.ts';
 import { READY_TIMEOUT_MS } from '../runner/ready.ts';
 import { until } from '../support/wait.ts';
 import { RULES } from './rules.ts';
@@ -210,15 +210,4 @@ alert.under.replicated.partitions.for.ms=1000
     if (keep) console.error(`Kept: ${this.#folder}`);
     else rmSync(this.#folder, { recursive: true, force: true });
   }
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers: Server[] = Array.from({ length: count }, () => createServer());
-  const ports: number[] = [];
-  for (const server of servers) {
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    ports.push((server.address() as { port: number }).port);
-  }
-  for (const server of servers) await once(server.close(), 'close');
-  return ports;
 }

@@ -2,9 +2,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, mkdirSync, type WriteStream, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { type Command, end, hasEnded, signalGroup, start } from './children.ts';
+import { freePorts } from './free_ports.ts';
 import { expectReady, untilReady } from './ready.ts';
 
 /**
@@ -139,15 +139,9 @@ export interface Place {
   readonly nodes: readonly Ports[];
 }
 
-/** Ports that are free for so many nodes, all held until all are known. */
+/** Ports that are free for so many nodes. */
 export async function freePlaces(count: number): Promise<Ports[]> {
-  const servers = Array.from({ length: 3 * count }, () => createServer());
-  const ports: number[] = [];
-  for (const server of servers) {
-    await once(server.listen(0, HOST), 'listening');
-    ports.push((server.address() as { port: number }).port);
-  }
-  for (const server of servers) await once(server.close(), 'close');
+  const ports = await freePorts(3 * count);
   return Array.from({ length: count }, (_, at) => ({
     port: ports[3 * at]!,
     certificatePort: ports[3 * at + 1]!,
