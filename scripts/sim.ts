@@ -19,7 +19,7 @@ import {
 } from '../src/simulation/run/simulation.ts';
 import { Tally } from '../src/simulation/run/tally.ts';
 
-import { runMutants } from './mutants/run_mutants.ts';
+import { runMutants, runSample } from './mutants/run_mutants.ts';
 
 const TRANSCRIPT_LINES = 60;
 const MAX_NODES = 7;
@@ -34,7 +34,8 @@ const USAGE = `npm run sim [-- OPTIONS]
   --history FOLDER  writes what the clients saw, for npm run check-history
   --until-found     ends with the first that is found, as it is
   --json            the report as JSON
-  --mutants [NAME…] puts deliberate bugs into the code, one at a time, and shows that each is found`;
+  --mutants [NAME…] puts deliberate bugs into the code, one at a time, and shows that each is found
+  --sample-mutants KEY  the same for three bugs that most seeds find, chosen by KEY`;
 
 interface Asked {
   readonly seeds: Iterable<number>;
@@ -59,6 +60,7 @@ function readOptions() {
         help: { type: 'boolean', default: false },
         mutants: { type: 'boolean', default: false },
         'until-found': { type: 'boolean', default: false },
+        'sample-mutants': { type: 'string' },
         seed: { type: 'string' },
         seeds: { type: 'string' },
         hours: { type: 'string' },
@@ -81,6 +83,8 @@ function ask(): Asked {
     process.exit(0);
   }
   if (values.mutants) process.exit(runMutants(positionals) ? 0 : 1);
+  const key = values['sample-mutants'];
+  if (key !== undefined) process.exit(runSample(key) ? 0 : 1);
   if (positionals.length > 0) misused(`"${positionals[0]}" is no option: they begin with --`);
   if (!Object.hasOwn(PROFILES, values.profile)) {
     misused(`--profile is one of ${Object.keys(PROFILES).join(', ')}, not ${values.profile}`);

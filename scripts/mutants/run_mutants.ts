@@ -2,9 +2,11 @@ import { spawnSync } from 'node:child_process';
 import process from 'node:process';
 import { MUTANTS, type Mutant } from '../../src/simulation/mutants/mutants.ts';
 import { isOfAnyShape, PROFILES } from '../../src/simulation/run/profiles.ts';
+import { sampleMutants } from './sample.ts';
 
 /** Seeds that a mutant may live through. */
 const MAX_SEEDS = 120;
+const NO_SEEDS = '1..0';
 /** The size of clusters whose profile allows any shape: small ones run through more in the same time. */
 const NODES = 3;
 /** So much is told of what was found. */
@@ -35,6 +37,25 @@ interface Caught extends Found {
  * @returns whether all were caught, and no seed failed without a mutant
  */
 export function runMutants(only: readonly string[]): boolean {
+  const areCaught = huntAll(only);
+  for (const command of failedControls()) console.log(`FAILED without a mutant: ${command}`);
+  return areCaught && failedControls().length === 0;
+}
+
+/**
+ * Hunts the mutants that a key chooses. A seed that fails without a mutant is only reported: the key decides which seeds run,
+ * and must not decide whether the same code passes.
+ * @returns whether all were caught
+ */
+export function runSample(key: string): boolean {
+  const areCaught = huntAll(sampleMutants(key));
+  for (const command of failedControls()) console.log(`warning: fails without a mutant: ${command}`);
+  return areCaught;
+}
+
+const failedControls = (): string[] => [...controls].flatMap(([command, fails]) => (fails ? [command] : []));
+
+function huntAll(only: readonly string[]): boolean {
   const unknown = only.filter(name => MUTANTS.every(mutant => mutant.name !== name));
   if (unknown.length > 0) throw new Error(`There is no mutant ${unknown.join(', ')}`);
   const mutants = MUTANTS.filter(({ name }) => only.length === 0 || only.includes(name));
@@ -46,9 +67,7 @@ export function runMutants(only: readonly string[]): boolean {
   }
   const outcome = survivors.length === 0 ? 'all caught' : `SURVIVED: ${survivors.join(', ')}`;
   console.log(`${mutants.length} mutants, ${mutants.length - survivors.length} caught; ${outcome}`);
-  const failures = [...controls].flatMap(([command, fails]) => (fails ? [command] : []));
-  for (const command of failures) console.log(`FAILED without a mutant: ${command}`);
-  return survivors.length === 0 && failures.length === 0;
+  return survivors.length === 0;
 }
 
 function describe({ bug, profile = 'mixed' }: Mutant, caught: Caught | undefined): string {
@@ -64,6 +83,10 @@ function hunt({ name, profile = 'mixed' }: Mutant): Caught | undefined {
     const { events, found } = simulate(profile, `${first}..${MAX_SEEDS}`, name);
     allEvents += events;
     if (found === undefined) return undefined;
+    // A simulation that ends even without a seed has not found the bug.
+    if (found.seed === 0 && simulate(profile, NO_SEEDS, name).found !== undefined) {
+      throw new Error(`Cannot load the mutant ${name}: ${found.message}`);
+    }
     if (found.seed === 0 || !failsAnyway(profile, found.seed)) return { ...found, allEvents };
     first = found.seed + 1;
   }
