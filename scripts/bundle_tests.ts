@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { build, type Metafile, type Plugin } from 'esbuild';
+import { build, type Metafile, type Plugin, transform } from 'esbuild';
 import type { Job, TestFile } from './test_jobs.ts';
 
 const EXTENSION = '.mjs';
@@ -48,10 +48,29 @@ export async function bundleTests(tests: readonly string[], folder: string): Pro
     metafile: true,
     logLevel: 'warning',
   });
-  return tests.map(file => ({
-    file,
-    sources: withHelpers(file, metafile).map(each => fs.readFileSync(each, 'utf8')),
-  }));
+  const modules = new Map<string, ReturnType<typeof readModule>>();
+  const read = (file: string) => modules.get(file) ?? modules.set(file, readModule(file)).get(file)!;
+  return await Promise.all(
+    tests.map(async file => {
+      const parts = await Promise.all(withHelpers(file, metafile).map(read));
+      return {
+        file,
+        sources: parts.map(part => part.source),
+        hasTopLevelAwait: parts.some(part => part.hasTopLevelAwait),
+      };
+    }),
+  );
+}
+
+async function readModule(file: string): Promise<{ source: string; hasTopLevelAwait: boolean }> {
+  const source = fs.readFileSync(file, 'utf8');
+  // The module has been bundled, so nothing else is wrong with it.
+  const isRefused = () =>
+    transform(source, { loader: 'ts', supported: { 'top-level-await': false } }).then(
+      () => false,
+      () => true,
+    );
+  return { source, hasTopLevelAwait: source.includes('await') && (await isRefused()) };
 }
 
 function withHelpers(test: string, { inputs }: Metafile): string[] {

@@ -10,6 +10,8 @@ export interface TestFile {
   readonly file: string;
   /** The texts of the file and of all that it imports, except the product. */
   readonly sources: readonly string[];
+  /** Such a file runs alone, because a shared job loads its files synchronously. */
+  readonly hasTopLevelAwait: boolean;
 }
 
 export interface Job {
@@ -25,8 +27,6 @@ const IMPURE = [
   /\bprocess\.env\S* =(?!=)/,
   // Mocks of a test's context end with the test; these don't.
   /(?<!\.)\bmock\.(method|timers)/,
-  // A shared job loads its files synchronously.
-  /^(?![\s/])(?!.*=>).*\bawait\b/m,
 ];
 
 /** The assumed time of a file that has not run here yet. */
@@ -34,8 +34,8 @@ const USUAL_MS = { shared: 500, alone: 2_000, long: 20_000 };
 
 export const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
 
-const isPure = ({ file, sources }: TestFile): boolean =>
-  !isLong(file) && sources.every(source => IMPURE.every(pattern => !pattern.test(source)));
+export const isPure = ({ sources }: TestFile): boolean =>
+  sources.every(source => IMPURE.every(pattern => !pattern.test(source)));
 
 interface JobOptions {
   /** Whether each file runs alone. */
@@ -49,7 +49,7 @@ export function planJobs(tests: readonly TestFile[], { isolate, timesMs }: JobOp
   const groups = new Map<string, { files: string[]; timeMs: number }>();
   for (const test of tests) {
     const { file } = test;
-    const isShared = !isolate && isPure(test);
+    const isShared = !isolate && !isLong(file) && !test.hasTopLevelAwait && isPure(test);
     const name = isShared ? path.posix.dirname(file).split('/', 2).join('/') : file;
     const group = groups.get(name) ?? { files: [], timeMs: 0 };
     groups.set(name, group);

@@ -5,6 +5,7 @@ import type { ConsumerGroupHeartbeatRequest } from '../../src/messages/68_consum
 import { ERROR_NAMES } from '../../src/model/error_codes.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
+import { seedCount } from '../support/sweep.ts';
 import { GROUP, GroupWorld, REBALANCE_MS } from './group_world.ts';
 
 /*
@@ -13,7 +14,7 @@ import { GROUP, GroupWorld, REBALANCE_MS } from './group_world.ts';
  * offsets of a partition. When it is calm again, all partitions have an owner, and nothing moves any more.
  */
 
-const SEEDS = 25;
+const SEEDS = seedCount(25);
 const STEPS = 80;
 const MOST_CONSUMERS = 5;
 const TOPICS = ['events', 'others', 'quiet'];

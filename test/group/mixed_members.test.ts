@@ -3,13 +3,14 @@ import { test } from 'node:test';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
+import { seedCount } from '../support/sweep.ts';
 import { compactLog } from './compact_log.ts';
 import { TestConsumer } from './consumer_member.ts';
 import { GroupWorld, TOPIC_ID } from './group_world.ts';
 import { type AnyConsumer, MixedGroup } from './mixed_group.ts';
 
 const FIRST_SEED = Number(process.env['ODRADEK_TEST_SEED'] ?? 1);
-const SEEDS = 12;
+const SEEDS = seedCount(12);
 const ACTIONS = 30;
 const MAX_MEMBERS = 5;
 const COMMIT_INTERVAL_MS = 300;

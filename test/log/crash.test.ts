@@ -13,6 +13,7 @@ import {
 import { splitBatches } from '../../src/records/split_batches.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
 import { batchOf, from, LogWorld } from '../support/log_world.ts';
+import { seedCount } from '../support/sweep.ts';
 
 /*
  * Random work on a log. At random disk operations the power is cut, or the process ends, again and again on the same
@@ -266,7 +267,7 @@ class CrashRun {
   }
 }
 
-const SEEDS = Number(process.env['CRASH_SEEDS'] ?? 150);
+const SEEDS = Number(process.env['CRASH_SEEDS'] ?? seedCount(150));
 const FIRST_SEED = Number(process.env['CRASH_SEED'] ?? 1);
 
 test(`power cuts lose no durable records, and leave an intact log (${SEEDS} seeds)`, async () => {

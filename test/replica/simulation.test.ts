@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReplicaFaults } from '../support/replica_faults.ts';
 import { ReplicaWorld } from '../support/replica_world.ts';
+import { seedCount } from '../support/sweep.ts';
 
-const SEEDS = Number(process.env['REPLICA_SEEDS'] ?? 25);
+const SEEDS = Number(process.env['REPLICA_SEEDS'] ?? seedCount(25));
 const FIRST_SEED = Number(process.env['REPLICA_SEED'] ?? 1);
 
 async function run(seed: number) {

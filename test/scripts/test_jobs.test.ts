@@ -6,6 +6,7 @@ const PURE = "test('a', async () => {\n  await start('process.roles=broker');\n}
 const testFile = (name: string, ...helpers: string[]) => ({
   file: `test/${name}.test.ts`,
   sources: [PURE, ...helpers],
+  hasTopLevelAwait: false,
 });
 const FIRST_RUN = { isolate: false, timesMs: {} };
 
@@ -25,10 +26,16 @@ test('a file runs alone if its helper uses the system or state of the process', 
     "import { NodeClock } from '../../src/io/node_clock.ts';",
     "process.env['TZ'] = 'UTC';",
     "mock.method(fs, 'readSync');",
-    'const place = await makePlace();',
   ]) {
     assert.equal(planJobs([testFile('log/a'), testFile('log/b', helper)], FIRST_RUN).length, 2, helper);
   }
+});
+
+test('a file with top-level await runs alone', () => {
+  assert.equal(
+    planJobs([testFile('log/a'), { ...testFile('log/b'), hasTopLevelAwait: true }], FIRST_RUN).length,
+    2,
+  );
 });
 
 test('the job that took longest starts first', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../support/properties.ts';
+import { seedCount } from '../../support/sweep.ts';
 import { GroupWorld } from '../group_world.ts';
 import { createMissing, StreamsClient, settle } from './streams_client.ts';
 
@@ -127,6 +128,6 @@ test('a task is active once and once in a process, and all tasks are active when
         'nothing changes in a calm group',
       );
     }),
-    { numRuns: 60 },
+    { numRuns: seedCount(60) },
   );
 });

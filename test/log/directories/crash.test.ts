@@ -12,6 +12,7 @@ import {
 import { SeededRandom } from '../../../src/simulation/seeded_random.ts';
 import { DirectoriesWorld } from '../../support/directories_world.ts';
 import { append, batchOf, EPOCH, ok } from '../../support/log_world.ts';
+import { seedCount } from '../../support/sweep.ts';
 
 /** The expected state of a partition after a crash. */
 interface Expected {
@@ -165,7 +166,7 @@ function textOf(payload: Buffer): string {
   return /v\d+/.exec(payload.toString('latin1'))?.[0] ?? '?';
 }
 
-for (let seed = 1; seed <= 30; seed++) {
+for (let seed = 1; seed <= seedCount(30); seed++) {
   test(`acknowledged records survive crashes at any moment (seed ${seed})`, async () => {
     const machine = new Machine(seed);
     const { world, random } = machine;

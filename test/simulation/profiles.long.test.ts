@@ -1,0 +1,14 @@
+import { testProfile } from './run_profile.ts';
+
+testProfile('single', [2], 40);
+testProfile('calm', [2], 10);
+testProfile('mixed', [1, 7], 40);
+testProfile('crashes', [1], 40);
+testProfile('network', [1], 40);
+testProfile('flips', [4], 30);
+testProfile('large', [1], 15);
+testProfile('trims', [1], 20);
+// A follower is killed while it deletes all its records, to continue at the start of its leader's log.
+testProfile('trims', [14], 120);
+// The other replicas leave the ISR before a broker that has lost its disk is fenced.
+testProfile('trims', [4], 104);
