@@ -1,7 +1,8 @@
 /*
  * npm run test:package [-- NODE…]: installs Odradek as its users do, in empty folders, from a packed file and from the
  * git URL of this repository (its last commit). There it starts a node, produces and consumes, with each executable of
- * Node that is named, or with its own. Closes with `N passed, N failed`.
+ * Node that is named, or with its own. The git URL needs a build, and is tried with the last one only.
+ * Closes with `N passed, N failed`.
  */
 import fs from 'node:fs';
 import os from 'node:os';
@@ -43,13 +44,11 @@ const nodes = process.argv.length > 2 ? process.argv.slice(2) : [process.execPat
 let passed = 0;
 let failed = 0;
 try {
-  const sources = {
-    'a packed file': await pack(work),
-    'a git URL': `git+${pathToFileURL(process.cwd())}`,
-  };
+  const packed = { 'a packed file': await pack(work) };
+  const git = { 'a git URL': `git+${pathToFileURL(process.cwd())}` };
   for (const node of nodes) {
     const version = (await run(node, ['--version'], { cwd: work, node })).trim();
-    for (const [name, source] of Object.entries(sources)) {
+    for (const [name, source] of Object.entries(node === nodes.at(-1) ? { ...packed, ...git } : packed)) {
       const startedMs = performance.now();
       const error = await tryInstalled(source, node).then(
         () => undefined,
