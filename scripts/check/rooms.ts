@@ -45,10 +45,12 @@ export const ROOMS: readonly Room[] = [
   // The commands and the console share these two.
   { name: 'schema', kind: 'effects' },
   { name: 'admin', kind: 'effects' },
+  { name: 'console', kind: 'host' },
+  // The type of the HTTP routes.
+  { name: 'node', kind: 'pure', packages: ['hono'] },
   { name: 'simulation', kind: 'effects' },
   { name: 'testing', kind: 'host' },
   { name: 'cluster', kind: 'host' },
-  { name: 'console', kind: 'host' },
   { name: 'cli', kind: 'host' },
 ];
 
