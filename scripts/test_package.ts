@@ -12,6 +12,9 @@ import { odradekEngine } from '../conformance/engines.ts';
 import { Node } from '../conformance/runner/node.ts';
 import { pack, run } from './packed.ts';
 
+/** The codecs with binaries, which the installed package must find. */
+const CODECS = ['snappy', 'lz4', 'zstd'];
+
 const work = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-package-'));
 
 /** Installs the program into an empty folder, and sends a record through a node there. */
@@ -28,13 +31,16 @@ async function tryInstalled(source: string, node: string): Promise<void> {
   const broker = await Node.start(engine, path.join(place.cwd, 'broker'));
   try {
     await run(program, ['topic', 'create', 'greetings', '-B', broker.bootstrap], place);
-    await run(
-      program,
-      ['produce', 'greetings', '--value', 'hello', '-z', 'snappy', '-B', broker.bootstrap],
-      place,
-    );
+    for (const codec of CODECS) {
+      await run(
+        program,
+        ['produce', 'greetings', '--value', codec, '-z', codec, '-B', broker.bootstrap],
+        place,
+      );
+    }
     const consumed = await run(program, ['consume', 'greetings', '-e', '-B', broker.bootstrap], place);
-    if (consumed !== 'hello\n') throw new Error(`consumed ${JSON.stringify(consumed)} instead of "hello"`);
+    if (consumed !== `${CODECS.join('\n')}\n`)
+      throw new Error(`consumed ${JSON.stringify(consumed)} instead of ${CODECS}`);
   } finally {
     await broker.stop();
   }

@@ -65,7 +65,8 @@ function importedFrom(node: Node): string | undefined {
 
 function checkImport(path: string, room: Room, specifier: string, report: (text: string) => void): void {
   if (!specifier.startsWith('.')) {
-    if (room.kind === 'pure' && !room.packages?.includes(specifier)) {
+    const loadsCode = specifier === 'node:fs' && path === `src/${room.name}/${room.loader}`;
+    if (room.kind === 'pure' && !loadsCode && !room.packages?.includes(specifier)) {
       report(`the pure room ${room.name} imports ${specifier}: reach it through a port`);
     }
     return;

@@ -5,6 +5,8 @@ export interface Room {
   readonly kind: 'pure' | 'effects' | 'host';
   /** Packages and built-in modules that a pure room may use all the same: functions of their bytes alone. */
   readonly packages?: readonly string[];
+  /** The name of the one file that may import node:fs, to read the code of a package. */
+  readonly loader?: string;
 }
 
 export const ROOMS: readonly Room[] = [
@@ -22,7 +24,8 @@ export const ROOMS: readonly Room[] = [
     name: 'records',
     kind: 'pure',
     // node:module loads the native modules, those of codecs when they are first used.
-    packages: ['@node-rs/crc32', 'snappy', 'lz4-napi', 'zstddec/stream', 'node:zlib', 'node:module'],
+    packages: ['snappyjs', 'node:zlib', 'node:module'],
+    loader: 'web_assembly.ts',
   },
   { name: 'peers', kind: 'pure' },
   { name: 'client', kind: 'pure' },
