@@ -23,6 +23,7 @@ export interface Job {
 const IMPURE = [
   /'node:(child_process|worker_threads|net|tls|https?|dns|v8|inspector|async_hooks)\b/,
   /src\/(io\/node_|testing\/index)/,
+  /'playwright-core'|\/http_server\.ts'/,
   /\b(globalThis|process\.(on|once|chdir|umask|cpuUsage|memoryUsage|getActiveResourcesInfo))\b/,
   /\bprocess\.env\S* =(?!=)/,
   // Mocks of a test's context end with the test; these don't.

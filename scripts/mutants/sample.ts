@@ -14,7 +14,6 @@ export const QUICK_MUTANTS: readonly string[] = [
   'metadata-before-sync',
   'aborted-not-indexed',
   'open-passed',
-  'taken-unasked',
   'owners-ignored',
   'marker-before-decision',
   'acquired-records-delivered',

@@ -24,6 +24,7 @@ test('a file runs alone if its helper uses the system or state of the process', 
   for (const helper of [
     "import net from 'node:net';",
     "import { NodeClock } from '../../src/io/node_clock.ts';",
+    "import { chromium } from 'playwright-core';",
     "process.env['TZ'] = 'UTC';",
     "mock.method(fs, 'readSync');",
   ]) {
