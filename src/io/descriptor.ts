@@ -3,8 +3,9 @@ import path from 'node:path';
 import process from 'node:process';
 import type { TaskSlots } from '../log/task_slots.ts';
 import { assert } from '../model/assert.ts';
+import { DiskError } from '../model/ports.ts';
 import type { DescriptorTable, TableEntry } from './descriptor_table.ts';
-import { withDiskErrors } from './disk_errors.ts';
+import { errorCode, withDiskErrors } from './disk_errors.ts';
 import { backgroundThreads, syncThreads } from './thread_pool.ts';
 
 /**
@@ -48,7 +49,16 @@ export class Descriptor implements TableEntry {
   }
 
   get canPark(): boolean {
-    return this.#isDone || (this.#runningCalls === 0 && !this.#isUnlinked);
+    return this.#isDone || (!this.isBusy && !this.#isUnlinked);
+  }
+
+  get isBusy(): boolean {
+    return this.#runningCalls > 0;
+  }
+
+  /** Whether the file was parked after its removal. Its path may belong to another file by now. */
+  get isGone(): boolean {
+    return this.#isUnlinked && this.#number === undefined;
   }
 
   get isUnsynced(): boolean {
@@ -62,6 +72,7 @@ export class Descriptor implements TableEntry {
   /** The system's number, for one synchronous call. @throws {DiskError} */
   number(): number {
     if (this.#isDone) assert(false, `${this.path} is used after it was closed`);
+    if (this.isGone) throw new DiskError('ENOENT', this.path, `${this.path} was removed while it was in use`);
     this.#number ??= withDiskErrors('open', this.path, () => this.#table.open(this, this.#reopenFlags));
     return this.#number;
   }
@@ -96,6 +107,10 @@ export class Descriptor implements TableEntry {
         fs[call](number, error => (error === null ? resolve() : reject(error)));
       });
       this.#syncedWrites = Math.max(this.#syncedWrites, writes);
+    }).catch(error => {
+      // A file that is gone was synced when it was parked.
+      if (!this.isGone || errorCode(error) !== 'ENOENT') throw error;
+      if (this.#syncError !== undefined) throw this.#syncError;
     });
   }
 
@@ -132,6 +147,7 @@ export class Descriptor implements TableEntry {
   }
 
   unlinking(): void {
+    if (this.#isUnlinked) return;
     this.number();
     this.#isUnlinked = true;
   }

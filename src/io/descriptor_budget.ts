@@ -13,6 +13,8 @@ const MIN_LIMIT = 128;
 const ASSUMED_LIMIT = 32_768;
 /** Simultaneous connections of monitoring systems, probes and people. */
 const MAX_HTTP_CONNECTIONS = 500;
+/** A browser alone opens six connections, and must leave some for probes. */
+const MIN_HTTP_CONNECTIONS = 20;
 /** Descriptors that are left for connections from other nodes, and for all outgoing ones. */
 const MAX_PEER_CONNECTIONS = 1_000;
 const COMMAND_TIMEOUT_MS = 2_000;
@@ -29,7 +31,7 @@ export function descriptorBudget(limit = descriptorLimit() ?? ASSUMED_LIMIT): De
   const percent = (share: number) => Math.floor((usable * share) / 100);
   const files = percent(25);
   const peers = Math.min(percent(10), MAX_PEER_CONNECTIONS);
-  const http = Math.min(percent(5), MAX_HTTP_CONNECTIONS);
+  const http = Math.min(Math.max(percent(5), MIN_HTTP_CONNECTIONS), MAX_HTTP_CONNECTIONS);
   const doubted = Math.min(percent(5), MAX_DOUBTED_CONNECTIONS);
   return { limit, files, http, doubted, clients: usable - files - peers - http - doubted };
 }

@@ -8,6 +8,7 @@
  *    the table then stays below the size at which that happened, so that other nodes can connect.
  * 3. In a node, the table never holds fewer descriptors than the running calls can occupy, plus a few. Spare ones make up
  *    the difference. So there is always one to give up, whatever has taken all the others.
+ * 4. A removed file can't be opened again, so it is parked last. Its reads then fail with ENOENT, as if they had come later.
  */
 import fs from 'node:fs';
 import os from 'node:os';
@@ -39,6 +40,8 @@ export interface TableEntry {
   /** The absolute path, which follows renames. */
   path: string;
   readonly canPark: boolean;
+  /** Whether a thread uses the descriptor now. */
+  readonly isBusy: boolean;
   readonly isUnsynced: boolean;
   park(): void;
   /** Called before the file loses its name. From then on it needs its descriptor. */
@@ -58,6 +61,8 @@ export class DescriptorTable {
   /** The entries that have a descriptor, the next one to be parked first. */
   readonly #open = new Set<TableEntry>();
   readonly #spares: number[] = [];
+  /** The nodes for which spare descriptors are kept. */
+  readonly #nodes = new Set<object>();
   #shortage: { readonly maxHeld: number; readonly endMs: number } | undefined;
   #owner: TableOwner | undefined;
 
@@ -78,7 +83,18 @@ export class DescriptorTable {
   /** Keeps spare descriptors for the rest of the life of this process. */
   reserve(owner: TableOwner): void {
     this.#owner = owner;
+    this.keepSpares(owner);
+  }
+
+  /** Keeps spare descriptors until {@link returnSpares}. */
+  keepSpares(node: object): void {
+    this.#nodes.add(node);
     this.refill();
+  }
+
+  returnSpares(node: object): void {
+    this.#nodes.delete(node);
+    if (this.#nodes.size === 0) for (const spare of this.#spares.splice(0)) fs.closeSync(spare);
   }
 
   add(entry: TableEntry): void {
@@ -118,7 +134,7 @@ export class DescriptorTable {
           const code = errorCode(error);
           if (code !== 'EMFILE' && code !== 'ENFILE') throw error;
           this.#noteShortage(code);
-          if (this.#free()) continue;
+          if (this.#free() || this.#parkFirst(entry => !entry.isBusy)) continue;
           if (this.#owner === undefined || ++retries > RETRIES) this.#giveUp(code, file);
           Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
         }
@@ -130,7 +146,7 @@ export class DescriptorTable {
 
   /** Replaces closed descriptors with spare ones before a connection can take them. @returns whether there are enough */
   refill(): boolean {
-    if (this.#owner === undefined) return true;
+    if (this.#nodes.size === 0) return true;
     try {
       while (this.#held < MIN_HELD) this.#spares.push(fs.openSync(os.devNull, 'r'));
       return true;
@@ -205,9 +221,12 @@ export class DescriptorTable {
 
   /** Closes one descriptor. @returns whether there was one */
   #free(): boolean {
-    if (this.#freeSynced()) return true;
+    return this.#freeSynced() || this.#parkFirst(entry => entry.canPark);
+  }
+
+  #parkFirst(isEligible: (entry: TableEntry) => boolean): boolean {
     for (const entry of this.#open) {
-      if (!entry.canPark) continue;
+      if (!isEligible(entry)) continue;
       entry.park();
       return true;
     }

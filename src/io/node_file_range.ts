@@ -65,11 +65,11 @@ export class NodeFileRange implements FileRange {
    * @throws {DiskError}
    */
   async read(start: number, length: number): Promise<Buffer> {
-    const { position, read, failed } = this.#options;
+    const { descriptor, position, read, failed } = this.#options;
     try {
       return await read(position + start, Math.min(length, this.byteLength - start));
     } catch (error) {
-      if (error instanceof DiskError) failed(error);
+      if (error instanceof DiskError && !descriptor.isGone) failed(error);
       throw error;
     }
   }

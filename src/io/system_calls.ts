@@ -9,7 +9,8 @@ import { bindFunctions, callInThread, type ForeignFunction, loadKoffi } from './
 const COPIES = 'records are copied to consumers, which takes more CPU time';
 
 const DECLARATIONS = {
-  dup: { prototype: 'int dup(int descriptor)', without: COPIES },
+  // Linux on x64 and arm64 passes a variadic integer like a fixed one.
+  fcntl: { prototype: 'int fcntl(int descriptor, int command, int64_t argument)', without: COPIES },
   posix_fadvise: {
     prototype: 'int posix_fadvise(int descriptor, int64_t position, int64_t length, int advice)',
     without: 'replica.page.cache.bytes has no effect',
@@ -30,6 +31,8 @@ const DECLARATIONS = {
 
 type SystemCalls = Partial<Record<keyof typeof DECLARATIONS, ForeignFunction>>;
 
+/** Duplicates a descriptor. After `dup`, a child process would inherit it and keep the connection open. */
+const F_DUPFD_CLOEXEC = 1_030;
 const MSG_DONTWAIT = 0x40;
 const MSG_NOSIGNAL = 0x4000;
 const MSG_MORE = 0x8000;
@@ -82,8 +85,8 @@ function load(): SystemCalls {
 
 /** Whether the system can send files by itself, and there is a binary that lets it. */
 export function canSendFiles(): boolean {
-  const { dup, sendfile } = load();
-  return dup !== undefined && sendfile !== undefined;
+  const { fcntl, sendfile } = load();
+  return fcntl !== undefined && sendfile !== undefined;
 }
 
 /** Reads into {@link CACHED}. @returns the number of bytes; -1 if the first ones are not in the system's cache */
@@ -129,9 +132,9 @@ export async function sendFile(
   position: number,
   length: number,
 ): Promise<number> {
-  const { dup, posix_fadvise, sendfile } = load();
+  const { fcntl, posix_fadvise, sendfile } = load();
   // Node closes its own descriptor at any time, and the system may give that number to another connection or a file.
-  const duplicate = dup?.(socket) ?? -1;
+  const duplicate = fcntl?.(socket, F_DUPFD_CLOEXEC, 0) ?? -1;
   if (duplicate < 0) return -1;
   posix_fadvise?.(file, 0, 0, POSIX_FADV_SEQUENTIAL);
   const sent = await callInThread(sendfile, [duplicate, file, [position], length]);

@@ -1,3 +1,4 @@
+import { type DescriptorTable, processDescriptors } from '../io/descriptor_table.ts';
 import { NodeDisk } from '../io/node_disk.ts';
 import {
   type DirectoryLock,
@@ -12,10 +13,17 @@ import type { NodeMount } from './test_node.ts';
 export class FolderMount implements NodeMount {
   /** Clients are in the same process, so no system sends files. */
   readonly minRangeBytes = Infinity;
-  readonly #disk = new NodeDisk();
+  readonly #table: DescriptorTable;
+  readonly #disk: NodeDisk;
   readonly #files = new Set<GuardedFile>();
   readonly #locks = new Set<DirectoryLock>();
   #isDead = false;
+
+  constructor(table = processDescriptors) {
+    this.#table = table;
+    this.#disk = new NodeDisk(table);
+    table.keepSpares(this);
+  }
 
   get isDead(): boolean {
     return this.#isDead;
@@ -25,6 +33,7 @@ export class FolderMount implements NodeMount {
     this.#isDead = true;
     for (const file of [...this.#files]) file.close();
     for (const lock of this.#locks) lock.release();
+    this.#table.returnSpares(this);
   }
 
   open(path: string, mode: OpenMode): DiskFile {

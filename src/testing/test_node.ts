@@ -82,13 +82,15 @@ export class TestNode {
   async start(): Promise<void> {
     if (this.#process !== undefined) throw new Error(`Broker ${this.id} is already running`);
     const { handlers, logger, mount: mountDisk, network: nodes, settings, time, wallShift } = this.#options;
+    // Invalid settings throw here, before the mount holds descriptors.
+    const configuration = configurationOf(settings(this.#port));
     const clock = new LiveClock(time, wallShift);
     const mount = mountDisk(clock);
     const sockets = nodes.host(hostOf(this.id)).open(clock);
     const isNode = (host: string) => nodes.find(host) !== undefined;
     const network = new LiveNetwork({ clock, logger, sockets, isNode });
     const node = new OdradekNode({
-      configuration: configurationOf(settings(this.#port)),
+      configuration,
       ports: {
         clock,
         random: this.#random,

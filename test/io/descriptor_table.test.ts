@@ -8,6 +8,7 @@ import { descriptorBudget } from '../../src/io/descriptor_budget.ts';
 import { DescriptorTable } from '../../src/io/descriptor_table.ts';
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import type { Logger } from '../../src/model/ports.ts';
+import { FolderMount } from '../../src/testing/folder_mount.ts';
 
 const systemError = (code: string) => Object.assign(new Error(`${code}: described`), { code });
 
@@ -47,7 +48,7 @@ function limited(context: TestContext, { budget = 1_000, code = 'EMFILE', limit 
   };
   const logger = { warn: (message: string) => void system.warnings.push(message) } as Logger;
   const reserve = () => table.reserve({ logger, exhausted: message => system.exits.push(message) });
-  return { disk, folder, reserve, system, written };
+  return { disk, folder, reserve, system, table, written };
 }
 
 test('the budgets leave room below every limit', () => {
@@ -57,6 +58,8 @@ test('the budgets leave room below every limit', () => {
     assert.ok(files + clients + doubted + http < limit - 50);
   }
   assert.ok(descriptorBudget(1_024).clients > 500);
+  // Each of two listeners serves a browser, which opens six connections, a probe and a scraper.
+  assert.ok(descriptorBudget(256).http >= 2 * 8);
 });
 
 test('files that wait for reads stay within their budget', async context => {
@@ -128,6 +131,34 @@ test('a parked file stays the same file when it is renamed, replaced or removed'
     names,
   );
   for (const file of files) file.close();
+  assert.equal(system.open.size, 0);
+});
+
+test('removed files that are still in use do not take the last descriptor', async context => {
+  const { disk, reserve, system, written } = limited(context, {});
+  context.mock.method(Atomics, 'wait', () => {});
+  reserve();
+  system.limit = system.open.size;
+  const files = Array.from({ length: 2 * system.limit }, (_, index) => written(`${index}`));
+  for (const file of files) disk.remove(file.path);
+  // A file of the same name is another file.
+  for (const file of files) written(path.basename(file.path)).close();
+  const lost = files[0]!;
+  await assert.rejects(lost.read(0, 1), { name: 'DiskError', code: 'ENOENT' });
+  await lost.sync();
+  disk.remove(lost.path);
+  assert.deepEqual(system.exits, []);
+});
+
+test('a test node with a folder works while the test holds all descriptors, and returns its own', context => {
+  const { folder, system, table } = limited(context, {});
+  const [first, second] = [new FolderMount(table), new FolderMount(table)];
+  first.kill();
+  first.kill();
+  system.limit = system.open.size;
+  second.open(`${folder}/file`, 'create-new');
+  assert.deepEqual(second.list(folder), ['file']);
+  second.kill();
   assert.equal(system.open.size, 0);
 });
 

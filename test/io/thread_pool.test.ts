@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -6,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { bindFunctions, callInThread, loadKoffi } from '../../src/io/foreign_functions.ts';
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import type { NodeFileRange } from '../../src/io/node_file_range.ts';
-import { canSendFiles } from '../../src/io/system_calls.ts';
+import { canSendFiles, sendFile } from '../../src/io/system_calls.ts';
 import { backgroundThreads, threadShares } from '../../src/io/thread_pool.ts';
 
 const withKoffi = { skip: !canSendFiles() && 'this system has no sendfile' };
@@ -70,6 +71,16 @@ test('a queued sendfile does not use the number of a socket that has closed', wi
   range.release();
   const sent = await Promise.all(sends);
   assert.deepEqual([sent[0], sent.at(-1)], [10, -1]);
+});
+
+test('a child process does not inherit the socket of a running sendfile', withKoffi, async context => {
+  const file = writtenFile(context);
+  const [source, target] = [fs.openSync(file.path, 'r'), fs.openSync(`${file.path}.sent`, 'w')];
+  const sending = sendFile(target, source, 0, 10);
+  const inherited = execFileSync('ls', ['-l', '/proc/self/fd/'], { encoding: 'utf8', stdio: 'pipe' });
+  assert.equal(await sending, 10);
+  for (const descriptor of [source, target]) fs.closeSync(descriptor);
+  assert.doesNotMatch(inherited, /file\.sent/);
 });
 
 test('a missing function is logged, and the others work', withKoffi, async () => {
