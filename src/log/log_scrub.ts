@@ -2,6 +2,7 @@ import { minOffset, type Offset } from '../model/ids.ts';
 import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../records/record_batch.ts';
 import { isPlausibleHeaderAt } from './batch_headers.ts';
 import { scanBatches } from './batch_scan.ts';
+import { isMissingFile } from './log_reader.ts';
 import type { PartitionLog } from './partition_log.ts';
 import type { Segment } from './segment.ts';
 
@@ -33,7 +34,10 @@ export async function scrubLog(log: PartitionLog, options: ScrubOptions): Promis
   const damages: Damage[] = [];
   for (const segment of log.segments) {
     if (segment.baseOffset >= log.highWatermark) break;
-    const damage = await new SegmentScrub(log, segment).run(options);
+    const damage = await new SegmentScrub(log, segment).run(options).catch(error => {
+      if (segment.isDeleted && isMissingFile(error)) return undefined;
+      throw error;
+    });
     if (log.failure !== undefined || log.truncationCount !== truncationCount) return [];
     if (damage !== undefined && !segment.isDeleted) damages.push(damage);
   }
