@@ -1,12 +1,11 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
-import type { TaskSlots } from '../log/task_slots.ts';
 import { assert } from '../model/assert.ts';
 import { DiskError } from '../model/ports.ts';
 import type { DescriptorTable, TableEntry } from './descriptor_table.ts';
 import { errorCode, withDiskErrors } from './disk_errors.ts';
-import { backgroundThreads, syncThreads } from './thread_pool.ts';
+import { backgroundThreads, syncThreads, type Threads } from './thread_pool.ts';
 
 /**
  * Files from this size on are closed on the thread pool: freeing the blocks of a removed file takes up to a quarter of
@@ -85,7 +84,7 @@ export class Descriptor implements TableEntry {
   }
 
   /** Runs an asynchronous call when one of `threads` is free. The number is valid until the call ends. */
-  run<T>(threads: TaskSlots, call: (number: number) => Promise<T>): Promise<T> {
+  run<T>(threads: Threads, call: (number: number) => Promise<T>): Promise<T> {
     this.begin();
     return threads.run(async () => {
       this.#runningCalls++;

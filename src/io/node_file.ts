@@ -71,9 +71,9 @@ export class NodeFile implements DiskFile {
     if (at > this.#sizeBytes) this.#sizeBytes = at;
   }
 
-  read(position: number, length: number): Promise<Buffer> {
+  read(position: number, length: number, isUrgent = false): Promise<Buffer> {
     this.#assertOpen();
-    return this.#read(position, length);
+    return this.#read(position, length, isUrgent);
   }
 
   readCached(position: number, length: number): Buffer | undefined {
@@ -86,13 +86,13 @@ export class NodeFile implements DiskFile {
     return fits ? readCached(this.#descriptor.number(), position, length) : undefined;
   }
 
-  async #read(position: number, length: number): Promise<Buffer> {
+  async #read(position: number, length: number, isUrgent: boolean): Promise<Buffer> {
     try {
       const cached = this.#readCached(position, length);
       if (cached !== undefined) return cached;
       const count = this.#availableBytes(position, length);
       if (count === 0) return Buffer.alloc(0);
-      return await this.#descriptor.run(readThreads, file =>
+      return await this.#descriptor.run(readThreads(isUrgent), file =>
         readInto(this.#buffers.take(count), file, position),
       );
     } catch (error) {
@@ -115,11 +115,17 @@ export class NodeFile implements DiskFile {
     });
   }
 
-  range(position: number, length: number, failed: (error: DiskError) => void): FileRange | undefined {
+  range(
+    position: number,
+    length: number,
+    failed: (error: DiskError) => void,
+    isUrgent = false,
+  ): FileRange | undefined {
     this.#assertOpen();
     if (this.#table.isFull || !canSendFiles()) return undefined;
-    const read = (start: number, count: number) => this.#read(start, count);
-    return new NodeFileRange({ descriptor: this.#descriptor, position, length, read, failed });
+    const read = (start: number, count: number) => this.#read(start, count, isUrgent);
+    const threads = readThreads(isUrgent);
+    return new NodeFileRange({ descriptor: this.#descriptor, position, length, threads, read, failed });
   }
 
   uncache(position: number, length: number): void {

@@ -1,13 +1,14 @@
 import { DiskError, type FileRange } from '../model/ports.ts';
 import type { Descriptor } from './descriptor.ts';
 import { isCached, sendFile, sendFileNow } from './system_calls.ts';
-import { readThreads } from './thread_pool.ts';
+import type { Threads } from './thread_pool.ts';
 
 /** The system keeps what was just read in its cache for at least this long. */
 const STAYS_CACHED_MS = 100;
 
 export interface FileRangeOptions {
   readonly descriptor: Descriptor;
+  readonly threads: Threads;
   readonly position: number;
   readonly length: number;
   /** Reads the file, also when its owner has closed it. */
@@ -44,11 +45,11 @@ export class NodeFileRange implements FileRange {
   sendTo(socket: () => number, start: number): number | Promise<number> {
     // The range of a closed connection may be released already.
     if (socket() < 0) return -1;
-    const { descriptor, position, length } = this.#options;
+    const { descriptor, position, length, threads } = this.#options;
     const from = position + start;
     const count = length - start;
     if (this.#isCached(from, count)) return sendFileNow(socket(), descriptor.number(), from, count);
-    return descriptor.run(readThreads, file => sendFile(socket(), file, from, count));
+    return descriptor.run(threads, file => sendFile(socket(), file, from, count));
   }
 
   #isCached(position: number, length: number): boolean {

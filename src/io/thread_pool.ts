@@ -35,8 +35,20 @@ const shares = threadShares(process.env.UV_THREADPOOL_SIZE);
 /** The most calls that run at a time. */
 export const MAX_RUNNING_CALLS = shares.reads + shares.background + shares.syncs;
 
-/** Reads of files, including `sendfile`. */
-export const readThreads = new TaskSlots(() => shares.reads);
+export type Threads = Pick<TaskSlots, 'run'>;
+
+const allReads = new TaskSlots(() => shares.reads);
+const admittedReads = new TaskSlots(() => shares.reads);
+const ordinaryReads: Threads = { run: task => admittedReads.run(() => allReads.run(task)) };
+
+/**
+ * Reads of files, including `sendfile`. Only one ordinary read per thread enters the common queue at a time. So an
+ * urgent read waits for one round of them, however many there are, and neither kind starves the other.
+ */
+export function readThreads(isUrgent: boolean): Threads {
+  return isUrgent ? allReads : ordinaryReads;
+}
+
 /** Slow calls that no record waits for: dropping pages from the cache and freeing large files. */
 export const backgroundThreads = new TaskSlots(() => shares.background);
 /** Fsyncs of files and directories. */

@@ -13,6 +13,8 @@ import type { BatchChunks, ReadBounds } from './tail_cache.ts';
 /** Bytes read in addition, because the search starts at the indexed batch before the wanted one. */
 const LOOKUP_SLACK_BYTES = 8 * 1024;
 
+type SearchBounds = Pick<ReadBounds, 'maxBytes' | 'isUrgent'>;
+
 /** The first batch of a read. */
 interface Found {
   readonly buffer: Buffer;
@@ -37,7 +39,7 @@ export async function readSegments(
   for (;;) {
     const range = await findRange(segment, startOffset, bounds);
     if (range !== undefined) return range;
-    const found = await findInSegment(segment, startOffset, bounds.maxBytes);
+    const found = await findInSegment(segment, startOffset, bounds);
     if (found instanceof Failure) return found;
     if (found !== undefined) return collect(segment, found, startOffset, bounds);
     const next = segments.after(segment);
@@ -73,19 +75,23 @@ async function findRange(
   bounds: ReadBounds,
 ): Promise<BatchChunks | undefined> {
   if (!segment.mayHaveRange(bounds.maxRangeBytes ?? 0)) return undefined;
-  const from = await startOfRange(segment, startOffset);
+  const from = await startOfRange(segment, startOffset, bounds);
   return from === undefined ? undefined : rangeFrom(segment, await segment.offsetIndex(), from, bounds);
 }
 
 /** The position of the first batch that ends at `startOffset` or later; undefined if it can't be found. */
-async function startOfRange(segment: Segment, startOffset: Offset): Promise<number | undefined> {
+async function startOfRange(
+  segment: Segment,
+  startOffset: Offset,
+  { isUrgent }: ReadBounds,
+): Promise<number | undefined> {
   // A range ends before an indexed batch, so the same consumer's next range starts with one.
   const indexed = (await segment.offsetIndex()).nextPosition(startOffset);
   if (indexed !== undefined) {
-    const header = await segment.file.read(indexed, BATCH_OVERHEAD_BYTES);
+    const header = await segment.file.read(indexed, BATCH_OVERHEAD_BYTES, isUrgent);
     if (hasOffset(header, segment, startOffset)) return indexed;
   }
-  const found = await findInSegment(segment, startOffset, 0);
+  const found = await findInSegment(segment, startOffset, { maxBytes: 0, isUrgent });
   return found === undefined || found instanceof Failure ? undefined : found.position + found.at;
 }
 
@@ -99,7 +105,7 @@ function rangeFrom(
   segment: Segment,
   index: OffsetIndex,
   from: number,
-  { maxRangeBytes = 0, upTo }: ReadBounds,
+  { maxRangeBytes = 0, upTo, isUrgent }: ReadBounds,
 ): BatchChunks | undefined {
   let { sizeBytes: to, endOffset: nextOffset } = segment;
   if (to > from + maxRangeBytes || nextOffset > upTo) {
@@ -108,37 +114,41 @@ function rangeFrom(
     to = next.position;
     nextOffset = next.lastOffset;
   }
-  const range = segment.range(from, to);
+  const range = segment.range(from, to, isUrgent);
   return range && { chunks: [], range, sizeBytes: range.byteLength, nextOffset, isReusable: false };
 }
 
 /**
  * The first batch that ends at `startOffset` or later; undefined if the segment has none.
- * @param maxBytes about this much is read from the batch on
+ * @param bounds about `maxBytes` are read from the batch on
  */
 async function findInSegment(
   segment: Segment,
   startOffset: Offset,
-  maxBytes: number,
+  bounds: SearchBounds,
 ): Promise<Found | Failure | undefined> {
   const index = await segment.offsetIndex();
-  const found = await search(segment, startOffset, index.lookup(startOffset), maxBytes);
+  const found = await search(segment, startOffset, index.lookup(startOffset), bounds);
   if (!(found instanceof Failure) || segment.isDeleted || segment.isGrowing) return found;
   // The index may be corrupt. If the rebuilt index does not lead to a batch either, the log itself is corrupt.
   const rebuilt = await segment.rebuildIndexes();
-  return search(segment, startOffset, rebuilt.offsets.lookup(startOffset), maxBytes);
+  return search(segment, startOffset, rebuilt.offsets.lookup(startOffset), bounds);
 }
 
 async function search(
   segment: Segment,
   startOffset: Offset,
   from: number,
-  maxBytes: number,
+  { maxBytes, isUrgent }: SearchBounds,
 ): Promise<Found | Failure | undefined> {
   let position = from;
   let wantedBytes = maxBytes + LOOKUP_SLACK_BYTES;
   while (position < segment.sizeBytes) {
-    const buffer = await segment.file.read(position, Math.min(wantedBytes, segment.sizeBytes - position));
+    const buffer = await segment.file.read(
+      position,
+      Math.min(wantedBytes, segment.sizeBytes - position),
+      isUrgent,
+    );
     if (position === from && from > 0 && !isPlausibleStart(buffer, segment.baseOffset, startOffset)) {
       return corrupt(segment, position);
     }
@@ -185,7 +195,7 @@ async function collect(
       firstBytes,
       Math.min(bounds.maxBytes, segment.sizeBytes - found.position - at),
     );
-    buffer = await segment.file.read(found.position + at, wantedBytes);
+    buffer = await segment.file.read(found.position + at, wantedBytes, bounds.isUrgent);
     at = 0;
     if (buffer.length < firstBytes) return corrupt(segment, found.position);
   }

@@ -161,19 +161,24 @@ export class LogFile {
   }
 
   /** @throws {DiskError} */
-  async read(position: number, length: number): Promise<Buffer> {
+  async read(position: number, length: number, isUrgent = false): Promise<Buffer> {
     const handle = this.#opened();
     this.#running++;
     try {
-      return await handle.read(position, length);
+      return await handle.read(position, length, isUrgent);
     } finally {
       this.#ended();
     }
   }
 
   /** As {@link DiskFile.range}. It does not keep this file open, but a descriptor of its own. @throws {DiskError} */
-  range(position: number, length: number, failed: (error: DiskError) => void): FileRange | undefined {
-    return this.#opened().range(position, length, failed);
+  range(
+    position: number,
+    length: number,
+    failed: (error: DiskError) => void,
+    isUrgent = false,
+  ): FileRange | undefined {
+    return this.#opened().range(position, length, failed, isUrgent);
   }
 
   /** As {@link DiskFile.uncache}, if the file is open. */

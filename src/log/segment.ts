@@ -113,9 +113,11 @@ export class Segment {
    * A part of the file for a connection. Undefined if the system can't send it, or to read it costs less.
    * @throws {DiskError}
    */
-  range(from: number, to: number): FileRange | undefined {
+  range(from: number, to: number, isUrgent = false): FileRange | undefined {
     const { disk, diskFailed } = this.#environment;
-    return to - from < disk.minRangeBytes ? undefined : this.file.range(from, to - from, diskFailed);
+    return to - from < disk.minRangeBytes
+      ? undefined
+      : this.file.range(from, to - from, diskFailed, isUrgent);
   }
 
   /** The index files. */

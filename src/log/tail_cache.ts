@@ -78,6 +78,8 @@ export interface ReadBounds {
   readonly minOneBatch: boolean;
   /** Set if the reader takes a {@link BatchChunks.range}: the limit for it. It needs no memory. */
   readonly maxRangeBytes?: number | undefined;
+  /** Set for followers, the quorum and coordinators, which must not wait behind consumers of old records. */
+  readonly isUrgent?: boolean | undefined;
 }
 
 /**

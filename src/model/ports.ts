@@ -217,9 +217,10 @@ export interface DiskFile {
   write(position: number, chunks: readonly Uint8Array[]): void;
   /**
    * Reads up to `length` bytes at `position`; fewer at the end of the file. The buffer belongs to the caller.
+   * @param isUrgent whether the read may overtake others that wait for the disk
    * @throws {DiskError}
    */
-  read(position: number, length: number): Promise<Buffer>;
+  read(position: number, length: number, isUrgent?: boolean): Promise<Buffer>;
   /**
    * Like {@link read}, but blocking: for small or cached data, or before there are clients.
    * @throws {DiskError}
@@ -233,8 +234,14 @@ export interface DiskFile {
   /**
    * A part of the file for {@link Connection.write}. Undefined if the system can't send files, or too many are in use.
    * `failed` is called if the disk fails while the range is sent.
+   * @param isUrgent as for {@link read}
    */
-  range(position: number, length: number, failed: (error: DiskError) => void): FileRange | undefined;
+  range(
+    position: number,
+    length: number,
+    failed: (error: DiskError) => void,
+    isUrgent?: boolean,
+  ): FileRange | undefined;
   /** Tells the system that a synced part will hardly be read, so that its cache has room for others. Never throws. */
   uncache(position: number, length: number): void;
   /** @throws {DiskError} */

@@ -82,7 +82,12 @@ export class PartitionMetadataLog implements MetadataLog {
   }
 
   read(offset: Offset, maxBytes: number) {
-    const found = this.#log.read(offset, { maxBytes, upTo: this.#log.endOffset, minOneBatch: true });
+    const found = this.#log.read(offset, {
+      maxBytes,
+      upTo: this.#log.endOffset,
+      minOneBatch: true,
+      isUrgent: true,
+    });
     if (!(found instanceof Promise)) return failed(found) ? found : found.chunks;
     return found.then(read => (failed(read) ? read : read.chunks));
   }

@@ -111,7 +111,7 @@ export class SnapshotStore {
     if (failed(open)) return open;
     open.reads++;
     try {
-      return await open.file.read(position, length);
+      return await open.file.read(position, length, true);
     } catch (error) {
       return storageFailure(error, `read ${open.file.path}`);
     } finally {

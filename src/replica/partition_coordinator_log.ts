@@ -61,7 +61,7 @@ export class PartitionCoordinatorLog {
     if (failed(log)) return log;
     const { loadBufferBytes: maxBytes } = this.#options;
     const upTo = log.endOffset;
-    const read = await log.read(start, { maxBytes, upTo, minOneBatch: true });
+    const read = await log.read(start, { maxBytes, upTo, minOneBatch: true, isUrgent: true });
     const batches = failed(read) ? read : intactBatches(read.chunks);
     const isMissing = !failed(batches) && batches.length === 0 && start < upTo;
     if (!isMissing && !isDamaged(batches)) return batches;

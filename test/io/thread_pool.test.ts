@@ -44,6 +44,21 @@ test('reads that hang take only their share of the threads', async context => {
   assert.ok((await Promise.all(reads)).every(bytes => bytes.length === FILE_BYTES));
 });
 
+test('urgent reads overtake waiting ones, and do not starve them', async context => {
+  const file = writtenFile(context);
+  const { mock } = context.mock.method(fs, 'read');
+  const [ordinary, urgent] = [0, 1];
+  const consumers = Array.from({ length: 200 }, () => file.read(ordinary, FILE_BYTES / 2));
+  const followers = Array.from({ length: 10 }, async () => {
+    for (let round = 0; round < 10; round++) await file.read(urgent, FILE_BYTES / 2, true);
+  });
+  await Promise.all([...consumers, ...followers]);
+  const order = mock.calls.map(call => (call.arguments as unknown[])[4]);
+  const { reads } = threadShares(process.env.UV_THREADPOOL_SIZE);
+  assert.equal(order.indexOf(urgent), reads);
+  assert.ok(order.indexOf(ordinary, reads) < order.lastIndexOf(urgent));
+});
+
 test('1,000 calls of sendfile and of fadvise at once all complete', withKoffi, async context => {
   const file = writtenFile(context);
   const target = fs.openSync(`${file.path}.sent`, 'w');
