@@ -361,6 +361,7 @@ function partitionResponse(
     abortedTransactions: fetched.abortedTransactions ?? null,
     records: range === undefined ? chunks : [range],
     divergingEpoch: fetched.divergingEpoch,
+    expired: fetched.expired,
     preferredReadReplica: fetched.preferredReplica ?? NO_PREFERENCE,
     currentLeader: name === undefined || failed(name) ? undefined : leaders.of(name, want.index),
   };

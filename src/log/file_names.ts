@@ -28,6 +28,8 @@ export const FileState = {
 export type FileState = (typeof FileState)[keyof typeof FileState];
 
 export const LEADER_EPOCH_FILE = 'leader-epoch-checkpoint';
+/** Odradek's own file: see compaction/deletion_expiry.ts. */
+export const EXPIRY_FILE = 'deletion-expiry-checkpoint';
 export const PARTITION_METADATA_FILE = 'partition.metadata';
 /** Suffix of a file that is being written, and then renamed. */
 export const TEMPORARY_SUFFIX = '.tmp';

@@ -2,6 +2,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { DiskError } from '../model/ports.ts';
+import { DeletionExpiry } from './compaction/deletion_expiry.ts';
 import { Durability } from './durability.ts';
 import { markFailedSync } from './failed_sync_mark.ts';
 import { FileState } from './file_names.ts';
@@ -38,6 +39,7 @@ export class LogCore {
   readonly persistence: LogPersistence;
   readonly deletion: SegmentDeletion;
   readonly tail: LogTail;
+  readonly expiry: DeletionExpiry = new DeletionExpiry(this);
   config: LogConfig;
   /** Records below are deleted. Never above the high watermark. */
   logStartOffset: Offset;

@@ -18,6 +18,7 @@ export function copyState(log: LogCore, copy: LogCore): boolean {
   [log.producers, copy.producers] = [copy.producers, log.producers];
   // Readers have to notice that the files are different ones. An odd count would mean a truncation that is under way.
   copy.truncationCount = Math.max(log.truncationCount, copy.truncationCount) + 2;
+  copy.expiry.count = log.expiry.count + 1;
   [copy.durableListener, copy.startListener] = [log.durableListener, log.startListener];
   [log.durableListener, log.startListener] = [undefined, undefined];
   return true;

@@ -12,6 +12,7 @@ import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { acceptFollowerBatches } from './append_checks.ts';
 import { baseOffsetAt, lastOffsetAt } from './batch_headers.ts';
+import type { DeletionExpiry, ExpiryMark } from './compaction/deletion_expiry.ts';
 import { clearFailedSync, markFailedSync } from './failed_sync_mark.ts';
 import { FileState, PARTITION_METADATA_FILE } from './file_names.ts';
 import type { EpochEnd, EpochEntry } from './leader_epochs.ts';
@@ -38,7 +39,7 @@ import type { OpenTransaction } from './producer_state.ts';
 import type { RecoveryReport } from './recovery.ts';
 import { segmentsToDelete } from './retention.ts';
 import { Segment, type SegmentEnvironment } from './segment.ts';
-import { SegmentReplacement } from './segment_replacement.ts';
+import { type ReplacementOptions, SegmentReplacement } from './segment_replacement.ts';
 import type { BatchChunks, ReadBounds } from './tail_cache.ts';
 import { type FoundTimestamp, findMaxTimestamp, findTimestamp } from './timestamp_lookup.ts';
 import type { FirstBatch, TransactionGuard, TransactionProtocol } from './transaction_guards.ts';
@@ -111,6 +112,7 @@ export class PartitionLog {
         producerIdExpirationMs: options.producerIdExpirationMs(),
       });
       core = new LogCore(services, options, environment, loaded);
+      if (!isNew) core.expiry.load();
       if (topicId.isToBeWritten)
         core.persistence.writtenAt(writePartitionMetadata(disk, directory, topicId.id));
       else if (topicId.id !== undefined && (!loaded.isStored || core.endOffset === 0n)) {
@@ -563,6 +565,16 @@ export class PartitionLog {
     return segments.all.slice(0, -1).filter(segment => segment.endOffset <= persistence.recoveryPoint);
   }
 
+  get expiry(): DeletionExpiry {
+    return this.#core.expiry;
+  }
+
+  /** To be called before records are copied from a log in which tombstones or markers have expired. */
+  inheritExpiry(mark: ExpiryMark): Promise<Failure | undefined> {
+    const core = this.#core;
+    return core.exclusively(() => core.expiry.raise(mark));
+  }
+
   /** All segments. The last one is active. */
   get segments(): readonly Segment[] {
     return this.#core.segments.all;
@@ -613,16 +625,15 @@ export class PartitionLog {
   /**
    * Replaces closed segments with the cleaned ones that were made from them. Both start at the same offset. Readers see
    * either the old segments or the new ones, and so does the next process after a crash.
-   * @param truncations {@link truncationCount} when the old segments began to be read
    * @returns OPERATION_NOT_ATTEMPTED if an old segment was deleted or truncated meanwhile. The cleaned segments are
    *   removed then.
    */
   replaceSegments(
     old: readonly Segment[],
     cleaned: readonly Segment[],
-    { truncations }: { readonly truncations: number },
+    options: ReplacementOptions,
   ): Promise<Failure | undefined> {
-    return new SegmentReplacement(this.#core).replace(old, cleaned, truncations);
+    return new SegmentReplacement(this.#core).replace(old, cleaned, options);
   }
 
   /**

@@ -1,9 +1,17 @@
 import { assert } from '../model/assert.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
+import { type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
 import { FileState } from './file_names.ts';
 import type { LogCore } from './log_core.ts';
 import type { Segment } from './segment.ts';
+
+export interface ReplacementOptions {
+  /** The log's truncation count when the old segments began to be read. */
+  readonly truncations: number;
+  /** The end of the last batch that has lost an expired tombstone or marker. */
+  readonly expiredEnd?: Offset | undefined;
+}
 
 /**
  * Replaces segments with those that a compaction has made from them: see {@link PartitionLog}. After a crash, either
@@ -21,7 +29,7 @@ export class SegmentReplacement {
   async replace(
     old: readonly Segment[],
     cleaned: readonly Segment[],
-    truncations: number,
+    { truncations, expiredEnd }: ReplacementOptions,
   ): Promise<Failure | undefined> {
     const core = this.#core;
     assert(cleaned[0]?.baseOffset === old[0]?.baseOffset, 'a compaction must begin where its segments do');
@@ -35,13 +43,19 @@ export class SegmentReplacement {
         );
       }
       assert(!old.includes(core.segments.active), 'the active segment is compacted');
-      await this.#swap(old, cleaned);
+      const leaderEpoch = core.epochs.latest?.leaderEpoch ?? UNKNOWN_LEADER_EPOCH;
+      if (expiredEnd !== undefined) await core.expiry.raise({ endOffset: expiredEnd, leaderEpoch });
+      await this.#swap(old, cleaned, { hasExpired: expiredEnd !== undefined });
       return undefined;
     });
     return result;
   }
 
-  async #swap(old: readonly Segment[], cleaned: readonly Segment[]): Promise<void> {
+  async #swap(
+    old: readonly Segment[],
+    cleaned: readonly Segment[],
+    { hasExpired }: { readonly hasExpired: boolean },
+  ): Promise<void> {
     const { segments, environment, persistence, tail } = this.#core;
     const { disk, directory } = environment;
     for (const segment of cleaned) {
@@ -62,6 +76,7 @@ export class SegmentReplacement {
     for (const segment of cleaned) segment.rename(FileState.live);
     await disk.syncDirectory(directory);
     segments.replace(new Set(old), cleaned);
+    if (hasExpired) this.#core.expiry.count++;
     tail.dropBefore(old.at(-1)!.endOffset);
     for (const segment of cleaned) segment.releaseIndexes();
   }

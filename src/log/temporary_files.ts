@@ -2,6 +2,7 @@ import { type Offset, offsetAfter } from '../model/ids.ts';
 import type { Disk, Logger } from '../model/ports.ts';
 import { scanBatches } from './batch_scan.ts';
 import {
+  EXPIRY_FILE,
   FileState,
   FileSuffix,
   LEADER_EPOCH_FILE,
@@ -67,6 +68,7 @@ function isHalfWritten(name: string): boolean {
   if (!name.endsWith(TEMPORARY_SUFFIX)) return false;
   const target = name.slice(0, -TEMPORARY_SUFFIX.length);
   return (
+    target === EXPIRY_FILE ||
     target === LEADER_EPOCH_FILE ||
     target === PARTITION_METADATA_FILE ||
     parseSegmentFileName(target)?.suffix === FileSuffix.producerSnapshot

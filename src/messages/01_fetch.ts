@@ -19,6 +19,9 @@ import {
  * replica epochs since 15 (KIP-903).
  */
 
+/** A high number, because Kafka numbers its own tags from 0. */
+const EXPIRED_TAG = 10_090;
+
 export const FetchRequest = message(
   { name: 'FetchRequest', key: 1, versions: '4-18', flexible: '12+' },
   {
@@ -100,6 +103,12 @@ export const FetchResponse = message(
             epoch: int32('0+', { default: -1 }),
           },
           { tag: 2 },
+        ),
+        /** Odradek's own field, for a follower that fetches below expired tombstones or markers. */
+        expired: struct(
+          '12+',
+          { endOffset: int64('12+', { default: -1n }), count: int32('12+', { default: -1 }) },
+          { tag: EXPIRED_TAG, ignorable: true },
         ),
         abortedTransactions: array(
           '4+',

@@ -350,11 +350,17 @@ export class FetchOperation implements AppendWatcher {
     }
     if (follower?.isThrottled(partition) === true) return fetched(want, log, nothingAt(want));
     const read = this.#isFull ? nothingAt(want) : this.#readLog(want, log, roomBytes);
-    if (read instanceof Promise) return this.#readSlowly(want, log, read);
-    if (failed(read) || !isReadCommitted) return fetched(want, log, read);
     // Most partitions have nothing new, and a wait for each would cost a turn.
-    if (read.sizeBytes === 0) return fetched(want, log, read, { abortedTransactions: [] });
-    return this.#readSlowly(want, log, read);
+    const isSlow = read instanceof Promise || (!failed(read) && isReadCommitted && read.sizeBytes > 0);
+    if (isSlow) return this.#readSlowly(target, read, { log, roomBytes });
+    return isReadCommitted
+      ? fetched(want, log, read, { abortedTransactions: [] })
+      : this.#result(want, log, read);
+  }
+
+  #result(want: FetchPartition, log: PartitionLog, read: LogRead | Failure): FetchedPartition {
+    const expired = this.#bounds.follower && log.expiry.above(want.fetchOffset);
+    return fetched(want, log, read, expired && { expired });
   }
 
   #readLog(
@@ -380,16 +386,29 @@ export class FetchOperation implements AppendWatcher {
   }
 
   async #readSlowly(
-    want: FetchPartition,
-    log: PartitionLog,
-    reading: LogRead | Promise<LogRead | Failure>,
+    target: FetchTarget,
+    reading: LogRead | Failure | Promise<LogRead | Failure>,
+    { log, roomBytes }: { readonly log: PartitionLog; readonly roomBytes: number },
   ): Promise<FetchedPartition> {
+    const { want } = target;
+    const { isReadCommitted } = this.#bounds;
+    const { count } = log.expiry;
     const read = await reading;
-    if (failed(read) || !this.#bounds.isReadCommitted) return fetched(want, log, read);
+    if (failed(read)) return failedFetch(want, read);
     const aborted =
-      read.sizeBytes === 0 ? [] : await log.abortedTransactions(asOffset(want.fetchOffset), read.nextOffset);
-    if (failed(aborted)) return fetched(want, log, aborted);
-    return fetched(want, log, read, { abortedTransactions: aborted });
+      isReadCommitted && read.sizeBytes > 0
+        ? await log.abortedTransactions(asOffset(want.fetchOffset), read.nextOffset)
+        : [];
+    // The tombstones or markers of these records may have expired meanwhile.
+    if (failed(aborted) || log.expiry.count !== count) {
+      read.range?.release();
+      return failed(aborted)
+        ? failedFetch(want, aborted)
+        : this.#readTarget(target, { isFirst: false, roomBytes });
+    }
+    return isReadCommitted
+      ? fetched(want, log, read, { abortedTransactions: aborted })
+      : this.#result(want, log, read);
   }
 }
 

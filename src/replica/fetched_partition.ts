@@ -1,3 +1,4 @@
+import type { Expired } from '../log/compaction/deletion_expiry.ts';
 import { emptyRead, type LogRead } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import type { AbortedTransaction } from '../log/transaction_index.ts';
@@ -36,6 +37,8 @@ export interface FetchedPartition {
   readonly divergingEpoch: { readonly epoch: LeaderEpoch; readonly endOffset: Offset } | undefined;
   /** The replica that the consumer should read from instead (KIP-392). */
   readonly preferredReplica: NodeId | undefined;
+  /** Set for a follower that reads below expired tombstones or markers. */
+  readonly expired: Expired | undefined;
 }
 
 /** An empty read. */
@@ -48,7 +51,10 @@ type LogOffsets = Pick<FetchedPartition, 'highWatermark' | 'lastStableOffset' | 
 
 /** The parts that few results have. */
 type Remarks = Partial<
-  Pick<FetchedPartition, 'failure' | 'abortedTransactions' | 'divergingEpoch' | 'preferredReplica'>
+  Pick<
+    FetchedPartition,
+    'failure' | 'abortedTransactions' | 'divergingEpoch' | 'preferredReplica' | 'expired'
+  >
 >;
 
 const NO_REMARKS: Remarks = {};
@@ -80,6 +86,7 @@ export function fetched(
     abortedTransactions: remarks.abortedTransactions,
     divergingEpoch: remarks.divergingEpoch,
     preferredReplica: remarks.preferredReplica,
+    expired: remarks.expired,
   };
 }
 

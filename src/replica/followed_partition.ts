@@ -1,3 +1,4 @@
+import { CopyGuard } from '../log/compaction/deletion_expiry.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import type { Failure } from '../model/failure.ts';
 import { asLeaderEpoch, asOffset, minOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
@@ -22,6 +23,7 @@ export type FollowedStatus = 'ready' | 'busy' | 'delayed' | 'throttled';
 export class FollowedPartition {
   readonly partition: Partition;
   readonly role: Role;
+  readonly guard = new CopyGuard();
   status: FollowedStatus = 'busy';
   /** The position that the leader's fetch session has; undefined when the partition is not part of the session. */
   sessionPosition: FetchPosition | undefined;

@@ -524,6 +524,7 @@ export class Partition {
     }
     const hasNews = follower.endOffset !== report.fetchOffset;
     const moment = this.#moment();
+    this.#log!.expiry.noteCopy(id, report.fetchOffset, moment.nowMs);
     leadership.fetched(follower, report, moment);
     this.#settleDeletions();
     if (leadership.isIncomplete) this.#proposeIsr(leadership.expand(moment));
@@ -665,6 +666,11 @@ export class Partition {
       );
       return log.truncateFullyAndStartAt(offset);
     });
+  }
+
+  /** Deletes all records of a follower that has missed expired tombstones or markers, to copy the leader's log again. */
+  copyAgain(role: Role, leaderStart: Offset): Promise<Failure | undefined> {
+    return this.#truncate(role, log => log.truncateFullyAndStartAt(leaderStart));
   }
 
   /** Runs a task that truncates a follower's log. @returns the result of the task */

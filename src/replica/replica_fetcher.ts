@@ -435,6 +435,7 @@ export class ReplicaFetcher {
       return;
     }
     const records = data.records?.[0] ?? NO_RECORDS;
+    if (records.length > 0 && this.#handleExpired(followed, data)) return;
     if (records.length > 0) this.#uncache(followed);
     const appended = partition.appendFetched(followed.role, {
       records,
@@ -454,6 +455,26 @@ export class ReplicaFetcher {
     if (appended instanceof Promise) this.#busy(followed, followed.durableAfter(appended));
     else if (log.durableOffset < log.endOffset) this.#busy(followed, log.awaitDurable(log.endOffset));
     else this.#changed.add(followed);
+  }
+
+  /**
+   * Prepares the log if tombstones or markers after its end have expired at the leader.
+   * @returns whether the records have to be fetched again
+   */
+  #handleExpired(followed: FollowedPartition, { expired, logStartOffset }: PartitionData): boolean {
+    const { guard, log, partition, role } = followed;
+    const endOffset = asOffset(expired.endOffset);
+    const step = guard.check(log, { endOffset, count: expired.count });
+    if (step === 'inherit') {
+      this.#busy(followed, log.inheritExpiry({ endOffset, leaderEpoch: partition.leaderEpoch }));
+    } else if (step === 'start over') {
+      this.#options.logger.warn(
+        'A follower copies its log again, because tombstones or markers that it lacks have expired: see delete.retention.ms',
+        { partition: partition.name, endOffset: log.endOffset, expiredBelow: endOffset },
+      );
+      this.#busy(followed, partition.copyAgain(role, asOffset(logStartOffset)));
+    }
+    return step !== 'append';
   }
 
   /** Leaves the system's cache to leaders, unless somebody reads this follower's records. */

@@ -1,4 +1,5 @@
 import type { Failure } from '../../model/failure.ts';
+import type { Offset } from '../../model/ids.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';
 import { buildBatch, type RecordInput } from '../../records/build_batch.ts';
 import { eachRecord } from '../../records/read_records.ts';
@@ -13,6 +14,8 @@ export interface BatchCleaningOptions {
   readonly transactions: CleanedTransactions;
   /** Whether this is the producer's last batch: its header must stay, to preserve the sequence number and the epoch. */
   readonly remembersProducer: (batch: RecordBatch) => boolean;
+  /** Whether tombstones and markers have to stay for now, even if their time is over. */
+  readonly isExpiryPostponed: () => boolean;
   readonly nowMs: number;
   /** `delete.retention.ms`: how long tombstones, and markers of transactions without batches, are kept. */
   readonly deleteRetentionMs: number;
@@ -36,6 +39,7 @@ export class BatchCleaning {
   readonly #options: BatchCleaningOptions;
   /** The leader epoch of the batch before. */
   #leaderEpoch: number | undefined;
+  #expiredEnd: Offset | undefined;
 
   constructor(options: BatchCleaningOptions) {
     this.#options = options;
@@ -49,7 +53,7 @@ export class BatchCleaning {
     const { latest, transactions, remembersProducer } = this.#options;
     const { isControl } = batch;
     const isOfNoUse = isControl ? transactions.isMarkerWithoutBatches(batch) : transactions.isAborted(batch);
-    const dropsAll = isOfNoUse && (!isControl || this.#isPastHorizon(batch));
+    const dropsAll = isOfNoUse && (!isControl || this.#expire(batch));
     const startsEpoch = batch.partitionLeaderEpoch !== this.#leaderEpoch;
     this.#leaderEpoch = batch.partitionLeaderEpoch;
     const keepsHeader = isLast || startsEpoch || (batch.producerId >= 0n && remembersProducer(batch));
@@ -85,11 +89,22 @@ export class BatchCleaning {
     if (key === null) return false;
     const latest = this.#options.latest.of(key);
     if (latest !== undefined && latest > offset) return false;
-    return !(value === null && latest === offset && this.#isPastHorizon(batch));
+    return !(value === null && latest === offset && this.#expire(batch));
   }
 
-  #isPastHorizon(batch: RecordBatch): boolean {
-    return isPastHorizon(batch, this.#options.nowMs);
+  /** Lets a tombstone or the marker of the batch expire, if it is due. @returns whether it is */
+  #expire(batch: RecordBatch): boolean {
+    const { nowMs, isExpiryPostponed } = this.#options;
+    if (!isPastHorizon(batch, nowMs) || isExpiryPostponed()) return false;
+    this.#expiredEnd = batch.nextOffset;
+    return true;
+  }
+
+  /** The end of the last batch in which a tombstone or marker has expired since the call before. */
+  takeExpiredEnd(): Offset | undefined {
+    const end = this.#expiredEnd;
+    this.#expiredEnd = undefined;
+    return end;
   }
 
   #rebuilt(batch: RecordBatch, kept: readonly RecordInput[], needsHorizon: boolean): RecordBatch {

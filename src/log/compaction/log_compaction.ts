@@ -160,6 +160,8 @@ export class LogCompaction {
         if (last.lastOffset !== undefined) return batch.lastOffset === last.lastOffset;
         return batch.isControl && batch.producerEpoch === last.epoch;
       },
+      isExpiryPostponed: () =>
+        this.#log.expiry.isPostponed(segments.at(-1)!.endOffset, this.#options.clock.monotonicMs()),
       nowMs: this.#options.clock.nowMs(),
       deleteRetentionMs: this.#log.config.deleteRetentionMs,
     });
@@ -192,7 +194,10 @@ export class LogCompaction {
       this.#bytesAfter += changed ? output.segment.sizeBytes : sizeOf(group);
       if (!changed) return undefined;
       isReplacing = true;
-      return await this.#log.replaceSegments(group, [output.segment], { truncations: this.#truncationCount });
+      return await this.#log.replaceSegments(group, [output.segment], {
+        truncations: this.#truncationCount,
+        expiredEnd: cleaning.takeExpiredEnd(),
+      });
     } finally {
       if (!isReplacing) output.segment.remove();
     }

@@ -4,6 +4,7 @@ import { minOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../../model/ids.ts
 import type { Clock, Random } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import { wait } from '../../model/wait.ts';
+import { CopyGuard } from '../compaction/deletion_expiry.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { DirectoryRemoval } from './directory_removal.ts';
 import { KeyedTasks } from './keyed_tasks.ts';
@@ -53,6 +54,7 @@ export class LogMove {
   #copy!: PartitionLog;
   /** The copied records are compacted up to this offset. */
   #cleanedUpTo: Offset | undefined;
+  readonly #guard = new CopyGuard();
   #unsyncedBytes = 0;
   #state: 'copying' | 'named' | 'moved' = 'copying';
   /** Set once the copy has to end. `isResumed`: whether the next process starts the move again. */
@@ -177,6 +179,8 @@ export class LogMove {
     const { log, to } = this.#options;
     const copy = this.#copy;
     const bounds = { maxBytes: PIECE_BYTES, upTo: log.endOffset, minOneBatch: true };
+    const { count } = log.expiry;
+    log.expiry.noteCopy('move', copy.endOffset, this.#options.clock.monotonicMs());
     const reading = log.read(copy.endOffset, bounds);
     // Records that are cached are copied in this turn of the event loop: nothing can be appended meanwhile.
     const read = reading instanceof Promise ? await reading : reading;
@@ -186,6 +190,11 @@ export class LogMove {
       return 0;
     }
     const leaderEpoch = log.latestLeaderEpoch ?? UNKNOWN_LEADER_EPOCH;
+    if (log.expiry.count !== count) return 0;
+    const { endOffset } = log.expiry;
+    const step = this.#guard.check(copy, { endOffset, count });
+    if (step === 'start over') return (await copy.truncateFullyAndStartAt(log.logStartOffset)) ?? 0;
+    if (step === 'inherit') return (await copy.inheritExpiry({ endOffset, leaderEpoch })) ?? 0;
     for (const records of read.chunks) {
       const appended = copy.beginsInside(records)
         ? await copy.beginWith(records, { leaderEpoch })
