@@ -5,11 +5,26 @@ import time
 
 # A commit that has had no answer for so long has none to come.
 COMMIT_LIVES_S = 60
+# Errors after which the commit may have been written. All others are refusals.
+UNKNOWN_OUTCOMES = {
+    "REQUEST_TIMED_OUT",
+    "NETWORK_EXCEPTION",
+    # A coordinator also gives these answers for a commit that it has appended, but could not replicate.
+    "NOT_COORDINATOR",
+    "COORDINATOR_NOT_AVAILABLE",
+    # librdkafka's own errors: no answer came.
+    "_TRANSPORT",
+    "_TIMED_OUT",
+    "_TIMED_OUT_QUEUE",
+    "_WAIT_COORD",
+    "_DESTROY",
+    "_DESTROY_BROKER",
+}
 
 
 class Committed:
     """
-    A client that sends a commit again may overwrite its own later one. So a commit without an answer, or with an error,
+    A client that sends a commit again may overwrite its own later one. So a commit whose outcome is unknown
     counts if it is lower than the last acknowledged one: the coordinator may have written it.
     """
 
@@ -29,9 +44,10 @@ class Committed:
             for each in offsets:
                 pending = self.pending[each.partition]
                 self.pending[each.partition] = [one for one in pending if one[0] != each.offset]
-                if error is None and each.error is None:
+                failure = error if each.error is None else each.error
+                if failure is None:
                     self.offsets[each.partition] = each.offset
-                else:
+                elif failure.name() in UNKNOWN_OUTCOMES:
                     self.offsets[each.partition] = min(self.offsets[each.partition], each.offset)
 
     def now(self, partition):
