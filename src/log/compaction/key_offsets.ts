@@ -15,6 +15,8 @@ export interface KeyOffsetsOptions {
   readonly base: Offset;
   /** Memory limit. */
   readonly maxBytes: number;
+  /** Share of the memory that may be filled, if less than {@link MAX_LOAD}. */
+  readonly loadFactor?: number | undefined;
   /** Secret of the hash. */
   readonly secret: Uint8Array;
 }
@@ -24,6 +26,8 @@ export interface KeyOffsetsOptions {
  * Kafka, two keys with the same hash would count as one.
  */
 export class KeyOffsets {
+  /** The number of keys that fit. */
+  readonly capacity: number;
   readonly #base: Offset;
   readonly #hash: SipHash;
   readonly #maxSlots: number;
@@ -34,10 +38,12 @@ export class KeyOffsets {
   #offsets: Float64Array;
   #size = 0;
 
-  constructor({ base, maxBytes, secret }: KeyOffsetsOptions) {
+  constructor({ base, maxBytes, loadFactor = MAX_LOAD, secret }: KeyOffsetsOptions) {
     this.#base = base;
     this.#hash = new SipHash(secret);
     this.#maxSlots = 2 ** Math.floor(Math.log2(Math.max(MIN_SLOTS, maxBytes / SLOT_BYTES)));
+    const wanted = Math.floor(this.#maxSlots * Math.min(loadFactor, MAX_LOAD));
+    this.capacity = wanted >= MIN_SLOTS ? wanted : MIN_SLOTS - 1;
     this.#slots = Math.min(FIRST_SLOTS, this.#maxSlots);
     this.#hashes = new Int32Array(4 * this.#slots);
     this.#offsets = new Float64Array(this.#slots);
@@ -45,11 +51,6 @@ export class KeyOffsets {
 
   get size(): number {
     return this.#size;
-  }
-
-  /** The number of keys that fit. */
-  get capacity(): number {
-    return this.#maxSlots * MAX_LOAD;
   }
 
   /** Whether there is no room for another key. */

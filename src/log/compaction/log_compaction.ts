@@ -20,6 +20,8 @@ export interface LogCompactionOptions {
   readonly clock: Clock;
   /** `log.cleaner.dedupe.buffer.size`. */
   readonly mapBytes: number;
+  /** `log.cleaner.io.buffer.load.factor`. */
+  readonly loadFactor?: number;
   /** `log.cleaner.io.buffer.size`. */
   readonly bufferBytes: number;
   /** Secret of the hash of keys. */
@@ -123,9 +125,9 @@ export class LogCompaction {
   }
 
   async #readLatest({ firstDirty, end, aborted }: DirtyPart): Promise<LatestOffsets | Failure> {
-    const { clock, mapBytes, bufferBytes, secret, turn } = this.#options;
+    const { clock, mapBytes, loadFactor, bufferBytes, secret, turn } = this.#options;
     const latest = new LatestOffsets({
-      keys: new KeyOffsets({ base: this.#segments[0]!.baseOffset, maxBytes: mapBytes, secret }),
+      keys: new KeyOffsets({ base: this.#segments[0]!.baseOffset, maxBytes: mapBytes, loadFactor, secret }),
       transactions: new CleanedTransactions(aborted),
       firstDirty,
       end,

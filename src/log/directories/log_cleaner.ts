@@ -114,6 +114,7 @@ export class LogCleaner {
     const compaction = new LogCompaction(log, {
       clock,
       mapBytes,
+      loadFactor: settings.current.logCleanerIoBufferLoadFactor,
       bufferBytes: Math.max(1, logCleanerIoBufferSize),
       secret: this.#secret,
       turn: bytes => this.#throttle.turn(bytes, () => this.#isStopping),

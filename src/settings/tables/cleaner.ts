@@ -1,7 +1,7 @@
 /* Compaction. */
 
 import { boolean, double, int, long, MAX_LONG, table } from '../setting.ts';
-import { NO_CLEANER_SWITCH, NO_LOAD_FACTOR, NO_THREADS } from './unused.ts';
+import { NO_CLEANER_SWITCH, NO_THREADS } from './unused.ts';
 
 export const CLEANER_SETTINGS = table({
   'log.cleaner.enable': boolean(true, {
@@ -36,8 +36,7 @@ export const CLEANER_SETTINGS = table({
   'log.cleaner.io.buffer.load.factor': double(0.9, {
     importance: 'medium',
     update: 'cluster-wide',
-    unused: NO_LOAD_FACTOR,
-    doc: 'Part of log.cleaner.dedupe.buffer.size that may be filled with keys.',
+    doc: 'Part of log.cleaner.dedupe.buffer.size that may be filled with keys. Values above 0.75 count as 0.75.',
   }),
   'log.cleaner.backoff.ms': long(15_000, {
     atLeast: 0,

@@ -17,7 +17,6 @@ export const NO_JAVA_TLS = 'TLS is that of OpenSSL, and not of Java';
 export const NO_KERBEROS = 'Kerberos is not supported';
 export const NO_LOGIN_TIMES = 'logins of a node to others have fixed time limits';
 export const NO_LZ4_LEVELS = 'lz4 has one compression level';
-export const NO_LOAD_FACTOR = 'the table of keys grows as it fills';
 export const NO_MOVE_SAMPLES = 'the rate of moves between log directories is not computed from samples';
 export const NO_OFFLOAD =
   'assignments are computed in a few milliseconds, with the heartbeat that needs them';
