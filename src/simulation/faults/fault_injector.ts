@@ -1,20 +1,18 @@
 import { asNodeId } from '../../model/ids.ts';
 import type { FaultKind, Profile } from '../run/profiles.ts';
 import type { SeededRandom } from '../seeded_random.ts';
-import type { DiskFault, DiskOperation, SimulatedDisk } from '../simulated_disk.ts';
+import type { DiskFault, DiskOperation } from '../simulated_disk.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { BitFlips } from './bit_flips.ts';
-import { hasLostLastCopy, mayLoseDisk } from './last_copy.ts';
+import { mayLoseDisk } from './last_copy.ts';
+import { LostDisks, type LostDisksOptions } from './lost_disks.ts';
 
-export interface FaultInjectorOptions {
-  readonly world: World;
+export interface FaultInjectorOptions extends LostDisksOptions {
   readonly random: SeededRandom;
   readonly profile: Profile;
   /** The hosts of clients, which partitions may cut off as well. */
   readonly clientHosts: readonly string[];
-  /** Called before a node's disk is replaced. */
-  readonly diskLost: (node: WorldNode) => void;
   /** Called after a bit of a replica was flipped. */
   readonly diskDamaged: (node: WorldNode, topicId: string, index: number) => void;
   /** Draws lines of server.properties for a node that restarts. */
@@ -37,8 +35,7 @@ const MAX_JUMP_MS = 600_000;
 /** Injects faults into a world, as the seed decides: starts one now and then, and ends it after a while. */
 export class FaultInjector {
   readonly #options: FaultInjectorOptions;
-  /** The disk that each node lost last. */
-  readonly #lostDisks = new Map<WorldNode, SimulatedDisk>();
+  readonly #lostDisks: LostDisks;
   readonly #everyMs: number;
   readonly #weights: readonly (readonly [kind: FaultKind, weight: number])[];
   readonly #bitFlips: BitFlips;
@@ -51,6 +48,7 @@ export class FaultInjector {
 
   constructor(options: FaultInjectorOptions) {
     this.#options = options;
+    this.#lostDisks = new LostDisks(options);
     const ofBitFlips = options.random.fork();
     const { faultEveryMs, weights } = options.profile;
     this.#everyMs = this.#pick(faultEveryMs);
@@ -91,22 +89,11 @@ export class FaultInjector {
     world.network.heal();
     world.trace.note('world', 'heals', { nodes: nodes.map(({ id }) => id) });
     for (const node of nodes) {
-      this.#mountIfNeeded(node);
+      this.#lostDisks.resolve(node);
       this.#repairDisk(node);
       node.resume();
       node.start();
     }
-  }
-
-  /** Gives a node its lost disk back if the node would wait for it forever, as its log asks of an operator. */
-  #mountIfNeeded(node: WorldNode): void {
-    const { world, diskLost } = this.#options;
-    const disk = this.#lostDisks.get(node);
-    if (disk === undefined || !hasLostLastCopy(world, node)) return;
-    this.#lostDisks.delete(node);
-    world.trace.note('world', 'mounts the lost disk', { node: node.id });
-    diskLost(node);
-    node.replaceDisk(disk);
   }
 
   #scheduleNext(): void {
@@ -186,6 +173,8 @@ export class FaultInjector {
         return this.#fillDisk(node);
       case 'empty disk':
         return this.#loseDisk(node);
+      case 'last disk':
+        return this.#loseLastDisk(node);
       case 'old disk':
         return this.#restoreDisk(node);
       case 'bit flips':
@@ -400,15 +389,21 @@ export class FaultInjector {
     return true;
   }
 
+  #loseLastDisk(node: WorldNode): boolean {
+    const { world } = this.#options;
+    if (!world.isBroker(node.id) || !this.#loseDisk(node)) return false;
+    for (const other of world.brokers) this.#restart(other);
+    return true;
+  }
+
   #loseDisk(node: WorldNode): boolean {
-    const { world, diskLost } = this.#options;
+    const { world, profile } = this.#options;
     // This disk may have the only undamaged copy of what is damaged on the other one.
     if ([...this.damagedNodes].some(damaged => damaged !== node)) return false;
-    if (!mayLoseDisk(world, node)) return false;
+    const isAllowed = profile.losesDiskAnytime === true ? this.#lostDisks.isEmpty : mayLoseDisk(world, node);
+    if (!isAllowed) return false;
     this.#note('empty disk', { node: node.id });
-    diskLost(node);
-    this.#lostDisks.set(node, node.disk);
-    node.wipe();
+    this.#lostDisks.lose(node);
     this.#later(DOWN_MS, () => node.start());
     return true;
   }

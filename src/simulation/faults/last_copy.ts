@@ -1,4 +1,7 @@
+import type { TopicPartition } from '../../client/topic_partition.ts';
 import { asNodeId } from '../../model/ids.ts';
+import { ConfigResourceType } from '../../settings/config_resource.ts';
+import { isCached } from '../invariants/write_caching.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 
@@ -31,22 +34,35 @@ export function mayLoseDisk(world: World, node: WorldNode): boolean {
   return isWhole;
 }
 
+interface LastCopy extends TopicPartition {
+  readonly minIsr: number;
+}
+
 /**
- * Whether the metadata takes the node's lost disk for the last complete copy of a partition. That happens if the other
- * replicas leave the ISR before the node is fenced.
+ * The partitions whose last complete copy, according to the metadata, is on the node's lost disk. That happens if the
+ * other replicas leave the ISR before the node is fenced. The topic with write caching elects another leader by itself.
  */
-export function hasLostLastCopy(world: World, node: WorldNode): boolean {
-  let isLast = false;
+export function lostLastCopies(world: World, node: WorldNode): LastCopy[] {
+  const copies = new Map<string, LastCopy>();
   for (const { services } of world.nodes) {
-    const image = services?.metadata.image;
-    const registered = image?.cluster.brokers.get(asNodeId(node.id));
+    if (services === undefined) continue;
+    const { image } = services.metadata;
+    const registered = image.cluster.brokers.get(asNodeId(node.id));
     if (registered === undefined || registered.directories.some(id => id === node.directoryId)) continue;
-    image?.topics.forEachPartition(({ isr, elr }) => {
+    image.topics.forEachPartition(({ isr, elr }, partition, { name: topic }) => {
       const complete = [...isr, ...elr];
-      if (complete.length === 1 && complete[0] === node.id) isLast = true;
+      if (complete.length !== 1 || complete[0] !== node.id || isCached(topic, image)) return;
+      const own = image.configs
+        .of({ type: ConfigResourceType.TOPIC, name: topic })
+        .get('min.insync.replicas');
+      copies.set(`${topic}-${partition}`, {
+        topic,
+        partition,
+        minIsr: Number(own ?? services.settings.minInsyncReplicas),
+      });
     });
   }
-  return isLast;
+  return [...copies.values()];
 }
 
 function isAnyCutOff({ network, nodes }: World): boolean {

@@ -6,6 +6,7 @@ import { Ledgers } from './ledger.ts';
 import { MetadataInvariants } from './metadata_invariants.ts';
 import { PartitionInvariants } from './partition_invariants.ts';
 import { QuorumInvariants } from './quorum_invariants.ts';
+import { TableInvariants } from './table_invariants.ts';
 import { TransactionInvariants } from './transaction_invariants.ts';
 import { VoteInvariants } from './vote_invariants.ts';
 
@@ -17,6 +18,7 @@ export class Invariants {
   readonly #metadata: MetadataInvariants;
   readonly #eligibility: EligibilityInvariants;
   readonly #partitions: PartitionInvariants;
+  readonly #tables: TableInvariants;
   readonly #transactions: TransactionInvariants;
 
   constructor(world: World, options: { readonly defaultMinIsr: number }) {
@@ -28,9 +30,11 @@ export class Invariants {
     const ledgers = new Ledgers();
     this.#eligibility = new EligibilityInvariants(world, ledgers);
     this.#transactions = new TransactionInvariants(fail, ledgers);
+    this.#tables = new TableInvariants(fail);
     this.#partitions = new PartitionInvariants({
       fail,
       ledgers,
+      changed: (node, partition) => this.#tables.check(node, partition),
       shrank: (node, partition) => this.#eligibility.replicaShrank(node, partition),
       leaderChanged: (node, partition) => this.#transactions.checkLeader(node, partition),
     });
@@ -67,6 +71,13 @@ export class Invariants {
       this.#quorum.check(node, process);
       this.#transactions.noteDecisions(process);
       this.#partitions.check(node, process);
+    }
+  }
+
+  /** Checks what was compacted after the last record. */
+  checkTables(): void {
+    for (const node of this.#world.brokers) {
+      for (const partition of node.services?.replicas.partitions() ?? []) this.#tables.check(node, partition);
     }
   }
 

@@ -13,7 +13,7 @@ export interface Ledger {
   readonly name: string;
   /** The offset after the last record that a leader reported as committed. */
   committedEnd: bigint;
-  /** The highest log start offset of any leader: the records below it are deleted on purpose. */
+  /** The highest log start offset or expiry mark of any leader. A follower that ends below it starts over. */
   deletedEnd: bigint;
   /** The leader epochs of the committed records, from the start of the log. */
   epochs: EpochEntry[];

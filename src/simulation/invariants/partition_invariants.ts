@@ -48,6 +48,8 @@ interface Watched {
 export interface PartitionInvariantsOptions {
   readonly fail: (text: string) => void;
   readonly ledgers: Ledgers;
+  /** The offsets or the role of a replica have changed. */
+  readonly changed: (node: WorldNode, partition: Partition) => void;
   /** A replica was opened, or has fewer records than before. */
   readonly shrank: (node: WorldNode, partition: Partition) => void;
   /** The log or the state of a leader has changed. */
@@ -89,6 +91,7 @@ export class PartitionInvariants {
     if (watched.isStale) this.#collect(watched);
     else if (++watched.checks % CHECKS_PER_REVIEW === 0) this.#review(node, watched);
     for (const replica of watched.replicas) {
+      noteRemovals(replica);
       if (hasChanged(replica)) this.#checkReplica(node, replica);
     }
   }
@@ -142,8 +145,9 @@ export class PartitionInvariants {
     // Repaired bytes are overwritten in place, and are on the disk a little later.
     const isDamaged = ledger.damaged.has(node.id);
     if (durableOffset > before.durableOffset && !isDamaged) this.#checkOnDisk(node, partition);
+    this.#options.changed(node, partition);
     if (!isLeader) return;
-    ledger.deletedEnd = maximum(ledger.deletedEnd, partition.log!.logStartOffset);
+    noteRemovals(replica);
     if (!before.isLeader || leaderEpoch > before.leaderEpoch) this.#checkNewLeader(node, partition, ledger);
     if (highWatermark > before.highWatermark) this.#checkCommitted(node, partition, ledger);
     this.#options.leaderChanged(node, partition);
@@ -341,6 +345,12 @@ export class PartitionInvariants {
   }
 }
 
+/** Retention and compaction remove records of a leader without a change of its other offsets. */
+function noteRemovals({ partition: { isLeader, log }, ledger }: Replica): void {
+  if (!isLeader || ledger === undefined) return;
+  ledger.deletedEnd = maximum(ledger.deletedEnd, maximum(log!.logStartOffset, log!.expiry.endOffset));
+}
+
 function noteLoss({ lost, leaders }: Ledger, { id }: WorldNode): void {
   lost.set(id, Math.max(-1, ...leaders.keys()));
 }
@@ -362,7 +372,7 @@ function noteTruncation({ id }: WorldNode, { log, leaderEpoch }: Partition, { tr
 
 /** Up to where a log that was being truncated must be there; undefined when nothing has to be. */
 function synced(known: bigint, truncation: Truncation, ledger: Ledger): bigint | undefined {
-  // A follower deletes all its records if the log of its leader starts after them.
+  // A follower deletes all its records if the log of its leader starts after them, or if later tombstones have expired.
   if (known < ledger.deletedEnd) return undefined;
   // An empty log may start again before its start offset, inside of the first batch that its leader has.
   return known <= truncation.logStartOffset ? undefined : minimum(known, keptEnd(truncation, ledger));

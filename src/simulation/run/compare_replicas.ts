@@ -1,3 +1,5 @@
+import { isInternalTopic } from '../../model/topic_name.ts';
+import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { batchesOf, type StoredBatch } from '../stored_batches.ts';
 import type { World } from '../world/world.ts';
 
@@ -9,6 +11,11 @@ export function compareReplicas(world: World): string | undefined {
   const { image } = world.controllers[0]!.services!.metadata;
   let difference: string | undefined;
   image.topics.forEachPartition(({ isr }, index, topic) => {
+    // Replicas compact at different times. invariants/table_invariants.ts compares what they yield.
+    const policy = image.configs
+      .of({ type: ConfigResourceType.TOPIC, name: topic.name })
+      .get('cleanup.policy');
+    if (policy?.includes('compact') === true && !isInternalTopic(topic.name)) return;
     const name = `${topic.name}-${index}`;
     let first: { readonly id: number; readonly batches: readonly StoredBatch[] } | undefined;
     for (const id of isr) {

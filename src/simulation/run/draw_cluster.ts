@@ -73,6 +73,7 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
         `replica.fetch.wait.max.ms=${pick([500, 1_500])}`,
         'log.segment.delete.delay.ms=5000',
         'log.scrub.interval.ms=15000',
+        ...(profile.hasTables === true ? cleanerProperties(pick([0.000_001, 0.000_003, 0.9])) : []),
         'alert.broker.down.for.ms=2000',
         'alert.under.min.isr.for.ms=2000',
         'alert.under.replicated.partitions.for.ms=2000',
@@ -87,6 +88,16 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
     defaultMinIsr,
     rollingProperties,
   };
+}
+
+/** Frequent compaction and retention. The smallest key table holds four keys. */
+function cleanerProperties(loadFactor: number): string[] {
+  return [
+    `log.cleaner.io.buffer.load.factor=${loadFactor}`,
+    'log.cleaner.backoff.ms=300',
+    'log.retention.check.interval.ms=1000',
+    'log.initial.task.delay.ms=500',
+  ];
 }
 
 /** Settings that change how nodes work, but not what they promise, as a rolling upgrade would. */

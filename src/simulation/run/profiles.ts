@@ -38,6 +38,8 @@ export const FAULT_KINDS = [
   'failed syncs',
   /** A machine loses its disk, and comes back with an empty one. */
   'empty disk',
+  /** A broker loses its disk, and the other brokers shut down before it is fenced. */
+  'last disk',
   /** The disk of a broker that is not a controller is restored to an earlier state. */
   'old disk',
   /** Bits of stored records flip on one disk. */
@@ -70,6 +72,10 @@ export interface Profile {
   readonly probesEpochs?: boolean;
   /** Whether there are producers with transactions. */
   readonly hasTransactions?: boolean;
+  /** Whether there are topics with compaction and retention, whose keys are set and deleted in transactions. */
+  readonly hasTables?: boolean;
+  /** Whether one disk is lost, whatever the state of the cluster. All topics have `min.insync.replicas=2` then. */
+  readonly losesDiskAnytime?: boolean;
   /** Whether there are groups whose members come and go. */
   readonly hasGroups?: boolean;
   /** Whether there is a share group whose members come and go. */
@@ -213,6 +219,42 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     writeEveryMs: 300,
     adminEveryMs: 300,
     deletesRecords: true,
+  },
+  /** Compaction and retention, while replicas are away, move and lose their disks. */
+  tables: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [3, 0, 1],
+    ],
+    chaosMs: 60_000,
+    faultEveryMs: [4_000],
+    weights: [ALL, { kill: 4, 'power cut': 3, pause: 2, partition: 1, 'empty disk': 2, 'slow disk': 1 }],
+    adminEveryMs: 1_000,
+    hasTables: true,
+  },
+  /** One disk is lost for good at any moment, also while other replicas are down or behind. */
+  anytime: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [0, 3, 3],
+    ],
+    chaosMs: 40_000,
+    faultEveryMs: [1_500],
+    weights: [{ kill: 3, 'power cut': 2, pause: 2, restart: 2, partition: 3, 'empty disk': 2 }],
+    writeEveryMs: 500,
+    losesDiskAnytime: true,
+  },
+  /** A lost disk has the last in-sync replica of the topic with `min.insync.replicas=1`. */
+  stranded: {
+    ...BASE,
+    shapes: [[0, 1, 3]],
+    chaosMs: 20_000,
+    faultEveryMs: [1_500],
+    weights: [{ 'last disk': 1 }],
   },
   /** Power failures while slow disks have much to write. */
   torn: {

@@ -128,6 +128,7 @@ export class Simulation {
       random: this.#random.fork(),
       profile: options.profile,
       clientHosts: this.#workload.hosts,
+      findsLostDisks: options.seed % 2 === 0,
       diskLost: node => this.#invariants.diskLost(node),
       diskDamaged: (node, topicId, index) => this.#invariants.diskDamaged(node, topicId, index),
       rollingProperties: cluster.rollingProperties,
@@ -257,6 +258,8 @@ export class Simulation {
       if (!report.isValid) throw new Error(`${topic}: ${describeReport(report)}`);
       reports.push(report);
     }
+    this.#invariants.checkTables();
+    if (world.violation !== undefined) throw world.violation;
     const difference = compareReplicas(world);
     if (difference !== undefined) throw new Error(difference);
     return reports;

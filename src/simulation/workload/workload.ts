@@ -16,6 +16,7 @@ import { ShareWorkload } from './groups/share_workload.ts';
 import { StreamsWorkload } from './groups/streams_workload.ts';
 import { HistoryRecorder } from './history_recorder.ts';
 import { Reader } from './reader.ts';
+import { TableWorkload, tableTopics } from './table_workload.ts';
 import { TransactionalWorkload, transactionalTopics } from './transactions/transactional_workload.ts';
 import { trimmedTopic, type WorkloadTopic, withLargeSegments, workloadTopics } from './workload_topic.ts';
 import { Writer } from './writer.ts';
@@ -58,6 +59,7 @@ export class Workload {
   readonly #readers: Reader[] = [];
   readonly #groupReaders: GroupReader[] = [];
   readonly #transactions: TransactionalWorkload | undefined;
+  readonly #tables: TableWorkload | undefined;
   readonly #groups: GroupWorkload | undefined;
   readonly #shares: ShareWorkload | undefined;
   readonly #streams: StreamsWorkload | undefined;
@@ -73,15 +75,25 @@ export class Workload {
     const { world, random, profile, onHistory } = options;
     this.#machines = HOSTS.map(name => new ClientMachine(world, name));
     const brokerCount = world.brokers.length;
-    const topics = workloadTopics(brokerCount, random).map(topic =>
-      profile.hasLargeRecords === true ? withLargeSegments(topic) : topic,
-    );
+    const isStrictOnly = profile.losesDiskAnytime === true || profile.hasTables === true;
+    const tables = profile.hasTables === true ? tableTopics(random) : [];
+    const topics = workloadTopics(brokerCount, random)
+      .filter(({ name }) => !isStrictOnly || name === 'strict')
+      .map(topic => (profile.hasLargeRecords === true ? withLargeSegments(topic) : topic));
     const inTransactions = profile.hasTransactions === true ? transactionalTopics(brokerCount, random) : [];
     this.topics = [
       ...topics,
       ...(profile.deletesRecords === true ? [trimmedTopic(brokerCount)] : []),
       ...inTransactions,
+      ...tables,
     ];
+    if (profile.hasTables === true) {
+      const endOffset = this.#endOffset.bind(this);
+      this.#tables = new TableWorkload(
+        { world, random: random.fork(), machines: this.#machines, endOffset },
+        tables,
+      );
+    }
     if (profile.hasTransactions === true) {
       this.#transactions = new TransactionalWorkload(
         {
@@ -150,7 +162,7 @@ export class Workload {
   }
 
   get transactionCount(): number {
-    return this.#transactions?.committedCount ?? 0;
+    return (this.#transactions?.committedCount ?? 0) + (this.#tables?.committedCount ?? 0);
   }
 
   async createTopics(): Promise<void> {
@@ -162,6 +174,7 @@ export class Workload {
     this.#administrator.start();
     this.#startGroup(this.topics[0]!);
     this.#transactions?.start();
+    this.#tables?.start();
     this.#groups?.start();
     this.#shares?.start();
     this.#streams?.start();
@@ -283,6 +296,7 @@ export class Workload {
       this.#administrator.end(),
       this.#prober?.end(),
       this.#transactions?.endWriting(),
+      this.#tables?.endWriting(),
       ...this.#writers.map(writer => writer.end()),
     ]);
   }
@@ -296,6 +310,7 @@ export class Workload {
     for (const [group, seen] of this.#groups?.seen ?? [])
       await this.#checkGroup(this.topics[0]!, group, seen);
     await this.#transactions?.readBack();
+    await this.#tables?.readBack();
   }
 
   async #readTopicBack(topic: WorkloadTopic): Promise<void> {

@@ -1,0 +1,60 @@
+import type { Mutant } from './mutants.ts';
+
+export const COMPACTION_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'abort-never-ends',
+    bug: 'compaction takes a producer’s records after an aborted transaction for aborted',
+    file: 'log/compaction/cleaned_transactions.ts',
+    find: ' && batch.baseOffset <= transaction.lastOffset',
+    replace: '',
+    profile: 'tables',
+  },
+  {
+    name: 'aborted-overwrites',
+    bug: 'an aborted record replaces the committed value of its key',
+    file: 'log/compaction/latest_offsets.ts',
+    find: 'batch.isControl || transactions.isAborted(batch)',
+    replace: 'batch.isControl',
+    profile: 'tables',
+  },
+  {
+    name: 'tombstone-not-noted',
+    bug: 'a tombstone expires although its key had no room in the key table',
+    file: 'log/compaction/batch_cleaning.ts',
+    find: 'latest === offset && this.#expire(batch)',
+    replace: '(offset >= this.#options.latest.end || this.#expire(batch))',
+    profile: 'tables',
+  },
+  {
+    name: 'marker-before-records',
+    bug: 'a marker expires while its transaction has records',
+    file: 'log/compaction/cleaned_transactions.ts',
+    find: ' && !this.#withBatches.delete(batch.producerId)',
+    replace: '',
+    profile: 'tables',
+  },
+  {
+    name: 'expiry-ignored',
+    bug: 'a follower keeps its log after tombstones that it lacks have expired',
+    file: 'log/compaction/deletion_expiry.ts',
+    find: "if (this.#count !== source.count) return 'start over';",
+    replace: '',
+    profile: 'tables',
+  },
+  {
+    name: 'epoch-start-removed',
+    bug: 'compaction removes the first batch of a leader epoch',
+    file: 'log/compaction/batch_cleaning.ts',
+    find: 'isLast || startsEpoch',
+    replace: 'isLast',
+    profile: 'tables',
+  },
+  {
+    name: 'retention-of-table',
+    bug: 'retention deletes records of a topic that is only compacted',
+    file: 'log/retention.ts',
+    find: 'config.cleanupPolicy.delete ?',
+    replace: 'true ?',
+    profile: 'tables',
+  },
+];
