@@ -1,3 +1,4 @@
+import { COMPACTION_MUTANTS } from './compaction_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
 import { TRANSACTION_MUTANTS } from './transaction_mutants.ts';
@@ -327,5 +328,6 @@ export const MUTANTS: readonly Mutant[] = [
   },
   ...TRANSACTION_MUTANTS,
   ...GROUP_MUTANTS,
+  ...COMPACTION_MUTANTS,
   ...HEALTH_MUTANTS,
 ];
