@@ -135,6 +135,9 @@ export class LogAppender {
       position += sizeBytes;
       return { lastOffset, maxTimestamp, sizeBytes, position: position - sizeBytes };
     });
+    // The copy of a compacted log may start with a gap, which belongs to the epoch of its first batch.
+    if (epochs.latest === undefined && segment.sizeBytes === 0)
+      epochs.assign(batches[0]!.partitionLeaderEpoch, this.#core.logStartOffset);
     segment.append(chunk, indexed);
     persistence.written(segment.file);
     for (const batch of batches) {

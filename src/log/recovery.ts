@@ -235,7 +235,9 @@ export class Recovery {
       const { lastOffset, maxTimestamp, partitionLeaderEpoch, baseOffset } = batch;
       indexes.add({ lastOffset, maxTimestamp, position, sizeBytes }, interval);
       if (partitionLeaderEpoch > (epochs.latest?.leaderEpoch ?? -1)) {
-        epochs.assign(partitionLeaderEpoch, baseOffset);
+        // A compacted log may start with a gap, which belongs to the epoch of its first batch.
+        const isFirst = epochs.latest === undefined && position === 0;
+        epochs.assign(partitionLeaderEpoch, isFirst ? segment.baseOffset : baseOffset);
       }
       applyToProducers(batch, this.#producers, transaction => indexes.addTransaction(transaction));
     };

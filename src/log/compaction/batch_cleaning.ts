@@ -32,8 +32,8 @@ export interface CleanedBatch {
  * compaction that notes a tombstone writes into the batch when it may go, the delete horizon (KIP-534). Markers of
  * transactions without batches are treated the same way.
  *
- * The first batch of each leader epoch keeps its header. A new replica learns from it where the epoch starts, and needs
- * that as a leader, to tell a follower which of its records were never committed.
+ * The first and the last batch of each leader epoch keep their headers. A new replica learns the epoch of every offset
+ * from them, wherever the log starts. It needs that as a leader, to tell a follower which records were never committed.
  */
 export class BatchCleaning {
   readonly #options: BatchCleaningOptions;
@@ -46,7 +46,7 @@ export class BatchCleaning {
   }
 
   /**
-   * @param isLast whether the batch must stay even without records, because it is the last one of the new segment
+   * @param isLast whether the batch must stay even without records, because it ends the new segment or a leader epoch
    * @returns the failures of {@link eachRecord}
    */
   clean(batch: RecordBatch, { isLast }: { readonly isLast: boolean }): CleanedBatch | Failure {

@@ -232,7 +232,8 @@ export class LogCompaction {
         if (interruption !== undefined) return interruption;
         if (failed(batches)) return batches;
         for (const batch of batches) {
-          const problem = pending === undefined ? undefined : take(pending, false);
+          const endsEpoch = pending?.partitionLeaderEpoch !== batch.partitionLeaderEpoch;
+          const problem = pending === undefined ? undefined : take(pending, endsEpoch);
           if (problem !== undefined) return problem;
           pending = batch;
         }

@@ -93,14 +93,20 @@ test('an abort marker stays in the transaction index, for fetches that have alre
   );
 });
 
-test('the first batch of each leader epoch keeps its header, so that copies know where logs diverge', async () => {
+test('the first and last batch of each leader epoch keep their headers, so that copies know where logs diverge', async () => {
   const world = await CompactionWorld.start();
-  for (const epoch of [3, 3, 4, 4, 5, 5]) append(world.log, batchOf('x', { key: 'a' }), asLeaderEpoch(epoch));
+  for (const epoch of [3, 3, 3, 4, 4, 4]) append(world.log, batchOf('x', { key: 'a' }), asLeaderEpoch(epoch));
   await world.roll();
   await world.compact();
   const batches = await world.batches(world.log);
   assert.deepEqual(
     batches.map(batch => `${batch.partitionLeaderEpoch}@${batch.baseOffset}: ${batch.recordCount}`),
-    ['3@0: 0', '4@2: 0', '5@4: 0', '5@5: 1'],
+    ['3@0: 0', '3@2: 0', '4@3: 0', '4@5: 1'],
   );
+});
+
+test('a copy that starts with a gap knows the leader epoch of the gap', async () => {
+  const world = await CompactionWorld.start();
+  world.replicate([['a', '1']], { baseOffset: asOffset(7n) });
+  assert.equal(world.log.leaderEpochAt(asOffset(0n)), EPOCH);
 });
