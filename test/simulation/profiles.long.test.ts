@@ -11,6 +11,6 @@ testProfile('trims', [1], 20);
 // A follower is killed while it deletes all its records, to continue at the start of its leader's log.
 testProfile('trims', [14], 120);
 // The other replicas leave the ISR before a broker that has lost its disk is fenced.
-testProfile('stranded', [1, 2], 8);
+testProfile('stranded', [2, 7], 8);
 testProfile('anytime', [1], 25);
 testProfile('tables', [5], 60);

@@ -57,6 +57,7 @@ export class LostDisks {
       node.replaceDisk(disk);
       return;
     }
+    for (const { topic, partition } of partitions) node.givenUp.add(`${topic}-${partition}`);
     node.kill();
     world.setProperties(node.id, ['empty.log.dirs=accept']);
     void this.#elect(node, partitions);

@@ -54,6 +54,8 @@ export class WorldNode {
   lastQuorum: KraftNode | undefined;
   /** Number of disks that this machine has had. */
   diskCount = 0;
+  /** The partitions whose last in-sync replica an operator has given up with this machine's disk. */
+  readonly givenUp = new Set<string>();
 
   constructor(options: WorldNodeOptions) {
     this.#options = options;

@@ -27,6 +27,7 @@ class Follower {
     fail: text => this.failures.push(text),
     ledgers: this.ledgers,
     leaderChanged: () => {},
+    changed: () => {},
     shrank: () => {},
   });
   readonly node = { id: 1, name: 'node-1', disk: this.world.device } as WorldNode;
