@@ -339,8 +339,8 @@ export class PartitionLog {
     }
     const upTo = minOffset(bounds.upTo, endOffset);
     if (startOffset >= upTo) return emptyRead(startOffset);
-    const { maxBytes, minOneBatch, maxRangeBytes } = bounds;
-    const bounded = { maxBytes, upTo, minOneBatch, maxRangeBytes };
+    const { maxBytes, minOneBatch, maxRangeBytes, isUrgent } = bounds;
+    const bounded = { maxBytes, upTo, minOneBatch, maxRangeBytes, isUrgent };
     const cached = tail.read(startOffset, bounded);
     if (cached !== undefined) return withMore(cached, bounded);
     return this.#readCachedRange(startOffset, bounded) ?? this.#readFromDisk(startOffset, bounded);
@@ -378,18 +378,23 @@ export class PartitionLog {
     );
   }
 
-  /** Runs a task that reads segments. Returns `changed` if they were truncated or deleted meanwhile. */
+  /** Runs a task that reads segments. Returns `changed` if they were truncated, replaced or deleted meanwhile. */
   async #stable<T>(task: () => Promise<T>): Promise<T | Failure | 'changed'> {
     const core = this.#core;
     const { truncationCount } = core;
-    const { first } = core.segments;
+    const { removalCount } = core.segments;
     try {
       const result = await task();
       return core === this.#core && core.truncationCount === truncationCount ? result : 'changed';
     } catch (error) {
-      if (core !== this.#core && isMissingFile(error)) return 'changed';
-      const hasChanged = core.truncationCount !== truncationCount || core.segments.first !== first;
-      return isMissingFile(error) && hasChanged ? 'changed' : core.fail(error);
+      if (!isMissingFile(error)) return core.fail(error);
+      const hasChanged = () =>
+        core !== this.#core ||
+        core.truncationCount !== truncationCount ||
+        core.segments.removalCount !== removalCount;
+      // A running replacement may have deleted the files of segments that are still in the list.
+      if (!hasChanged()) await core.exclusively(async () => {});
+      return hasChanged() ? 'changed' : core.fail(error);
     }
   }
 

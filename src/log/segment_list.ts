@@ -7,6 +7,7 @@ import type { Segment } from './segment.ts';
  */
 export class SegmentList {
   #segments: Segment[];
+  #removalCount = 0;
 
   constructor(segments: readonly Segment[]) {
     this.#segments = [...segments];
@@ -18,6 +19,11 @@ export class SegmentList {
 
   get count(): number {
     return this.#segments.length;
+  }
+
+  /** The number of times that segments were removed or replaced. */
+  get removalCount(): number {
+    return this.#removalCount;
   }
 
   get first(): Segment {
@@ -71,11 +77,13 @@ export class SegmentList {
   }
 
   remove(segments: ReadonlySet<Segment>): void {
+    this.#removalCount++;
     this.#segments = this.#segments.filter(segment => !segments.has(segment));
   }
 
   /** Replaces segments with others. */
   replace(old: ReadonlySet<Segment>, cleaned: readonly Segment[]): void {
+    this.#removalCount++;
     const left = this.#segments.filter(segment => !old.has(segment));
     this.#segments = [...left, ...cleaned].sort((a, b) => (a.baseOffset < b.baseOffset ? -1 : 1));
   }

@@ -372,6 +372,7 @@ export class FetchOperation implements AppendWatcher {
       maxBytes: Math.max(0, Math.min(maxBytes, roomBytes)),
       upTo: this.#visibleEnd(log),
       minOneBatch: this.#sizeBytes === 0,
+      isUrgent: this.#bounds.follower !== undefined,
       maxRangeBytes: this.#mayHaveRange() ? Math.min(maxBytes, this.#bounds.maxBytes - this.#sizeBytes) : 0,
     });
   }

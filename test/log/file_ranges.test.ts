@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LogRead } from '../../src/log/log_types.ts';
+import { LogFile } from '../../src/log/open_files.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
@@ -147,4 +148,19 @@ test('a log fails if its disk fails while a part of it is found', async () => {
   const result = readAtOnce(log, 5n);
   assert.equal(failed(result) && result.code, Errors.KAFKA_STORAGE_ERROR);
   assert.equal(world.diskErrors.length, 1);
+});
+
+test('all reads of the file for an urgent reader are urgent', async context => {
+  const world = new LogWorld({ tailCacheBytes: 0 });
+  const log = await filled(world, 100);
+  const mocks = [
+    context.mock.method(LogFile.prototype, 'read'),
+    context.mock.method(LogFile.prototype, 'range'),
+  ];
+  for (const maxRangeBytes of [0, MAX_BYTES]) {
+    const bounds = { ...boundsUpTo(log.endOffset), maxRangeBytes, isUrgent: true };
+    sent(ok(await world.run(Promise.resolve(log.read(asOffset(0n), bounds)))));
+  }
+  for (const { mock } of mocks)
+    assert.deepEqual([...new Set(mock.calls.map(call => call.arguments.at(-1)))], [true]);
 });
