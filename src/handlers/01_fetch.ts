@@ -10,22 +10,32 @@ import {
   type FetchTarget,
   type IdleTargets,
 } from '../replica/fetch_operation.ts';
-import {
-  type FetchContext,
-  type FetchPartition,
-  type IdlePartitions,
-  NO_SESSION,
-} from '../replica/fetch_sessions.ts';
+import { type FetchContext, type IdlePartitions, NO_SESSION } from '../replica/fetch_sessions.ts';
 import { type FetchedPartition, hasOffsetsOf } from '../replica/fetched_partition.ts';
 import { nearestReplica } from '../replica/nearest_replica.ts';
 import type { Partition } from '../replica/partition.ts';
+import type { FetchPartition } from '../replica/session_partitions.ts';
 import { type Access, accessOf } from './access.ts';
-import type { BrokerServices } from './broker_services.ts';
+import type { Services } from './broker_services.ts';
 import { isAlive } from './cluster_view.ts';
 import { countFetched } from './count_fetched.ts';
 import { CurrentLeaders, isLeadershipError } from './current_leader.ts';
 import { findPartition, topicNameOf } from './find_partition.ts';
 import { quorumContext, type RequestContext } from './request_context.ts';
+
+type Uses = Services<
+  | 'authorizer'
+  | 'clock'
+  | 'cluster'
+  | 'fetchMemory'
+  | 'fetchSessions'
+  | 'metadata'
+  | 'nodeId'
+  | 'quorum'
+  | 'quotas'
+  | 'replicas'
+  | 'settings'
+>;
 
 type Response = MessageInput<(typeof Fetch)['response']>;
 type TopicResponse = Response['responses'][number];
@@ -52,7 +62,7 @@ const NO_PREFERENCE = -1;
 export async function handleFetch(
   request: FetchRequest,
   context: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Promise<Response> {
   const { clock, settings, quorum, quotas } = services;
   const access = accessOf(context, services);
@@ -131,7 +141,7 @@ function followerCheck(access: Access): TargetOptions['check'] {
 function followerIn(
   { replicaId, replicaState }: FetchRequest,
   { apiVersion }: RequestContext,
-  { replicas, nodeId }: BrokerServices,
+  { replicas, nodeId }: Services<'nodeId' | 'replicas'>,
 ): FetchingFollower | undefined {
   const id = asNodeId(apiVersion >= FIRST_VERSION_WITH_REPLICA_STATE ? replicaState.replicaId : replicaId);
   if (id < 0) return undefined;
@@ -149,7 +159,7 @@ function followerIn(
 function recordThrottled(
   fetched: readonly FetchedPartition[],
   targets: readonly FetchTarget[],
-  { replicas: { leaderThrottle }, nodeId }: BrokerServices,
+  { replicas: { leaderThrottle }, nodeId }: Services<'nodeId' | 'replicas'>,
 ): void {
   if (!leaderThrottle.isLimited) return;
   fetched.forEach(({ sizeBytes }, at) => {
@@ -188,7 +198,7 @@ function restIdle(
 }
 
 interface SessionOptions {
-  readonly services: BrokerServices;
+  readonly services: Uses;
   readonly isFollower: boolean;
 }
 
@@ -232,7 +242,7 @@ function openSession(
 }
 
 interface TargetOptions {
-  readonly services: BrokerServices;
+  readonly services: Uses;
   /** The consumer's rack; empty for a follower. */
   readonly rackId: string;
   /** Checks whether the client may read a topic. */
@@ -306,7 +316,7 @@ function respond(
   session: FetchContext,
   fetched: readonly FetchedPartition[],
   { client, apiVersion }: RequestContext,
-  services: BrokerServices,
+  services: Uses,
 ): Response {
   const canNameLeaders = apiVersion >= FIRST_VERSION_WITH_LEADER;
   const leaders = new CurrentLeaders(services, client.listenerName, { canNameLeaders });
@@ -347,7 +357,7 @@ function answerOf(fetched: FetchedPartition) {
 function partitionResponse(
   fetched: FetchedPartition,
   leaders: CurrentLeaders,
-  services: BrokerServices,
+  services: Uses,
 ): PartitionResponse {
   const { want, failure, highWatermark, lastStableOffset, logStartOffset, chunks, range } = fetched;
   const hasMoved = failure !== undefined && isLeadershipError(failure.code);

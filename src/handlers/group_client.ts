@@ -1,4 +1,4 @@
-import type { GroupClient } from '../group/classic/classic_join.ts';
+import type { GroupClient } from '../group/group_client.ts';
 import type { RequestContext } from './request_context.ts';
 
 /** The client as its group stores it. The address is in Java's form, which tools expect. */
