@@ -5,13 +5,7 @@ import type { Load, LoadTarget, ProducePlan, Throughput } from './load.ts';
 import { createTopic, deleteTopic, untilLeadersAnswer } from './own_client.ts';
 import { OwnLoad } from './own_load.ts';
 import { endedProgramsSeconds, lostTime } from './process_cost.ts';
-import { quantile } from './report.ts';
-
-/** Something that was measured: what, of which unit, and whether less is better. */
-export interface Measure {
-  readonly what: string;
-  readonly unit: 's' | 'MB' | 'MB/s' | 'CPU s/GB' | 'ms' | 'µs' | '1/s' | '% of a core';
-}
+import { type Measure, quantile } from './report.ts';
 
 /** Takes down what was measured. */
 export type Note = (measure: Measure, value: number) => void;

@@ -1,4 +1,8 @@
-import type { Measure } from './phases.ts';
+/** Something that was measured: what, of which unit, and whether less is better. */
+export interface Measure {
+  readonly what: string;
+  readonly unit: 's' | 'MB' | 'MB/s' | 'CPU s/GB' | 'ms' | 'µs' | '1/s' | '% of a core';
+}
 
 /** The measurements of some engines, from any number of runs. */
 export class Report {

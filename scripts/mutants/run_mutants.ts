@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import process from 'node:process';
-import { MUTANTS, type Mutant } from '../../src/simulation/mutants/mutants.ts';
+import type { Mutant } from '../../src/simulation/mutants/mutant.ts';
+import { MUTANTS } from '../../src/simulation/mutants/mutants.ts';
 import { isOfAnyShape, PROFILES } from '../../src/simulation/run/profiles.ts';
 import { sampleMutants } from './sample.ts';
 

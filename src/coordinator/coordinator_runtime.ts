@@ -1,24 +1,11 @@
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { LeaderEpoch, PartitionIndex } from '../model/ids.ts';
-import type { Clock, Logger } from '../model/ports.ts';
 import { RecentHistogram } from '../model/recent_histogram.ts';
-import type { CompressionType } from '../records/record_batch.ts';
-import type { CoordinatorLog } from './coordinator_log.ts';
-import type { CoordinatorResult, CoordinatorShard, CoordinatorTimers } from './coordinator_shard.ts';
+import type { CoordinatorResult, CoordinatorShard } from './coordinator_shard.ts';
 import type { TransactionEnd } from './end_marker.ts';
+import type { CoordinatorRuntimeOptions } from './runtime_options.ts';
 import { ShardHost } from './shard_host.ts';
-
-export interface CoordinatorRuntimeOptions<Shard extends CoordinatorShard> {
-  readonly log: CoordinatorLog;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** A response fails if its records are not committed within this time. */
-  readonly writeTimeoutMs: number;
-  readonly compression: CompressionType;
-  /** Makes an empty shard. */
-  readonly createShard: (partition: PartitionIndex, timers: CoordinatorTimers) => Shard;
-}
 
 /**
  * Runs the shards of one kind of coordinator: loads a shard when this broker becomes leader of its partition, drops it

@@ -16,7 +16,6 @@ import { readControlRecord } from '../records/control_records.ts';
 import { eachRecord } from '../records/read_records.ts';
 import { BATCH_OVERHEAD_BYTES, type RecordBatch } from '../records/record_batch.ts';
 import { coordinatorFailure } from './coordinator_failure.ts';
-import type { CoordinatorRuntimeOptions } from './coordinator_runtime.ts';
 import type {
   CoordinatorRecord,
   CoordinatorResult,
@@ -25,6 +24,7 @@ import type {
   TransactionOrigin,
 } from './coordinator_shard.ts';
 import { endMarker, type TransactionEnd } from './end_marker.ts';
+import type { CoordinatorRuntimeOptions } from './runtime_options.ts';
 
 const TIMER_RETRY_MS = 500;
 

@@ -20,17 +20,17 @@ import type { RecentHistogram } from '../model/recent_histogram.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import type { CompressionType } from '../records/record_batch.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
-import type { GroupClient } from './classic/classic_join.ts';
-import type { LeavingMember } from './classic/classic_membership.ts';
 import {
   type JoinResponse,
   joinRefused,
+  type LeavingMember,
   type Respond,
   type SyncResponse,
   syncRefused,
 } from './classic/classic_responses.ts';
-import type { ConsumerClient, ConsumerHeartbeatResponse } from './consumer/consumer_heartbeat.ts';
+import type { ConsumerHeartbeatResponse } from './consumer/consumer_heartbeat.ts';
 import type { ConsumerDescription } from './consumer/describe_group.ts';
+import type { ConsumerClient, GroupClient } from './group_client.ts';
 import type { CoordinatorSettings, GroupContext, GroupResult } from './group_context.ts';
 import { type GroupDeletion, type GroupDescription, type GroupListing, GroupShard } from './group_shard.ts';
 import { GroupStatistics } from './group_statistics.ts';

@@ -11,7 +11,6 @@ import {
   encodeVersioned,
   recordTypeOf,
 } from '../protocol/stored.ts';
-import type { ClassicGroup } from './classic/classic_group.ts';
 import type { CommittedOffset, StoredOffset } from './offsets/stored_offset.ts';
 
 /* The records of __consumer_offsets, in Kafka's formats and in the versions that Kafka 4.3 writes. */
@@ -19,7 +18,6 @@ import type { CommittedOffset, StoredOffset } from './offsets/stored_offset.ts';
 /** The only version with an expiry that the client sets. */
 const OFFSET_VERSION_WITH_EXPIRY = 1;
 const OFFSET_VERSION = 4;
-const GROUP_VERSION = 3;
 const NO_TIMESTAMP = -1n;
 
 export interface OffsetKey {
@@ -46,55 +44,6 @@ export function offsetRecord(key: OffsetKey, committed: CommittedOffset): Coordi
 
 export function offsetTombstone(key: OffsetKey): CoordinatorRecord {
   return { key: encodeRecordKey(OffsetCommitKey, key), value: null };
-}
-
-/** Values that the group itself gets only when the record is committed. */
-interface GroupChange {
-  readonly assignments?: ReadonlyMap<string, Buffer>;
-  readonly protocolName?: string;
-  readonly leaderId?: string | null;
-}
-
-export function groupRecord(group: ClassicGroup, change: GroupChange = {}): CoordinatorRecord {
-  const { assignments, leaderId = group.leaderId, protocolName = group.protocolName } = change;
-  const members = Array.from(group.members, member => ({
-    memberId: member.id,
-    groupInstanceId: member.instanceId,
-    clientId: member.clientId,
-    clientHost: member.clientHost,
-    rebalanceTimeout: member.rebalanceTimeoutMs,
-    sessionTimeout: member.sessionTimeoutMs,
-    subscription: member.metadataOf(protocolName),
-    assignment: assignments?.get(member.id) ?? member.assignment,
-  }));
-  return {
-    key: encodeRecordKey(GroupMetadataKey, { group: group.id }),
-    value: encodeVersioned(GroupMetadataValue, GROUP_VERSION, {
-      protocolType: group.protocolType ?? '',
-      generation: group.generation,
-      protocol: protocolName ?? null,
-      leader: leaderId ?? null,
-      currentStateTimestamp:
-        group.stateTimestampMs === undefined ? NO_TIMESTAMP : BigInt(group.stateTimestampMs),
-      members,
-    }),
-  };
-}
-
-/** The record of a group without a generation. */
-export function newGroupRecord(group: ClassicGroup): CoordinatorRecord {
-  return {
-    key: encodeRecordKey(GroupMetadataKey, { group: group.id }),
-    value: encodeVersioned(GroupMetadataValue, GROUP_VERSION, {
-      protocolType: '',
-      generation: 0,
-      protocol: null,
-      leader: null,
-      currentStateTimestamp:
-        group.stateTimestampMs === undefined ? NO_TIMESTAMP : BigInt(group.stateTimestampMs),
-      members: [],
-    }),
-  };
 }
 
 export function groupTombstone(group: string): CoordinatorRecord {

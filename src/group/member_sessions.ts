@@ -1,5 +1,4 @@
-import type { CoordinatorTimers } from '../coordinator/coordinator_shard.ts';
-import type { GroupResult } from './group_context.ts';
+import type { CoordinatorResult, CoordinatorTimers } from '../coordinator/coordinator_shard.ts';
 
 /** The sessions of the members of consumer, share and streams groups: a member without heartbeats is removed. */
 export class MemberSessions {
@@ -16,7 +15,7 @@ export class MemberSessions {
   }
 
   /** Starts the session of a member again. `ended` removes the member if no heartbeat arrives in time. */
-  restart(group: string, member: string, timeoutMs: number, ended: () => GroupResult): void {
+  restart(group: string, member: string, timeoutMs: number, ended: () => CoordinatorResult<void>): void {
     const key = sessionKey(group, member);
     this.#running.add(key);
     this.#timers.schedule(key, timeoutMs, () => {
@@ -34,7 +33,12 @@ export class MemberSessions {
   }
 
   /** Starts the time that a member has to give up partitions. */
-  awaitRevocation(group: string, member: string, timeoutMs: number, missed: () => GroupResult): void {
+  awaitRevocation(
+    group: string,
+    member: string,
+    timeoutMs: number,
+    missed: () => CoordinatorResult<void>,
+  ): void {
     this.#timers.schedule(rebalanceKey(group, member), timeoutMs, missed);
   }
 

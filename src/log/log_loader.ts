@@ -17,7 +17,8 @@ import { MAX_RELATIVE_OFFSET } from './offset_index.ts';
 import { loadProducers, removeStaleSnapshots } from './producer_loader.ts';
 import { ProducerState } from './producer_state.ts';
 import { emptyReport, Recovery, type RecoveryReport } from './recovery.ts';
-import { Segment, type SegmentEnvironment } from './segment.ts';
+import { Segment } from './segment.ts';
+import type { SegmentEnvironment } from './segment_environment.ts';
 import { settleTemporaryFiles } from './temporary_files.ts';
 
 /** The facts about a log that are known before its directory is read. */

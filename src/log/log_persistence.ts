@@ -10,7 +10,8 @@ import type { LogFile } from './open_files.ts';
 import { snapshotPath } from './producer_loader.ts';
 import { encodeProducerSnapshot } from './producer_snapshot.ts';
 import type { ProducerState } from './producer_state.ts';
-import type { Segment, SegmentEnvironment } from './segment.ts';
+import type { Segment } from './segment.ts';
+import type { SegmentEnvironment } from './segment_environment.ts';
 import type { SegmentList } from './segment_list.ts';
 
 /** With fewer new bytes a checkpoint is not worth its syncs: they are checked in a few milliseconds after a crash. */

@@ -6,7 +6,8 @@ import { FileSuffix, segmentFileName } from './file_names.ts';
 import { isExpired } from './producer_entry.ts';
 import { decodeProducerSnapshot } from './producer_snapshot.ts';
 import { ProducerState } from './producer_state.ts';
-import type { Segment, SegmentEnvironment } from './segment.ts';
+import type { Segment } from './segment.ts';
+import type { SegmentEnvironment } from './segment_environment.ts';
 
 export interface ProducerLoadOptions {
   readonly clock: Clock;

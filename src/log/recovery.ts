@@ -11,7 +11,8 @@ import { MAX_RELATIVE_OFFSET } from './offset_index.ts';
 import { loadProducers, snapshotPath } from './producer_loader.ts';
 import { encodeProducerSnapshot } from './producer_snapshot.ts';
 import { ProducerState } from './producer_state.ts';
-import type { Segment, SegmentEnvironment } from './segment.ts';
+import type { Segment } from './segment.ts';
+import type { SegmentEnvironment } from './segment_environment.ts';
 import { SegmentIndexes } from './segment_indexes.ts';
 
 /** If a recovery takes longer than this, its progress is logged at this interval. */

@@ -1,33 +1,17 @@
 import { minOffset, type Offset, offsetAfter } from '../model/ids.ts';
-import { type Disk, DiskError, type FileRange, type Logger } from '../model/ports.ts';
+import { DiskError, type FileRange } from '../model/ports.ts';
 import { NO_TIMESTAMP } from '../records/record.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { baseOffsetAt, lastOffsetAt, maxTimestampAt } from './batch_headers.ts';
 import { scanBatches, scanHeadersNow } from './batch_scan.ts';
 import { FileState, FileSuffix, segmentFileName } from './file_names.ts';
-import type { IndexCache } from './index_cache.ts';
 import { OffsetIndex } from './offset_index.ts';
-import { LogFile, type OpenFiles } from './open_files.ts';
+import { LogFile } from './open_files.ts';
+import type { SegmentEnvironment } from './segment_environment.ts';
 import { type IndexedBatch, SegmentIndexes } from './segment_indexes.ts';
 import { StoredIndexes } from './stored_indexes.ts';
 import { TimeIndex, type TimestampOffset } from './time_index.ts';
 import type { TransactionIndex } from './transaction_index.ts';
-
-/** The objects that all segments of a log share. */
-export interface SegmentEnvironment {
-  readonly disk: Disk;
-  readonly files: OpenFiles;
-  readonly indexCache: IndexCache;
-  readonly logger: Logger;
-  /** The log's directory. */
-  readonly directory: string;
-  /** Bytes of the log between two index entries. */
-  indexIntervalBytes(): number;
-  /** Called when one of the files should be synced soon. */
-  askForSync(): void;
-  /** Called when the disk fails while a {@link Segment.range} is sent. */
-  diskFailed(error: DiskError): void;
-}
 
 type MaybePromise<T> = T | Promise<T>;
 

@@ -1,8 +1,9 @@
+import type { Offset } from '../model/ids.ts';
 import { NO_TIMESTAMP } from '../records/record.ts';
 import { FileSuffix } from './file_names.ts';
 import { IndexSlot } from './index_cache.ts';
 import { OffsetIndex } from './offset_index.ts';
-import type { Segment, SegmentEnvironment } from './segment.ts';
+import type { SegmentEnvironment } from './segment_environment.ts';
 import { SegmentIndexes } from './segment_indexes.ts';
 import { TimeIndex } from './time_index.ts';
 import { TransactionIndex } from './transaction_index.ts';
@@ -18,15 +19,24 @@ interface CachedIndex {
   readonly memoryBytes: number;
 }
 
+/** The facts of a segment that its indexes are checked against. */
+interface IndexedSegment {
+  readonly baseOffset: Offset;
+  readonly endOffset: Offset;
+  readonly sizeBytes: number;
+  readonly firstTimestamp: bigint | undefined;
+  path(suffix: FileSuffix): string;
+}
+
 /** The index files of a segment. Indexes that were read recently are in the {@link IndexCache}. */
 export class StoredIndexes {
   readonly #environment: SegmentEnvironment;
-  readonly #segment: Segment;
+  readonly #segment: IndexedSegment;
   readonly #offsets = new IndexSlot<OffsetIndex>();
   readonly #times = new IndexSlot<TimeIndex>();
   readonly #transactions = new IndexSlot<TransactionIndex>();
 
-  constructor(environment: SegmentEnvironment, segment: Segment) {
+  constructor(environment: SegmentEnvironment, segment: IndexedSegment) {
     this.#environment = environment;
     this.#segment = segment;
   }

@@ -6,7 +6,6 @@ import { asOffset, type BrokerEpoch, type NodeId, type Offset } from '../model/i
 import { Pacer } from '../model/pacer.ts';
 import type { Clock, Timer } from '../model/ports.ts';
 import type { FetchMemory } from './fetch_memory.ts';
-import type { FetchPartition } from './fetch_sessions.ts';
 import {
   checkLastFetched,
   type FetchedPartition,
@@ -16,6 +15,7 @@ import {
   nothingAt,
 } from './fetched_partition.ts';
 import type { AppendWatcher, Partition, Watched } from './partition.ts';
+import type { FetchPartition } from './session_partitions.ts';
 
 /** The longest wait of a follower's fetch when it should soon get a new high watermark or log start. */
 const NEWS_MS = 100;

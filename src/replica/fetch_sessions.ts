@@ -1,10 +1,9 @@
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
-import type { PartitionIndex, Uuid } from '../model/ids.ts';
 import { MAX_FETCH_SESSION_PARTITIONS } from '../model/limits.ts';
 import type { Random } from '../model/ports.ts';
 import type { FollowerProgress } from './follower_progress.ts';
-import { type SessionPartition, SessionPartitions } from './session_partitions.ts';
+import { type FetchPartition, type SessionPartition, SessionPartitions } from './session_partitions.ts';
 
 /*
  * Incremental fetch sessions (KIP-227). A client lists its partitions once. Later requests and responses contain only
@@ -21,20 +20,6 @@ export const NO_SESSION = 0;
 const HIGHEST_SESSION_ID = 0x7ffffffe;
 const FINAL_EPOCH = -1;
 const INITIAL_EPOCH = 0;
-
-/** A partition in a fetch request. */
-export interface FetchPartition {
-  /** The topic's name; empty if the request uses topic ids. */
-  readonly topic: string;
-  /** The topic's id; all zero if the request uses topic names. */
-  readonly topicId: Uuid;
-  readonly index: PartitionIndex;
-  readonly fetchOffset: bigint;
-  readonly maxBytes: number;
-  readonly currentLeaderEpoch: number;
-  readonly lastFetchedEpoch: number;
-  readonly logStartOffset: bigint;
-}
 
 /** The parts of a partition's result that a session compares. */
 export interface FetchAnswer {

@@ -13,7 +13,7 @@ import {
   UNKNOWN_OFFSET,
 } from '../model/ids.ts';
 import type { FileRange } from '../model/ports.ts';
-import type { FetchPartition } from './fetch_sessions.ts';
+import type { FetchPartition } from './session_partitions.ts';
 
 /** The result of reading one partition. All results have all fields, so that they have the same hidden class. */
 export interface FetchedPartition {

@@ -1,5 +1,19 @@
-import type { FetchPartition } from './fetch_sessions.ts';
+import type { PartitionIndex, Uuid } from '../model/ids.ts';
 import type { FollowerProgress, IdleFetch } from './follower_progress.ts';
+
+/** A partition in a fetch request. */
+export interface FetchPartition {
+  /** The topic's name; empty if the request uses topic ids. */
+  readonly topic: string;
+  /** The topic's id; all zero if the request uses topic names. */
+  readonly topicId: Uuid;
+  readonly index: PartitionIndex;
+  readonly fetchOffset: bigint;
+  readonly maxBytes: number;
+  readonly currentLeaderEpoch: number;
+  readonly lastFetchedEpoch: number;
+  readonly logStartOffset: bigint;
+}
 
 /** A partition of a fetch session. */
 export class SessionPartition implements IdleFetch {

@@ -1,11 +1,34 @@
 import type { Timer } from '../model/ports.ts';
-import type { SimulatedHost, SimulatedListener, SimulatedSockets } from './simulated_host.ts';
+import type { SimulatedClock } from './simulated_clock.ts';
+import type { SimulatedLink } from './simulated_link.ts';
 import { SimulatedSocket } from './simulated_socket.ts';
 
 /** The first wait before a lost packet of the handshake is repeated. Each wait is twice as long as the last. */
 const RETRY_MS = 1_000;
 /** How often the last packet of the handshake is repeated. If all are lost, only the client has the connection. */
 const MAX_RETRIES = 5;
+
+/** The parts of a simulated machine that a handshake uses. */
+interface Host {
+  readonly name: string;
+  readonly network: { find(name: string): Host | undefined; link(from: string, to: string): SimulatedLink };
+  readonly listeners: ReadonlyMap<number, Listener>;
+  freePort(): number;
+}
+
+interface Sockets {
+  readonly host: Host;
+  readonly clock: SimulatedClock;
+  createSocket(remote: Host, remoteHost: string, remotePort: number): SimulatedSocket;
+}
+
+interface Listener {
+  readonly sockets: Sockets;
+  readonly isLoopback: boolean;
+  readonly isFull: boolean;
+  readonly hasTls: boolean;
+  offer(socket: SimulatedSocket): void;
+}
 
 interface Target {
   readonly host: string;
@@ -19,7 +42,7 @@ type Outcome = SimulatedSocket | 'ECONNREFUSED' | 'ENOTFOUND' | 'ETIMEDOUT' | 'E
 
 /** An attempt to connect: a handshake of three packets, each repeated when it is lost. */
 export class ConnectAttempt {
-  readonly #from: SimulatedSockets;
+  readonly #from: Sockets;
   readonly #target: Target;
   readonly #tell: (outcome: Outcome) => void;
   readonly #localPort: number;
@@ -28,7 +51,7 @@ export class ConnectAttempt {
   #isOver = false;
 
   /** @param tell called once, with the outcome */
-  constructor(from: SimulatedSockets, target: Target, tell: (outcome: Outcome) => void) {
+  constructor(from: Sockets, target: Target, tell: (outcome: Outcome) => void) {
     this.#from = from;
     this.#target = target;
     this.#tell = tell;
@@ -55,7 +78,7 @@ export class ConnectAttempt {
     this.#retry?.cancel();
   }
 
-  #sendSyn(to: SimulatedHost): void {
+  #sendSyn(to: Host): void {
     const from = this.#from.host;
     this.#send(from, to, () => {
       const listener = to.listeners.get(this.#target.port);
@@ -66,7 +89,7 @@ export class ConnectAttempt {
     this.#retry = this.#later(RETRY_MS * 2 ** this.#retries++, () => this.#sendSyn(to));
   }
 
-  #send(from: SimulatedHost, to: SimulatedHost, arrive: () => void): void {
+  #send(from: Host, to: Host, arrive: () => void): void {
     const link = from.network.link(from.name, to.name);
     if (link.loses()) return;
     this.#later(link.delayMs(0), arrive);
@@ -79,7 +102,7 @@ export class ConnectAttempt {
   }
 
   /** The client has its connection. The third packet tells the server. */
-  #establish(listener: SimulatedListener): void {
+  #establish(listener: Listener): void {
     if (this.#target.hasTls && !listener.hasTls) {
       this.end('ETLS');
       return;
@@ -96,7 +119,7 @@ export class ConnectAttempt {
     this.end(client);
   }
 
-  #sendAck(listener: SimulatedListener, server: SimulatedSocket, retries: number): void {
+  #sendAck(listener: Listener, server: SimulatedSocket, retries: number): void {
     const { host, clock } = this.#from;
     const link = host.network.link(host.name, listener.sockets.host.name);
     if (!link.loses()) clock.time.schedule(link.delayMs(0), () => listener.offer(server));

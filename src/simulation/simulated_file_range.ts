@@ -1,15 +1,15 @@
+import type { DiskFile } from '../model/ports.ts';
 import { DiskError, type FileRange } from '../model/ports.ts';
-import type { SimulatedHandle } from './simulated_handle.ts';
 
 /** A part of a file that a simulated system sends. It is read when the connection takes it, as it is then. */
 export class SimulatedFileRange implements FileRange {
   readonly byteLength: number;
-  readonly #handle: SimulatedHandle;
+  readonly #handle: DiskFile;
   readonly #position: number;
   readonly #failed: (error: DiskError) => void;
 
   /** @param handle one that only this range uses */
-  constructor(handle: SimulatedHandle, position: number, length: number, failed: (error: DiskError) => void) {
+  constructor(handle: DiskFile, position: number, length: number, failed: (error: DiskError) => void) {
     this.#handle = handle;
     this.#position = position;
     this.byteLength = length;

@@ -1,20 +1,47 @@
 import { assert } from '../model/assert.ts';
-import type { DiskError, DiskFile } from '../model/ports.ts';
-import { diskError } from './simulated_disk.ts';
+import type { Clock, DiskError, DiskFile } from '../model/ports.ts';
+import type { DiskFault, DiskOperation } from './disk_faults.ts';
+import { diskError } from './disk_faults.ts';
+import type { MountedDisk } from './mounted_disk.ts';
 import { PAGE_BYTES, type SimulatedFile } from './simulated_file.ts';
 import { SimulatedFileRange } from './simulated_file_range.ts';
-import type { SimulatedMount } from './simulated_mount.ts';
+
+/** The mount of the process that has opened a file. */
+interface HandleOwner {
+  readonly disk: MountedDisk;
+  readonly clock: Clock;
+  readonly isDead: boolean;
+  begin(kind: DiskOperation['kind'], path: string, position?: number, length?: number): DiskFault | undefined;
+  later<T>(
+    kind: DiskOperation['kind'],
+    path: string,
+    position: number,
+    length: number,
+    start: () => Completion<T>,
+  ): Promise<T>;
+  handleOf(path: string, file: SimulatedFile, writable: boolean): SimulatedHandle;
+  forget(handle: SimulatedHandle): void;
+}
+
+/** The end of an operation that takes time. */
+export interface Completion<T> {
+  readonly delayMs: number;
+  /**
+   * Ends the operation on the disk, whether or not the process still lives. Throws if `code` has an injected fault.
+   */
+  readonly end: (code: string | undefined) => T;
+}
 
 /** An open file of the simulated disk. */
 export class SimulatedHandle implements DiskFile {
   readonly path: string;
-  readonly #mount: SimulatedMount;
+  readonly #mount: HandleOwner;
   readonly #file: SimulatedFile;
   readonly #writable: boolean;
   #sizeBytes: number;
   #open = true;
 
-  constructor(mount: SimulatedMount, path: string, file: SimulatedFile, writable: boolean) {
+  constructor(mount: HandleOwner, path: string, file: SimulatedFile, writable: boolean) {
     this.path = path;
     this.#mount = mount;
     this.#file = file;

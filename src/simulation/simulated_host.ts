@@ -1,3 +1,4 @@
+import type { Random } from '../model/ports.ts';
 import {
   type Connection,
   type ConnectionHandler,
@@ -6,9 +7,10 @@ import {
   NetworkError,
 } from '../model/ports.ts';
 import type { TlsSettings } from '../model/security.ts';
+import type { EventTime } from './event_time.ts';
 import type { SimulatedClock } from './simulated_clock.ts';
 import { ConnectAttempt } from './simulated_connect.ts';
-import type { SimulatedNetwork } from './simulated_network.ts';
+import type { SimulatedLink } from './simulated_link.ts';
 import { SimulatedSocket } from './simulated_socket.ts';
 
 type Accept = (connection: Connection) => ConnectionHandler;
@@ -20,16 +22,25 @@ const FIRST_FREE_PORT = 32_768;
 /** Connections that the system accepts before the process does. Further attempts get no answer. */
 const LISTEN_BACKLOG = 1_024;
 
+/** The network as its hosts use it. */
+interface HostNetwork {
+  readonly time: EventTime;
+  readonly random: Random;
+  readonly sendsFiles: boolean;
+  find(name: string): SimulatedHost | undefined;
+  link(from: string, to: string): SimulatedLink;
+}
+
 /** A machine in the simulated network. It has power from the first {@link open} until {@link powerOff}. */
 export class SimulatedHost {
   readonly name: string;
-  readonly network: SimulatedNetwork;
+  readonly network: HostNetwork;
   readonly listeners = new Map<number, SimulatedListener>();
   readonly #processes = new Set<SimulatedSockets>();
   #isOn = false;
   #nextPort = FIRST_FREE_PORT;
 
-  constructor(network: SimulatedNetwork, name: string) {
+  constructor(network: HostNetwork, name: string) {
     this.network = network;
     this.name = name;
   }
@@ -152,7 +163,7 @@ export class SimulatedSockets implements Network {
   }
 
   /** This host's end of a connection to another one. */
-  createSocket(remote: SimulatedHost, remoteHost: string, remotePort: number): SimulatedSocket {
+  createSocket(remote: Pick<SimulatedHost, 'name'>, remoteHost: string, remotePort: number): SimulatedSocket {
     const { network } = this.host;
     const socket = new SimulatedSocket({
       clock: this.clock,

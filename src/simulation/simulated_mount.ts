@@ -1,8 +1,9 @@
 import type { DirectoryLock, DirectorySpace, Disk, OpenMode } from '../model/ports.ts';
+import { type DiskFault, type DiskOperation, diskError } from './disk_faults.ts';
+import type { MountedDisk } from './mounted_disk.ts';
 import type { SimulatedClock } from './simulated_clock.ts';
-import { type DiskFault, type DiskOperation, diskError, type SimulatedDisk } from './simulated_disk.ts';
 import { SimulatedFile } from './simulated_file.ts';
-import { SimulatedHandle } from './simulated_handle.ts';
+import { type Completion, SimulatedHandle } from './simulated_handle.ts';
 import { type Entry, type Place, SimulatedDirectory } from './simulated_namespace.ts';
 
 /** The file that a lock is taken on. It stays when the lock is released. */
@@ -10,23 +11,14 @@ const LOCK_FILE = '.lock';
 
 const REUSED_BYTE = 0xee;
 
-/** The end of an operation that takes time. */
-interface Completion<T> {
-  readonly delayMs: number;
-  /**
-   * Ends the operation on the disk, whether or not the process still lives. Throws if `code` has an injected fault.
-   */
-  readonly end: (code: string | undefined) => T;
-}
-
 /** A simulated disk as one process sees it. What a dead process tries has no effect. */
 export class SimulatedMount implements Disk {
-  readonly disk: SimulatedDisk;
+  readonly disk: MountedDisk;
   readonly clock: SimulatedClock;
   readonly #handles = new Set<SimulatedHandle>();
   #isDead = false;
 
-  constructor(disk: SimulatedDisk, clock: SimulatedClock) {
+  constructor(disk: MountedDisk, clock: SimulatedClock) {
     this.disk = disk;
     this.clock = clock;
   }
@@ -267,7 +259,7 @@ export class SimulatedMount implements Disk {
     return file;
   }
 
-  #change(rebindings: Parameters<SimulatedDisk['namespace']['change']>[0]): void {
+  #change(rebindings: Parameters<MountedDisk['namespace']['change']>[0]): void {
     this.disk.namespace.change(rebindings, this.clock.nowMs());
   }
 

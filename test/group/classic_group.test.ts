@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ClassicGroup, type ClassicState } from '../../src/group/classic/classic_group.ts';
+import { ClassicGroup } from '../../src/group/classic/classic_group.ts';
 import { ClassicMember } from '../../src/group/classic/classic_member.ts';
+import type { ClassicState } from '../../src/group/classic/classic_state.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 
 const STATES: readonly ClassicState[] = ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable'];

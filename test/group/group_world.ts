@@ -1,7 +1,7 @@
 import type { CoordinatorRecord } from '../../src/coordinator/coordinator_shard.ts';
 import { partitionOf } from '../../src/coordinator/partition_of.ts';
-import type { GroupClient } from '../../src/group/classic/classic_join.ts';
 import type { JoinResponse, SyncResponse } from '../../src/group/classic/classic_responses.ts';
+import type { GroupClient } from '../../src/group/group_client.ts';
 import { GroupCoordinator, type GroupCoordinatorOptions } from '../../src/group/group_coordinator.ts';
 import type { GroupTopics } from '../../src/group/group_topics.ts';
 import type { AskedPartitions, EndOffsets } from '../../src/group/share/end_offsets.ts';

@@ -6,9 +6,9 @@ import { asBrokerEpoch, asLeaderEpoch, asNodeId, asPartitionIndex } from '../../
 import { ZERO_UUID } from '../../src/model/uuid.ts';
 import { FetchMemory } from '../../src/replica/fetch_memory.ts';
 import { type FetchBounds, FetchOperation } from '../../src/replica/fetch_operation.ts';
-import type { FetchPartition } from '../../src/replica/fetch_sessions.ts';
 import type { FetchedPartition } from '../../src/replica/fetched_partition.ts';
 import type { Partition } from '../../src/replica/partition.ts';
+import type { FetchPartition } from '../../src/replica/session_partitions.ts';
 import { from, ok } from '../support/log_world.ts';
 import { PartitionWorld, producerBatch, stateOf } from '../support/partition_world.ts';
 

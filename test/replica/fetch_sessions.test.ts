@@ -7,11 +7,11 @@ import { ZERO_UUID } from '../../src/model/uuid.ts';
 import {
   type FetchAnswer,
   type FetchContext,
-  type FetchPartition,
   type FetchSessionRequest,
   FetchSessions,
 } from '../../src/replica/fetch_sessions.ts';
 import { FollowerProgress } from '../../src/replica/follower_progress.ts';
+import type { FetchPartition } from '../../src/replica/session_partitions.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
 
 const EVICTION_MS = 120_000;

@@ -207,10 +207,7 @@ test('a process that dies closes its connections and frees its ports', async () 
   await time.advance(1_000);
   assert.deepEqual(client.events.slice(1), ['40 last', '40 closed']);
   assert.equal(server.events.length, 1);
-  await b.sockets.host.network
-    .host('b')
-    .open(new SimulatedClock(time))
-    .listen('b', PORT, () => new Side(time));
+  await b.sockets.host.open(new SimulatedClock(time)).listen('b', PORT, () => new Side(time));
   assert.ok(start('b').sockets.host.listeners.has(PORT));
 });
 

@@ -16,9 +16,7 @@ import {
   type SyncResponse,
   syncRefused,
 } from './classic_responses.ts';
-
-/** The names of the states in DescribeGroups and ListGroups. */
-export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable';
+import type { ClassicState } from './classic_state.ts';
 
 const TRANSITIONS: Readonly<Record<ClassicState, readonly ClassicState[]>> = {
   Empty: ['PreparingRebalance'],

@@ -6,37 +6,24 @@ import { MAX_PENDING_MEMBER_IDS } from '../../model/limits.ts';
 import { ConsumerGroup } from '../consumer/consumer_group.ts';
 import { CONSUMER_PROTOCOL_TYPE, subscribedTopicsOf } from '../consumer_protocol.ts';
 import type { Group } from '../group.ts';
+import type { GroupClient } from '../group_client.ts';
 import { type GroupContext, type GroupResult, NO_RECORDS } from '../group_context.ts';
-import { groupRecord, newGroupRecord } from '../group_records.ts';
 import { randomUuidText } from '../member_id.ts';
 import type { ClassicMembers } from '../migration/classic_members.ts';
 import { giveWay } from '../migration/empty_groups.ts';
 import { isSameSet } from '../same_set.ts';
 import { ClassicGroup } from './classic_group.ts';
-import { ClassicMember, type MemberProtocol } from './classic_member.ts';
+import { ClassicMember } from './classic_member.ts';
 import { type ClassicRebalance, joinedMembers } from './classic_rebalance.ts';
 import { type JoinResponse, joinRefused, type Respond } from './classic_responses.ts';
+import type { Join } from './join.ts';
+import { groupRecord, newGroupRecord } from './stored_classic_group.ts';
 
 /** The first version in which a new member gets an id before it joins (KIP-394). */
 const FIRST_VERSION_WITH_ASSIGNED_IDS = 4;
 /** The first version with `skip_assignment`, which tells a leader to keep the assignment (KIP-814). */
 const FIRST_VERSION_WITH_SKIPPED_ASSIGNMENT = 9;
 const NO_MEMBER = '';
-
-export interface GroupClient {
-  readonly apiVersion: number;
-  readonly clientId: string;
-  readonly clientHost: string;
-}
-
-/** A JoinGroup request. */
-export interface Join {
-  readonly request: JoinGroupRequest;
-  readonly client: GroupClient;
-  /** Copied from the request, whose bytes are freed after it. */
-  readonly protocols: readonly MemberProtocol[];
-  readonly respond: Respond<JoinResponse>;
-}
 
 /** Handles JoinGroup. */
 export class ClassicJoin {

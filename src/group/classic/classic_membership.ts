@@ -1,10 +1,8 @@
 import type { CoordinatorResult } from '../../coordinator/coordinator_shard.ts';
 import type { HeartbeatRequest } from '../../messages/12_heartbeat.ts';
-import type { LeaveGroupRequest, LeaveGroupResponse } from '../../messages/13_leave_group.ts';
 import type { SyncGroupRequest } from '../../messages/14_sync_group.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import type { Failure } from '../../model/failure.ts';
-import type { MessageInput } from '../../protocol/schema.ts';
 import {
   classicGroup,
   consumerGroup,
@@ -12,14 +10,17 @@ import {
   type GroupResult,
   NO_RECORDS,
 } from '../group_context.ts';
-import { groupRecord } from '../group_records.ts';
 import type { ClassicMembers } from '../migration/classic_members.ts';
 import type { ClassicGroup } from './classic_group.ts';
 import type { ClassicRebalance } from './classic_rebalance.ts';
-import { type Respond, type SyncResponse, syncRefused } from './classic_responses.ts';
-
-export type LeaveResponse = MessageInput<typeof LeaveGroupResponse>;
-export type LeavingMember = LeaveGroupRequest['members'][number];
+import {
+  type LeaveResponse,
+  type LeavingMember,
+  type Respond,
+  type SyncResponse,
+  syncRefused,
+} from './classic_responses.ts';
+import { groupRecord } from './stored_classic_group.ts';
 
 const NO_MEMBER = '';
 const NO_ASSIGNMENT = Buffer.alloc(0);

@@ -3,7 +3,19 @@ import { Failure } from '../../model/failure.ts';
 import type { OffsetCommit } from '../group.ts';
 import { groupNotFound } from '../group_failures.ts';
 import type { StoredOffset } from '../offsets/stored_offset.ts';
-import type { ClassicGroup } from './classic_group.ts';
+import type { ClassicState } from './classic_state.ts';
+
+/** The facts of a classic group that decide about its offsets. */
+interface GroupFacts {
+  readonly id: string;
+  readonly state: ClassicState;
+  readonly generation: number;
+  readonly isEmpty: boolean;
+  readonly protocolType: string | undefined;
+  readonly stateTimestampMs: number | undefined;
+  readonly knowsSubscriptions: boolean;
+  checkMember(memberId: string, instanceId: string | null): ErrorCode;
+}
 
 /** The first versions in which an unknown group is an error of its own (KIP-848). */
 const FIRST_COMMIT_WITH_GROUP_ERRORS = 9;
@@ -20,7 +32,7 @@ export function checkCommitWithoutGroup(groupId: string, commit: OffsetCommit): 
 }
 
 /** Checks that a commit is from a member of the present generation, or that the group has no members. */
-export function checkClassicCommit(group: ClassicGroup, commit: OffsetCommit): Failure | undefined {
+export function checkClassicCommit(group: GroupFacts, commit: OffsetCommit): Failure | undefined {
   const { generationIdOrMemberEpoch: generation, groupInstanceId, isTransactional, memberId } = commit;
   if (generation < 0) {
     if (group.isEmpty) return undefined;
@@ -56,10 +68,7 @@ const refuse = (groupId: string, code: ErrorCode, why: string) =>
  * The start of an offset's retention time. It is the time when the group became empty; or the time of the commit, if the
  * group has never had members, or is stable and does not subscribe to the topic. Undefined if the offset can't expire now.
  */
-export function retainedSinceMs(
-  group: ClassicGroup,
-  { commitTimestampMs }: StoredOffset,
-): number | undefined {
+export function retainedSinceMs(group: GroupFacts, { commitTimestampMs }: StoredOffset): number | undefined {
   if (group.protocolType === undefined) return commitTimestampMs;
   if (group.isEmpty) return group.stateTimestampMs ?? commitTimestampMs;
   return group.state === 'Stable' && group.knowsSubscriptions ? commitTimestampMs : undefined;

@@ -1,8 +1,8 @@
 import { Errors } from '../../model/error_codes.ts';
 import { classicGroup, type GroupContext, type GroupResult, NO_RECORDS } from '../group_context.ts';
-import { groupRecord } from '../group_records.ts';
 import type { ClassicGroup } from './classic_group.ts';
 import type { ClassicMember } from './classic_member.ts';
+import { groupRecord } from './stored_classic_group.ts';
 
 /** The session timeout of a new member until its first JoinGroup is answered: it can't send heartbeats before. */
 const NEW_MEMBER_TIMEOUT_MS = 5 * 60_000;

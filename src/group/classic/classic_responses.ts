@@ -1,7 +1,12 @@
 import type { JoinGroupResponse } from '../../messages/11_join_group.ts';
+import type { LeaveGroupRequest, LeaveGroupResponse } from '../../messages/13_leave_group.ts';
 import type { SyncGroupResponse } from '../../messages/14_sync_group.ts';
 import type { ErrorCode } from '../../model/error_codes.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
+
+export type LeaveResponse = MessageInput<typeof LeaveGroupResponse>;
+
+export type LeavingMember = LeaveGroupRequest['members'][number];
 
 export type JoinResponse = MessageInput<typeof JoinGroupResponse>;
 export type SyncResponse = MessageInput<typeof SyncGroupResponse>;

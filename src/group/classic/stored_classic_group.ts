@@ -1,8 +1,60 @@
-import type { GroupMetadataValue } from '../../messages/group/02_group_metadata.ts';
+import type { CoordinatorRecord } from '../../coordinator/coordinator_shard.ts';
+import { GroupMetadataKey, GroupMetadataValue } from '../../messages/group/02_group_metadata.ts';
+import { encodeRecordKey, encodeVersioned } from '../../protocol/stored.ts';
 import { ClassicGroup } from './classic_group.ts';
 import { ClassicMember } from './classic_member.ts';
 
+const GROUP_VERSION = 3;
 const NOT_KNOWN = -1;
+
+/** Values that the group itself gets only when the record is committed. */
+interface GroupChange {
+  readonly assignments?: ReadonlyMap<string, Buffer>;
+  readonly protocolName?: string;
+  readonly leaderId?: string | null;
+}
+
+export function groupRecord(group: ClassicGroup, change: GroupChange = {}): CoordinatorRecord {
+  const { assignments, leaderId = group.leaderId, protocolName = group.protocolName } = change;
+  const members = Array.from(group.members, member => ({
+    memberId: member.id,
+    groupInstanceId: member.instanceId,
+    clientId: member.clientId,
+    clientHost: member.clientHost,
+    rebalanceTimeout: member.rebalanceTimeoutMs,
+    sessionTimeout: member.sessionTimeoutMs,
+    subscription: member.metadataOf(protocolName),
+    assignment: assignments?.get(member.id) ?? member.assignment,
+  }));
+  return {
+    key: encodeRecordKey(GroupMetadataKey, { group: group.id }),
+    value: encodeVersioned(GroupMetadataValue, GROUP_VERSION, {
+      protocolType: group.protocolType ?? '',
+      generation: group.generation,
+      protocol: protocolName ?? null,
+      leader: leaderId ?? null,
+      currentStateTimestamp:
+        group.stateTimestampMs === undefined ? BigInt(NOT_KNOWN) : BigInt(group.stateTimestampMs),
+      members,
+    }),
+  };
+}
+
+/** The record of a group without a generation. */
+export function newGroupRecord(group: ClassicGroup): CoordinatorRecord {
+  return {
+    key: encodeRecordKey(GroupMetadataKey, { group: group.id }),
+    value: encodeVersioned(GroupMetadataValue, GROUP_VERSION, {
+      protocolType: '',
+      generation: 0,
+      protocol: null,
+      leader: null,
+      currentStateTimestamp:
+        group.stateTimestampMs === undefined ? BigInt(NOT_KNOWN) : BigInt(group.stateTimestampMs),
+      members: [],
+    }),
+  };
+}
 
 /** Restores a group from its record: Stable if it has members, otherwise Empty. */
 export function storedClassicGroup(id: string, value: GroupMetadataValue): ClassicGroup {

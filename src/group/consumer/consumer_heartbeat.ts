@@ -9,7 +9,7 @@ import { MAX_OWNED_PARTITIONS, MAX_SUBSCRIPTION_CHARACTERS } from '../../model/l
 import type { MessageInput } from '../../protocol/schema.ts';
 import { assignmentOf, hasPartition, isSameAssignment, topicPartitionsOf } from '../assignment.ts';
 import { ClassicGroup } from '../classic/classic_group.ts';
-import type { GroupClient } from '../classic/classic_join.ts';
+import type { ConsumerClient, GroupClient } from '../group_client.ts';
 import type { GroupContext } from '../group_context.ts';
 import { groupFull, groupNotFound } from '../group_failures.ts';
 import { heartbeatIntervalMs } from '../heartbeat_interval.ts';
@@ -36,11 +36,6 @@ interface Found {
   readonly group: ConsumerGroup;
   /** The records that make a group of another kind the consumer group. */
   readonly conversion: readonly CoordinatorRecord[];
-}
-
-export interface ConsumerClient extends GroupClient {
-  /** Whether the client may see a topic. */
-  readonly mayDescribe: (topic: string) => boolean;
 }
 
 /** Handles ConsumerGroupHeartbeat: members join, leave, and learn which partitions they have. */

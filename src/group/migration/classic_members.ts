@@ -5,10 +5,16 @@ import type { ConsumerProtocolSubscription } from '../../messages/consumer_proto
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import type { Failure } from '../../model/failure.ts';
 import { hasPartition } from '../assignment.ts';
-import type { Join } from '../classic/classic_join.ts';
-import type { LeaveResponse, LeavingMember } from '../classic/classic_membership.ts';
 import { joinedMembers } from '../classic/classic_rebalance.ts';
-import { joinRefused, type Respond, type SyncResponse, syncRefused } from '../classic/classic_responses.ts';
+import {
+  joinRefused,
+  type LeaveResponse,
+  type LeavingMember,
+  type Respond,
+  type SyncResponse,
+  syncRefused,
+} from '../classic/classic_responses.ts';
+import type { Join } from '../classic/join.ts';
 import type { ConsumerGroup } from '../consumer/consumer_group.ts';
 import type { ClassicFacts, ConsumerMember, MemberFacts } from '../consumer/consumer_member.ts';
 import type { ConsumerMembers } from '../consumer/consumer_members.ts';

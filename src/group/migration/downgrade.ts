@@ -2,11 +2,11 @@ import type { CoordinatorRecord } from '../../coordinator/coordinator_shard.ts';
 import { type Assignment, assignmentOf, isSameAssignment, topicPartitionsOf } from '../assignment.ts';
 import { ClassicGroup } from '../classic/classic_group.ts';
 import { ClassicMember } from '../classic/classic_member.ts';
+import { groupRecord } from '../classic/stored_classic_group.ts';
 import type { ConsumerGroup } from '../consumer/consumer_group.ts';
 import type { ConsumerMember, CurrentAssignment, MemberFacts } from '../consumer/consumer_member.ts';
 import { CONSUMER_PROTOCOL_TYPE, writeAssignment } from '../consumer_protocol.ts';
 import { consumerGroup, type GroupContext, NO_RECORDS } from '../group_context.ts';
-import { groupRecord } from '../group_records.ts';
 
 /** A classic static member that takes the place and the partitions of a member of the consumer protocol. */
 export interface Replacement {

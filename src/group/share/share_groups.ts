@@ -21,7 +21,7 @@ import type { Logger } from '../../model/ports.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
 import type { MessageInput, MessageOf } from '../../protocol/schema.ts';
 import type { ShareStates } from '../../share/share_states.ts';
-import type { GroupClient } from '../classic/classic_join.ts';
+import type { GroupClient } from '../group_client.ts';
 import type { GroupTopics } from '../group_topics.ts';
 import { undescribed } from '../undescribed.ts';
 import type { ShareDescription } from './describe_share_group.ts';

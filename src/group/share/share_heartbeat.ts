@@ -8,7 +8,7 @@ import { Failure, failed } from '../../model/failure.ts';
 import { MAX_SUBSCRIPTION_CHARACTERS } from '../../model/limits.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { isSameAssignment, topicPartitionsOf } from '../assignment.ts';
-import type { GroupClient } from '../classic/classic_join.ts';
+import type { GroupClient } from '../group_client.ts';
 import type { GroupContext } from '../group_context.ts';
 import { groupFull, groupNotFound, otherType } from '../group_failures.ts';
 import { heartbeatIntervalMs } from '../heartbeat_interval.ts';

@@ -1,7 +1,7 @@
 import { asNodeId } from '../../model/ids.ts';
+import type { DiskFault, DiskOperation } from '../disk_faults.ts';
 import type { FaultKind, Profile } from '../run/profiles.ts';
 import type { SeededRandom } from '../seeded_random.ts';
-import type { DiskFault, DiskOperation } from '../simulated_disk.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { BitFlips } from './bit_flips.ts';

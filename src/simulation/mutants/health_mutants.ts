@@ -1,4 +1,4 @@
-import type { Mutant } from './mutants.ts';
+import type { Mutant } from './mutant.ts';
 
 /** Bugs in what nodes report about their cluster. */
 export const HEALTH_MUTANTS: readonly Mutant[] = [

@@ -1,21 +1,8 @@
 import { COMPACTION_MUTANTS } from './compaction_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
+import type { Mutant } from './mutant.ts';
 import { TRANSACTION_MUTANTS } from './transaction_mutants.ts';
-
-/** A deliberate bug: a text in a source file, and what replaces it. */
-export interface Mutant {
-  readonly name: string;
-  /** The effect of the bug. */
-  readonly bug: string;
-  /** The path below `src/`. */
-  readonly file: string;
-  /** Must be in the file exactly once. */
-  readonly find: string;
-  readonly replace: string;
-  /** The profile that finds the bug; `mixed` when undefined. */
-  readonly profile?: string;
-}
 
 /*
  * Each is a mistake that a person could make. A hook of the runner (scripts/mutants/) changes the sources while they

@@ -1,4 +1,4 @@
-import type { Mutant } from './mutants.ts';
+import type { Mutant } from './mutant.ts';
 
 /** Deliberate bugs of transactions. The profile `transactions` finds those that name no other. */
 export const TRANSACTION_MUTANTS: readonly Mutant[] = [

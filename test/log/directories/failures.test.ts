@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Errors } from '../../../src/model/error_codes.ts';
 import { asOffset } from '../../../src/model/ids.ts';
-import type { DiskOperation } from '../../../src/simulation/simulated_disk.ts';
+import type { DiskOperation } from '../../../src/simulation/disk_faults.ts';
 import { DirectoriesWorld } from '../../support/directories_world.ts';
 import { append, batchOf, EPOCH, ok, refused } from '../../support/log_world.ts';
 

@@ -1,0 +1,10 @@
+export interface GroupClient {
+  readonly apiVersion: number;
+  readonly clientId: string;
+  readonly clientHost: string;
+}
+
+export interface ConsumerClient extends GroupClient {
+  /** Whether the client may see a topic. */
+  readonly mayDescribe: (topic: string) => boolean;
+}
