@@ -4,7 +4,7 @@
  *     requests   the statistics of one Produce and one Fetch, as the dispatcher and the handlers keep them
  *     scrape     /metrics of a node with so many partitions as a leader, written out in pieces
  */
-import { RequestStatistics } from '../src/broker/request_statistics.ts';
+import { RequestStatistics } from '../src/broker/requests/request_statistics.ts';
 import { NodeClock } from '../src/io/node_clock.ts';
 import { Produce } from '../src/messages/00_produce.ts';
 import { Fetch } from '../src/messages/01_fetch.ts';

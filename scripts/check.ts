@@ -1,9 +1,9 @@
 /*
- * npm run check: types, lint and format, and the rules of the house (scripts/check/house.ts). Says all that is
+ * npm run check: types, lint and format, and the rules of structure (scripts/check/structure.ts). Says all that is
  * wrong, not only the first, and exits 1 if anything is.
  */
 import { spawnSync } from 'node:child_process';
-import { checkFile } from './check/house.ts';
+import { checkFile } from './check/structure.ts';
 import { checkWording } from './check/wording.ts';
 import { globSync, readFileSync } from './files.ts';
 
@@ -18,11 +18,11 @@ function run(what: string, command: string, args: readonly string[]): boolean {
   return status === 0;
 }
 
-function checkHouse(): boolean {
+function checkStructure(): boolean {
   const paths = [...globSync('src', '.ts'), ...globSync('src', '.tsx')];
   const findings = paths.flatMap(path => checkFile(path, readFileSync(path)));
   for (const { path, line, text } of findings) console.error(`${path}:${line}: ${text}`);
-  console.log(`${findings.length === 0 ? 'ok' : 'FAILED'}: the rooms, their imports and their purity`);
+  console.log(`${findings.length === 0 ? 'ok' : 'FAILED'}: the modules, their imports and their purity`);
   return findings.length === 0;
 }
 
@@ -40,7 +40,7 @@ const results = [
   run('types', 'npx', ['tsc', '--project', '.']),
   run("types of the console's page", 'npx', ['tsc', '--project', 'src/console/page']),
   run('lint and format', 'npx', ['biome', 'check', '--error-on-warnings', '.']),
-  checkHouse(),
+  checkStructure(),
 ];
 warnOfWording();
 const failed = results.filter(result => !result).length;

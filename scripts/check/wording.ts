@@ -1,5 +1,5 @@
 import { parseSync } from 'oxc-parser';
-import type { Finding } from './house.ts';
+import type { Finding } from './structure.ts';
 
 /** A comment that begins with one of these has no noun that says what it is about. */
 const NO_NOUN = /^(Who|What|Whose|Whoever|Whatever|Of|That|Behind|How long|How many)\b/;

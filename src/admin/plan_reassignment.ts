@@ -1,7 +1,7 @@
 import { describeCluster } from '../client/admin/cluster.ts';
 import type { ClusterClient } from '../client/cluster_client.ts';
 import type { TopicPartition } from '../client/topic_partition.ts';
-import { type PlannedMove, planMoves } from '../controller/plan_moves.ts';
+import { type PlannedMove, planMoves } from '../controller/healing/plan_moves.ts';
 import { counted } from '../model/counted.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';

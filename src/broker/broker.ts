@@ -1,14 +1,14 @@
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
 import type { BrokerServices } from '../handlers/broker_services.ts';
 import type { ClientInfo } from '../handlers/request_context.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
 import { lockout } from '../settings/open_access.ts';
 import type { BrokerOptions } from './broker_options.ts';
 import type { BrokerParts } from './broker_parts.ts';
-import { endSession } from './end_session.ts';
-import type { ServedListener } from './served_listeners.ts';
+import { endSession } from './connections/end_session.ts';
+import type { ServedListener } from './connections/served_listeners.ts';
 import { openController } from './start/controller.ts';
 import { followMetadata } from './start/follow_metadata.ts';
 import { joinCluster, makeMembership } from './start/membership.ts';

@@ -2,10 +2,10 @@ import type { Controller } from '../controller/controller.ts';
 import type { BrokerServices } from '../handlers/broker_services.ts';
 import type { ControllerChannel } from '../handlers/controller_channel.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
-import type { BrokerMembership } from './broker_membership.ts';
-import type { Listeners } from './listeners.ts';
+import type { Listeners } from './connections/listeners.ts';
 import type { LoopWatch } from './loop_watch.ts';
-import type { RequestStatistics } from './request_statistics.ts';
+import type { BrokerMembership } from './membership/broker_membership.ts';
+import type { RequestStatistics } from './requests/request_statistics.ts';
 
 /** The parts of a node that monitoring and the console read. */
 export interface BrokerParts

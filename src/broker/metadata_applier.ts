@@ -1,13 +1,8 @@
-import type {
-  Change,
-  ConfigsChange,
-  MetadataDelta,
-  TopicChange,
-} from '../controller/image/metadata_delta.ts';
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
-import { type PartitionRegistration, sameList } from '../controller/image/partition_registration.ts';
-import type { TopicImage } from '../controller/image/topics_image.ts';
-import type { MetadataSubscriber } from '../controller/metadata_publisher.ts';
+import type { Change, ConfigsChange, MetadataDelta, TopicChange } from '../metadata/image/metadata_delta.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import { type PartitionRegistration, sameList } from '../metadata/image/partition_registration.ts';
+import type { TopicImage } from '../metadata/image/topics_image.ts';
+import type { MetadataSubscriber } from '../metadata/metadata_publisher.ts';
 import { asPartitionIndex, NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
 import type { Clock, Logger } from '../model/ports.ts';

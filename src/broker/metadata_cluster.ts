@@ -1,5 +1,5 @@
-import { isActive } from '../controller/image/broker_registration.ts';
-import type { ClusterImage } from '../controller/image/cluster_image.ts';
+import { isActive } from '../metadata/image/broker_registration.ts';
+import type { ClusterImage } from '../metadata/image/cluster_image.ts';
 import type { BrokerEpoch, NodeId } from '../model/ids.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
 import type { ReplicaCluster } from '../replica/replica_cluster.ts';

@@ -1,6 +1,6 @@
 import type { TopicMetadata } from '../client/cluster_metadata.ts';
 import { partitionKey } from '../client/topic_partition.ts';
-import { type PlannedMove, type PlanTargets, planMoves } from '../controller/plan_moves.ts';
+import { type PlannedMove, type PlanTargets, planMoves } from '../controller/healing/plan_moves.ts';
 import { counted } from '../model/counted.ts';
 
 /** A planned change of a partition with a replica on the broker. */

@@ -1,5 +1,5 @@
-import type { BrokerRegistration } from '../controller/image/broker_registration.ts';
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
+import type { BrokerRegistration } from '../metadata/image/broker_registration.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { NodeId } from '../model/ids.ts';
 import { VERSION } from '../model/version.ts';
 import { clusterTally } from '../monitor/cluster_tally.ts';

@@ -1,5 +1,5 @@
 import type { Context, Hono, MiddlewareHandler } from 'hono';
-import type { Right } from '../handlers/rights.ts';
+import type { Right } from '../handlers/authorization/rights.ts';
 import { assert } from '../model/assert.ts';
 import type { Role } from './api/session.ts';
 import { refuseOtherThanJson, refuseRebinding } from './guard.ts';

@@ -1,7 +1,7 @@
 import { describeConfigs } from '../client/admin/configs.ts';
-import type { BrokerRegistration } from '../controller/image/broker_registration.ts';
 import { explainHttpError, type HttpRequest, httpRequest } from '../io/http_request.ts';
 import { ClientCredentials } from '../io/tls/client_credentials.ts';
+import type { BrokerRegistration } from '../metadata/image/broker_registration.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';

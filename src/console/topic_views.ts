@@ -1,8 +1,8 @@
 import type { FoundOffset } from '../client/list_offsets.ts';
 import type { LogBounds } from '../client/log_bounds.ts';
 import { partitionKey } from '../client/topic_partition.ts';
-import type { TopicImage } from '../controller/image/topics_image.ts';
 import { offlineReplicas } from '../handlers/cluster_view.ts';
+import type { TopicImage } from '../metadata/image/topics_image.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { asPartitionIndex } from '../model/ids.ts';
 import { isInternalTopic } from '../model/topic_name.ts';

@@ -1,5 +1,5 @@
 import type { Context } from 'hono';
-import { denialOf, type Right } from '../handlers/rights.ts';
+import { denialOf, type Right } from '../handlers/authorization/rights.ts';
 import { ERROR_NAMES } from '../model/error_codes.ts';
 import { CLUSTER_NAME, type Operation, type ResourceType } from '../security/operations.ts';
 import type { Role } from './api/session.ts';

@@ -1,3 +1,6 @@
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import { encodeMetadataRecord, type MetadataRecord } from '../metadata/metadata_record.ts';
+import type { MetadataVersion } from '../metadata/metadata_version.ts';
 import { assert } from '../model/assert.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
@@ -15,17 +18,14 @@ import type { MetadataQuorum } from '../raft/metadata_quorum.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { DynamicSettings } from '../settings/dynamic_settings.ts';
 import { activationRecords } from './bootstrap.ts';
-import { BrokerLiveness } from './broker_liveness.ts';
 import type { ControllerContext } from './controller_context.ts';
 import { atomically, type Decision } from './decision.ts';
-import { type DescribeDisks, DiskReports } from './disk_reports.ts';
-import { firstAdminNote } from './first_admin.ts';
-import type { MetadataImage } from './image/metadata_image.ts';
-import { LogSurvey } from './log_survey.ts';
-import { encodeMetadataRecord, type MetadataRecord } from './metadata_record.ts';
-import type { MetadataVersion } from './metadata_version.ts';
+import { type DescribeDisks, DiskReports } from './healing/disk_reports.ts';
+import { BrokerLiveness } from './nodes/broker_liveness.ts';
 import { ParkedResponses } from './parked_responses.ts';
-import { PartitionHandover } from './partition_handover.ts';
+import { LogSurvey } from './partitions/log_survey.ts';
+import { PartitionHandover } from './partitions/partition_handover.ts';
+import { firstAdminNote } from './security/first_admin.ts';
 
 export interface ActiveControllerOptions {
   readonly clusterId: string;

@@ -1,17 +1,17 @@
-import { Errors } from '../model/error_codes.ts';
-import { Failure, failed } from '../model/failure.ts';
-import type { ControllerContext } from './controller_context.ts';
-import { minIsrForAll } from './feature_updates.ts';
 import {
   ELIGIBLE_LEADER_REPLICAS_FEATURE,
   FEATURES,
   KRAFT_VERSION_FEATURE,
   METADATA_VERSION_FEATURE,
-} from './features.ts';
-import { firstAdminRecords } from './first_admin.ts';
-import { decodeMetadataRecord, type MetadataRecord, metadataRecord } from './metadata_record.ts';
-import { hasMetadataTransactions, metadataVersionOf } from './metadata_version.ts';
-import { foundingDefaults } from './topic_defaults.ts';
+} from '../metadata/features.ts';
+import { decodeMetadataRecord, type MetadataRecord, metadataRecord } from '../metadata/metadata_record.ts';
+import { hasMetadataTransactions, metadataVersionOf } from '../metadata/metadata_version.ts';
+import { Errors } from '../model/error_codes.ts';
+import { Failure, failed } from '../model/failure.ts';
+import { minIsrForAll } from './configs/feature_updates.ts';
+import type { ControllerContext } from './controller_context.ts';
+import { firstAdminRecords } from './security/first_admin.ts';
+import { foundingDefaults } from './topics/topic_defaults.ts';
 
 /**
  * Decodes `bootstrap.checkpoint`, the file that Kafka's storage tool writes when it formats a directory.

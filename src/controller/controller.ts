@@ -61,6 +61,9 @@ import type {
   UnregisterControllerRequest,
   UnregisterControllerResponse,
 } from '../messages/94_unregister_controller.ts';
+import type { MetadataDelta } from '../metadata/image/metadata_delta.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import type { MetadataPublisher, MetadataSubscriber } from '../metadata/metadata_publisher.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asNodeId, type BrokerEpoch, type NodeId } from '../model/ids.ts';
@@ -69,39 +72,41 @@ import type { Message, MessageInput } from '../protocol/schema.ts';
 import type { LeaderAndEpoch } from '../raft/metadata_quorum.ts';
 import type { DelegationToken } from '../security/credentials.ts';
 import { type TokenPasswords, tokenPasswordsOf } from '../security/token_passwords.ts';
-import { createAcls, DELETED_ACLS, deleteAcls, NEW_ACLS } from './acl_changes.ts';
 import { ActiveController, type ActiveControllerOptions } from './active_controller.ts';
-import { alterPartition } from './alter_partition.ts';
-import { heartbeat } from './broker_heartbeats.ts';
-import { registerBroker, unregisterBroker } from './broker_registrations.ts';
-import { ALTERED_QUOTAS, alterClientQuotas } from './client_quota_alterations.ts';
-import { ALTERED_CONFIGS, alterConfigs, incrementalAlterConfigs } from './config_alterations.ts';
+import { ALTERED_QUOTAS, alterClientQuotas } from './configs/client_quota_alterations.ts';
+import { ALTERED_CONFIGS, alterConfigs, incrementalAlterConfigs } from './configs/config_alterations.ts';
+import { updateFeatures } from './configs/feature_updates.ts';
 import type { ControllerContext } from './controller_context.ts';
-import { registerController, unregisterController } from './controller_registrations.ts';
 import { ControllerTasks } from './controller_tasks.ts';
 import type { Decision } from './decision.ts';
+import { heartbeat } from './nodes/broker_heartbeats.ts';
+import { registerBroker, unregisterBroker } from './nodes/broker_registrations.ts';
+import { registerController, unregisterController } from './nodes/controller_registrations.ts';
+import { isTooOld, TOO_OLD } from './nodes/older_brokers.ts';
+import { alterPartition } from './partitions/alter_partition.ts';
+import { ELECTIONS, electLeaders, namedElections } from './partitions/leader_elections.ts';
+import { alterReassignments, listReassignments, REASSIGNMENTS } from './partitions/reassignments.ts';
+import { assignReplicasToDirs } from './partitions/replica_directories.ts';
+import { allocateProducerIds } from './producer_ids.ts';
+import { joinResponses, type StepRules, stepsOf } from './request_steps.ts';
+import { createAcls, DELETED_ACLS, deleteAcls, NEW_ACLS } from './security/acl_changes.ts';
 import {
   createDelegationToken,
   expireDelegationToken,
   renewDelegationToken,
   type TokenRequest,
-} from './delegation_tokens.ts';
-import { updateFeatures } from './feature_updates.ts';
-import type { MetadataDelta } from './image/metadata_delta.ts';
-import type { MetadataImage } from './image/metadata_image.ts';
-import { ELECTIONS, electLeaders, namedElections } from './leader_elections.ts';
-import type { MetadataPublisher, MetadataSubscriber } from './metadata_publisher.ts';
-import { type ChargeMutations, FREE_OF_CHARGE } from './mutation_charge.ts';
-import { isTooOld, TOO_OLD } from './older_brokers.ts';
-import { createPartitions, MORE_PARTITIONS } from './partition_creation.ts';
-import { allocateProducerIds } from './producer_ids.ts';
-import { alterReassignments, listReassignments, REASSIGNMENTS } from './reassignments.ts';
-import { assignReplicasToDirs } from './replica_directories.ts';
-import { joinResponses, type StepRules, stepsOf } from './request_steps.ts';
-import { alterScramCredentials, CHANGED_CREDENTIALS } from './scram_alterations.ts';
-import { createTopics, NEW_TOPICS } from './topic_creation.ts';
-import { DELETED_TOPICS, type DeleteTopicsOptions, deleteTopics, inOneList } from './topic_deletion.ts';
-import { UNCLEAN_ELECTION_CONFIG } from './topic_policies.ts';
+} from './security/delegation_tokens.ts';
+import { alterScramCredentials, CHANGED_CREDENTIALS } from './security/scram_alterations.ts';
+import { type ChargeMutations, FREE_OF_CHARGE } from './topics/mutation_charge.ts';
+import { createPartitions, MORE_PARTITIONS } from './topics/partition_creation.ts';
+import { createTopics, NEW_TOPICS } from './topics/topic_creation.ts';
+import {
+  DELETED_TOPICS,
+  type DeleteTopicsOptions,
+  deleteTopics,
+  inOneList,
+} from './topics/topic_deletion.ts';
+import { UNCLEAN_ELECTION_CONFIG } from './topics/topic_policies.ts';
 
 export interface ControllerOptions extends ActiveControllerOptions {
   readonly publisher: MetadataPublisher;

@@ -1,14 +1,14 @@
+import type { BrokerRegistration } from '../metadata/image/broker_registration.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { asNodeId, type BrokerEpoch, type NodeId, type Offset, type Uuid } from '../model/ids.ts';
 import type { Random } from '../model/ports.ts';
 import type { DynamicSettings } from '../settings/dynamic_settings.ts';
-import type { BrokerLiveness } from './broker_liveness.ts';
-import type { DiskReports } from './disk_reports.ts';
-import type { BrokerRegistration } from './image/broker_registration.ts';
-import type { LogSurvey } from './log_survey.ts';
+import type { DiskReports } from './healing/disk_reports.ts';
 import type { MetadataView } from './metadata_view.ts';
-import type { PartitionHandover } from './partition_handover.ts';
+import type { BrokerLiveness } from './nodes/broker_liveness.ts';
+import type { LogSurvey } from './partitions/log_survey.ts';
+import type { PartitionHandover } from './partitions/partition_handover.ts';
 
 /** The state that decisions are based on. Decisions only read it. They return changes as records. */
 export interface ControllerContext extends MetadataView {

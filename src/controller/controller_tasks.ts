@@ -1,13 +1,13 @@
+import { metadataRecord } from '../metadata/metadata_record.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { Clock, Logger, Timer } from '../model/ports.ts';
 import type { ActiveController } from './active_controller.ts';
 import type { ControllerContext } from './controller_context.ts';
 import { atomically, separately } from './decision.ts';
-import { removeExpiredTokens } from './delegation_tokens.ts';
-import { WantedSizes } from './disk_reports.ts';
-import { balanceLeaders, type ElectionRound, electUncleanLeaders } from './leader_elections.ts';
-import { metadataRecord } from './metadata_record.ts';
-import { SelfHealing } from './self_healing.ts';
+import { WantedSizes } from './healing/disk_reports.ts';
+import { SelfHealing } from './healing/self_healing.ts';
+import { balanceLeaders, type ElectionRound, electUncleanLeaders } from './partitions/leader_elections.ts';
+import { removeExpiredTokens } from './security/delegation_tokens.ts';
 
 /** The longest time between two session checks. A check that comes late shows that this process was paused. */
 const MAX_SESSION_CHECK_MS = 100;

@@ -1,5 +1,5 @@
+import type { MetadataRecord } from '../metadata/metadata_record.ts';
 import type { Offset } from '../model/ids.ts';
-import type { MetadataRecord } from './metadata_record.ts';
 
 /**
  * The result of deciding a request: records that change the metadata, and the response to send once they are committed.

@@ -1,7 +1,7 @@
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import type { MetadataVersion } from '../metadata/metadata_version.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
-import type { MetadataImage } from './image/metadata_image.ts';
-import type { MetadataVersion } from './metadata_version.ts';
 
 /** The part of the active controller's state from which changes of partitions are computed. */
 export interface MetadataView {

@@ -2,12 +2,12 @@ import type {
   AllocateProducerIdsRequest,
   AllocateProducerIdsResponse,
 } from '../messages/67_allocate_producer_ids.ts';
+import { metadataRecord } from '../metadata/metadata_record.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { type ControllerContext, registeredBroker } from './controller_context.ts';
 import { atomically, type Decision } from './decision.ts';
-import { metadataRecord } from './metadata_record.ts';
 
 /** The number of producer ids that a broker gets at a time. */
 export const PRODUCER_ID_BLOCK_SIZE = 1000;

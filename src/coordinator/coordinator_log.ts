@@ -1,4 +1,4 @@
-import type { TransactionAppend } from '../log/transaction_guards.ts';
+import type { TransactionAppend } from '../log/producers/transaction_guards.ts';
 import type { Failure } from '../model/failure.ts';
 import type { LeaderEpoch, Offset, PartitionIndex } from '../model/ids.ts';
 import type { RecordBatch } from '../records/record_batch.ts';

@@ -1,4 +1,4 @@
-import type { TransactionGuard } from '../log/transaction_guards.ts';
+import type { TransactionGuard } from '../log/producers/transaction_guards.ts';
 import type { Failure } from '../model/failure.ts';
 import type { Offset, ProducerEpoch, ProducerId } from '../model/ids.ts';
 

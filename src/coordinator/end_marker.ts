@@ -1,4 +1,4 @@
-import type { TransactionProtocol } from '../log/transaction_guards.ts';
+import type { TransactionProtocol } from '../log/producers/transaction_guards.ts';
 import type { LeaderEpoch, ProducerEpoch, ProducerId } from '../model/ids.ts';
 import { buildControlBatch } from '../records/control_records.ts';
 import type { RecordBatch } from '../records/record_batch.ts';

@@ -1,10 +1,10 @@
 import type { Failure } from '../model/failure.ts';
 import type { Api, ListenerKind, MessageInput, MessageOf } from '../protocol/schema.ts';
 import { parseVersions, type VersionRange } from '../protocol/versions.ts';
-import { checkRequest, isForWholeRequests } from './access.ts';
+import { checkRequest, isForWholeRequests } from './authorization/access.ts';
+import type { RequiredRight } from './authorization/rights.ts';
 import type { ServiceName, Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
-import type { RequiredRight } from './rights.ts';
 import type { ServedApi } from './served_api.ts';
 
 type MaybePromise<T> = T | Promise<T>;

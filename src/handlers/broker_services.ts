@@ -1,6 +1,6 @@
-import type { MetadataPublisher } from '../controller/metadata_publisher.ts';
 import type { GroupCoordinator } from '../group/group_coordinator.ts';
 import type { LogDirectories } from '../log/directories/log_directories.ts';
+import type { MetadataPublisher } from '../metadata/metadata_publisher.ts';
 import type { Failure } from '../model/failure.ts';
 import type { NodeId, Uuid } from '../model/ids.ts';
 import type { Loggers } from '../model/loggers.ts';
@@ -23,17 +23,17 @@ import type { ShareStateClient } from '../share/state/share_state_client.ts';
 import type { ShareStateCoordinator } from '../share/state/share_state_coordinator.ts';
 import type { TransactionCoordinator } from '../transaction/transaction_coordinator.ts';
 import type { TransactionGate } from '../transaction/transaction_gate.ts';
-import type { AutoTopics } from './auto_topics.ts';
+import type { HeartbeatListener } from './cluster/heartbeat_listener.ts';
+import type { PeerLiveness } from './cluster/peer_liveness.ts';
 import type { ControllerChannel } from './controller_channel.ts';
-import type { HeartbeatListener } from './heartbeat_listener.ts';
-import type { PeerLiveness } from './peer_liveness.ts';
-import type { ProducerIdPool } from './producer_id_pool.ts';
 import type { ClientQuotas } from './quotas/client_quotas.ts';
 import type { RequestContext } from './request_context.ts';
 import type { ServedApi } from './served_api.ts';
-import type { ShareStateTopic } from './share_state_topic.ts';
-import type { StreamsTopics } from './streams_topics.ts';
-import type { TransactionTopic } from './transaction_topic.ts';
+import type { ShareStateTopic } from './share/share_state_topic.ts';
+import type { StreamsTopics } from './streams/streams_topics.ts';
+import type { AutoTopics } from './topics/auto_topics.ts';
+import type { ProducerIdPool } from './transactions/producer_id_pool.ts';
+import type { TransactionTopic } from './transactions/transaction_topic.ts';
 
 /** The services that features provide (`node/features/`). */
 export interface FeatureServices {
@@ -82,7 +82,7 @@ export interface BrokerServices extends FeatureServices {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** The loggers of all rooms and their levels. */
+  /** The loggers of all modules and their levels. */
   readonly loggers: Loggers;
   /** The committed metadata. */
   readonly metadata: MetadataPublisher;

@@ -2,9 +2,9 @@ import {
   type BrokerRegistration,
   hasOnlineDirectory,
   type ListenerEndpoint,
-} from '../controller/image/broker_registration.ts';
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
-import type { PartitionRegistration } from '../controller/image/partition_registration.ts';
+} from '../metadata/image/broker_registration.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import type { PartitionRegistration } from '../metadata/image/partition_registration.ts';
 import type { NodeId } from '../model/ids.ts';
 
 /* The cluster as a client sees it. Addresses are those of the listener that the client is connected to. */

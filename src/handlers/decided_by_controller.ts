@@ -1,8 +1,8 @@
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import type { Api, MessageInput, MessageOf } from '../protocol/schema.ts';
-import { checkRequest } from './access.ts';
 import type { Refuse } from './api_handler.ts';
+import { checkRequest } from './authorization/access.ts';
 import type { Services } from './broker_services.ts';
 import type { Decide } from './controller_channel.ts';
 import type { RequestContext } from './request_context.ts';

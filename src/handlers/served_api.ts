@@ -1,6 +1,6 @@
 import type { Api, ListenerKind } from '../protocol/schema.ts';
 import type { Versions } from '../protocol/versions.ts';
-import type { RequiredRight } from './rights.ts';
+import type { RequiredRight } from './authorization/rights.ts';
 
 /** An API that this node serves. */
 export interface ServedApi {

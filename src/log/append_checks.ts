@@ -6,11 +6,11 @@ import { NO_TIMESTAMP } from '../records/record.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { splitBatches } from '../records/split_batches.ts';
 import { invalidRecords, validateRecords } from '../records/validate_records.ts';
-import { endMarkerOf } from './batch_effects.ts';
 import type { LogConfig } from './log_config.ts';
 import type { LeaderAppendOptions } from './log_types.ts';
-import type { RememberedBatch } from './producer_entry.ts';
-import type { AppendOrigin, ProducerState } from './producer_state.ts';
+import { endMarkerOf } from './producers/batch_effects.ts';
+import type { RememberedBatch } from './producers/producer_entry.ts';
+import type { AppendOrigin, ProducerState } from './producers/producer_state.ts';
 import { recordRules } from './record_rules.ts';
 
 /** The batches that a leader may append, or the earlier batch that they duplicate. */

@@ -6,7 +6,7 @@ import {
   UNKNOWN_LEADER_EPOCH,
   UNKNOWN_OFFSET,
 } from '../model/ids.ts';
-import type { CheckpointFormat } from './checkpoint_file.ts';
+import type { CheckpointFormat } from './files/checkpoint_file.ts';
 
 /** An epoch and the offset of its first record. */
 export interface EpochEntry {

@@ -9,12 +9,12 @@ import {
   checkLeaderBatches,
   splitForSegments,
 } from './append_checks.ts';
-import { applyToProducers } from './batch_effects.ts';
+import { MAX_RELATIVE_OFFSET } from './indexes/offset_index.ts';
 import type { LogConfig } from './log_config.ts';
 import type { LogCore } from './log_core.ts';
 import type { Appended, FollowerAppendOptions, LeaderAppendOptions } from './log_types.ts';
-import { MAX_RELATIVE_OFFSET } from './offset_index.ts';
-import type { Segment } from './segment.ts';
+import { applyToProducers } from './producers/batch_effects.ts';
+import type { Segment } from './segments/segment.ts';
 
 /** The highest file position that an index can hold. */
 const MAX_SEGMENT_BYTES = 0x7fffffff;

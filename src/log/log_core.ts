@@ -4,24 +4,24 @@ import { maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { DiskError } from '../model/ports.ts';
 import { DeletionExpiry } from './compaction/deletion_expiry.ts';
 import { Durability } from './durability.ts';
-import { markFailedSync } from './failed_sync_mark.ts';
-import { FileState } from './file_names.ts';
+import { FileState } from './files/file_names.ts';
 import type { LeaderEpochs } from './leader_epochs.ts';
 import type { LogConfig } from './log_config.ts';
-import type { LoadedLog } from './log_loader.ts';
 import { LogPersistence } from './log_persistence.ts';
 import type { LogServices, OpenLogOptions } from './log_types.ts';
 import { assertOffsetOrder } from './offset_order.ts';
-import type { ProducerState } from './producer_state.ts';
-import { Segment } from './segment.ts';
-import { SegmentDeletion } from './segment_deletion.ts';
-import type { SegmentEnvironment } from './segment_environment.ts';
-import { SegmentList } from './segment_list.ts';
-import { LogTail } from './tail_cache.ts';
+import type { ProducerState } from './producers/producer_state.ts';
+import { markFailedSync } from './recovery/failed_sync_mark.ts';
+import type { LoadedLog } from './recovery/log_loader.ts';
+import { Segment } from './segments/segment.ts';
+import { SegmentDeletion } from './segments/segment_deletion.ts';
+import type { SegmentEnvironment } from './segments/segment_environment.ts';
+import { SegmentList } from './segments/segment_list.ts';
+import { LogTail } from './segments/tail_cache.ts';
 import type { TaskSlots } from './task_slots.ts';
 
 /**
- * The state of one log. The classes that append to it, truncate it and delete from it share this object. Other rooms
+ * The state of one log. The classes that append to it, truncate it and delete from it share this object. Other modules
  * use {@link PartitionLog}.
  */
 export class LogCore {

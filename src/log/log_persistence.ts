@@ -1,18 +1,18 @@
 import type { Failure } from '../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import type { Disk } from '../model/ports.ts';
-import { encodeCheckpoint } from './checkpoint_file.ts';
 import type { Durability } from './durability.ts';
-import { writeFile } from './durable_file.ts';
-import { LEADER_EPOCH_FILE } from './file_names.ts';
+import { encodeCheckpoint } from './files/checkpoint_file.ts';
+import { writeFile } from './files/durable_file.ts';
+import { LEADER_EPOCH_FILE } from './files/file_names.ts';
+import type { LogFile } from './files/open_files.ts';
 import { LEADER_EPOCH_FORMAT, type LeaderEpochs } from './leader_epochs.ts';
-import type { LogFile } from './open_files.ts';
-import { snapshotPath } from './producer_loader.ts';
-import { encodeProducerSnapshot } from './producer_snapshot.ts';
-import type { ProducerState } from './producer_state.ts';
-import type { Segment } from './segment.ts';
-import type { SegmentEnvironment } from './segment_environment.ts';
-import type { SegmentList } from './segment_list.ts';
+import { snapshotPath } from './producers/producer_loader.ts';
+import { encodeProducerSnapshot } from './producers/producer_snapshot.ts';
+import type { ProducerState } from './producers/producer_state.ts';
+import type { Segment } from './segments/segment.ts';
+import type { SegmentEnvironment } from './segments/segment_environment.ts';
+import type { SegmentList } from './segments/segment_list.ts';
 
 /** With fewer new bytes a checkpoint is not worth its syncs: they are checked in a few milliseconds after a crash. */
 const MIN_CHECKPOINT_BYTES = 4 * 1024 * 1024;

@@ -3,12 +3,12 @@ import { Failure } from '../model/failure.ts';
 import { asOffset, type Offset } from '../model/ids.ts';
 import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
-import { baseOffsetAt, batchSizeAt, isPlausibleHeaderAt, lastOffsetAt } from './batch_headers.ts';
+import type { OffsetIndex } from './indexes/offset_index.ts';
 import { emptyRead } from './log_types.ts';
-import type { OffsetIndex } from './offset_index.ts';
-import type { Segment } from './segment.ts';
-import type { SegmentList } from './segment_list.ts';
-import type { BatchChunks, ReadBounds } from './tail_cache.ts';
+import { baseOffsetAt, batchSizeAt, isPlausibleHeaderAt, lastOffsetAt } from './segments/batch_headers.ts';
+import type { Segment } from './segments/segment.ts';
+import type { SegmentList } from './segments/segment_list.ts';
+import type { BatchChunks, ReadBounds } from './segments/tail_cache.ts';
 
 /** Bytes read in addition, because the search starts at the indexed batch before the wanted one. */
 const LOOKUP_SLACK_BYTES = 8 * 1024;

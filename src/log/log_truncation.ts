@@ -3,8 +3,8 @@ import { type Failure, failed } from '../model/failure.ts';
 import { minOffset, type Offset } from '../model/ids.ts';
 import type { LogCore } from './log_core.ts';
 import { assertOffsetOrder } from './offset_order.ts';
-import { loadProducers } from './producer_loader.ts';
-import { Segment } from './segment.ts';
+import { loadProducers } from './producers/producer_loader.ts';
+import { Segment } from './segments/segment.ts';
 
 /**
  * Truncates a log: see {@link PartitionLog}. Segments are deleted one after the other, the last one first. So a crash

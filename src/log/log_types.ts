@@ -1,12 +1,12 @@
 import type { LeaderEpoch, Offset, PartitionIndex, Uuid } from '../model/ids.ts';
 import type { Clock, Disk, DiskError, Logger, Random } from '../model/ports.ts';
 import type { ValidationBudget } from '../records/validate_records.ts';
-import type { IndexCache } from './index_cache.ts';
+import type { OpenFiles } from './files/open_files.ts';
+import type { IndexCache } from './indexes/index_cache.ts';
 import type { LogConfig } from './log_config.ts';
-import type { OpenFiles } from './open_files.ts';
-import type { AppendOrigin } from './producer_state.ts';
-import type { BatchChunks, TailCache } from './tail_cache.ts';
-import type { TransactionAppend } from './transaction_guards.ts';
+import type { AppendOrigin } from './producers/producer_state.ts';
+import type { TransactionAppend } from './producers/transaction_guards.ts';
+import type { BatchChunks, TailCache } from './segments/tail_cache.ts';
 
 /** The objects that all logs of a broker share. */
 export interface LogServices {

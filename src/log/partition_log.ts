@@ -11,16 +11,15 @@ import {
 import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { acceptFollowerBatches } from './append_checks.ts';
-import { baseOffsetAt, lastOffsetAt } from './batch_headers.ts';
 import type { DeletionExpiry, ExpiryMark } from './compaction/deletion_expiry.ts';
-import { clearFailedSync, markFailedSync } from './failed_sync_mark.ts';
-import { FileState, PARTITION_METADATA_FILE } from './file_names.ts';
+import { FileState, PARTITION_METADATA_FILE } from './files/file_names.ts';
+import { findTopicId, writePartitionMetadata } from './files/partition_metadata.ts';
+import type { AbortedTransaction } from './indexes/transaction_index.ts';
 import type { EpochEnd, EpochEntry } from './leader_epochs.ts';
 import { LogAppender } from './log_appender.ts';
 import type { LogConfig } from './log_config.ts';
 import { LogCore } from './log_core.ts';
 import { copyState } from './log_exchange.ts';
-import { type LoadedLog, loadLog } from './log_loader.ts';
 import { findCachedRange, isMissingFile, readSegments } from './log_reader.ts';
 import { LogTruncation } from './log_truncation.ts';
 import {
@@ -33,18 +32,19 @@ import {
   type OpenLogOptions,
 } from './log_types.ts';
 import { PartitionLogger } from './partition_logger.ts';
-import { findTopicId, writePartitionMetadata } from './partition_metadata.ts';
-import type { ProducerEntry } from './producer_entry.ts';
-import type { OpenTransaction } from './producer_state.ts';
-import type { RecoveryReport } from './recovery.ts';
+import type { ProducerEntry } from './producers/producer_entry.ts';
+import type { OpenTransaction } from './producers/producer_state.ts';
+import type { FirstBatch, TransactionGuard, TransactionProtocol } from './producers/transaction_guards.ts';
+import { clearFailedSync, markFailedSync } from './recovery/failed_sync_mark.ts';
+import { type LoadedLog, loadLog } from './recovery/log_loader.ts';
+import type { RecoveryReport } from './recovery/recovery.ts';
 import { segmentsToDelete } from './retention.ts';
-import { Segment } from './segment.ts';
-import type { SegmentEnvironment } from './segment_environment.ts';
-import { type ReplacementOptions, SegmentReplacement } from './segment_replacement.ts';
-import type { BatchChunks, ReadBounds } from './tail_cache.ts';
+import { baseOffsetAt, lastOffsetAt } from './segments/batch_headers.ts';
+import { Segment } from './segments/segment.ts';
+import type { SegmentEnvironment } from './segments/segment_environment.ts';
+import { type ReplacementOptions, SegmentReplacement } from './segments/segment_replacement.ts';
+import type { BatchChunks, ReadBounds } from './segments/tail_cache.ts';
 import { type FoundTimestamp, findMaxTimestamp, findTimestamp } from './timestamp_lookup.ts';
-import type { FirstBatch, TransactionGuard, TransactionProtocol } from './transaction_guards.ts';
-import type { AbortedTransaction } from './transaction_index.ts';
 
 /**
  * The log of one partition, in Kafka's files. Appends, and reads of recent records, are synchronous. Methods that wait

@@ -1,6 +1,6 @@
 import type { Offset } from '../model/ids.ts';
 import type { LogConfig } from './log_config.ts';
-import type { Segment } from './segment.ts';
+import type { Segment } from './segments/segment.ts';
 
 /** The state of a log that retention depends on. */
 export interface RetentionState {

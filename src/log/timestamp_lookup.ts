@@ -4,9 +4,9 @@ import { MAX_RECORD_BYTES } from '../model/limits.ts';
 import { eachRecord } from '../records/read_records.ts';
 import { NO_TIMESTAMP } from '../records/record.ts';
 import { RecordBatch } from '../records/record_batch.ts';
-import { batchSizeAt, maxTimestampAt } from './batch_headers.ts';
 import { readSegments } from './log_reader.ts';
-import type { SegmentList } from './segment_list.ts';
+import { batchSizeAt, maxTimestampAt } from './segments/batch_headers.ts';
+import type { SegmentList } from './segments/segment_list.ts';
 
 /** Bytes per read. */
 const SEARCH_READ_BYTES = 256 * 1024;

@@ -7,8 +7,8 @@ export type LoggerLevel = (typeof LOGGER_LEVELS)[number];
 /** The logger whose level applies to all loggers without one of their own, as in Kafka. */
 export const ROOT_LOGGER = 'root';
 
-/** The rooms that have a logger of their own, and the audit log. */
-const ROOMS = [
+/** The modules that have a logger of their own, and the audit log. */
+const MODULES = [
   'audit',
   'broker',
   'console',
@@ -21,11 +21,11 @@ const ROOMS = [
   'share',
   'transaction',
 ] as const;
-export type LoggerName = (typeof ROOMS)[number];
+export type LoggerName = (typeof MODULES)[number];
 
 const rank = (level: LoggerLevel) => LOGGER_LEVELS.indexOf(level);
 
-/** The loggers of a node, one for each room. Their levels can change while the node runs. */
+/** The loggers of a node, one for each module. Their levels can change while the node runs. */
 export class Loggers {
   /** Logs everything that it gets. */
   readonly #target: Logger;
@@ -41,22 +41,22 @@ export class Loggers {
     for (const name of Object.keys(others)) if (rank(level) > rank('INFO')) this.#levels.set(name, 'INFO');
   }
 
-  of(room: LoggerName): Logger {
-    return new LeveledLogger(this.#others[room] ?? this.#target, () => rank(this.#levelOf(room)));
+  of(module: LoggerName): Logger {
+    return new LeveledLogger(this.#others[module] ?? this.#target, () => rank(this.#levelOf(module)));
   }
 
   /** Whether lines of this level are logged at the moment. */
-  shows(room: LoggerName, level: LoggerLevel): boolean {
-    return rank(this.#levelOf(room)) <= rank(level);
+  shows(module: LoggerName, level: LoggerLevel): boolean {
+    return rank(this.#levelOf(module)) <= rank(level);
   }
 
   has(name: string): boolean {
-    return name === ROOT_LOGGER || (ROOMS as readonly string[]).includes(name);
+    return name === ROOT_LOGGER || (MODULES as readonly string[]).includes(name);
   }
 
   /** The effective level of each logger. */
   levels(): ReadonlyMap<string, LoggerLevel> {
-    return new Map([...ROOMS, ROOT_LOGGER].map(name => [name, this.#levelOf(name)]));
+    return new Map([...MODULES, ROOT_LOGGER].map(name => [name, this.#levelOf(name)]));
   }
 
   /** @param level undefined to use the root's */

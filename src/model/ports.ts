@@ -1,5 +1,5 @@
 /*
- * The ports: everything outside that the pure rooms can reach. A broker gets them in its constructor, from io/ or, in
+ * The ports: everything outside that the pure modules can reach. A broker gets them in its constructor, from io/ or, in
  * a simulated world, from simulation/. There are no defaults, so code without a port can't use what is behind it.
  */
 

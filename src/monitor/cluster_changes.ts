@@ -1,6 +1,6 @@
-import type { BrokerRegistration } from '../controller/image/broker_registration.ts';
-import type { Change, MetadataDelta } from '../controller/image/metadata_delta.ts';
-import type { MetadataSubscriber } from '../controller/metadata_publisher.ts';
+import type { BrokerRegistration } from '../metadata/image/broker_registration.ts';
+import type { Change, MetadataDelta } from '../metadata/image/metadata_delta.ts';
+import type { MetadataSubscriber } from '../metadata/metadata_publisher.ts';
 import type { NodeId } from '../model/ids.ts';
 import { MAX_EVENT_ITEMS, MAX_REMEMBERED_CHANGES } from '../model/limits.ts';
 import type { Clock } from '../model/ports.ts';

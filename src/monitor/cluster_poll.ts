@@ -1,6 +1,6 @@
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
 import { aliveBrokerNodes, type BrokerNode } from '../handlers/cluster_view.ts';
 import { ListOffsets } from '../messages/02_list_offsets.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import { MAX_WATCHED_GROUPS } from '../model/limits.ts';

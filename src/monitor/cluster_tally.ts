@@ -1,5 +1,5 @@
-import { isActive } from '../controller/image/broker_registration.ts';
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
+import { isActive } from '../metadata/image/broker_registration.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
 import { partitionHealth } from './partition_health.ts';
 

@@ -1,5 +1,5 @@
 import type { BrokerParts } from '../broker/broker_parts.ts';
-import { TOO_OLD } from '../controller/older_brokers.ts';
+import { TOO_OLD } from '../controller/nodes/older_brokers.ts';
 import { counted, listed } from '../model/counted.ts';
 import { type ClusterView, imageState } from './image_state.ts';
 import { type HealthStatus, judgeCluster, type Problem } from './judge_cluster.ts';

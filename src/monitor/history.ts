@@ -1,5 +1,5 @@
 import type { BrokerParts } from '../broker/broker_parts.ts';
-import type { Stage } from '../broker/request_statistics.ts';
+import type { Stage } from '../broker/requests/request_statistics.ts';
 import { MAX_HISTORY_GROUP_PARTITIONS, MAX_HISTORY_GROUPS, MAX_HISTORY_TOPICS } from '../model/limits.ts';
 import { Pacer } from '../model/pacer.ts';
 import type { Clock, Timer } from '../model/ports.ts';

@@ -1,7 +1,7 @@
 import type { BrokerParts } from '../broker/broker_parts.ts';
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
-import type { PartitionRegistration } from '../controller/image/partition_registration.ts';
-import { isTooOld } from '../controller/older_brokers.ts';
+import { isTooOld } from '../controller/nodes/older_brokers.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import type { PartitionRegistration } from '../metadata/image/partition_registration.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { Clock } from '../model/ports.ts';
 import { CLUSTER_METADATA_TOPIC } from '../model/topic_name.ts';

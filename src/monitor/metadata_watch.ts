@@ -1,7 +1,7 @@
-import type { Change, MetadataDelta } from '../controller/image/metadata_delta.ts';
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
-import { hasOthers, type PartitionRegistration } from '../controller/image/partition_registration.ts';
-import type { MetadataSubscriber } from '../controller/metadata_publisher.ts';
+import type { Change, MetadataDelta } from '../metadata/image/metadata_delta.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import { hasOthers, type PartitionRegistration } from '../metadata/image/partition_registration.ts';
+import type { MetadataSubscriber } from '../metadata/metadata_publisher.ts';
 import { NO_NODE, type NodeId, type PartitionIndex } from '../model/ids.ts';
 import type { Clock } from '../model/ports.ts';
 import type { LeaderAndEpoch } from '../raft/metadata_quorum.ts';

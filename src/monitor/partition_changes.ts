@@ -1,5 +1,5 @@
-import type { Change, MetadataDelta } from '../controller/image/metadata_delta.ts';
-import { hasOthers, type PartitionRegistration } from '../controller/image/partition_registration.ts';
+import type { Change, MetadataDelta } from '../metadata/image/metadata_delta.ts';
+import { hasOthers, type PartitionRegistration } from '../metadata/image/partition_registration.ts';
 import { counted } from '../model/counted.ts';
 import { NO_NODE } from '../model/ids.ts';
 import { MAX_EVENT_ITEMS } from '../model/limits.ts';

@@ -1,6 +1,6 @@
-import type { MetadataDelta } from '../controller/image/metadata_delta.ts';
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
-import type { MetadataSubscriber } from '../controller/metadata_publisher.ts';
+import type { MetadataDelta } from '../metadata/image/metadata_delta.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import type { MetadataSubscriber } from '../metadata/metadata_publisher.ts';
 import type { Clock } from '../model/ports.ts';
 import type { LeaderAndEpoch } from '../raft/metadata_quorum.ts';
 

@@ -1,4 +1,4 @@
-import type { BatchChunks } from '../log/tail_cache.ts';
+import type { BatchChunks } from '../log/segments/tail_cache.ts';
 import { MAX_FETCHED_BYTES } from '../model/limits.ts';
 import type { Disk } from '../model/ports.ts';
 

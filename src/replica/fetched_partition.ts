@@ -1,7 +1,7 @@
 import type { Expired } from '../log/compaction/deletion_expiry.ts';
+import type { AbortedTransaction } from '../log/indexes/transaction_index.ts';
 import { emptyRead, type LogRead } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
-import type { AbortedTransaction } from '../log/transaction_index.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import {

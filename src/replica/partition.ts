@@ -1,6 +1,10 @@
 import type { Appended } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
-import type { FirstBatch, TransactionGuard, TransactionProtocol } from '../log/transaction_guards.ts';
+import type {
+  FirstBatch,
+  TransactionGuard,
+  TransactionProtocol,
+} from '../log/producers/transaction_guards.ts';
 import { assert } from '../model/assert.ts';
 import { counted } from '../model/counted.ts';
 import { Errors } from '../model/error_codes.ts';

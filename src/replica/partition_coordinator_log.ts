@@ -1,5 +1,5 @@
 import type { PartitionLog } from '../log/partition_log.ts';
-import type { TransactionAppend } from '../log/transaction_guards.ts';
+import type { TransactionAppend } from '../log/producers/transaction_guards.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { type LeaderEpoch, type Offset, offsetAfter, type PartitionIndex } from '../model/ids.ts';

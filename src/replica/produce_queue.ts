@@ -1,5 +1,5 @@
 import type { Appended } from '../log/log_types.ts';
-import type { TransactionAppend, TransactionGuard } from '../log/transaction_guards.ts';
+import type { TransactionAppend, TransactionGuard } from '../log/producers/transaction_guards.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { RecordBatch } from '../records/record_batch.ts';

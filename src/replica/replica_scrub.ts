@@ -1,5 +1,5 @@
-import { type Damage, repairDamage, scrubLog } from '../log/log_scrub.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
+import { type Damage, repairDamage, scrubLog } from '../log/recovery/log_scrub.ts';
 import { Fetch } from '../messages/01_fetch.ts';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';

@@ -1,5 +1,5 @@
-import type { MetadataImage } from '../controller/image/metadata_image.ts';
 import { keepingAlive, realSleep, realTimers } from '../io/real_timers.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { asNodeId, asPartitionIndex } from '../model/ids.ts';
 import type { SimulatedDisk } from '../simulation/simulated_disk.ts';
 import type { SimulatedNetwork } from '../simulation/simulated_network.ts';

@@ -1,4 +1,4 @@
-import type { TransactionProtocol } from '../log/transaction_guards.ts';
+import type { TransactionProtocol } from '../log/producers/transaction_guards.ts';
 import type { ProducerEpoch, ProducerId } from '../model/ids.ts';
 
 /** In the order of the numbers that __transaction_state stores. */

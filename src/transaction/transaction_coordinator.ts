@@ -2,7 +2,7 @@ import type { CoordinatorLog } from '../coordinator/coordinator_log.ts';
 import { CoordinatorRuntime } from '../coordinator/coordinator_runtime.ts';
 import type { CoordinatorResult } from '../coordinator/coordinator_shard.ts';
 import { partitionOf } from '../coordinator/partition_of.ts';
-import type { TransactionProtocol } from '../log/transaction_guards.ts';
+import type { TransactionProtocol } from '../log/producers/transaction_guards.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { LeaderEpoch, PartitionIndex, ProducerId } from '../model/ids.ts';

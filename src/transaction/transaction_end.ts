@@ -1,4 +1,4 @@
-import type { TransactionProtocol } from '../log/transaction_guards.ts';
+import type { TransactionProtocol } from '../log/producers/transaction_guards.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { asProducerEpoch, NO_PRODUCER_ID, type ProducerId } from '../model/ids.ts';

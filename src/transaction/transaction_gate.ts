@@ -1,5 +1,5 @@
 import { partitionOf } from '../coordinator/partition_of.ts';
-import type { TransactionProtocol } from '../log/transaction_guards.ts';
+import type { TransactionProtocol } from '../log/producers/transaction_guards.ts';
 import { AddPartitionsToTxn } from '../messages/24_add_partitions_to_txn.ts';
 import { type ErrorCode, Errors, errorText } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';

@@ -5,7 +5,7 @@ import type {
   CoordinatorTimers,
   RecordOrigin,
 } from '../coordinator/coordinator_shard.ts';
-import type { TransactionProtocol } from '../log/transaction_guards.ts';
+import type { TransactionProtocol } from '../log/producers/transaction_guards.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { NO_PRODUCER_EPOCH, type ProducerEpoch, type ProducerId } from '../model/ids.ts';

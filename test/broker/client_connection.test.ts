@@ -5,10 +5,10 @@ import {
   ClientConnection,
   type PendingRequest,
   type RequestOutcome,
-} from '../../src/broker/client_connection.ts';
-import { ListenerTraffic } from '../../src/broker/listener_traffic.ts';
-import { RequestMemory } from '../../src/broker/request_memory.ts';
-import type { RequestSizes, RequestTimes } from '../../src/broker/request_statistics.ts';
+} from '../../src/broker/connections/client_connection.ts';
+import { ListenerTraffic } from '../../src/broker/connections/listener_traffic.ts';
+import { RequestMemory } from '../../src/broker/requests/request_memory.ts';
+import type { RequestSizes, RequestTimes } from '../../src/broker/requests/request_statistics.ts';
 import type { ClientInfo } from '../../src/handlers/request_context.ts';
 import { ApiVersions } from '../../src/messages/18_api_versions.ts';
 import { MAX_CONNECTION_REQUEST_BYTES, MAX_CONNECTION_UNSENT_BYTES } from '../../src/model/limits.ts';

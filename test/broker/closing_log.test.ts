@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ClosingLog } from '../../src/broker/closing_log.ts';
+import { ClosingLog } from '../../src/broker/connections/closing_log.ts';
 import { MAX_CLOSING_LINES } from '../../src/model/limits.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import { ConnectionLimits, type LimitedConnection } from '../../src/broker/connection_limits.ts';
+import { ConnectionLimits, type LimitedConnection } from '../../src/broker/connections/connection_limits.ts';
 import { MAX_CONNECTIONS_OF_NODE } from '../../src/model/limits.ts';
 import { loadConfiguration } from '../../src/settings/configuration.ts';
 import { DynamicSettings } from '../../src/settings/dynamic_settings.ts';

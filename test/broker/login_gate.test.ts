@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import { type EndedLogin, LoginGate } from '../../src/broker/login_gate.ts';
-import { RequestMemory } from '../../src/broker/request_memory.ts';
+import { type EndedLogin, LoginGate } from '../../src/broker/authentication/login_gate.ts';
+import { RequestMemory } from '../../src/broker/requests/request_memory.ts';
 import type { ClientInfo } from '../../src/handlers/request_context.ts';
 import { Metadata } from '../../src/messages/03_metadata.ts';
 import { SaslHandshake } from '../../src/messages/17_sasl_handshake.ts';

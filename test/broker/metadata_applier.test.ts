@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { MetadataApplier } from '../../src/broker/metadata_applier.ts';
-import { MetadataDelta } from '../../src/controller/image/metadata_delta.ts';
+import { MetadataDelta } from '../../src/metadata/image/metadata_delta.ts';
 import { asNodeId, asUuid } from '../../src/model/ids.ts';
 import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 import { loadConfiguration } from '../../src/settings/configuration.ts';

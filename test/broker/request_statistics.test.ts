@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RequestStatistics } from '../../src/broker/request_statistics.ts';
+import { RequestStatistics } from '../../src/broker/requests/request_statistics.ts';
 import { Fetch } from '../../src/messages/01_fetch.ts';
 import type { Api } from '../../src/protocol/schema.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';

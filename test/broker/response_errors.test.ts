@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { errorCounter } from '../../src/broker/response_errors.ts';
+import { errorCounter } from '../../src/broker/requests/response_errors.ts';
 import { Produce } from '../../src/messages/00_produce.ts';
 import { Fetch } from '../../src/messages/01_fetch.ts';
 import { ListOffsets } from '../../src/messages/02_list_offsets.ts';

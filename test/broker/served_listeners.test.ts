@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Listeners } from '../../src/broker/listeners.ts';
-import type { RequestDispatcher } from '../../src/broker/request_dispatcher.ts';
-import { ServedListeners } from '../../src/broker/served_listeners.ts';
+import type { Listeners } from '../../src/broker/connections/listeners.ts';
+import { ServedListeners } from '../../src/broker/connections/served_listeners.ts';
+import type { RequestDispatcher } from '../../src/broker/requests/request_dispatcher.ts';
 import { resolveBrokerSettings } from '../../src/settings/broker_settings.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeStored } from '../../src/cli/dump/decode_stored.ts';
-import { encodeMetadataRecord, metadataRecord } from '../../src/controller/metadata_record.ts';
+import { encodeMetadataRecord, metadataRecord } from '../../src/metadata/metadata_record.ts';
 import { asOffset } from '../../src/model/ids.ts';
 import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ALL_ACLS, createAcls, deleteAcls, listAcls } from '../../src/client/admin/acls.ts';
-import { encodePrincipal } from '../../src/handlers/principal.ts';
+import { encodePrincipal } from '../../src/handlers/authorization/principal.ts';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { DescribeAcls } from '../../src/messages/29_describe_acls.ts';
 import { CreateAcls } from '../../src/messages/30_create_acls.ts';

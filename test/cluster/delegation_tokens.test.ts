@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodePrincipal } from '../../src/handlers/principal.ts';
+import { encodePrincipal } from '../../src/handlers/authorization/principal.ts';
 import { CreateDelegationToken } from '../../src/messages/38_create_delegation_token.ts';
 import { Envelope } from '../../src/messages/58_envelope.ts';
 import { Errors } from '../../src/model/error_codes.ts';

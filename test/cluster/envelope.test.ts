@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodePrincipal } from '../../src/handlers/principal.ts';
+import { encodePrincipal } from '../../src/handlers/authorization/principal.ts';
 import { Produce } from '../../src/messages/00_produce.ts';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { Envelope } from '../../src/messages/58_envelope.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { FileSuffix } from '../../src/log/file_names.ts';
+import { FileSuffix } from '../../src/log/files/file_names.ts';
 import type { SimulatedDisk } from '../../src/simulation/simulated_disk.ts';
 import { SimulatedDirectory } from '../../src/simulation/simulated_namespace.ts';
 import { DirectoriesWorld, identityOf } from '../support/directories_world.ts';

@@ -1,25 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ActiveController } from '../../src/controller/active_controller.ts';
-import { heartbeat } from '../../src/controller/broker_heartbeats.ts';
-import { registerBroker } from '../../src/controller/broker_registrations.ts';
-import { fenceBrokers } from '../../src/controller/broker_transitions.ts';
 import { separately } from '../../src/controller/decision.ts';
-import { type MetadataRecord, metadataRecord } from '../../src/controller/metadata_record.ts';
-import { FREE_OF_CHARGE } from '../../src/controller/mutation_charge.ts';
-import { alterReassignments } from '../../src/controller/reassignments.ts';
-import { createTopics } from '../../src/controller/topic_creation.ts';
+import { heartbeat } from '../../src/controller/nodes/broker_heartbeats.ts';
+import { registerBroker } from '../../src/controller/nodes/broker_registrations.ts';
+import { fenceBrokers } from '../../src/controller/nodes/broker_transitions.ts';
+import { alterReassignments } from '../../src/controller/partitions/reassignments.ts';
+import { FREE_OF_CHARGE } from '../../src/controller/topics/mutation_charge.ts';
+import { createTopics } from '../../src/controller/topics/topic_creation.ts';
 import { CreateTopicsRequest } from '../../src/messages/19_create_topics.ts';
 import { AlterPartitionReassignmentsRequest } from '../../src/messages/45_alter_partition_reassignments.ts';
 import { BrokerRegistrationRequest } from '../../src/messages/62_broker_registration.ts';
 import { BrokerHeartbeatRequest } from '../../src/messages/63_broker_heartbeat.ts';
+import { type MetadataRecord, metadataRecord } from '../../src/metadata/metadata_record.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { asNodeId } from '../../src/model/ids.ts';
 import { loadConfiguration } from '../../src/settings/configuration.ts';
 import { DynamicSettings } from '../../src/settings/dynamic_settings.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
-import { contentOf } from './arbitrary_metadata.ts';
+import { contentOf } from '../metadata/arbitrary_metadata.ts';
 import { CLUSTER_ID, Harness, request } from './harness.ts';
 
 /** An active controller on a log with the given metadata.version, and the publisher that reads what it commits. */

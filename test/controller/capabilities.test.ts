@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findIncapableNode, hasCapability, OWN_RELEASE } from '../../src/controller/capabilities.ts';
 import { ControllerRegistrationRequest } from '../../src/messages/70_controller_registration.ts';
+import { findIncapableNode, hasCapability, OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { asNodeId } from '../../src/model/ids.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MetadataImage } from '../../src/controller/image/metadata_image.ts';
 import { CreateAclsRequest, CreateAclsResponse } from '../../src/messages/30_create_acls.ts';
 import { DeleteAclsRequest, DeleteAclsResponse } from '../../src/messages/31_delete_acls.ts';
+import { MetadataImage } from '../../src/metadata/image/metadata_image.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { MAX_METADATA_BATCH_RECORDS } from '../../src/model/limits.ts';

@@ -4,7 +4,7 @@ import {
   type BrokerState,
   type HeartbeatFacts,
   nextBrokerState,
-} from '../../src/controller/broker_heartbeats.ts';
+} from '../../src/controller/nodes/broker_heartbeats.ts';
 import { ElectLeadersRequest } from '../../src/messages/43_elect_leaders.ts';
 import { BrokerRegistrationRequest } from '../../src/messages/62_broker_registration.ts';
 import { BrokerHeartbeatRequest } from '../../src/messages/63_broker_heartbeat.ts';

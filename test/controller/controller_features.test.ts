@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeMetadataRecord, metadataRecord } from '../../src/controller/metadata_record.ts';
 import { UpdateFeaturesRequest, UpdateFeaturesResponse } from '../../src/messages/57_update_features.ts';
 import { ControllerRegistrationRequest } from '../../src/messages/70_controller_registration.ts';
 import { UnregisterControllerRequest } from '../../src/messages/94_unregister_controller.ts';
+import { encodeMetadataRecord, metadataRecord } from '../../src/metadata/metadata_record.ts';
 import { ERROR_NAMES, Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { answered, Harness, incarnationOf, request } from './harness.ts';

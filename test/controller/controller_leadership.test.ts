@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readBootstrap } from '../../src/controller/bootstrap.ts';
+import { CreateTopicsRequest } from '../../src/messages/19_create_topics.ts';
 import {
   decodeMetadataRecord,
   encodeMetadataRecord,
   type MetadataRecord,
   metadataRecord,
-} from '../../src/controller/metadata_record.ts';
-import { CreateTopicsRequest } from '../../src/messages/19_create_topics.ts';
+} from '../../src/metadata/metadata_record.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { Harness, request } from './harness.ts';

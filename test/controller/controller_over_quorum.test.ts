@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Controller } from '../../src/controller/controller.ts';
-import { FEATURES } from '../../src/controller/features.ts';
-import { MetadataPublisher } from '../../src/controller/metadata_publisher.ts';
 import { CreateTopicsRequest } from '../../src/messages/19_create_topics.ts';
 import { BrokerRegistrationRequest } from '../../src/messages/62_broker_registration.ts';
 import { BrokerHeartbeatRequest } from '../../src/messages/63_broker_heartbeat.ts';
+import { FEATURES } from '../../src/metadata/features.ts';
+import { MetadataPublisher } from '../../src/metadata/metadata_publisher.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
 import { asNodeId } from '../../src/model/ids.ts';
 import { loadConfiguration } from '../../src/settings/configuration.ts';
 import { DynamicSettings } from '../../src/settings/dynamic_settings.ts';
+import { contentOf } from '../metadata/arbitrary_metadata.ts';
 import { QuorumMachine } from '../support/quorum_machine.ts';
-import { contentOf } from './arbitrary_metadata.ts';
 import { directoryOf, incarnationOf, request } from './harness.ts';
 
 /** A controller with the real quorum on a simulated disk. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { handleDescribeClientQuotas } from '../../src/handlers/48_describe_client_quotas.ts';
 import type { BrokerServices } from '../../src/handlers/broker_services.ts';
+import { handleDescribeClientQuotas } from '../../src/handlers/quotas/48_describe_client_quotas.ts';
 import type { RequestContext } from '../../src/handlers/request_context.ts';
 import {
   DescribeClientQuotasRequest,

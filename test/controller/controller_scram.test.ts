@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MetadataCredentials } from '../../src/controller/metadata_credentials.ts';
-import { handleDescribeUserScramCredentials } from '../../src/handlers/50_describe_user_scram_credentials.ts';
+import { MetadataCredentials } from '../../src/controller/security/metadata_credentials.ts';
 import type { BrokerServices } from '../../src/handlers/broker_services.ts';
 import type { RequestContext } from '../../src/handlers/request_context.ts';
+import { handleDescribeUserScramCredentials } from '../../src/handlers/security/50_describe_user_scram_credentials.ts';
 import {
   DescribeUserScramCredentialsRequest,
   DescribeUserScramCredentialsResponse,

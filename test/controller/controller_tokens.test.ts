@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { test } from 'node:test';
-import { tokenRecord } from '../../src/controller/image/delegation_tokens_image.ts';
-import { MetadataCredentials } from '../../src/controller/metadata_credentials.ts';
-import { encodeMetadataRecord } from '../../src/controller/metadata_record.ts';
-import { handleDescribeDelegationToken } from '../../src/handlers/41_describe_delegation_token.ts';
+import { MetadataCredentials } from '../../src/controller/security/metadata_credentials.ts';
 import type { BrokerServices } from '../../src/handlers/broker_services.ts';
 import type { RequestContext } from '../../src/handlers/request_context.ts';
+import { handleDescribeDelegationToken } from '../../src/handlers/security/41_describe_delegation_token.ts';
 import {
   CreateDelegationTokenRequest,
   CreateDelegationTokenResponse,
@@ -17,6 +15,8 @@ import {
   DescribeDelegationTokenRequest,
   DescribeDelegationTokenResponse,
 } from '../../src/messages/41_describe_delegation_token.ts';
+import { tokenRecord } from '../../src/metadata/image/delegation_tokens_image.ts';
+import { encodeMetadataRecord } from '../../src/metadata/metadata_record.ts';
 import { ERROR_NAMES, type ErrorCode } from '../../src/model/error_codes.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
 import { MAX_TOKENS_OF_USER } from '../../src/model/limits.ts';

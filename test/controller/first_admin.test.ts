@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
-import {
-  encodeMetadataRecord,
-  type MetadataRecord,
-  metadataRecord,
-} from '../../src/controller/metadata_record.ts';
 import { AlterConfigsRequest, AlterConfigsResponse } from '../../src/messages/33_alter_configs.ts';
 import {
   IncrementalAlterConfigsRequest,
   IncrementalAlterConfigsResponse,
 } from '../../src/messages/44_incremental_alter_configs.ts';
 import { AlterUserScramCredentialsRequest } from '../../src/messages/51_alter_user_scram_credentials.ts';
+import {
+  encodeMetadataRecord,
+  type MetadataRecord,
+  metadataRecord,
+} from '../../src/metadata/metadata_record.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { SCRAM_MECHANISMS, saltPassword, scramCredential } from '../../src/security/scram_credential.ts';
 import { ConfigResourceType } from '../../src/settings/config_resource.ts';

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PartitionRegistration } from '../../src/controller/image/partition_registration.ts';
-import { metadataVersionOf } from '../../src/controller/metadata_version.ts';
-import { asNodes, type PartitionTarget, partitionChange } from '../../src/controller/partition_change.ts';
+import {
+  asNodes,
+  type PartitionTarget,
+  partitionChange,
+} from '../../src/controller/partitions/partition_change.ts';
+import { PartitionRegistration } from '../../src/metadata/image/partition_registration.ts';
+import { metadataVersionOf } from '../../src/metadata/metadata_version.ts';
 import { asLeaderEpoch, asNodeId, asPartitionIndex, asUuid, type Uuid } from '../../src/model/ids.ts';
 
 /*

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  type PartitionFields,
-  PartitionRegistration,
-} from '../../src/controller/image/partition_registration.ts';
-import { metadataVersionOf } from '../../src/controller/metadata_version.ts';
-import {
   asNodes,
   type ElectionType,
   type PartitionChangeInput,
   type PartitionTarget,
   partitionChange,
-} from '../../src/controller/partition_change.ts';
+} from '../../src/controller/partitions/partition_change.ts';
+import {
+  type PartitionFields,
+  PartitionRegistration,
+} from '../../src/metadata/image/partition_registration.ts';
+import { metadataVersionOf } from '../../src/metadata/metadata_version.ts';
 import {
   asLeaderEpoch,
   asNodeId,

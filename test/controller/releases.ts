@@ -1,4 +1,4 @@
-import { OWN_RELEASE } from '../../src/controller/capabilities.ts';
+import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import type { BrokerOptions } from './harness.ts';
 
 /** The differences between the registrations of nodes, by the software that they run. */

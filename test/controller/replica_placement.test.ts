@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type PlaceableBroker, placeReplicas } from '../../src/controller/replica_placement.ts';
+import { type PlaceableBroker, placeReplicas } from '../../src/controller/topics/replica_placement.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { asNodeId, type NodeId } from '../../src/model/ids.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { metadataRecord } from '../../src/controller/metadata_record.ts';
 import { IncrementalAlterConfigsRequest } from '../../src/messages/44_incremental_alter_configs.ts';
+import { metadataRecord } from '../../src/metadata/metadata_record.ts';
 import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 import { Harness, type HarnessOptions, request } from './harness.ts';
 

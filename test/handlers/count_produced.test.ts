@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { countProduced } from '../../src/handlers/count_produced.ts';
+import { countProduced } from '../../src/handlers/records/count_produced.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { asOffset } from '../../src/model/ids.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { denialOf, type RequiredRight } from '../../src/handlers/rights.ts';
-import { rightsDocument } from '../../src/handlers/rights_document.ts';
+import { denialOf, type RequiredRight } from '../../src/handlers/authorization/rights.ts';
+import { rightsDocument } from '../../src/handlers/authorization/rights_document.ts';
 import { API_TABLE } from '../../src/node/features/all_features.ts';
 
 /*

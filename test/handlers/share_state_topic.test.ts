@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OWN_RELEASE } from '../../src/controller/capabilities.ts';
-import { ShareStateTopic } from '../../src/handlers/share_state_topic.ts';
+import { ShareStateTopic } from '../../src/handlers/share/share_state_topic.ts';
+import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';

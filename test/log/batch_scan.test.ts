@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ScanResult, scanBatches, scanHeadersNow } from '../../src/log/batch_scan.ts';
-import { LogFile } from '../../src/log/open_files.ts';
+import { LogFile } from '../../src/log/files/open_files.ts';
+import { type ScanResult, scanBatches, scanHeadersNow } from '../../src/log/segments/batch_scan.ts';
 import { ERROR_NAMES } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asOffset, offsetAfter } from '../../src/model/ids.ts';

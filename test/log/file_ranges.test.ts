@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LogFile } from '../../src/log/files/open_files.ts';
 import type { LogRead } from '../../src/log/log_types.ts';
-import { LogFile } from '../../src/log/open_files.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';

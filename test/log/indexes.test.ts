@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OffsetIndex } from '../../src/log/offset_index.ts';
-import { TimeIndex } from '../../src/log/time_index.ts';
-import { TransactionIndex } from '../../src/log/transaction_index.ts';
+import { OffsetIndex } from '../../src/log/indexes/offset_index.ts';
+import { TimeIndex } from '../../src/log/indexes/time_index.ts';
+import { TransactionIndex } from '../../src/log/indexes/transaction_index.ts';
 import { asOffset, asProducerId } from '../../src/model/ids.ts';
 import fc from '../support/properties.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeCheckpoint, encodeCheckpoint } from '../../src/log/checkpoint_file.ts';
+import { decodeCheckpoint, encodeCheckpoint } from '../../src/log/files/checkpoint_file.ts';
 import { LEADER_EPOCH_FORMAT, LeaderEpochs } from '../../src/log/leader_epochs.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asOffset } from '../../src/model/ids.ts';

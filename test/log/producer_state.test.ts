@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../src/log/producer_snapshot.ts';
-import { ProducerState } from '../../src/log/producer_state.ts';
+import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../src/log/producers/producer_snapshot.ts';
+import { ProducerState } from '../../src/log/producers/producer_state.ts';
 import { ERROR_NAMES } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asOffset, asProducerId } from '../../src/model/ids.ts';

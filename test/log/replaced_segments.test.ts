@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { scrubLog } from '../../src/log/log_scrub.ts';
+import { scrubLog } from '../../src/log/recovery/log_scrub.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LogTail, TailCache } from '../../src/log/tail_cache.ts';
+import { LogTail, TailCache } from '../../src/log/segments/tail_cache.ts';
 import { asOffset } from '../../src/model/ids.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
 import { splitBatches } from '../../src/records/split_batches.ts';

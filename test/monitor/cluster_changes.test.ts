@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { MetadataDelta } from '../../src/controller/image/metadata_delta.ts';
+import { MetadataDelta } from '../../src/metadata/image/metadata_delta.ts';
 import { asLeaderEpoch, asNodeId } from '../../src/model/ids.ts';
 import { MAX_EVENT_ITEMS, MAX_REMEMBERED_CHANGES } from '../../src/model/limits.ts';
 import type { ClusterChange } from '../../src/monitor/cluster_change.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BrokerParts } from '../../src/broker/broker_parts.ts';
-import { RequestStatistics } from '../../src/broker/request_statistics.ts';
-import { MetadataDelta } from '../../src/controller/image/metadata_delta.ts';
-import type { MetadataImage } from '../../src/controller/image/metadata_image.ts';
+import { RequestStatistics } from '../../src/broker/requests/request_statistics.ts';
+import { MetadataDelta } from '../../src/metadata/image/metadata_delta.ts';
+import type { MetadataImage } from '../../src/metadata/image/metadata_image.ts';
 import { asNodeId } from '../../src/model/ids.ts';
 import { MAX_ALERTS_OF_RULE } from '../../src/model/limits.ts';
 import { CLUSTER_RULES } from '../../src/monitor/alerts/cluster_rules.ts';

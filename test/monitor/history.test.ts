@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BrokerParts } from '../../src/broker/broker_parts.ts';
-import { RequestStatistics } from '../../src/broker/request_statistics.ts';
+import { RequestStatistics } from '../../src/broker/requests/request_statistics.ts';
 import { asNodeId } from '../../src/model/ids.ts';
 import { ClusterOffsets } from '../../src/monitor/cluster_offsets.ts';
 import { HISTORY_INTERVAL_MS, HISTORY_SAMPLES, History } from '../../src/monitor/history.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { deltaBetween } from '../../src/controller/image/delta_between.ts';
-import { MetadataDelta } from '../../src/controller/image/metadata_delta.ts';
+import { deltaBetween } from '../../src/metadata/image/delta_between.ts';
+import { MetadataDelta } from '../../src/metadata/image/metadata_delta.ts';
 import { asLeaderEpoch, asNodeId } from '../../src/model/ids.ts';
 import { MAX_RECENT_EVENTS } from '../../src/model/limits.ts';
 import { MetadataWatch } from '../../src/monitor/metadata_watch.ts';

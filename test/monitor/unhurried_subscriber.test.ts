@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MetadataDelta } from '../../src/controller/image/metadata_delta.ts';
+import { MetadataDelta } from '../../src/metadata/image/metadata_delta.ts';
 import { asLeaderEpoch, asNodeId } from '../../src/model/ids.ts';
 import { UnhurriedSubscriber } from '../../src/monitor/unhurried_subscriber.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { handleFetch } from '../../src/handlers/01_fetch.ts';
+import { handleFetch } from '../../src/handlers/records/01_fetch.ts';
 import type { ClientInfo } from '../../src/handlers/request_context.ts';
 import { Fetch, type FetchRequest } from '../../src/messages/01_fetch.ts';
 import { Errors } from '../../src/model/error_codes.ts';

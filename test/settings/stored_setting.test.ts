@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ConfigsImage } from '../../src/controller/image/configs_image.ts';
+import { ConfigsImage } from '../../src/metadata/image/configs_image.ts';
 import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 import { STORAGE_KEYS, storedMarkers } from '../../src/settings/storage.ts';
 import { BROKER_SETTINGS } from '../../src/settings/tables.ts';

@@ -1,11 +1,11 @@
-import type { MetadataDelta } from '../../src/controller/image/metadata_delta.ts';
-import { MetadataImage } from '../../src/controller/image/metadata_image.ts';
-import { type NodeRelease, releaseToRecord } from '../../src/controller/image/node_release.ts';
+import type { MetadataDelta } from '../../src/metadata/image/metadata_delta.ts';
+import { MetadataImage } from '../../src/metadata/image/metadata_image.ts';
+import { type NodeRelease, releaseToRecord } from '../../src/metadata/image/node_release.ts';
 import {
   type MetadataRecordType,
   type MetadataRecordValue,
   metadataRecord,
-} from '../../src/controller/metadata_record.ts';
+} from '../../src/metadata/metadata_record.ts';
 import { asOffset, offsetAfter } from '../../src/model/ids.ts';
 import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 

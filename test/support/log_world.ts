@@ -1,9 +1,9 @@
-import { IndexCache } from '../../src/log/index_cache.ts';
+import { OpenFiles } from '../../src/log/files/open_files.ts';
+import { IndexCache } from '../../src/log/indexes/index_cache.ts';
 import type { LogConfig } from '../../src/log/log_config.ts';
 import type { LogServices, OpenLogOptions } from '../../src/log/log_types.ts';
-import { OpenFiles } from '../../src/log/open_files.ts';
 import { PartitionLog } from '../../src/log/partition_log.ts';
-import { TailCache } from '../../src/log/tail_cache.ts';
+import { TailCache } from '../../src/log/segments/tail_cache.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
 import {
   asLeaderEpoch,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { IndexCache } from '../../src/log/index_cache.ts';
-import { OpenFiles } from '../../src/log/open_files.ts';
-import { TailCache } from '../../src/log/tail_cache.ts';
+import { OpenFiles } from '../../src/log/files/open_files.ts';
+import { IndexCache } from '../../src/log/indexes/index_cache.ts';
+import { TailCache } from '../../src/log/segments/tail_cache.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
 import { asNodeId, type LeaderEpoch, type Offset, type Uuid } from '../../src/model/ids.ts';

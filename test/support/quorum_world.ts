@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { IndexCache } from '../../src/log/index_cache.ts';
-import { OpenFiles } from '../../src/log/open_files.ts';
-import { TailCache } from '../../src/log/tail_cache.ts';
+import { OpenFiles } from '../../src/log/files/open_files.ts';
+import { IndexCache } from '../../src/log/indexes/index_cache.ts';
+import { TailCache } from '../../src/log/segments/tail_cache.ts';
 import { Fetch } from '../../src/messages/01_fetch.ts';
 import { ApiVersions } from '../../src/messages/18_api_versions.ts';
 import { Vote } from '../../src/messages/52_vote.ts';

@@ -1,12 +1,12 @@
 import { NodeClock } from '../../src/io/node_clock.ts';
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import { NodeRandom } from '../../src/io/node_random.ts';
-import { IndexCache } from '../../src/log/index_cache.ts';
+import { OpenFiles } from '../../src/log/files/open_files.ts';
+import { IndexCache } from '../../src/log/indexes/index_cache.ts';
 import type { LogConfig } from '../../src/log/log_config.ts';
 import type { OpenLogOptions } from '../../src/log/log_types.ts';
-import { OpenFiles } from '../../src/log/open_files.ts';
 import { PartitionLog } from '../../src/log/partition_log.ts';
-import { TailCache } from '../../src/log/tail_cache.ts';
+import { TailCache } from '../../src/log/segments/tail_cache.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
 import type { Logger } from '../../src/model/ports.ts';
 import { DEFAULT_CONFIG, ok } from './log_world.ts';

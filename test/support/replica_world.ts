@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
-import { alterPartition } from '../../src/controller/alter_partition.ts';
-import { registerBroker } from '../../src/controller/broker_registrations.ts';
+import type { ControllerContext } from '../../src/controller/controller_context.ts';
+import { registerBroker } from '../../src/controller/nodes/broker_registrations.ts';
 import {
   fenceBrokers,
   handOver,
   partitionsToHandOver,
   registrationChange,
-} from '../../src/controller/broker_transitions.ts';
-import type { ControllerContext } from '../../src/controller/controller_context.ts';
-import { FEATURES } from '../../src/controller/features.ts';
-import type { BrokerRegistration } from '../../src/controller/image/broker_registration.ts';
-import { MetadataDelta } from '../../src/controller/image/metadata_delta.ts';
-import { MetadataImage } from '../../src/controller/image/metadata_image.ts';
-import type { PartitionRegistration } from '../../src/controller/image/partition_registration.ts';
-import { type MetadataRecord, metadataRecord } from '../../src/controller/metadata_record.ts';
-import { PartitionChanger } from '../../src/controller/partition_changer.ts';
+} from '../../src/controller/nodes/broker_transitions.ts';
+import { alterPartition } from '../../src/controller/partitions/alter_partition.ts';
+import { PartitionChanger } from '../../src/controller/partitions/partition_changer.ts';
 import {
   type AlterPartitionRequest,
   AlterPartitionRequest as AlterPartitionRequestMessage,
   AlterPartitionResponse,
 } from '../../src/messages/56_alter_partition.ts';
 import { BrokerRegistrationRequest } from '../../src/messages/62_broker_registration.ts';
+import { FEATURES } from '../../src/metadata/features.ts';
+import type { BrokerRegistration } from '../../src/metadata/image/broker_registration.ts';
+import { MetadataDelta } from '../../src/metadata/image/metadata_delta.ts';
+import { MetadataImage } from '../../src/metadata/image/metadata_image.ts';
+import type { PartitionRegistration } from '../../src/metadata/image/partition_registration.ts';
+import { type MetadataRecord, metadataRecord } from '../../src/metadata/metadata_record.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
 import {

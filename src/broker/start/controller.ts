@@ -1,5 +1,5 @@
 import { type Failure, failed } from '../../model/failure.ts';
-import { ControllerHost } from '../controller_host.ts';
+import { ControllerHost } from '../controllers/controller_host.ts';
 import type { CoreParts } from './services.ts';
 import type { StartContext } from './start_context.ts';
 

@@ -1,4 +1,4 @@
-import type { MetadataDelta } from '../../controller/image/metadata_delta.ts';
+import type { MetadataDelta } from '../../metadata/image/metadata_delta.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { NodeId } from '../../model/ids.ts';
 import { MetadataApplier } from '../metadata_applier.ts';

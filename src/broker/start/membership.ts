@@ -1,11 +1,11 @@
-import { brokerRelease } from '../../controller/capabilities.ts';
-import type { MetadataImage } from '../../controller/image/metadata_image.ts';
-import type { TopicsImage } from '../../controller/image/topics_image.ts';
 import type { PartitionHealth } from '../../log/directories/stray_logs.ts';
+import { brokerRelease } from '../../metadata/capabilities.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
+import type { TopicsImage } from '../../metadata/image/topics_image.ts';
 import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
-import { BrokerMembership } from '../broker_membership.ts';
-import { logEndsOf } from '../log_ends.ts';
-import { LostData } from '../lost_data.ts';
+import { BrokerMembership } from '../membership/broker_membership.ts';
+import { logEndsOf } from '../membership/log_ends.ts';
+import { LostData } from '../membership/lost_data.ts';
 import type { NodeMetadata } from './metadata.ts';
 import type { NodeNetwork } from './network.ts';
 import type { NodeReplication } from './replication.ts';

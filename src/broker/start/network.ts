@@ -7,14 +7,14 @@ import type { PeerConnectionOptions } from '../../peers/peer_connection.ts';
 import type { Endpoint } from '../../peers/peer_sender.ts';
 import { ConnectionSecurity } from '../../security/login/connection_security.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
-import { Listeners } from '../listeners.ts';
-import { Logins } from '../logins.ts';
-import { refusalLog } from '../refusal_log.ts';
-import { RequestDispatcher } from '../request_dispatcher.ts';
-import { RequestStatistics } from '../request_statistics.ts';
-import { RivalWatch } from '../rival_watch.ts';
-import { ServedListeners } from '../served_listeners.ts';
-import { TokenValidators } from '../token_validators.ts';
+import { Logins } from '../authentication/logins.ts';
+import { TokenValidators } from '../authentication/token_validators.ts';
+import { Listeners } from '../connections/listeners.ts';
+import { ServedListeners } from '../connections/served_listeners.ts';
+import { RivalWatch } from '../membership/rival_watch.ts';
+import { refusalLog } from '../requests/refusal_log.ts';
+import { RequestDispatcher } from '../requests/request_dispatcher.ts';
+import { RequestStatistics } from '../requests/request_statistics.ts';
 import type { StartContext } from './start_context.ts';
 
 /** The connections of a node: those that it accepts and those that it opens. */

@@ -1,10 +1,10 @@
 import { LogDirectories } from '../../log/directories/log_directories.ts';
-import { IndexCache } from '../../log/index_cache.ts';
+import { OpenFiles } from '../../log/files/open_files.ts';
+import { IndexCache } from '../../log/indexes/index_cache.ts';
 import type { LogServices } from '../../log/log_types.ts';
-import { OpenFiles } from '../../log/open_files.ts';
-import { TailCache } from '../../log/tail_cache.ts';
+import { TailCache } from '../../log/segments/tail_cache.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { NO_BROKER_EPOCH } from '../broker_membership.ts';
+import { NO_BROKER_EPOCH } from '../membership/broker_membership.ts';
 import type { StartContext } from './start_context.ts';
 
 /** The log directories of a node, and what the logs in them share. */

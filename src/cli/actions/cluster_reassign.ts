@@ -4,7 +4,7 @@ import { planReassignment } from '../../admin/plan_reassignment.ts';
 import { alterReassignments, listReassignments, type Move } from '../../client/admin/reassignments.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
-import type { PlannedMove } from '../../controller/plan_moves.ts';
+import type { PlannedMove } from '../../controller/healing/plan_moves.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { fileText } from '../../model/file_text.ts';

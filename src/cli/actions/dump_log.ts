@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import path from 'node:path';
-import { FileSuffix, parseSegmentFileName } from '../../log/file_names.ts';
+import { FileSuffix, parseSegmentFileName } from '../../log/files/file_names.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';

@@ -1,5 +1,5 @@
-import { decodeMetadataRecord, type MetadataRecord } from '../../controller/metadata_record.ts';
 import { GROUP_MESSAGES, TRANSACTION_MESSAGES } from '../../messages/records.ts';
+import { decodeMetadataRecord, type MetadataRecord } from '../../metadata/metadata_record.ts';
 import { failed } from '../../model/failure.ts';
 import type { Message } from '../../protocol/schema.ts';
 import { decodeRecordKey, decodeVersioned, recordTypeOf } from '../../protocol/stored.ts';

@@ -1,8 +1,8 @@
 import fs from 'node:fs';
-import { OFFSET_INDEX_ENTRY_BYTES, OffsetIndex } from '../../log/offset_index.ts';
-import { decodeProducerSnapshot } from '../../log/producer_snapshot.ts';
-import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from '../../log/time_index.ts';
-import { TransactionIndex } from '../../log/transaction_index.ts';
+import { OFFSET_INDEX_ENTRY_BYTES, OffsetIndex } from '../../log/indexes/offset_index.ts';
+import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from '../../log/indexes/time_index.ts';
+import { TransactionIndex } from '../../log/indexes/transaction_index.ts';
+import { decodeProducerSnapshot } from '../../log/producers/producer_snapshot.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
 import { formatTime } from '../output/units.ts';
 

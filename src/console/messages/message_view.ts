@@ -1,5 +1,5 @@
 import type { ConsumedRecord } from '../../client/consumer/consumer.ts';
-import type { MetadataImage } from '../../controller/image/metadata_image.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import type { Message } from '../api/messages.ts';
 import type { MessageForms } from './part_form.ts';

@@ -10,7 +10,7 @@ import { deleteGroups, deleteOffsets } from '../../client/admin/groups.ts';
 import type { GroupOffset } from '../../client/group/group_offsets.ts';
 import { type LogBounds, within } from '../../client/log_bounds.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
-import type { Right } from '../../handlers/rights.ts';
+import type { Right } from '../../handlers/authorization/rights.ts';
 import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';

@@ -1,4 +1,4 @@
-import type { ClientQuotasImage } from '../../controller/image/client_quotas_image.ts';
+import type { ClientQuotasImage } from '../../metadata/image/client_quotas_image.ts';
 import { MAX_QUOTA_CLIENTS } from '../../model/limits.ts';
 import type { Clock } from '../../model/ports.ts';
 import { partsOfPrincipal } from '../../model/principal.ts';

@@ -1,4 +1,4 @@
-import type { ChargeMutations } from '../../controller/mutation_charge.ts';
+import type { ChargeMutations } from '../../controller/topics/mutation_charge.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { ControllerNode } from '../controller_channel.ts';

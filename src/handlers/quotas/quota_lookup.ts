@@ -1,4 +1,4 @@
-import type { ClientQuotasImage, QuotaEntity } from '../../controller/image/client_quotas_image.ts';
+import type { ClientQuotasImage, QuotaEntity } from '../../metadata/image/client_quotas_image.ts';
 
 export type QuotaKey =
   | 'producer_byte_rate'

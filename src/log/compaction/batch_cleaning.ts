@@ -5,7 +5,7 @@ import { buildBatch, type RecordInput } from '../../records/build_batch.ts';
 import { eachRecord } from '../../records/read_records.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import type { RecordView } from '../../records/record_view.ts';
-import type { AbortedTransaction } from '../transaction_index.ts';
+import type { AbortedTransaction } from '../indexes/transaction_index.ts';
 import type { CleanedTransactions } from './cleaned_transactions.ts';
 import { isPastHorizon, type LatestOffsets } from './latest_offsets.ts';
 

@@ -1,6 +1,6 @@
 import { minOffset, type Offset } from '../../model/ids.ts';
 import type { PartitionLog } from '../partition_log.ts';
-import type { Segment } from '../segment.ts';
+import type { Segment } from '../segments/segment.ts';
 
 /** The part of a log that can be compacted. */
 export interface CleanableRange {

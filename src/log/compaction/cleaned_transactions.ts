@@ -1,7 +1,7 @@
 import type { Offset, ProducerId } from '../../model/ids.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
-import { endMarkerOf } from '../batch_effects.ts';
-import type { AbortedTransaction } from '../transaction_index.ts';
+import type { AbortedTransaction } from '../indexes/transaction_index.ts';
+import { endMarkerOf } from '../producers/batch_effects.ts';
 
 /**
  * Follows the transactions during a pass over the log. Compaction drops the records of aborted transactions, and each

@@ -8,8 +8,8 @@ import {
   type Offset,
 } from '../../model/ids.ts';
 import type { Disk, Logger } from '../../model/ports.ts';
-import { type CheckpointFormat, readCheckpoint, writeCheckpoint } from '../checkpoint_file.ts';
-import { EXPIRY_FILE } from '../file_names.ts';
+import { type CheckpointFormat, readCheckpoint, writeCheckpoint } from '../files/checkpoint_file.ts';
+import { EXPIRY_FILE } from '../files/file_names.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
 
 /*

@@ -1,8 +1,8 @@
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
-import { batchSizeAt, isPlausibleHeaderAt } from '../batch_headers.ts';
-import type { Segment } from '../segment.ts';
+import { batchSizeAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
+import type { Segment } from '../segments/segment.ts';
 
 /**
  * Reads the batches of a closed segment in the order of their offsets, some at a time.

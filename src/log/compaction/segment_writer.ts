@@ -1,7 +1,7 @@
 import type { RecordBatch } from '../../records/record_batch.ts';
-import type { Segment } from '../segment.ts';
-import type { IndexedBatch } from '../segment_indexes.ts';
-import type { AbortedTransaction } from '../transaction_index.ts';
+import type { IndexedBatch } from '../indexes/segment_indexes.ts';
+import type { AbortedTransaction } from '../indexes/transaction_index.ts';
+import type { Segment } from '../segments/segment.ts';
 
 /** Writes batches to a new segment, many at a time. */
 export class SegmentWriter {

@@ -1,6 +1,6 @@
 import { asBrokerEpoch, type BrokerEpoch } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
-import { readText, writeFileDurably } from '../durable_file.ts';
+import { readText, writeFileDurably } from '../files/durable_file.ts';
 
 /*
  * `.kafka_cleanshutdown`: written after the broker closed all logs of the directory. JSON with a version and the broker

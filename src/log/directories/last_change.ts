@@ -1,6 +1,6 @@
 import { asOffset, type Offset } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
-import { readText } from '../durable_file.ts';
+import { readText } from '../files/durable_file.ts';
 
 /*
  * `.last-change`: how far this node had read the metadata log when records last became durable in the log directory.

@@ -11,10 +11,10 @@ import {
 import { Pacer } from '../../model/pacer.ts';
 import type { DirectorySpace, DiskError } from '../../model/ports.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
-import { markFailedSync } from '../failed_sync_mark.ts';
 import type { LogConfig } from '../log_config.ts';
 import type { LogServices } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import { markFailedSync } from '../recovery/failed_sync_mark.ts';
 import { TaskSlots } from '../task_slots.ts';
 import { ChangeMarks } from './change_marks.ts';
 import { LogCleaner } from './log_cleaner.ts';

@@ -9,9 +9,9 @@ import {
   DiskError,
   type Logger,
 } from '../../model/ports.ts';
-import { readText, writeFileDurably } from '../durable_file.ts';
-import { clearIncomplete } from '../incomplete_mark.ts';
+import { readText, writeFileDurably } from '../files/durable_file.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import { clearIncomplete } from '../recovery/incomplete_mark.ts';
 import { removeCheckedMark } from './checked_mark.ts';
 import { type CleanShutdown, consumeCleanShutdown, writeCleanShutdown } from './clean_shutdown_file.ts';
 import { DirectoryOffsets } from './directory_offsets.ts';

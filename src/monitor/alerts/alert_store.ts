@@ -1,6 +1,6 @@
-import type { MetadataImage } from '../../controller/image/metadata_image.ts';
 import type { ControllerChannel } from '../../handlers/controller_channel.ts';
 import { IncrementalAlterConfigs } from '../../messages/44_incremental_alter_configs.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { MAX_SILENCES } from '../../model/limits.ts';

@@ -1,5 +1,5 @@
-import type { RequestKind } from '../../broker/request_statistics.ts';
-import type { PartitionRegistration } from '../../controller/image/partition_registration.ts';
+import type { RequestKind } from '../../broker/requests/request_statistics.ts';
+import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import { imageState, quorumVoters } from '../image_state.ts';
 import type { ClusterState, Judgement } from '../judge_cluster.ts';
 import type { NodeSource } from '../scrape_source.ts';

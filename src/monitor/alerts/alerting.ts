@@ -1,4 +1,4 @@
-import type { PartitionRegistration } from '../../controller/image/partition_registration.ts';
+import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { Clock, Logger, Random, Timer } from '../../model/ports.ts';

@@ -1,6 +1,6 @@
-import type { ClusterImage } from '../../controller/image/cluster_image.ts';
-import type { PartitionRegistration } from '../../controller/image/partition_registration.ts';
-import { TOO_OLD } from '../../controller/older_brokers.ts';
+import { TOO_OLD } from '../../controller/nodes/older_brokers.ts';
+import type { ClusterImage } from '../../metadata/image/cluster_image.ts';
+import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import { counted } from '../../model/counted.ts';
 import type { FirstOfMany } from '../first_of_many.ts';
 import {

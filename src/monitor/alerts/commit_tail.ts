@@ -1,8 +1,8 @@
-import type { MetadataImage } from '../../controller/image/metadata_image.ts';
 import { readGroupRecord } from '../../group/group_records.ts';
 import { type BrokerNode, brokerNode } from '../../handlers/cluster_view.ts';
 import { Fetch } from '../../messages/01_fetch.ts';
 import { ListOffsets } from '../../messages/02_list_offsets.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { asOffset } from '../../model/ids.ts';

@@ -1,5 +1,5 @@
-import { isActive } from '../../controller/image/broker_registration.ts';
-import type { PartitionRegistration } from '../../controller/image/partition_registration.ts';
+import { isActive } from '../../metadata/image/broker_registration.ts';
+import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import { formatHostPort } from '../../settings/address.ts';
 import type { ClusterOffsets, PartitionOffsets } from '../cluster_offsets.ts';
 import { gauge, gauges, type Labels, type MetricFamily, type Sample } from '../metric.ts';

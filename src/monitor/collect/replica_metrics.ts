@@ -1,5 +1,5 @@
-import type { PartitionRegistration } from '../../controller/image/partition_registration.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
+import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { counter, gauge, gauges, type Labels, type MetricFamily, type Sample } from '../metric.ts';
 import { type PartitionHealth, partitionHealth } from '../partition_health.ts';

@@ -1,4 +1,4 @@
-import type { RequestKind, Stage } from '../../broker/request_statistics.ts';
+import type { RequestKind, Stage } from '../../broker/requests/request_statistics.ts';
 import { ERROR_NAMES } from '../../model/error_codes.ts';
 import type { RecentHistogram } from '../../model/recent_histogram.ts';
 import { counters, type Labels, type MetricFamily, type Sample } from '../metric.ts';

@@ -1,6 +1,6 @@
-import { handleDescribeClientQuotas } from '../../handlers/48_describe_client_quotas.ts';
-import { handleAlterClientQuotas } from '../../handlers/49_alter_client_quotas.ts';
 import { serve } from '../../handlers/api_handler.ts';
+import { handleDescribeClientQuotas } from '../../handlers/quotas/48_describe_client_quotas.ts';
+import { handleAlterClientQuotas } from '../../handlers/quotas/49_alter_client_quotas.ts';
 import { ClientQuotas } from '../../handlers/quotas/client_quotas.ts';
 import { DescribeClientQuotas } from '../../messages/48_describe_client_quotas.ts';
 import { AlterClientQuotas } from '../../messages/49_alter_client_quotas.ts';

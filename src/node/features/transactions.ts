@@ -1,19 +1,22 @@
 import type { CoreParts } from '../../broker/start/services.ts';
 import type { StartContext } from '../../broker/start/start_context.ts';
-import { handleInitProducerId } from '../../handlers/22_init_producer_id.ts';
-import { handleAddPartitionsToTxn } from '../../handlers/24_add_partitions_to_txn.ts';
-import { handleAddOffsetsToTxn } from '../../handlers/25_add_offsets_to_txn.ts';
-import { handleEndTxn } from '../../handlers/26_end_txn.ts';
-import { handleWriteTxnMarkers, refuseMarkers } from '../../handlers/27_write_txn_markers.ts';
-import { handleTxnOffsetCommit, refuseTxnOffsetCommit } from '../../handlers/28_txn_offset_commit.ts';
-import { handleDescribeTransactions } from '../../handlers/65_describe_transactions.ts';
-import { handleListTransactions } from '../../handlers/66_list_transactions.ts';
-import { handleAllocateProducerIds } from '../../handlers/67_allocate_producer_ids.ts';
 import { serve } from '../../handlers/api_handler.ts';
-import type { AutoTopics } from '../../handlers/auto_topics.ts';
 import type { FeatureServices } from '../../handlers/broker_services.ts';
-import { ProducerIdPool } from '../../handlers/producer_id_pool.ts';
-import { TransactionTopic } from '../../handlers/transaction_topic.ts';
+import type { AutoTopics } from '../../handlers/topics/auto_topics.ts';
+import { handleInitProducerId } from '../../handlers/transactions/22_init_producer_id.ts';
+import { handleAddPartitionsToTxn } from '../../handlers/transactions/24_add_partitions_to_txn.ts';
+import { handleAddOffsetsToTxn } from '../../handlers/transactions/25_add_offsets_to_txn.ts';
+import { handleEndTxn } from '../../handlers/transactions/26_end_txn.ts';
+import { handleWriteTxnMarkers, refuseMarkers } from '../../handlers/transactions/27_write_txn_markers.ts';
+import {
+  handleTxnOffsetCommit,
+  refuseTxnOffsetCommit,
+} from '../../handlers/transactions/28_txn_offset_commit.ts';
+import { handleDescribeTransactions } from '../../handlers/transactions/65_describe_transactions.ts';
+import { handleListTransactions } from '../../handlers/transactions/66_list_transactions.ts';
+import { handleAllocateProducerIds } from '../../handlers/transactions/67_allocate_producer_ids.ts';
+import { ProducerIdPool } from '../../handlers/transactions/producer_id_pool.ts';
+import { TransactionTopic } from '../../handlers/transactions/transaction_topic.ts';
 import { InitProducerId } from '../../messages/22_init_producer_id.ts';
 import { AddPartitionsToTxn } from '../../messages/24_add_partitions_to_txn.ts';
 import { AddOffsetsToTxn } from '../../messages/25_add_offsets_to_txn.ts';

@@ -1,4 +1,4 @@
-import { batchSizeAt } from '../../log/batch_headers.ts';
+import { batchSizeAt } from '../../log/segments/batch_headers.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asOffset } from '../../model/ids.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';

@@ -1,4 +1,4 @@
-import { batchSizeAt } from '../../log/batch_headers.ts';
+import { batchSizeAt } from '../../log/segments/batch_headers.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';
 import { eachRecord } from '../../records/read_records.ts';
 import { RecordBatch } from '../../records/record_batch.ts';

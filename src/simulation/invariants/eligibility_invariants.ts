@@ -1,9 +1,9 @@
-import type { MetadataDelta } from '../../controller/image/metadata_delta.ts';
-import type { MetadataImage } from '../../controller/image/metadata_image.ts';
+import type { MetadataDelta } from '../../metadata/image/metadata_delta.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import {
   LeaderRecoveryState,
   type PartitionRegistration,
-} from '../../controller/image/partition_registration.ts';
+} from '../../metadata/image/partition_registration.ts';
 import { NO_NODE, type NodeId, type Uuid } from '../../model/ids.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { BrokerProcess } from '../broker_process.ts';

@@ -1,5 +1,5 @@
-import type { MetadataDelta, PartitionChange } from '../../controller/image/metadata_delta.ts';
-import type { MetadataImage } from '../../controller/image/metadata_image.ts';
+import type { MetadataDelta, PartitionChange } from '../../metadata/image/metadata_delta.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { NO_NODE } from '../../model/ids.ts';
 import { countMachines, machineOfId } from '../../model/machines.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';

@@ -1,4 +1,4 @@
-import type { MetadataImage } from '../../controller/image/metadata_image.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 
 /**

@@ -61,7 +61,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'machines-ignored',
     bug: 'the controller places several replicas of a partition on one machine, although others are free',
-    file: 'controller/replica_placement.ts',
+    file: 'controller/topics/replica_placement.ts',
     find: 'one.machine.uses - other.machine.uses ||',
     replace: '',
     profile: 'machines',
@@ -69,7 +69,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'fenced-joins',
     bug: 'the controller adds a broker to the ISR that is fenced or shutting down',
-    file: 'controller/alter_partition.ts',
+    file: 'controller/partitions/alter_partition.ts',
     find: 'if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false;',
     replace: 'if (broker === undefined) return false;',
     profile: 'rejoins',
@@ -142,14 +142,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'torn-tail-kept',
     bug: 'a recovery ignores checksums',
-    file: 'log/recovery.ts',
+    file: 'log/recovery/recovery.ts',
     find: 'verify: !isTrusted',
     replace: 'verify: false',
   },
   {
     name: 'hole-kept',
     bug: 'a recovery keeps the segments after a torn one',
-    file: 'log/recovery.ts',
+    file: 'log/recovery/recovery.ts',
     find: 'if (problem !== undefined && !isTrusted) return this.#truncate(index, endPosition, problem);',
     replace:
       'if (problem !== undefined && !isTrusted && next === undefined) return this.#truncate(index, endPosition, problem);',
@@ -165,7 +165,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'producers-forgotten',
     bug: 'the batches of producers are forgotten',
-    file: 'log/producer_state.ts',
+    file: 'log/producers/producer_state.ts',
     find: '    entry.lastTimestamp = maxTimestamp;\n    this.#guards.opened',
     replace:
       '    entry.batches.length = 0;\n    entry.lastTimestamp = maxTimestamp;\n    this.#guards.opened',
@@ -173,7 +173,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'duplicates-written',
     bug: 'a batch that is sent again is written again',
-    file: 'log/producer_state.ts',
+    file: 'log/producers/producer_state.ts',
     find: 'if (duplicate !== undefined) return duplicate;',
     replace: 'if (duplicate !== undefined) return undefined;',
   },
@@ -249,14 +249,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'unclean-elections',
     bug: 'any replica that runs is elected',
-    file: 'controller/partition_change.ts',
+    file: 'controller/partitions/partition_change.ts',
     find: "const any = election === 'unclean' ? replicas.find(canLead) : undefined;",
     replace: 'const any = replicas.find(canLead);',
   },
   {
     name: 'unclean-stays-eligible',
     bug: 'a broker that may have lost records stays in the ISR and eligible',
-    file: 'controller/process_replacement.ts',
+    file: 'controller/nodes/process_replacement.ts',
     find: 'return request.previousBrokerEpoch === existing.epoch;',
     replace: 'return true;',
     profile: 'crashes',
@@ -264,7 +264,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'old-disk-believed',
     bug: 'a broker stays eligible although its disk was restored to an earlier state',
-    file: 'controller/process_replacement.ts',
+    file: 'controller/nodes/process_replacement.ts',
     find: 'offset < known) outdated.add(directory);',
     replace: 'offset < 0n) outdated.add(directory);',
     profile: 'restored',
@@ -272,14 +272,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'fenced-leads',
     bug: 'a fenced broker stays in the ISR',
-    file: 'controller/partition_changer.ts',
+    file: 'controller/partitions/partition_changer.ts',
     find: '=> !this.#removed.has(replica) && !this.#unclean.includes(replica);',
     replace: '=> replica >= 0;',
   },
   {
     name: 'eligible-beside-enough',
     bug: 'replicas stay eligible although the leader commits without them',
-    file: 'controller/partition_change.ts',
+    file: 'controller/partitions/partition_change.ts',
     find: 'if (targetIsr.length >= input.minIsr) elr = [];',
     replace: '',
     profile: 'separate',
@@ -287,7 +287,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'old-metadata-acted-on',
     bug: 'a node that starts acts on every outdated state of the metadata',
-    file: 'controller/metadata_publisher.ts',
+    file: 'metadata/metadata_publisher.ts',
     find: 'if (!isHighWatermarkReported || highWatermark === undefined) return;',
     replace: 'if (highWatermark === undefined) return;',
     profile: 'moves',
@@ -302,14 +302,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'producer-ids-again',
     bug: 'the controller gives the same producer ids to every broker',
-    file: 'handlers/producer_id_pool.ts',
+    file: 'handlers/transactions/producer_id_pool.ts',
     find: 'this.#next = response.producerIdStart;',
     replace: 'this.#next = 0n;',
   },
   {
     name: 'fencing-forgotten',
     bug: 'a dead broker is never fenced',
-    file: 'controller/broker_liveness.ts',
+    file: 'controller/nodes/broker_liveness.ts',
     find: 'return [...this.#sessions].filter(([, session]) => this.#isExpired(session)).map(([id]) => id);',
     replace: 'return [];',
   },

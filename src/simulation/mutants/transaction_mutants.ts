@@ -26,7 +26,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'aborted-not-indexed',
     bug: 'aborted transactions are missing from the index',
-    file: 'log/batch_effects.ts',
+    file: 'log/producers/batch_effects.ts',
     find: 'if (completed.isAborted) aborted(',
     replace: 'if (completed.isAborted && lastStableOffset < 0n) aborted(',
   },
@@ -40,7 +40,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'marker-not-replicated',
     bug: 'a transaction counts as decided before its marker is replicated',
-    file: 'log/producer_state.ts',
+    file: 'log/producers/producer_state.ts',
     find: 'const unreplicated = this.#firstUnreplicated;',
     replace: 'const unreplicated = undefined as Offset | undefined;',
   },
@@ -61,7 +61,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'late-batch-opens',
     bug: 'a batch that arrives after the end of its transaction opens another',
-    file: 'log/producer_state.ts',
+    file: 'log/producers/producer_state.ts',
     find: "const refused = this.#guards.check(batch, guard === 'open' ? undefined : guard);",
     replace: 'const refused = undefined as Failure | undefined;',
     profile: 'overtaking',

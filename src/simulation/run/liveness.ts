@@ -1,4 +1,4 @@
-import type { MetadataImage } from '../../controller/image/metadata_image.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { NO_NODE } from '../../model/ids.ts';
 import type { WorkloadTopic } from '../workload/workload_topic.ts';
 import type { World } from '../world/world.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import { ClientQuotasImage, type QuotaEntity } from '../../../src/controller/image/client_quotas_image.ts';
 import { ClientQuotas, type QuotaClient } from '../../../src/handlers/quotas/client_quotas.ts';
 import { type QuotaKey, quotaOf } from '../../../src/handlers/quotas/quota_lookup.ts';
 import type { ClientInfo } from '../../../src/handlers/request_context.ts';
+import { ClientQuotasImage, type QuotaEntity } from '../../../src/metadata/image/client_quotas_image.ts';
 import { MAX_QUOTA_CLIENTS } from '../../../src/model/limits.ts';
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../../src/simulation/simulated_time.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { denialOf } from '../../../src/handlers/rights.ts';
+import { denialOf } from '../../../src/handlers/authorization/rights.ts';
 import { API_TABLE } from '../../../src/node/features/all_features.ts';
 import { ALLOW_ALL, type Authorizer, type Requester } from '../../../src/security/authorizer.ts';
 import { CLUSTER_NAME } from '../../../src/security/operations.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { accessOf } from '../../../src/handlers/access.ts';
+import { accessOf } from '../../../src/handlers/authorization/access.ts';
 import type { RequestContext } from '../../../src/handlers/request_context.ts';
 import { Errors } from '../../../src/model/error_codes.ts';
 import { API_TABLE } from '../../../src/node/features/all_features.ts';

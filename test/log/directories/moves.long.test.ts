@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LogConfig } from '../../../src/log/log_config.ts';
-import { scrubLog } from '../../../src/log/log_scrub.ts';
 import type { PartitionLog } from '../../../src/log/partition_log.ts';
+import { scrubLog } from '../../../src/log/recovery/log_scrub.ts';
 import { Errors } from '../../../src/model/error_codes.ts';
 import {
   asLeaderEpoch,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeCheckpoint, encodeCheckpoint } from '../../../src/log/checkpoint_file.ts';
 import {
   OFFSET_FORMAT,
   OffsetCheckpoint,
   type PartitionOffsets,
 } from '../../../src/log/directories/offset_checkpoint.ts';
+import { decodeCheckpoint, encodeCheckpoint } from '../../../src/log/files/checkpoint_file.ts';
 import { asOffset, type Offset } from '../../../src/model/ids.ts';
 import { LogWorld } from '../../support/log_world.ts';
 

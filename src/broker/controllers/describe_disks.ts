@@ -1,0 +1,36 @@
+import type { DescribeDisks } from '../../controller/healing/disk_reports.ts';
+import { DescribeLogDirs } from '../../messages/35_describe_log_dirs.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import type { PeerSender } from '../../peers/peer_sender.ts';
+
+const TIMEOUT_MS = 5_000;
+
+/** Reads the disk usage of brokers with DescribeLogDirs, which Apache Kafka's brokers support as well. */
+export function describeDisksOver(peers: PeerSender, listenerName: () => string): DescribeDisks {
+  return async ({ id, listeners }, logs) => {
+    const endpoint = listeners.find(({ name }) => name === listenerName()) ?? listeners[0];
+    if (endpoint === undefined) {
+      return new Failure(Errors.BROKER_NOT_AVAILABLE, `Broker ${id} has no listener`);
+    }
+    const topics = Array.from(logs, ([topic, partitions]) => ({ topic, partitions: [...partitions] }));
+    const response = await peers.send(endpoint, DescribeLogDirs, { topics }, { timeoutMs: TIMEOUT_MS });
+    if (failed(response)) return response;
+    const online = response.results.filter(result => result.errorCode === Errors.NONE);
+    return {
+      directories: online.map(({ totalBytes, usableBytes }) => ({
+        totalBytes: Number(totalBytes),
+        usableBytes: Number(usableBytes),
+      })),
+      logBytes: new Map(
+        online.flatMap(directory =>
+          directory.topics.flatMap(({ name, partitions }) =>
+            partitions
+              .filter(({ isFutureKey }) => !isFutureKey)
+              .map(each => [`${name}-${each.partitionIndex}`, Number(each.partitionSize)] as const),
+          ),
+        ),
+      ),
+    };
+  };
+}

@@ -1,0 +1,282 @@
+import { COORDINATOR_KINDS, internalTopic } from '../../coordinator/coordinator_kinds.ts';
+import { isActive } from '../../metadata/image/broker_registration.ts';
+import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
+import type { MetadataRecord } from '../../metadata/metadata_record.ts';
+import { failed } from '../../model/failure.ts';
+import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
+import type { Clock } from '../../model/ports.ts';
+import type { BrokerSettings } from '../../settings/broker_settings.ts';
+import type { ControllerContext } from '../controller_context.ts';
+import { PartitionChanger, type PartitionPlace } from '../partitions/partition_changer.ts';
+import { cancellationOf, reassignmentTo } from '../partitions/reassignments.ts';
+import { WantedSizes } from './disk_reports.ts';
+import { DiskRoom } from './disk_room.ts';
+import { MovePlanner, type ReplicaMove, replicasAfter } from './replica_moves.ts';
+
+/** The result of one round. */
+export interface HealingRound {
+  readonly records: readonly MetadataRecord[];
+  /** A text for each move that starts or is cancelled: `orders-3: its broker is back, so the move is cancelled`. */
+  readonly actions: readonly string[];
+  /** A text that says why replicas of dead brokers are not rebuilt; undefined when nothing prevents it. */
+  readonly obstacle: string | undefined;
+  /** The log sizes that the next round needs. */
+  readonly wanted: WantedSizes;
+}
+
+/** An additional replica for a partition. */
+interface ReplicaAddition {
+  readonly place: PartitionPlace;
+  readonly to: NodeId;
+}
+
+/** The number of partitions for which a round looks for a disk. Further ones count as having the result of the last. */
+const MAX_TRIED = 1_000;
+
+interface Plan {
+  readonly moves: readonly ReplicaMove[];
+  readonly additions: readonly ReplicaAddition[];
+  /**
+   * Partitions that keep a replica on a dead broker, because no disk has room or because brokers don't report their
+   * usage.
+   */
+  readonly full: number;
+  readonly silent: number;
+}
+
+/** Internal topics. A new cluster creates them with only as many replicas as it has machines at that time. */
+const GROWING_TOPICS = COORDINATOR_KINDS.map(({ topic }) => topic);
+
+/** A broker with fewer replicas than this fraction of the average gets some from other brokers. */
+const FILL_BELOW = 0.5;
+
+/**
+ * Moves replicas automatically. Those of brokers that stay dead are rebuilt on other brokers, and a broker that is new
+ * or has lost its data gets its share. Each move is a normal reassignment (KIP-455): tools can list and cancel it.
+ * `self.healing.concurrent.moves` limits all reassignments together, so that clients keep enough bandwidth. Partitions
+ * without a leader stay where they are, since there is no log to copy. No copy starts that would fill a disk
+ * (`disk_room.ts`): a missing replica is better than one broker after another with a full disk.
+ *
+ * Only the active controller has this state, in memory. A new controller waits the whole time again before it considers
+ * a broker dead, and does not cancel moves that its predecessor started.
+ */
+export class SelfHealing {
+  readonly #clock: Clock;
+  /** Since when each broker has been active, or inactive. */
+  readonly #sinceMs = new Map<NodeId, { readonly isActive: boolean; readonly sinceMs: number }>();
+  /**
+   * The dead broker whose replica is being replaced, by partition. Entries of finished moves are removed in the next
+   * round.
+   */
+  readonly #replaced = new Map<string, NodeId>();
+  /** The brokers with replicas, as the last round saw them. */
+  #holders: ReadonlySet<NodeId> = new Set();
+  /** Active brokers whose replicas were all moved away, to remove them from the cluster: they get no others. */
+  readonly #emptied = new Set<NodeId>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  round(context: ControllerContext): HealingRound {
+    this.#observe(context);
+    const { settings } = context;
+    const records: MetadataRecord[] = [];
+    const actions: string[] = [];
+    if (!settings.selfHealingEnable) {
+      return { records, actions, obstacle: undefined, wanted: new WantedSizes() };
+    }
+    const changer = new PartitionChanger(context);
+    const note = (record: MetadataRecord | undefined, action: string) => {
+      if (record === undefined) return;
+      records.push(record);
+      actions.push(action);
+    };
+    let running = 0;
+    context.image.topics.forEachPartition((partition, index, topic) => {
+      if (!partition.isReassigning) return;
+      const place = { topic, index, partition };
+      if (!this.#isObsolete(context, place)) running++;
+      else note(cancelMove(changer, place), `${nameOf(place)}: its broker is back, so the move is cancelled`);
+    });
+    const room = new DiskRoom(context);
+    const plan = this.#plan(context, room, settings.selfHealingConcurrentMoves - running);
+    for (const move of plan.moves) {
+      const { place, from, to } = move;
+      const target = reassignmentTo(context, place, replicasAfter(place.partition, move), false);
+      if (failed(target)) continue;
+      const isDead = this.#isDead(context, from);
+      if (isDead) this.#replaced.set(nameOf(place), from);
+      const why = isDead ? 'which is dead' : 'which has more than others';
+      note(
+        changer.change(place, target, 'online'),
+        `${nameOf(place)}: replica of broker ${from}, ${why}, moves to broker ${to}`,
+      );
+    }
+    for (const { place, to } of plan.additions) {
+      const target = reassignmentTo(context, place, withReplica(place, to), true);
+      if (failed(target)) continue;
+      note(
+        changer.change(place, target, 'online'),
+        `${nameOf(place)}: broker ${to} gets an additional replica`,
+      );
+    }
+    return { records, actions, obstacle: obstacleOf(plan, settings), wanted: room.wanted };
+  }
+
+  #observe({ image }: ControllerContext): void {
+    const nowMs = this.#clock.monotonicMs();
+    const holders = new Set<NodeId>();
+    image.topics.forEachPartition(({ replicas }) => {
+      for (const replica of replicas) holders.add(replica);
+    });
+    const seen = new Set([...image.cluster.brokers.keys(), ...holders]);
+    for (const id of seen) {
+      const active = isActive(image.cluster.brokers.get(id));
+      if (!active || holders.has(id)) this.#emptied.delete(id);
+      else if (this.#holders.has(id)) this.#emptied.add(id);
+      if (this.#sinceMs.get(id)?.isActive !== active)
+        this.#sinceMs.set(id, { isActive: active, sinceMs: nowMs });
+    }
+    this.#holders = holders;
+    for (const id of this.#sinceMs.keys()) if (!seen.has(id)) this.#sinceMs.delete(id);
+    for (const name of this.#replaced.keys()) if (!isMoving(image.topics, name)) this.#replaced.delete(name);
+  }
+
+  #isDead({ settings }: ControllerContext, id: NodeId): boolean {
+    const known = this.#sinceMs.get(id);
+    return (
+      known?.isActive === false && this.#clock.monotonicMs() - known.sinceMs >= settings.selfHealingDeadMs
+    );
+  }
+
+  /** Whether a broker has been active long enough to get replicas of other brokers. */
+  #isSettled({ settings }: ControllerContext, id: NodeId): boolean {
+    const known = this.#sinceMs.get(id);
+    return (
+      known?.isActive === true && this.#clock.monotonicMs() - known.sinceMs >= settings.selfHealingDeadMs
+    );
+  }
+
+  /** Whether a move is no longer needed: the replica that it replaces is in sync again, and the new one is not yet. */
+  #isObsolete({ image }: ControllerContext, place: PartitionPlace): boolean {
+    const replaced = this.#replaced.get(nameOf(place));
+    if (replaced === undefined || !isActive(image.cluster.brokers.get(replaced))) return false;
+    const { isr, addingReplicas } = place.partition;
+    return isr.includes(replaced) && !addingReplicas.every(each => isr.includes(each));
+  }
+
+  /** Plans at most `budget` moves. Partitions with the fewest in-sync replicas come first. */
+  #plan(context: ControllerContext, room: DiskRoom, budget: number): Plan {
+    if (budget <= 0) return { moves: [], additions: [], full: 0, silent: 0 };
+    const degraded: { readonly place: PartitionPlace; readonly from: NodeId }[] = [];
+    context.image.topics.forEachPartition((partition, index, topic) => {
+      if (partition.isReassigning || !partition.hasLeader) return;
+      const from = partition.replicas.find(replica => this.#isDead(context, replica));
+      if (from !== undefined) degraded.push({ place: { topic, index, partition }, from });
+    });
+    degraded.sort((left, right) => left.place.partition.isr.length - right.place.partition.isr.length);
+    const planner = new MovePlanner(context.image, room);
+    const moves: ReplicaMove[] = [];
+    const waiting = { unsized: 0, full: 0, silent: 0 };
+    for (const [position, { place, from }] of degraded.entries()) {
+      if (moves.length >= budget) break;
+      const move = planner.replace(place, from);
+      if (move === undefined) continue;
+      if (typeof move !== 'string') moves.push(move);
+      else if (position < MAX_TRIED) waiting[move]++;
+      else {
+        waiting[move] += degraded.length - position;
+        break;
+      }
+    }
+    if (degraded.length > 0) return { moves, additions: [], ...waiting };
+    const additions = planAdditions(context, planner, budget);
+    if (additions.length === 0 && context.settings.selfHealingFillEnable) {
+      this.#fill(context, { planner, moves, budget });
+    }
+    return { moves, additions, ...waiting };
+  }
+
+  #fill(
+    context: ControllerContext,
+    {
+      planner,
+      moves,
+      budget,
+    }: { readonly planner: MovePlanner; readonly moves: ReplicaMove[]; readonly budget: number },
+  ): void {
+    const target = planner.meanCount;
+    for (const id of context.image.cluster.brokers.keys()) {
+      if (moves.length >= budget) return;
+      let obstacles = 0;
+      const count = this.#emptied.has(id) ? undefined : planner.countOf(id);
+      if (count === undefined || count >= target * FILL_BELOW || !this.#isSettled(context, id)) continue;
+      context.image.topics.forEachPartition((partition, index, topic) => {
+        if (moves.length >= budget || obstacles >= budget || planner.countOf(id)! + 1 > target) return;
+        if (partition.isReassigning || !isFullyInSync(partition)) return;
+        const place = { topic, index, partition };
+        if (moves.some(move => nameOf(move.place) === nameOf(place))) return;
+        const move = planner.fill(place, id);
+        if (move === 'no room') obstacles++;
+        else if (move !== undefined) moves.push(move);
+      });
+    }
+  }
+}
+
+/** Adds replicas to internal topics that have fewer than their settings ask for, if there are enough brokers now. */
+function planAdditions(
+  { image, settings }: ControllerContext,
+  planner: MovePlanner,
+  budget: number,
+): ReplicaAddition[] {
+  const additions: ReplicaAddition[] = [];
+  for (const name of GROWING_TOPICS) {
+    const topic = image.topics.byName(name);
+    const wanted = internalTopic(name, settings)?.replicationFactor ?? 0;
+    for (const [index, partition] of topic?.partitions.entries() ?? []) {
+      if (additions.length >= budget) return additions;
+      if (partition.isReassigning || !isFullyInSync(partition) || partition.replicas.length >= wanted)
+        continue;
+      const place = { topic: topic!, index: asPartitionIndex(index), partition };
+      const to = planner.add(place);
+      if (typeof to === 'number') additions.push({ place, to });
+    }
+  }
+  return additions;
+}
+
+/**
+ * Adds a replica and chooses the first one by partition index. Otherwise the topic's first broker would remain the
+ * preferred leader of all partitions.
+ */
+function withReplica({ index, partition }: PartitionPlace, to: NodeId): NodeId[] {
+  const replicas = [...partition.replicas, to];
+  const preferred = replicas.toSorted((left, right) => left - right)[index % replicas.length]!;
+  return [preferred, ...replicas.filter(replica => replica !== preferred)];
+}
+
+function obstacleOf({ full, silent }: Plan, { selfHealingMaxDiskUsage }: BrokerSettings): string | undefined {
+  if (full + silent === 0) return undefined;
+  const what = `${full + silent} ${full + silent === 1 ? 'partition keeps a replica' : 'partitions keep replicas'} on dead brokers`;
+  if (full === 0) return `${what}: the other brokers do not report their disk usage`;
+  const most = `${Math.round(selfHealingMaxDiskUsage * 100)} %`;
+  return `${what}: a copy would fill the disks of the other brokers to more than ${most} (self.healing.max.disk.usage)`;
+}
+
+const nameOf = ({ topic, index }: PartitionPlace): string => `${topic.name}-${index}`;
+
+function isFullyInSync({ isr, replicas, hasLeader }: PartitionRegistration): boolean {
+  return hasLeader && isr.length === replicas.length;
+}
+
+function isMoving(topics: ControllerContext['image']['topics'], name: string): boolean {
+  const dash = name.lastIndexOf('-');
+  return topics.byName(name.slice(0, dash))?.partitions[Number(name.slice(dash + 1))]?.isReassigning === true;
+}
+
+function cancelMove(changer: PartitionChanger, place: PartitionPlace): MetadataRecord | undefined {
+  const target = cancellationOf(changer, place);
+  return failed(target) ? undefined : changer.change(place, target);
+}

@@ -1,0 +1,142 @@
+import { ELIGIBLE_LEADER_REPLICAS_FEATURE } from '../../metadata/features.ts';
+import { defaultDirectory, hasOnlineDirectory, isActive } from '../../metadata/image/broker_registration.ts';
+import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
+import type { TopicImage } from '../../metadata/image/topics_image.ts';
+import type { MetadataRecord } from '../../metadata/metadata_record.ts';
+import { NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '../../model/ids.ts';
+import { UNASSIGNED_DIRECTORY } from '../../model/uuid.ts';
+import type { MetadataView } from '../metadata_view.ts';
+import { type TopicPolicies, topicPolicies } from '../topics/topic_policies.ts';
+import { type ElectionType, type PartitionTarget, partitionChange } from './partition_change.ts';
+
+/** Changes of brokers in the current decision, which the image does not show yet. */
+export interface BrokerChanges {
+  /** Brokers that leave the in-sync replicas and stop leading. */
+  readonly removed?: ReadonlySet<NodeId>;
+  /** A broker that becomes available as leader. */
+  readonly added?: NodeId;
+  /** Brokers that may have lost the last records of their logs. They leave the in-sync and the eligible replicas. */
+  readonly unclean?: ReadonlySet<NodeId>;
+  /** Those of {@link unclean} that have lost their whole logs. They can't be elected as the last leader either. */
+  readonly empty?: ReadonlySet<NodeId>;
+  /** Those of {@link unclean} whose disks were restored to an earlier state. Other replicas may have more records. */
+  readonly outdated?: ReadonlySet<NodeId>;
+}
+
+const NO_BROKERS: ReadonlySet<NodeId> = new Set();
+
+export interface PartitionPlace {
+  readonly topic: TopicImage;
+  readonly index: PartitionIndex;
+  readonly partition: PartitionRegistration;
+}
+
+/** Creates the records of one decision that change partitions. */
+export class PartitionChanger {
+  readonly #context: MetadataView;
+  readonly #removed: ReadonlySet<NodeId>;
+  readonly #added: NodeId;
+  readonly #unclean: readonly NodeId[];
+  readonly #empty: readonly NodeId[];
+  readonly #outdated: readonly NodeId[];
+  readonly #elrEnabled: boolean;
+  readonly #policies = new Map<Uuid, TopicPolicies>();
+
+  constructor(context: MetadataView, changes: BrokerChanges = {}) {
+    this.#context = context;
+    this.#removed = changes.removed ?? NO_BROKERS;
+    this.#added = changes.added ?? NO_NODE;
+    this.#unclean = [...(changes.unclean ?? NO_BROKERS)];
+    this.#empty = [...(changes.empty ?? NO_BROKERS)];
+    this.#outdated = [...(changes.outdated ?? NO_BROKERS)];
+    this.#elrEnabled = context.image.features.levelOf(ELIGIBLE_LEADER_REPLICAS_FEATURE) > 0;
+  }
+
+  policiesOf(topic: TopicImage): TopicPolicies {
+    let policies = this.#policies.get(topic.id);
+    if (policies === undefined) {
+      policies = topicPolicies(this.#context, topic);
+      this.#policies.set(topic.id, policies);
+    }
+    return policies;
+  }
+
+  /** @param election default: `unclean` if the topic allows it, otherwise `online` */
+  change(
+    place: PartitionPlace,
+    target: PartitionTarget,
+    election?: ElectionType,
+  ): MetadataRecord | undefined {
+    const { topic, index, partition } = place;
+    const { cluster } = this.#context.image;
+    const { metadataVersion } = this.#context;
+    const policies = this.policiesOf(topic);
+    return partitionChange({
+      topicId: topic.id,
+      index,
+      partition,
+      target,
+      election: election ?? (policies.uncleanElection ? 'unclean' : 'online'),
+      canLead: replica => this.#canLead(partition, replica, target),
+      defaultDirectory: replica => defaultDirectory(cluster.brokers.get(replica), metadataVersion),
+      minIsr: policies.minIsr,
+      elrEnabled: this.#elrEnabled,
+      uncleanReplicas: this.#unclean,
+      emptyReplicas: this.#empty,
+      outdatedReplicas: this.#outdated,
+      metadataVersion,
+    });
+  }
+
+  /**
+   * Elects a replica whose log directory is missing, with an empty log in another directory. Only for requests of
+   * people who accept that the records are lost.
+   */
+  electWithEmptyLog(place: PartitionPlace): MetadataRecord | undefined {
+    const { partition } = place;
+    for (const replica of partition.replicas) {
+      const target = { leader: replica, directory: { replica, directory: UNASSIGNED_DIRECTORY } };
+      if (this.#canLead(partition, replica, target)) return this.change(place, target);
+    }
+    return undefined;
+  }
+
+  /**
+   * Changes every partition that `isAffected` selects: brokers that are removed or unclean leave its in-sync replicas,
+   * and a leader is elected if it needs one.
+   */
+  changeWhere(
+    isAffected: (partition: PartitionRegistration, place: PartitionPlace) => boolean,
+  ): MetadataRecord[] {
+    const records: MetadataRecord[] = [];
+    this.#context.image.topics.forEachPartition((partition, index, topic) => {
+      const place = { topic, index, partition };
+      const record = isAffected(partition, place) ? this.leave(place) : undefined;
+      if (record !== undefined) records.push(record);
+    });
+    return records;
+  }
+
+  /** Changes a partition as {@link changeWhere} does. */
+  leave(place: PartitionPlace): MetadataRecord | undefined {
+    const isStaying = (replica: NodeId) => !this.#removed.has(replica) && !this.#unclean.includes(replica);
+    return this.change(place, { isr: place.partition.isr.filter(isStaying) });
+  }
+
+  #canLead(partition: PartitionRegistration, replica: NodeId, target: PartitionTarget): boolean {
+    if (this.#removed.has(replica) || this.#unclean.includes(replica)) return false;
+    const broker = this.#context.image.cluster.brokers.get(replica);
+    if (broker === undefined || !(replica === this.#added || isActive(broker))) return false;
+    const directory =
+      target.directory?.replica === replica ? target.directory.directory : partition.directoryOf(replica);
+    return directory === undefined || hasOnlineDirectory(broker, directory);
+  }
+}
+
+/** Whether the broker is in sync with the partition. */
+export const isInSync = (brokerId: NodeId) => (partition: PartitionRegistration) =>
+  partition.isr.includes(brokerId);
+
+/** Whether the broker is in sync with the partition, or an eligible leader of it. */
+export const isInSyncOrEligible = (brokerId: NodeId) => (partition: PartitionRegistration) =>
+  partition.isr.includes(brokerId) || partition.elr.includes(brokerId);

@@ -1,0 +1,49 @@
+import { ERROR_NAMES } from '../../model/error_codes.ts';
+import type { ApiHandler } from '../api_handler.ts';
+import { denialOf, partsOf, RESOURCE_NAMES, type RequiredRight, type Right } from './rights.ts';
+
+const HEAD = `# Rights
+
+The rights that Kafka's clients need. Nodes check them if \`authorizer.class.name\` is set; otherwise every client can
+send every request. The table lists the APIs that Odradek serves. \`npm run docs:rights\` makes it from
+\`src/node/features/all_features.ts\`.
+
+A right is an operation on a resource, as in Kafka's ACLs. \`READ\`, \`WRITE\`, \`DELETE\` and \`ALTER\` include
+\`DESCRIBE\`, and \`ALTER_CONFIGS\` includes \`DESCRIBE_CONFIGS\`. If a request names several topics, groups or
+transactional ids, each is checked by itself: only those without the right get the error.
+
+Nodes need rights for the requests that they send to each other, too. Put their users into \`super.users\`.
+
+| API | right | for | without it |
+|---|---|---|---|
+`;
+
+/** The rights that the APIs need, as a page of Markdown. */
+export function rightsDocument(handlers: readonly ApiHandler[]): string {
+  const rows = handlers.flatMap(({ api, rights }) => {
+    const name = `${api.name} (${api.key})`;
+    if (rights.length === 0) return [[name, 'none', '', '']];
+    return rights.map((required, at) => [
+      at === 0 ? name : '',
+      rightText(required),
+      required.for ?? '',
+      denialText(required),
+    ]);
+  });
+  return `${HEAD}${rows.map(cells => `| ${cells.join(' | ')} |\n`).join('')}`;
+}
+
+function rightText({ right, or, each }: RequiredRight): string {
+  const [operation, type] = partsOf(right);
+  const isOfSeveral = each === true && type !== 'Cluster';
+  const text = `\`${operation}\` on ${isOfSeveral ? 'each' : 'the'} ${RESOURCE_NAMES[type]}`;
+  if (or === undefined) return text;
+  if (or === 'WRITE any Topic') return `${text}, or \`WRITE\` on any topic`;
+  const [otherOperation, otherType] = partsOf(or as Right);
+  return `${text}, or \`${otherOperation}\` on the ${RESOURCE_NAMES[otherType]}`;
+}
+
+function denialText(required: RequiredRight): string {
+  const denied = denialOf(required);
+  return denied === 'left out' ? 'left out of the response' : `\`${ERROR_NAMES.get(denied)}\``;
+}

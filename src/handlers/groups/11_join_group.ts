@@ -1,0 +1,27 @@
+import { type JoinResponse, joinRefused } from '../../group/classic/classic_responses.ts';
+import type { JoinGroup, JoinGroupRequest } from '../../messages/11_join_group.ts';
+import type { MessageInput } from '../../protocol/schema.ts';
+import type { Refuse } from '../api_handler.ts';
+import type { Services } from '../broker_services.ts';
+import type { RequestContext } from '../request_context.ts';
+import { groupClient } from './group_client.ts';
+
+/** Before this version, the protocol name can't be null. */
+const FIRST_VERSION_WITHOUT_NAME = 7;
+
+export const refuseJoin: Refuse<typeof JoinGroup> = (_request, { code }, version) =>
+  forVersion(joinRefused('', code), version);
+
+/** Joins a classic group. Responds when the group has all of its members. */
+export async function handleJoinGroup(
+  request: JoinGroupRequest,
+  context: RequestContext,
+  { groups }: Services<'groups'>,
+): Promise<MessageInput<(typeof JoinGroup)['response']>> {
+  return forVersion(await groups.join(request, groupClient(context)), context.apiVersion);
+}
+
+function forVersion(response: JoinResponse, version: number): JoinResponse {
+  if (version >= FIRST_VERSION_WITHOUT_NAME) return response;
+  return { ...response, protocolName: response.protocolName ?? '' };
+}

@@ -1,0 +1,32 @@
+import type {
+  DeleteShareGroupOffsets,
+  DeleteShareGroupOffsetsRequest,
+} from '../../messages/92_delete_share_group_offsets.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { ZERO_UUID } from '../../model/uuid.ts';
+import type { MessageInput } from '../../protocol/schema.ts';
+import { accessOf, sortOut } from '../authorization/access.ts';
+import type { Services } from '../broker_services.ts';
+import { checkGroupProtocol } from '../groups/group_protocols.ts';
+import type { RequestContext } from '../request_context.ts';
+
+/** Deletes the offsets from which a share group without members reads topics. */
+export async function handleDeleteShareGroupOffsets(
+  request: DeleteShareGroupOffsetsRequest,
+  context: RequestContext,
+  services: Services<'authorizer' | 'groups' | 'metadata' | 'settings'>,
+): Promise<MessageInput<(typeof DeleteShareGroupOffsets)['response']>> {
+  const unserved = checkGroupProtocol('share', services);
+  if (unserved !== undefined) {
+    return { throttleTimeMs: 0, errorCode: unserved.code, errorMessage: unserved.message, responses: [] };
+  }
+  const access = accessOf(context, services);
+  const { allowed, refused } = sortOut(request.topics, ({ topicName }) => {
+    const denied = access.check('READ Topic', topicName);
+    if (denied === undefined) return undefined;
+    return { topicName, topicId: ZERO_UUID, errorCode: denied.code, errorMessage: denied.message };
+  });
+  const response = await services.groups.shares.deleteOffsets({ ...request, topics: allowed });
+  if (response.errorCode !== Errors.NONE) return response;
+  return { ...response, responses: [...response.responses, ...refused] };
+}

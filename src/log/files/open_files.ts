@@ -1,0 +1,229 @@
+import { assert } from '../../model/assert.ts';
+import { type Disk, DiskError, type DiskFile, type FileRange, type OpenMode } from '../../model/ports.ts';
+import { TaskSlots } from '../task_slots.ts';
+
+/** Default for the number of files that the logs of a broker keep open. */
+export const DEFAULT_MAX_OPEN_FILES = 2_000;
+/** Maximum number of logs that sync at a time. The others wait here, where later appends still join their sync. */
+const SYNCS_AT_ONCE = 4;
+
+/**
+ * The open files of all logs. A file is opened when it is used. Above a limit, the least recently used ones are closed.
+ * Files with unsynced writes stay open, because the operating system reports a failed write only to processes that have
+ * the file open. If there are too many of them, their owners are asked for a sync.
+ */
+export class OpenFiles {
+  readonly #disk: Disk;
+  readonly #maxOpen: number;
+  /** The queue of the logs that wait for their turn to sync. */
+  readonly syncSlots = new TaskSlots(() => SYNCS_AT_ONCE);
+  /** The open files, the least recently used first. */
+  readonly #open = new Set<LogFile>();
+
+  constructor(disk: Disk, maxOpen = Math.min(DEFAULT_MAX_OPEN_FILES, disk.maxKeptFiles ?? Infinity)) {
+    this.#disk = disk;
+    this.#maxOpen = maxOpen;
+  }
+
+  get openCount(): number {
+    return this.#open.size;
+  }
+
+  /** @throws {DiskError} */
+  open(file: LogFile, mode: OpenMode): DiskFile {
+    const handle = this.#disk.open(file.path, mode);
+    this.#open.add(file);
+    if (this.#open.size > this.#maxOpen) {
+      this.closeIdle();
+      this.#askForSyncs();
+    }
+    return handle;
+  }
+
+  /** To be called when the file is used. The order matters only near the limit. */
+  touch(file: LogFile): void {
+    if (2 * this.#open.size <= this.#maxOpen) return;
+    this.#open.delete(file);
+    this.#open.add(file);
+  }
+
+  closed(file: LogFile): void {
+    this.#open.delete(file);
+  }
+
+  /** Closes idle files while there are more open files than allowed. */
+  closeIdle(): void {
+    if (this.#open.size <= this.#maxOpen) return;
+    for (const file of this.#open) {
+      if (this.#open.size <= this.#maxOpen) return;
+      if (file.isIdle) file.close();
+    }
+  }
+
+  /** If all files above the limit are in use or unsynced, asks for the sync of as many. */
+  #askForSyncs(): void {
+    let above = this.#open.size - this.#maxOpen;
+    for (const file of this.#open) {
+      if (above-- <= 0) return;
+      file.askForSync();
+    }
+  }
+}
+
+/** A segment's log file. It is open only while it is used, or if it was used recently. */
+export class LogFile {
+  readonly #files: OpenFiles;
+  readonly #askForSync: () => void;
+  #path: string;
+  #handle: DiskFile | undefined;
+  /** Number of running operations. The handle stays open for them. */
+  #running = 0;
+  #writes = 0;
+  /** Number of writes that are on the disk. */
+  #syncedWrites = 0;
+  /**
+   * Set when the file is being removed. Then unsynced writes do not matter, and the last operation closes the handle.
+   */
+  #isAbandoned = false;
+
+  /** @param askForSync called when the file should be synced soon, so that it can be closed */
+  constructor(files: OpenFiles, path: string, askForSync: () => void) {
+    this.#files = files;
+    this.#path = path;
+    this.#askForSync = askForSync;
+  }
+
+  get path(): string {
+    return this.#path;
+  }
+
+  get isUnsynced(): boolean {
+    return this.#writes > this.#syncedWrites;
+  }
+
+  get isIdle(): boolean {
+    return this.#running === 0 && !this.isUnsynced;
+  }
+
+  askForSync(): void {
+    if (this.isUnsynced) this.#askForSync();
+  }
+
+  /** Creates the file, which must not exist. @throws {DiskError} */
+  create(): void {
+    this.#opened('create-new');
+    this.close();
+  }
+
+  /** Counts the content of the file as unsynced, because the process that wrote it may not have synced it. */
+  markUnsynced(): void {
+    this.#writes++;
+  }
+
+  #opened(mode: OpenMode = 'write'): DiskFile {
+    // A file of another log may have this path by now.
+    if (this.#isAbandoned) throw new DiskError('ENOENT', this.#path, `${this.#path} is no longer in use`);
+    if (this.#handle === undefined) {
+      this.#running++;
+      try {
+        this.#handle = this.#files.open(this, mode);
+      } finally {
+        this.#running--;
+      }
+    } else {
+      this.#files.touch(this);
+    }
+    return this.#handle;
+  }
+
+  /** @throws {DiskError} */
+  write(position: number, chunks: readonly Uint8Array[]): void {
+    const handle = this.#opened();
+    this.#writes++;
+    handle.write(position, chunks);
+  }
+
+  /** @throws {DiskError} */
+  truncate(sizeBytes: number): void {
+    const handle = this.#opened();
+    this.#writes++;
+    handle.truncate(sizeBytes);
+  }
+
+  /** @throws {DiskError} */
+  readNow(position: number, length: number): Buffer {
+    return this.#opened().readNow(position, length);
+  }
+
+  /** As {@link DiskFile.readCached}, if the file is open. @throws {DiskError} */
+  readCached(position: number, length: number): Buffer | undefined {
+    return this.#handle?.readCached(position, length);
+  }
+
+  /** @throws {DiskError} */
+  async read(position: number, length: number, isUrgent = false): Promise<Buffer> {
+    const handle = this.#opened();
+    this.#running++;
+    try {
+      return await handle.read(position, length, isUrgent);
+    } finally {
+      this.#ended();
+    }
+  }
+
+  /** As {@link DiskFile.range}. It does not keep this file open, but a descriptor of its own. @throws {DiskError} */
+  range(
+    position: number,
+    length: number,
+    failed: (error: DiskError) => void,
+    isUrgent = false,
+  ): FileRange | undefined {
+    return this.#opened().range(position, length, failed, isUrgent);
+  }
+
+  /** As {@link DiskFile.uncache}, if the file is open. */
+  uncache(position: number, length: number): void {
+    this.#handle?.uncache(position, length);
+  }
+
+  /** Makes all writes before the call durable, as {@link DiskFile.sync} does. @throws {DiskError} */
+  async sync(isDeferred = false): Promise<void> {
+    if (!this.isUnsynced) return;
+    const handle = this.#opened();
+    const writes = this.#writes;
+    this.#running++;
+    try {
+      await handle.sync(isDeferred);
+      this.#syncedWrites = Math.max(this.#syncedWrites, writes);
+    } finally {
+      this.#ended();
+    }
+  }
+
+  /** To be called when the file was renamed. An open handle stays valid. */
+  renamed(path: string): void {
+    this.#path = path;
+  }
+
+  /** Closes the handle. The next use opens the file again. No operation may be running. */
+  close(): void {
+    assert(this.#running === 0, `${this.#path} is closed while it is used`);
+    if (this.#handle === undefined) return;
+    this.#handle.close();
+    this.#handle = undefined;
+    this.#files.closed(this);
+  }
+
+  #ended(): void {
+    this.#running--;
+    if (this.#isAbandoned && this.#running === 0) this.close();
+    this.#files.closeIdle();
+  }
+
+  /** Gives the file up: closes the handle once no operation is running, even if there are unsynced writes. */
+  abandon(): void {
+    this.#syncedWrites = this.#writes;
+    this.#isAbandoned = true;
+    if (this.#running === 0) this.close();
+  }
+}

@@ -1,0 +1,145 @@
+import { type Offset, offsetAfter } from '../../model/ids.ts';
+import type { Disk, Logger } from '../../model/ports.ts';
+import {
+  EXPIRY_FILE,
+  FileState,
+  FileSuffix,
+  LEADER_EPOCH_FILE,
+  PARTITION_METADATA_FILE,
+  parseSegmentFileName,
+  type SegmentFileName,
+  segmentFileName,
+  TEMPORARY_SUFFIX,
+} from '../files/file_names.ts';
+import { LogFile, type OpenFiles } from '../files/open_files.ts';
+import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
+import { scanBatches } from '../segments/batch_scan.ts';
+
+/*
+ * The files that a process may leave in a log's directory besides the log: those that were being written or deleted,
+ * and the segments of an unfinished compaction.
+ *
+ * A compaction first writes its segments as `.cleaned` files and renames them to `.swap`, from the highest offset to
+ * the lowest. Then it removes the segments that they replace, and gives the new ones their final names. So if there is
+ * a `.cleaned` file, the old segments are still complete, and `.swap` files with higher offsets are removed. Otherwise
+ * the `.swap` files are complete, and the rest is done here.
+ */
+
+interface Found extends SegmentFileName {
+  readonly name: string;
+}
+
+/**
+ * Removes temporary files or finishes their work, so that the log can be loaded.
+ * @returns the names in the directory after that
+ * @throws {DiskError}
+ */
+export async function settleTemporaryFiles(
+  disk: Disk,
+  files: OpenFiles,
+  directory: string,
+  logger: Logger,
+): Promise<readonly string[]> {
+  const names = disk.list(directory);
+  const found = names.flatMap((name): Found[] => {
+    const parsed = parseSegmentFileName(name);
+    return parsed === undefined ? [] : [{ ...parsed, name }];
+  });
+  const remove = (name: string, why: string): void => {
+    logger.info('removed a file that is not part of the log', { path: `${directory}/${name}`, why });
+    disk.remove(`${directory}/${name}`);
+  };
+  for (const name of names) if (isHalfWritten(name)) remove(name, 'it was being written');
+  for (const { name, state } of found) if (state === FileState.deleted) remove(name, 'it was deleted');
+  const cleaned = found.filter(file => file.state === FileState.cleaned);
+  const lowestCleaned = lowest(cleaned);
+  const swap = found.filter(file => file.state === FileState.swap);
+  const isUnfinished = (file: Found): boolean => lowestCleaned !== undefined && file.offset >= lowestCleaned;
+  for (const { name } of [...cleaned, ...swap.filter(isUnfinished)])
+    remove(name, 'its compaction did not end');
+  const valid = swap.filter(file => !isUnfinished(file));
+  if (valid.length > 0) await finishSwap(disk, files, directory, logger, found, valid);
+  const isSettled = valid.length === 0 && found.every(({ state }) => state === FileState.live);
+  return isSettled ? names : disk.list(directory);
+}
+
+/** The temporary files of {@link writeFile}. */
+function isHalfWritten(name: string): boolean {
+  if (!name.endsWith(TEMPORARY_SUFFIX)) return false;
+  const target = name.slice(0, -TEMPORARY_SUFFIX.length);
+  return (
+    target === EXPIRY_FILE ||
+    target === LEADER_EPOCH_FILE ||
+    target === PARTITION_METADATA_FILE ||
+    parseSegmentFileName(target)?.suffix === FileSuffix.producerSnapshot
+  );
+}
+
+function lowest(files: readonly Found[]): Offset | undefined {
+  return files.reduce<Offset | undefined>(
+    (least, { offset }) => (least === undefined || offset < least ? offset : least),
+    undefined,
+  );
+}
+
+/** Finishes the replacement of segments with those that a compaction has made from them. */
+async function finishSwap(
+  disk: Disk,
+  files: OpenFiles,
+  directory: string,
+  logger: Logger,
+  found: readonly Found[],
+  swap: readonly Found[],
+): Promise<void> {
+  const start = lowest(swap)!;
+  let end = start;
+  for (const { offset, suffix, name } of swap) {
+    if (suffix !== FileSuffix.log) continue;
+    const nextOffset = await endOfSegment(disk, files, `${directory}/${name}`, offset);
+    if (typeof nextOffset === 'string') {
+      // The segment was synced before it got this name, so the disk is at fault. The old segments are still there.
+      logger.error('removed a corrupt segment of a compaction', {
+        path: `${directory}/${name}`,
+        problem: nextOffset,
+      });
+      for (const { name } of swap) disk.remove(`${directory}/${name}`);
+      return;
+    }
+    if (nextOffset > end) end = nextOffset;
+  }
+  for (const { name, offset, state, suffix } of found) {
+    const isReplaced = state === FileState.live && offset >= start && offset < end;
+    // Producer snapshots stay: they describe the log before their offset, and compaction does not change that.
+    if (isReplaced && suffix !== FileSuffix.producerSnapshot) disk.remove(`${directory}/${name}`);
+  }
+  // An old segment must never exist beside the one that was made from it.
+  await disk.syncDirectory(directory);
+  for (const { name, offset, suffix } of swap) {
+    disk.rename(`${directory}/${name}`, `${directory}/${segmentFileName(offset, suffix)}`);
+  }
+  await disk.syncDirectory(directory);
+  logger.info('finished a compaction that was interrupted', {
+    directory,
+    startOffset: start,
+    endOffset: end,
+  });
+}
+
+/** The offset after the last batch of a file, or what is wrong with the file. */
+async function endOfSegment(
+  disk: Disk,
+  files: OpenFiles,
+  path: string,
+  baseOffset: Offset,
+): Promise<Offset | string> {
+  const file = new LogFile(files, path, () => {});
+  const range = {
+    from: 0,
+    to: disk.fileSizeBytes(path),
+    minOffset: baseOffset,
+    endOffset: offsetAfter(baseOffset, MAX_RELATIVE_OFFSET + 1),
+  };
+  const { problem, nextOffset } = await scanBatches(file, range, { verify: true }, () => {});
+  file.close();
+  return problem ?? nextOffset;
+}

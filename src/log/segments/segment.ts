@@ -1,0 +1,407 @@
+import { minOffset, type Offset, offsetAfter } from '../../model/ids.ts';
+import { DiskError, type FileRange } from '../../model/ports.ts';
+import { NO_TIMESTAMP } from '../../records/record.ts';
+import { BATCH_OVERHEAD_BYTES } from '../../records/record_batch.ts';
+import { FileState, FileSuffix, segmentFileName } from '../files/file_names.ts';
+import { LogFile } from '../files/open_files.ts';
+import { OffsetIndex } from '../indexes/offset_index.ts';
+import { type IndexedBatch, SegmentIndexes } from '../indexes/segment_indexes.ts';
+import { StoredIndexes } from '../indexes/stored_indexes.ts';
+import { TimeIndex, type TimestampOffset } from '../indexes/time_index.ts';
+import type { TransactionIndex } from '../indexes/transaction_index.ts';
+import { baseOffsetAt, lastOffsetAt, maxTimestampAt } from './batch_headers.ts';
+import { scanBatches, scanHeadersNow } from './batch_scan.ts';
+import type { SegmentEnvironment } from './segment_environment.ts';
+
+type MaybePromise<T> = T | Promise<T>;
+
+/**
+ * A file leaves the system's cache in parts of this size. The system drops only whole groups of pages, which have up to
+ * 2 MB.
+ */
+const UNCACHE_STEP_BYTES = 4 * 1024 * 1024;
+
+/** The suffixes of all files of a segment. The producer snapshot at its base offset is one of them. */
+const SUFFIXES = Object.values(FileSuffix);
+
+/**
+ * A part of a log: a file of batches, with its indexes. The last segment of a log is active: it grows, and its indexes
+ * are in memory. The indexes of the others are read when they are needed, and rebuilt from the batches if they are
+ * missing or corrupt.
+ */
+export class Segment {
+  readonly #environment: SegmentEnvironment;
+  /** No record of the segment has a lower offset. The first record may have a higher one. */
+  readonly baseOffset: Offset;
+  readonly file: LogFile;
+  /** Wall clock time. It decides when a segment without timestamps is closed. */
+  readonly createdMs: number;
+  #state: FileState;
+  #sizeBytes: number;
+  /**
+   * Every record of the segment has a lower offset. For the active segment of an open log, this is the end of the log.
+   */
+  endOffset: Offset;
+  /** The indexes in memory, while the segment grows and until they are stored. */
+  #indexes: SegmentIndexes | undefined;
+  #stored: StoredIndexes | undefined;
+  #rebuilding: Promise<SegmentIndexes> | undefined;
+  /** The last entry of the time index, if it was needed before. */
+  #largestTimestamp: TimestampOffset | undefined;
+  /** The largest timestamp of the first batch, if it was needed before. */
+  #firstTimestamp: bigint | undefined;
+  /** The system was told to drop the bytes before this position from its cache. */
+  #uncachedBytes = 0;
+
+  constructor(
+    environment: SegmentEnvironment,
+    { baseOffset, endOffset, sizeBytes, createdMs, state = FileState.live }: SegmentFacts,
+  ) {
+    this.#environment = environment;
+    this.#state = state;
+    this.baseOffset = baseOffset;
+    this.endOffset = endOffset;
+    this.#sizeBytes = sizeBytes;
+    this.createdMs = createdMs;
+    this.file = new LogFile(environment.files, this.path(FileSuffix.log), () => environment.askForSync());
+  }
+
+  /**
+   * Creates an empty segment. Old files with its names are removed.
+   * @throws {DiskError}
+   */
+  static create(
+    environment: SegmentEnvironment,
+    baseOffset: Offset,
+    { createdMs, state = FileState.live, isFirst = false }: NewSegment,
+  ): Segment {
+    const facts = { baseOffset, endOffset: baseOffset, sizeBytes: 0, createdMs, state };
+    const segment = new Segment(environment, facts);
+    for (const suffix of SUFFIXES) {
+      if (!isFirst && suffix !== FileSuffix.producerSnapshot) environment.disk.remove(segment.path(suffix));
+    }
+    segment.file.create();
+    return segment;
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  /** Whether there may be a {@link range} of at most `maxBytes`. */
+  mayHaveRange(maxBytes: number): boolean {
+    return Math.min(maxBytes, this.#sizeBytes) >= this.#environment.disk.minRangeBytes;
+  }
+
+  /**
+   * A part of the file for a connection. Undefined if the system can't send it, or to read it costs less.
+   * @throws {DiskError}
+   */
+  range(from: number, to: number, isUrgent = false): FileRange | undefined {
+    const { disk, diskFailed } = this.#environment;
+    return to - from < disk.minRangeBytes
+      ? undefined
+      : this.file.range(from, to - from, diskFailed, isUrgent);
+  }
+
+  /** The index files. */
+  get stored(): StoredIndexes {
+    this.#stored ??= new StoredIndexes(this.#environment, this);
+    return this.#stored;
+  }
+
+  /** Whether the segment is no longer part of its log. Reads that are under way may finish. */
+  get isDeleted(): boolean {
+    return this.#state === FileState.deleted;
+  }
+
+  /** Whether the indexes are in memory, because the segment grows or has only just been closed. */
+  get isGrowing(): boolean {
+    return this.#indexes !== undefined;
+  }
+
+  path(suffix: FileSuffix, state = this.#state): string {
+    return `${this.#environment.directory}/${segmentFileName(this.baseOffset, suffix, state)}`;
+  }
+
+  /**
+   * The indexes of a growing segment. If they are not in memory, they are read synchronously. They were checked when
+   * the log was opened.
+   * @throws {DiskError}
+   */
+  get growing(): SegmentIndexes {
+    // Index files of an empty segment are left from records that are gone.
+    this.#indexes ??= this.#sizeBytes === 0 ? SegmentIndexes.empty(this.baseOffset) : this.#readIndexesNow();
+    return this.#indexes;
+  }
+
+  #readIndexesNow(): SegmentIndexes {
+    const indexes = this.stored.readNow();
+    if (typeof indexes === 'string') throw corruptIndex(this.path(FileSuffix.log), indexes);
+    return indexes;
+  }
+
+  /**
+   * To be called when recovery has checked the segment. It sets the indexes that were rebuilt, and the end that was
+   * found. The file counts as unsynced, because the process that wrote it may not have synced it.
+   */
+  recovered(indexes: SegmentIndexes, endOffset: Offset): void {
+    this.#indexes = indexes;
+    this.#largestTimestamp = undefined;
+    this.endOffset = endOffset;
+    this.#stored?.drop();
+    this.file.markUnsynced();
+  }
+
+  /** Removes invalid bytes from the end of the file. Not durable yet. @throws {DiskError} */
+  truncateFile(position: number): void {
+    this.file.truncate(position);
+    this.#sizeBytes = position;
+  }
+
+  /**
+   * Appends batches to the file, in one write. @param batches the batches in `chunk`, with their positions in it
+   * @throws {DiskError}
+   */
+  append(chunk: Buffer, batches: readonly IndexedBatch[]): void {
+    const indexes = this.growing;
+    const position = this.#sizeBytes;
+    this.file.write(position, [chunk]);
+    this.#sizeBytes += chunk.length;
+    const interval = this.#environment.indexIntervalBytes();
+    if (position === 0) this.#firstTimestamp = batches[0]?.maxTimestamp;
+    for (const { lastOffset, maxTimestamp, sizeBytes, position: within } of batches) {
+      indexes.add({ lastOffset, maxTimestamp, sizeBytes, position: position + within }, interval);
+      this.endOffset = offsetAfter(lastOffset, 1);
+    }
+  }
+
+  /** Lets the system drop the file from its cache, except for at least `keptBytes` at its end. */
+  uncache(keptBytes: number): void {
+    const end = Math.floor((this.#sizeBytes - keptBytes) / UNCACHE_STEP_BYTES) * UNCACHE_STEP_BYTES;
+    if (end > this.#uncachedBytes) this.file.uncache(this.#uncachedBytes, end - this.#uncachedBytes);
+    this.#uncachedBytes = Math.max(0, end);
+  }
+
+  /**
+   * To be called when the segment no longer grows. Its indexes stay in memory until {@link releaseIndexes} is called.
+   */
+  complete(): void {
+    this.growing.complete();
+    this.#largestTimestamp = this.growing.largestTimestamp;
+  }
+
+  /** Writes the index files and syncs them, but not their names in the directory. @throws {DiskError} */
+  async persistIndexes(): Promise<void> {
+    await this.#indexes?.persist(this.#environment.disk, suffix => this.path(suffix));
+  }
+
+  /** Releases the memory of the indexes, which must be stored. The cache may keep them. */
+  releaseIndexes(): void {
+    const indexes = this.#indexes;
+    if (indexes === undefined) return;
+    this.#indexes = undefined;
+    this.stored.keep(indexes);
+  }
+
+  /** @throws {DiskError} */
+  offsetIndex(): MaybePromise<OffsetIndex> {
+    if (this.#indexes !== undefined) return this.#indexes.offsets;
+    if (this.#sizeBytes === 0) return new OffsetIndex(this.baseOffset);
+    const stored = this.stored.offsetIndex();
+    return stored instanceof Promise
+      ? stored.then(index => index ?? this.rebuildIndexes().then(({ offsets }) => offsets))
+      : stored;
+  }
+
+  /** The {@link offsetIndex}, if it is in memory. */
+  get cachedOffsetIndex(): OffsetIndex | undefined {
+    return this.#indexes?.offsets ?? this.#stored?.cachedOffsetIndex;
+  }
+
+  /** @throws {DiskError} */
+  timeIndex(): MaybePromise<TimeIndex> {
+    if (this.#indexes !== undefined) return this.#indexes.times;
+    if (this.#sizeBytes === 0) return new TimeIndex(this.baseOffset);
+    const stored = this.stored.timeIndex();
+    return stored instanceof Promise
+      ? stored.then(index => index ?? this.rebuildIndexes().then(({ times }) => times))
+      : stored;
+  }
+
+  /** @throws {DiskError} */
+  transactionIndex(): MaybePromise<TransactionIndex> {
+    if (this.#indexes !== undefined) return this.#indexes.transactions;
+    const stored = this.stored.transactionIndex();
+    if (!(stored instanceof Promise)) return stored;
+    return stored.then(index => {
+      // The index was valid when the log was opened, and only recovery can rebuild it.
+      if (index === undefined)
+        throw corruptIndex(this.path(FileSuffix.transactionIndex), 'an aborted transaction');
+      return index;
+    });
+  }
+
+  /** Rebuilds the offset index and the time index from the batches. @throws {DiskError} */
+  rebuildIndexes(): Promise<SegmentIndexes> {
+    this.#rebuilding ??= this.#rebuild().finally(() => {
+      this.#rebuilding = undefined;
+    });
+    return this.#rebuilding;
+  }
+
+  async #rebuild(): Promise<SegmentIndexes> {
+    const { disk, logger } = this.#environment;
+    const transactions = await this.transactionIndex();
+    const indexes = new SegmentIndexes(
+      new OffsetIndex(this.baseOffset),
+      new TimeIndex(this.baseOffset),
+      transactions,
+    );
+    const interval = this.#environment.indexIntervalBytes();
+    const sizeBytes = this.#sizeBytes;
+    const { problem, endPosition } = await scanBatches(
+      this.file,
+      { from: 0, to: sizeBytes, minOffset: this.baseOffset, endOffset: this.endOffset },
+      { verify: false },
+      ({ batch, position, sizeBytes }) => {
+        const { lastOffset, maxTimestamp } = batch;
+        indexes.add({ lastOffset, maxTimestamp, position, sizeBytes }, interval);
+      },
+    );
+    indexes.complete();
+    if (problem !== undefined) {
+      logger.error('the log is corrupt below its recovery point', {
+        path: this.file.path,
+        position: endPosition,
+        problem,
+      });
+    }
+    if (!this.isDeleted) await indexes.persist(disk, suffix => this.path(suffix));
+    this.stored.keep(indexes);
+    this.#largestTimestamp = indexes.largestTimestamp;
+    logger.info('indexes were rebuilt', { path: this.file.path, bytes: sizeBytes });
+    return indexes;
+  }
+
+  /**
+   * The largest timestamp, and the last offset of the first batch that has it. The timestamp is -1 if no record has
+   * one.
+   */
+  largestTimestamp(): MaybePromise<TimestampOffset> {
+    if (this.#indexes !== undefined) return this.#indexes.largestTimestamp;
+    if (this.#largestTimestamp !== undefined) return this.#largestTimestamp;
+    const index = this.timeIndex();
+    const keep = ({ last }: TimeIndex): TimestampOffset => {
+      this.#largestTimestamp = last;
+      return last;
+    };
+    return index instanceof Promise ? index.then(keep) : keep(index);
+  }
+
+  /** The largest timestamp of the first batch; undefined in an empty segment. @throws {DiskError} */
+  get firstTimestamp(): bigint | undefined {
+    if (this.#sizeBytes === 0) return undefined;
+    if (this.#firstTimestamp === undefined) {
+      const header = this.file.readNow(0, BATCH_OVERHEAD_BYTES);
+      this.#firstTimestamp = header.length < BATCH_OVERHEAD_BYTES ? NO_TIMESTAMP : maxTimestampAt(header, 0);
+    }
+    return this.#firstTimestamp;
+  }
+
+  /**
+   * Truncates the segment before the batch that contains `offset`, and lets it grow again. It ends at `offset` then, or
+   * where that batch started. Not durable yet.
+   * @throws {DiskError}
+   */
+  async truncateTo(offset: Offset): Promise<void> {
+    const indexes = this.#indexes ?? (await this.#loadAll());
+    this.#indexes = indexes;
+    this.#stored?.drop();
+    let endOffset = offset;
+    const range = {
+      from: indexes.offsets.lookup(offset),
+      to: this.#sizeBytes,
+      minOffset: this.baseOffset,
+      endOffset: this.endOffset,
+    };
+    const { endPosition } = scanHeadersNow(this.file, range, (chunk, at) => {
+      if (lastOffsetAt(chunk, at) < offset) return true;
+      endOffset = minOffset(offset, baseOffsetAt(chunk, at));
+      return false;
+    });
+    this.file.truncate(endPosition);
+    this.#sizeBytes = endPosition;
+    this.endOffset = endOffset;
+    this.#largestTimestamp = undefined;
+    if (endPosition === 0) this.#firstTimestamp = undefined;
+    indexes.truncateTo(endOffset, (from, before) => this.#largestFrom(from, before));
+  }
+
+  async #loadAll(): Promise<SegmentIndexes> {
+    return new SegmentIndexes(
+      await this.offsetIndex(),
+      await this.timeIndex(),
+      await this.transactionIndex(),
+      { persisted: true },
+    );
+  }
+
+  #largestFrom(from: number, before: TimestampOffset): TimestampOffset {
+    let largest = before;
+    const range = { from, to: this.#sizeBytes, minOffset: this.baseOffset, endOffset: this.endOffset };
+    scanHeadersNow(this.file, range, (chunk, at) => {
+      const timestamp = maxTimestampAt(chunk, at);
+      if (timestamp > largest.timestamp) largest = { timestamp, offset: lastOffsetAt(chunk, at) };
+      return true;
+    });
+    return largest;
+  }
+
+  /** Renames the files of the segment to another state. @throws {DiskError} */
+  rename(to: FileState, { keepSnapshot = false } = {}): void {
+    const { disk } = this.#environment;
+    for (const suffix of SUFFIXES) {
+      if (keepSnapshot && suffix === FileSuffix.producerSnapshot) continue;
+      const path = this.path(suffix);
+      if (disk.exists(path)) disk.rename(path, this.path(suffix, to));
+    }
+    this.#state = to;
+    this.file.renamed(this.path(FileSuffix.log));
+  }
+
+  /** Closes the file once no operation is running on it, and releases the memory of the indexes. */
+  close(): void {
+    this.file.abandon();
+    this.#stored?.drop();
+    this.#indexes = undefined;
+  }
+
+  /** Removes the segment's files. @throws {DiskError} */
+  remove(): void {
+    this.close();
+    for (const suffix of SUFFIXES) this.#environment.disk.remove(this.path(suffix));
+  }
+}
+
+export interface NewSegment {
+  readonly createdMs: number;
+  /** `cleaned` for a compaction, live by default. */
+  readonly state?: FileState;
+  /** Whether the directory is new, so that there are no old files to remove. */
+  readonly isFirst?: boolean;
+}
+
+export interface SegmentFacts {
+  readonly baseOffset: Offset;
+  readonly endOffset: Offset;
+  readonly sizeBytes: number;
+  readonly createdMs: number;
+  /** Live by default. */
+  readonly state?: FileState;
+}
+
+/** The error for an index that was valid when the log was opened and is corrupt now. The disk can't be trusted. */
+function corruptIndex(path: string, problem: string): DiskError {
+  return new DiskError('EIO', path, `An index of ${path} became corrupt while the log was open: ${problem}`);
+}

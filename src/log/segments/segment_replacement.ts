@@ -1,0 +1,83 @@
+import { assert } from '../../model/assert.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { Failure } from '../../model/failure.ts';
+import { type Offset, UNKNOWN_LEADER_EPOCH } from '../../model/ids.ts';
+import { FileState } from '../files/file_names.ts';
+import type { LogCore } from '../log_core.ts';
+import type { Segment } from './segment.ts';
+
+export interface ReplacementOptions {
+  /** The log's truncation count when the old segments began to be read. */
+  readonly truncations: number;
+  /** The end of the last batch that has lost an expired tombstone or marker. */
+  readonly expiredEnd?: Offset | undefined;
+}
+
+/**
+ * Replaces segments with those that a compaction has made from them: see {@link PartitionLog}. After a crash, either
+ * the old segments are there or the new ones, because each step is on the disk before the next one: the content of the
+ * new segments, their `.swap` names, the `.deleted` names of the old segments, and the final names of the new ones.
+ * After the second step, the rest is done when the log is next loaded (temporary_files.ts).
+ */
+export class SegmentReplacement {
+  readonly #core: LogCore;
+
+  constructor(core: LogCore) {
+    this.#core = core;
+  }
+
+  async replace(
+    old: readonly Segment[],
+    cleaned: readonly Segment[],
+    { truncations, expiredEnd }: ReplacementOptions,
+  ): Promise<Failure | undefined> {
+    const core = this.#core;
+    assert(cleaned[0]?.baseOffset === old[0]?.baseOffset, 'a compaction must begin where its segments do');
+    const result = await core.exclusively(async () => {
+      const isGone = (segment: Segment) => segment.isDeleted || !core.segments.all.includes(segment);
+      if (core.truncationCount !== truncations || old.some(isGone)) {
+        for (const segment of cleaned) segment.remove();
+        return new Failure(
+          Errors.OPERATION_NOT_ATTEMPTED,
+          `Segments of ${core.name} were deleted or truncated while they were compacted`,
+        );
+      }
+      assert(!old.includes(core.segments.active), 'the active segment is compacted');
+      const leaderEpoch = core.epochs.latest?.leaderEpoch ?? UNKNOWN_LEADER_EPOCH;
+      if (expiredEnd !== undefined) await core.expiry.raise({ endOffset: expiredEnd, leaderEpoch });
+      await this.#swap(old, cleaned, { hasExpired: expiredEnd !== undefined });
+      return undefined;
+    });
+    return result;
+  }
+
+  async #swap(
+    old: readonly Segment[],
+    cleaned: readonly Segment[],
+    { hasExpired }: { readonly hasExpired: boolean },
+  ): Promise<void> {
+    const { segments, environment, persistence, tail } = this.#core;
+    const { disk, directory } = environment;
+    for (const segment of cleaned) {
+      segment.complete();
+      await segment.persistIndexes();
+      await segment.file.sync();
+    }
+    for (const segment of cleaned.toReversed()) segment.rename(FileState.swap);
+    await disk.syncDirectory(directory);
+    // A producer snapshot stays if a new segment starts at its offset: it describes the log before that offset.
+    const bases = new Set(cleaned.map(segment => segment.baseOffset));
+    const isReplaced = (segment: Segment): boolean => bases.has(segment.baseOffset);
+    for (const segment of old) this.#core.deleteFiles(segment, { keepSnapshot: isReplaced(segment) });
+    persistence.forgetSnapshots(
+      new Set(old.filter(segment => !isReplaced(segment)).map(segment => segment.baseOffset)),
+    );
+    await disk.syncDirectory(directory);
+    for (const segment of cleaned) segment.rename(FileState.live);
+    await disk.syncDirectory(directory);
+    segments.replace(new Set(old), cleaned);
+    if (hasExpired) this.#core.expiry.count++;
+    tail.dropBefore(old.at(-1)!.endOffset);
+    for (const segment of cleaned) segment.releaseIndexes();
+  }
+}
