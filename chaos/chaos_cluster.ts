@@ -29,7 +29,7 @@ const MAX_TORN_BYTES = 16_384;
 /** Starts a node; `serve` and the file of its settings are added. */
 export type Program = readonly [file: string, ...args: string[]];
 
-export interface ChaosClusterOptions {
+interface ChaosClusterOptions {
   readonly lab: NetworkLab;
   readonly brokers: number;
   readonly folder: string;

@@ -9,7 +9,7 @@ import { type CheckReport, checkHistory } from '../src/checker/check_history.ts'
 import { History, type HistoryEvent } from '../src/checker/history.ts';
 import { formatEvent, parseEvent } from '../src/checker/history_format.ts';
 
-export interface ClientCounts {
+interface ClientCounts {
   readonly sent: number;
   readonly acknowledged: number;
   readonly unknown: number;
@@ -32,7 +32,7 @@ interface Line {
 }
 
 /** A topic that a program copied exactly once, or not. */
-export interface CheckedCopy {
+interface CheckedCopy {
   readonly name: string;
   readonly copied: number;
   /** How often the program was started. */

@@ -14,7 +14,7 @@ export interface FaultWorld {
   readonly problem: (text: string) => void;
 }
 
-export interface Fault {
+interface Fault {
   readonly name: string;
   /** How often it is chosen beside the others. */
   readonly weight: number;

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import type { Command } from '../conformance/runner/children.ts';
 
 /** The faults of a link in one direction. */
-export interface LinkRule {
+interface LinkRule {
   readonly cut?: boolean;
   /** The part that is lost, 0 to 1. */
   readonly loss?: number;

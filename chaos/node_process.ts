@@ -5,7 +5,7 @@ import { createWriteStream, type WriteStream } from 'node:fs';
 import { type Command, hasEnded, signalGroup, start } from '../conformance/runner/children.ts';
 import { expectReady, untilReady } from '../conformance/runner/ready.ts';
 
-export interface NodeProcessOptions {
+interface NodeProcessOptions {
   readonly id: number;
   readonly command: Command;
   readonly logPath: string;

@@ -21,7 +21,7 @@ const here = import.meta.dirname;
 
 export const THIS_BUILD: Program = [join(here, '../bin/odradek')];
 
-export interface SessionOptions {
+interface SessionOptions {
   readonly seed: number;
   readonly brokers: number;
   /** Keeps the folder whatever comes of it. */

@@ -1,9 +1,10 @@
 /*
- * npm run check: types, lint and format, and the rules of structure (scripts/check/structure.ts). Says all that is
+ * npm run check: types, lint and format, and the rules of structure (scripts/check/). Says all that is
  * wrong, not only the first, and exits 1 if anything is.
  */
 import { spawnSync } from 'node:child_process';
-import { checkFile } from './check/structure.ts';
+import { findCycles, findUnusedExports, readLinks } from './check/imports.ts';
+import { checkFile, type Finding } from './check/structure.ts';
 import { checkWording } from './check/wording.ts';
 import { globSync, readFileSync } from './files.ts';
 
@@ -18,31 +19,42 @@ function run(what: string, command: string, args: readonly string[]): boolean {
   return status === 0;
 }
 
-function checkStructure(): boolean {
-  const paths = [...globSync('src', '.ts'), ...globSync('src', '.tsx')];
-  const findings = paths.flatMap(path => checkFile(path, readFileSync(path)));
+/** Files whose exports have users outside the project's imports: `bin/odradek`, users' tests, clients of `/api/v1`. */
+const ENTRIES = new Set([
+  'src/cli/main.ts',
+  'src/cli/start_node.ts',
+  'src/testing/index.ts',
+  ...globSync('src/console/api', '.ts'),
+]);
+
+function report(what: string, findings: readonly Finding[]): boolean {
   for (const { path, line, text } of findings) console.error(`${path}:${line}: ${text}`);
-  console.log(`${findings.length === 0 ? 'ok' : 'FAILED'}: the modules, their imports and their purity`);
+  console.log(`${findings.length === 0 ? 'ok' : 'FAILED'}: ${what}`);
   return findings.length === 0;
 }
 
-/** Warns of comments that are hard to read, and fails nothing. */
-function warnOfWording(): void {
-  const folders = ['src', 'test', 'scripts', 'chaos', 'conformance'];
-  const paths = folders.flatMap(folder => [...globSync(folder, '.ts'), ...globSync(folder, '.tsx')]);
-  const findings = paths
-    .filter(path => !path.includes('/node_modules/'))
-    .flatMap(path => checkWording(path, readFileSync(path)));
-  for (const { path, line, text } of findings) console.log(`warning: ${path}:${line}: ${text}`);
-}
+const files = ['src', 'test', 'scripts', 'chaos', 'conformance']
+  .flatMap(folder => [...globSync(folder, '.ts'), ...globSync(folder, '.tsx')])
+  .filter(path => !path.includes('/node_modules/'))
+  .map(path => ({ path, source: readFileSync(path) }));
+const links = files.map(({ path, source }) => readLinks(path, source));
 
 const results = [
   run('types', 'npx', ['tsc', '--project', '.']),
   run("types of the console's page", 'npx', ['tsc', '--project', 'src/console/page']),
   run('lint and format', 'npx', ['biome', 'check', '--error-on-warnings', '.']),
-  checkStructure(),
+  report(
+    'the modules, their imports and their purity',
+    files
+      .filter(({ path }) => path.startsWith('src/'))
+      .flatMap(({ path, source }) => checkFile(path, source)),
+  ),
+  report('no import cycles', findCycles(links.filter(({ path }) => !path.startsWith('test/')))),
+  report('no unused exports', findUnusedExports(links, ENTRIES)),
 ];
-warnOfWording();
+for (const { path, line, text } of files.flatMap(({ path, source }) => checkWording(path, source))) {
+  console.log(`warning: ${path}:${line}: ${text}`);
+}
 const failed = results.filter(result => !result).length;
 console.log(`${results.length - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
 
-export interface Place {
+interface Place {
   readonly cwd: string;
   /** The executable of Node that everything runs on. */
   readonly node: string;

@@ -4,7 +4,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../java-tools/tools.ts';
 
-export interface Dumped {
+interface Dumped {
   /** By the name of the log: the offset behind its last record. */
   readonly nextOffsets: ReadonlyMap<string, number>;
   /** The types of the records in the metadata log. */

@@ -38,9 +38,9 @@ const TOOLS = {
   'verifiable-producer': `${PACKAGE}.VerifiableProducer`,
 } as const;
 
-export type Tool = keyof typeof TOOLS;
+type Tool = keyof typeof TOOLS;
 
-export interface Result {
+interface Result {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;

@@ -4,7 +4,7 @@ import { until } from '../support/wait.ts';
 import { fails, run } from './tools.ts';
 
 /** kafka-topics with the node's address. */
-export const topics = ({ bootstrap }: Scenario, ...args: string[]) =>
+const topics = ({ bootstrap }: Scenario, ...args: string[]) =>
   run('topics', ['--bootstrap-server', bootstrap, ...args]);
 
 /** Creates the topic of the case, which keeps records whatever their timestamps say, and waits for its leaders. */

@@ -3,11 +3,7 @@ import type { Scenario } from '../support/program.ts';
 import { connectTo } from './client.ts';
 
 /** Begins a transaction with a record for each of the partitions, and resolves when they are in the logs. */
-export type Begin = (
-  topic: string,
-  partitions: readonly number[],
-  value: string,
-) => Promise<kafkajs.Transaction>;
+type Begin = (topic: string, partitions: readonly number[], value: string) => Promise<kafkajs.Transaction>;
 
 /** Gives `work` a producer that has fenced all others of its id. What is still open then stays open for minutes. */
 export async function withTransactions<T>(

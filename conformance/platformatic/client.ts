@@ -40,7 +40,7 @@ export async function withAdmin<T>(scenario: Scenario, work: (admin: Admin) => P
 }
 
 /** A producer that sends with the options that it was made with: the library's own takes acks from each send alone. */
-export interface BytesSender {
+interface BytesSender {
   send(batch: Pick<SendOptions<Bytes, Bytes, Bytes, Bytes>, 'messages'>): Promise<ProduceResult>;
 }
 
@@ -156,7 +156,7 @@ export const readAll = (scenario: Scenario, topic: string, count: number): Promi
   });
 
 /** The name of the node's error, wherever the client put it. */
-export function codeOf(error: unknown): string {
+function codeOf(error: unknown): string {
   const { apiId, errors, cause } = error as { apiId?: string; errors?: unknown[]; cause?: unknown };
   if (apiId !== undefined) return apiId;
   const inner = [...(errors ?? []), ...(cause === undefined ? [] : [cause])].map(codeOf);

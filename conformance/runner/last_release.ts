@@ -5,7 +5,7 @@ import { build, MissingTool, requireTool, TOOLS, type Workshop } from './toolcha
 
 /** The commits of earlier releases. This build must work beside each of them, and on their data. */
 export const RELEASES = { first: '932f649', last: '0867ca3' } as const;
-export type Release = keyof typeof RELEASES;
+type Release = keyof typeof RELEASES;
 
 const repository = join(import.meta.dirname, '../..');
 

@@ -134,7 +134,7 @@ export interface Ports {
 }
 
 /** Which node of which cluster it is; ids begin with 1. */
-export interface Place {
+interface Place {
   readonly id: number;
   readonly nodes: readonly Ports[];
 }

@@ -6,7 +6,7 @@ import type { Writable } from 'node:stream';
 /** Time for a node to start: on a busy machine Apache Kafka takes over a minute. */
 export const READY_TIMEOUT_MS = 180_000;
 
-export interface ReadyOptions {
+interface ReadyOptions {
   /** Takes all that the process says. It stays open. */
   readonly log: Writable;
   /** Whether a line of its stdout says that it serves. */
@@ -14,7 +14,7 @@ export interface ReadyOptions {
 }
 
 /** The result of a start: the process is ready; it ended or could not be started, and how; or neither in time. */
-export type Started = 'ready' | { readonly ended: string } | 'late';
+type Started = 'ready' | { readonly ended: string } | 'late';
 
 /** Waits for a process that was started with its stdout and stderr as pipes. Never rejects. */
 export function untilReady(child: ChildProcess, { log, isReady }: ReadyOptions): Promise<Started> {

@@ -1,7 +1,7 @@
 /* One line a case, and the sum at the end. */
 import { readFileSync } from 'node:fs';
 
-export interface Outcome {
+interface Outcome {
   readonly client: string;
   readonly name: string;
   readonly seconds: number;

@@ -17,7 +17,7 @@ interface Access {
   readonly logins?: object;
 }
 
-export interface ClientRun {
+interface ClientRun {
   readonly client: string;
   readonly command: Command;
   /** Where the program connects to, and how. */

@@ -28,7 +28,7 @@ export interface Workshop {
   progress(text: string): void;
 }
 
-export interface Tool {
+interface Tool {
   readonly file: string;
   /** Prints the version. */
   readonly args: readonly string[];

@@ -23,7 +23,7 @@ const HOUR_S = 3_600;
 const ORG = 'org.apache.kafka';
 
 /** Where a login goes to, and what the client needs for it. */
-export interface Access {
+interface Access {
   readonly bootstrap: string;
   readonly options: ClientOptions;
 }

@@ -39,13 +39,13 @@ export function kafkaEngine(classPath: string, loggingFile: string): BenchEngine
   };
 }
 
-export interface BenchClusterOptions {
+interface BenchClusterOptions {
   readonly folder: string;
   readonly settings?: readonly string[] | undefined;
   readonly brokers?: number;
 }
 
-export interface StartTimes {
+interface StartTimes {
   /** From the command to the answer that names all brokers. */
   readonly readySeconds: number;
   /** The time to format the nodes before that: 0 where nothing has to be formatted. */

@@ -5,7 +5,7 @@ import { certificatePemOf, makeIdentity, pemOf } from '../../src/cli/secure/cert
 import { clientTls } from '../../src/settings/tls_settings.ts';
 import { secureClients } from './own_client.ts';
 
-export interface BenchTls {
+interface BenchTls {
   /** Lines of server.properties. */
   readonly ofNodes: readonly string[];
   /** The configuration of Kafka's own clients. */

@@ -8,7 +8,7 @@ import type { LoadTarget } from './load.ts';
 import { OwnLoad } from './own_load.ts';
 import { makeTopic } from './phases.ts';
 
-export interface BesideReleaseOptions {
+interface BesideReleaseOptions {
   readonly folder: string;
   /** This build's bin/odradek. */
   readonly program: string;

@@ -12,7 +12,7 @@ const RECORD_BYTES = 1_000;
 const TRIES = 100;
 const PAUSE_MS = 200;
 
-export interface CrashOptions {
+interface CrashOptions {
   readonly partitions: number;
   readonly megabytes: number;
 }

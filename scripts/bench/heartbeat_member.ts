@@ -10,7 +10,7 @@ const REBALANCE_TIMEOUT_MS = 300_000;
 const RETRY_MS = 100;
 const LEAVE = -1;
 
-export interface HeartbeatMemberOptions {
+interface HeartbeatMemberOptions {
   readonly client: PeerClient;
   readonly coordinator: Endpoint;
   readonly groupId: string;

@@ -11,7 +11,7 @@ import {
 
 const TOOLS = 'org.apache.kafka.tools';
 
-export interface TransactionRate {
+interface TransactionRate {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;

@@ -65,7 +65,7 @@ export async function metadataOf(endpoint: Endpoint): Promise<readonly Endpoint[
   }
 }
 
-export interface TopicOptions {
+interface TopicOptions {
   readonly partitions: number;
   readonly replicationFactor: number;
   readonly configs?: Readonly<Record<string, string>>;
@@ -161,7 +161,7 @@ export async function activeController(client: PeerClient, bootstrap: Endpoint):
   return response.topics[0]?.partitions[0]?.leaderId ?? -1;
 }
 
-export interface PartitionLeader {
+interface PartitionLeader {
   readonly partition: number;
   readonly endpoint: Endpoint;
 }

@@ -8,7 +8,7 @@ import { endedProgramsSeconds, lostTime } from './process_cost.ts';
 import { type Measure, quantile } from './report.ts';
 
 /** Takes down what was measured. */
-export type Note = (measure: Measure, value: number) => void;
+type Note = (measure: Measure, value: number) => void;
 
 /** One piece of work, done against each cluster in turn. */
 export interface Phase {
@@ -20,7 +20,7 @@ const PARTITIONS = 6;
 const IDLE_MS = 3_000;
 const MIB = 2 ** 20;
 
-export interface PhaseOptions {
+interface PhaseOptions {
   readonly load: Load;
   /** How much each phase moves. */
   readonly megabytes: number;

@@ -46,7 +46,7 @@ export function endedProgramsSeconds(): number {
 }
 
 /** The time of all cores in which no program of the machine ran, although one had work. */
-export interface LostTime {
+interface LostTime {
   /** A core had nothing to do but to wait for a disk. */
   readonly diskSeconds: number;
   /** The host of a virtual machine used the core. */

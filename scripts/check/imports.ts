@@ -7,7 +7,7 @@ import type { Finding } from './structure.ts';
 /** The name that stands for all exports: of `import * as`, `export *` and `import()`. */
 const ALL = '*';
 
-export interface FileLinks {
+interface FileLinks {
   readonly path: string;
   readonly imports: readonly { readonly from: string; readonly name: string }[];
   readonly exports: readonly { readonly name: string; readonly line: number }[];

@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 /** The golden vectors that the project carries: a compact set, packed. */
 export const FIXTURES = fileURLToPath(new URL('../../test/fixtures/vectors/', import.meta.url));
 
-export type FixtureName =
+type FixtureName =
   | 'index.jsonl.gz'
   | 'headers.jsonl.gz'
   | 'messages.jsonl.gz'

@@ -6,7 +6,7 @@ import { type ApiFacts, checkApiFacts, checkIndexEntry, type IndexEntry } from '
 import { checkInvalidLine } from './invalid_line.ts';
 import { checkMessageLine } from './message_line.ts';
 
-export interface Reporter {
+interface Reporter {
   /** A check was made; `problem` is what failed, in words. */
   checked(place: string, problem: string | undefined): void;
   /** A part of the folder is not there, and so is not checked. */

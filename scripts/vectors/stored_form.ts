@@ -12,7 +12,7 @@ import {
 } from '../../src/protocol/stored.ts';
 import { differentBytes, firstDifference } from './compare.ts';
 
-export interface StoredLine {
+interface StoredLine {
   readonly version: number;
   readonly json: Json;
   readonly bytes: Buffer;

@@ -7,7 +7,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 
 /** The brokers that should have replicas of some partitions, and the number of these. */
-export interface MoveRequest {
+interface MoveRequest {
   readonly partitions: readonly TopicPartition[];
   /** Default: all brokers that are alive. */
   readonly brokers?: readonly number[] | undefined;

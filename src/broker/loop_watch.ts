@@ -1,6 +1,6 @@
 import type { Clock, LogFields, Logger, Timer } from '../model/ports.ts';
 
-export interface LoopWatchOptions {
+interface LoopWatchOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** The time that the process has spent on the CPU or in system calls so far. */

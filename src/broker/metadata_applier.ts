@@ -13,7 +13,7 @@ import { ConfigResourceType } from '../settings/config_resource.ts';
 import type { DynamicSettings } from '../settings/dynamic_settings.ts';
 import { type TopicSettings, topicSettings } from '../settings/topic_settings.ts';
 
-export interface MetadataApplierOptions {
+interface MetadataApplierOptions {
   readonly nodeId: NodeId;
   /** New with each start of the process. */
   readonly incarnationId: Uuid;

@@ -4,7 +4,7 @@ import type { BrokerEpoch, NodeId } from '../model/ids.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
 import type { ReplicaCluster } from '../replica/replica_cluster.ts';
 
-export interface MetadataClusterOptions {
+interface MetadataClusterOptions {
   readonly cluster: () => ClusterImage;
   /** `inter.broker.listener.name`. */
   readonly listenerName: () => string;

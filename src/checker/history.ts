@@ -9,7 +9,7 @@
 export type Value = string | number;
 
 /** A record that was sent. `offset` is undefined while it is unknown. */
-export interface Send {
+interface Send {
   readonly key: string;
   readonly value: Value;
   readonly offset: number | undefined;
@@ -47,7 +47,7 @@ export interface Operation {
   readonly rebalanced: ReadonlySet<string> | undefined;
 }
 
-export interface Invocation {
+interface Invocation {
   readonly type: 'invoke';
   readonly process: string;
   readonly action: Action;

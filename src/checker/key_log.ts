@@ -1,7 +1,7 @@
 import type { Operation, Value } from './history.ts';
 
 /** A value at an offset, and an operation that shows it. */
-export interface Sighting {
+interface Sighting {
   readonly value: Value;
   readonly operation: Operation;
 }

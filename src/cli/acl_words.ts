@@ -21,7 +21,7 @@ import { Misuse } from './exit_codes.ts';
 /* Reads what users type about ACLs, with the names of Kafka's kafka-acls. */
 
 /** The options that select resources; kafka-acls has the same. */
-export interface ResourceOptions {
+interface ResourceOptions {
   readonly topic: readonly string[];
   readonly group: readonly string[];
   readonly transactionalId: readonly string[];

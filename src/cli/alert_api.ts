@@ -52,7 +52,7 @@ function nodeUrls({ terminal }: CommandContext, { http }: HttpOptions): URL[] | 
   return urls.length > 0 ? urls : new Misuse('--http needs an address such as http://host:9080');
 }
 
-export interface ApiRequest {
+interface ApiRequest {
   readonly method?: 'GET' | 'POST' | 'DELETE';
   readonly body?: unknown;
 }

@@ -5,7 +5,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 5_000;
 const API_TIMEOUT_MS = 15_000;
 
-export interface CommandTimeouts extends Partial<ClientTimeouts> {
+interface CommandTimeouts extends Partial<ClientTimeouts> {
   /** The time within which a bootstrap server has to answer. */
   readonly bootstrapTimeoutMs: number;
 }

@@ -1,7 +1,7 @@
 import type { Argument, Command, Option } from 'commander';
 
 /** The possible completions at the end of a command line. */
-export interface Candidates {
+interface Candidates {
   readonly words: readonly string[];
   /** Names in the cluster that are possible in addition. */
   readonly names: 'topics' | 'groups' | undefined;

@@ -9,12 +9,12 @@ import type { Terminal } from './terminal.ts';
  * them: some act, others only show what they would change. --execute and --dry-run choose that everywhere.
  */
 
-export interface ConsentOptions {
+interface ConsentOptions {
   readonly execute?: boolean;
   readonly dryRun?: boolean;
 }
 
-export interface Consent {
+interface Consent {
   /** Follows the list of what would change. */
   readonly question: string;
   /** Whether the command acts where nobody can answer. */

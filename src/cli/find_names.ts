@@ -2,7 +2,7 @@ import type { Outcome } from '../client/admin/answers.ts';
 import type { ErrorCode } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 
-export interface NameSearch {
+interface NameSearch {
   /** The word for one of them, such as `topic`. */
   readonly what: string;
   /** The error for a name that does not exist. */

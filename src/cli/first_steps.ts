@@ -1,7 +1,7 @@
 import { formatHttpAddress, type HttpAddress } from '../settings/address.ts';
 import { paddingOf, widthOf } from './output/text_width.ts';
 
-export interface StartedNode {
+interface StartedNode {
   readonly listeners: readonly { readonly name: string; readonly host: string; readonly port: number }[];
   /** The addresses of the console. */
   readonly http: readonly HttpAddress[];

@@ -17,7 +17,7 @@ import { limitText } from './limited_moves.ts';
  * tells its clients.
  */
 
-export interface HealthReason {
+interface HealthReason {
   /** Green means that this is not a fault, but worth knowing. */
   readonly verdict: HealthStatus;
   /** A word for programs: `OfflinePartitions`. */

@@ -2,7 +2,7 @@ import path from 'node:path';
 import { shellWord } from '../monitor/alerts/shell_word.ts';
 
 /** The facts of the process that tell how the user has started the program. */
-export interface ProgramCall {
+interface ProgramCall {
   /** The path of the started file, as in `process.argv[1]`. */
   readonly file: string | undefined;
   readonly folder: string;

@@ -74,7 +74,7 @@ export async function readClientSettings(
 }
 
 /** Returns the folder of the profiles, which depends on the operating system. */
-export function profileFolder(environment: NodeJS.ProcessEnv): string {
+function profileFolder(environment: NodeJS.ProcessEnv): string {
   const home = environment['XDG_CONFIG_HOME'] ?? path.join(environment['HOME'] ?? os.homedir(), '.config');
   return path.join(home, 'odradek');
 }

@@ -15,7 +15,7 @@ import { firstAdmin } from '../settings/first_admin.ts';
 import { jaasFileIn } from '../settings/jaas_file.ts';
 import { javaProperties } from '../settings/java_properties.ts';
 
-export interface ConfigurationOptions {
+interface ConfigurationOptions {
   /** The path of server.properties. */
   readonly config?: string;
   /** Settings as `key=value`. If a key is repeated, its last value counts. */

@@ -6,7 +6,7 @@ import { firstLineOf } from '../model/file_text.ts';
 import { Misuse } from './exit_codes.ts';
 import type { Terminal } from './terminal.ts';
 
-export interface PasswordOptions {
+interface PasswordOptions {
   /** The first line of this file is the password. Without it, the first line of stdin is. */
   readonly file?: string | undefined;
 }

@@ -20,24 +20,9 @@ import { notedHttpPort, noteHttpPort } from './http_port_note.ts';
 import { processPorts } from './process_ports.ts';
 import { asCalled } from './program_name.ts';
 import { readConfiguration } from './read_configuration.ts';
+import type { ServeOptions } from './serve_options.ts';
 import { checkLeftBrokers } from './several_brokers/left_brokers.ts';
 import { processTerminal } from './terminal.ts';
-
-export interface ServeOptions {
-  /** The path of server.properties. */
-  readonly config?: string;
-  /** Settings as `key=value`. If a key is repeated, its last value counts. */
-  readonly override: readonly string[];
-  readonly logLevel: string;
-  /** Whether to print commands to try next. */
-  readonly hints?: boolean;
-  /** Whether to shut down when standard input ends. */
-  readonly untilStdinEnds?: boolean;
-  /** Keeps the compiled code for later starts. Undefined if it is kept already. */
-  readonly keepCode?: (() => void) | undefined;
-  /** Whether this process is one of the brokers of num.brokers: it names itself in each line of the common log. */
-  readonly oneOfSeveral?: boolean;
-}
 
 /** This file exists only in a checkout of the project. */
 const EXAMPLE = 'examples/hello.js';

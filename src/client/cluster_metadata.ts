@@ -14,7 +14,7 @@ import {
 import type { Endpoint } from '../peers/peer_sender.ts';
 import type { TopicPartition } from './topic_partition.ts';
 
-export interface BrokerNode extends Endpoint {
+interface BrokerNode extends Endpoint {
   readonly nodeId: NodeId;
   readonly rack: string | null;
 }
@@ -41,7 +41,7 @@ export interface TopicMetadata {
 }
 
 /** The leader of a partition, as named by a broker that got a request for it and does not lead it. */
-export interface LeaderHint extends TopicPartition {
+interface LeaderHint extends TopicPartition {
   readonly leader: NodeId;
   readonly leaderEpoch: LeaderEpoch;
 }

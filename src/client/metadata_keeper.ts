@@ -11,7 +11,7 @@ import type { ClientPorts, ClientTimeouts } from './client_options.ts';
 import { ClusterMetadata } from './cluster_metadata.ts';
 import { backoffMs, Deadline } from './retries.ts';
 
-export interface MetadataKeeperOptions {
+interface MetadataKeeperOptions {
   readonly ports: ClientPorts;
   readonly timeouts: ClientTimeouts;
   readonly bootstrapServers: readonly Endpoint[];

@@ -5,7 +5,7 @@ import readline from 'node:readline';
 import type { LocalNode } from './local_layout.ts';
 import { startServing } from './serve_process.ts';
 
-export interface LocalBrokerEvents {
+interface LocalBrokerEvents {
   /** The broker has written a line to its log. */
   logged(message: string, fields: Readonly<Record<string, unknown>>): void;
   /** The process of the broker has ended. */
@@ -13,7 +13,7 @@ export interface LocalBrokerEvents {
 }
 
 /** The address for HTTP, or why the broker did not start. */
-export type StartOutcome = { readonly http: string } | { readonly error: string };
+type StartOutcome = { readonly http: string } | { readonly error: string };
 
 /** Number of errors that are kept to explain a failed start. */
 const LAST_LINES = 5;

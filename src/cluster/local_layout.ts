@@ -3,7 +3,7 @@ import path from 'node:path';
 import { propertyValue } from '../settings/properties_file.ts';
 
 /** The folder, ports and settings of a local cluster. */
-export interface LocalClusterOptions {
+interface LocalClusterOptions {
   readonly brokers: number;
   /**
    * The port of the first broker; the others use the next ones. Controllers listen {@link CONTROLLERS_ABOVE} higher.

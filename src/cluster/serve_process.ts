@@ -8,7 +8,7 @@ export interface End {
   readonly isClean: boolean;
 }
 
-export interface ServeOptions {
+interface ServeOptions {
   readonly stderr: 'pipe' | 'inherit';
   readonly env?: NodeJS.ProcessEnv;
 }

@@ -11,7 +11,7 @@ import { Refusal } from './refusal.ts';
 import { isScramPassword } from './scram_password.ts';
 import { WrongPasswords } from './wrong_passwords.ts';
 
-export interface AccessOptions {
+interface AccessOptions {
   readonly clock: Clock;
   /** The users in `console.auth`; empty without logins. */
   readonly users: readonly ConsoleUser[];

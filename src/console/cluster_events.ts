@@ -19,7 +19,7 @@ const BUSY_FRACTION = 0.05;
 /** Alerts also change without an event, because time passes. */
 const ALERTS_INTERVAL_MS = 500;
 
-export interface ReaderRights {
+interface ReaderRights {
   /** Otherwise the reader gets no events that name topics, groups or transactional ids. */
   readonly seesAll: boolean;
   readonly checkAccess: AccessCheck;

@@ -18,7 +18,7 @@ export interface NodeAnswer {
 }
 
 /** `GET /api/v1/history/rates`: `[topic, bytes in, bytes out, messages in]` per second. */
-export interface RatesAnswer {
+interface RatesAnswer {
   readonly rates: readonly (readonly [string, number, number, number])[] | null;
 }
 

@@ -32,7 +32,7 @@ function brokerTallies(image: MetadataImage): Map<number, BrokerTally> {
 }
 
 /** `http://host:port` or `https://host:port` of the consoles that are known, by node id. */
-export type HttpAddresses = ReadonlyMap<number, string>;
+type HttpAddresses = ReadonlyMap<number, string>;
 
 /** The state of the cluster in this node's metadata. */
 export function clusterView(node: ConsoleNode, addresses: HttpAddresses): Cluster {
@@ -90,7 +90,7 @@ interface ReplicaState {
   readonly lastCaughtUpTimestamp: bigint;
 }
 
-export interface QuorumFacts {
+interface QuorumFacts {
   readonly leaderId: number;
   /** The end offset of the leader's log. */
   readonly endOffset: bigint;

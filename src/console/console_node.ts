@@ -11,7 +11,7 @@ import type { SchemaRegistry } from '../schema/schema_registry.ts';
 import type { HttpAddress } from '../settings/address.ts';
 import { Refusal } from './refusal.ts';
 
-export interface ConsoleNodeOptions {
+interface ConsoleNodeOptions {
   readonly monitor: Monitor;
   readonly ports: ClientPorts;
   /** The addresses at which this node serves HTTP. */

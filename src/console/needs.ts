@@ -9,10 +9,10 @@ import { requireRight, requireRole } from './visitor.ts';
  * The right of a user of the cluster for a route. `login`: every user may send the request. `by resource`: the route
  * checks each resource that the request names, or leaves out those that the user may not see.
  */
-export type RouteRight = Right | 'login' | 'by resource';
+type RouteRight = Right | 'login' | 'by resource';
 
 /** The visitors that may use a route. */
-export interface RouteNeeds {
+interface RouteNeeds {
   /** `nobody`: the route needs no login. */
   readonly role: Role | 'nobody';
   readonly right: RouteRight;
@@ -54,7 +54,7 @@ function named(context: Context, right: Right): { readonly name?: string } {
   return { name };
 }
 
-export interface DeclaredRoute extends RouteNeeds {
+interface DeclaredRoute extends RouteNeeds {
   readonly method: string;
   readonly path: string;
 }

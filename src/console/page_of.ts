@@ -4,7 +4,7 @@ import type { RequestFields } from './request_fields.ts';
 const MAX_ROWS = 1_000;
 const MAX_OFFSET = 10_000_000;
 
-export interface ListRequest extends Required<Omit<ListQuery, 'filter'>> {
+interface ListRequest extends Required<Omit<ListQuery, 'filter'>> {
   /** In lower case; empty for all rows. */
   readonly filter: string;
 }

@@ -12,7 +12,7 @@ import type { ConsoleNode } from './console_node.ts';
 import { SESSION_COOKIE } from './guard.ts';
 import { Refusal } from './refusal.ts';
 
-export interface PeerNodesOptions {
+interface PeerNodesOptions {
   readonly node: ConsoleNode;
   /** Creates a token that proves to other nodes that this is one of them; undefined if no secret is shared. */
   readonly token: () => string | undefined;

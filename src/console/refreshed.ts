@@ -3,7 +3,7 @@ import { Failure, failed } from '../model/failure.ts';
 import type { Clock } from '../model/ports.ts';
 import { Refusal } from './refusal.ts';
 
-export interface RefreshedOptions {
+interface RefreshedOptions {
   /** An older value is loaded again, and still returned meanwhile. */
   readonly freshMs: number;
   /** An older value is not returned. */

@@ -86,6 +86,6 @@ function statuses(status: ContentfulStatusCode, codes: readonly number[]): [numb
 }
 
 /** Converts a failure. Error codes without a status of their own become 502. */
-export function refusalOf({ code, message }: Failure): Refusal {
+function refusalOf({ code, message }: Failure): Refusal {
   return new Refusal(STATUSES.get(code) ?? 502, message, ERROR_NAMES.get(code));
 }

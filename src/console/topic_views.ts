@@ -59,7 +59,7 @@ function recordsIn(topic: string, partitions: number, offsets: ClusterOffsets): 
   return records === undefined ? null : String(records);
 }
 
-export interface TopicDetailFacts extends TopicFacts {
+interface TopicDetailFacts extends TopicFacts {
   readonly bounds: ReadonlyMap<string, LogBounds | Failure>;
   /** The first record of each partition. */
   readonly times: ReadonlyMap<string, FoundOffset | Failure>;

@@ -20,7 +20,7 @@ export interface Visitor {
 }
 
 /** The need of a request: a role, or a right if the visitor is a user of the cluster. */
-export interface Needed {
+interface Needed {
   readonly role: Role;
   readonly right: Right;
   /** Another right that is enough as well, on the cluster. */

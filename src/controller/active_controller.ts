@@ -53,7 +53,7 @@ export interface ActiveControllerOptions {
 }
 
 /** The state in which a leadership begins. */
-export interface LeadershipStart {
+interface LeadershipStart {
   readonly epoch: LeaderEpoch;
   /** The committed metadata. */
   readonly committed: MetadataImage;

@@ -32,7 +32,7 @@ export function readBootstrap(values: readonly Buffer[]): MetadataRecord[] | Fai
   );
 }
 
-export interface ActivationInput extends Pick<ControllerContext, 'image' | 'settings' | 'node' | 'random'> {
+interface ActivationInput extends Pick<ControllerContext, 'image' | 'settings' | 'node' | 'random'> {
   /** Whether the log ends inside a transaction that the previous controller did not finish. */
   readonly hasOpenTransaction: boolean;
   /** The result of {@link readBootstrap}; undefined for a directory that was never formatted. */

@@ -108,7 +108,7 @@ import {
 } from './topics/topic_deletion.ts';
 import { UNCLEAN_ELECTION_CONFIG } from './topics/topic_policies.ts';
 
-export interface ControllerOptions extends ActiveControllerOptions {
+interface ControllerOptions extends ActiveControllerOptions {
   readonly publisher: MetadataPublisher;
 }
 

@@ -10,7 +10,7 @@ import { type ControllerContext, registeredBroker } from './controller_context.t
 import { atomically, type Decision } from './decision.ts';
 
 /** The number of producer ids that a broker gets at a time. */
-export const PRODUCER_ID_BLOCK_SIZE = 1000;
+const PRODUCER_ID_BLOCK_SIZE = 1000;
 const LAST_PRODUCER_ID = 2n ** 63n - 1n;
 
 /** Gives a broker the next block of producer ids (KIP-730). */

@@ -37,7 +37,7 @@ export function hasPartition(assignment: Assignment, topicId: string, partition:
 }
 
 /** Whether `whole` has all partitions of `part`. */
-export function includesAll(whole: Assignment, part: Assignment): boolean {
+function includesAll(whole: Assignment, part: Assignment): boolean {
   for (const [topicId, partitions] of part) {
     const own = whole.get(topicId);
     if (own === undefined || own.size < partitions.size) return false;

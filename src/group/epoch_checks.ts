@@ -9,7 +9,7 @@ const FIRST_COMMIT_WITH_EPOCHS = 9;
 /** The first version of TxnOffsetCommit with errors for member epochs. */
 const FIRST_TRANSACTION_WITH_EPOCHS = 6;
 
-export interface CommittingMember {
+interface CommittingMember {
   readonly epoch: number;
   /** Whether the member speaks the classic protocol. */
   readonly isClassic: boolean;

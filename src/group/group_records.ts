@@ -50,7 +50,7 @@ export function groupTombstone(group: string): CoordinatorRecord {
   return { key: encodeRecordKey(GroupMetadataKey, { group }), value: null };
 }
 
-export type GroupRecord =
+type GroupRecord =
   | { readonly kind: 'offset'; readonly key: OffsetKey; readonly value: StoredOffset | undefined }
   | { readonly kind: 'group'; readonly group: string; readonly value: GroupMetadataValue | undefined }
   /** A record type that this release does not know, such as those of consumer groups. */

@@ -57,7 +57,7 @@ interface Sweep {
   readonly expires: boolean;
 }
 
-export type GroupShardOptions = Omit<GroupContext, 'groups' | 'sessions'>;
+type GroupShardOptions = Omit<GroupContext, 'groups' | 'sessions'>;
 
 function readRecord(record: CoordinatorRecord, { offset }: RecordOrigin) {
   return (

@@ -3,7 +3,7 @@ const HEARTBEATS_A_SECOND = 500;
 const SHORTEST_MS = 500;
 const SHORTEST_IN_REBALANCE_MS = 200;
 
-export interface GroupPace {
+interface GroupPace {
   /** The configured interval. */
   readonly longestMs: number;
   /** Members of all groups that this broker coordinates. */

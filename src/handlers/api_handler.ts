@@ -45,7 +45,7 @@ export interface ApiHandler extends ServedApi {
   readonly handle: Handle<Api>;
 }
 
-export interface ServeOptions<A extends Api> {
+interface ServeOptions<A extends Api> {
   readonly rights: readonly RequiredRight[];
   /** Responds to a client without the rights. By default, the response has only the error and its text. */
   readonly refuse?: Refuse<A>;

@@ -2,7 +2,7 @@ import { MAX_AUDITED_CHANGES } from '../model/limits.ts';
 import type { Audit, AuditEvent } from '../security/audit.ts';
 import type { RequestContext } from './request_context.ts';
 
-export interface Changes {
+interface Changes {
   readonly subject: AuditEvent['subject'];
   readonly operation: 'CREATE' | 'ALTER' | 'DELETE';
   /** Type and name of each changed resource: `User:alice`. */

@@ -1,6 +1,6 @@
 import type { Failure } from '../model/failure.ts';
 
-export interface CreationOptions {
+interface CreationOptions {
   readonly create: () => Promise<Failure | undefined>;
   /** Logs a failure. Called again only when the reason changes, since clients retry many times a second. */
   readonly failed: (failure: Failure) => void;

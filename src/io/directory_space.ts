@@ -6,7 +6,7 @@ import type { DirectorySpace } from '../model/ports.ts';
 const TIMEOUT_MS = 2_000;
 
 /** Returns the fragment size of a file system, in which it counts its blocks; undefined if it is unknown. */
-export type FindFragmentBytes = (path: string) => number | undefined;
+type FindFragmentBytes = (path: string) => number | undefined;
 
 /** Calls `stat` of coreutils or BusyBox: Node's statfs has no `frsize`. */
 export const fragmentBytesByStat: FindFragmentBytes = path => {

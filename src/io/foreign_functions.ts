@@ -10,7 +10,7 @@ export interface ForeignFunction {
 }
 
 /** The part of Koffi's binary that is used. It has no types. */
-export interface Koffi {
+interface Koffi {
   /** @param name null for the functions that the process has already */
   load(name: null): { func(declaration: string): ForeignFunction };
   address(buffer: Buffer): bigint;

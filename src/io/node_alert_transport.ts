@@ -18,7 +18,7 @@ const FOR_NOW: ReadonlySet<number> = new Set([408, 425, 429]);
 const MAY_BE_TOO_LARGE: ReadonlySet<number> = new Set([400, 413, 422]);
 const MAX_RETRY_AFTER_MS = 3_600_000;
 
-export interface NodeAlertTransportOptions {
+interface NodeAlertTransportOptions {
   /** For tests. */
   readonly timeoutMs?: number;
 }

@@ -22,7 +22,7 @@ const MAX_BYTES_PER_READ = 2 ** 30;
 
 const MICROSECONDS_A_MS = 1000;
 
-export interface OpenFile {
+interface OpenFile {
   readonly descriptor: Descriptor;
   readonly table: DescriptorTable;
   readonly sizeBytes: number;

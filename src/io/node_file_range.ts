@@ -6,7 +6,7 @@ import type { Threads } from './thread_pool.ts';
 /** The system keeps what was just read in its cache for at least this long. */
 const STAYS_CACHED_MS = 100;
 
-export interface FileRangeOptions {
+interface FileRangeOptions {
   readonly descriptor: Descriptor;
   readonly threads: Threads;
   readonly position: number;

@@ -43,7 +43,7 @@ const WHAT_TO_DO: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'no answer in time',
 };
 
-export interface NodeNetworkOptions {
+interface NodeNetworkOptions {
   /** Whether open sockets keep the process running; true by default. */
   readonly keepsRunning?: boolean;
 }

@@ -14,7 +14,7 @@ import type { AppendOrigin, ProducerState } from './producers/producer_state.ts'
 import { recordRules } from './record_rules.ts';
 
 /** The batches that a leader may append, or the earlier batch that they duplicate. */
-export interface CheckedBatches {
+interface CheckedBatches {
   readonly chunk: Buffer;
   readonly batches: readonly RecordBatch[];
   readonly duplicate: RememberedBatch | undefined;
@@ -57,7 +57,7 @@ export function checkLeaderBatches(records: Buffer, options: LeaderCheckOptions)
   return { chunk, batches: taken, duplicate: undefined };
 }
 
-export interface LeaderCheckOptions extends Omit<LeaderAppendOptions, 'leaderEpoch'> {
+interface LeaderCheckOptions extends Omit<LeaderAppendOptions, 'leaderEpoch'> {
   readonly config: LogConfig;
   readonly nowMs: number;
   readonly producers: ProducerState;

@@ -8,7 +8,7 @@ import type { LogConfig } from './log_config.ts';
 import type { TaskSlots } from './task_slots.ts';
 
 /** The parts of a log that {@link Durability} needs. */
-export interface DurabilityOwner {
+interface DurabilityOwner {
   readonly config: LogConfig;
   readonly endOffset: Offset;
   readonly syncSlots: TaskSlots;

@@ -18,7 +18,7 @@ import type { SegmentList } from './segments/segment_list.ts';
 const MIN_CHECKPOINT_BYTES = 4 * 1024 * 1024;
 
 /** The parts of a log that {@link LogPersistence} stores. */
-export interface PersistedParts {
+interface PersistedParts {
   readonly environment: SegmentEnvironment;
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochs;

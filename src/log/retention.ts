@@ -3,7 +3,7 @@ import type { LogConfig } from './log_config.ts';
 import type { Segment } from './segments/segment.ts';
 
 /** The state of a log that retention depends on. */
-export interface RetentionState {
+interface RetentionState {
   readonly segments: readonly Segment[];
   readonly highWatermark: Offset;
   readonly logStartOffset: Offset;

@@ -13,14 +13,13 @@ export const HeartbeatRequest = message(
 );
 export type HeartbeatRequest = MessageOf<typeof HeartbeatRequest>;
 
-export const HeartbeatResponse = message(
+const HeartbeatResponse = message(
   { name: 'HeartbeatResponse', key: 12, versions: '0-4', flexible: '4+' },
   {
     throttleTimeMs: int32('1+', { ignorable: true }),
     errorCode: int16('0+'),
   },
 );
-export type HeartbeatResponse = MessageOf<typeof HeartbeatResponse>;
 
 export const Heartbeat = api({
   key: 12,

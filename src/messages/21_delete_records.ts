@@ -17,7 +17,7 @@ export const DeleteRecordsRequest = message(
 );
 export type DeleteRecordsRequest = MessageOf<typeof DeleteRecordsRequest>;
 
-export const DeleteRecordsResponse = message(
+const DeleteRecordsResponse = message(
   { name: 'DeleteRecordsResponse', key: 21, versions: '0-2', flexible: '2+' },
   {
     throttleTimeMs: int32('0+'),
@@ -31,7 +31,6 @@ export const DeleteRecordsResponse = message(
     }),
   },
 );
-export type DeleteRecordsResponse = MessageOf<typeof DeleteRecordsResponse>;
 
 export const DeleteRecords = api({
   key: 21,

@@ -15,7 +15,7 @@ export const InitProducerIdRequest = message(
 );
 export type InitProducerIdRequest = MessageOf<typeof InitProducerIdRequest>;
 
-export const InitProducerIdResponse = message(
+const InitProducerIdResponse = message(
   { name: 'InitProducerIdResponse', key: 22, versions: '0-6', flexible: '2+' },
   {
     throttleTimeMs: int32('0+', { ignorable: true }),
@@ -26,7 +26,6 @@ export const InitProducerIdResponse = message(
     ongoingTxnProducerEpoch: int16('6+', { default: -1 }),
   },
 );
-export type InitProducerIdResponse = MessageOf<typeof InitProducerIdResponse>;
 
 export const InitProducerId = api({
   key: 22,

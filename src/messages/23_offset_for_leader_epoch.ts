@@ -18,7 +18,7 @@ export const OffsetForLeaderEpochRequest = message(
 );
 export type OffsetForLeaderEpochRequest = MessageOf<typeof OffsetForLeaderEpochRequest>;
 
-export const OffsetForLeaderEpochResponse = message(
+const OffsetForLeaderEpochResponse = message(
   { name: 'OffsetForLeaderEpochResponse', key: 23, versions: '2-4', flexible: '4+' },
   {
     throttleTimeMs: int32('2+', { ignorable: true }),
@@ -33,7 +33,6 @@ export const OffsetForLeaderEpochResponse = message(
     }),
   },
 );
-export type OffsetForLeaderEpochResponse = MessageOf<typeof OffsetForLeaderEpochResponse>;
 
 export const OffsetForLeaderEpoch = api({
   key: 23,

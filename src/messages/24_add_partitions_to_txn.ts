@@ -48,7 +48,7 @@ export const AddPartitionsToTxnRequest = message(
 );
 export type AddPartitionsToTxnRequest = MessageOf<typeof AddPartitionsToTxnRequest>;
 
-export const AddPartitionsToTxnResponse = message(
+const AddPartitionsToTxnResponse = message(
   { name: 'AddPartitionsToTxnResponse', key: 24, versions: '0-5', flexible: '3+' },
   {
     throttleTimeMs: int32('0+'),
@@ -60,7 +60,6 @@ export const AddPartitionsToTxnResponse = message(
     resultsByTopicV3AndBelow: array('0-3', topicResult),
   },
 );
-export type AddPartitionsToTxnResponse = MessageOf<typeof AddPartitionsToTxnResponse>;
 
 export const AddPartitionsToTxn = api({
   key: 24,

@@ -13,14 +13,13 @@ export const AddOffsetsToTxnRequest = message(
 );
 export type AddOffsetsToTxnRequest = MessageOf<typeof AddOffsetsToTxnRequest>;
 
-export const AddOffsetsToTxnResponse = message(
+const AddOffsetsToTxnResponse = message(
   { name: 'AddOffsetsToTxnResponse', key: 25, versions: '0-4', flexible: '3+' },
   {
     throttleTimeMs: int32('0+'),
     errorCode: int16('0+'),
   },
 );
-export type AddOffsetsToTxnResponse = MessageOf<typeof AddOffsetsToTxnResponse>;
 
 export const AddOffsetsToTxn = api({
   key: 25,

@@ -13,7 +13,7 @@ export const EndTxnRequest = message(
 );
 export type EndTxnRequest = MessageOf<typeof EndTxnRequest>;
 
-export const EndTxnResponse = message(
+const EndTxnResponse = message(
   { name: 'EndTxnResponse', key: 26, versions: '0-5', flexible: '3+' },
   {
     throttleTimeMs: int32('0+'),
@@ -22,7 +22,6 @@ export const EndTxnResponse = message(
     producerEpoch: int16('5+', { default: -1, ignorable: true }),
   },
 );
-export type EndTxnResponse = MessageOf<typeof EndTxnResponse>;
 
 export const EndTxn = api({
   key: 26,

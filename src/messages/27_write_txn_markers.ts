@@ -33,7 +33,7 @@ export const WriteTxnMarkersRequest = message(
 );
 export type WriteTxnMarkersRequest = MessageOf<typeof WriteTxnMarkersRequest>;
 
-export const WriteTxnMarkersResponse = message(
+const WriteTxnMarkersResponse = message(
   { name: 'WriteTxnMarkersResponse', key: 27, versions: '1-2', flexible: '1+' },
   {
     markers: array('0+', {
@@ -48,7 +48,6 @@ export const WriteTxnMarkersResponse = message(
     }),
   },
 );
-export type WriteTxnMarkersResponse = MessageOf<typeof WriteTxnMarkersResponse>;
 
 export const WriteTxnMarkers = api({
   key: 27,

@@ -36,7 +36,7 @@ export const TxnOffsetCommitRequest = message(
 );
 export type TxnOffsetCommitRequest = MessageOf<typeof TxnOffsetCommitRequest>;
 
-export const TxnOffsetCommitResponse = message(
+const TxnOffsetCommitResponse = message(
   { name: 'TxnOffsetCommitResponse', key: 28, versions: '0-6', flexible: '3+' },
   {
     throttleTimeMs: int32('0+'),
@@ -50,7 +50,6 @@ export const TxnOffsetCommitResponse = message(
     }),
   },
 );
-export type TxnOffsetCommitResponse = MessageOf<typeof TxnOffsetCommitResponse>;
 
 export const TxnOffsetCommit = api({
   key: 28,

@@ -16,7 +16,7 @@ export const DescribeAclsRequest = message(
 );
 export type DescribeAclsRequest = MessageOf<typeof DescribeAclsRequest>;
 
-export const DescribeAclsResponse = message(
+const DescribeAclsResponse = message(
   { name: 'DescribeAclsResponse', key: 29, versions: '1-3', flexible: '2+' },
   {
     throttleTimeMs: int32('0+'),
@@ -35,7 +35,6 @@ export const DescribeAclsResponse = message(
     }),
   },
 );
-export type DescribeAclsResponse = MessageOf<typeof DescribeAclsResponse>;
 
 export const DescribeAcls = api({
   key: 29,

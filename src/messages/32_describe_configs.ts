@@ -16,7 +16,7 @@ export const DescribeConfigsRequest = message(
 );
 export type DescribeConfigsRequest = MessageOf<typeof DescribeConfigsRequest>;
 
-export const DescribeConfigsResponse = message(
+const DescribeConfigsResponse = message(
   { name: 'DescribeConfigsResponse', key: 32, versions: '1-4', flexible: '4+' },
   {
     throttleTimeMs: int32('0+'),
@@ -46,7 +46,6 @@ export const DescribeConfigsResponse = message(
     }),
   },
 );
-export type DescribeConfigsResponse = MessageOf<typeof DescribeConfigsResponse>;
 
 export const DescribeConfigs = api({
   key: 32,

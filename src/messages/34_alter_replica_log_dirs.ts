@@ -16,7 +16,7 @@ export const AlterReplicaLogDirsRequest = message(
 );
 export type AlterReplicaLogDirsRequest = MessageOf<typeof AlterReplicaLogDirsRequest>;
 
-export const AlterReplicaLogDirsResponse = message(
+const AlterReplicaLogDirsResponse = message(
   { name: 'AlterReplicaLogDirsResponse', key: 34, versions: '1-2', flexible: '2+' },
   {
     throttleTimeMs: int32('0+'),
@@ -29,7 +29,6 @@ export const AlterReplicaLogDirsResponse = message(
     }),
   },
 );
-export type AlterReplicaLogDirsResponse = MessageOf<typeof AlterReplicaLogDirsResponse>;
 
 export const AlterReplicaLogDirs = api({
   key: 34,

@@ -27,7 +27,7 @@ export const DescribeLogDirsRequest = message(
 );
 export type DescribeLogDirsRequest = MessageOf<typeof DescribeLogDirsRequest>;
 
-export const DescribeLogDirsResponse = message(
+const DescribeLogDirsResponse = message(
   { name: 'DescribeLogDirsResponse', key: 35, versions: '1-5', flexible: '2+' },
   {
     throttleTimeMs: int32('0+'),
@@ -50,7 +50,6 @@ export const DescribeLogDirsResponse = message(
     }),
   },
 );
-export type DescribeLogDirsResponse = MessageOf<typeof DescribeLogDirsResponse>;
 
 export const DescribeLogDirs = api({
   key: 35,

@@ -15,14 +15,13 @@ export const EnvelopeRequest = message(
 );
 export type EnvelopeRequest = MessageOf<typeof EnvelopeRequest>;
 
-export const EnvelopeResponse = message(
+const EnvelopeResponse = message(
   { name: 'EnvelopeResponse', key: 58, versions: '0', flexible: '0+' },
   {
     responseData: bytes('0+', { nullable: '0+', default: null }),
     errorCode: int16('0+'),
   },
 );
-export type EnvelopeResponse = MessageOf<typeof EnvelopeResponse>;
 
 export const Envelope = api({
   key: 58,

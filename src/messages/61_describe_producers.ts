@@ -13,7 +13,7 @@ export const DescribeProducersRequest = message(
 );
 export type DescribeProducersRequest = MessageOf<typeof DescribeProducersRequest>;
 
-export const DescribeProducersResponse = message(
+const DescribeProducersResponse = message(
   { name: 'DescribeProducersResponse', key: 61, versions: '0', flexible: '0+' },
   {
     throttleTimeMs: int32('0+'),
@@ -35,7 +35,6 @@ export const DescribeProducersResponse = message(
     }),
   },
 );
-export type DescribeProducersResponse = MessageOf<typeof DescribeProducersResponse>;
 
 export const DescribeProducers = api({
   key: 61,

@@ -10,7 +10,7 @@ export const DescribeTransactionsRequest = message(
 );
 export type DescribeTransactionsRequest = MessageOf<typeof DescribeTransactionsRequest>;
 
-export const DescribeTransactionsResponse = message(
+const DescribeTransactionsResponse = message(
   { name: 'DescribeTransactionsResponse', key: 65, versions: '0', flexible: '0+' },
   {
     throttleTimeMs: int32('0+'),
@@ -29,7 +29,6 @@ export const DescribeTransactionsResponse = message(
     }),
   },
 );
-export type DescribeTransactionsResponse = MessageOf<typeof DescribeTransactionsResponse>;
 
 export const DescribeTransactions = api({
   key: 65,

@@ -13,7 +13,7 @@ export const ListTransactionsRequest = message(
 );
 export type ListTransactionsRequest = MessageOf<typeof ListTransactionsRequest>;
 
-export const ListTransactionsResponse = message(
+const ListTransactionsResponse = message(
   { name: 'ListTransactionsResponse', key: 66, versions: '0-2', flexible: '0+' },
   {
     throttleTimeMs: int32('0+'),
@@ -26,7 +26,6 @@ export const ListTransactionsResponse = message(
     }),
   },
 );
-export type ListTransactionsResponse = MessageOf<typeof ListTransactionsResponse>;
 
 export const ListTransactions = api({
   key: 66,

@@ -1,16 +1,15 @@
-import { api, array, bool, int16, int32, type MessageOf, message, uuid } from '../protocol/schema.ts';
+import { api, array, bool, int16, int32, message, uuid } from '../protocol/schema.ts';
 
 /* Tells a client which metrics it should send (KIP-714). */
 
-export const GetTelemetrySubscriptionsRequest = message(
+const GetTelemetrySubscriptionsRequest = message(
   { name: 'GetTelemetrySubscriptionsRequest', key: 71, versions: '0', flexible: '0+' },
   {
     clientInstanceId: uuid('0+'),
   },
 );
-export type GetTelemetrySubscriptionsRequest = MessageOf<typeof GetTelemetrySubscriptionsRequest>;
 
-export const GetTelemetrySubscriptionsResponse = message(
+const GetTelemetrySubscriptionsResponse = message(
   { name: 'GetTelemetrySubscriptionsResponse', key: 71, versions: '0', flexible: '0+' },
   {
     throttleTimeMs: int32('0+'),
@@ -24,7 +23,6 @@ export const GetTelemetrySubscriptionsResponse = message(
     requestedMetrics: array('0+', 'string'),
   },
 );
-export type GetTelemetrySubscriptionsResponse = MessageOf<typeof GetTelemetrySubscriptionsResponse>;
 
 export const GetTelemetrySubscriptions = api({
   key: 71,

@@ -1,8 +1,8 @@
-import { api, bool, bytes, int8, int16, int32, type MessageOf, message, uuid } from '../protocol/schema.ts';
+import { api, bool, bytes, int8, int16, int32, message, uuid } from '../protocol/schema.ts';
 
 /* Sends a client's metrics to the broker (KIP-714). */
 
-export const PushTelemetryRequest = message(
+const PushTelemetryRequest = message(
   { name: 'PushTelemetryRequest', key: 72, versions: '0', flexible: '0+' },
   {
     clientInstanceId: uuid('0+'),
@@ -12,16 +12,14 @@ export const PushTelemetryRequest = message(
     metrics: bytes('0+'),
   },
 );
-export type PushTelemetryRequest = MessageOf<typeof PushTelemetryRequest>;
 
-export const PushTelemetryResponse = message(
+const PushTelemetryResponse = message(
   { name: 'PushTelemetryResponse', key: 72, versions: '0', flexible: '0+' },
   {
     throttleTimeMs: int32('0+'),
     errorCode: int16('0+'),
   },
 );
-export type PushTelemetryResponse = MessageOf<typeof PushTelemetryResponse>;
 
 export const PushTelemetry = api({
   key: 72,

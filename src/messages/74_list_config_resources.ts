@@ -10,7 +10,7 @@ export const ListConfigResourcesRequest = message(
 );
 export type ListConfigResourcesRequest = MessageOf<typeof ListConfigResourcesRequest>;
 
-export const ListConfigResourcesResponse = message(
+const ListConfigResourcesResponse = message(
   { name: 'ListConfigResourcesResponse', key: 74, versions: '0-1', flexible: '0+' },
   {
     throttleTimeMs: int32('0+'),
@@ -21,7 +21,6 @@ export const ListConfigResourcesResponse = message(
     }),
   },
 );
-export type ListConfigResourcesResponse = MessageOf<typeof ListConfigResourcesResponse>;
 
 export const ListConfigResources = api({
   key: 74,

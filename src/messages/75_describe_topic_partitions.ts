@@ -32,7 +32,7 @@ export const DescribeTopicPartitionsRequest = message(
 );
 export type DescribeTopicPartitionsRequest = MessageOf<typeof DescribeTopicPartitionsRequest>;
 
-export const DescribeTopicPartitionsResponse = message(
+const DescribeTopicPartitionsResponse = message(
   { name: 'DescribeTopicPartitionsResponse', key: 75, versions: '0', flexible: '0+' },
   {
     throttleTimeMs: int32('0+', { ignorable: true }),
@@ -64,7 +64,6 @@ export const DescribeTopicPartitionsResponse = message(
     ),
   },
 );
-export type DescribeTopicPartitionsResponse = MessageOf<typeof DescribeTopicPartitionsResponse>;
 
 export const DescribeTopicPartitions = api({
   key: 75,

@@ -36,7 +36,7 @@ export const ShareAcknowledgeRequest = message(
 );
 export type ShareAcknowledgeRequest = MessageOf<typeof ShareAcknowledgeRequest>;
 
-export const ShareAcknowledgeResponse = message(
+const ShareAcknowledgeResponse = message(
   { name: 'ShareAcknowledgeResponse', key: 79, versions: '1-2', flexible: '0+' },
   {
     throttleTimeMs: int32('0+'),
@@ -63,7 +63,6 @@ export const ShareAcknowledgeResponse = message(
     }),
   },
 );
-export type ShareAcknowledgeResponse = MessageOf<typeof ShareAcknowledgeResponse>;
 
 export const ShareAcknowledge = api({
   key: 79,

@@ -28,7 +28,7 @@ export const InitializeShareGroupStateRequest = message(
 );
 export type InitializeShareGroupStateRequest = MessageOf<typeof InitializeShareGroupStateRequest>;
 
-export const InitializeShareGroupStateResponse = message(
+const InitializeShareGroupStateResponse = message(
   { name: 'InitializeShareGroupStateResponse', key: 83, versions: '0', flexible: '0+' },
   {
     results: array('0+', {
@@ -41,7 +41,6 @@ export const InitializeShareGroupStateResponse = message(
     }),
   },
 );
-export type InitializeShareGroupStateResponse = MessageOf<typeof InitializeShareGroupStateResponse>;
 
 export const InitializeShareGroupState = api({
   key: 83,

@@ -1,19 +1,8 @@
-import {
-  api,
-  array,
-  int8,
-  int16,
-  int32,
-  int64,
-  type MessageOf,
-  message,
-  string,
-  uuid,
-} from '../protocol/schema.ts';
+import { api, array, int8, int16, int32, int64, message, string, uuid } from '../protocol/schema.ts';
 
 /* Reads the state of share partitions. Sent between coordinators. */
 
-export const ReadShareGroupStateRequest = message(
+const ReadShareGroupStateRequest = message(
   { name: 'ReadShareGroupStateRequest', key: 84, versions: '0', flexible: '0+' },
   {
     groupId: string('0+'),
@@ -26,9 +15,8 @@ export const ReadShareGroupStateRequest = message(
     }),
   },
 );
-export type ReadShareGroupStateRequest = MessageOf<typeof ReadShareGroupStateRequest>;
 
-export const ReadShareGroupStateResponse = message(
+const ReadShareGroupStateResponse = message(
   { name: 'ReadShareGroupStateResponse', key: 84, versions: '0', flexible: '0+' },
   {
     results: array('0+', {
@@ -49,7 +37,6 @@ export const ReadShareGroupStateResponse = message(
     }),
   },
 );
-export type ReadShareGroupStateResponse = MessageOf<typeof ReadShareGroupStateResponse>;
 
 export const ReadShareGroupState = api({
   key: 84,

@@ -37,7 +37,7 @@ export const WriteShareGroupStateRequest = message(
 );
 export type WriteShareGroupStateRequest = MessageOf<typeof WriteShareGroupStateRequest>;
 
-export const WriteShareGroupStateResponse = message(
+const WriteShareGroupStateResponse = message(
   { name: 'WriteShareGroupStateResponse', key: 85, versions: '0-1', flexible: '0+' },
   {
     results: array('0+', {
@@ -50,7 +50,6 @@ export const WriteShareGroupStateResponse = message(
     }),
   },
 );
-export type WriteShareGroupStateResponse = MessageOf<typeof WriteShareGroupStateResponse>;
 
 export const WriteShareGroupState = api({
   key: 85,

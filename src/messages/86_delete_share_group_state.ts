@@ -1,8 +1,8 @@
-import { api, array, int16, int32, type MessageOf, message, string, uuid } from '../protocol/schema.ts';
+import { api, array, int16, int32, message, string, uuid } from '../protocol/schema.ts';
 
 /* Deletes the state of share partitions. Sent between coordinators. */
 
-export const DeleteShareGroupStateRequest = message(
+const DeleteShareGroupStateRequest = message(
   { name: 'DeleteShareGroupStateRequest', key: 86, versions: '0', flexible: '0+' },
   {
     groupId: string('0+'),
@@ -14,9 +14,8 @@ export const DeleteShareGroupStateRequest = message(
     }),
   },
 );
-export type DeleteShareGroupStateRequest = MessageOf<typeof DeleteShareGroupStateRequest>;
 
-export const DeleteShareGroupStateResponse = message(
+const DeleteShareGroupStateResponse = message(
   { name: 'DeleteShareGroupStateResponse', key: 86, versions: '0', flexible: '0+' },
   {
     results: array('0+', {
@@ -29,7 +28,6 @@ export const DeleteShareGroupStateResponse = message(
     }),
   },
 );
-export type DeleteShareGroupStateResponse = MessageOf<typeof DeleteShareGroupStateResponse>;
 
 export const DeleteShareGroupState = api({
   key: 86,

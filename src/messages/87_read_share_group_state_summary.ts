@@ -1,18 +1,8 @@
-import {
-  api,
-  array,
-  int16,
-  int32,
-  int64,
-  type MessageOf,
-  message,
-  string,
-  uuid,
-} from '../protocol/schema.ts';
+import { api, array, int16, int32, int64, message, string, uuid } from '../protocol/schema.ts';
 
 /* Reads the start offsets of share partitions. Sent between coordinators. */
 
-export const ReadShareGroupStateSummaryRequest = message(
+const ReadShareGroupStateSummaryRequest = message(
   { name: 'ReadShareGroupStateSummaryRequest', key: 87, versions: '0-1', flexible: '0+' },
   {
     groupId: string('0+'),
@@ -25,9 +15,8 @@ export const ReadShareGroupStateSummaryRequest = message(
     }),
   },
 );
-export type ReadShareGroupStateSummaryRequest = MessageOf<typeof ReadShareGroupStateSummaryRequest>;
 
-export const ReadShareGroupStateSummaryResponse = message(
+const ReadShareGroupStateSummaryResponse = message(
   { name: 'ReadShareGroupStateSummaryResponse', key: 87, versions: '0-1', flexible: '0+' },
   {
     results: array('0+', {
@@ -44,7 +33,6 @@ export const ReadShareGroupStateSummaryResponse = message(
     }),
   },
 );
-export type ReadShareGroupStateSummaryResponse = MessageOf<typeof ReadShareGroupStateSummaryResponse>;
 
 export const ReadShareGroupStateSummary = api({
   key: 87,

@@ -1,14 +1,4 @@
-import {
-  api,
-  array,
-  int8,
-  int16,
-  int32,
-  type MessageOf,
-  message,
-  string,
-  struct,
-} from '../protocol/schema.ts';
+import { api, array, int8, int16, int32, message, string, struct } from '../protocol/schema.ts';
 
 /* Sends the description of a streams group's topology to its coordinator. */
 
@@ -36,7 +26,7 @@ const topologyDescription = {
   globalStores: array('0+', topologyDescriptionGlobalStore),
 } as const;
 
-export const StreamsGroupTopologyDescriptionUpdateRequest = message(
+const StreamsGroupTopologyDescriptionUpdateRequest = message(
   { name: 'StreamsGroupTopologyDescriptionUpdateRequest', key: 93, versions: '0', flexible: '0+' },
   {
     groupId: string('0+'),
@@ -45,11 +35,8 @@ export const StreamsGroupTopologyDescriptionUpdateRequest = message(
     topologyDescription: struct('0+', topologyDescription),
   },
 );
-export type StreamsGroupTopologyDescriptionUpdateRequest = MessageOf<
-  typeof StreamsGroupTopologyDescriptionUpdateRequest
->;
 
-export const StreamsGroupTopologyDescriptionUpdateResponse = message(
+const StreamsGroupTopologyDescriptionUpdateResponse = message(
   { name: 'StreamsGroupTopologyDescriptionUpdateResponse', key: 93, versions: '0', flexible: '0+' },
   {
     throttleTimeMs: int32('0+'),
@@ -57,9 +44,6 @@ export const StreamsGroupTopologyDescriptionUpdateResponse = message(
     errorMessage: string('0+', { nullable: '0+', default: null }),
   },
 );
-export type StreamsGroupTopologyDescriptionUpdateResponse = MessageOf<
-  typeof StreamsGroupTopologyDescriptionUpdateResponse
->;
 
 export const StreamsGroupTopologyDescriptionUpdate = api({
   key: 93,

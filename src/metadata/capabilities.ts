@@ -34,7 +34,7 @@ const CAPABILITIES = {
   'case.sensitive.disks': { title: 'topics that differ only in letter case', isImplied: () => true },
 } satisfies Record<string, CapabilityFacts>;
 
-export type Capability = keyof typeof CAPABILITIES;
+type Capability = keyof typeof CAPABILITIES;
 
 /** The version and capabilities that this node registers. */
 export const OWN_RELEASE: NodeRelease = { version: VERSION, capabilities: Object.keys(CAPABILITIES) };

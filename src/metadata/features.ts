@@ -19,7 +19,7 @@ export interface VersionBounds {
   readonly highest: number;
 }
 
-export interface FeatureFacts extends VersionBounds {
+interface FeatureFacts extends VersionBounds {
   readonly name: string;
   /** The level that a new cluster starts with. */
   readonly initial: number;

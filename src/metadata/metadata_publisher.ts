@@ -42,7 +42,7 @@ const PHASES = [
 ] as const;
 type Phase = (typeof PHASES)[number];
 
-export interface MetadataPublisherOptions {
+interface MetadataPublisherOptions {
   readonly quorum: MetadataQuorum;
   readonly clock: Clock;
   readonly logger: Logger;

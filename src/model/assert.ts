@@ -13,8 +13,3 @@ export class AssertionError extends Error {
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }
-
-/** Marks code that can't be reached; the type of `value` makes the compiler prove it. */
-export function unreachable(value: never, what: string): never {
-  throw new AssertionError(`unexpected ${what}: ${String(value)}`);
-}

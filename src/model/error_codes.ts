@@ -14,7 +14,7 @@ interface ErrorFacts {
 const error = (code: number, text: string): ErrorFacts => ({ code, retriable: false, text });
 const retriable = (code: number, text: string): ErrorFacts => ({ code, retriable: true, text });
 
-export const ERRORS = {
+const ERRORS = {
   UNKNOWN_SERVER_ERROR: error(-1, 'an unexpected error inside the broker; its log has the details'),
   NONE: error(0, 'no error'),
   OFFSET_OUT_OF_RANGE: error(
@@ -167,7 +167,7 @@ export const ERRORS = {
   SHARE_SESSION_LIMIT_REACHED: retriable(133, 'the broker has no room for another share session'),
 } as const satisfies Record<string, ErrorFacts>;
 
-export type ErrorName = keyof typeof ERRORS;
+type ErrorName = keyof typeof ERRORS;
 
 /** A code on the wire (int16). */
 export type ErrorCode = Brand<number, 'ErrorCode'>;

@@ -37,7 +37,7 @@ export function addressText(bytes: Uint8Array): string | undefined {
   return Array.from({ length: GROUPS }, (_, index) => view.readUInt16BE(2 * index).toString(16)).join(':');
 }
 
-export interface IpNetwork {
+interface IpNetwork {
   readonly address: Buffer;
   /** The number of leading bits that all addresses of the network share. */
   readonly bits: number;

@@ -2,7 +2,7 @@ import type { LogFields, Logger } from './ports.ts';
 
 /** Kafka's levels. TRACE logs as much as DEBUG, and FATAL nothing. */
 export const LOGGER_LEVELS = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL'] as const;
-export type LoggerLevel = (typeof LOGGER_LEVELS)[number];
+type LoggerLevel = (typeof LOGGER_LEVELS)[number];
 
 /** The logger whose level applies to all loggers without one of their own, as in Kafka. */
 export const ROOT_LOGGER = 'root';
@@ -21,7 +21,7 @@ const MODULES = [
   'share',
   'transaction',
 ] as const;
-export type LoggerName = (typeof MODULES)[number];
+type LoggerName = (typeof MODULES)[number];
 
 const rank = (level: LoggerLevel) => LOGGER_LEVELS.indexOf(level);
 

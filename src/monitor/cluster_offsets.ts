@@ -30,7 +30,7 @@ export interface GroupView {
   readonly lags?: ReadonlyMap<string, ReadonlyMap<number, bigint>>;
 }
 
-export interface GroupPartitionLag {
+interface GroupPartitionLag {
   readonly topic: string;
   readonly partition: number;
   readonly offset: bigint;

@@ -8,7 +8,7 @@ import type { PeerSender } from '../peers/peer_sender.ts';
 import type { ClusterOffsets, GroupView } from './cluster_offsets.ts';
 import { GroupPoll } from './group_poll.ts';
 
-export interface ClusterPollOptions {
+interface ClusterPollOptions {
   readonly peers: PeerSender;
   readonly image: () => MetadataImage;
   /** `inter.broker.listener.name` */

@@ -4,7 +4,7 @@ import { ConfigResourceType } from '../settings/config_resource.ts';
 import { partitionHealth } from './partition_health.ts';
 
 /** Counts of topics, partitions and brokers in the metadata. */
-export interface ClusterTally {
+interface ClusterTally {
   readonly topics: number;
   readonly partitions: number;
   readonly offline: number;

@@ -1,7 +1,7 @@
 import { type Labels, type MetricFamily, sampleName } from './metric.ts';
 
 /** The two forms in which Prometheus reads metrics. */
-export type ExpositionFormat = 'prometheus' | 'openmetrics';
+type ExpositionFormat = 'prometheus' | 'openmetrics';
 
 export const CONTENT_TYPES: Readonly<Record<ExpositionFormat, string>> = {
   prometheus: 'text/plain; version=0.0.4; charset=utf-8',
@@ -26,7 +26,7 @@ export function chooseFormat(accept: string | undefined): ExpositionFormat {
   return openMetrics > 0 && openMetrics >= plain ? 'openmetrics' : 'prometheus';
 }
 
-export interface ExpositionOptions {
+interface ExpositionOptions {
   readonly format: ExpositionFormat;
   /** Labels that are added to every sample. A sample's own label wins over one of the same name. */
   readonly staticLabels: Labels;

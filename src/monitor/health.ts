@@ -6,7 +6,7 @@ import { type HealthStatus, judgeCluster, type Problem } from './judge_cluster.t
 import type { PartitionState } from './partition_health.ts';
 
 /** Why a cluster is not healthy. */
-export interface HealthReason {
+interface HealthReason {
   /** Green means that this is not a fault, but worth knowing. */
   readonly status: HealthStatus;
   /** A word for programs: `OfflinePartitions`. */

@@ -25,11 +25,11 @@ const NODE = [
   'underReplicated',
 ] as const;
 
-export type TrafficName = (typeof TRAFFIC)[number];
-export type NodeSeriesName = (typeof NODE)[number];
+type TrafficName = (typeof TRAFFIC)[number];
+type NodeSeriesName = (typeof NODE)[number];
 
 /** Per second. */
-export type TrafficRates = Readonly<Record<TrafficName, number>>;
+type TrafficRates = Readonly<Record<TrafficName, number>>;
 
 export interface HistorySource {
   readonly parts: BrokerParts;

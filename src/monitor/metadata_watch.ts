@@ -7,7 +7,7 @@ import type { Clock } from '../model/ports.ts';
 import type { LeaderAndEpoch } from '../raft/metadata_quorum.ts';
 import { RecentEvents } from './recent_events.ts';
 
-export interface MetadataWatchOptions {
+interface MetadataWatchOptions {
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly isActiveController: () => boolean;

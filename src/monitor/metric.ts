@@ -12,7 +12,7 @@ export interface Sample {
  * The samples of a counter are named `…_total`, while the name of its family has no suffix. The samples of a summary
  * are its quantiles, `…_count` and `…_sum`.
  */
-export type MetricType = 'gauge' | 'counter' | 'summary';
+type MetricType = 'gauge' | 'counter' | 'summary';
 
 /** All samples of one metric. They are read during the iteration, so that a large scrape can be written in pieces. */
 export interface MetricFamily {

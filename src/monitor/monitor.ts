@@ -27,7 +27,7 @@ import { UnhurriedSubscriber } from './unhurried_subscriber.ts';
 /** Clients that have waited for the start are served before the first poll. */
 const FIRST_POLL_MS = 50;
 
-export interface MonitorOptions {
+interface MonitorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly facts: ProcessFacts;

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../model/ports.ts';
 import type { KraftNode } from '../raft/kraft_node.ts';
 import type { EventLoopDelay, ProcessFacts } from './process_facts.ts';
 
-export interface SamplerOptions {
+interface SamplerOptions {
   readonly clock: Clock;
   readonly facts: ProcessFacts;
   /** Undefined before the node has started. */

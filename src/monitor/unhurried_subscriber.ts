@@ -11,7 +11,7 @@ const NEXT_MS = 250;
 /** Changes wait no longer than this. */
 const MAX_DELAY_MS = 5_000;
 
-export interface UnhurriedReader extends MetadataSubscriber {
+interface UnhurriedReader extends MetadataSubscriber {
   /** Called when no other change waits. */
   caughtUp?(): void;
 }

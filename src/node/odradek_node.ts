@@ -40,7 +40,7 @@ export interface NodePorts extends Omit<BrokerPorts, 'tokens'> {
   ) => Promise<HttpListeners | Failure>;
 }
 
-export interface NodeOptions extends Omit<BrokerOptions, 'handlers' | 'ports'> {
+interface NodeOptions extends Omit<BrokerOptions, 'handlers' | 'ports'> {
   readonly ports: NodePorts;
   /** Replaces the API table, for hosts that watch requests or inject faults into them. */
   readonly handlers?: readonly ApiHandler[];

@@ -70,7 +70,7 @@ export function malformedFailure(what: string, error: unknown): Failure {
 }
 
 /** Something to encode: a message, or a number before it. */
-export interface Part {
+interface Part {
   readonly encoder: Encoder;
   readonly value: unknown;
 }
@@ -109,7 +109,7 @@ function sizeOf(parts: readonly Part[], sizes: Sizes): number {
  * @throws {UnsupportedField} if the version can't carry the value of a field that must not be dropped
  * @throws {RangeError} if a string is too long
  */
-export function encodeParts(parts: readonly Part[]): Sendable {
+function encodeParts(parts: readonly Part[]): Sendable {
   const sizes = new Sizes();
   const sizeBytes = sizeOf(parts, sizes);
   const writer = new Writer(sizeBytes - sizes.payloadBytes, sizes);

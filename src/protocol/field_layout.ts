@@ -14,7 +14,7 @@ export interface FieldLayout {
   readonly compact: boolean;
 }
 
-export interface StructLayout {
+interface StructLayout {
   readonly all: readonly FieldLayout[];
   readonly plain: readonly FieldLayout[];
   /** In ascending order of tags. */

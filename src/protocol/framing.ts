@@ -106,7 +106,7 @@ export function encodeResponse<Response extends Message>(
 }
 
 /** The part of a request's header that does not follow from the API and the version. */
-export interface Requester {
+interface Requester {
   readonly correlationId: number;
   readonly clientId: string;
 }

@@ -15,7 +15,7 @@ import type { Payload } from './writer.ts';
  */
 
 /** The TypeScript types of the primitive types. int64 is a bigint, and uuid is base64url without padding. */
-export interface PrimitiveTypes {
+interface PrimitiveTypes {
   bool: boolean;
   int8: number;
   int16: number;
@@ -34,7 +34,7 @@ export interface PrimitiveTypes {
 
 export type PrimitiveName = keyof PrimitiveTypes;
 
-export interface FieldOptions<Default> {
+interface FieldOptions<Default> {
   /** The versions in which the field can be null. */
   readonly nullable?: VersionRange;
   /** The value in versions without the field, and of a tagged field that is absent. By default, it is zero or empty. */
@@ -73,10 +73,10 @@ type OmissibleNames<S extends Fields> = {
 }[keyof S];
 
 /** A decoded struct. Fields that the version lacks have their defaults. */
-export type StructValue<S extends Fields> = { -readonly [Name in keyof S]: ValueOf<S[Name]> };
+type StructValue<S extends Fields> = { -readonly [Name in keyof S]: ValueOf<S[Name]> };
 
 /** A struct for encoding. Fields that have a default, or are tagged or ignorable, can be left out. */
-export type StructInput<S extends Fields> = {
+type StructInput<S extends Fields> = {
   readonly [Name in Exclude<keyof S, OmissibleNames<S>>]: InputOf<S[Name]>;
 } & { readonly [Name in OmissibleNames<S>]?: InputOf<S[Name]> | undefined };
 
@@ -163,7 +163,7 @@ export function struct<
   return { kind: { type: 'struct', fields }, versions, options: options ?? NO_OPTIONS };
 }
 
-export interface MessageFacts {
+interface MessageFacts {
   /** Kafka's name of the message: `ProduceRequest`, `TopicRecord`. */
   readonly name: string;
   /** The API key of a request or response, or the type of a record. Other data has none. */

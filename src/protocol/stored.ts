@@ -23,7 +23,7 @@ import { includesVersion } from './versions.ts';
  *   frame version, type, version, message  records of the metadata log: three unsigned varints, the first is 1
  */
 
-export interface VersionedMessage<M extends Message> {
+interface VersionedMessage<M extends Message> {
   readonly version: number;
   readonly value: MessageOf<M>;
 }
@@ -98,7 +98,7 @@ export function encodeFramedRecord<M extends Message>(
 }
 
 /** A decoded record of the metadata log, with its declaration. */
-export interface FramedRecord<M extends Message = Message> extends VersionedMessage<M> {
+interface FramedRecord<M extends Message = Message> extends VersionedMessage<M> {
   readonly message: M;
 }
 

@@ -8,7 +8,7 @@ export interface Versions {
 }
 
 /** Versions are int16. */
-export const LAST_VERSION = 32767;
+const LAST_VERSION = 32767;
 
 const parsed = new Map<string, Versions>();
 

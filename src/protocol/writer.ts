@@ -77,7 +77,7 @@ export class Sizes {
   }
 }
 
-export function totalLength(chunks: readonly { readonly byteLength: number }[]): number {
+function totalLength(chunks: readonly { readonly byteLength: number }[]): number {
   let total = 0;
   for (const chunk of chunks) total += chunk.byteLength;
   return total;

@@ -17,14 +17,14 @@ const FILE_NAME = 'quorum-state';
 const NO_NODE = -1;
 
 /** The state to store, and what its format depends on. */
-export interface StoredElection {
+interface StoredElection {
   readonly election: ElectionState;
   readonly kraftVersion: number;
   /** Stored under kraft.version 0 only. */
   readonly voters: VoterSet;
 }
 
-export interface ElectionStoreEvents {
+interface ElectionStoreEvents {
   /** The state that was saved last is durable. */
   durable(): void;
   failed(failure: Failure): void;

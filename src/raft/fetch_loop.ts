@@ -20,7 +20,7 @@ const MIN_FETCH_VERSION = 13;
 /** A node that knows no leader asks one other node at a time, at this interval. */
 const SEARCH_INTERVAL_MS = 50;
 
-export interface FetchLoopOptions {
+interface FetchLoopOptions {
   readonly core: QuorumCore;
   /** Where to look for a leader: `controller.quorum.bootstrap.servers`, else the voters. */
   readonly bootstrap: readonly Endpoint[];

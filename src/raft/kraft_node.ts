@@ -49,7 +49,7 @@ const CLEAN_INTERVAL_MS = 60_000;
 const MIN_TIMER_MS = 1;
 
 /** A voter of `controller.quorum.voters`. */
-export interface StaticVoter {
+interface StaticVoter {
   readonly id: NodeId;
   readonly endpoint: Endpoint;
 }
@@ -82,7 +82,7 @@ export interface KraftNodeOptions {
 }
 
 /** The state of the quorum that monitoring reads. */
-export interface QuorumStatus {
+interface QuorumStatus {
   readonly role: Role;
   readonly isVoter: boolean;
   readonly epoch: LeaderEpoch;

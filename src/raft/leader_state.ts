@@ -21,7 +21,7 @@ export interface ReplicaProgress {
   leaderEndAtLastFetch: Offset | undefined;
 }
 
-export interface LeaderStateOptions {
+interface LeaderStateOptions {
   readonly local: ReplicaKey;
   readonly epoch: LeaderEpoch;
   /** The offset of the leader's first record in this epoch. Nothing up to it is committed by counting replicas. */

@@ -12,7 +12,7 @@ const ZERO = asOffset(0n);
 const NO_LIMIT = -1;
 const MAX_INT = 0x7fffffff;
 
-export interface MetadataLogSettings {
+interface MetadataLogSettings {
   /** `metadata.log.segment.bytes` */
   readonly segmentBytes: number;
   /** `metadata.log.segment.ms` */

@@ -22,7 +22,7 @@ export interface PeerPorts {
   readonly fetchPeers: PeerSender;
 }
 
-export interface PeerRequestEvents {
+interface PeerRequestEvents {
   /** A response was handled. */
   answered(): void;
   /** A peer answered, either from this cluster or from another one. */

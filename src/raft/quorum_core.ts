@@ -26,7 +26,7 @@ export interface CorePorts extends PeerPorts {
 }
 
 /** The leader, as a message names it. */
-export interface LeaderInfo {
+interface LeaderInfo {
   readonly epoch: number;
   /** -1 for none. */
   readonly leaderId: number;
@@ -34,7 +34,7 @@ export interface LeaderInfo {
   readonly endpoints: readonly NamedEndpoint[];
 }
 
-export interface CoreEvents {
+interface CoreEvents {
   /** Called after every change of the role. */
   transitioned(before: RoleState): void;
   /** Something happened that other parts of the node may have to react to. */

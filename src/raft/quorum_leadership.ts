@@ -14,7 +14,7 @@ import type { VoterSet } from './voter_set.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-export interface LeadershipEvents {
+interface LeadershipEvents {
   /** Records were appended: waiting fetches can be answered. */
   appended(): void;
   /** The high watermark moved. */

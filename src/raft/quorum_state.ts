@@ -47,7 +47,7 @@ export interface ElectionState extends HardState {
   readonly leaderId: NodeId | undefined;
 }
 
-export interface UnattachedState {
+interface UnattachedState {
   readonly role: 'unattached';
   /** Set when the leader is known but can't be reached. */
   readonly leaderId: NodeId | undefined;
@@ -73,7 +73,7 @@ export interface CandidateState {
   readonly tally: VoteTally;
 }
 
-export interface LeadingState {
+interface LeadingState {
   readonly role: 'leader';
   readonly leaderId: NodeId;
   readonly leaderEndpoints: readonly NamedEndpoint[];
@@ -111,14 +111,14 @@ export type RoleState =
   | FollowerState;
 export type Role = RoleState['role'];
 
-export interface QuorumTimeouts {
+interface QuorumTimeouts {
   /** A voter without a leader starts an election after one to two times this. */
   readonly electionTimeoutMs: number;
   /** A follower starts an election when the leader has not answered a fetch for this long. */
   readonly fetchTimeoutMs: number;
 }
 
-export interface QuorumStateOptions {
+interface QuorumStateOptions {
   readonly local: ReplicaKey;
   readonly localEndpoints: readonly NamedEndpoint[];
   /** The last voters in the log, committed or not (KIP-853). */

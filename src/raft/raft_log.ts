@@ -15,14 +15,14 @@ import type { VoterSet } from './voter_set.ts';
 const EPOCH_ZERO = asLeaderEpoch(0);
 
 /** How a follower's log fits the leader's. */
-export type Fit =
+type Fit =
   | { readonly kind: 'valid' }
   /** The logs diverge after this position, which is the last that they may share. */
   | { readonly kind: 'diverging'; readonly end: OffsetAndEpoch }
   /** The leader has the records that the follower needs in a snapshot only. */
   | { readonly kind: 'snapshot'; readonly id: OffsetAndEpoch };
 
-export interface RaftLogEvents {
+interface RaftLogEvents {
   /** {@link RaftLog.durableEnd} moved. */
   durable(): void;
   failed(failure: Failure): void;

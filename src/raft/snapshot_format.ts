@@ -24,7 +24,7 @@ const READ_BYTES = 1024 * 1024;
 /** The most that the fields of a record take besides its value. */
 const RECORD_OVERHEAD_BYTES = 32;
 
-export interface SnapshotContent {
+interface SnapshotContent {
   readonly id: OffsetAndEpoch;
   readonly kraftVersion: number;
   /** Undefined when the log has none. */

@@ -166,7 +166,7 @@ function sameVoter(left: Voter, right: Voter): boolean {
   );
 }
 
-export function sameEndpoints(left: readonly NamedEndpoint[], right: readonly NamedEndpoint[]): boolean {
+function sameEndpoints(left: readonly NamedEndpoint[], right: readonly NamedEndpoint[]): boolean {
   return (
     left.length === right.length &&
     left.every(one =>

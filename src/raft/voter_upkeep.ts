@@ -21,7 +21,7 @@ const RETRY_AFTER_MS = 1_000;
 /** How often to check whether the process with the old directory is gone. The quorum lacks a voter until then. */
 const CHECK_AGAIN_MS = 250;
 
-export interface VoterUpkeepOptions {
+interface VoterUpkeepOptions {
   readonly isController: boolean;
   /** Asked before this node removes its lost directory from the voters. */
   readonly mayReplaceVoter: () => boolean;

@@ -46,7 +46,7 @@ const TYPE_NAMES = [
 ] as const;
 
 type QuorumType = keyof typeof QUORUM_VALUES;
-export type ControlRecordType = (typeof TYPE_NAMES)[number];
+type ControlRecordType = (typeof TYPE_NAMES)[number];
 
 /** The marker that ends a producer's transaction. */
 export interface EndTransactionMarker {
@@ -56,7 +56,7 @@ export interface EndTransactionMarker {
 }
 
 /** A control record that was read. A record of an unknown type must be ignored. */
-export type ControlRecord =
+type ControlRecord =
   | EndTransactionMarker
   | {
       [Type in QuorumType]: { readonly type: Type; readonly value: MessageOf<(typeof QUORUM_VALUES)[Type]> };

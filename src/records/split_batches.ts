@@ -64,7 +64,7 @@ function corrupt(position: number, what: string): Failure {
   return new Failure(Errors.CORRUPT_MESSAGE, `There is no record batch at byte ${position}: ${what}`);
 }
 
-export interface SplitBatches {
+interface SplitBatches {
   readonly batches: readonly RecordBatch[];
   /**
    * Where the last whole batch ends. After it there is an incomplete batch, or the bytes that caused the

@@ -79,7 +79,7 @@ export interface IdlePartitions {
   add(at: number, follower: FollowerProgress): void;
 }
 
-export interface FetchSessionsOptions {
+interface FetchSessionsOptions {
   readonly random: Random;
   /** `max.incremental.fetch.session.cache.slots`. */
   readonly maxSessions: number;

@@ -17,7 +17,7 @@ export interface FetchPosition {
  * `ready`: part of the next fetch. `busy`: its log is being synced or truncated, or the leader is asked for offsets.
  * `delayed`: fetched again later, after an error. `throttled`: above its replication quota.
  */
-export type FollowedStatus = 'ready' | 'busy' | 'delayed' | 'throttled';
+type FollowedStatus = 'ready' | 'busy' | 'delayed' | 'throttled';
 
 /** A partition that this broker follows, for as long as it has the same role. */
 export class FollowedPartition {

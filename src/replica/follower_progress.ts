@@ -10,7 +10,7 @@ export interface FollowerFetch {
 }
 
 /** The bounds of the leader's log at a follower's fetch. */
-export interface LeaderBounds {
+interface LeaderBounds {
   readonly endOffset: Offset;
   readonly logStartOffset: Offset;
 }

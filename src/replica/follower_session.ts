@@ -6,7 +6,7 @@ type Topics = NonNullable<MessageInput<typeof FetchRequest>['topics']>;
 type Forgotten = NonNullable<MessageInput<typeof FetchRequest>['forgottenTopicsData']>;
 
 /** The session's part of a fetch request. */
-export interface SessionRequest {
+interface SessionRequest {
   readonly sessionId: number;
   readonly sessionEpoch: number;
   readonly topics: Topics;

@@ -13,7 +13,7 @@ export type AlterPartitionPort = (
   request: MessageInput<typeof AlterPartitionRequest>,
 ) => Promise<MessageOf<typeof AlterPartitionResponse> | Failure>;
 
-export interface IsrChangeSenderOptions {
+interface IsrChangeSenderOptions {
   readonly nodeId: NodeId;
   /** The epoch of this broker's registration; -1 while it has none. */
   readonly brokerEpoch: () => BrokerEpoch;

@@ -2,7 +2,7 @@ import type { NodeId, Offset } from '../model/ids.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 
-export interface NearestReplicaOptions {
+interface NearestReplicaOptions {
   /** The rack that the consumer names. */
   readonly rackId: string;
   readonly fetchOffset: Offset;

@@ -72,7 +72,7 @@ export interface PartitionEnvironment {
   readonly changeIsr: (partition: Partition, change: IsrChange) => void;
 }
 
-export interface PartitionOptions {
+interface PartitionOptions {
   readonly topic: string;
   readonly topicId: Uuid;
   readonly index: PartitionIndex;
@@ -80,7 +80,7 @@ export interface PartitionOptions {
 }
 
 /** Records that were fetched from the leader, with the offsets of its response. */
-export interface FetchedRecords {
+interface FetchedRecords {
   readonly records: Buffer;
   /** Whether the memory of the records is overwritten after the call. */
   readonly isLent?: boolean;

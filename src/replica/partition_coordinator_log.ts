@@ -10,7 +10,7 @@ import type { ReplicaManager } from './replica_manager.ts';
 
 const ALL_ACKS = -1;
 
-export interface PartitionCoordinatorLogOptions {
+interface PartitionCoordinatorLogOptions {
   /** The size of one read while a coordinator loads its state. */
   readonly loadBufferBytes: number;
   /** Repairs damaged records with those of another replica. */

@@ -11,7 +11,7 @@ import type { IsrChange, IsrMember } from './isr_change.ts';
 import type { PartitionState } from './partition_state.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 
-export interface LeadershipOptions {
+interface LeadershipOptions {
   readonly nodeId: NodeId;
   readonly cluster: ReplicaCluster;
   /** `replica.lag.time.max.ms` */
@@ -19,7 +19,7 @@ export interface LeadershipOptions {
 }
 
 /** The current state of the leader's own log. */
-export interface LeaderLog {
+interface LeaderLog {
   readonly endOffset: Offset;
   /** The leader itself may acknowledge everything below this offset. */
   readonly durableOffset: Offset;

@@ -17,7 +17,7 @@ export interface ProduceOptions extends TransactionAppend {
 
 type Admission = TransactionGuard | 'open' | Failure;
 
-export type Append = (batch: RecordBatch, options: ProduceOptions) => Appended | Failure;
+type Append = (batch: RecordBatch, options: ProduceOptions) => Appended | Failure;
 
 /**
  * Appends clients' batches to a partition in the order of their arrival. A batch is appended at once, unless an earlier

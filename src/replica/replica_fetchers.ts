@@ -36,10 +36,6 @@ export class ReplicaFetchers {
     this.#fetchersPerLeader = numReplicaFetchers;
   }
 
-  get fetcherCount(): number {
-    return this.#fetchers.size;
-  }
-
   /** The partition has a new role. */
   roleChanged(partition: Partition): void {
     if (this.#isClosed) return;

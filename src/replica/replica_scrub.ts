@@ -13,7 +13,7 @@ import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 
-export interface ReplicaScrubOptions {
+interface ReplicaScrubOptions {
   readonly nodeId: NodeId;
   readonly partitions: () => Iterable<Partition>;
   readonly cluster: ReplicaCluster;

@@ -4,7 +4,7 @@ import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { ThrottledReplicas } from '../settings/parsers.ts';
 import type { Partition } from './partition.ts';
 
-export interface ReplicationThrottleOptions {
+interface ReplicationThrottleOptions {
   readonly clock: Clock;
   readonly settings: () => BrokerSettings;
   /** `leader` limits what this broker sends, `follower` what it fetches. */

@@ -1,5 +1,5 @@
 /** A key or value, with the headers of its record. */
-export interface EncodedPart {
+interface EncodedPart {
   readonly part: 'key' | 'value';
   readonly bytes: Uint8Array;
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];

@@ -41,7 +41,7 @@ export interface Audit {
 /** For decisions that no client asks for. */
 export const NO_AUDIT: Audit = { hasAllowedRequests: false, record: () => {} };
 
-export interface AuditLogOptions {
+interface AuditLogOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Whether the logger shows DEBUG lines at the moment. */

@@ -7,7 +7,7 @@ import type { Problem, Properties } from './values.ts';
 type BrokerValues = Values<typeof BROKER_SETTINGS>;
 
 /** Values that several settings give together: see {@link BrokerSettings}. */
-export interface Resolved extends ResolvedListeners {
+interface Resolved extends ResolvedListeners {
   readonly logDirs: readonly string[];
   readonly logRetentionMs: number;
   readonly logRollMs: number;

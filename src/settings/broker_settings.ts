@@ -7,7 +7,7 @@ import { TLS_SETTINGS } from './tables/tls.ts';
 import { BROKER_SETTINGS, type BrokerSettingName, camelCase, type Typed, type Values } from './tables.ts';
 import { type Problem, type Properties, readValues } from './values.ts';
 
-export type ProcessRole = 'broker' | 'controller';
+type ProcessRole = 'broker' | 'controller';
 
 /** Settings that are combined with others: {@link ResolvedSettings} has the results. */
 const REPLACED = [
@@ -62,7 +62,7 @@ const REPLACED = [
 ] as const satisfies readonly BrokerSettingName[];
 
 /** Values that follow from several settings, as Kafka combines them. */
-export interface ResolvedSettings extends ResolvedListeners {
+interface ResolvedSettings extends ResolvedListeners {
   readonly nodeId: NodeId;
   readonly roles: readonly ProcessRole[];
   /** Empty for a dynamic quorum. Port 0 (in a quorum of one) stands for the port of the listener. */

@@ -17,7 +17,7 @@ import type { BROKER_SETTINGS, Values } from './tables.ts';
 import { type TopicSettings, topicSettings } from './topic_settings.ts';
 import { cut, notAllowed, type Properties } from './values.ts';
 
-export interface ProposedChanges {
+interface ProposedChanges {
   readonly resource: ConfigResource;
   readonly changes: readonly ConfigChange[];
   /** The settings of the resource before the changes. */

@@ -20,7 +20,7 @@ const TOKEN_OPTIONS = {
   scope: ['scope', 'oauth.scope'],
 } as const;
 
-export interface LoginSources {
+interface LoginSources {
   /** `sasl.mechanism`, or its counterpart for nodes. */
   readonly mechanism: string;
   /** `sasl.jaas.config`. */

@@ -1,7 +1,7 @@
 import { splitList } from './setting.ts';
 
 const ROLES = ['viewer', 'operator', 'admin'] as const;
-export type ConsoleRole = (typeof ROLES)[number];
+type ConsoleRole = (typeof ROLES)[number];
 
 /** A password, hashed by scrypt (RFC 7914). Salt and key are base64url. */
 export interface PasswordHash {

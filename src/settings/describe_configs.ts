@@ -46,7 +46,7 @@ const TYPE_NUMBERS: Readonly<Record<SettingType, number>> = {
 };
 const UNKNOWN_TYPE = 0;
 
-export interface ConfigSynonym {
+interface ConfigSynonym {
   readonly name: string;
   readonly value: string | null;
   readonly source: number;

@@ -8,7 +8,7 @@ import { namesOfSameThing } from './synonyms.ts';
 import type { Properties } from './values.ts';
 
 /** The settings of a broker in order of precedence. */
-export interface SettingLayers {
+interface SettingLayers {
   /** Set at run time for this broker. */
   readonly broker: Properties;
   /** Set at run time for all brokers. */
@@ -18,10 +18,10 @@ export interface SettingLayers {
 }
 
 /** Called with the new settings and the previous ones. */
-export type SettingsListener = (settings: BrokerSettings, previous: BrokerSettings) => void;
+type SettingsListener = (settings: BrokerSettings, previous: BrokerSettings) => void;
 
 /** Ends a subscription. */
-export type Unsubscribe = () => void;
+type Unsubscribe = () => void;
 
 interface Subscription {
   readonly names: readonly (keyof BrokerSettings)[];

@@ -7,13 +7,13 @@
 import { lookUpKey, nearestName } from './known_keys.ts';
 import { BROKER_SETTINGS } from './tables.ts';
 
-export interface EnvironmentSetting {
+interface EnvironmentSetting {
   readonly variable: string;
   readonly key: string;
   readonly value: string;
 }
 
-export interface EnvironmentSettings {
+interface EnvironmentSettings {
   readonly settings: readonly EnvironmentSetting[];
   /** For variables that look like misspelt settings. Variables for other purposes (KAFKA_HEAP_OPTS) are ignored. */
   readonly warnings: readonly string[];

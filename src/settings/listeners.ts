@@ -37,7 +37,7 @@ export interface ResolvedListeners extends NodeSecurity {
   readonly interBrokerListenerName: string;
 }
 
-export interface ListenerSources {
+interface ListenerSources {
   readonly values: Values<typeof BROKER_SETTINGS>;
   readonly properties: Properties;
   /** Advertised by listeners on every interface. */

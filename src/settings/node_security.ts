@@ -11,7 +11,7 @@ import type { BROKER_SETTINGS, Values } from './tables.ts';
 import { listenerTls, type TlsListener, usesTls } from './tls_settings.ts';
 import type { Problem, Properties } from './values.ts';
 
-export interface NodeSecuritySources {
+interface NodeSecuritySources {
   readonly values: Values<typeof BROKER_SETTINGS>;
   readonly properties: Properties;
   /** The inter-broker listener of all brokers; undefined if the settings don't name one. */

@@ -217,7 +217,7 @@ function isPattern(text: string): boolean {
 }
 
 /** Kafka's only replica selector, which is built in. Other classes can't be loaded. */
-export const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
+const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
 
 export const replicaSelector = {
   allowed: RACK_AWARE_SELECTOR,

@@ -1,6 +1,6 @@
 import { type Pair, parseLines } from 'dot-properties';
 
-export interface PropertyLine {
+interface PropertyLine {
   readonly key: string;
   readonly value: string;
   /** The value as it is in the file, with its escape sequences. */

@@ -24,7 +24,7 @@ const SIGNED_TOKENS = [
 /** Kafka's class for tokens without a signature. Kafka uses it by default, Odradek only if the class is set. */
 const UNSECURED_TOKENS = `${OF_OAUTH}internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`;
 
-export interface ResolvedSasl {
+interface ResolvedSasl {
   /** Valid only if there are no {@link problems}. */
   readonly sasl: ListenerSasl;
   readonly problems: readonly Problem[];

@@ -15,13 +15,13 @@ export type SettingType =
   | 'class'
   | 'password';
 
-export type Importance = 'high' | 'medium' | 'low';
+type Importance = 'high' | 'medium' | 'low';
 
 /** Kafka's update modes of broker settings. `cluster-wide` ones can be changed for one broker too. */
-export type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide';
+type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide';
 
 /** The facts of a declaration. */
-export interface Facts {
+interface Facts {
   readonly importance: Importance;
   /** `read-only` without it. Settings of topics and groups can always change. */
   readonly update?: 'per-broker' | 'cluster-wide';

@@ -11,7 +11,7 @@ export interface Problem {
   readonly text: string;
 }
 
-export interface ReadValues<T extends Table> {
+interface ReadValues<T extends Table> {
   /** All settings of the table. A value that is not allowed is replaced by the default. */
   readonly values: Values<T>;
   readonly problems: readonly Problem[];

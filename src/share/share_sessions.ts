@@ -40,7 +40,7 @@ export interface ShareSession {
   endWait: (() => void) | undefined;
 }
 
-export interface ShareSessionsOptions {
+interface ShareSessionsOptions {
   /** `group.share.max.share.sessions` */
   readonly maxSessions: () => number;
   /** Called when a member is gone from this broker. `isLast` tells that its group has no other here. */

@@ -3,7 +3,7 @@ import { RecentHistogram } from '../model/recent_histogram.ts';
 import { type Acknowledgement, AcknowledgeType } from './partitions/share_table.ts';
 
 /** The fetches of one group. */
-export interface ShareFetchTimes {
+interface ShareFetchTimes {
   /** Time until a fetch acquired records, in milliseconds. */
   readonly acquireTimes: RecentHistogram;
   /** The part of its partitions of which a fetch acquired records, in percent. */

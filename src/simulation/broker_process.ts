@@ -13,7 +13,7 @@ import type { SimulatedDisk } from './simulated_disk.ts';
 import type { SimulatedHost } from './simulated_host.ts';
 import { SimulatedProcess } from './simulated_process.ts';
 
-export interface BrokerProcessOptions {
+interface BrokerProcessOptions {
   readonly host: SimulatedHost;
   readonly disk: SimulatedDisk;
   /** Lines of server.properties. */

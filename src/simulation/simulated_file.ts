@@ -4,7 +4,7 @@ import type { Random } from '../model/ports.ts';
 /** The unit in which the system's cache writes files back. */
 export const PAGE_BYTES = 4_096;
 /** The unit that a disk writes completely or not at all. */
-export const SECTOR_BYTES = 512;
+const SECTOR_BYTES = 512;
 
 /** The unsynced bytes that a crash leaves: a random part, or none. */
 export type CrashMode = { readonly random: Random } | 'drop-unsynced';
@@ -23,7 +23,7 @@ interface Page {
 }
 
 /** A file when a sync starts: what this sync makes durable. */
-export interface SyncSnapshot {
+interface SyncSnapshot {
   readonly pages: readonly {
     readonly index: number;
     readonly bytes: Uint8Array | undefined;

@@ -194,7 +194,7 @@ export class SimulatedSockets implements Network {
 }
 
 /** A port on which a process accepts connections. */
-export class SimulatedListener implements Listener {
+class SimulatedListener implements Listener {
   readonly port: number;
   readonly isLoopback: boolean;
   readonly hasTls: boolean;

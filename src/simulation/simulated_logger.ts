@@ -1,6 +1,6 @@
 import type { Clock, LogFields, Logger } from '../model/ports.ts';
 
-export interface LogLine {
+interface LogLine {
   /** Monotonic milliseconds. */
   readonly atMs: number;
   readonly level: 'debug' | 'info' | 'warn' | 'error';
@@ -65,7 +65,7 @@ export class SimulatedLogger implements Logger {
   }
 }
 
-export interface SimulatedLoggerOptions {
+interface SimulatedLoggerOptions {
   readonly maxLines?: number;
   /** Added to each line. */
   readonly fields?: LogFields;

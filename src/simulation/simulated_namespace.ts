@@ -25,7 +25,7 @@ export interface Place {
 }
 
 /** A change of one name. `entry` is undefined when the name is removed. */
-export interface Rebinding {
+interface Rebinding {
   readonly directory: SimulatedDirectory;
   readonly name: string;
   readonly entry: Entry | undefined;

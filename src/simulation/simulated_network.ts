@@ -8,7 +8,7 @@ const GOOD_LINK: LinkQuality = { latencyMs: 0.2, jitterMs: 0.1, bytesPerMs: 1_25
 /** From a host to itself. */
 const LOOPBACK_LINK: LinkQuality = { latencyMs: 0.02, jitterMs: 0, bytesPerMs: Infinity, loss: 0 };
 
-export interface SimulatedNetworkOptions {
+interface SimulatedNetworkOptions {
   readonly time: EventTime;
   readonly random: Random;
   /** The quality that every link between two hosts has at first. */

@@ -42,7 +42,7 @@ function retryDelayMs(failures: number): number | undefined {
     : Math.min(FIRST_RETRY_MS * 2 ** (failures - 1), LONGEST_RETRY_MS);
 }
 
-export interface SocketOptions {
+interface SocketOptions {
   readonly clock: SimulatedClock;
   readonly random: Random;
   /** The link to the other side. */

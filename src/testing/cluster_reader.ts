@@ -21,7 +21,7 @@ import { OWN_CLIENT_ID } from './client_traffic.ts';
 const POLL_MS = 1_000;
 const MANY_RECORDS = 10_000;
 
-export interface ClusterReaderOptions {
+interface ClusterReaderOptions {
   readonly ports: {
     readonly clock: Clock;
     readonly random: Random;

@@ -6,7 +6,7 @@ import type { SimulatedSockets } from '../simulation/simulated_host.ts';
 
 type Accept = (connection: Connection) => ConnectionHandler;
 
-export interface LiveNetworkOptions {
+interface LiveNetworkOptions {
   readonly clock: SimulatedClock;
   readonly logger: Logger;
   /** Simulated sockets to the other nodes, by host name. */

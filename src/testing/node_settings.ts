@@ -18,7 +18,7 @@ export interface ClusterShape {
 }
 
 /** `key=value` lines. */
-export function settingLines(settings: Settings): string[] {
+function settingLines(settings: Settings): string[] {
   return Object.entries(settings).map(
     ([key, value]) => `${key}=${Array.isArray(value) ? value.join(',') : value}`,
   );

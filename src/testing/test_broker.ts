@@ -3,7 +3,7 @@ import type * as api from './api.ts';
 import type { TestNode } from './test_node.ts';
 
 /** The parts of its cluster that a broker uses. */
-export interface BrokerHost {
+interface BrokerHost {
   /** Resolves when the other brokers have noticed that this one is gone. */
   readonly noticed: (id: number) => Promise<void>;
   /** Undefined if the data is in a folder. */

@@ -21,7 +21,7 @@ const PATIENCE_MS = 20_000;
 /** Time for closing connections to end, so that the warning does not name their clients. */
 const CLOSING_MS = 100;
 
-export interface ClusterParts {
+interface ClusterParts {
   readonly brokers: readonly TestBroker[];
   /** The brokers, and in a cluster of two a separate controller. */
   readonly nodes: readonly TestNode[];

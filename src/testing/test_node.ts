@@ -23,7 +23,7 @@ export interface NodeMount extends Disk {
   kill(): void;
 }
 
-export interface TestNodeOptions {
+interface TestNodeOptions {
   readonly id: number;
   /** The port for clients; 0 for any free one. */
   readonly port: number;

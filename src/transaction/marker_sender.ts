@@ -14,7 +14,7 @@ export interface MarkerCluster {
   endpoint(id: NodeId): Endpoint | undefined;
 }
 
-export interface MarkerSenderOptions {
+interface MarkerSenderOptions {
   readonly cluster: MarkerCluster;
   readonly peers: PeerSender;
   readonly clock: Clock;
@@ -22,7 +22,7 @@ export interface MarkerSenderOptions {
 }
 
 /** A transaction whose partitions need their markers. */
-export interface MarkerTask {
+interface MarkerTask {
   readonly id: string;
   readonly transaction: Transaction;
   /** The leader epoch of the coordinator's partition. Partitions refuse markers of older coordinators. */

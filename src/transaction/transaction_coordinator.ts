@@ -17,7 +17,7 @@ import { isEnding, NO_PARTITIONS, type PartitionsByTopic, type Transaction } fro
 import type { EndRequest } from './transaction_end.ts';
 import { type TransactionSettings, TransactionShard } from './transaction_shard.ts';
 
-export interface TransactionCoordinatorOptions {
+interface TransactionCoordinatorOptions {
   readonly log: CoordinatorLog;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -41,7 +41,7 @@ const SETTLE_MS = 1_000;
 const LOAD_MS = 1_000;
 const LOAD_LOOK_MS = 10;
 
-export interface CoordinatedTransaction {
+interface CoordinatedTransaction {
   readonly id: string;
   readonly transaction: Transaction;
 }

@@ -9,7 +9,7 @@ export interface EndRequest extends ProducerIdAndEpoch {
   readonly isCommit: boolean;
 }
 
-export type EndDecision =
+type EndDecision =
   /** The open transaction ends. */
   | 'end'
   /** The request is a retry: the transaction has already ended as requested. */
@@ -79,7 +79,7 @@ function decideEndV2(present: Transaction, request: EndRequest): EndDecision {
 const endsAsAsked = ({ state }: Transaction, { isCommit }: EndRequest): boolean =>
   isCommit === (state === 'PrepareCommit' || state === 'CompleteCommit');
 
-export interface EndOptions {
+interface EndOptions {
   readonly isCommit: boolean;
   readonly protocol: TransactionProtocol;
   readonly nowMs: number;

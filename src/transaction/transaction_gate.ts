@@ -13,7 +13,7 @@ import type { MarkerCluster } from './marker_sender.ts';
 import type { ProducerIdAndEpoch } from './producer_start.ts';
 import type { TransactionCoordinator } from './transaction_coordinator.ts';
 
-export interface TransactionGateOptions {
+interface TransactionGateOptions {
   readonly nodeId: NodeId;
   readonly coordinator: TransactionCoordinator;
   readonly cluster: MarkerCluster;
@@ -29,7 +29,7 @@ export interface TransactionGateOptions {
 }
 
 /** The transaction of a transactional batch. */
-export interface Admission extends ProducerIdAndEpoch {
+interface Admission extends ProducerIdAndEpoch {
   readonly transactionalId: string;
   /** In v2 the coordinator adds the partition to the transaction; in v1 the client has added it before. */
   readonly protocol: TransactionProtocol;

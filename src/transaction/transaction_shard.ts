@@ -47,7 +47,7 @@ export type TransactionSettings = Pick<
   | 'transactionalIdExpirationMs'
 >;
 
-export interface TransactionShardOptions {
+interface TransactionShardOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly timers: CoordinatorTimers;

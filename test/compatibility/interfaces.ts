@@ -8,7 +8,7 @@ import { ok } from '../support/log_world.ts';
 import type { MonitoredNode } from '../support/monitored_node.ts';
 import { clientOf, PASSWORD } from './sample_data.ts';
 
-export interface Build {
+interface Build {
   /** The folder with its sources. */
   readonly root: string;
   readonly program: Command;

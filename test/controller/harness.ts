@@ -13,7 +13,7 @@ import type { TopicImage } from '../../src/metadata/image/topics_image.ts';
 import { MetadataPublisher } from '../../src/metadata/metadata_publisher.ts';
 import type { MetadataRecord } from '../../src/metadata/metadata_record.ts';
 import { Failure } from '../../src/model/failure.ts';
-import { asNodeId, type NodeId } from '../../src/model/ids.ts';
+import { asNodeId } from '../../src/model/ids.ts';
 import { decode, encodeToBuffer } from '../../src/protocol/codec.ts';
 import type { Message, MessageInput, MessageOf } from '../../src/protocol/schema.ts';
 import { parseVersions } from '../../src/protocol/versions.ts';
@@ -305,5 +305,3 @@ export class Harness {
     assert.equal(result?.errorCode, 0, result?.errorMessage ?? '');
   }
 }
-
-export const nodes = (...ids: number[]): NodeId[] => ids.map(asNodeId);

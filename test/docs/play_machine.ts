@@ -155,7 +155,7 @@ export class PlayMachine {
   }
 }
 
-export interface PlayMachineOptions {
+interface PlayMachineOptions {
   readonly root: string;
   readonly packageFolder: string;
   readonly addresses: ReadonlyMap<string, string>;

@@ -62,7 +62,7 @@ export class Parked<T> {
   }
 }
 
-export interface MemberOptions {
+interface MemberOptions {
   readonly group?: string;
   readonly memberId?: string;
   readonly instance?: string;

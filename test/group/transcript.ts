@@ -18,7 +18,7 @@ export type Say = <A extends Api>(
 ) => Promise<MessageOf<A['response']>>;
 
 /** The ids of the cluster's topics, by name. */
-export type TopicIds = ReadonlyMap<string, string>;
+type TopicIds = ReadonlyMap<string, string>;
 
 export interface TranscriptKind {
   /** The settings of both nodes that are not defaults. */
@@ -66,7 +66,7 @@ export class Transcript {
 }
 
 /** Creates the topics `events`, `others` and `quiet` with three partitions each, and waits for the coordinator. */
-export async function prepareTopics(say: Say): Promise<TopicIds> {
+async function prepareTopics(say: Say): Promise<TopicIds> {
   const create = (name: string) => ({
     name,
     numPartitions: 3,

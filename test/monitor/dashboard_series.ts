@@ -3,7 +3,7 @@
  * containers and Kubernetes volumes are left out, because they are not about the broker.
  */
 
-export interface DashboardSeries {
+interface DashboardSeries {
   readonly name: string;
   /** Labels that the expression selects or groups by, without those of the scraper and of `metrics.labels`. */
   readonly labels?: readonly string[];

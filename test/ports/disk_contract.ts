@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type Disk, DiskError } from '../../src/model/ports.ts';
 
 /** A disk under test. */
-export interface DiskUnderTest {
+interface DiskUnderTest {
   readonly disk: Disk;
   /** A directory that is there and empty. */
   readonly root: string;

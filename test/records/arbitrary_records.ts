@@ -14,7 +14,7 @@ const header = fc.record(
 );
 const headers = fc.array(header, { maxLength: 4 });
 
-export const arbitraryRecord: fc.Arbitrary<RecordInput> = fc.record(
+const arbitraryRecord: fc.Arbitrary<RecordInput> = fc.record(
   { timestamp, key: nullableBytes, value: nullableBytes, headers },
   { requiredKeys: ['timestamp', 'key', 'value'] },
 );

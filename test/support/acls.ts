@@ -31,7 +31,7 @@ export function aclOf(text: string): Acl {
 }
 
 /** Numbers ACLs, as the metadata gives them ids. */
-export function storedAcls(texts: readonly string[]): StoredAcl[] {
+function storedAcls(texts: readonly string[]): StoredAcl[] {
   return texts.map((text, index) => ({ id: String(index), ...aclOf(text) }));
 }
 

@@ -19,7 +19,7 @@ export const BROKER_PORT = 9092;
 export const CONTROLLER_PORT = 9093;
 const REQUEST_TIMEOUT_MS = 60_000;
 
-export interface TopicOptions {
+interface TopicOptions {
   readonly partitions?: number;
   readonly replicas?: number;
   readonly configs?: Readonly<Record<string, string>>;
@@ -29,7 +29,7 @@ export interface TopicOptions {
 type TopicResult = MessageOf<(typeof CreateTopics)['response']>['topics'][number];
 type Role = 'broker' | 'controller';
 
-export interface ClusterWorldOptions {
+interface ClusterWorldOptions {
   readonly seed?: number;
   /** Nodes that are both broker and controller, with ids from 1. */
   readonly combined?: number;

@@ -50,7 +50,7 @@ export class MemoryLogDisk {
   }
 }
 
-export interface MemoryLogOptions {
+interface MemoryLogOptions {
   readonly clock: Clock;
   readonly random: Random;
   /** A sync takes this long at most. */

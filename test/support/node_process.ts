@@ -27,7 +27,7 @@ export interface Ready {
   readonly http: readonly string[];
 }
 
-export interface LogLine {
+interface LogLine {
   readonly level: string;
   readonly time: string;
   readonly message: string;
@@ -115,7 +115,7 @@ export class Workplace {
   }
 }
 
-export interface ServeOptions {
+interface ServeOptions {
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** The command that starts the program. */
@@ -242,5 +242,5 @@ export class NodeProcess {
   }
 }
 
-export type Answer<A extends Api> = MessageOf<A['response']>;
+type Answer<A extends Api> = MessageOf<A['response']>;
 export type Send = Awaited<ReturnType<NodeProcess['connect']>>;

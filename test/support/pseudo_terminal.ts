@@ -9,7 +9,7 @@ const terminals = await import('@lydell/node-pty').catch(() => undefined);
 export const withoutTerminals =
   terminals === undefined && 'there is no prebuilt pseudo-terminal for this system';
 
-export interface TerminalOptions {
+interface TerminalOptions {
   readonly cwd: string;
   readonly env?: Readonly<Record<string, string>>;
 }

@@ -11,7 +11,7 @@ interface Committed {
 }
 
 /** A member's log, as far as the checker needs it. */
-export interface CheckedLog {
+interface CheckedLog {
   readonly startOffset: Offset;
   readonly batches: readonly RecordBatch[];
 }

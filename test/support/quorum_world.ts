@@ -480,7 +480,7 @@ export class QuorumMember {
 }
 
 /** The state machine of a member: a list of values. */
-export class MemberListener implements QuorumListener {
+class MemberListener implements QuorumListener {
   readonly #member: QuorumMember;
   values: Buffer[] = [];
   end = 0n;

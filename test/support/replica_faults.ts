@@ -7,7 +7,7 @@ import type { ReplicaMachine, Sent } from './replica_machine.ts';
 import type { ReplicaWorld } from './replica_world.ts';
 
 /** The result of a run, to compare two runs of a seed. */
-export interface FaultReport {
+interface FaultReport {
   readonly acknowledged: number;
   readonly refused: number;
   readonly faults: readonly string[];

@@ -7,7 +7,7 @@ import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
 import { BROKER_PORT, type ClusterWorld, CONTROLLER_PORT, type Machine } from './cluster_world.ts';
 
-export const SECURE_PORT = 9192;
+const SECURE_PORT = 9192;
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required';
 

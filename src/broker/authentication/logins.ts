@@ -20,7 +20,7 @@ import type { ListenerTraffic } from '../connections/listener_traffic.ts';
 import { RequestMemory } from '../requests/request_memory.ts';
 import { LoginGate, type LoginGateOptions } from './login_gate.ts';
 
-export interface LoginsOptions {
+interface LoginsOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly settings: () => BrokerSettings;
@@ -32,7 +32,7 @@ export interface LoginsOptions {
 }
 
 /** The part of a connection that its login needs. */
-export interface LoginConnection extends Pick<LoginGateOptions, 'client' | 'accept' | 'limited' | 'close'> {
+interface LoginConnection extends Pick<LoginGateOptions, 'client' | 'accept' | 'limited' | 'close'> {
   readonly traffic: ListenerTraffic;
   /** Called when the client has logged in. */
   readonly loggedIn: () => void;

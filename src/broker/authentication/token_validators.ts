@@ -3,7 +3,7 @@ import type { TokenValidator } from '../../security/oauth/token_validator.ts';
 import { WebTokenValidator } from '../../security/oauth/web_token_validator.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 
-export interface TokenValidatorsOptions {
+interface TokenValidatorsOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly settings: () => Pick<BrokerSettings, 'listeners'>;

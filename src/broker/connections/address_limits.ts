@@ -2,7 +2,7 @@ import { addressBytes, addressText } from '../../model/ip_address.ts';
 import type { Logger, Network } from '../../model/ports.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 
-export interface AddressLimitsOptions {
+interface AddressLimitsOptions {
   readonly network: Pick<Network, 'addressesOf'>;
   readonly logger: Logger;
   readonly settings: () => Pick<BrokerSettings, 'maxConnectionsPerIp' | 'maxConnectionsPerIpOverrides'>;

@@ -44,7 +44,7 @@ export interface PendingRequest {
   done(times: RequestTimes, sizes: RequestSizes, nowMs: number): void;
 }
 
-export interface ClientConnectionOptions {
+interface ClientConnectionOptions {
   readonly client: ClientInfo;
   readonly limits: FrameLimits;
   readonly clock: Clock;

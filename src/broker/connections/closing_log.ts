@@ -4,7 +4,7 @@ import type { Clock, LogFields, Logger, Timer } from '../../model/ports.ts';
 const PERIOD_MS = 60_000;
 
 /** The reason for closing a connection, and its origin. */
-export interface Closing {
+interface Closing {
   readonly reason: string;
   readonly listener: string;
   readonly host: string;

@@ -19,7 +19,7 @@ export interface LimitedConnection {
   refused(reason: string): void;
 }
 
-export interface ConnectionLimitsOptions {
+interface ConnectionLimitsOptions {
   readonly clock: Clock;
   readonly network: Pick<Network, 'addressesOf' | 'connectionBudget'>;
   readonly logger: Logger;

@@ -30,7 +30,7 @@ import { ClosingLog } from './closing_log.ts';
 import { ConnectionLimits, type LimitedConnection } from './connection_limits.ts';
 import { ListenerTraffic } from './listener_traffic.ts';
 
-export interface ListenersOptions {
+interface ListenersOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -45,7 +45,7 @@ export interface ListenersOptions {
   readonly closed: (connectionId: string) => void;
 }
 
-export interface ListenerPlace {
+interface ListenerPlace {
   readonly name: string;
   readonly kind: ListenerKind;
   readonly host: string;

@@ -28,7 +28,7 @@ const LATE_ANSWER_MS = 50;
 /** A client gets its response after this time even if this node has not applied the change yet. */
 const CATCH_UP_MS = 2_000;
 
-export interface ActiveControllerChannelOptions {
+interface ActiveControllerChannelOptions {
   readonly quorum: () => KraftNode;
   /** @returns undefined at a node without the controller role */
   readonly controller: () => Controller | undefined;

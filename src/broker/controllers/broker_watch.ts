@@ -7,7 +7,7 @@ import type { Clock, Logger } from '../../model/ports.ts';
 import { wait } from '../../model/wait.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
 
-export interface BrokerWatchOptions {
+interface BrokerWatchOptions {
   readonly nodeId: NodeId;
   readonly controller: Controller;
   readonly metadata: MetadataPublisher;

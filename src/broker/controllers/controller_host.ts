@@ -15,7 +15,7 @@ import { BrokerWatch } from './broker_watch.ts';
 import { ControllerRegistrar } from './controller_registrar.ts';
 import { describeDisksOver } from './describe_disks.ts';
 
-export interface ControllerHostOptions {
+interface ControllerHostOptions {
   readonly ports: {
     readonly clock: Clock;
     readonly random: Random;

@@ -13,7 +13,7 @@ import type { LeaderEpoch, NodeId, Uuid } from '../../model/ids.ts';
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
 import type { RivalWatch } from '../membership/rival_watch.ts';
 
-export interface ControllerRegistrarOptions {
+interface ControllerRegistrarOptions {
   readonly nodeId: NodeId;
   /** New with each start of the process. */
   readonly incarnationId: Uuid;

@@ -3,7 +3,7 @@ import { wait } from '../../model/wait.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
 import type { KraftNode } from '../../raft/kraft_node.ts';
 
-export interface QuorumLossOptions {
+interface QuorumLossOptions {
   readonly quorum: KraftNode;
   readonly peers: PeerSender;
   readonly clock: Clock;

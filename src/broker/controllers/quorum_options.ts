@@ -9,7 +9,7 @@ import type { QuorumIdentity } from '../../raft/quorum_identity.ts';
 import type { QuorumSettings } from '../../raft/quorum_settings.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 
-export interface QuorumParts {
+interface QuorumParts {
   readonly settings: BrokerSettings;
   readonly identity: QuorumIdentity;
   /** The metadata log directory. */

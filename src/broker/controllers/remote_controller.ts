@@ -20,7 +20,7 @@ import type { Api, MessageInput, MessageOf } from '../../protocol/schema.ts';
 import { parseVersions } from '../../protocol/versions.ts';
 import { errorCounter } from '../requests/response_errors.ts';
 
-export type RemoteControllerOptions = Omit<PeerConnectionOptions, 'traffic'>;
+type RemoteControllerOptions = Omit<PeerConnectionOptions, 'traffic'>;
 
 /** The correlation id of requests in envelopes. Each has an envelope of its own, so the id need not be unique. */
 const CORRELATION_ID = 0;

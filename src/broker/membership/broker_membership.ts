@@ -20,7 +20,7 @@ import type { Clock, Logger, Timer } from '../../model/ports.ts';
 import type { logEndsOf, TopicPartitions } from './log_ends.ts';
 import type { Registered, RivalWatch } from './rival_watch.ts';
 
-export interface BrokerMembershipOptions {
+interface BrokerMembershipOptions {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly release: NodeRelease;

@@ -10,7 +10,7 @@ import { MAX_REPORTED_REPLICAS } from '../../model/limits.ts';
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
 import type { Partition } from '../../replica/partition.ts';
 
-export interface DirectoryReportsOptions {
+interface DirectoryReportsOptions {
   readonly nodeId: NodeId;
   /** The epoch of the present registration; -1 without one. */
   readonly brokerEpoch: () => BrokerEpoch;

@@ -6,7 +6,7 @@ import type { Clock, Logger } from '../../model/ports.ts';
 import { wait } from '../../model/wait.ts';
 import type { RivalWatch } from './rival_watch.ts';
 
-export interface LostDataOptions {
+interface LostDataOptions {
   readonly nodeId: NodeId;
   /** Whether the broker may continue without its old data (`empty.log.dirs=accept`). */
   readonly isAccepted: boolean;
@@ -99,7 +99,7 @@ export class LostData {
 }
 
 /** The partitions that have a replica on this broker, and no in-sync or eligible replica on another live broker. */
-export function heldAlone(image: MetadataImage, id: NodeId): string[] {
+function heldAlone(image: MetadataImage, id: NodeId): string[] {
   const names: string[] = [];
   const { brokers } = image.cluster;
   image.topics.forEachPartition(({ replicas, isr, elr }, index, topic) => {

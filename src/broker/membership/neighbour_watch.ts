@@ -8,7 +8,7 @@ import { wait } from '../../model/wait.ts';
 import type { PeerConnectionOptions } from '../../peers/peer_connection.ts';
 import { NeighbourLink } from './neighbour_link.ts';
 
-export interface NeighbourWatchOptions extends PeerConnectionOptions {
+interface NeighbourWatchOptions extends PeerConnectionOptions {
   readonly nodeId: NodeId;
   /** `inter.broker.listener.name`. */
   readonly listenerName: () => string;

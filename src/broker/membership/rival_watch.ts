@@ -3,7 +3,7 @@ import type { Uuid } from '../../model/ids.ts';
 import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
 import { type ProcessIdentity, rivalFailure, whoAnswers } from '../../peers/who_answers.ts';
 
-export interface RivalWatchOptions {
+interface RivalWatchOptions {
   readonly self: () => ProcessIdentity;
   readonly peers: PeerSender;
   /** The name of the listeners that {@link peers} can log in to. */

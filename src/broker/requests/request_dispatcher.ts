@@ -15,7 +15,7 @@ import type { Api, ListenerKind } from '../../protocol/schema.ts';
 import type { PendingRequest, RequestOutcome } from '../connections/client_connection.ts';
 import type { RequestCounter, RequestSizes, RequestStatistics, RequestTimes } from './request_statistics.ts';
 
-export interface RequestDispatcherOptions {
+interface RequestDispatcherOptions {
   readonly handlers: readonly ApiHandler[];
   /** Called for each request, since the listeners are open before the services exist. */
   readonly services: () => BrokerServices;

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { collect, type Session } from '../run_action.ts';
-import type { ServeOptions } from '../serve.ts';
+import type { ServeOptions } from '../serve_options.ts';
 
 export function declareServe(
   program: Command,

@@ -6,14 +6,14 @@ import { batchAt, validBatchSizeAt } from '../../records/split_batches.ts';
 /** How much to read at once. A larger batch is read as a whole. */
 const CHUNK_BYTES = 1024 * 1024;
 
-export interface ReadBatch {
+interface ReadBatch {
   /** The byte in the file at which the batch starts. */
   readonly position: number;
   readonly batch: RecordBatch;
 }
 
 /** An incomplete or damaged batch, after which the rest of the file cannot be read. */
-export interface BrokenEnd {
+interface BrokenEnd {
   readonly position: number;
   readonly failure: Failure | undefined;
 }

@@ -3,7 +3,7 @@ import type { Painter } from './painter.ts';
 import { cutToWidth, paddingOf, widthOf } from './text_width.ts';
 
 /** How to print a block. */
-export interface BlockStyle {
+interface BlockStyle {
   /** Whether to include the additional columns of `-o wide`. */
   readonly isWide: boolean;
   /** The width of the terminal, to which tables cut long values. Undefined if everything is shown. */
@@ -18,7 +18,7 @@ export interface Block {
   render(style: BlockStyle): string;
 }
 
-export type Cell = string | number | bigint | boolean | null | undefined | readonly (number | string)[];
+type Cell = string | number | bigint | boolean | null | undefined | readonly (number | string)[];
 
 export interface Column<Row> {
   readonly header: string;

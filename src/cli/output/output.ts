@@ -5,7 +5,7 @@ import type { Painter } from './painter.ts';
 export const OUTPUT_FORMATS = ['table', 'wide', 'json', 'yaml'] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
-export interface OutputOptions {
+interface OutputOptions {
   readonly format: OutputFormat;
   readonly paint: Painter;
   /** The word with which the user calls the program. */

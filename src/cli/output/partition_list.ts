@@ -9,7 +9,7 @@ export function formatPartitions(partitions: readonly TopicPartition[]): string 
 }
 
 /** Formats whole numbers with ranges, such as `0,2-4`. */
-export function formatNumbers(numbers: readonly number[]): string {
+function formatNumbers(numbers: readonly number[]): string {
   const ranges: { first: number; last: number }[] = [];
   for (const number of [...numbers].sort((left, right) => left - right)) {
     const range = ranges.at(-1);

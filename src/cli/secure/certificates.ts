@@ -24,7 +24,7 @@ export interface Identity {
   readonly certificate: Buffer;
 }
 
-export interface CertificateOptions {
+interface CertificateOptions {
   readonly name: string;
   readonly days: number;
   readonly nowMs: number;

@@ -17,7 +17,7 @@ import { AUTHORITY_FILE, CLIENT_FILE_ENDINGS } from './secured_folder.ts';
  * logins with SCRAM would need the metadata that the nodes have yet to agree on.
  */
 
-export interface SecuredClusterOptions {
+interface SecuredClusterOptions {
   /** The folder for all files. Settings have its path, so it is the same on each machine. */
   readonly folder: string;
   /** The host of each broker. */

@@ -16,7 +16,7 @@ export const CLIENT_FILE_ENDINGS = {
 } as const;
 
 /** A folder that `odradek secure init` has filled for this machine. */
-export interface SecuredFolder {
+interface SecuredFolder {
   readonly nodes: readonly LocalNode[];
   /** Whether all brokers listen on this machine only. */
   readonly isLocal: boolean;

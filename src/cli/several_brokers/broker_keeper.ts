@@ -5,7 +5,7 @@ import { ExitCode } from '../exit_codes.ts';
 import type { BrokerChild } from './broker_child.ts';
 import type { BrokerPlan } from './broker_plans.ts';
 
-export interface BrokerKeeperOptions {
+interface BrokerKeeperOptions {
   /** The first one has the controller of the machine, if there is one. */
   readonly plans: readonly BrokerPlan[];
   readonly start: (plan: BrokerPlan) => BrokerChild;

@@ -4,7 +4,7 @@ import { createNodeLogger, type LogLevel } from '../../io/node_logger.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Configuration } from '../../settings/configuration.ts';
 import { readConfiguration } from '../read_configuration.ts';
-import type { ServeOptions } from '../serve.ts';
+import type { ServeOptions } from '../serve_options.ts';
 import { startBroker } from './broker_child.ts';
 import { BrokerKeeper } from './broker_keeper.ts';
 import { planBrokers } from './broker_plans.ts';

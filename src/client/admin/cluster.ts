@@ -52,7 +52,7 @@ export async function apiVersionsOf(
 
 type QuorumPartition = MessageOf<typeof DescribeQuorum.response>['topics'][number]['partitions'][number];
 
-export interface QuorumDescription extends QuorumPartition {
+interface QuorumDescription extends QuorumPartition {
   /** The listeners of the voters; empty in responses of older brokers. */
   readonly nodes: MessageOf<typeof DescribeQuorum.response>['nodes'];
 }

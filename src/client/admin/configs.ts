@@ -37,7 +37,7 @@ const SOURCES = [
   'client metrics',
   'group',
 ] as const;
-export type ConfigSource = (typeof SOURCES)[number];
+type ConfigSource = (typeof SOURCES)[number];
 
 const TYPES = [
   'unknown',
@@ -69,7 +69,7 @@ export interface ConfigEntry {
   }[];
 }
 
-export interface DescribeConfigOptions {
+interface DescribeConfigOptions {
   /** Returns only these settings; without it, all. */
   readonly keys?: readonly string[];
   readonly withDocumentation?: boolean;
@@ -166,7 +166,7 @@ function toEntry(config: AnsweredConfig): ConfigEntry {
 }
 
 /** The operations of IncrementalAlterConfigs. */
-export const ConfigOperation = { set: 0, unset: 1, append: 2, subtract: 3 } as const;
+const ConfigOperation = { set: 0, unset: 1, append: 2, subtract: 3 } as const;
 
 export interface ConfigChange {
   readonly key: string;

@@ -17,7 +17,7 @@ import { partitionKey, type TopicPartition } from '../topic_partition.ts';
 import { answeredFailure } from './answers.ts';
 
 /** The kinds of groups, with Kafka's names. */
-export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
+type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
 
 export interface DescribedMember {
   readonly memberId: string;
@@ -39,7 +39,7 @@ export interface DescribedMember {
 }
 
 /** Tasks of a streams member, as `SUBTOPOLOGY_PARTITION`. */
-export interface StreamsTasks {
+interface StreamsTasks {
   readonly processId: string;
   readonly active: readonly string[];
   readonly standby: readonly string[];

@@ -9,7 +9,7 @@ import { groupByTopic, partitionKey, type TopicPartition } from '../topic_partit
 import { answeredFailure, type Outcome } from './answers.ts';
 import { coordinatorOf } from './describe_group.ts';
 
-export interface ListedGroup {
+interface ListedGroup {
   readonly groupId: string;
   readonly protocolType: string;
   /** Empty in responses of older brokers. */

@@ -8,7 +8,7 @@ import type { ChangeOptions } from './topics.ts';
 /** The clients that share a quota: a user, a client id or both, or an address. A null name is the default of its type. */
 export type QuotaEntity = readonly { readonly entityType: string; readonly entityName: string | null }[];
 
-export interface ClientQuota {
+interface ClientQuota {
   readonly entity: QuotaEntity;
   readonly values: readonly { readonly key: string; readonly value: number }[];
 }

@@ -7,7 +7,7 @@ import { groupByTopic, partitionKey, type TopicPartition } from '../topic_partit
 import { answeredFailure, type Outcome } from './answers.ts';
 
 /** The new replicas of a partition, the preferred leader first. */
-export interface Reassignment extends TopicPartition {
+interface Reassignment extends TopicPartition {
   /** Null cancels the current reassignment. */
   readonly replicas: readonly number[] | null;
 }

@@ -7,7 +7,7 @@ import { groupByTopic, partitionKey, type TopicPartition } from '../topic_partit
 import { answeredFailure } from './answers.ts';
 
 /** The records of a partition to delete. */
-export interface TrimPoint extends TopicPartition {
+interface TrimPoint extends TopicPartition {
   /** The offset of the first record that stays; -1 deletes all records. */
   readonly offset: Offset;
 }

@@ -21,7 +21,7 @@ export interface ListedToken {
   readonly maxMs: bigint;
 }
 
-export interface NewToken {
+interface NewToken {
   /** Undefined for the user of the client. */
   readonly owner: string | undefined;
   readonly renewers: readonly string[];

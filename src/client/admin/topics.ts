@@ -25,7 +25,7 @@ export interface ChangeOptions {
 /** From this version on the request has another field for topics, in which they can be identified by id. */
 const FIRST_DELETE_BY_ID = 6;
 
-export interface CreatedTopic extends Outcome {
+interface CreatedTopic extends Outcome {
   /** -1 in responses of older brokers. */
   readonly partitionCount: number;
   /** -1 in responses of older brokers. */

@@ -15,7 +15,7 @@ import type { ClusterClient } from '../cluster_client.ts';
 import { answeredFailure, notController } from './answers.ts';
 
 /** A user who logs in with SCRAM. */
-export interface ScramUser {
+interface ScramUser {
   readonly name: string;
   readonly credentials: readonly { readonly mechanism: string; readonly iterations: number }[];
 }

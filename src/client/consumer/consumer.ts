@@ -28,7 +28,7 @@ export interface ConsumedRecord extends Record, TopicPartition {
   readonly leaderEpoch: LeaderEpoch;
 }
 
-export interface Assignment extends TopicPartition {
+interface Assignment extends TopicPartition {
   /** Where to start; the default is `auto.offset.reset`. */
   readonly start?: StartPosition;
 }

@@ -1,7 +1,7 @@
 import type { IsolationLevel } from '../list_offsets.ts';
 
 /** Where to start without a position, or when the log does not contain it any more. */
-export type OffsetReset = 'earliest' | 'latest' | 'none';
+type OffsetReset = 'earliest' | 'latest' | 'none';
 
 /** The defaults are Kafka's. */
 export interface ConsumerOptions {

@@ -13,7 +13,7 @@ export interface AbortedTransaction {
   readonly firstOffset: bigint;
 }
 
-export interface FetchedPartition {
+interface FetchedPartition {
   /** The partition's name for errors: `orders-0`. */
   readonly name: string;
   readonly bytes: Buffer;

@@ -17,7 +17,7 @@ interface Change {
   readonly done: () => void;
 }
 
-export interface GroupConsumerListener {
+interface GroupConsumerListener {
   /** Called with new partitions. Reading starts at the committed offset, or where `auto.offset.reset` says. */
   assigned?(partitions: readonly TopicPartition[]): void;
   /** Called with partitions that are taken away. All records polled so far count as processed. */

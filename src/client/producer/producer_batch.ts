@@ -27,7 +27,7 @@ export function recordSizeBytes({ headers = [], key, value }: ProducerRecord): n
 }
 
 /** By this the broker recognizes a batch that is sent again. */
-export interface BatchIdentity {
+interface BatchIdentity {
   readonly producerId: ProducerId;
   readonly producerEpoch: ProducerEpoch;
   readonly baseSequence: number;

@@ -15,7 +15,7 @@ export type TransactionProtocol = 1 | 2;
 const LAST_PRODUCE_OF_PROTOCOL_1 = 11;
 const LAST_ADD_PARTITIONS_OF_CLIENTS = 3;
 
-export interface TransactionIdentityOptions {
+interface TransactionIdentityOptions {
   readonly client: ClusterClient;
   readonly transactionalId: string;
   readonly protocol: TransactionProtocol;

@@ -13,7 +13,7 @@ import type { ProducerOptions } from '../producer/producer_options.ts';
 import { TransactionIdentity, type TransactionProtocol } from './transaction_identity.ts';
 import { commitTransactionalOffsets } from './transactional_offsets.ts';
 
-export interface TransactionalOptions {
+interface TransactionalOptions {
   /** `transactional.id`: a new producer with the same id fences the earlier one. */
   readonly transactionalId: string;
   /** `transaction.timeout.ms`: the coordinator aborts transactions that are open for longer. */
@@ -35,7 +35,7 @@ const REFUSALS: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /** The result of a commit that failed or whose outcome is not known. */
-export class CommitFailure extends Failure {
+class CommitFailure extends Failure {
   /** Whether the transaction may be committed nevertheless: a response was lost, or a newer producer has taken over. */
   readonly mayBeCommitted: boolean;
 

@@ -4,7 +4,7 @@ import type { MessageRequest } from './message_query.ts';
 import { messageView, timestampTypeOf } from './message_view.ts';
 import { RecordScan } from './record_scan.ts';
 
-export type ExportFormat = 'jsonl' | 'csv';
+type ExportFormat = 'jsonl' | 'csv';
 
 /** Minimum size of the pieces. */
 const PIECE_CHARACTERS = 64 * 1024;

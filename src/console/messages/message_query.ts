@@ -36,7 +36,7 @@ const MAX_PARTITIONS = 10_000;
 const MAX_KEY_CHARACTERS = 100_000;
 const DEFAULT_CHARACTERS = 4_096;
 
-export interface QueryLimits {
+interface QueryLimits {
   /** The maximum and default number of records. */
   readonly mostRecords: number;
   readonly records: number;
@@ -46,7 +46,7 @@ export interface QueryLimits {
 /**
  * Limits of one step of a search. It waits only briefly for a missing partition, and shows the records of the others.
  */
-export const STEP_LIMITS: QueryLimits = { mostRecords: MAX_SCAN_MESSAGES, records: 50, patienceMs: 1_500 };
+const STEP_LIMITS: QueryLimits = { mostRecords: MAX_SCAN_MESSAGES, records: 50, patienceMs: 1_500 };
 
 /** @throws {Refusal} 400 for an invalid query */
 export async function messageRequest(

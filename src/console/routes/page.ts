@@ -24,7 +24,7 @@ interface PageFile {
   readonly isFixed: boolean;
 }
 
-export interface PageOptions {
+interface PageOptions {
   /** The folder of the built page; by default, that of the build. */
   readonly folder?: string | undefined;
 }

@@ -2,7 +2,7 @@ import type { TopicPartition } from '../../client/topic_partition.ts';
 import { type BrokerOnMachine, machineOfId } from '../../model/machines.ts';
 import { least } from '../least.ts';
 
-export interface PlacedPartition extends TopicPartition {
+interface PlacedPartition extends TopicPartition {
   readonly replicas: readonly number[];
 }
 
@@ -11,7 +11,7 @@ export interface PlannedMove extends TopicPartition {
   readonly replicas: readonly number[];
 }
 
-export interface TargetBroker extends BrokerOnMachine {
+interface TargetBroker extends BrokerOnMachine {
   readonly rack: string | null;
 }
 

@@ -14,7 +14,7 @@ import { DiskRoom } from './disk_room.ts';
 import { MovePlanner, type ReplicaMove, replicasAfter } from './replica_moves.ts';
 
 /** The result of one round. */
-export interface HealingRound {
+interface HealingRound {
   readonly records: readonly MetadataRecord[];
   /** A text for each move that starts or is cancelled: `orders-3: its broker is back, so the move is cancelled`. */
   readonly actions: readonly string[];

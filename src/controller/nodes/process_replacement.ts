@@ -18,7 +18,7 @@ import { registrationChange } from './broker_transitions.ts';
 const FIRST_VERSION_WITH_PREVIOUS_EPOCH = 3;
 
 /** The consequences when a new process takes over a broker id. */
-export interface ProcessReplacement {
+interface ProcessReplacement {
   /** Changes of partitions, and of other brokers that are fenced with the previous process. */
   readonly changes: readonly MetadataRecord[];
   /** Log directories that were restored to an earlier state. */

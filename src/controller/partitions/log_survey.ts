@@ -34,7 +34,7 @@ interface Surveyed {
 }
 
 /** Whether the replica with the longest log has to lead the partition: see {@link LogSurvey}. */
-export function needsSurvey({ hasLeader, isr, elr, lastKnownElr }: PartitionRegistration): boolean {
+function needsSurvey({ hasLeader, isr, elr, lastKnownElr }: PartitionRegistration): boolean {
   return !hasLeader && lastKnownElr.length > 1 && isr.length + elr.length === 0;
 }
 

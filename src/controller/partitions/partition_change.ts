@@ -122,7 +122,7 @@ export function partitionChange(input: PartitionChangeInput): MetadataRecord | u
     : undefined;
 }
 
-export function changeRecordVersion(metadataVersion: MetadataVersion): number {
+function changeRecordVersion(metadataVersion: MetadataVersion): number {
   if (hasEligibleLeaderReplicas(metadataVersion)) return 2;
   return hasDirectories(metadataVersion) ? 1 : 0;
 }

@@ -10,7 +10,7 @@ import { type TopicPolicies, topicPolicies } from '../topics/topic_policies.ts';
 import { type ElectionType, type PartitionTarget, partitionChange } from './partition_change.ts';
 
 /** Changes of brokers in the current decision, which the image does not show yet. */
-export interface BrokerChanges {
+interface BrokerChanges {
   /** Brokers that leave the in-sync replicas and stop leading. */
   readonly removed?: ReadonlySet<NodeId>;
   /** A broker that becomes available as leader. */

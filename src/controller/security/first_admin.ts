@@ -36,7 +36,7 @@ const HISTORY = storedMarkers<typeof USERS | typeof RIGHTS>(STORAGE_KEYS.securit
 type Context = Pick<ControllerContext, 'image' | 'node' | 'random'>;
 
 /** The state of a cluster at the activation of a controller. */
-export interface Activation extends Context {
+interface Activation extends Context {
   /** Undefined if the cluster's level is unknown. */
   readonly metadataVersion: MetadataVersion | undefined;
   /** The first records of a new cluster; undefined in one that exists. */

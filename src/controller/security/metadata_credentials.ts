@@ -5,7 +5,7 @@ import type { CredentialStore, ScramCredential, TokenCredential } from '../../se
 import type { TokenPasswords } from '../../security/token_passwords.ts';
 import { hasExpired } from './delegation_tokens.ts';
 
-export interface MetadataCredentialsOptions {
+interface MetadataCredentialsOptions {
   readonly clock: Clock;
   readonly metadata: Pick<MetadataPublisher, 'image'>;
   /** Undefined if delegation tokens are off. */

@@ -26,7 +26,7 @@ type Deletion = AlterUserScramCredentialsRequest['deletions'][number];
 type Upsertion = AlterUserScramCredentialsRequest['upsertions'][number];
 
 /** A request with its deletions and upsertions in one list. */
-export interface ScramChanges {
+interface ScramChanges {
   readonly changes: readonly (Deletion | Upsertion)[];
   /** Always undefined: the protocol has no timeout for these requests. */
   readonly timeoutMs?: number;

@@ -27,7 +27,7 @@ export interface DeleteTopicsOptions {
 }
 
 /** The client's rights on topics. */
-export interface TopicRights {
+interface TopicRights {
   /** Checks whether the client may know if the topic exists. */
   readonly checkDescribe: (topic: string) => Failure | undefined;
   readonly checkDelete: (topic: string) => Failure | undefined;

@@ -39,4 +39,4 @@ function setAtRunTime({ image, nodeId }: MetadataView, topicName: string, name: 
 }
 
 /** The name of a node's resource in the dynamic settings. */
-export const nodeName = (id: NodeId): string => String(id);
+const nodeName = (id: NodeId): string => String(id);

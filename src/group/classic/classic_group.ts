@@ -27,7 +27,7 @@ const TRANSITIONS: Readonly<Record<ClassicState, readonly ClassicState[]>> = {
 
 const NO_ASSIGNMENT = Buffer.alloc(0);
 
-export interface ClassicGroupOptions {
+interface ClassicGroupOptions {
   readonly id: string;
   readonly state: 'Empty' | 'Stable';
   readonly generation?: number;
@@ -141,10 +141,6 @@ export class ClassicGroup implements Group {
 
   get memberCount(): number {
     return this.#members.size;
-  }
-
-  get staticMemberCount(): number {
-    return this.#staticMembers.size;
   }
 
   member(id: string): ClassicMember | undefined {

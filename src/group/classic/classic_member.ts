@@ -4,7 +4,7 @@ export interface MemberProtocol {
   readonly metadata: Buffer;
 }
 
-export interface ClassicMemberOptions {
+interface ClassicMemberOptions {
   readonly id: string;
   /** `group.instance.id` of a static member. */
   readonly instanceId: string | null;

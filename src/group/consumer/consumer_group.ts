@@ -23,7 +23,7 @@ import {
 } from './consumer_records.ts';
 
 /** The names of the states in ListGroups and ConsumerGroupDescribe. */
-export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable';
+type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable';
 
 /** A new group has this epoch, and an empty target assignment of this epoch. */
 const FIRST_EPOCH = 1;

@@ -31,7 +31,7 @@ import { reconcile } from './reconcile.ts';
 import { SilentMembers } from './silent_members.ts';
 
 /** A member with its new facts, and what it owns. */
-export interface MemberChange {
+interface MemberChange {
   readonly facts: MemberFacts;
   /** The id of the last run of the same static member, which this one replaces. */
   readonly replacedId?: string;
@@ -41,7 +41,7 @@ export interface MemberChange {
   readonly toldEpoch?: number;
 }
 
-export interface MemberUpdate {
+interface MemberUpdate {
   readonly records: CoordinatorRecord[];
   readonly before: CurrentAssignment;
   readonly current: CurrentAssignment;

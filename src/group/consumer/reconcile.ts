@@ -2,7 +2,7 @@ import { type Assignment, hasPartition, isSameAssignment, overlaps } from '../as
 import { divide, hold, NOTHING_HELD } from '../held_partitions.ts';
 import type { CurrentAssignment } from './consumer_member.ts';
 
-export interface Destination {
+interface Destination {
   /** The epoch that the member was last told. It goes on in this one if the response gets lost. */
   readonly toldEpoch: number;
   /** The epoch of the group's target assignment. */

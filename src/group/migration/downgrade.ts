@@ -9,14 +9,14 @@ import { CONSUMER_PROTOCOL_TYPE, writeAssignment } from '../consumer_protocol.ts
 import { consumerGroup, type GroupContext, NO_RECORDS } from '../group_context.ts';
 
 /** A classic static member that takes the place and the partitions of a member of the consumer protocol. */
-export interface Replacement {
+interface Replacement {
   readonly facts: MemberFacts;
   readonly replaced: ConsumerMember;
   /** Whether it can lead the group without a rebalance (KIP-814): the leader watches for new partitions. */
   readonly canLead: boolean;
 }
 
-export interface Downgraded {
+interface Downgraded {
   /** To be written in one batch. */
   readonly records: readonly CoordinatorRecord[];
   readonly generation: number;

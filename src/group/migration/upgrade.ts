@@ -26,7 +26,7 @@ import type { GroupContext } from '../group_context.ts';
 import { type GroupTopics, topicsHash } from '../group_topics.ts';
 import type { HeldPartitions } from '../held_partitions.ts';
 
-export interface Upgraded {
+interface Upgraded {
   /** The group as it is when the records are replayed. */
   readonly group: ConsumerGroup;
   /** To be written in one batch, with the records of the member that joins after them. */

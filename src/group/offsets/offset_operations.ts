@@ -27,7 +27,7 @@ type DeleteResponse = MessageInput<typeof OffsetDeleteResponse>;
 export type FetchedGroup = MessageInput<typeof OffsetFetchResponse>['groups'][number];
 type FetchedPartition = FetchedGroup['topics'][number]['partitions'][number];
 
-export interface AskedTopic {
+interface AskedTopic {
   readonly name: string;
   /** Zero from clients that send only the name. */
   readonly topicId: string;
@@ -45,7 +45,7 @@ export interface GroupFetch {
 }
 
 /** The useless offsets of a group. */
-export interface Swept {
+interface Swept {
   /** Tombstones. */
   readonly records: CoordinatorRecord[];
   /** Whether the group has no other offsets. */

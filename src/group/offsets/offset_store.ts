@@ -3,7 +3,7 @@ import type { OffsetKey } from '../group_records.ts';
 import type { StoredOffset } from './stored_offset.ts';
 
 /** By partition. */
-export type TopicOffsets = ReadonlyMap<number, StoredOffset>;
+type TopicOffsets = ReadonlyMap<number, StoredOffset>;
 /** By topic, then partition. */
 export type GroupOffsets = ReadonlyMap<string, TopicOffsets>;
 

@@ -9,7 +9,7 @@ export type AskedPartitions = ReadonlyMap<string, Iterable<number>>;
 /** End offsets by topic name and partition. Partitions whose leader did not answer are missing. */
 export type EndOffsets = ReadonlyMap<string, ReadonlyMap<number, bigint>>;
 
-export interface EndOffsetsOptions {
+interface EndOffsetsOptions {
   /** The end of a partition that this broker leads; undefined for others. */
   readonly own: (topic: string, partition: number) => Promise<bigint | undefined>;
   /** The leader of a partition and its address; undefined if there is none at the moment. */

@@ -18,7 +18,7 @@ import type { Initialization, ShareMembers } from './share_members.ts';
 
 export type ShareHeartbeatResponse = MessageInput<typeof ShareGroupHeartbeatResponse>;
 
-export interface ShareHeartbeatResult extends CoordinatorResult<ShareHeartbeatResponse> {
+interface ShareHeartbeatResult extends CoordinatorResult<ShareHeartbeatResponse> {
   /** The caller has to begin it when the records are committed. */
   readonly initialization?: Initialization | undefined;
 }

@@ -29,13 +29,13 @@ export interface Initialization {
 }
 
 /** The content of a member's heartbeat. */
-export interface MemberChange {
+interface MemberChange {
   readonly facts: MemberFacts;
   /** The epoch that the member has, or 0 if it joins. */
   readonly epoch: number;
 }
 
-export interface MemberUpdate {
+interface MemberUpdate {
   readonly records: CoordinatorRecord[];
   readonly before: CurrentAssignment;
   readonly current: CurrentAssignment;

@@ -26,7 +26,7 @@ import {
 type AlteredTopic = MessageInput<typeof AlterShareGroupOffsetsResponse>['responses'][number];
 
 /** New start offsets, of which the response has the refused ones already. */
-export interface Alteration {
+interface Alteration {
   readonly stateEpoch: number;
   readonly topics: TopicPartitions;
   readonly startOffset: (topicId: string, partition: number) => bigint;
@@ -34,7 +34,7 @@ export interface Alteration {
 }
 
 /** States to delete. */
-export interface Deletion {
+interface Deletion {
   readonly topics: TopicPartitions;
   /** Names of topics of which the group has no states. */
   readonly unknown: readonly { readonly name: string; readonly failure: Failure }[];

@@ -1,5 +1,5 @@
 /** The partitions of a topic, which keeps its name here when it is deleted. */
-export interface NamedPartitions {
+interface NamedPartitions {
   readonly name: string;
   readonly partitions: ReadonlySet<number>;
 }

@@ -3,7 +3,7 @@ import { divide, hold } from '../held_partitions.ts';
 import type { CurrentTasks } from './streams_member.ts';
 import { hasTasks, isSameTasks, NO_TASKS, type Role, shareTasks, type Tasks } from './tasks.ts';
 
-export interface TaskDestination {
+interface TaskDestination {
   /** The epoch that the member was last told. It goes on in this one if the response gets lost. */
   readonly toldEpoch: number;
   /** The epoch of the group's target assignment. */

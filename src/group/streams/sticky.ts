@@ -10,7 +10,7 @@ export interface Assignee {
   readonly last: Tasks;
 }
 
-export interface Work {
+interface Work {
   /** Number of tasks by subtopology. */
   readonly taskCounts: ReadonlyMap<string, number>;
   /** The subtopologies with state. Only their tasks have standby copies. */

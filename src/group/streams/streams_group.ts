@@ -18,7 +18,7 @@ import { type HeldTasks, hasTasks, isSameTasks, NO_TASKS, type Role, type Tasks 
 import { sourcesOf, type Topology } from './topology.ts';
 
 /** The names of the states in ListGroups and StreamsGroupDescribe. */
-export type StreamsGroupState = 'Empty' | 'NotReady' | 'Assigning' | 'Reconciling' | 'Stable';
+type StreamsGroupState = 'Empty' | 'NotReady' | 'Assigning' | 'Reconciling' | 'Stable';
 
 /** The group's topology with the cluster's topics. */
 export interface GroupTopology extends ConfiguredTopology {

@@ -2,7 +2,7 @@ import type { MemberState } from '../member_state.ts';
 import { type HeldTasks, NO_TASKS } from './tasks.ts';
 
 /** Where other instances of the application reach a member's state stores. */
-export interface Endpoint {
+interface Endpoint {
   readonly host: string;
   readonly port: number;
 }

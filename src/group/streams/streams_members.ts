@@ -25,7 +25,7 @@ import { isSameTasks, NO_TASKS, type Role, type Tasks } from './tasks.ts';
 import { requiredTopics, type Topology } from './topology.ts';
 
 /** A member with its new facts, and what it has. */
-export interface MemberChange {
+interface MemberChange {
   readonly facts: StreamsFacts;
   /** The id of the last run of the same static member, which this one replaces. */
   readonly replacedId?: string;

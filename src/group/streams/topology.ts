@@ -13,7 +13,7 @@ export type Subtopology = Topology['subtopologies'][number];
 type Named = readonly { readonly name: string }[];
 
 /** The topics of a subtopology in a request, record or description. */
-export interface NamedTopics {
+interface NamedTopics {
   readonly sourceTopics: readonly string[];
   readonly repartitionSinkTopics: readonly string[];
   readonly repartitionSourceTopics: Named;

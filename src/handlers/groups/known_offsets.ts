@@ -10,7 +10,7 @@ type Response = MessageInput<typeof OffsetCommitResponse>;
 type TopicResponse = Response['topics'][number];
 type RequestTopic = OffsetCommitRequest['topics'][number];
 
-export interface OffsetTopics {
+interface OffsetTopics {
   /** Whether the request names topics by id. */
   readonly byId: boolean;
   readonly image: MetadataImage;

@@ -7,7 +7,7 @@ import { type BoundQuota, type QuotaKey, quotaOf, quotaOfIp } from './quota_look
 import { type RateWindow, SampledRate } from './sampled_rate.ts';
 import { TokenBucket } from './token_bucket.ts';
 
-export interface ClientQuotasOptions {
+interface ClientQuotasOptions {
   readonly clock: Clock;
   readonly image: () => ClientQuotasImage;
   readonly windows: () => {

@@ -4,7 +4,7 @@ import type { FetchedPartition } from '../../replica/fetched_partition.ts';
 import type { TopicStatistics } from '../../replica/topic_statistics.ts';
 import { isOnlyMisdirected } from './count_produced.ts';
 
-export interface CountFetchedOptions {
+interface CountFetchedOptions {
   readonly isFollower: boolean;
   readonly statistics: TopicStatistics;
 }

@@ -12,7 +12,7 @@ export function checkHasAcls({ isEnabled }: Authorizer): Failure | undefined {
   return new Failure(Errors.SECURITY_DISABLED, 'No authorizer is configured: set authorizer.class.name');
 }
 
-export interface ChangedAcls {
+interface ChangedAcls {
   readonly operation: 'CREATE' | 'DELETE';
   readonly acls: readonly Acl[];
   readonly context: RequestContext;

@@ -29,7 +29,7 @@ interface ShareRequest {
 }
 
 /** A partition in a request, with what the member says of its records. */
-export interface RequestedPartition extends SharedPartition {
+interface RequestedPartition extends SharedPartition {
   readonly acknowledgementBatches: readonly AcknowledgementBatch[];
 }
 

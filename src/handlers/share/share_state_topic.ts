@@ -7,7 +7,7 @@ import { SHARE_STATE_TOPIC } from '../../model/topic_name.ts';
 import { CreationOnDemand } from '../creation_on_demand.ts';
 import type { AutoTopics } from '../topics/auto_topics.ts';
 
-export interface ShareStateTopicOptions {
+interface ShareStateTopicOptions {
   readonly metadata: MetadataPublisher;
   readonly autoTopics: AutoTopics;
   readonly logger: Logger;

@@ -8,7 +8,7 @@ import type { ControllerChannel } from '../controller_channel.ts';
 
 type CreatableTopic = MessageInput<(typeof CreateTopics)['request']>['topics'][number];
 
-export interface AutoTopicsOptions {
+interface AutoTopicsOptions {
   readonly controller: ControllerChannel;
   readonly node: DynamicSettings;
   /** The number of machines with brokers in the cluster. */

@@ -6,7 +6,7 @@ import type { ControllerChannel } from '../controller_channel.ts';
 
 const ALLOCATE_TIMEOUT_MS = 10_000;
 
-export interface ProducerIdPoolOptions {
+interface ProducerIdPoolOptions {
   readonly nodeId: NodeId;
   /** The epoch of the current registration. */
   readonly brokerEpoch: () => BrokerEpoch;

@@ -8,7 +8,7 @@ import type { Partition } from '../../replica/partition.ts';
 import type { Services } from '../broker_services.ts';
 
 /** The first write of a transaction to a partition. */
-export interface TransactionalWrite extends FirstBatch {
+interface TransactionalWrite extends FirstBatch {
   readonly transactionalId: string;
   /** The protocol version that the client's request implies. */
   readonly protocol: TransactionProtocol;

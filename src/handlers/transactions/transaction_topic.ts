@@ -15,7 +15,7 @@ import type { ControllerChannel } from '../controller_channel.ts';
 import { CreationOnDemand } from '../creation_on_demand.ts';
 import type { AutoTopics } from '../topics/auto_topics.ts';
 
-export interface TransactionTopicOptions {
+interface TransactionTopicOptions {
   readonly metadata: MetadataPublisher;
   readonly cluster: ReplicaCluster;
   readonly peers: PeerSender;

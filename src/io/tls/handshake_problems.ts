@@ -37,7 +37,7 @@ export function isTlsCode(code: string): boolean {
 }
 
 /** An error of a handshake. Some have the certificate of the peer, with the names that it is for. */
-export interface HandshakeError extends NodeJS.ErrnoException {
+interface HandshakeError extends NodeJS.ErrnoException {
   readonly cert?: { readonly subjectaltname?: string };
 }
 

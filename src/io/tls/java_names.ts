@@ -6,7 +6,7 @@ import { tlsError } from './store.ts';
 const OLD_PROTOCOLS: ReadonlySet<string> = new Set(['TLSv1.1', 'TLSv1', 'SSLv3', 'SSLv2Hello']);
 const PROTOCOLS = ['TLSv1.2', 'TLSv1.3'] as const;
 
-export interface ProtocolRange {
+interface ProtocolRange {
   readonly minVersion: (typeof PROTOCOLS)[number];
   readonly maxVersion: (typeof PROTOCOLS)[number];
 }

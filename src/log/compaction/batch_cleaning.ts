@@ -9,7 +9,7 @@ import type { AbortedTransaction } from '../indexes/transaction_index.ts';
 import type { CleanedTransactions } from './cleaned_transactions.ts';
 import { isPastHorizon, type LatestOffsets } from './latest_offsets.ts';
 
-export interface BatchCleaningOptions {
+interface BatchCleaningOptions {
   readonly latest: LatestOffsets;
   readonly transactions: CleanedTransactions;
   /** Whether this is the producer's last batch: its header must stay, to preserve the sequence number and the epoch. */
@@ -22,7 +22,7 @@ export interface BatchCleaningOptions {
 }
 
 /** A compacted batch: the same object if nothing changed, undefined if nothing is left. */
-export interface CleanedBatch {
+interface CleanedBatch {
   readonly batch: RecordBatch | undefined;
   readonly removedRecords: number;
 }

@@ -10,7 +10,7 @@ const FIRST_SLOTS = 1024;
 /** Share of the slots that may be taken before the table grows or counts as full. */
 const MAX_LOAD = 0.75;
 
-export interface KeyOffsetsOptions {
+interface KeyOffsetsOptions {
   /** No offset is below this one. */
   readonly base: Offset;
   /** Memory limit. */

@@ -6,7 +6,7 @@ import type { RecordBatch } from '../../records/record_batch.ts';
 import type { CleanedTransactions } from './cleaned_transactions.ts';
 import type { KeyOffsets } from './key_offsets.ts';
 
-export interface LatestOffsetsOptions {
+interface LatestOffsetsOptions {
   readonly keys: KeyOffsets;
   readonly transactions: CleanedTransactions;
   /** The log was compacted up to this offset before. */

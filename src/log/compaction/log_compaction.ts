@@ -16,7 +16,7 @@ import { LatestOffsets } from './latest_offsets.ts';
 import { segmentBatches } from './segment_batches.ts';
 import { SegmentWriter } from './segment_writer.ts';
 
-export interface LogCompactionOptions {
+interface LogCompactionOptions {
   readonly clock: Clock;
   /** `log.cleaner.dedupe.buffer.size`. */
   readonly mapBytes: number;

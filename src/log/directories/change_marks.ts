@@ -8,7 +8,7 @@ const FIRST_MARK_MS = 100;
 /** Interval between the marks of a directory while records keep coming. */
 const MARK_INTERVAL_MS = 1000;
 
-export interface ChangeMarksOptions {
+interface ChangeMarksOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   /** How far this node has read the metadata log. */

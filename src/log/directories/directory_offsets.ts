@@ -8,7 +8,7 @@ import {
 } from './offset_checkpoint.ts';
 
 /** The logs of a directory, by name. */
-export interface DirectoryContent {
+interface DirectoryContent {
   /** Open logs. */
   readonly logs: ReadonlyMap<string, PartitionLog>;
   /** Logs that were found at the start and are not open yet. */

@@ -3,7 +3,7 @@ import type { Pacer } from '../../model/pacer.ts';
 import { type Clock, type Disk, DiskError, type Logger, type Timer } from '../../model/ports.ts';
 import type { LogDirectory } from './log_directory.ts';
 
-export interface RemovalServices {
+interface RemovalServices {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -12,7 +12,7 @@ import type { LogDirectory } from './log_directory.ts';
 import { OffsetFile } from './offset_checkpoint.ts';
 import { RepeatedTask } from './repeated_task.ts';
 
-export interface LogCleanerOptions {
+interface LogCleanerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

@@ -26,7 +26,7 @@ import { NodeIdentity } from './node_identity.ts';
 import { normalizePath, type OpenedDirectories, openDirectories } from './open_directories.ts';
 import { partitionName } from './partition_name.ts';
 
-export interface LogDirectoriesOptions {
+interface LogDirectoriesOptions {
   /** The settings in force, read whenever they matter. */
   readonly settings: { readonly current: BrokerSettings };
   /**
@@ -63,7 +63,7 @@ export interface LogDirectoryDescription {
   readonly futureLogs: readonly FutureLogDescription[];
 }
 
-export interface FutureLogDescription {
+interface FutureLogDescription {
   readonly log: PartitionLog;
   /** Number of offsets that the copy lacks. */
   readonly lag: bigint;

@@ -30,7 +30,7 @@ import {
 } from './partition_name.ts';
 import { SharedTask } from './shared_task.ts';
 
-export interface LogDirectoryOptions {
+interface LogDirectoryOptions {
   readonly disk: Disk;
   readonly logger: Logger;
   readonly path: string;

@@ -7,7 +7,7 @@ import type { LogDirectory } from './log_directory.ts';
 import { OffsetFile } from './offset_checkpoint.ts';
 import { RepeatedTask } from './repeated_task.ts';
 
-export interface LogMaintenanceOptions {
+interface LogMaintenanceOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly settings: { readonly current: BrokerSettings };

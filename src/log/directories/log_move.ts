@@ -13,7 +13,7 @@ import type { LogOpener, LogToOpen } from './log_opener.ts';
 import { OffsetFile } from './offset_checkpoint.ts';
 import { suffixedName } from './partition_name.ts';
 
-export interface LogMoveOptions {
+interface LogMoveOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly opener: LogOpener;

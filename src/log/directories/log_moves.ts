@@ -16,7 +16,7 @@ import { hasRoomFor, LogMove, noRoom } from './log_move.ts';
 import type { LogOpener } from './log_opener.ts';
 import { parsePartitionDirectory, partitionName } from './partition_name.ts';
 
-export interface LogMovesOptions {
+interface LogMovesOptions {
   readonly settings: { readonly current: BrokerSettings };
   readonly directories: readonly LogDirectory[];
   readonly pacer: Pacer;

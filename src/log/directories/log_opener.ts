@@ -43,7 +43,7 @@ export interface LogToOpen {
   readonly config: LogConfig;
 }
 
-export interface LogOpenerOptions extends LogHooks {
+interface LogOpenerOptions extends LogHooks {
   readonly services: LogServices;
   readonly settings: { readonly current: BrokerSettings };
   readonly pacer: Pacer;

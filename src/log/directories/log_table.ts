@@ -23,7 +23,7 @@ export type HealthOf = (topicId: Uuid, index: PartitionIndex) => PartitionHealth
 /** The id of a topic if the metadata assigns a replica of the partition to this broker, else undefined. */
 export type AssignedTopicId = (topic: string, index: PartitionIndex) => Uuid | undefined;
 
-export interface LogTableOptions {
+interface LogTableOptions {
   readonly settings: { readonly current: BrokerSettings };
   readonly directories: readonly LogDirectory[];
   readonly pacer: Pacer;

@@ -72,7 +72,7 @@ export function formatMetaProperties(meta: MetaProperties): string {
 }
 
 /** The path of a directory, and its `meta.properties`. */
-export interface MetaPropertiesAt {
+interface MetaPropertiesAt {
   readonly path: string;
   readonly meta: MetaProperties;
 }

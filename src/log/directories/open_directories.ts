@@ -7,7 +7,7 @@ import { LogDirectory, METADATA_LOG } from './log_directory.ts';
 import { checkMetaProperties, newMetaProperties } from './meta_properties.ts';
 import { parsePartitionDirectory } from './partition_name.ts';
 
-export interface OpenDirectoriesOptions {
+interface OpenDirectoriesOptions {
   readonly nodeId: NodeId;
   /** `log.dirs` */
   readonly logDirs: readonly string[];

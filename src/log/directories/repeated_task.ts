@@ -1,7 +1,7 @@
 import { MAX_TIMER_MS } from '../../model/limits.ts';
 import type { Clock, Timer } from '../../model/ports.ts';
 
-export interface RepeatedTaskOptions {
+interface RepeatedTaskOptions {
   readonly clock: Clock;
   /** Delay before the first run. */
   readonly delayMs: number;

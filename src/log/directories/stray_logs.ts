@@ -18,7 +18,7 @@ import { RepeatedTask } from './repeated_task.ts';
  */
 export type PartitionHealth = 'replicated' | 'fragile' | 'gone';
 
-export interface StrayLogsOptions {
+interface StrayLogsOptions {
   readonly settings: { readonly current: BrokerSettings };
   readonly directories: readonly LogDirectory[];
   readonly tasks: KeyedTasks;

@@ -3,7 +3,7 @@ import { type Disk, DiskError, type DiskFile, type FileRange, type OpenMode } fr
 import { TaskSlots } from '../task_slots.ts';
 
 /** Default for the number of files that the logs of a broker keep open. */
-export const DEFAULT_MAX_OPEN_FILES = 2_000;
+const DEFAULT_MAX_OPEN_FILES = 2_000;
 /** Maximum number of logs that sync at a time. The others wait here, where later appends still join their sync. */
 const SYNCS_AT_ONCE = 4;
 

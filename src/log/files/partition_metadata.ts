@@ -14,7 +14,7 @@ import { PARTITION_METADATA_FILE } from './file_names.ts';
 const VERSION = 0;
 
 /** The topic id in the text of the file; undefined if there is none. */
-export function parsePartitionMetadata(text: string): Uuid | undefined {
+function parsePartitionMetadata(text: string): Uuid | undefined {
   const match = /^version:\s+(\d+)\r?\ntopic_id:\s+(\S+)\s*$/.exec(text);
   const id = match?.[2];
   return id !== undefined && isUuid(id) && id !== ZERO_UUID ? id : undefined;
@@ -27,7 +27,7 @@ export function storedTopicId(disk: Disk, directory: string): Uuid | undefined {
 }
 
 /** The topic id of a log, and whether it still has to be written. */
-export type TopicIdOfLog =
+type TopicIdOfLog =
   | { readonly id: Uuid | undefined; readonly isToBeWritten: false }
   | { readonly id: Uuid; readonly isToBeWritten: true };
 

@@ -9,7 +9,7 @@ import { isExpired } from './producer_entry.ts';
 import { decodeProducerSnapshot } from './producer_snapshot.ts';
 import { ProducerState } from './producer_state.ts';
 
-export interface ProducerLoadOptions {
+interface ProducerLoadOptions {
   readonly clock: Clock;
   /** The segments of the log in order, up to the one that contains {@link endOffset} or ends there. */
   readonly segments: readonly Segment[];

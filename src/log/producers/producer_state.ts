@@ -51,7 +51,7 @@ export interface OpenTransaction {
 }
 
 /** A transaction whose marker was written. */
-export interface CompletedTransaction {
+interface CompletedTransaction {
   readonly producerId: ProducerId;
   readonly firstOffset: Offset;
   /** Offset of the marker. */

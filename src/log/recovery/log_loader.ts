@@ -22,7 +22,7 @@ import { emptyReport, Recovery, type RecoveryReport } from './recovery.ts';
 import { settleTemporaryFiles } from './temporary_files.ts';
 
 /** The facts about a log that are known before its directory is read. */
-export interface LoadOptions {
+interface LoadOptions {
   readonly clock: Clock;
   /** Whether the last broker that had the log open closed it. */
   readonly isClean: boolean;

@@ -18,7 +18,7 @@ export interface Damage {
   readonly problem: string;
 }
 
-export interface ScrubOptions {
+interface ScrubOptions {
   /** Called with the number of bytes read. Resolves when more may be read. */
   readonly wait: (bytes: number) => Promise<void>;
 }

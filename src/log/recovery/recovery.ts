@@ -46,7 +46,7 @@ export function emptyReport(): RecoveryReport {
   };
 }
 
-export interface RecoveryOptions {
+interface RecoveryOptions {
   readonly clock: Clock;
   /** Where the check starts. */
   readonly recoveryPoint: Offset;

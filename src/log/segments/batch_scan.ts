@@ -25,7 +25,7 @@ export interface ScannedBatch {
   readonly sizeBytes: number;
 }
 
-export interface ScanRange {
+interface ScanRange {
   readonly from: number;
   readonly to: number;
   /** No batch may start below this offset. */
@@ -45,7 +45,7 @@ export interface ScanResult {
   readonly problem: string | undefined;
 }
 
-export interface ScanOptions {
+interface ScanOptions {
   /** Whether to verify checksums. */
   readonly verify: boolean;
   /** Called after each read with the number of bytes read. */

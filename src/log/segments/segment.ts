@@ -384,7 +384,7 @@ export class Segment {
   }
 }
 
-export interface NewSegment {
+interface NewSegment {
   readonly createdMs: number;
   /** `cleaned` for a compaction, live by default. */
   readonly state?: FileState;
@@ -392,7 +392,7 @@ export interface NewSegment {
   readonly isFirst?: boolean;
 }
 
-export interface SegmentFacts {
+interface SegmentFacts {
   readonly baseOffset: Offset;
   readonly endOffset: Offset;
   readonly sizeBytes: number;

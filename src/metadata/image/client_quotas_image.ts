@@ -2,12 +2,11 @@ import { type MetadataRecord, type MetadataRecordValue, metadataRecord } from '.
 
 /** The types of entities that have quotas. */
 export const QUOTA_ENTITY_TYPES = ['user', 'client-id', 'ip'] as const;
-export type QuotaEntityType = (typeof QUOTA_ENTITY_TYPES)[number];
 
 /** The entity that a quota applies to: names by entity type. The name null stands for the default of the type. */
 export type QuotaEntity = ReadonlyMap<string, string | null>;
 
-export interface QuotaEntry {
+interface QuotaEntry {
   readonly entity: QuotaEntity;
   /** Never empty. Immutable. */
   readonly values: ReadonlyMap<string, number>;

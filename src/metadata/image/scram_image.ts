@@ -4,7 +4,7 @@ import { SCRAM_HASHES } from '../../security/scram_credential.ts';
 import { type MetadataRecord, type MetadataRecordValue, metadataRecord } from '../metadata_record.ts';
 
 /** The credentials of one user by the number of their mechanism. Never empty. Immutable. */
-export type UserCredentials = ReadonlyMap<number, ScramCredential>;
+type UserCredentials = ReadonlyMap<number, ScramCredential>;
 
 /** The credentials with which users log in through SCRAM (KIP-554). */
 export class ScramImage {

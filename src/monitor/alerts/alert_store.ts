@@ -16,7 +16,7 @@ import {
   encodeSilence,
 } from './stored_state.ts';
 
-export interface AlertStoreOptions {
+interface AlertStoreOptions {
   readonly image: () => MetadataImage;
   readonly channel: ControllerChannel;
 }

@@ -34,7 +34,7 @@ import { UserAlerts } from './user_alerts.ts';
 import type { UserRule } from './user_rules.ts';
 import type { UserRulesFile } from './user_rules_file.ts';
 
-export interface AlertingOptions {
+interface AlertingOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

@@ -18,7 +18,7 @@ export const WINDOW_COMMITS = 10;
 export type PartitionVerdict = 'ok' | 'stop' | 'rewind' | 'stall' | 'warn';
 export type GroupVerdict = 'ok' | 'warn' | 'error';
 
-export interface PartitionEvidence {
+interface PartitionEvidence {
   /** The last commits, the oldest first; at most {@link WINDOW_COMMITS}. */
   readonly commits: readonly Commit[];
   /** The lag of the last commit now. */

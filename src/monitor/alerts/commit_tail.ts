@@ -16,7 +16,7 @@ import { splitBatches } from '../../records/split_batches.ts';
 import type { ClusterOffsets } from '../cluster_offsets.ts';
 import type { CommitWindows } from './commit_windows.ts';
 
-export interface CommitTailOptions {
+interface CommitTailOptions {
   readonly peers: PeerSender;
   readonly clock: Clock;
   readonly image: () => MetadataImage;

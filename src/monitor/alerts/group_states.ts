@@ -5,7 +5,7 @@ import { FirstOfMany } from '../first_of_many.ts';
 import { isUnread } from '../unread_group.ts';
 
 /** A group that has records to read, and nobody who reads them. */
-export interface UnreadGroup {
+interface UnreadGroup {
   readonly group: string;
   readonly lag: bigint;
 }

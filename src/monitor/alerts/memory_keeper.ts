@@ -2,7 +2,7 @@ import type { Clock, Logger } from '../../model/ports.ts';
 import type { AlertStore } from './alert_store.ts';
 import type { AlertMemory } from './stored_state.ts';
 
-export interface MemoryKeeperOptions {
+interface MemoryKeeperOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly store: AlertStore;

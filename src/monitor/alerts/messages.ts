@@ -132,7 +132,7 @@ export function sentenceOf(alert: Alert): string {
   return `${summary}${stop} Since ${formatTime(sinceMs)}${ended}. See: ${annotations['command']}`;
 }
 
-export function statusOf({ alerts }: Notification): 'firing' | 'resolved' {
+function statusOf({ alerts }: Notification): 'firing' | 'resolved' {
   return alerts.some(({ state }) => state === 'firing') ? 'firing' : 'resolved';
 }
 

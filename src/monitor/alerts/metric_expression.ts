@@ -1,7 +1,7 @@
 import { typographicQuotesIn } from '../../model/typographic_quotes.ts';
 import { type Matcher, matcherProblem } from './matchers.ts';
 
-export type Comparison = '>' | '>=' | '<' | '<=' | '==' | '!=';
+type Comparison = '>' | '>=' | '<' | '<=' | '==' | '!=';
 
 /** How much a counter grows: in total over the window, or per second. */
 export interface Change {

@@ -5,7 +5,7 @@ import type { ArchivedInTopic } from './archived_records.ts';
 import type { Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
 
-export interface DirectoryView {
+interface DirectoryView {
   readonly path: string;
   /** Why it is offline. */
   readonly failure: string | undefined;

@@ -28,7 +28,7 @@ export function findingsOf(found: Found | undefined): Pick<Evaluation, 'findings
 }
 
 /** The current settings of a rule. */
-export interface RuleSettings {
+interface RuleSettings {
   readonly severity: SeveritySetting;
   readonly forMs: number;
   readonly threshold: number;

@@ -16,7 +16,7 @@ export interface Silence {
 }
 
 /** A silence that has no id yet. */
-export type SilenceRequest = Omit<Silence, 'id'>;
+type SilenceRequest = Omit<Silence, 'id'>;
 
 const MAX_TEXT_LENGTH = 200;
 const MAX_MATCHERS = 10;

@@ -16,7 +16,7 @@ export interface SinkStatus {
   readonly failure: string | undefined;
 }
 
-export interface SinkOptions {
+interface SinkOptions {
   readonly name: string;
   readonly clock: Clock;
   readonly logger: Logger;

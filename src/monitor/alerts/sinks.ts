@@ -16,7 +16,7 @@ import type { Notification } from './notifier.ts';
 import { placeOf } from './place.ts';
 import { Sink, type SinkStatus } from './sink.ts';
 
-export interface SinksOptions {
+interface SinksOptions {
   readonly settings: BrokerSettings;
   readonly transport: AlertTransport;
   readonly clock: Clock;

@@ -5,7 +5,7 @@ import { metricNames, ruleProblem } from './rule_problems.ts';
 import { evaluationOf, UserRuleEvaluator } from './user_rule_evaluator.ts';
 import type { UserRule } from './user_rules.ts';
 
-export interface UserAlertsOptions {
+interface UserAlertsOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly nodeId: string;

@@ -4,7 +4,7 @@ import { fileText } from '../../model/file_text.ts';
 import { type Clock, type Disk, DiskError, type Logger } from '../../model/ports.ts';
 import { parseUserRules, type UserRule } from './user_rules.ts';
 
-export interface UserRulesFileOptions {
+interface UserRulesFileOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -51,7 +51,7 @@ const nameOf = (names: ReadonlyMap<number, string>, number: number) =>
   names.get(number) ?? `UNKNOWN(${number})`;
 
 /** The fields of an ACL in words. */
-export interface NamedAcl {
+interface NamedAcl {
   /** `ALLOW` or `DENY`. */
   readonly permission: string;
   readonly principal: string;

@@ -1,6 +1,6 @@
 import { type Acl, PATTERN_TYPES, WILDCARD } from './acl.ts';
 
-export type Pattern = Pick<Acl, 'patternType' | 'resourceName'>;
+type Pattern = Pick<Acl, 'patternType' | 'resourceName'>;
 
 /** Values by resource pattern, for resources of one type. */
 export class PatternTable<Value> {

@@ -4,7 +4,7 @@ import type { Operation, ResourceType } from '../operations.ts';
 import { PERMISSION_TYPES } from './acl.ts';
 import type { AclIndex } from './acl_index.ts';
 
-export interface StandardAuthorizerOptions {
+interface StandardAuthorizerOptions {
   /** `super.users` */
   readonly superUsers: ReadonlySet<string>;
   /** `allow.everyone.if.no.acl.found` */

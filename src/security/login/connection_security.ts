@@ -8,7 +8,7 @@ import { plainLogin } from './plain_login.ts';
 import { rememberSalted, type ScramLogin, scramLogin } from './scram_login.ts';
 import type { TokenProvider } from './token_provider.ts';
 
-export interface ConnectionSecurityOptions {
+interface ConnectionSecurityOptions {
   /** Returns the security of new connections. */
   readonly security: () => ClientSecurity;
   readonly random: Random;

@@ -12,7 +12,7 @@ import type { LoginSteps } from './login_steps.ts';
 export type ScramLogin = Extract<SaslLogin, { username: string }> & { readonly mechanism: ScramMechanism };
 
 /** Salts the password of a login. */
-export type SaltPassword = (login: ScramLogin, salting: Salting) => Buffer;
+type SaltPassword = (login: ScramLogin, salting: Salting) => Buffer;
 
 /**
  * Logs in with SCRAM (RFC 5802, RFC 7677). Neither side learns the password from the messages, and each proves to the

@@ -3,7 +3,7 @@ import type { Clock, KeySet, Logger, SignatureVerdict, Timer, Web } from '../../
 import { addressProblem, shownAddress } from '../../settings/identity_address.ts';
 import type { OauthValidation } from '../../settings/listener_security.ts';
 
-export interface KeySourceOptions {
+interface KeySourceOptions {
   readonly url: string;
   readonly settings: OauthValidation;
   readonly clock: Clock;

@@ -8,7 +8,7 @@ import type { BearerToken, TokenProvider } from '../login/token_provider.ts';
 import { unsecuredToken } from './unsecured_token.ts';
 import { parseWebToken, timeMs } from './web_token.ts';
 
-export interface LoginTokensOptions {
+interface LoginTokensOptions {
   readonly clock: Clock;
   readonly web: Pick<Web, 'request'>;
 }

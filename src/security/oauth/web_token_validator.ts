@@ -16,7 +16,7 @@ import {
 /** Entries of a list in a token that messages show. */
 const MAX_SHOWN_VALUES = 5;
 
-export interface WebTokenValidatorOptions {
+interface WebTokenValidatorOptions {
   readonly settings: OauthValidation;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -15,7 +15,7 @@ export interface ClientFirst {
   readonly isToken: boolean;
 }
 
-export interface ClientFinal {
+interface ClientFinal {
   /** The message without its proof. */
   readonly withoutProof: string;
   /** The channel binding, decoded. */

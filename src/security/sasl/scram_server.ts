@@ -7,7 +7,7 @@ import type { SaslExchange } from './sasl_exchange.ts';
 import { type ScramAccount, ScramExchange } from './scram_exchange.ts';
 import type { ClientFirst } from './scram_messages.ts';
 
-export interface ScramServerOptions {
+interface ScramServerOptions {
   readonly credentials: () => CredentialStore;
   readonly random: Random;
 }

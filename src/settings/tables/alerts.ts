@@ -19,7 +19,7 @@ import {
   table,
 } from '../setting.ts';
 
-export const SEVERITIES = ['critical', 'warning', 'info', 'off'] as const;
+const SEVERITIES = ['critical', 'warning', 'info', 'off'] as const;
 /** `off`: the rule is not evaluated. */
 export type SeveritySetting = (typeof SEVERITIES)[number];
 

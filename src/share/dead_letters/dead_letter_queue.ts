@@ -18,7 +18,7 @@ export interface DeadLetterTopic {
   readonly leaders: readonly NodeId[];
 }
 
-export interface DeadLetterCluster {
+interface DeadLetterCluster {
   /** Undefined if there is no such topic. */
   topic(name: string): DeadLetterTopic | undefined;
   endpoint(id: NodeId): Endpoint | undefined;
@@ -26,7 +26,7 @@ export interface DeadLetterCluster {
   create(name: string): Promise<Failure | undefined>;
 }
 
-export interface DeadLetterOptions {
+interface DeadLetterOptions {
   readonly cluster: DeadLetterCluster;
   readonly peers: Pick<PeerSender, 'send'>;
   readonly clock: Clock;

@@ -18,7 +18,7 @@ export interface GivenUp {
   readonly isRejected: boolean;
 }
 
-export interface DeadLetterContent {
+interface DeadLetterContent {
   /** Whether dead letters have the keys and values of the records. */
   readonly isCopied: boolean;
   readonly timestamp: bigint;

@@ -3,7 +3,7 @@ import { lengthOf } from './record_runs.ts';
 import type { ShareTable } from './share_table.ts';
 
 /** The records of a partition that a share group has in flight, for descriptions. */
-export interface DeliveryCounts {
+interface DeliveryCounts {
   /** Records that members have. */
   readonly acquired: number;
   /** Records that were delivered before, and wait to be delivered again. */

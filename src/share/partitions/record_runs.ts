@@ -25,7 +25,7 @@ export interface Run extends Range {
 }
 
 /** The parts of a run that can change. */
-export type RunChange = Partial<Omit<Run, 'first' | 'last'>>;
+type RunChange = Partial<Omit<Run, 'first' | 'last'>>;
 
 /**
  * Consecutive records, as runs: each begins where the one before it ends, and neighbours differ. So memory and steps

@@ -11,7 +11,7 @@ import type { ShareStateCoordinator } from './share_state_coordinator.ts';
 import { refusal, requestFor, responseOf, type Task, takeAnswers, tasksOf } from './share_state_requests.ts';
 
 /** The brokers that coordinate share partitions. */
-export interface ShareStateCluster {
+interface ShareStateCluster {
   /** Makes sure that __share_group_state exists. @returns COORDINATOR_NOT_AVAILABLE if it can't be created */
   ready(): Promise<Failure | undefined>;
   /** Number of partitions of __share_group_state; 0 while it does not exist. */
@@ -23,7 +23,7 @@ export interface ShareStateCluster {
   readonly partitionsOf: (topicId: string) => number;
 }
 
-export interface ShareStateClientOptions {
+interface ShareStateClientOptions {
   readonly nodeId: NodeId;
   /** Answers for this broker. */
   readonly coordinator: Pick<ShareStateCoordinator, 'answer'>;

@@ -26,7 +26,7 @@ import {
 } from './share_state_shard.ts';
 import { NO_START_OFFSET } from './state_batches.ts';
 
-export interface ShareStateCoordinatorOptions extends Pick<ShareStateShardOptions, 'partitionsOf'> {
+interface ShareStateCoordinatorOptions extends Pick<ShareStateShardOptions, 'partitionsOf'> {
   readonly log: CoordinatorLog;
   readonly clock: Clock;
   readonly logger: Logger;

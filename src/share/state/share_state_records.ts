@@ -41,7 +41,7 @@ export function stateTombstone(partition: SharePartition): CoordinatorRecord {
   return { key: encodeRecordKey(ShareSnapshotKey, partition), value: null };
 }
 
-export type ShareRecord =
+type ShareRecord =
   | { readonly type: 'snapshot'; readonly partition: SharePartition; readonly state: ShareState }
   | { readonly type: 'update'; readonly partition: SharePartition; readonly update: ShareUpdate }
   | { readonly type: 'tombstone'; readonly partition: SharePartition };

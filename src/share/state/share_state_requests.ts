@@ -6,12 +6,12 @@ import type { StateBatch } from './state_batches.ts';
 /* The form that all requests about share partitions have, and their responses. */
 
 /** A request's part for one partition. */
-export interface Question {
+interface Question {
   readonly partition: number;
 }
 
 /** A response's part for one partition. */
-export interface Answer extends Question {
+interface Answer extends Question {
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
@@ -28,7 +28,7 @@ interface Parts<Part> {
   readonly partitions: readonly Part[];
 }
 
-export interface Parted {
+interface Parted {
   readonly groupId: string;
   readonly tasks: readonly Task[];
 }

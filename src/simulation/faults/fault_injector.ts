@@ -8,7 +8,7 @@ import { BitFlips } from './bit_flips.ts';
 import { mayLoseDisk } from './last_copy.ts';
 import { LostDisks, type LostDisksOptions } from './lost_disks.ts';
 
-export interface FaultInjectorOptions extends LostDisksOptions {
+interface FaultInjectorOptions extends LostDisksOptions {
   readonly random: SeededRandom;
   readonly profile: Profile;
   /** The hosts of clients, which partitions may cut off as well. */

@@ -45,7 +45,7 @@ interface Watched {
   checks: number;
 }
 
-export interface PartitionInvariantsOptions {
+interface PartitionInvariantsOptions {
   readonly fail: (text: string) => void;
   readonly ledgers: Ledgers;
   /** The offsets or the role of a replica have changed. */

@@ -4,7 +4,7 @@ import { SHARE_DELIVERY_LIMIT } from '../workload/groups/share_workload.ts';
 import type { WorldOptions } from '../world/world.ts';
 import type { Profile } from './profiles.ts';
 
-export interface DrawnCluster {
+interface DrawnCluster {
   /** In words: `3 combined`. */
   readonly shape: string;
   readonly world: Omit<WorldOptions, 'seed'>;

@@ -1,5 +1,5 @@
 /** The faults. A profile says how probable each is. */
-export const FAULT_KINDS = [
+const FAULT_KINDS = [
   /** SIGKILL, and a restart after a while. */
   'kill',
   /** A machine loses its power, with all of its nodes: unsynced data is lost in part. */
@@ -48,7 +48,7 @@ export const FAULT_KINDS = [
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
-export type FaultWeights = Partial<Record<FaultKind, number>>;
+type FaultWeights = Partial<Record<FaultKind, number>>;
 
 export interface Profile {
   /** Sizes of clusters, of which the seed draws one: combined nodes, controllers alone, brokers alone. */

@@ -18,7 +18,7 @@ import type { World } from '../world/world.ts';
 import type { ClientMachine } from './client_machine.ts';
 import type { WorkloadTopic } from './workload_topic.ts';
 
-export interface AdministratorOptions {
+interface AdministratorOptions {
   readonly machine: ClientMachine;
   readonly random: SeededRandom;
   readonly world: World;

@@ -12,7 +12,7 @@ import type { HistoryRecorder } from './history_recorder.ts';
 import { pollsOf } from './reader.ts';
 import type { WorkloadTopic } from './workload_topic.ts';
 
-export interface GroupReaderOptions {
+interface GroupReaderOptions {
   readonly name: string;
   readonly groupId: string;
   readonly machine: ClientMachine;

@@ -9,7 +9,7 @@ import type { HistoryRecorder } from './history_recorder.ts';
 import type { WorkloadTopic } from './workload_topic.ts';
 import { valueIn } from './writer.ts';
 
-export interface ReaderOptions {
+interface ReaderOptions {
   readonly name: string;
   readonly machine: ClientMachine;
   readonly recorder: HistoryRecorder;

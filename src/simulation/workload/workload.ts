@@ -21,7 +21,7 @@ import { TransactionalWorkload, transactionalTopics } from './transactions/trans
 import { trimmedTopic, type WorkloadTopic, withLargeSegments, workloadTopics } from './workload_topic.ts';
 import { Writer } from './writer.ts';
 
-export interface WorkloadOptions {
+interface WorkloadOptions {
   readonly world: World;
   readonly random: SeededRandom;
   readonly profile: Profile;
@@ -31,7 +31,7 @@ export interface WorkloadOptions {
 }
 
 /** The history of a topic, and how to check it. */
-export interface TopicHistory {
+interface TopicHistory {
   readonly topic: string;
   readonly history: History;
   readonly options: CheckOptions;

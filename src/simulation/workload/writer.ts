@@ -8,7 +8,7 @@ import type { ClientMachine } from './client_machine.ts';
 import type { HistoryRecorder } from './history_recorder.ts';
 import type { WorkloadTopic } from './workload_topic.ts';
 
-export interface WriterOptions {
+interface WriterOptions {
   readonly name: string;
   readonly machine: ClientMachine;
   readonly random: SeededRandom;

@@ -7,8 +7,8 @@ import { SimulatedTime } from '../simulated_time.ts';
 import { WorldNode } from './world_node.ts';
 import { WorldTrace } from './world_trace.ts';
 
-export const BROKER_PORT = 9092;
-export const CONTROLLER_PORT = 9093;
+const BROKER_PORT = 9092;
+const CONTROLLER_PORT = 9093;
 
 export interface WorldOptions {
   readonly seed: number;
@@ -29,7 +29,7 @@ export interface WorldOptions {
 }
 
 /** Receives the events of nodes. */
-export interface WorldWatcher {
+interface WorldWatcher {
   /** The services of a node's process exist, and have done nothing yet. */
   processOpened(node: WorldNode, process: BrokerProcess): void;
   /** A node ended by itself. */

@@ -11,7 +11,7 @@ import type { SimulatedNetwork } from '../simulated_network.ts';
 import { TraceLogger } from './trace_logger.ts';
 import type { WorldTrace } from './world_trace.ts';
 
-export interface WorldNodeOptions {
+interface WorldNodeOptions {
   readonly id: number;
   readonly network: SimulatedNetwork;
   readonly random: SeededRandom;

@@ -4,7 +4,7 @@ import type { SimulatedTime } from '../simulated_time.ts';
 /** Maximum number of entries in the transcript. */
 const MAX_ENTRIES = 4_000;
 
-export interface TraceEntry {
+interface TraceEntry {
   readonly atMs: number;
   readonly eventCount: number;
   /** A node, a client, or the world. */

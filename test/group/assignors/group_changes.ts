@@ -3,7 +3,7 @@ import type { Assignor, Subscriber } from '../../../src/group/assignors/assignor
 import fc from '../../support/properties.ts';
 
 /** A group between two assignments. */
-export interface GroupState {
+interface GroupState {
   /** The numbers of the subscribed topics, by the member's number. */
   readonly members: ReadonlyMap<number, readonly number[]>;
   /** The number of partitions of each topic, by the topic's number. */

@@ -45,7 +45,7 @@ export const WORD_COUNT: Topology = {
   ],
 };
 
-export interface ClientOptions {
+interface ClientOptions {
   readonly id: string;
   readonly group?: string;
   /** By default, each client is a process of its own. */

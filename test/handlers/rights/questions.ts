@@ -65,7 +65,7 @@ export interface RightsQuestion extends Question {
   readonly tellsOperations?: true;
 }
 
-export const withRights = (rights: readonly string[], question: Question): RightsQuestion => ({
+const withRights = (rights: readonly string[], question: Question): RightsQuestion => ({
   ...question,
   rights,
 });

@@ -9,12 +9,12 @@ import { readRecords } from '../../../src/records/read_records.ts';
 import { append, EPOCH, LogWorld, ok, type WorldOptions } from '../../support/log_world.ts';
 
 const MAX_BYTES = 10_000_000;
-export const COMPACT: Partial<LogConfig> = { cleanupPolicy: { delete: false, compact: true } };
+const COMPACT: Partial<LogConfig> = { cleanupPolicy: { delete: false, compact: true } };
 
 /** Key and value. A null value is a tombstone, a null key means a record without a key. */
 export type Entry = readonly [key: string | null, value: string | null];
 
-export interface CompactOptions {
+interface CompactOptions {
   readonly mapBytes?: number;
   readonly bufferBytes?: number;
   readonly cleanedUpTo?: Offset;

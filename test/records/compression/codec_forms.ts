@@ -14,7 +14,7 @@ export interface CodecForm {
   decompress(bytes: Buffer, maxOutputBytes: number): Buffer;
 }
 
-export interface CodecForms {
+interface CodecForms {
   readonly portable: CodecForm;
   /** Undefined if it can't be loaded. */
   readonly native?: CodecForm;

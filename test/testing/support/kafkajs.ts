@@ -8,7 +8,7 @@ const { Kafka: Client, logLevel } = kafkajs;
 /** A cluster, or some brokers of it. */
 type Brokers = Pick<Cluster, 'bootstrap'>;
 
-export const clientOf = (cluster: Brokers, clientId = 'orders-service'): Kafka =>
+const clientOf = (cluster: Brokers, clientId = 'orders-service'): Kafka =>
   new Client({
     clientId,
     brokers: cluster.bootstrap,
@@ -39,7 +39,7 @@ export async function withSender(
   }
 }
 
-export interface Reading {
+interface Reading {
   readonly topic: string;
   readonly groupId: string;
   readonly clientId?: string;

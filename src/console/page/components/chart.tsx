@@ -3,7 +3,7 @@ import UPlot from 'uplot';
 import { shownTheme } from '../state/preferences.ts';
 import { useStore } from '../state/store.ts';
 
-export interface ChartSeries {
+interface ChartSeries {
   readonly label: string;
   readonly values: readonly (number | null)[];
   /** The colour, from `--series-1` to `--series-6`. Default: by position. */

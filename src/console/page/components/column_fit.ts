@@ -10,7 +10,7 @@ export interface ColumnSize {
   readonly isExtra?: boolean;
 }
 
-export interface Fit<Column> {
+interface Fit<Column> {
   /** Whether a row is a block of lines instead, because not even the necessary columns fit. */
   readonly isStacked: boolean;
   readonly columns: readonly Column[];

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useId } from 'preact/hooks';
 
 /** Connects an input with its label, hint and error. */
-export interface FieldAttributes {
+interface FieldAttributes {
   readonly id: string;
   readonly describedBy: string | undefined;
   readonly isInvalid: boolean;

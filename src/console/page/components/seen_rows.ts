@@ -13,7 +13,7 @@ interface SeenOptions {
   readonly onSeen: ((first: number, end: number) => void) | undefined;
 }
 
-export interface SeenRows {
+interface SeenRows {
   /** The rows to render. */
   readonly first: number;
   readonly end: number;

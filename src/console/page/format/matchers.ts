@@ -1,5 +1,5 @@
 /** A matcher of Alertmanager: a label, and the value or regular expression that it must or must not have. */
-export interface WrittenMatcher {
+interface WrittenMatcher {
   readonly name: string;
   readonly value: string;
   readonly isRegex?: boolean;

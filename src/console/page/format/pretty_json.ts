@@ -1,5 +1,5 @@
 /** A piece of JSON text, and its kind for syntax colours. */
-export interface JsonToken {
+interface JsonToken {
   readonly kind: 'key' | 'string' | 'number' | 'word' | 'mark' | 'space';
   readonly text: string;
 }

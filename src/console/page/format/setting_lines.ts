@@ -1,4 +1,4 @@
-export interface ParsedSettings {
+interface ParsedSettings {
   readonly settings: Readonly<Record<string, string>>;
   readonly problem: string | undefined;
 }
@@ -14,7 +14,7 @@ export function parseSettings(text: string): ParsedSettings {
   return { settings, problem: undefined };
 }
 
-export interface WrittenHeader {
+interface WrittenHeader {
   readonly name: string;
   readonly value: string;
 }

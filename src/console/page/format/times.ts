@@ -1,4 +1,4 @@
-export interface TimeOptions {
+interface TimeOptions {
   readonly timeZone: 'local' | 'utc';
   readonly hasMilliseconds?: boolean;
 }

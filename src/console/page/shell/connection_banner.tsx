@@ -51,7 +51,7 @@ function byLife(brokers: readonly Broker[]): readonly Broker[] {
 }
 
 /** The current time, updated every second while it is shown. */
-export function useNow(isShown: boolean): number {
+function useNow(isShown: boolean): number {
   const [nowMs, setNow] = useState(Date.now());
   useEffect(() => {
     if (!isShown) return;

@@ -6,7 +6,7 @@ import { after, repeat } from './resource.ts';
 
 const CHUNK_ROWS = 200;
 
-export interface PagedList<T> {
+interface PagedList<T> {
   /** Total number of rows; undefined before the first answer. */
   readonly total: number | undefined;
   readonly problem: string | undefined;

@@ -1,10 +1,10 @@
 import { Store } from './store.ts';
 
-export type Theme = 'system' | 'light' | 'dark';
-export type TimeZone = 'local' | 'utc';
+type Theme = 'system' | 'light' | 'dark';
+type TimeZone = 'local' | 'utc';
 
 /** Preferences that are stored in the browser. */
-export interface Preferences {
+interface Preferences {
   readonly theme: Theme;
   readonly timeZone: TimeZone;
 }

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { problemOf, send } from './api_client.ts';
 import { useSettled } from './paged_list.ts';
 
-export interface Preview<T> {
+interface Preview<T> {
   /** Undefined until the answer to the current request is there. */
   readonly preview: T | undefined;
   readonly problem: string | undefined;

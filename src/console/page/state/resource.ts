@@ -12,7 +12,7 @@ export interface Resource<T> {
   reload(): void;
 }
 
-export interface ResourceOptions {
+interface ResourceOptions {
   readonly query?: Query;
   /** Sent with POST instead of the query, if it does not fit in a URL. */
   readonly body?: unknown;

@@ -19,7 +19,7 @@ export async function askWhoIAm(): Promise<void> {
 const RANK: Readonly<Record<Role, number>> = { viewer: 0, operator: 1, admin: 2 };
 
 /** Why the user lacks a role; undefined if the user has it. */
-export function whyNot(me: Me | undefined, needed: Role): string | undefined {
+function whyNot(me: Me | undefined, needed: Role): string | undefined {
   if (me === undefined) return 'Your role is still being loaded.';
   // The node decides by the ACLs of each resource.
   if (me.hasAcls) return undefined;

@@ -2,7 +2,7 @@ import { Store } from './store.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'info';
 
-export interface Toast {
+interface Toast {
   readonly id: number;
   readonly tone: Tone;
   readonly text: string;

@@ -2,7 +2,7 @@ import type { Clock } from '../../../model/ports.ts';
 import { wait } from '../../../model/wait.ts';
 import type { GroupSeat } from './group_seat.ts';
 
-export interface RestOptions {
+interface RestOptions {
   readonly clock: Clock;
   /** Whether the groups have nothing left to do. */
   readonly isSettled: () => boolean;

@@ -14,7 +14,7 @@ export interface Occupant {
   crash(): Promise<void>;
 }
 
-export interface GroupSeatOptions {
+interface GroupSeatOptions {
   readonly name: string;
   readonly machine: ClientMachine;
   readonly random: SeededRandom;

@@ -11,7 +11,7 @@ import { findGroup } from './find_group.ts';
 import { GroupSeat } from './group_seat.ts';
 import { GroupWitness } from './group_witness.ts';
 
-export interface GroupWorkloadOptions {
+interface GroupWorkloadOptions {
   readonly world: World;
   readonly random: SeededRandom;
   readonly machines: readonly ClientMachine[];

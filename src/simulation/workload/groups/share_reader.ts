@@ -17,7 +17,7 @@ import type { Occupant } from './group_seat.ts';
 import { heartbeatError, isExpelled } from './heartbeat_error.ts';
 import type { ShareLedger, Span } from './share_ledger.ts';
 
-export interface ShareReaderOptions {
+interface ShareReaderOptions {
   readonly name: string;
   readonly groupId: string;
   readonly topic: string;

@@ -8,7 +8,7 @@ import { GroupSeat } from './group_seat.ts';
 import { ShareLedger } from './share_ledger.ts';
 import { ShareReader } from './share_reader.ts';
 
-export interface ShareWorkloadOptions {
+interface ShareWorkloadOptions {
   readonly world: World;
   readonly random: SeededRandom;
   readonly machines: readonly ClientMachine[];

@@ -14,7 +14,7 @@ import type { Occupant } from './group_seat.ts';
 import type { GroupWitness } from './group_witness.ts';
 import { heartbeatError, isExpelled } from './heartbeat_error.ts';
 
-export interface StreamsThreadOptions {
+interface StreamsThreadOptions {
   readonly name: string;
   readonly groupId: string;
   readonly processId: string;

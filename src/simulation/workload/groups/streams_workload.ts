@@ -10,7 +10,7 @@ import { GroupSeat } from './group_seat.ts';
 import { GroupWitness } from './group_witness.ts';
 import { StreamsThread } from './streams_thread.ts';
 
-export interface StreamsWorkloadOptions {
+interface StreamsWorkloadOptions {
   readonly world: World;
   readonly random: SeededRandom;
   readonly machines: readonly ClientMachine[];

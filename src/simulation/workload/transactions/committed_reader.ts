@@ -6,7 +6,7 @@ import { asPartitionIndex } from '../../../model/ids.ts';
 import type { ClientMachine } from '../client_machine.ts';
 import type { WorkloadTopic } from '../workload_topic.ts';
 
-export interface CommittedReaderOptions {
+interface CommittedReaderOptions {
   readonly name: string;
   readonly machine: ClientMachine;
   readonly topic: WorkloadTopic;

@@ -13,7 +13,7 @@ import type { ClientMachine } from '../client_machine.ts';
 import type { WorkloadTopic } from '../workload_topic.ts';
 import type { TransactionLedger } from './transaction_ledger.ts';
 
-export interface TransactionalWriterOptions {
+interface TransactionalWriterOptions {
   readonly name: string;
   readonly machine: ClientMachine;
   readonly random: SeededRandom;

@@ -14,7 +14,7 @@ import type { SeededRandom } from '../../seeded_random.ts';
 import type { ClientMachine } from '../client_machine.ts';
 import type { WorkloadTopic } from '../workload_topic.ts';
 
-export interface TransformerOptions {
+interface TransformerOptions {
   readonly name: string;
   readonly groupId: string;
   readonly groupProtocol: GroupProtocol;

@@ -21,7 +21,7 @@ import type { Transaction, TransactionDetails } from '../../../../src/console/ap
 /** Noon of the first day that these data are of. */
 export const NOON_MS = Date.parse('2026-11-30T12:00:00Z');
 
-export interface FixtureSize {
+interface FixtureSize {
   readonly topics: number;
   readonly partitionsPerTopic: number;
   readonly groups: number;

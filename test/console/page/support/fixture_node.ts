@@ -18,7 +18,7 @@ import { failed } from '../../../../src/model/failure.ts';
 import { FixtureData, NOON_MS } from './fixture_data.ts';
 
 /** A change that the page asked for. */
-export interface ReceivedChange {
+interface ReceivedChange {
   readonly method: string;
   readonly path: string;
   readonly body: unknown;

@@ -91,7 +91,7 @@ export function searchOfForm(form: MessageForm, { partitions, timeZone }: Search
   };
 }
 
-export interface SearchOptions {
+interface SearchOptions {
   readonly partitions: number;
   readonly timeZone: 'local' | 'utc';
 }
@@ -118,7 +118,7 @@ function queryOfForm(form: MessageForm, timeZone: 'local' | 'utc'): MessageQuery
   return Object.fromEntries(Object.entries(query).filter(([, value]) => value !== undefined)) as MessageQuery;
 }
 
-export function schemaOf({ valueForm, schemaText, messageType, framing }: MessageForm): Schema | undefined {
+function schemaOf({ valueForm, schemaText, messageType, framing }: MessageForm): Schema | undefined {
   if ((valueForm !== 'avro' && valueForm !== 'protobuf') || schemaText.trim() === '') return undefined;
   return { text: schemaText, framing, ...(messageType !== '' && { messageType }) };
 }
