@@ -18,6 +18,15 @@ export interface Clock {
    */
   nowMs(): number;
   /**
+   * The wall-clock time by which things may be deleted or expire. Undefined while a node doubts its clock: then nothing
+   * is old.
+   */
+  trustedNowMs(): number | undefined;
+  /** The machine's own wall-clock time, on a clock whose {@link nowMs} corrects it. */
+  machineNowMs?(): number;
+  /** Like {@link monotonicMs}, but coarser, slower to read, and including the time for which the machine slept. */
+  uptimeMs?(): number;
+  /**
    * Milliseconds since an arbitrary start, with fractions. It never goes back: use it for durations and deadlines.
    */
   monotonicMs(): number;
