@@ -529,7 +529,8 @@ export class PartitionLog {
       const { segments, highWatermark, logStartOffset, endOffset } = core;
       const modifiedMs = (segment: Segment): number => disk.modifiedMs(segment.file.path);
       const state = {
-        segments: segments.all,
+        // A copy, because the log may roll while retention reads an index.
+        segments: [...segments.all],
         highWatermark,
         logStartOffset,
         nowMs: clock.nowMs(),
@@ -537,7 +538,7 @@ export class PartitionLog {
       };
       const oldSegments = await segmentsToDelete(state, core.config);
       // Retention did not look at records that were appended to the active segment meanwhile.
-      if (oldSegments.at(-1) === segments.active && core.endOffset > endOffset) oldSegments.pop();
+      if (oldSegments.at(-1) === state.segments.at(-1) && core.endOffset > endOffset) oldSegments.pop();
       if (oldSegments.length === 0 || core.failure !== undefined) return 0;
       if (oldSegments.at(-1) === segments.active) core.roll(core.endOffset);
       const { baseOffset } = segments.after(oldSegments.at(-1)!)!;

@@ -138,3 +138,36 @@ test('a log that retention has emptied continues at its end offset, even after a
   append(log, batchOf('a'));
   assert.deepEqual(shown(await world.batches(log)).length, 1);
 });
+
+test('a roll while retention reads an index deletes no records', async () => {
+  const world = new LogWorld({ readMs: 5 });
+  const config = { indexIntervalBytes: 1, retentionMs: 3_600_000 };
+  const before = await world.open({ config });
+  // Only a large index is read asynchronously.
+  for (let index = 0n; index < 6000n; index++) append(before, batchOf('a', { timestamp: NOW + index }));
+  await world.durable(before);
+  before.roll();
+  append(before, batchOf('b'));
+  await world.run(before.close());
+  const { endOffset } = before;
+  const log = await world.open({ config, isClean: true, recoveryPoint: endOffset, highWatermark: endOffset });
+  const removing = log.deleteOldSegments();
+  await world.time.advance(1);
+  log.roll();
+  assert.equal(ok(await world.run(removing)), 0);
+  assert.deepEqual([log.logStartOffset, log.segmentCount], [0n, 3]);
+});
+
+test('retention keeps records that are appended and rolled at any step of its check', async () => {
+  for (let steps = 0; steps < 30; steps++) {
+    const world = new LogWorld();
+    const log = await filled(world, 1, { retentionMs: 1000 });
+    await world.time.advance(5000);
+    const removing = log.deleteOldSegments();
+    for (let step = 0; step < steps; step++) await undefined;
+    append(log, batchOf('b', { timestamp: NOW + 5000n }));
+    log.roll();
+    ok(await world.run(removing));
+    assert.ok(log.logStartOffset <= 1n, `after ${steps} steps`);
+  }
+});
