@@ -120,8 +120,9 @@ export class ConfigProviders {
     }
     if (isSecret ? hasPlaceholder(rest) : rest.search(PLACEHOLDER) >= 0) {
       // The placeholder is not quoted: it may be a part of a real password.
+      const advice = isSecret ? '. If this is the real secret, let a provider supply it that way' : '';
       problems.push(
-        `it has a placeholder that names no provider in ${PROVIDERS}. For \${env:NAME}, set ${PROVIDERS}=env and ${PROVIDERS}.env.class=${PACKAGE}EnvVarConfigProvider`,
+        `it has a placeholder that names no provider in ${PROVIDERS}. For \${env:NAME}, set ${PROVIDERS}=env and ${PROVIDERS}.env.class=${PACKAGE}EnvVarConfigProvider${advice}`,
       );
     }
     const [problem] = problems;

@@ -191,3 +191,10 @@ test('client files use providers', async () => {
     assert.doesNotMatch(result.message, /hush/);
   }
 });
+
+test('the refusal of a password that looks like a placeholder names a way out that works', () => {
+  for (const password of ['hush${a:b}', '${hush}']) {
+    assert.match(refused(withPassword(password)), /If this is the real secret, let a provider supply it/);
+    assert.equal(passwordOf(loaded(withPassword('${env:REAL}'), { REAL: password })), password);
+  }
+});
