@@ -73,9 +73,17 @@ export function declaredName(name: string): string {
 }
 
 function escaped(name: unknown): unknown {
-  return typeof name === 'string'
-    ? name.replace(/[^\w.]|(?<=^|\.)\d/g, char => `__char${char.charCodeAt(0)}__`)
-    : name;
+  return typeof name === 'string' ? name.replace(/[^\w.]|(?<=^|\.)\d/g, escapeCharacter) : name;
+}
+
+/** Escapes a field or symbol. The library allows no dots there, and takes `constructor` for a duplicate. */
+function escapedMember(name: unknown): unknown {
+  if (typeof name !== 'string') return name;
+  return name.replace(name in Object.prototype ? /^./ : /\W|^\d/g, escapeCharacter);
+}
+
+function escapeCharacter(character: string): string {
+  return `__char${character.charCodeAt(0)}__`;
 }
 
 type Declaration = Readonly<Record<string, unknown>>;
@@ -91,7 +99,7 @@ function reduced(schema: unknown): unknown {
     case 'error':
       return { ...named, fields: Array.isArray(fields) ? fields.map(reducedField) : fields };
     case 'enum':
-      return { ...named, symbols: Array.isArray(symbols) ? symbols.map(escaped) : symbols };
+      return { ...named, symbols: Array.isArray(symbols) ? symbols.map(escapedMember) : symbols };
     case 'array':
       return { type, items: reduced(items) };
     case 'map':
@@ -107,5 +115,5 @@ function reduced(schema: unknown): unknown {
 
 function reducedField({ default: fallback, name, type }: Declaration): Declaration {
   if (type === undefined) throw new Error(`the field ${JSON.stringify(name)} has no type`);
-  return { name: escaped(name), type: reduced(type), doc: JSON.stringify(fallback) };
+  return { name: escapedMember(name), type: reduced(type), doc: JSON.stringify(fallback) };
 }

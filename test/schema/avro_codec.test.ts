@@ -126,3 +126,13 @@ test('a timestamp that is read as a count is refused without reading its items',
   for (const schema of ['string', 'bytes']) assert.throws(() => codecOf(schema).decode(bytes), /truncated/);
   assert.throws(() => codecOf('int').decode(bytes), /too large for an int/);
 });
+
+test('fields and symbols may have dots, and the names of inherited properties', () => {
+  const symbols = ['v1.0', 'constructor', 'toString'];
+  const codec = codecOf(recordWith({ ...KIND, symbols }, { name: 'api.version' }));
+  for (const [index, symbol] of symbols.entries()) {
+    const json = `{"api.version":"${symbol}"}`;
+    assert.deepEqual(codec.encode(json), Buffer.of(2 * index));
+    assert.equal(codec.decode(Buffer.of(2 * index)), json);
+  }
+});
