@@ -84,7 +84,7 @@ import { registerBroker, unregisterBroker } from './nodes/broker_registrations.t
 import { registerController, unregisterController } from './nodes/controller_registrations.ts';
 import { isTooOld, TOO_OLD } from './nodes/older_brokers.ts';
 import { alterPartition } from './partitions/alter_partition.ts';
-import { ELECTIONS, electLeaders, namedElections } from './partitions/leader_elections.ts';
+import { ELECTION_TYPES, ELECTIONS, electLeaders, namedElections } from './partitions/leader_elections.ts';
 import { alterReassignments, listReassignments, REASSIGNMENTS } from './partitions/reassignments.ts';
 import { assignReplicasToDirs } from './partitions/replica_directories.ts';
 import { allocateProducerIds } from './producer_ids.ts';
@@ -329,9 +329,12 @@ export class Controller implements MetadataSubscriber {
     return this.#decide(context => alterPartition(context, request));
   }
 
-  electLeaders(request: ElectLeadersRequest): Answer<typeof ElectLeadersResponse> {
+  async electLeaders(request: ElectLeadersRequest): Answer<typeof ElectLeadersResponse> {
+    if (ELECTION_TYPES[request.electionType] === 'unclean') {
+      await this.#active?.survey.compare(this.#active, request.timeoutMs);
+    }
     const named = namedElections(request, this.#options.publisher.image);
-    return this.#decideInSteps(named, ELECTIONS, electLeaders);
+    return await this.#decideInSteps(named, ELECTIONS, electLeaders);
   }
 
   alterPartitionReassignments(

@@ -473,6 +473,35 @@ for (const [what, { ends, leader, waitsMs = 0 }] of SURVEYS) {
   });
 }
 
+test('a requested unclean election chooses the longest log, not the first replica with its empty disk', async () => {
+  const harness = await new Harness({ settings: ['min.insync.replicas=1'] }).lead();
+  await harness.start([1, 2, 3]);
+  await harness.createAssigned('a', [[3, 1, 2]]);
+  const topicId = harness.topic('a').id;
+  for (const broker of [1, 2, 3]) {
+    harness.kill(broker);
+    await harness.pass(2400);
+  }
+  await harness.start([3], { run: 1, firstDirectory: 1 });
+  await place(harness, 'a', 3, directoryOf(3, 1));
+  await harness.start([1, 2], { run: 1 });
+  assert.equal(harness.partition('a').leader, -1);
+  const topicPartitions = [{ topic: 'a', partitions: [0] }];
+  const answer = harness.controller.electLeaders({ electionType: 1, topicPartitions, timeoutMs: 30_000 });
+  for (const [broker, leaderEpoch, endOffset] of [
+    [3, -1, 0n],
+    [1, 0, 10n],
+    [2, 0, 20n],
+  ] as const) {
+    await harness.pass(400);
+    const partitions = [{ partitionIndex: 0, leaderEpoch, endOffset }];
+    await harness.heartbeat(broker, { logEnds: [{ topicId, partitions }] });
+  }
+  await harness.pass(400);
+  assert.equal(harness.partition('a').leader, 2);
+  await answer;
+});
+
 test('after crashes of all brokers, those with whole logs lead again, and not the one with an empty disk', async () => {
   const harness = await new Harness({ settings: ['min.insync.replicas=2'] }).lead();
   await harness.start([1, 2, 3]);

@@ -5,7 +5,7 @@ import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { type ErrorCode, Errors, errorText } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
-import { asPartitionIndex } from '../../model/ids.ts';
+import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
 import { MAX_REQUEST_ELECTIONS } from '../../model/limits.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import type { ControllerContext } from '../controller_context.ts';
@@ -14,7 +14,10 @@ import type { StepRules } from '../request_steps.ts';
 import { PartitionChanger } from './partition_changer.ts';
 
 /** The election types of ElectLeaders (KIP-460). */
-const ELECTION_TYPES: Readonly<Record<number, 'preferred' | 'unclean'>> = { 0: 'preferred', 1: 'unclean' };
+export const ELECTION_TYPES: Readonly<Record<number, 'preferred' | 'unclean'>> = {
+  0: 'preferred',
+  1: 'unclean',
+};
 
 /** The number of partitions that one round of automatic elections changes at most, so that leaders move gradually. */
 const MAX_ELECTIONS_PER_ROUND = 100;
@@ -53,7 +56,7 @@ export function namedElections(request: ElectLeadersRequest, { topics }: Metadat
   return { ...request, topicPartitions, isAboutAll: request.topicPartitions === null };
 }
 
-/** Elects preferred leaders, or any available replica for partitions without a leader. */
+/** Elects preferred leaders, or the longest available log for partitions without a leader. */
 export function electLeaders(
   context: ControllerContext,
   request: NamedElections,
@@ -70,9 +73,10 @@ export function electLeaders(
   const elected = new Set<string>();
   // A leader with an empty log is elected only if the request names the partition: its records may still come back.
   const mayLeadEmpty = !request.isAboutAll;
+  const rank = (place: Place) => context.survey.rank(context, place);
   const electOne = (topic: TopicImage | undefined, name: string, index: number) => {
     if (elected.has(`${name}-${index}`)) return { partitionId: index, ...ELECTED };
-    const { record, ...result } = elect(changer, type, { topic, name, index, mayLeadEmpty });
+    const { record, ...result } = elect(changer, type, { topic, name, index, mayLeadEmpty, rank });
     if (record !== undefined) {
       elected.add(`${name}-${index}`);
       records.push(record);
@@ -96,12 +100,14 @@ interface Candidate {
   readonly name: string;
   readonly index: number;
   readonly mayLeadEmpty: boolean;
+  /** The replicas by the length of their logs, as far as it is known. */
+  readonly rank: (place: Place) => readonly NodeId[];
 }
 
 function elect(
   changer: PartitionChanger,
   type: 'preferred' | 'unclean',
-  { topic, name, index, mayLeadEmpty }: Candidate,
+  { topic, name, index, mayLeadEmpty, rank }: Candidate,
 ): ElectionResult & { readonly record?: MetadataRecord } {
   const partition = topic?.partitions[index];
   if (topic === undefined || partition === undefined) {
@@ -112,7 +118,7 @@ function elect(
   if (!isNeeded(type, partition)) return withText(Errors.ELECTION_NOT_NEEDED);
   const place = { topic, index: asPartitionIndex(index), partition };
   const record =
-    changer.change(place, {}, type) ??
+    changer.change(place, { uncleanOrder: rank(place) }, type) ??
     (type === 'unclean' && mayLeadEmpty ? changer.electWithEmptyLog(place) : undefined);
   if (record !== undefined) return { ...ELECTED, record };
   return withText(

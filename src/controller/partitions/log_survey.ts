@@ -11,11 +11,17 @@ import {
 } from '../../model/ids.ts';
 import { MAX_REPORTED_REPLICAS } from '../../model/limits.ts';
 import type { Clock } from '../../model/ports.ts';
+import { wait } from '../../model/wait.ts';
 import type { MetadataView } from '../metadata_view.ts';
-import { PartitionChanger } from './partition_changer.ts';
+import { PartitionChanger, type PartitionPlace } from './partition_changer.ts';
 
 /** After this time without a leader, the partition is led by the longest log among the available replicas. */
 const WAIT_FOR_ABSENT_MS = 30_000;
+/** A requested unclean election waits this long for log ends: two heartbeats at Kafka's interval, and a margin. */
+const WAIT_FOR_REPORTS_MS = 5_000;
+const CHECK_REPORTS_MS = 100;
+/** The log ends for a requested election are kept this long, since a large one is decided in steps. */
+const KEEP_COMPARED_MS = 30_000;
 
 interface LogEnd {
   /** The epoch of the broker that reported it. */
@@ -29,6 +35,7 @@ interface Surveyed {
   readonly topicId: Uuid;
   readonly index: PartitionIndex;
   readonly replicas: readonly NodeId[];
+  readonly leaderEpoch: number;
   readonly sinceMs: number;
   readonly ends: Map<NodeId, LogEnd>;
 }
@@ -49,6 +56,7 @@ export class LogSurvey {
   readonly #partitions = new Map<string, Surveyed>();
   /** Whether partitions may need such an election. */
   #isDue = true;
+  #comparesUntilMs = -Infinity;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -92,22 +100,17 @@ export class LogSurvey {
     const changer = new PartitionChanger(context);
     const records: MetadataRecord[] = [];
     const left = new Set<string>();
+    const nowMs = this.#clock.monotonicMs();
     context.image.topics.forEachPartition((partition, index, topic) => {
-      if (!needsSurvey(partition)) return;
+      if (partition.hasLeader) return;
       const key = keyOf(topic.id, index);
-      const { replicas } = partition;
-      const known = this.#partitions.get(key);
-      const surveyed = {
-        topicId: topic.id,
-        index,
-        replicas,
-        sinceMs: known?.sinceMs ?? this.#clock.monotonicMs(),
-        ends: known?.ends ?? new Map<NodeId, LogEnd>(),
-      };
-      this.#partitions.set(key, surveyed);
-      const leader = this.#choose(context, surveyed);
-      const record =
-        leader === undefined ? undefined : changer.change({ topic, index, partition }, { leader });
+      if (nowMs < this.#comparesUntilMs) left.add(key);
+      if (!needsSurvey(partition)) return;
+      const place = { topic, index, partition };
+      const hasWaited = nowMs - this.#survey(place).sinceMs >= WAIT_FOR_ABSENT_MS;
+      const ranked = this.rank(context, place);
+      const leader = hasWaited || ranked.length === partition.replicas.length ? ranked[0] : undefined;
+      const record = leader === undefined ? undefined : changer.change(place, { leader });
       if (record === undefined) left.add(key);
       else records.push(record);
     });
@@ -116,23 +119,63 @@ export class LogSurvey {
     return records;
   }
 
-  #choose({ image }: MetadataView, { replicas, sinceMs, ends }: Surveyed): NodeId | undefined {
-    let best: (LogEnd & { readonly id: NodeId }) | undefined;
-    let isComplete = true;
-    for (const id of replicas) {
-      const broker = image.cluster.brokers.get(id);
-      const end = ends.get(id);
-      if (!isActive(broker) || end?.brokerEpoch !== broker.epoch) isComplete = false;
-      else if (best === undefined || isLonger(end, best)) best = { ...end, id };
+  /**
+   * Prepares a requested unclean election: asks for the log ends of leaderless partitions with several replicas to
+   * choose from. Resolves when all are known, or after a while, since Kafka's brokers report none.
+   */
+  async compare(context: MetadataView, timeoutMs: number): Promise<void> {
+    const startMs = this.#clock.monotonicMs();
+    const isKnown: (() => boolean)[] = [];
+    const { cluster, topics } = context.image;
+    topics.forEachPartition((partition, index, topic) => {
+      if (partition.hasLeader) return;
+      const choices = partition.replicas.filter(id => isActive(cluster.brokers.get(id))).length;
+      if (choices < 2) return;
+      const place = { topic, index, partition };
+      this.#survey(place);
+      isKnown.push(() => this.rank(context, place).length >= choices);
+    });
+    this.#isDue = true;
+    this.#comparesUntilMs = startMs + KEEP_COMPARED_MS;
+    const endMs = startMs + Math.min(WAIT_FOR_REPORTS_MS, timeoutMs / 2);
+    while (this.#clock.monotonicMs() < endMs && !isKnown.every(check => check())) {
+      await wait(this.#clock, CHECK_REPORTS_MS);
     }
-    const hasWaited = this.#clock.monotonicMs() - sinceMs >= WAIT_FOR_ABSENT_MS;
-    return isComplete || hasWaited ? best?.id : undefined;
   }
-}
 
-function isLonger(log: LogEnd, other: LogEnd): boolean {
-  if (log.leaderEpoch !== other.leaderEpoch) return log.leaderEpoch > other.leaderEpoch;
-  return log.endOffset > other.endOffset;
+  /** The active replicas whose log ends are known, the longest log first. */
+  rank({ image }: MetadataView, place: PartitionPlace): NodeId[] {
+    const ends = this.#known(place)?.ends;
+    return place.partition.replicas
+      .flatMap(id => {
+        const broker = image.cluster.brokers.get(id);
+        const end = ends?.get(id);
+        return isActive(broker) && end?.brokerEpoch === broker.epoch ? [{ id, end }] : [];
+      })
+      .sort(({ end: a }, { end: b }) => b.leaderEpoch - a.leaderEpoch || Number(b.endOffset - a.endOffset))
+      .map(({ id }) => id);
+  }
+
+  /** Log ends are outdated once the partition has had another leader. */
+  #known({ topic, index, partition }: PartitionPlace): Surveyed | undefined {
+    const known = this.#partitions.get(keyOf(topic.id, index));
+    return known?.leaderEpoch === partition.leaderEpoch ? known : undefined;
+  }
+
+  #survey(place: PartitionPlace): Surveyed {
+    const { topic, index, partition } = place;
+    const known = this.#known(place);
+    const surveyed = {
+      topicId: topic.id,
+      index,
+      replicas: partition.replicas,
+      leaderEpoch: partition.leaderEpoch,
+      sinceMs: known?.sinceMs ?? this.#clock.monotonicMs(),
+      ends: known?.ends ?? new Map<NodeId, LogEnd>(),
+    };
+    this.#partitions.set(keyOf(topic.id, index), surveyed);
+    return surveyed;
+  }
 }
 
 const keyOf = (topicId: Uuid, index: PartitionIndex): string => `${topicId}:${index}`;

@@ -50,6 +50,8 @@ export interface PartitionTarget {
   readonly leaderRecoveryState?: LeaderRecoveryState;
   /** A replica to elect for its log, even if it was not in sync. */
   readonly leader?: NodeId;
+  /** Replicas that an unclean election tries before the others. */
+  readonly uncleanOrder?: readonly NodeId[];
   /** The new log directory of a replica. */
   readonly directory?: { readonly replica: NodeId; readonly directory: Uuid };
 }
@@ -222,7 +224,8 @@ function elect(input: PartitionChangeInput, { isr, elr, replicas }: Electorate):
   if (next !== undefined) return clean(next);
   const lastLeader = lastKnownLeader(input, isr.length + elr.length);
   if (lastLeader !== undefined) return { leader: lastLeader, isUnclean: true };
-  const any = election === 'unclean' ? replicas.find(canLead) : undefined;
+  if (election !== 'unclean') return NOBODY;
+  const any = target.uncleanOrder?.find(id => replicas.includes(id) && canLead(id)) ?? replicas.find(canLead);
   return any === undefined ? NOBODY : { leader: any, isUnclean: true };
 }
 
