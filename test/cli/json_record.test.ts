@@ -97,3 +97,14 @@ for (const [line, text] of REFUSED) {
     assert.match(refusal.message, text);
   });
 }
+
+test('a record goes to the partition of its line only with --keep-partitions', () => {
+  const partitionOf = (line: string, keepsPartitions: boolean) => {
+    const record = jsonToRecord(Buffer.from(line), { ...OPTIONS, partition: undefined, keepsPartitions })!;
+    return 'message' in record ? record.message : record.partition;
+  };
+  assert.equal(partitionOf('{"partition":3,"value":"a"}', false), undefined);
+  assert.equal(partitionOf('{"partition":3,"value":"a"}', true), 3);
+  assert.equal(partitionOf('{"partition":0,"value":"a"}', true), 0);
+  assert.match(String(partitionOf('{"value":"a"}', true)), /no "partition"/);
+});

@@ -24,6 +24,7 @@ interface Options {
   readonly header: readonly string[];
   readonly timestamp?: string;
   readonly json?: boolean;
+  readonly keepPartitions?: boolean;
   readonly emptyAsNull?: boolean;
   readonly tombstone?: boolean;
   readonly compression?: string;
@@ -61,7 +62,10 @@ export const produce: Action<[topic: string], Options> = async (context, [topic]
 type Input = InputOptions & { readonly delimiter: Buffer | undefined };
 
 function parseInput(topic: string, options: Options): Input | Misuse {
-  const { key, tombstone = false, json = false } = options;
+  const { key, tombstone = false, json = false, keepPartitions = false } = options;
+  if (keepPartitions && !json) return new Misuse('--keep-partitions needs --json');
+  if (keepPartitions && options.partition !== undefined)
+    return new Misuse('--keep-partitions cannot be combined with -p');
   if (tombstone && key === undefined) return new Misuse('--tombstone needs a key (-k)');
   if (tombstone && options.value.length > 0) return new Misuse('--tombstone cannot be combined with --value');
   if (json && options.keyDelimiter !== undefined) return new Misuse('--json cannot be combined with -K');
@@ -85,6 +89,7 @@ function parseInput(topic: string, options: Options): Input | Misuse {
     partition,
     headers: Object.entries(headers).map(([name, value]) => ({ key: name, value: Buffer.from(value) })),
     timestamp,
+    keepsPartitions: keepPartitions,
     areEmptyNull: options.emptyAsNull === true,
   };
 }

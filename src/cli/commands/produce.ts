@@ -17,6 +17,7 @@ export function declareProduce(program: Command, session: Session): void {
     .option('-H, --header <name=value>', 'a header of all records; may be repeated', collect, [])
     .option('--timestamp <time>', 'the timestamp of all records (default: now)')
     .option('--json', 'each line is a record in the format of "consume -o json" or "kcat -J"')
+    .option('--keep-partitions', 'with --json: send each record to the partition that its line names')
     .option('-Z, --empty-as-null', 'send a tombstone for an empty value')
     .option('--tombstone', 'send one tombstone (a record without a value) for the key')
     .option('-z, --compression <codec>', 'none, gzip, snappy, lz4 or zstd')

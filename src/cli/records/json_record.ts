@@ -40,7 +40,11 @@ export function jsonToRecord(line: Buffer, options: InputOptions): ProducerRecor
   if (failed(headers)) return headers;
   const problem = wholeNumberProblem(fields, 'timestamp', -1) ?? wholeNumberProblem(fields, 'partition', 0);
   if (problem !== undefined) return problem;
-  const { partition, topic } = options;
+  const { keepsPartitions = false, topic } = options;
+  const partition = keepsPartitions ? (fields['partition'] as number | undefined) : options.partition;
+  if (keepsPartitions && partition === undefined) {
+    return new Misuse('it has no "partition", which --keep-partitions needs');
+  }
   // The timestamp -1 means that the record has none.
   const ownTime = ((fields['timestamp'] as number | undefined) ?? -1) < 0 ? undefined : fields['timestamp'];
   const timestamp = options.timestamp ?? (ownTime === undefined ? undefined : BigInt(ownTime as number));

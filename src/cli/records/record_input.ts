@@ -41,6 +41,8 @@ export interface InputOptions {
   readonly key: Buffer | null;
   readonly keyDelimiter: Buffer | undefined;
   readonly partition: number | undefined;
+  /** Whether a record in JSON goes to the partition that it names. */
+  readonly keepsPartitions?: boolean;
   readonly headers: readonly { readonly key: string; readonly value: Buffer }[];
   readonly timestamp: bigint | undefined;
   /** Whether an empty value is a tombstone. */
