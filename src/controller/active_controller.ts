@@ -20,6 +20,7 @@ import type { DynamicSettings } from '../settings/dynamic_settings.ts';
 import { activationRecords } from './bootstrap.ts';
 import type { ControllerContext } from './controller_context.ts';
 import { atomically, type Decision } from './decision.ts';
+import { Demotions } from './demotion/demotions.ts';
 import { type DescribeDisks, DiskReports } from './healing/disk_reports.ts';
 import { BrokerLiveness } from './nodes/broker_liveness.ts';
 import { ParkedResponses } from './parked_responses.ts';
@@ -77,6 +78,7 @@ export class ActiveController implements ControllerContext {
   readonly image: MetadataImage;
   readonly liveness: BrokerLiveness;
   readonly survey: LogSurvey;
+  readonly demotions: Demotions;
   readonly handover: PartitionHandover;
   readonly disks: DiskReports;
   readonly #options: ActiveControllerOptions;
@@ -98,6 +100,7 @@ export class ActiveController implements ControllerContext {
     this.disks = new DiskReports(options.clock, options.describeDisks);
     this.liveness = new BrokerLiveness(options.clock, this.settings.brokerSessionTimeoutMs);
     this.survey = new LogSurvey(options.clock);
+    this.demotions = new Demotions(options.clock, options.logger);
     this.handover = new PartitionHandover(this, options.clock, options.logger);
     for (const broker of this.image.cluster.brokers.values()) {
       if (!broker.fenced) this.liveness.inherit(broker);

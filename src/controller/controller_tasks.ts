@@ -90,6 +90,15 @@ export class ControllerTasks {
     const expired = this.#active.liveness.expired();
     if (expired.length > 0) this.fence(expired, 'no heartbeat for a whole session');
     this.#scheduleSessionCheck();
+    this.#demote();
+  }
+
+  #demote(): void {
+    const active = this.#active;
+    for (const step of ['review', 'move'] as const) {
+      const records = active.hasEnded ? [] : active.demotions[step](active);
+      if (records.length > 0) active.propose(separately(undefined, records));
+    }
   }
 
   #scheduleBalancing(): void {

@@ -32,6 +32,7 @@ const CAPABILITIES = {
     isImplied: node => !isFirstRelease(node) && highestLevel(node, 'share.version') >= 1,
   },
   'case.sensitive.disks': { title: 'topics that differ only in letter case', isImplied: () => true },
+  demotion: { title: 'demotion of impaired brokers', isImplied: () => false },
 } satisfies Record<string, CapabilityFacts>;
 
 type Capability = keyof typeof CAPABILITIES;

@@ -277,7 +277,7 @@ export class Partition {
   }
 
   #moment(): LeaderMoment {
-    return { log: this.#log!, nowMs: this.#environment.clock.monotonicMs() };
+    return { log: this.#log!, nowMs: this.#environment.clock.monotonicMs(), minIsr: this.#minIsr() };
   }
 
   /** The number of in-sync replicas that is needed to commit: at most the number of replicas. */
@@ -288,7 +288,7 @@ export class Partition {
   /** @param moment the current one, if the caller has it */
   #advanceHighWatermark(moment?: LeaderMoment): void {
     const log = this.#log;
-    const committed = this.#leadership?.committedOffset(this.#minIsr(), moment ?? this.#moment());
+    const committed = this.#leadership?.committedOffset(moment ?? this.#moment());
     if (log === undefined || committed === undefined || !log.setHighWatermark(committed)) return;
     this.#isHighWatermarkCertain = true;
     this.#commits.release(log.highWatermark);

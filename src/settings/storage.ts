@@ -16,6 +16,7 @@ import type { Properties } from './values.ts';
 export const STORAGE_KEYS = {
   alertSilences: 'alerts.silences',
   alertState: 'alerts.state',
+  impairments: 'broker.impairments',
   securityHistory: 'security.history',
   throttlesBefore: 'replication.throttled.before',
   topicDefaults: 'topic.defaults.by.size',

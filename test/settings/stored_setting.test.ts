@@ -11,6 +11,7 @@ test('the keys are those that earlier releases wrote, and all hidden settings of
   const keys = [
     'alerts.silences',
     'alerts.state',
+    'broker.impairments',
     'replication.throttled.before',
     'security.history',
     'topic.defaults.by.size',

@@ -50,6 +50,10 @@ export class FakeCluster implements ReplicaCluster {
     return asBrokerEpoch(this.epochs.get(id) ?? 7n);
   }
 
+  isKeptOut(): boolean {
+    return false;
+  }
+
   isActive(id: NodeId): boolean {
     return !this.inactive.has(id) && !this.fenced.has(id);
   }

@@ -151,6 +151,7 @@ export class ReplicaMachine {
     this.directories = directories;
     directories.start();
     const cluster = new MetadataCluster({
+      impairments: () => [],
       cluster: () => this.image.cluster,
       listenerName: () => 'PLAINTEXT',
     });

@@ -19,7 +19,7 @@ interface NodeMembership {
 }
 
 export function makeMembership(
-  { fatal, incarnationId, loggers, node, ports, shutdown }: StartContext,
+  { fatal, impairments, incarnationId, loggers, node, ports, shutdown }: StartContext,
   { channel, directories, metadata, brokerRivals: rivals, served }: NodeNetwork & NodeStorage & NodeMetadata,
 ): NodeMembership {
   const { clock } = ports;
@@ -57,6 +57,7 @@ export function makeMembership(
     registered: () => metadata.image.cluster.brokers.get(nodeId),
     rivals,
     fatal,
+    condition: () => ({ declared: impairments.declared, disks: [], slowFollowers: [], hasLagLimit: false }),
     cordonedDirectories: () => directories.cordonedDirectoryIds,
   });
   shutdown.at('begin', () => lostData.stop());

@@ -6,6 +6,7 @@ import { AuditLog } from '../../security/audit.ts';
 import { DynamicSettings } from '../../settings/dynamic_settings.ts';
 import type { BrokerOptions } from '../broker_options.ts';
 import type { ControllerHost } from '../controllers/controller_host.ts';
+import { OwnImpairments } from '../impairments/own_impairments.ts';
 import { LoopWatch } from '../loop_watch.ts';
 import type { BrokerMembership } from '../membership/broker_membership.ts';
 import type { DirectoryReports } from '../membership/directory_reports.ts';
@@ -38,6 +39,7 @@ export interface StartContext extends Pick<BrokerOptions, 'ports' | 'fatal' | 'h
   readonly loop: LoopWatch;
   /** New with each start of the process. */
   readonly incarnationId: Uuid;
+  readonly impairments: OwnImpairments;
   readonly late: LateParts;
   readonly shutdown: Shutdown;
 }
@@ -52,6 +54,11 @@ export function startContext(options: BrokerOptions): StartContext {
   });
   const shutdown = new Shutdown();
   shutdown.at('close logs', () => audit.stop());
+  const late: LateParts = {
+    opened: new Late('services'),
+    controller: new Late('controller'),
+    broker: new Late('membership'),
+  };
   return {
     ports,
     fatal,
@@ -62,11 +69,8 @@ export function startContext(options: BrokerOptions): StartContext {
     audit,
     loop: ports.loop ?? new LoopWatch({ clock, logger: loggers.of('broker'), busyMs: () => 0 }),
     incarnationId: randomUuid(random),
-    late: {
-      opened: new Late('services'),
-      controller: new Late('controller'),
-      broker: new Late('membership'),
-    },
+    impairments: new OwnImpairments(() => late.broker.ifSet?.membership.sendHeartbeat()),
+    late,
     shutdown,
   };
 }

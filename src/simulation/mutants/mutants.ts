@@ -78,7 +78,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'min-isr-ignored',
     bug: 'acks=all is accepted with too few in-sync replicas',
     file: 'replica/partition_leadership.ts',
-    find: 'if (this.#state.isr.length < minIsr) return undefined;',
+    find: 'if (this.#state.isr.length < moment.minIsr) return undefined;',
     replace: '',
   },
   {
