@@ -29,6 +29,7 @@ const VARYING: ReadonlySet<string> = new Set([
   'clusterId',
   'deliveries',
   'errorMessage',
+  'expired',
   'batchIndexErrorMessage',
   'finalizedFeaturesEpoch',
   'host',
