@@ -108,3 +108,18 @@ test('a record goes to the partition of its line only with --keep-partitions', (
   assert.equal(partitionOf('{"partition":0,"value":"a"}', true), 0);
   assert.match(String(partitionOf('{"value":"a"}', true)), /no "partition"/);
 });
+
+test('fractions in headers keep their digits', () => {
+  const exact = '0.1234567890123456789';
+  for (const headers of [
+    `[{"key":"a","value":${exact}},{"key":"b","value":"x"},{"key":"c","value":{"n": 1e-400}}]`,
+    `["a", ${exact}, "b", "x", "c", {"n": 1e-400}]`,
+  ]) {
+    const record = parse(`{"value":"v","headers":${headers}}`);
+    assert.ok(record !== undefined && !failed(record));
+    assert.deepEqual(
+      record.headers?.map(({ value }) => String(value)),
+      [exact, 'x', '{"n":1e-400}'],
+    );
+  }
+});

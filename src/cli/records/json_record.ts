@@ -36,7 +36,7 @@ export function jsonToRecord(line: Buffer, options: InputOptions): ProducerRecor
   if (failed(key)) return key;
   const value = bytesOf(fields, 'value');
   if (failed(value)) return value;
-  const headers = 'headers' in fields ? headersOf(fields['headers']) : options.headers;
+  const headers = 'headers' in fields ? headersOf(fields['headers'], text) : options.headers;
   if (failed(headers)) return headers;
   const problem = wholeNumberProblem(fields, 'timestamp', -1) ?? wholeNumberProblem(fields, 'partition', 0);
   if (problem !== undefined) return problem;
@@ -80,16 +80,16 @@ function readFields(text: string): Fields | Misuse {
     }
     if (ownName in fields) return new Misuse(`it has both "${ownName}" and "${name}"`);
     const isJson = (ownName === 'key' || ownName === 'value') && typeof value !== 'string';
-    fields[ownName] = (isJson ? preciseJson(text, name) : undefined) ?? value;
+    fields[ownName] = (isJson ? preciseJson(text, [name]) : undefined) ?? value;
   }
   if (!('value' in fields)) return new Misuse('it has no "value" (use null for a tombstone)');
   return fields;
 }
 
 /** The source of a field that has a fraction with more digits than a double; otherwise undefined. */
-function preciseJson(line: string, name: string): string | undefined {
+function preciseJson(line: string, path: readonly string[]): string | undefined {
   if (!/[\d.]{17}|e-\d{3}/i.test(line)) return undefined;
-  const { text } = findField(line, [name], { isCompact: true })!;
+  const { text } = findField(line, path, { isCompact: true })!;
   const isRounded = (token: string) =>
     /^-?\d+(\.|e-)/i.test(token) && compareNumbers(token, String(Number(token))) !== 0;
   return jsonTokens(text).some(isRounded) ? text : undefined;
@@ -118,7 +118,7 @@ function bytesOf(fields: Fields, name: 'key' | 'value'): Buffer | null | Misuse 
 }
 
 /** Reads headers from a list of objects with key and value, or from kcat's list of alternating names and values. */
-function headersOf(list: unknown): { key: string; value: Buffer | null }[] | Misuse {
+function headersOf(list: unknown, line: string): { key: string; value: Buffer | null }[] | Misuse {
   const problem = new Misuse('"headers" must be a list such as [{"key":"name","value":"text"}]');
   if (!Array.isArray(list)) return problem;
   const isFlat = list.length % 2 === 0 && typeof list[0] === 'string';
@@ -126,16 +126,24 @@ function headersOf(list: unknown): { key: string; value: Buffer | null }[] | Mis
     ? Array.from({ length: list.length / 2 }, (_, at) => ({ key: list[2 * at], value: list[2 * at + 1] }))
     : list;
   const headers: { key: string; value: Buffer | null }[] = [];
-  for (const pair of pairs) {
+  for (const [at, pair] of pairs.entries()) {
     if (typeof pair !== 'object' || pair === null) return problem;
     const fields = pair as Fields;
     const isKnown = Object.keys(fields).every(name => ['key', 'value', 'valueEncoding'].includes(name));
     if (!isKnown || typeof fields['key'] !== 'string' || !('value' in fields)) return problem;
-    const value = bytesOf(fields, 'value');
+    const value = headerValue(fields, line, isFlat ? [String(2 * at + 1)] : [String(at), 'value']);
     if (failed(value)) return new Misuse(`in the header "${fields['key']}", ${value.message}`);
     headers.push({ key: fields['key'], value });
   }
   return headers;
+}
+
+/** @param path the place of the value in the line's list of headers */
+function headerValue(fields: Fields, line: string, path: readonly string[]): Buffer | null | Misuse {
+  const { value } = fields;
+  const isJson = value !== null && typeof value !== 'string';
+  const precise = isJson ? preciseJson(line, ['headers', ...path]) : undefined;
+  return bytesOf({ ...fields, value: precise ?? value }, 'value');
 }
 
 function wholeNumberProblem(fields: Fields, name: string, least: number): Misuse | undefined {
