@@ -250,8 +250,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'unclean-elections',
     bug: 'any replica that runs is elected',
     file: 'controller/partitions/partition_change.ts',
-    find: "const any = election === 'unclean' ? replicas.find(canLead) : undefined;",
-    replace: 'const any = replicas.find(canLead);',
+    find: "if (election !== 'unclean') return NOBODY;",
+    replace: '',
   },
   {
     name: 'unclean-stays-eligible',
