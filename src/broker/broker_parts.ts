@@ -1,7 +1,9 @@
 import type { Controller } from '../controller/controller.ts';
 import type { BrokerServices } from '../handlers/broker_services.ts';
 import type { ControllerChannel } from '../handlers/controller_channel.ts';
+import type { Disk } from '../model/ports.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
+import type { PeerConnectionOptions } from '../peers/peer_connection.ts';
 import type { Listeners } from './connections/listeners.ts';
 import type { LoopWatch } from './loop_watch.ts';
 import type { BrokerMembership } from './membership/broker_membership.ts';
@@ -16,6 +18,7 @@ export interface BrokerParts
     | 'clusterId'
     | 'credentials'
     | 'directories'
+    | 'healthReports'
     | 'metadata'
     | 'node'
     | 'nodeId'
@@ -30,6 +33,9 @@ export interface BrokerParts
   /** Undefined at a node without the controller role. */
   readonly controller: Controller | undefined;
   readonly channel: ControllerChannel;
+  /** For further connections to controllers. */
+  readonly toControllers: Omit<PeerConnectionOptions, 'traffic'>;
+  readonly disk: Disk;
   /** Undefined at a node without the broker role. */
   readonly membership: BrokerMembership | undefined;
   readonly listeners: Listeners;

@@ -27,6 +27,7 @@ interface CapabilityFacts {
 /** The keys are stored in the metadata, and must not change. */
 const CAPABILITIES = {
   transactions: { title: 'transactions', isImplied: node => !isFirstRelease(node) },
+  'health.reports': { title: 'health reports', isImplied: () => false },
   'share.groups': {
     title: 'share groups',
     isImplied: node => !isFirstRelease(node) && highestLevel(node, 'share.version') >= 1,

@@ -410,6 +410,15 @@ export class KraftNode implements MetadataQuorum {
     return { leaderId: role === 'resigned' ? undefined : leaderId, epoch };
   }
 
+  /**
+   * The monotonic time of the last evidence that a leader works; undefined if there was none. {@link leaderAndEpoch}
+   * names a dead leader until another is elected. A leader is its own evidence, since it resigns without a majority.
+   */
+  get leaderContactMs(): number | undefined {
+    const { quorum } = this.#core;
+    return quorum.role === 'leader' ? this.#core.now() : quorum.fetchedMs;
+  }
+
   /** Where the leader listens; undefined when no leader is known or this node leads. */
   get leaderEndpoint(): Endpoint | undefined {
     const { state } = this.#core.quorum;

@@ -50,6 +50,7 @@ const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
   cluster: ['broker-', 'dev.pid'],
   io: ['.lock', '.lock-'],
   log: ['.set-aside', '.checked'],
+  monitor: ['.probe'],
   raft: ['bootstrap.checkpoint'],
 };
 

@@ -6,6 +6,7 @@
  *   ```properties FILE on log1   a file of the machine
  *   ```text                      what the block before it prints
  */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -13,6 +14,7 @@ import { after, before, describe, test } from 'node:test';
 import { CONTROLLERS_ABOVE, HTTP_BELOW } from '../../src/cluster/local_layout.ts';
 import { CLUSTER_RULES } from '../../src/monitor/alerts/cluster_rules.ts';
 import { NODE_RULES } from '../../src/monitor/alerts/node_rules.ts';
+import { PROBE_RULES } from '../../src/monitor/alerts/probe_rules.ts';
 import { clusterPort } from '../support/cluster_port.ts';
 import { Workplace } from '../support/node_process.ts';
 import { until } from '../support/until.ts';
@@ -97,7 +99,7 @@ describe('the procedures of docs/operating.md', {
 
 test('every alert has its part in docs/operating.md', () => {
   const headings = new Set([...markdown.matchAll(/^### (.+)$/gm)].flatMap(([, text]) => text!.split(', ')));
-  const names = [...CLUSTER_RULES, ...NODE_RULES].map(({ name }) => name);
+  const names = [...CLUSTER_RULES, ...NODE_RULES, ...PROBE_RULES].map(({ name }) => name);
   assert.deepEqual(
     names.filter(name => !headings.has(name)),
     [],

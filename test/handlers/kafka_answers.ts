@@ -28,6 +28,8 @@ const VARYING: ReadonlySet<string> = new Set([
   'brokerEpoch',
   'clusterId',
   'deliveries',
+  'healthReports',
+  'healthReasons',
   'errorMessage',
   'expired',
   'batchIndexErrorMessage',

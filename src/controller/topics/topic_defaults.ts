@@ -40,7 +40,7 @@ export function minIsrWasSet(context: Pick<Context, 'image'>): MetadataRecord[] 
 }
 
 /** The default number of replicas of a new topic. */
-export function defaultReplicationFactor(context: ControllerContext): number {
+export function defaultReplicationFactor(context: Context & Pick<ControllerContext, 'settings'>): number {
   if (!isBySize(context, REPLICAS)) return context.settings.defaultReplicationFactor;
   return Math.max(1, Math.min(MAX_DEFAULT_REPLICAS, countMachines(placeableBrokers(context))));
 }

@@ -254,6 +254,10 @@ export class LogDirectories {
     return this.#directories.some(directory => directory.ignoresCase);
   }
 
+  get onlinePaths(): readonly string[] {
+    return this.#directories.filter(({ isOnline }) => isOnline).map(({ path }) => path);
+  }
+
   /** Ids of the directories that are online. */
   get onlineDirectoryIds(): readonly Uuid[] {
     return this.#directories.flatMap(({ isOnline, id }) => (isOnline && id !== undefined ? [id] : []));

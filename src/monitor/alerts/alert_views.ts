@@ -49,7 +49,7 @@ export function clusterAlertView(
 
 /** The input of the rules about one node. */
 export function nodeAlertView(
-  { parts, sampler, clock }: NodeSource,
+  { parts, sampler, clock, evidence }: NodeSource,
   more: {
     readonly space: SpaceHistory;
     readonly sinks: readonly SinkView[];
@@ -67,7 +67,7 @@ export function nodeAlertView(
   if (http !== undefined) secured.push(http);
   return {
     nodeId: parts.nodeId,
-    leaderId: parts.quorum.leaderAndEpoch.leaderId,
+    leaderId: evidence.controllerId,
     directories: parts.directories.describe().map(({ path, failure, space }) => {
       if (space === undefined) return { path, failure: failure?.message, space: undefined };
       history.add(path, space.usableBytes, nowMs);

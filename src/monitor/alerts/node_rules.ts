@@ -86,6 +86,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
   {
     name: 'OfflineLogDirectory',
     setting: 'offline.log.directory',
+    health: 'yellow',
     find: view =>
       directories(view, ({ failure }) =>
         failure === undefined ? undefined : { text: `failed: ${failure.replace(/\.$/, '')}`, value: 1 },

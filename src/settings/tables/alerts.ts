@@ -49,6 +49,16 @@ export const ALERT_RULES = {
     forMs: 10 * SECOND_MS,
     when: 'the quorum has no leader',
   },
+  'writes.stalled': {
+    severity: 'critical',
+    forMs: 10 * SECOND_MS,
+    when: 'a leader can not commit records',
+  },
+  'probe.failing': {
+    severity: 'warning',
+    forMs: 10 * SECOND_MS,
+    when: "a node's test writes fail or take too long",
+  },
   'under.min.isr': {
     severity: 'critical',
     forMs: MINUTE_MS,
@@ -302,6 +312,15 @@ export const ALERT_SETTINGS = table({
   }),
   'alerts.alertmanager.urls': custom('password', '', httpUrls, {
     doc: 'Alertmanagers that get all alerts, as http://host:9093 or http://user:password@host:9093.',
+    ...OURS,
+  }),
+  'alerts.heartbeat.urls': custom('password', '', httpUrls, {
+    doc: 'Webhooks that get a regular message from each node that has an active controller, for a service that alerts when the messages stop.',
+    ...OURS,
+  }),
+  'alerts.heartbeat.interval.ms': int(60_000, {
+    atLeast: 1000,
+    doc: 'Time between two messages of a node to alerts.heartbeat.urls.',
     ...OURS,
   }),
   'alerts.slack.url': password({ doc: 'Incoming webhook of Slack.', ...OURS }),
