@@ -92,8 +92,9 @@ export class MetadataKeeper {
   /** Waits until the metadata has the topic without an error. */
   async waitForTopic(topic: string, deadline: Deadline): Promise<Failure | undefined> {
     this.watch(topic);
-    for (;;) {
-      const known = this.#isFresh ? this.metadata.topic(topic) : undefined;
+    // A caller that waits for a missing topic marks the metadata as stale, but the shared response holds for this one.
+    for (let isRefreshed = false; ; isRefreshed = true) {
+      const known = isRefreshed || this.#isFresh ? this.metadata.topic(topic) : undefined;
       if (known !== undefined && known.errorCode === Errors.NONE) return undefined;
       if (known !== undefined) {
         const failure = topicFailure(topic, known.errorCode);
