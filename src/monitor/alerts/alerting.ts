@@ -30,6 +30,7 @@ import { NODE_RULES, type NodeAlertView } from './node_rules.ts';
 import { type Muted, mutedAlerts, type Notification } from './notifier.ts';
 import { oldIncidents } from './old_incidents.ts';
 import { PROBE_RULES } from './probe_rules.ts';
+import { RecordSearch } from './record_search.ts';
 import { ResolvedAlerts } from './resolved_alerts.ts';
 import { evaluate } from './rule.ts';
 import { parseSilence, type Silence } from './silences.ts';
@@ -94,7 +95,8 @@ const OLD_SILENCES_KEPT_MS = 3_600_000;
 export class Alerting {
   readonly #options: AlertingOptions;
   readonly #store: AlertStore;
-  readonly #windows = new CommitWindows();
+  readonly #search: RecordSearch;
+  readonly #windows: CommitWindows;
   readonly #tail: CommitTail;
   readonly #space = new SpaceHistory();
   readonly #transactions: HangingTransactions;
@@ -123,14 +125,16 @@ export class Alerting {
     this.#transactions = new HangingTransactions(clock);
     this.#archived = new ArchivedRecords(clock);
     this.#store = new AlertStore({ image: () => source().parts.metadata.image, channel: parts.channel });
-    this.#tail = new CommitTail({
+    const brokers = {
       peers: parts.peers,
       clock,
       image: () => source().parts.metadata.image,
       listenerName: () => this.#settings.interBrokerListenerName,
       offsets,
-      windows: this.#windows,
-    });
+    };
+    this.#search = new RecordSearch(brokers);
+    this.#windows = new CommitWindows(this.#search.nextRecord);
+    this.#tail = new CommitTail({ ...brokers, windows: this.#windows });
     this.#sinks = new Sinks({
       settings: this.#settings,
       transport,
@@ -188,7 +192,8 @@ export class Alerting {
     await this.#tail.run();
     if (!this.#tail.isCaughtUp) return;
     const allowedLag = BigInt(Math.round(this.#settings.alertConsumerGroupLaggingThreshold));
-    const groups = await this.#windows.judge(offsets, allowedLag, clock);
+    let groups = await this.#windows.judge(offsets, allowedLag, clock);
+    if (await this.#search.run()) groups = await this.#windows.judge(offsets, allowedLag, clock);
     // Another controller may have become active meanwhile.
     if (this.#tail.isCaughtUp) this.#groups = groups;
   }
