@@ -25,8 +25,7 @@ export class Sickness {
   constructor(folder: string, id: number) {
     this.#library = join(folder, 'sickness.so');
     this.#file = join(folder, `${id}.sickness`);
-    writeFileSync(this.#file, '');
-    this.set({});
+    if (!existsSync(this.#file)) writeFileSync(this.#file, new Int32Array(3));
     if (existsSync(this.#library)) return;
     const source = join(import.meta.dirname, 'sickness.c');
     const compiled = spawnSync('cc', [
