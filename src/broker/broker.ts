@@ -13,6 +13,7 @@ import { openController } from './start/controller.ts';
 import { followMetadata } from './start/follow_metadata.ts';
 import { joinCluster, makeMembership } from './start/membership.ts';
 import { type NodeMetadata, openMetadata } from './start/metadata.ts';
+import { checkMetadata } from './start/metadata_repair.ts';
 import { listen, makeNetwork, type NodeNetwork } from './start/network.ts';
 import { makeReplication } from './start/replication.ts';
 import { type CoreParts, makeServices, type StartFeatures } from './start/services.ts';
@@ -165,6 +166,12 @@ export class Broker {
     const storage = this.#unlessStopped(await openStorage(context));
     if (failed(storage)) return storage;
     this.#isNewNode = storage.isNewNode;
+    const damage = await checkMetadata(
+      context,
+      { ...network, ...storage },
+      () => this.#stopped !== undefined,
+    );
+    if (damage !== undefined) return damage;
     const listening = this.#unlessStopped(await listen(context, network));
     if (failed(listening)) return listening;
     const metadata = this.#unlessStopped(await openMetadata(context, { ...network, ...storage }));

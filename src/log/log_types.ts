@@ -56,6 +56,8 @@ export interface OpenLogOptions {
    * since it may change while the log is open.
    */
   readonly producerIdExpirationMs: () => number;
+  /** Whether the synced offset is stored after each fsync, instead of about once a second. */
+  readonly marksEachSync?: boolean;
   readonly owner: LogOwner;
 }
 

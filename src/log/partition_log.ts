@@ -12,6 +12,8 @@ import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { acceptFollowerBatches } from './append_checks.ts';
 import type { DeletionExpiry, ExpiryMark } from './compaction/deletion_expiry.ts';
+import type { LogDamage } from './damage/log_damage.ts';
+import { LogRepair } from './damage/log_repair.ts';
 import { FileState, PARTITION_METADATA_FILE } from './files/file_names.ts';
 import { findTopicId, writePartitionMetadata } from './files/partition_metadata.ts';
 import type { AbortedTransaction } from './indexes/transaction_index.ts';
@@ -65,12 +67,14 @@ export class PartitionLog {
   readonly recoveryReport: RecoveryReport;
   /** Whether the log had the mark of a log that may lack acknowledged records when it was opened. */
   readonly isMarkedIncomplete: boolean;
+  /** Whether the last process acknowledged records before their fsync. */
+  readonly wasCaching: boolean;
   #topicId: Uuid | undefined;
 
   private constructor(
     core: LogCore,
     topicId: Uuid | undefined,
-    { report, isMarkedIncomplete }: Pick<LoadedLog, 'report' | 'isMarkedIncomplete'>,
+    { report, isMarkedIncomplete, wasCaching }: LoadedLog,
   ) {
     this.#core = core;
     this.#appender = new LogAppender(core);
@@ -78,6 +82,7 @@ export class PartitionLog {
     this.#topicId = topicId;
     this.recoveryReport = report;
     this.isMarkedIncomplete = isMarkedIncomplete;
+    this.wasCaching = wasCaching;
   }
 
   /**
@@ -108,6 +113,8 @@ export class PartitionLog {
         clock,
         isNew,
         isClean: options.isClean,
+        config: options.config,
+        highWatermark: options.highWatermark,
         recoveryPoint: options.recoveryPoint,
         logStartOffset: options.logStartOffset,
         producerIdExpirationMs: options.producerIdExpirationMs(),
@@ -329,7 +336,7 @@ export class PartitionLog {
    *   is being truncated; CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR
    */
   read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
-    const { tail, endOffset, logStartOffset, name } = this.#core;
+    const { damage, tail, endOffset, logStartOffset, name } = this.#core;
     const refused = this.#readRefusal();
     if (refused !== undefined) return refused;
     if (startOffset < logStartOffset || startOffset > endOffset) {
@@ -344,6 +351,13 @@ export class PartitionLog {
     const bounded = { maxBytes, upTo, minOneBatch, maxRangeBytes, isUrgent };
     const cached = tail.read(startOffset, bounded);
     if (cached !== undefined) return withMore(cached, bounded);
+    const place = damage.placeFrom(startOffset);
+    if (place !== undefined && place.hole.offset <= startOffset) {
+      const filler = damage.readAt(place, startOffset, bounded);
+      return failed(filler) ? filler : withMore(filler, bounded);
+    }
+    if (place !== undefined || damage.isUnchecked(startOffset))
+      return this.#readFromDisk(startOffset, { ...bounded, maxRangeBytes: 0 });
     return this.#readCachedRange(startOffset, bounded) ?? this.#readFromDisk(startOffset, bounded);
   }
 
@@ -359,15 +373,23 @@ export class PartitionLog {
   async #readFromDisk(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {
     const core = this.#core;
     let found: BatchChunks | Failure | undefined;
+    const { damage } = core;
+    const { foundCount } = damage;
+    const upTo = minOffset(bounds.upTo, damage.placeFrom(startOffset)?.hole.offset ?? bounds.upTo);
+    const intact = upTo === bounds.upTo ? bounds : { ...bounds, upTo };
     const result = await this.#stable(async () => {
-      found = await readSegments(core.segments, startOffset, bounds);
-      return found;
+      found = await readSegments(core.segments, startOffset, intact);
+      if (failed(found) || damage.isUnchecked(startOffset)) await damage.check(startOffset, found, intact);
+      return damage.foundCount === foundCount ? found : 'changed';
     });
     if (result === 'changed') {
       if (found !== undefined && !failed(found)) found.range?.release();
       return this.read(startOffset, bounds);
     }
-    return failed(result) ? result : withMore(result, bounds);
+    if (failed(result)) return result;
+    // A compacted log may have only a gap between the offset and a damaged place.
+    const isAtDamage = result.sizeBytes === 0 && bounds.minOneBatch && upTo < bounds.upTo;
+    return isAtDamage ? this.read(upTo, bounds) : withMore(result, bounds);
   }
 
   #readRefusal(): Failure | undefined {
@@ -436,6 +458,8 @@ export class PartitionLog {
     endOffset: Offset,
   ): Promise<readonly AbortedTransaction[] | Failure> {
     return this.#find(async () => {
+      const { transactionsRefusal } = this.#core.damage;
+      if (transactionsRefusal !== undefined) return transactionsRefusal;
       const found: AbortedTransaction[] = [];
       for (const segment of this.#core.segments.from(startOffset)) {
         const index = await segment.transactionIndex();
@@ -566,10 +590,13 @@ export class PartitionLog {
     return this.#truncation.truncateFullyAndStartAt(offset);
   }
 
-  /** The segments that no longer grow and are on the disk with their indexes, so that they can be compacted. */
+  /** The segments that no longer grow and are on the disk with their indexes, up to the first damaged one: they can be compacted. */
   get closedSegments(): readonly Segment[] {
     const { segments, persistence } = this.#core;
-    return segments.all.slice(0, -1).filter(segment => segment.endOffset <= persistence.recoveryPoint);
+    const damaged = segments.all.findIndex(({ file }) => file.holes.length > 0);
+    return segments.all
+      .slice(0, damaged < 0 ? -1 : damaged)
+      .filter(segment => segment.endOffset <= persistence.recoveryPoint);
   }
 
   get expiry(): DeletionExpiry {
@@ -597,23 +624,12 @@ export class PartitionLog {
     return this.#core.truncationCount;
   }
 
-  /**
-   * Overwrites damaged bytes of a segment with the original ones. Durable when the promise resolves.
-   * @returns false if the log was truncated meanwhile, or if the segment is no longer part of it
-   */
-  async overwrite(
-    segment: Segment,
-    { position, bytes, truncationCount }: { position: number; bytes: Uint8Array; truncationCount: number },
-  ): Promise<boolean> {
-    const core = this.#core;
-    const done = await core.exclusively(async () => {
-      const isPart = core.segments.all.includes(segment) && core.truncationCount === truncationCount;
-      if (!isPart || core.isTruncating) return false;
-      segment.file.write(position, [bytes]);
-      await segment.file.sync();
-      return true;
-    });
-    return done === true;
+  get damage(): LogDamage {
+    return this.#core.damage;
+  }
+
+  get repair(): LogRepair {
+    return new LogRepair(this.#core);
   }
 
   /**
@@ -652,6 +668,8 @@ export class PartitionLog {
     const old = this.#core;
     const next = copy.#core;
     if (!copyState(old, next)) return false;
+    next.damage.listener = old.damage.listener;
+    old.damage.endFirstRepair();
     this.#use(next);
     copy.#use(old);
     next.durableListener?.(next.durability.durableOffset);

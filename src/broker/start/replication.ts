@@ -65,7 +65,10 @@ export function makeReplication(
     isControllerSilent: () =>
       (late.broker.ifSet?.membership.silentMs ?? 0) > node.current.brokerSessionTimeoutMs,
     alterPartition: request => channel.send(AlterPartition, request, ALTER_PARTITION_TIMEOUT_MS),
-    opened: partition => reports.opened(partition),
+    opened: partition => {
+      reports.opened(partition);
+      scrub.repair.watch(partition);
+    },
     leadershipChanged: ({ index, isLeader, leaderEpoch, topic }) => {
       if (isLeader) coordinatorOf(topic)?.lead(index, leaderEpoch);
       else coordinatorOf(topic)?.resign(index);

@@ -80,7 +80,8 @@ export class DirectoryOffsets {
       case OffsetFile.logStarts:
         return log.logStartOffset > 0n ? log.logStartOffset : undefined;
       case OffsetFile.highWatermarks:
-        return log.highWatermark;
+        // A follower that is catching up may know of a higher one than it has synced.
+        return minOffset(log.highWatermark, log.durableOffset);
       case OffsetFile.cleanerOffsets:
         return this.cleanedUpTo(name);
     }

@@ -1,6 +1,7 @@
 import { assert } from '../../model/assert.ts';
 import { type Disk, DiskError, type DiskFile, type FileRange, type OpenMode } from '../../model/ports.ts';
 import { TaskSlots } from '../task_slots.ts';
+import { coverHoles, type Hole } from './holes.ts';
 
 /** Default for the number of files that the logs of a broker keep open. */
 const DEFAULT_MAX_OPEN_FILES = 2_000;
@@ -70,6 +71,8 @@ export class OpenFiles {
   }
 }
 
+const NO_HOLES: readonly Hole[] = [];
+
 /** A segment's log file. It is open only while it is used, or if it was used recently. */
 export class LogFile {
   readonly #files: OpenFiles;
@@ -85,6 +88,8 @@ export class LogFile {
    * Set when the file is being removed. Then unsynced writes do not matter, and the last operation closes the handle.
    */
   #isAbandoned = false;
+  /** The known damage, in order. Reads cover it, except for {@link readStored} and {@link range}. */
+  holes = NO_HOLES;
 
   /** @param askForSync called when the file should be synced soon, so that it can be closed */
   constructor(files: OpenFiles, path: string, askForSync: () => void) {
@@ -148,11 +153,19 @@ export class LogFile {
     const handle = this.#opened();
     this.#writes++;
     handle.truncate(sizeBytes);
+    if (this.holes.length > 0) this.holes = this.holes.filter(({ position }) => position < sizeBytes);
+  }
+
+  /** The position from which to walk over batches, for one of an index, which may point into a hole. */
+  walkStart(position: number): number {
+    return (
+      this.holes.find(hole => hole.position < position && position < hole.endPosition)?.position ?? position
+    );
   }
 
   /** @throws {DiskError} */
   readNow(position: number, length: number): Buffer {
-    return this.#opened().readNow(position, length);
+    return coverHoles(this.#opened().readNow(position, length), position, this.holes);
   }
 
   /** As {@link DiskFile.readCached}, if the file is open. @throws {DiskError} */
@@ -161,7 +174,14 @@ export class LogFile {
   }
 
   /** @throws {DiskError} */
-  async read(position: number, length: number, isUrgent = false): Promise<Buffer> {
+  read(position: number, length: number, isUrgent = false): Promise<Buffer> {
+    const { holes } = this;
+    const reading = this.readStored(position, length, isUrgent);
+    return holes.length === 0 ? reading : reading.then(bytes => coverHoles(bytes, position, holes));
+  }
+
+  /** Reads the bytes as they are, also those of holes. @throws {DiskError} */
+  async readStored(position: number, length: number, isUrgent = false): Promise<Buffer> {
     const handle = this.#opened();
     this.#running++;
     try {

@@ -37,6 +37,13 @@ export const LOG_SETTINGS = table({
     unused: 'all records above the recovery point are verified',
     doc: 'Bytes at the end of each segment whose checksums are verified after a crash of the process.',
   }),
+  'log.damage.wait.ms': long(300_000, {
+    atLeast: 0,
+    ours: true,
+    importance: 'medium',
+    update: 'cluster-wide',
+    doc: 'How long readers wait at damaged records while a replica that may have them is away. After this time they skip the records.',
+  }),
   'log.scrub.interval.ms': long(604_800_000, {
     atLeast: 0,
     ours: true,

@@ -184,7 +184,7 @@ test('the broker epoch is unknown if a log has lost records since it was closed'
   world.device.flipBit('/data/events-0/00000000000000000000.log', 1, 3);
   const directories = await world.start();
   assert.equal(directories.previousBrokerEpoch, 6n);
-  assert.equal((await world.log()).endOffset, 0n);
+  assert.equal((await world.log()).damage.places.length, 1);
   assert.equal(directories.previousBrokerEpoch, -1n);
 });
 
@@ -275,6 +275,7 @@ for (const [what, end] of [
       await world.log();
       assert.deepEqual([...world.directories.wholeLogs()], []);
       await end(world);
+      if (run === 0) world.device.flipBit(SEGMENT, 1, 3);
     }
     await world.start();
     await world.log();
