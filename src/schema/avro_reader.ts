@@ -2,6 +2,7 @@ import avro from 'avsc';
 import { MAX_EMPTY_AVRO_ITEMS } from '../model/limits.ts';
 import { decimalText } from './avro_decimal.ts';
 import { DecimalType, declaredName } from './avro_schema.ts';
+import { shortFloat } from './short_float.ts';
 
 const INT = avro.Type.forSchema('int');
 const STRING = avro.Type.forSchema('string');
@@ -80,6 +81,7 @@ function scalarJson(value: unknown, type: avro.Type): string {
   if (type.typeName === 'int' && !type.isValid(value)) throw new Error(`${value} is too large for an int`);
   if (typeof value === 'bigint') return String(value);
   if (typeof value === 'number' && !Number.isFinite(value)) return `"${value}"`;
+  if (type.typeName === 'float') return String(shortFloat(value as number));
   if (!Buffer.isBuffer(value)) return JSON.stringify(value);
   return JSON.stringify(type instanceof DecimalType ? decimalText(value, type) : value.toString('latin1'));
 }

@@ -53,7 +53,10 @@ function positiveInteger(value: unknown): number | undefined {
 export function parseAvro(text: string, imports: readonly ImportedSchema[]): avro.Type {
   const options = { registry: { long: LONG }, wrapUnions: true, logicalTypes: { decimal: DecimalType } };
   const parse = (json: string) =>
-    avro.Type.forSchema(reduced(JSON.parse(quoteLargeNumbers(json))) as avro.Schema, options);
+    avro.Type.forSchema(
+      reduced(JSON.parse(quoteLargeNumbers(json.replace(/^\uFEFF/, '')))) as avro.Schema,
+      options,
+    );
   try {
     for (const imported of imports) parse(imported.text);
     return parse(text);

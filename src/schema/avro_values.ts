@@ -126,8 +126,8 @@ function decimalOf(input: JsonInput, type: DecimalType, origin: Origin): Buffer 
   return bytes;
 }
 
-/** Avro's own JSON has the bytes of a decimal. Readable text such as "19,90" is a mistyped number instead. */
+/** Avro's own JSON has the bytes of a decimal. Readable text such as "19,90" or "½" is a mistyped number instead. */
 function isBytes(text: string, origin: Origin): boolean {
   if (origin === 'default') return !/^-?\d+\.\d+$/.test(text);
-  return /(?!\s)\p{Cc}/u.test(text) || (/[^ -~]/.test(text) && !/\d/.test(text));
+  return /(?!\s)\p{Cc}/u.test(text);
 }

@@ -1,11 +1,11 @@
 import protobuf from 'protobufjs';
-import descriptors, { type IDescriptorProto, type IFileDescriptorProto } from 'protobufjs/ext/descriptor.js';
+import descriptors, { type IFileDescriptorProto } from 'protobufjs/ext/descriptor.js';
 import { JsonInput } from './json_input.ts';
 import { addBuiltIn, isBuiltIn } from './protobuf_built_in.ts';
+import { protobufJson } from './protobuf_reader.ts';
 import { protobufMessage } from './protobuf_values.ts';
 import type { ImportedSchema, SchemaCodec } from './schema_codec.ts';
 
-const PROTOBUF_AS_JSON = { longs: String, enums: String, bytes: String, defaults: true, oneofs: false };
 const PARSING = { keepCase: true };
 /** Python's and other clients register a file as a FileDescriptorProto in base64, and not every registry converts it. */
 const DESCRIPTOR = /^[A-Za-z0-9+/]+={0,2}$/;
@@ -25,7 +25,11 @@ export function protobufCodecs(
   const root = rootOf([...imports.filter(({ name }) => !isBuiltIn(name)).map(other => other.text), text]);
   // In `root`, other files may have added messages to the package.
   const own = outlineOf(text);
-  return choice => codecOf(root.lookupType(typeof choice === 'string' ? choice : nameAt(own, choice)));
+  return choice => {
+    const names = typeof choice === 'string' ? [choice] : namesAt(own, choice);
+    if (names.length === 0) throw new Error('the file declares no such message');
+    return codecOf(names.map(name => root.lookupType(name)));
+  };
 }
 
 function rootOf(files: readonly string[]): protobuf.Root {
@@ -59,38 +63,68 @@ function descriptorOf(file: string): IFileDescriptorProto {
   return descriptors.FileDescriptorProto.decode(Buffer.from(file, 'base64')) as IFileDescriptorProto;
 }
 
-/** The package of a file, and the names of its messages in their order. */
-function outlineOf(file: string): IFileDescriptorProto {
-  if (DESCRIPTOR.test(file)) return descriptorOf(file);
-  const messagesOf = ({ nestedArray }: protobuf.NamespaceBase): IDescriptorProto[] =>
+/** A package or a message, with the messages that it declares, in their order. */
+interface Outline {
+  readonly name?: string;
+  readonly nestedType?: readonly Outline[];
+  /** The number of `map<…>` fields, whose entry types are missing from `nestedType`. */
+  readonly maps?: number;
+}
+
+function outlineOf(file: string): Outline {
+  if (DESCRIPTOR.test(file)) {
+    const { messageType = [], package: name } = descriptorOf(file);
+    return { name: name ? `.${name}` : '', nestedType: messageType };
+  }
+  const messagesOf = ({ nestedArray }: protobuf.NamespaceBase): Outline[] =>
     nestedArray
       .filter(each => each instanceof protobuf.Type)
-      .map(type => ({ name: type.name, nestedType: messagesOf(type) }));
+      .map(type => ({
+        name: type.name,
+        nestedType: messagesOf(type),
+        maps: type.fieldsArray.filter(({ map }) => map).length,
+      }));
   const { package: name, root } = protobuf.parse(file, PARSING);
-  return { package: name ?? '', messageType: messagesOf(name ? root.define(name) : root) };
+  return { name: name ? `.${name}` : '', nestedType: messagesOf(name ? root.define(name) : root) };
 }
 
-function nameAt(file: IFileDescriptorProto, indexes: readonly number[]): string {
-  let name = file.package ? `.${file.package}` : '';
-  let messages = file.messageType;
-  for (const index of indexes) {
-    const found = messages?.[index];
-    if (found === undefined) throw new Error('the file declares no such message');
-    name += `.${found.name}`;
-    messages = found.nestedType;
-  }
-  return name;
+/**
+ * The messages that the indexes may mean. Each map has a nested entry type, which Python's serializer counts, and Java's
+ * does not with `normalize.schemas`. Registries print fields before nested messages, so any number of the entry types
+ * may have come before a message in the producer's file.
+ */
+function namesAt({ maps = 0, name = '', nestedType = [] }: Outline, indexes: readonly number[]): string[] {
+  const [index, ...inner] = indexes;
+  if (index === undefined) return [name];
+  return nestedType
+    .filter((_, at) => at <= index && index <= at + maps)
+    .flatMap(nested => namesAt(nested, inner).map(each => `${name}.${each}`));
 }
 
-function codecOf(type: protobuf.Type): SchemaCodec {
+function codecOf(candidates: readonly protobuf.Type[]): SchemaCodec {
+  const type = candidates[0]!;
   return {
-    decode: bytes => JSON.stringify(type.toObject(type.decode(bytes), PROTOBUF_AS_JSON), quoteNotFinite),
+    decode: bytes => decodeOneOf(candidates, bytes),
     encode: json =>
       Buffer.from(type.encode(type.fromObject(protobufMessage(JsonInput.parse(json), type))).finish()),
   };
 }
 
-/** JSON.stringify would show NaN and the infinities as null. */
-function quoteNotFinite(_name: string, value: unknown): unknown {
-  return typeof value === 'number' && !Number.isFinite(value) ? String(value) : value;
+/** @throws {Error} unless the bytes have exactly one reading */
+function decodeOneOf(candidates: readonly protobuf.Type[], bytes: Uint8Array): string {
+  const namesByJson = new Map<string, string>();
+  let mismatch: unknown;
+  for (const type of candidates) {
+    try {
+      namesByJson.set(protobufJson(bytes, type), type.fullName.slice(1));
+    } catch (error) {
+      mismatch = error;
+    }
+  }
+  const [json] = namesByJson.keys();
+  if (json === undefined) throw mismatch;
+  if (namesByJson.size === 1) return json;
+  throw new Error(
+    `the record may be ${[...namesByJson.values()].join(' or ')}, because serializers number the messages beside a map differently. Paste the schema in the console and name the message`,
+  );
 }

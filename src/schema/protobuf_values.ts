@@ -6,6 +6,7 @@
 import protobuf from 'protobufjs';
 import { fromBase64 } from './base64.ts';
 import type { JsonInput } from './json_input.ts';
+import { enumAllows } from './protobuf_reader.ts';
 
 /** @throws {Error} that names the field which does not fit */
 export function protobufMessage(input: JsonInput, type: protobuf.Type, given = input.fields()): object {
@@ -58,13 +59,11 @@ function singleOf(input: JsonInput, { resolvedType, type }: protobuf.FieldBase):
 }
 
 function enumOf(input: JsonInput, type: protobuf.Enum): number {
-  const { values, valuesById } = type;
+  const { values } = type;
   if (input.isString && Object.hasOwn(values, input.string())) return values[input.string()]!;
   if (!input.isString && input.scaled(0) !== undefined) {
     const number = Number(input.integer(32, 'signed'));
-    // Enums of proto3 are open: they keep numbers that a newer schema has named.
-    const { _features: features } = type as { readonly _features?: { readonly enum_type?: string } };
-    if (features?.enum_type === 'OPEN' || valuesById[number] !== undefined) return number;
+    if (enumAllows(type, number)) return number;
   }
   throw input.mustBe(`one of ${Object.keys(values).join(', ')}`);
 }

@@ -61,6 +61,7 @@ test('schemas that serializers accept decode and encode', () => {
     [['null', DECIMAL], '02040080', '{"bytes":"1.28"}'],
     [{ type: 'map', values: 'int' }, '02125f5f70726f746f5f5f0200', '{"__proto__":1}'],
     ['float', '0000807f', '"Infinity"'],
+    ['float', 'cdcccc3d', '0.1'],
   ];
   for (const [schema, hex, json] of cases) {
     assert.equal(codecOf(schema).decode(Buffer.from(hex, 'hex')), json);
@@ -97,7 +98,7 @@ test('a value that does not fit is refused with its field', () => {
     ['bytes', '"€"'],
     [KIND, '"WEBB"', '0'],
     [{ type: 'fixed', name: 'Two', size: 2 }, '"abc"'],
-    [DECIMAL, '"19,90"', '"12x"', '""', '"£5"', '"1.999"', '"1000.00"', '"1.5\\n"'],
+    [DECIMAL, '"19,90"', '"12x"', '""', '"£5"', '"½"', '"zwölf"', '"1.999"', '"1000.00"', '"1.5\\n"'],
     [['null', 'string'], '"a"', '{"int":1}', '{"string":"a","null":null}'],
     [{ type: 'map', values: 'int' }, '[]'],
   ];

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import descriptors from 'protobufjs/ext/descriptor.js';
+import { payloadCodec } from '../../src/schema/payload_codec.ts';
 import { protobufCodecs } from '../../src/schema/protobuf_codec.ts';
+import { schemaSource } from '../../src/schema/schema_task.ts';
 
 const codecOf = (file: string) => protobufCodecs(`syntax = "proto3"; ${file}`)([0]);
 const codecWith = (type: string) =>
@@ -150,4 +152,56 @@ test('a file that is registered as a descriptor may have options, common types a
     { name: 'line.proto', text: encoded({ messageType: [{ name: 'Line' }] }) },
   ]);
   assert.equal(codecs([0]).decode(Buffer.from('08051200', 'hex')), '{"due_month":"MAY","line":{}}');
+});
+
+const registered = (text: string, hex: string, form: 'avro' | 'protobuf' = 'protobuf') =>
+  payloadCodec(schemaSource({ form, text, framing: 'registry' })).decode({ bytes: Buffer.from(hex, 'hex') });
+
+test('a message index may or may not count the entry types of maps', () => {
+  const order = (tags: string, refunded = 'int32') => `syntax = "proto3"; message Order { ${tags}
+    message Payment { int32 paid = 1; } message Refund { ${refunded} refunded = 1; } }`;
+  const map = 'map<string, string> tags = 1;';
+  assert.throws(() => registered(order(map), '0400020805'), /may be Order\.Payment or Order\.Refund/);
+  assert.equal(registered(order(map), '0400000805'), '{"paid":5}');
+  assert.equal(registered(order(map), '0400040807'), '{"refunded":7}');
+  assert.throws(() => registered(order(map), '0400060807'), /no such message/);
+  assert.equal(registered(order(map, 'string'), '0400020805'), '{"paid":5}');
+  assert.equal(registered(order(map, 'string'), '0400020a0161'), '{"refunded":"a"}');
+  const printed = `repeated TagsEntry tags = 1;
+    message TagsEntry { option map_entry = true; string key = 1; string value = 2; }`;
+  assert.equal(registered(order(printed), '0400020805'), '{"paid":5}');
+});
+
+test('bytes of another message are refused, and fields of a newer schema are skipped', () => {
+  const decode = (type: string, hex: string) => codecWith(type).decode(Buffer.from(hex, 'hex'));
+  assert.throws(() => decode('int32', '0a0568656c6c6f'), /Order\.x is declared as int32/);
+  assert.throws(() => decode('string', '0805'), /Order\.x is declared as string/);
+  assert.throws(() => decode('repeated Line', '0a030a0161'), /Line\.count is declared as int32/);
+  assert.throws(() => decode('map<string, int32>', '0a020805'), /key of Order\.x/);
+  assert.throws(() => decode('map<string, Line>', '0a0512030a0161'), /Line\.count/);
+  assert.throws(() => decode('int32', '1005'), /none of the record's fields/);
+  assert.equal(decode('int32', '08011005'), '{"x":1}');
+  assert.equal(decode('int32', ''), '{"x":0}');
+  assert.equal(decode('repeated int32', '08010a020203'), '{"x":[1,2,3]}');
+  const old = 'syntax = "proto2"; message A { optional group G = 1 { optional B b = 2; } } enum B { C = 1; }';
+  assert.equal(registered(old, '000b10010c'), '{"g":{"b":"C"}}');
+  assert.throws(() => registered(old, '000b10070c'), /G\.b is 7/);
+});
+
+test('floats are shown without the digits of a double', () => {
+  for (const [type, value] of [
+    ['float', '0.1'],
+    ['double', '0.10000000149011612'],
+    ['repeated float', '[3.4028235e+38,1e-45,16777216]'],
+    ['map<string, float>', '{"a":19.99}'],
+  ]) {
+    const codec = codecOf(`message A { B b = 1; } message B { ${type} x = 1; }`);
+    const json = `{"b":{"x":${value}}}`;
+    assert.equal(codec.decode(codec.encode(json)), json);
+  }
+});
+
+test("a registry's schema may begin with a byte order mark", () => {
+  assert.equal(registered('\uFEFF"int"', '02', 'avro'), '1');
+  assert.equal(registered('\uFEFFsyntax = "proto3"; message A { int32 x = 1; }', '000801'), '{"x":1}');
 });
