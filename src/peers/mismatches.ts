@@ -9,3 +9,6 @@ export function isTlsAlert(chunk: Buffer): boolean {
 
 export const USE_TLS = 'set security.protocol to SSL, or to SASL_SSL if it also expects a login';
 export const USE_LOGIN = 'set security.protocol to SASL_SSL or SASL_PLAINTEXT, and the credentials';
+/** A node at a limit closes new connections without an answer too. */
+export const MAY_BE_FULL =
+  'The node may have reached a limit of connections (max.connections.per.ip, or open files): see its log';

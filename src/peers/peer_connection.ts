@@ -18,7 +18,7 @@ import type { Api, MessageInput, MessageOf } from '../protocol/schema.ts';
 import { parseVersions } from '../protocol/versions.ts';
 import type { ConnectionSecurity } from '../security/login/connection_security.ts';
 import { isSameUser, type LoginConnection, logIn } from './log_in.ts';
-import { isTlsAlert, USE_LOGIN, USE_TLS } from './mismatches.ts';
+import { isTlsAlert, MAY_BE_FULL, USE_LOGIN, USE_TLS } from './mismatches.ts';
 import { NotSent } from './not_sent.ts';
 import type { Endpoint, SendOptions } from './peer_sender.ts';
 import type { PeerTraffic } from './peer_traffic.ts';
@@ -359,8 +359,9 @@ export class PeerConnection implements ConnectionHandler {
 
   closed(error?: Error): void {
     const { host, port } = this.#endpoint;
+    const isUnanswered = this.#waiting.size > 0 && this.#versions === undefined;
     const why = error === undefined ? this.#likelyMismatch() : `: ${error.message}`;
-    this.#close(`The connection to ${host}:${port} ended${why}`);
+    this.#close(`The connection to ${host}:${port} ended${why}${isUnanswered ? `. ${MAY_BE_FULL}` : ''}`);
   }
 
   /** Listeners close a connection without an answer if it lacks TLS or a login. */

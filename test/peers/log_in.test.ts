@@ -162,6 +162,7 @@ test('a connection without the login or the TLS that a port expects says so', as
     await reason({ raw: Buffer.alloc(0) }),
     /ended\. If that port expects TLS, set security\.protocol/,
   );
+  assert.match(await reason({ raw: Buffer.alloc(0) }), /limit of connections/);
   const alert = Buffer.from('15030300020246', 'hex');
   assert.match(await reason({ raw: alert }), /node:9092 expects TLS: set security\.protocol to SSL/);
 });
