@@ -22,8 +22,8 @@ const WIRE_NAMES = [
 ];
 
 /** A field, or the key or value of a map's entry. */
-type Slot = Pick<protobuf.FieldBase, 'fullName' | 'type'> &
-  Partial<Pick<protobuf.FieldBase, 'delimited' | 'repeated' | 'resolvedType'>>;
+type Slot = Pick<protobuf.Field, 'fullName' | 'type'> &
+  Partial<Pick<protobuf.Field, 'delimited' | 'repeated' | 'resolvedType'>>;
 
 /** @throws {Error} if the bytes are not a message of this type */
 export function protobufJson(bytes: Uint8Array, type: protobuf.Type): string {

@@ -155,7 +155,10 @@ test('a file that is registered as a descriptor may have options, common types a
 });
 
 const registered = (text: string, hex: string, form: 'avro' | 'protobuf' = 'protobuf') =>
-  payloadCodec(schemaSource({ form, text, framing: 'registry' })).decode({ bytes: Buffer.from(hex, 'hex') });
+  payloadCodec(schemaSource({ form, text, framing: 'registry' })).decode({
+    bytes: Buffer.from(hex, 'hex'),
+    indexes: undefined,
+  });
 
 test('a message index may or may not count the entry types of maps', () => {
   const order = (tags: string, refunded = 'int32') => `syntax = "proto3"; message Order { ${tags}
