@@ -28,7 +28,10 @@ const PROBLEMS: readonly (readonly [RegExp, string])[] = [
   ],
   [/UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED|UNSUPPORTED_CERTIFICATE/, REFUSED],
   [/UNSUPPORTED_PROTOCOL|PROTOCOL_VERSION|NO_SHARED_CIPHER|HANDSHAKE_FAILURE|NO_PROTOCOLS/, NO_COMMON],
-  [/ECONNRESET|EPIPE|ECONNABORTED/, 'it closed the connection during the handshake: it may not use TLS'],
+  [
+    /ECONNRESET|EPIPE|ECONNABORTED/,
+    'it closed the connection during the handshake: it may not use TLS, or have reached a limit of connections',
+  ],
 ];
 
 /** Whether an error of a socket is one of TLS. */
