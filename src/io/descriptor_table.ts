@@ -3,9 +3,10 @@
  *
  * An open file may be *parked*: its descriptor is closed, and its next use opens it again by its path.
  *
- * 1. Above their budget, files without unsynced writes are parked. Others borrow what connections leave unused.
- * 2. When the system refuses a descriptor, files with unsynced writes are parked too, after a blocking fsync. For a while
- *    the table then stays below the size at which that happened, so that other nodes can connect.
+ * 1. At their budget, files without unsynced writes are parked. If there are none, others are, after a blocking fsync.
+ *    That is the last resort: producers and followers wait for the logs' own syncs before it comes to this.
+ * 2. When the system refuses a descriptor, files are parked in the same way. For a while the table then stays below the
+ *    size at which that happened, so that other nodes can connect.
  * 3. In a node, the table never holds fewer descriptors than the running calls can occupy, plus a few. Spare ones make up
  *    the difference. So there is always one to give up, whatever has taken all the others.
  * 4. A removed file can't be opened again, so it is parked last. Its reads then fail with ENOENT, as if they had come later.
@@ -24,7 +25,7 @@ const MIN_HELD = MAX_RUNNING_CALLS + 4;
 const HEADROOM = 24;
 /** A shortage lasts this long, and is logged once. */
 const SHORTAGE_MS = 60_000;
-/** The search for a file without unsynced writes ends after so many others. */
+/** The quick search for a file without unsynced writes ends after so many others. */
 const MAX_SEARCHED = 16;
 /** With nothing left to give up, a node waits 10 s for other processes to close files. The alternative is to exit. */
 const RETRIES = 500;
@@ -108,9 +109,7 @@ export class DescriptorTable {
 
   /** Opens the file of an entry. Throws the system's errors. */
   open(entry: TableEntry, flags: number): number {
-    const { budget } = this;
-    while (this.#held >= budget && this.#freeSynced());
-    const maxHeld = this.#maxHeldInShortage() ?? Infinity;
+    const maxHeld = Math.min(this.budget, this.#maxHeldInShortage() ?? Infinity);
     while (this.#held >= maxHeld && this.#free());
     return this.withRoom(entry.path, () => {
       const descriptor = fs.openSync(entry.path, flags);
@@ -221,7 +220,11 @@ export class DescriptorTable {
 
   /** Closes one descriptor. @returns whether there was one */
   #free(): boolean {
-    return this.#freeSynced() || this.#parkFirst(entry => entry.canPark);
+    return (
+      this.#freeSynced() ||
+      this.#parkFirst(entry => entry.canPark && !entry.isUnsynced) ||
+      this.#parkFirst(entry => entry.canPark)
+    );
   }
 
   #parkFirst(isEligible: (entry: TableEntry) => boolean): boolean {

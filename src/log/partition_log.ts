@@ -14,6 +14,7 @@ import { acceptFollowerBatches } from './append_checks.ts';
 import type { DeletionExpiry, ExpiryMark } from './compaction/deletion_expiry.ts';
 import type { LogDamage } from './damage/log_damage.ts';
 import { LogRepair } from './damage/log_repair.ts';
+import { awaitFileBudget } from './files/file_budget.ts';
 import { FileState, PARTITION_METADATA_FILE } from './files/file_names.ts';
 import { findTopicId, writePartitionMetadata } from './files/partition_metadata.ts';
 import type { AbortedTransaction } from './indexes/transaction_index.ts';
@@ -251,6 +252,11 @@ export class PartitionLog {
    */
   beginTransaction(batch: FirstBatch, protocol: TransactionProtocol): TransactionGuard | 'open' | Failure {
     return this.#core.producers.beginTransaction(batch, protocol);
+  }
+
+  /** @returns a promise if the next append should wait, because too many files are open until their fsync */
+  awaitFileBudget(): Promise<void> | undefined {
+    return awaitFileBudget(this.#core);
   }
 
   /**

@@ -8,6 +8,9 @@ export class TaskSlots {
    */
   #later: (() => void)[] = [];
   #next: (() => void)[] = [];
+  /** The callers of {@link waitWhile}. Only the first one checks its condition. */
+  #watchers: TaskSlots | undefined;
+  #taskEnded: (() => void) | undefined;
 
   /** @param limit 1 or more; called whenever a task may start */
   constructor(limit: () => number) {
@@ -26,7 +29,21 @@ export class TaskSlots {
     } finally {
       this.#running--;
       this.#startWaiting();
+      this.#taskEnded?.();
     }
+  }
+
+  /** Waits for tasks to end while the condition holds and any are running. Callers continue one by one, in call order. */
+  waitWhile(condition: () => boolean): Promise<void> {
+    this.#watchers ??= new TaskSlots(() => 1);
+    return this.#watchers.run(async () => {
+      while (this.#running > 0 && condition()) {
+        await new Promise<void>(resolve => {
+          this.#taskEnded = resolve;
+        });
+        this.#taskEnded = undefined;
+      }
+    });
   }
 
   /** Starts waiting tasks. They count as running from here on, so that no later call can take their place. */

@@ -1,4 +1,5 @@
 import type { Appended } from '../log/log_types.ts';
+import type { PartitionLog } from '../log/partition_log.ts';
 import type { TransactionAppend, TransactionGuard } from '../log/producers/transaction_guards.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
@@ -10,6 +11,8 @@ export interface ProduceOptions extends TransactionAppend {
   readonly requiredAcks: number;
   /** For a transactional batch: checks that the partition belongs to the transaction. */
   readonly admit?: (() => Admission | Promise<Admission>) | undefined;
+  /** The log whose budget of open files the batch waits for. */
+  readonly log?: Pick<PartitionLog, 'awaitFileBudget'> | undefined;
   /** How much may be validated on the event loop. {@link LargeBatchFailure} is returned for larger batches. */
   readonly budget?: ValidationBudget | undefined;
   readonly isChecked?: boolean | undefined;
@@ -21,8 +24,8 @@ type Append = (batch: RecordBatch, options: ProduceOptions) => Appended | Failur
 
 /**
  * Appends clients' batches to a partition in the order of their arrival. A batch is appended at once, unless an earlier
- * one still waits for its records to be validated on the {@link BatchThread}. Waiting batches are part of requests,
- * whose memory is limited.
+ * one still waits for its records to be validated on the {@link BatchThread}, or too many files wait for their fsync.
+ * Waiting batches are part of requests, whose memory is limited.
  */
 export class ProduceQueue {
   readonly #append: Append;
@@ -45,11 +48,23 @@ export class ProduceQueue {
 
   #admit(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
     const admission = options.admit?.();
-    if (admission === undefined) return this.#appendOrCheck(batch, options);
-    const { requiredAcks, budget } = options;
+    if (admission === undefined) return this.#appendInTurn(batch, options);
+    const { requiredAcks, budget, log } = options;
     const admitted = (transaction: Admission) =>
-      failed(transaction) ? transaction : this.#appendOrCheck(batch, { requiredAcks, budget, transaction });
+      failed(transaction)
+        ? transaction
+        : this.#appendInTurn(batch, { requiredAcks, budget, log, transaction });
     return admission instanceof Promise ? admission.then(admitted) : admitted(admission);
+  }
+
+  #appendInTurn(
+    batch: RecordBatch,
+    options: ProduceOptions,
+  ): Appended | Failure | Promise<Appended | Failure> {
+    const turn = options.log?.awaitFileBudget();
+    return turn === undefined
+      ? this.#appendOrCheck(batch, options)
+      : turn.then(() => this.#appendOrCheck(batch, options));
   }
 
   #appendOrCheck(
@@ -75,6 +90,8 @@ export class ProduceQueue {
     { rules }: LargeBatchFailure,
   ): Promise<Appended | Failure> {
     const checked = await this.#thread.validate(batch, rules);
-    return failed(checked) ? checked : this.#append(checked, { ...options, isChecked: true });
+    if (failed(checked)) return checked;
+    await options.log?.awaitFileBudget();
+    return this.#append(checked, { ...options, isChecked: true });
   }
 }

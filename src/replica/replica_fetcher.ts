@@ -322,7 +322,7 @@ export class ReplicaFetcher {
     if (!failed(response) && failure === undefined) {
       if (this.#failures > 0) logger.info('Replicas are fetched again', { leader });
       this.#failures = 0;
-      this.#handleResponse(response);
+      await this.#handleResponse(response);
       this.#session.answered(response.sessionId);
       if (!this.#session.isOpen) this.#forgetSession();
       return true;
@@ -410,18 +410,31 @@ export class ReplicaFetcher {
     }
   }
 
-  #handleResponse({ responses }: MessageOf<typeof FetchResponse>): void {
+  async #handleResponse({ responses }: MessageOf<typeof FetchResponse>): Promise<void> {
     let someRecords: Buffer | undefined;
     for (const { topicId, partitions } of responses) {
       const topic = this.#byId.get(topicId);
       for (const data of partitions) {
-        const records = data.records?.[0];
-        if (records !== undefined && records.length > 0) someRecords = records;
-        const followed = topic?.get(data.partitionIndex);
-        if (followed !== undefined && isAnswerTo(followed)) this.#handlePartition(followed, data);
+        if (hasRecords(data)) someRecords = data.records?.[0];
+        const waiting = this.#handleInTurn(topic?.get(data.partitionIndex), data);
+        if (waiting !== undefined) await waiting;
       }
     }
     if (someRecords !== undefined) this.#options.buffers?.give(someRecords);
+  }
+
+  /** @returns a promise if the records have to wait until syncs have closed other files */
+  #handleInTurn(followed: FollowedPartition | undefined, data: PartitionData): Promise<void> | undefined {
+    if (followed === undefined || !this.#expects(followed)) return undefined;
+    const turn = hasRecords(data) ? followed.log.awaitFileBudget() : undefined;
+    if (turn === undefined) this.#handlePartition(followed, data);
+    return turn?.then(() => {
+      if (this.#expects(followed)) this.#handlePartition(followed, data);
+    });
+  }
+
+  #expects(followed: FollowedPartition): boolean {
+    return !this.#isClosed && this.#isCurrent(followed) && isAnswerTo(followed);
   }
 
   #handlePartition(followed: FollowedPartition, data: PartitionData): void {
@@ -585,6 +598,10 @@ function isAnswerTo({ status, sessionPosition, role, isOver, log }: FollowedPart
   if (status !== 'ready' || sessionPosition === undefined || isOver || role.kind !== 'following')
     return false;
   return sessionPosition.currentLeaderEpoch === role.epoch && sessionPosition.fetchOffset === log.endOffset;
+}
+
+function hasRecords({ records }: PartitionData): boolean {
+  return (records?.[0]?.length ?? 0) > 0;
 }
 
 /** The number of searches for a valid offset without a pause between them. */

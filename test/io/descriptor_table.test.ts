@@ -73,6 +73,18 @@ test('files that wait for reads stay within their budget', async context => {
   assert.equal(system.open.size, 0);
 });
 
+test('files with unsynced writes stay within their budget, and no failed fsync is lost', async context => {
+  const { system, written } = limited(context, { budget: 40 });
+  const failing = context.mock.method(fs, 'fdatasyncSync', () => {
+    throw systemError('EIO');
+  });
+  const files = Array.from({ length: 50 }, (_, index) => written(`${index}`));
+  assert.deepEqual([system.open.size, failing.mock.callCount()], [40, 10]);
+  failing.mock.restore();
+  const syncs = await Promise.allSettled(files.map(file => file.sync()));
+  assert.equal(syncs.filter(({ status }) => status === 'rejected').length, 10);
+});
+
 for (const code of ['EMFILE', 'ENFILE']) {
   test(`the disk works while others hold all descriptors (${code})`, async context => {
     const { disk, folder, reserve, system, written } = limited(context, { code });

@@ -194,7 +194,12 @@ function appendTo(
     batch.isTransactional && transactionalId !== null
       ? () => admit(partition, batch, transactionalId, { context, services })
       : undefined;
-  const appended = partition.produce(batch, { requiredAcks: acks, budget, admit: admission });
+  const appended = partition.produce(batch, {
+    requiredAcks: acks,
+    budget,
+    admit: admission,
+    log: partition.log,
+  });
   return appended instanceof Promise
     ? appended.then(each => outcomeOf(each, partition))
     : outcomeOf(appended, partition);
