@@ -26,6 +26,7 @@ import type { LoopWatch } from '../loop_watch.ts';
 import type { RequestDispatcher } from '../requests/request_dispatcher.ts';
 import { RequestMemory } from '../requests/request_memory.ts';
 import { ClientConnection } from './client_connection.ts';
+import { ClientTurns } from './client_turns.ts';
 import { ClosingLog } from './closing_log.ts';
 import { ConnectionLimits, type LimitedConnection } from './connection_limits.ts';
 import { ListenerTraffic } from './listener_traffic.ts';
@@ -79,6 +80,7 @@ const DRAIN_POLL_MS = 5;
 
 /** The listeners of a node and their connections. */
 export class Listeners {
+  readonly turns: ClientTurns;
   readonly #options: ListenersOptions;
   /** By name. */
   readonly #open = new Map<string, Listener>();
@@ -94,6 +96,7 @@ export class Listeners {
 
   constructor(options: ListenersOptions) {
     this.#options = options;
+    this.turns = new ClientTurns(options.clock);
     this.#limits = new ConnectionLimits(options);
     options.loop.underWay = () =>
       Array.from(this.#connections, ({ handler }) => handler.underWay)
@@ -202,6 +205,8 @@ export class Listeners {
       clock,
       logger: logger.with({ connection: client.connectionId, remote }),
       memory: this.#memory,
+      turns: this.turns,
+      isOfNode: () => this.#limits.isOfNode(served),
       loop: this.#options.loop,
       traffic,
       maxIdleMs: connectionsMaxIdleMs,
