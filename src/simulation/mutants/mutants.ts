@@ -28,10 +28,10 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'follower-before-sync',
     bug: 'appended records count as durable before their sync',
     file: 'log/durability.ts',
-    find: `    if (!config.writeCaching) {
+    find: `    if (!cachingMark.isCaching) {
       this.request();
     } else`,
-    replace: `    if (!config.writeCaching) {
+    replace: `    if (!cachingMark.isCaching) {
       this.#durableOffset = endOffset;
       this.request();
     } else`,
@@ -150,9 +150,9 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'hole-kept',
     bug: 'a recovery keeps the segments after a torn one',
     file: 'log/recovery/recovery.ts',
-    find: 'if (problem !== undefined && !isTrusted) return this.#truncate(index, endPosition, problem);',
+    find: 'if (problem !== undefined && !isSynced) return this.#truncate(index, endPosition, problem);',
     replace:
-      'if (problem !== undefined && !isTrusted && next === undefined) return this.#truncate(index, endPosition, problem);',
+      'if (problem !== undefined && !isSynced && next === undefined) return this.#truncate(index, endPosition, problem);',
     profile: 'torn',
   },
   {
