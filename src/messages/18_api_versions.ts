@@ -16,6 +16,7 @@ import {
 
 /** A high number, because Kafka numbers its own tags from 0. Its nodes ignore fields with unknown tags. */
 const PROCESS_TAG = 10_010;
+const FORMER_IDS_TAG = 10_220;
 
 export const ApiVersionsRequest = message(
   { name: 'ApiVersionsRequest', key: 18, versions: '0-5', flexible: '3+' },
@@ -69,6 +70,8 @@ export const ApiVersionsResponse = message(
         clusterId: string('3+'),
         /** New after each start. */
         incarnationId: uuid('3+'),
+        /** The ids that the cluster had before recoveries. */
+        formerClusterIds: array('3+', 'string', { ignorable: true, tag: FORMER_IDS_TAG }),
       },
       { ignorable: true, tag: PROCESS_TAG },
     ),

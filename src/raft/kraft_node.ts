@@ -60,6 +60,10 @@ export interface KraftNodeOptions {
   readonly missingData?: Failure | undefined;
   /** Asked before this node removes its lost directory from the voters. */
   readonly mayReplaceVoter?: () => boolean;
+  /** A controller asks to become a voter while there are fewer than this. */
+  readonly wantedVoters?: () => number;
+  /** Asked when a peer has another cluster id: whether that shows a mistake in this node's settings. */
+  readonly isMisconfigured?: (endpoint: Endpoint) => Promise<boolean>;
   /** Whether `process.roles` includes `controller`. Other nodes never vote. */
   readonly isController: boolean;
   /** `controller.quorum.voters`. A single node without that setting passes itself. */
@@ -209,7 +213,10 @@ export class KraftNode implements MetadataQuorum {
       {
         transitioned: before => this.#transitioned(before),
         wake: () => this.#advance(),
-        peerAnswered: (endpoint, isForeign) => this.#peerAnswered(endpoint, isForeign),
+        peerAnswered: (endpoint, isForeign) => {
+          if (!isForeign || options.isMisconfigured === undefined) this.#peerAnswered(endpoint, isForeign);
+          else void options.isMisconfigured(endpoint).then(isWrong => this.#peerAnswered(endpoint, isWrong));
+        },
         fatal: failure => this.#fail(failure),
       },
     );
@@ -235,8 +242,8 @@ export class KraftNode implements MetadataQuorum {
       isOwn: options.isOwn,
       useStaticVoters: () => log.useStaticVoters(parts.staticVoters),
     });
-    const { isController, mayReplaceVoter = () => true } = options;
-    this.#upkeep = new VoterUpkeep(core, { isController, mayReplaceVoter });
+    const { isController, mayReplaceVoter = () => true, wantedVoters = () => 0 } = options;
+    this.#upkeep = new VoterUpkeep(core, { isController, mayReplaceVoter, wantedVoters });
     this.#follower = new FetchLoop({
       core,
       bootstrap: known,
@@ -417,6 +424,16 @@ export class KraftNode implements MetadataQuorum {
   get leaderContactMs(): number | undefined {
     const { quorum } = this.#core;
     return quorum.role === 'leader' ? this.#core.now() : quorum.fetchedMs;
+  }
+
+  /** Whether this node leads, or its leader answers. */
+  get hasLiveLeader(): boolean {
+    return this.#core.now() - (this.leaderContactMs ?? -Infinity) < this.#core.settings.fetchTimeoutMs;
+  }
+
+  /** Sends the requests for these voters to other addresses than the log has. */
+  relocateVoters(moves: QuorumCore['movedVoters']): void {
+    this.#core.movedVoters = moves;
   }
 
   /** Where the leader listens; undefined when no leader is known or this node leads. */

@@ -17,6 +17,7 @@ export const STORAGE_KEYS = {
   alertSilences: 'alerts.silences',
   alertState: 'alerts.state',
   impairments: 'broker.impairments',
+  recoveryState: 'recovery.state',
   securityHistory: 'security.history',
   throttlesBefore: 'replication.throttled.before',
   topicDefaults: 'topic.defaults.by.size',

@@ -1,15 +1,18 @@
 import type { LogDirectories } from '../../log/directories/log_directories.ts';
 import { MetadataPublisher } from '../../metadata/metadata_publisher.ts';
+import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Uuid } from '../../model/ids.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
 import { KraftNode } from '../../raft/kraft_node.ts';
 import type { QuorumIdentity } from '../../raft/quorum_identity.ts';
 import { ActiveControllerChannel } from '../controllers/active_controller_channel.ts';
+import type { ClusterSearch } from '../controllers/cluster_search.ts';
 import { QuorumLoss } from '../controllers/quorum_loss.ts';
 import { quorumOptions } from '../controllers/quorum_options.ts';
 import { RemoteController } from '../controllers/remote_controller.ts';
 import type { NodeNetwork } from './network.ts';
+import { startSearch } from './search.ts';
 import type { StartContext } from './start_context.ts';
 import type { NodeStorage } from './storage.ts';
 
@@ -22,6 +25,7 @@ export interface NodeMetadata {
   readonly quorum: KraftNode;
   readonly metadata: MetadataPublisher;
   readonly channel: ActiveControllerChannel;
+  readonly search: ClusterSearch;
   /** Resolves when the node belongs to a cluster. */
   readonly joinedCluster: Promise<string>;
 }
@@ -59,7 +63,11 @@ export async function openMetadata(
     fatal,
   });
   if (failed(options)) return options;
-  const quorum = await KraftNode.open(options);
+  const quorum = await KraftNode.open({
+    ...options,
+    wantedVoters: (): number => RECOVERY_STATE.read(metadata.image.configs).voterCount,
+    isMisconfigured: (endpoint): Promise<boolean> => search.isMisconfigured(endpoint),
+  });
   if (failed(quorum)) return quorum;
   const metadata = new MetadataPublisher({
     quorum,
@@ -71,6 +79,7 @@ export async function openMetadata(
     },
     stop: fatal,
   });
+  const search = startSearch(context, { directories, metadata, quorum, toControllers });
   const channel = new ActiveControllerChannel({
     quorum: () => quorum,
     controller: () => late.controller.ifSet?.controller,
@@ -83,7 +92,7 @@ export async function openMetadata(
   });
   shutdown.at('hand over', () => handOver(context, quorum, peers));
   shutdown.at('stop tasks', () => channel.close());
-  return { quorum, metadata, channel, joinedCluster };
+  return { quorum, metadata, channel, search, joinedCluster };
 }
 
 /** Moves this node's leaderships to other nodes: those of partitions first, then that of the quorum. */

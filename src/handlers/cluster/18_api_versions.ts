@@ -1,5 +1,6 @@
 import type { ApiVersions, ApiVersionsRequest } from '../../messages/18_api_versions.ts';
 import { FEATURES } from '../../metadata/features.ts';
+import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import type { Services } from '../broker_services.ts';
@@ -61,8 +62,9 @@ export function handleApiVersions(
   };
 }
 
-function processOf({ nodeId, clusterId, incarnationId }: Services<'clusterId' | 'incarnationId' | 'nodeId'>) {
-  return { nodeId, clusterId, incarnationId };
+function processOf({ nodeId, clusterId, incarnationId, metadata }: Uses) {
+  const formerClusterIds = [...RECOVERY_STATE.read(metadata.image.configs).formerIds];
+  return { nodeId, clusterId, incarnationId, formerClusterIds };
 }
 
 /** An address may belong to another node or cluster by now. The client then starts again from its bootstrap servers. */
