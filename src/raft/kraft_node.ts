@@ -62,6 +62,8 @@ export interface KraftNodeOptions {
   readonly mayReplaceVoter?: () => boolean;
   /** A controller asks to become a voter while there are fewer than this. */
   readonly wantedVoters?: () => number;
+  /** The known reason why the node finds no leader. */
+  readonly whyLeaderless?: () => string | undefined;
   /** Asked when a peer has another cluster id: whether that shows a mistake in this node's settings. */
   readonly isMisconfigured?: (endpoint: Endpoint) => Promise<boolean>;
   /** Whether `process.roles` includes `controller`. Other nodes never vote. */
@@ -113,6 +115,7 @@ export class KraftNode implements MetadataQuorum {
   readonly #core: QuorumCore;
   readonly #staticVoters: VoterSet;
   readonly #fatal: (failure: Failure) => void;
+  readonly #whyLeaderless: KraftNodeOptions['whyLeaderless'];
   readonly #elections: Elections;
   readonly #epochs: EpochRequests;
   readonly #leadership: QuorumLeadership;
@@ -181,6 +184,7 @@ export class KraftNode implements MetadataQuorum {
     this.nodeId = identity.nodeId;
     this.#staticVoters = parts.staticVoters;
     this.#fatal = options.fatal;
+    this.#whyLeaderless = options.whyLeaderless;
     const local = { id: identity.nodeId, directoryId: identity.directoryId };
     const nowMs = ports.clock.monotonicMs();
     let core: QuorumCore | undefined;
@@ -462,9 +466,9 @@ export class KraftNode implements MetadataQuorum {
     return this.#upkeep.isReplacing;
   }
 
-  /** The condition that a node without data waits for; undefined for none. */
+  /** The condition that a node without data or without a leader waits for; undefined for none. */
   get waitsFor(): string | undefined {
-    return this.#formation.waitsFor;
+    return this.#formation.waitsFor ?? this.#whyLeaderless?.();
   }
 
   get highWatermark(): Offset | undefined {

@@ -100,7 +100,8 @@ export function encodeInput(input: RecoveryInput): string {
 
 export function decodeInput(text: string, path: string): RecoveryInput | Failure {
   const [header, version, checksum] = HEADER.exec(text) ?? [];
-  if (header === undefined) return refusal(`${path} was not written by "odradek cluster recover --save"`);
+  if (header === undefined)
+    return refusal(`${path} was not written by "odradek cluster recover --save FILE"`);
   if (version !== VERSION) {
     return refusal(
       `${path} was written by Odradek ${version}, and this is ${VERSION}: use one release for the whole recovery`,

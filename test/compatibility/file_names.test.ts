@@ -49,8 +49,9 @@ const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
   cli: ['.http-port', 'brokers', 'ca.pem', 'ca.key'],
   cluster: ['broker-', 'dev.pid'],
   io: ['.lock', '.lock-'],
-  log: ['.set-aside', '.checked'],
+  log: ['.set-aside', '.checked', '.keep'],
   monitor: ['.probe'],
+  recovery: ['.recovery', '.superseded', 'before-recovery-'],
   raft: ['bootstrap.checkpoint'],
 };
 

@@ -12,6 +12,7 @@ test('the keys are those that earlier releases wrote, and all hidden settings of
     'alerts.silences',
     'alerts.state',
     'broker.impairments',
+    'recovery.state',
     'replication.throttled.before',
     'security.history',
     'topic.defaults.by.size',

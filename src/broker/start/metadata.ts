@@ -6,8 +6,8 @@ import type { Uuid } from '../../model/ids.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
 import { KraftNode } from '../../raft/kraft_node.ts';
 import type { QuorumIdentity } from '../../raft/quorum_identity.ts';
+import { recoveryObstacle } from '../../recovery/marks.ts';
 import { ActiveControllerChannel } from '../controllers/active_controller_channel.ts';
-import type { ClusterSearch } from '../controllers/cluster_search.ts';
 import { QuorumLoss } from '../controllers/quorum_loss.ts';
 import { quorumOptions } from '../controllers/quorum_options.ts';
 import { RemoteController } from '../controllers/remote_controller.ts';
@@ -25,7 +25,6 @@ export interface NodeMetadata {
   readonly quorum: KraftNode;
   readonly metadata: MetadataPublisher;
   readonly channel: ActiveControllerChannel;
-  readonly search: ClusterSearch;
   /** Resolves when the node belongs to a cluster. */
   readonly joinedCluster: Promise<string>;
 }
@@ -46,6 +45,8 @@ export async function openMetadata(
   const settings = node.current;
   const { identity, joinedCluster } = identityOf(directories, incarnationId);
   const { metadataDirectory } = directories;
+  const obstacle = recoveryObstacle(ports.disk, metadataDirectory);
+  if (obstacle !== undefined) return obstacle;
   const options = await quorumOptions({
     settings,
     identity,
@@ -66,6 +67,7 @@ export async function openMetadata(
   const quorum = await KraftNode.open({
     ...options,
     wantedVoters: (): number => RECOVERY_STATE.read(metadata.image.configs).voterCount,
+    whyLeaderless: (): string | undefined => search.problem,
     isMisconfigured: (endpoint): Promise<boolean> => search.isMisconfigured(endpoint),
   });
   if (failed(quorum)) return quorum;
@@ -92,7 +94,7 @@ export async function openMetadata(
   });
   shutdown.at('hand over', () => handOver(context, quorum, peers));
   shutdown.at('stop tasks', () => channel.close());
-  return { quorum, metadata, channel, search, joinedCluster };
+  return { quorum, metadata, channel, joinedCluster };
 }
 
 /** Moves this node's leaderships to other nodes: those of partitions first, then that of the quorum. */

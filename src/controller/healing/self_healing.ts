@@ -105,8 +105,7 @@ export class SelfHealing {
     const plan = this.#plan(context, room, settings.selfHealingConcurrentMoves - running);
     for (const move of plan.moves) {
       const { place, from, to } = move;
-      const target = reassignmentTo(context, place, replicasAfter(place.partition, move), false);
-      if (failed(target)) continue;
+      const target = reassignmentTo(place.partition, replicasAfter(place.partition, move));
       const isDead = this.#isDead(context, from);
       if (isDead) this.#replaced.set(nameOf(place), from);
       const why = isDead ? 'which is dead' : 'which has more than others';
@@ -116,8 +115,7 @@ export class SelfHealing {
       );
     }
     for (const { place, to } of plan.additions) {
-      const target = reassignmentTo(context, place, withReplica(place, to), true);
-      if (failed(target)) continue;
+      const target = reassignmentTo(place.partition, withReplica(place, to));
       note(
         changer.change(place, target, 'online'),
         `${nameOf(place)}: broker ${to} gets an additional replica`,
