@@ -9,6 +9,7 @@ import type { BrokerOptions } from './broker_options.ts';
 import type { BrokerParts } from './broker_parts.ts';
 import { endSession } from './connections/end_session.ts';
 import type { ServedListener } from './connections/served_listeners.ts';
+import { watchCondition } from './start/condition.ts';
 import { openController } from './start/controller.ts';
 import { followMetadata } from './start/follow_metadata.ts';
 import { joinCluster, makeMembership } from './start/membership.ts';
@@ -128,6 +129,7 @@ export class Broker {
       transactions,
       directories,
       listeners,
+      diskWatch: late.opened.value.diskWatch,
       loop,
       requests,
       authorizer,
@@ -181,7 +183,8 @@ export class Broker {
     const { features, services: ofFeatures } = this.#startFeatures(context, parts);
     for (const feature of features) context.shutdown.at('fail waiting requests', () => feature.stop?.());
     const services = makeServices(context, parts, ofFeatures);
-    context.late.opened.set({ services, features, reports: parts.reports });
+    context.late.opened.set({ services, features, diskWatch: parts.diskWatch, reports: parts.reports });
+    watchCondition(context, parts);
     this.#watch?.(services);
     return this.#unlessStopped(await followMetadata(context, parts, features)) ?? parts;
   }

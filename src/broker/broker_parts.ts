@@ -5,6 +5,7 @@ import type { Disk } from '../model/ports.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { PeerConnectionOptions } from '../peers/peer_connection.ts';
 import type { Listeners } from './connections/listeners.ts';
+import type { DiskWatch } from './impairments/disk_watch.ts';
 import type { LoopWatch } from './loop_watch.ts';
 import type { BrokerMembership } from './membership/broker_membership.ts';
 import type { RequestStatistics } from './requests/request_statistics.ts';
@@ -39,6 +40,7 @@ export interface BrokerParts
   /** Undefined at a node without the broker role. */
   readonly membership: BrokerMembership | undefined;
   readonly listeners: Listeners;
+  readonly diskWatch: DiskWatch;
   readonly loop: LoopWatch;
   readonly requests: RequestStatistics;
   readonly peers: PeerClient;

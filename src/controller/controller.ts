@@ -221,7 +221,9 @@ export class Controller implements MetadataSubscriber {
   }
 
   heartbeat(request: BrokerHeartbeatRequest): Answer<typeof BrokerHeartbeatResponse> {
-    return this.#decide(context => heartbeat(context, request));
+    const answer = this.#decide(context => heartbeat(context, request));
+    void answer.then(this.#active?.liveness.hold(asNodeId(request.brokerId), request.brokerEpoch));
+    return answer;
   }
 
   unregisterBroker(request: UnregisterBrokerRequest): Answer<typeof UnregisterBrokerResponse> {

@@ -97,7 +97,7 @@ export class LogCore {
   }
 
   get syncSlots(): TaskSlots {
-    return this.services.files.syncSlots;
+    return this.services.files.syncSlotsOf(this.environment.directory);
   }
 
   /** See {@link PartitionLog.lastStableOffset}. */

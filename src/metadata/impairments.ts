@@ -1,5 +1,6 @@
 import type { NodeId, Uuid } from '../model/ids.ts';
 import { MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY } from '../model/uuid.ts';
+import { MIN_REMAINING_REPLICAS } from '../model/waits.ts';
 import { STORAGE_KEYS, StoredSetting } from '../settings/storage.ts';
 import { hasCapability } from './capabilities.ts';
 import type { MetadataImage } from './image/metadata_image.ts';
@@ -117,9 +118,6 @@ export function severityOf(
   }
   return worst;
 }
-
-/** A demotion never leaves fewer in-sync replicas than this, whatever `min.insync.replicas` allows. */
-export const MIN_REMAINING_REPLICAS = 2;
 
 /** Whether the replica has to leave the in-sync replicas, or stay out of them. */
 export function isKeptOut(

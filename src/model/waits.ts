@@ -11,6 +11,9 @@ export const SLOW_MS = 500;
 /** A peer is far faster if its longest recent wait is this many times shorter. */
 const FAR_FASTER = 4;
 
+/** A demotion never leaves fewer in-sync replicas than this, whatever `min.insync.replicas` allows. */
+export const MIN_REMAINING_REPLICAS = 2;
+
 const WINDOW_TICKS = 10_000 / WAIT_TICK_MS;
 /** A single call below {@link STALL_MS} can't fill so many ticks, and neither can two with fast ones between them. */
 const SUSTAINED_TICKS = 7_400 / WAIT_TICK_MS;

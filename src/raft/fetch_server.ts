@@ -19,6 +19,8 @@ type RequestPartition = FetchRequest['topics'][number]['partitions'][number];
 const TOPIC_IDS_VERSION = 13;
 const REPLICA_STATE_VERSION = 15;
 const NODE_ENDPOINTS_VERSION = 16;
+/** A fetch waits this long for a new epoch to be stored. Then its sender has to find the leader through other nodes. */
+const STORE_WAIT_MS = 100;
 const NO_OFFSET = asOffset(-1n);
 
 /** A fetch that is being answered. */
@@ -57,6 +59,7 @@ export class FetchServer {
   readonly #highWatermarkMoved: () => void;
   /** Waiting fetches, by replica. Each fetch of a consumer has a key of its own. */
   readonly #parked = new Map<unknown, Parked>();
+  #storing: Promise<boolean> | undefined;
 
   constructor(core: QuorumCore, highWatermarkMoved: () => void) {
     this.#core = core;
@@ -73,7 +76,7 @@ export class FetchServer {
       lastFetchedEpoch >= 0 &&
       lastFetchedEpoch <= currentLeaderEpoch;
     if (!isValid) return this.#response({ errorCode: Errors.INVALID_REQUEST }, context);
-    if (!(await this.#core.store.whenDurable())) return topLevel(Errors.BROKER_NOT_AVAILABLE);
+    if (!(await this.#whenEpochStored())) return topLevel(Errors.BROKER_NOT_AVAILABLE);
     const { replicaId } = context.version >= REPLICA_STATE_VERSION ? request.replicaState : request;
     const pending: PendingFetch = {
       replica: replicaKey(replicaId, partition.replicaDirectoryId),
@@ -108,6 +111,21 @@ export class FetchServer {
       isSame ? { errorCode: Errors.NONE, records } : { errorCode: Errors.REPLICA_NOT_AVAILABLE },
       context,
     );
+  }
+
+  #whenEpochStored(): Promise<boolean> {
+    const { clock, store } = this.#core;
+    if (store.isDurable) return store.whenDurable();
+    // All fetches share one wait, so a disk that hangs collects none.
+    this.#storing ??= new Promise(resolve => {
+      const timer = clock.startTimer(STORE_WAIT_MS, () => resolve(false));
+      void store.whenDurable().then(isDurable => {
+        timer.cancel();
+        this.#storing = undefined;
+        resolve(isDurable);
+      });
+    });
+    return this.#storing.then(() => store.isDurable);
   }
 
   #outcomeOf(pending: PendingFetch): FetchOutcome {

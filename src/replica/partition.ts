@@ -488,6 +488,11 @@ export class Partition {
     else this.#commits.add(offset, done);
   }
 
+  /** Whether a request waits in {@link whenCommitted}. */
+  get awaitsCommit(): boolean {
+    return this.#commits.size > 0;
+  }
+
   /** The lowest log start of all replicas on live brokers; undefined unless this broker leads. */
   get lowWatermark(): Offset | undefined {
     return this.#leadership?.lowWatermark(this.#log!);

@@ -2,7 +2,7 @@ import type { ControllerChannel } from '../../handlers/controller_channel.ts';
 import type { DirectoryChange } from '../../log/directories/log_directories.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import { BrokerRegistration } from '../../messages/62_broker_registration.ts';
-import { BrokerHeartbeat, type BrokerHeartbeatRequest } from '../../messages/63_broker_heartbeat.ts';
+import { type BrokerCondition, BrokerHeartbeat } from '../../messages/63_broker_heartbeat.ts';
 import { FEATURES } from '../../metadata/features.ts';
 import type { ListenerEndpoint } from '../../metadata/image/broker_registration.ts';
 import type { NodeRelease } from '../../metadata/image/node_release.ts';
@@ -17,7 +17,6 @@ import {
   type Uuid,
 } from '../../model/ids.ts';
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
-import type { MessageInput } from '../../protocol/schema.ts';
 import type { logEndsOf, TopicPartitions } from './log_ends.ts';
 import type { Registered, RivalWatch } from './rival_watch.ts';
 
@@ -53,7 +52,7 @@ interface BrokerMembershipOptions {
   /** The process that is registered with this broker's id. */
   readonly registered: () => Registered | undefined;
   /** The evidence from which the controller decides about demotions. */
-  readonly condition: () => NonNullable<MessageInput<typeof BrokerHeartbeatRequest>['condition']>;
+  readonly condition: () => BrokerCondition;
   readonly rivals: RivalWatch;
   /** Called when the broker cannot continue. */
   readonly fatal: (failure: Failure) => void;

@@ -6,6 +6,7 @@ import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
 import { BrokerMembership } from '../membership/broker_membership.ts';
 import { logEndsOf } from '../membership/log_ends.ts';
 import { LostData } from '../membership/lost_data.ts';
+import { conditionOf } from './condition.ts';
 import type { NodeMetadata } from './metadata.ts';
 import type { NodeNetwork } from './network.ts';
 import type { NodeReplication } from './replication.ts';
@@ -20,7 +21,15 @@ interface NodeMembership {
 
 export function makeMembership(
   { fatal, impairments, incarnationId, loggers, node, ports, shutdown }: StartContext,
-  { channel, directories, metadata, brokerRivals: rivals, served }: NodeNetwork & NodeStorage & NodeMetadata,
+  {
+    channel,
+    directories,
+    diskWatch,
+    metadata,
+    replicas,
+    brokerRivals: rivals,
+    served,
+  }: NodeNetwork & NodeStorage & NodeMetadata & NodeReplication,
 ): NodeMembership {
   const { clock } = ports;
   const logger = loggers.of('broker');
@@ -57,7 +66,7 @@ export function makeMembership(
     registered: () => metadata.image.cluster.brokers.get(nodeId),
     rivals,
     fatal,
-    condition: () => ({ declared: impairments.declared, disks: [], slowFollowers: [], hasLagLimit: false }),
+    condition: () => conditionOf({ impairments, node }, { diskWatch, replicas }),
     cordonedDirectories: () => directories.cordonedDirectoryIds,
   });
   shutdown.at('begin', () => lostData.stop());

@@ -6,6 +6,7 @@ import { AuditLog } from '../../security/audit.ts';
 import { DynamicSettings } from '../../settings/dynamic_settings.ts';
 import type { BrokerOptions } from '../broker_options.ts';
 import type { ControllerHost } from '../controllers/controller_host.ts';
+import type { DiskWatch } from '../impairments/disk_watch.ts';
 import { OwnImpairments } from '../impairments/own_impairments.ts';
 import { LoopWatch } from '../loop_watch.ts';
 import type { BrokerMembership } from '../membership/broker_membership.ts';
@@ -23,6 +24,7 @@ interface LateParts {
   readonly opened: Late<{
     readonly services: BrokerServices;
     readonly features: readonly FeatureHooks[];
+    readonly diskWatch: DiskWatch;
     readonly reports: DirectoryReports;
   }>;
   /** Set when the node belongs to a cluster, if it has the controller role. */

@@ -4,6 +4,7 @@ import { IndexCache } from '../../log/indexes/index_cache.ts';
 import type { LogServices } from '../../log/log_types.ts';
 import { TailCache } from '../../log/segments/tail_cache.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { DiskWatch } from '../impairments/disk_watch.ts';
 import { NO_BROKER_EPOCH } from '../membership/broker_membership.ts';
 import type { StartContext } from './start_context.ts';
 
@@ -11,6 +12,7 @@ import type { StartContext } from './start_context.ts';
 export interface NodeStorage {
   readonly logServices: LogServices;
   readonly directories: LogDirectories;
+  readonly diskWatch: DiskWatch;
   /** Whether the directories belonged to no cluster when this process opened them. */
   readonly isNewNode: boolean;
 }
@@ -41,6 +43,8 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
     fatal,
   });
   if (failed(directories)) return directories;
+  const diskWatch = new DiskWatch(ports, directories.places);
+  shutdown.at('stop tasks', () => diskWatch.stop());
   let brokerEpoch = NO_BROKER_EPOCH;
   shutdown.at('begin', () => {
     brokerEpoch = late.broker.ifSet?.membership.brokerEpoch ?? NO_BROKER_EPOCH;
@@ -54,5 +58,5 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
       });
     }
   });
-  return { logServices, directories, isNewNode: directories.identity.clusterId === undefined };
+  return { logServices, directories, diskWatch, isNewNode: directories.identity.clusterId === undefined };
 }

@@ -145,7 +145,7 @@ export class DemotionJudge {
     if (condition === undefined) return [];
     const peers = [...moment.brokers.values()].filter(peer => peer !== broker && isActive(peer));
     // A slow disk also delays fetches, and a demoted broker may blame others for its own link.
-    if (longestWaitMs(condition) < SLOW_MS) {
+    if (longestWaitMs(condition) < SLOW_MS / 2) {
       const isBlamed = peers.some(
         ({ id }) =>
           !current.some(each => each.brokerId === id && each.reason === 'link-slow') &&

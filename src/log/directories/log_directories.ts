@@ -258,6 +258,11 @@ export class LogDirectories {
     return this.#directories.filter(({ isOnline }) => isOnline).map(({ path }) => path);
   }
 
+  /** All directories, including that of the metadata log. */
+  get places(): readonly Pick<LogDirectory, 'id' | 'path'>[] {
+    return this.#all;
+  }
+
   /** Ids of the directories that are online. */
   get onlineDirectoryIds(): readonly Uuid[] {
     return this.#directories.flatMap(({ isOnline, id }) => (isOnline && id !== undefined ? [id] : []));

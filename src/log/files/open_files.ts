@@ -5,7 +5,7 @@ import { coverHoles, type Hole } from './holes.ts';
 
 /** Default for the number of files that the logs of a broker keep open. */
 const DEFAULT_MAX_OPEN_FILES = 2_000;
-/** Maximum number of logs that sync at a time. The others wait here, where later appends still join their sync. */
+/** Maximum number of logs of a log directory that sync at a time. The others wait, where later appends still join their sync. */
 const SYNCS_AT_ONCE = 4;
 
 /**
@@ -16,14 +16,22 @@ const SYNCS_AT_ONCE = 4;
 export class OpenFiles {
   readonly #disk: Disk;
   readonly #maxOpen: number;
-  /** The queue of the logs that wait for their turn to sync. */
-  readonly syncSlots = new TaskSlots(() => SYNCS_AT_ONCE);
+  /** One queue for each log directory, so that a stalled disk holds up no other. */
+  readonly #syncSlots = new Map<string, TaskSlots>();
   /** The open files, the least recently used first. */
   readonly #open = new Set<LogFile>();
 
   constructor(disk: Disk, maxOpen = Math.min(DEFAULT_MAX_OPEN_FILES, disk.maxKeptFiles ?? Infinity)) {
     this.#disk = disk;
     this.#maxOpen = maxOpen;
+  }
+
+  /** The queue in which the log with this folder waits for its turn to sync. */
+  syncSlotsOf(folder: string): TaskSlots {
+    const directory = folder.slice(0, folder.lastIndexOf('/'));
+    const slots = this.#syncSlots.get(directory) ?? new TaskSlots(() => SYNCS_AT_ONCE);
+    this.#syncSlots.set(directory, slots);
+    return slots;
   }
 
   get openCount(): number {

@@ -69,7 +69,7 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
         'internal.metadata.log.segment.bytes=20000',
         `metadata.max.idle.interval.ms=${pick([500, 5_000])}`,
         // Shorter than in a real cluster, because a simulated one lives for minutes only.
-        'replica.lag.time.max.ms=4000',
+        ...(profile.sickness === undefined ? ['replica.lag.time.max.ms=4000'] : []),
         `replica.fetch.wait.max.ms=${pick([500, 1_500])}`,
         'log.segment.delete.delay.ms=5000',
         'log.scrub.interval.ms=15000',

@@ -82,6 +82,8 @@ export interface Profile {
   readonly hasShares?: boolean;
   /** Whether there is an application of Kafka Streams whose threads come and go. */
   readonly hasStreams?: boolean;
+  /** Whether disks and links hang or crawl. If that is the only fault, the progress invariants apply. */
+  readonly sickness?: 'alone' | 'with other faults';
 }
 
 /** The faults of most clusters. */
@@ -140,6 +142,28 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     ...BASE,
     shapes: CLUSTERS,
     weights: [{ kill: 3, 'power cut': 3, blackout: 1, pause: 2, restart: 2, 'empty disk': 1 }],
+  },
+  /** One machine at a time has a disk or link that hangs or crawls. The others have to take over in time. */
+  sick: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [0, 3, 3],
+    ],
+    weights: [{}],
+    sickness: 'alone',
+  },
+  /** Sick machines among crashes and network faults, with transactions. */
+  ailing: {
+    ...BASE,
+    shapes: CLUSTERS,
+    faultEveryMs: [4_000, 10_000],
+    weights: [
+      { kill: 2, 'power cut': 4, blackout: 1, pause: 2, partition: 2, 'one-way partition': 2, resets: 1 },
+    ],
+    sickness: 'with other faults',
+    hasTransactions: true,
   },
   /** Faults of the network only. */
   network: {

@@ -5,7 +5,9 @@ import type { HistoryEvent } from '../../checker/history.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { BrokerProcess } from '../broker_process.ts';
 import { FaultInjector } from '../faults/fault_injector.ts';
+import { SickMachines } from '../faults/sick_machines.ts';
 import { Invariants } from '../invariants/invariants.ts';
+import { ProgressInvariants } from '../invariants/progress_invariants.ts';
 import { SeededRandom } from '../seeded_random.ts';
 import { Workload } from '../workload/workload.ts';
 import { World } from '../world/world.ts';
@@ -170,7 +172,7 @@ export class Simulation {
     await this.#settle('the topics exist', FORMATION_MS, this.#workload.createTopics());
     this.#workload.start();
     this.#faults.start();
-    await world.runUntil(() => false, this.#options.chaosMs ?? this.#options.profile.chaosMs);
+    const sicknesses = await this.#runChaos();
     this.#faults.stop();
     this.isInChaos = false;
     await this.#healCore();
@@ -183,12 +185,28 @@ export class Simulation {
       simulatedMs: world.time.nowMs,
       events: world.time.executedCount,
       hash: world.trace.hash,
-      faults: this.#faults.counts,
+      faults: new Map([...this.#faults.counts, ...sicknesses]),
       operations: sum(checked, report => report.operationCount),
       acknowledged: sum(checked, report => report.acknowledgedCount),
       read: sum(checked, report => report.polledCount),
       transactions: this.#workload.transactionCount,
     };
+  }
+
+  /** @returns how often machines were sick in each way */
+  async #runChaos(): Promise<ReadonlyMap<string, number>> {
+    const { world } = this;
+    const { profile, chaosMs = profile.chaosMs } = this.#options;
+    if (profile.sickness === undefined) {
+      await world.runUntil(() => false, chaosMs);
+      return new Map();
+    }
+    const progress = profile.sickness === 'alone' ? new ProgressInvariants(world) : undefined;
+    if (progress !== undefined) await this.#settle('progress is watched', FORMATION_MS, progress.start());
+    const machines = new SickMachines(world, this.#random.fork(), progress);
+    await machines.run(chaosMs);
+    progress?.stop();
+    return machines.counts;
   }
 
   /** Heals a majority, cuts the power of the rest, and demands that everything works that can. */
