@@ -33,6 +33,7 @@ import { QuorumLeadership } from './quorum_leadership.ts';
 import { type QuorumSettings, SUPPORTED_KRAFT_VERSIONS } from './quorum_settings.ts';
 import { type ElectionState, QuorumState, type Role, type RoleState } from './quorum_state.ts';
 import { RaftLog } from './raft_log.ts';
+import { ReadAhead } from './read_ahead.ts';
 import type { ReplicaKey } from './replica_key.ts';
 import { SnapshotServer } from './snapshot_server.ts';
 import { SnapshotStore } from './snapshot_store.ts';
@@ -108,7 +109,7 @@ interface QuorumStatus {
  *
  * Nothing that follows from an epoch or a vote leaves the node before these are durable (ElectionStore). A follower
  * fetches from its durable end on, and the leader counts its own log only up to its durable end (RaftLog). Listeners
- * get what is committed and durable here.
+ * get what is committed and durable here, unless they read ahead of a slow disk (ReadAhead).
  */
 export class KraftNode implements MetadataQuorum {
   readonly nodeId: NodeId;
@@ -125,6 +126,7 @@ export class KraftNode implements MetadataQuorum {
   readonly #changes: VoterChanges;
   readonly #upgrade: KraftUpgrade;
   readonly #follower: FetchLoop;
+  readonly #readAhead: ReadAhead;
   readonly #upkeep: VoterUpkeep;
   readonly #formation: ClusterFormation;
   readonly #feeds = new Map<QuorumListener, ListenerFeed>();
@@ -255,6 +257,11 @@ export class KraftNode implements MetadataQuorum {
       leaderLost: leader => this.#elections.peerGone(leader),
       committed: highWatermark => this.#committed(highWatermark),
     });
+    this.#readAhead = new ReadAhead(
+      core,
+      () => this.#feeds.values(),
+      () => this.stepDown(),
+    );
     this.#cleanAtMs = nowMs + CLEAN_INTERVAL_MS;
   }
 
@@ -315,6 +322,7 @@ export class KraftNode implements MetadataQuorum {
       this.#leadership.advance(nowMs),
       this.#changes.advance(nowMs),
       this.#follower.advance(nowMs),
+      this.#readAhead.advance(nowMs),
       this.#upkeep.advance(nowMs),
     );
     for (const feed of this.#feeds.values()) feed.advance();
@@ -514,6 +522,14 @@ export class KraftNode implements MetadataQuorum {
 
   resign(epoch: LeaderEpoch): void {
     this.#leadership.resign(epoch);
+  }
+
+  /** Gives up the lead, if the other voters can go on without this one. */
+  stepDown(): void {
+    const { leader } = this.#leadership;
+    const { local, voters } = this.#core;
+    const able = voters.others(local).filter(({ key }) => leader?.isCaughtUp(key, this.#core.now()));
+    if (leader !== undefined && able.length >= voters.majority) this.resign(leader.epoch);
   }
 
   async takeSnapshot(endOffset: Offset, values: Iterable<Buffer>): Promise<SnapshotId | Failure> {
