@@ -25,7 +25,7 @@ export const CLEANER_SETTINGS = table({
   'log.cleaner.dedupe.buffer.size': long(134_217_728, {
     importance: 'medium',
     update: 'cluster-wide',
-    doc: 'Memory for the keys of the log that is being compacted.',
+    doc: 'Memory for the keys of the log that is being compacted. It must be above 1048576 (1 MiB).',
   }),
   'log.cleaner.io.buffer.size': int(524_288, {
     atLeast: 0,
