@@ -1,4 +1,4 @@
-import { Errors } from '../../model/error_codes.ts';
+import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../../model/ids.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
@@ -50,7 +50,7 @@ export interface DamagedPlace {
 
 /**
  * The damage of an open log: finds it, and keeps it from readers. The start checks only the end of a log, so older
- * records are checked when they are read, until a scrub has seen their segment.
+ * records are checked when they are read, until a reader or a scrub has seen their whole segment.
  */
 export class LogDamage {
   readonly #core: WatchedLog;
@@ -167,9 +167,7 @@ export class LogDamage {
 
   /** Refuses to list aborted transactions while a damaged batch may be the start or the end of one. */
   get transactionsRefusal(): Failure | undefined {
-    const place = this.places.find(
-      ({ state, wasSkippedByReplay }) => wasSkippedByReplay && state !== 'skipped',
-    );
+    const place = this.#unreplayed;
     if (place === undefined) return undefined;
     const { producers, oldestTransaction } = this.#core.producers;
     const hasTransactions =
@@ -177,16 +175,29 @@ export class LogDamage {
     return hasTransactions ? this.#waiting(place) : undefined;
   }
 
-  #waiting({ segment, hole }: DamagedPlace): Failure {
+  /** Makes the refusal of a producer's sequence number retriable while its previous batch may be a damaged one. */
+  excuse(refusal: Failure): Failure {
+    const place = refusal.code === Errors.OUT_OF_ORDER_SEQUENCE_NUMBER ? this.#unreplayed : undefined;
+    return place === undefined ? refusal : this.#waiting(place, Errors.KAFKA_STORAGE_ERROR);
+  }
+
+  /** A place whose records are missing from the producer state, and may still be repaired. */
+  get #unreplayed(): DamagedPlace | undefined {
+    return this.places.find(({ state, wasSkippedByReplay }) => wasSkippedByReplay && state !== 'skipped');
+  }
+
+  #waiting({ segment, hole }: DamagedPlace, code: ErrorCode = Errors.REPLICA_NOT_AVAILABLE): Failure {
     return new Failure(
-      Errors.REPLICA_NOT_AVAILABLE,
+      code,
       `${segment.file.path} is damaged at ${offsetsText(hole)}, and waits for the records of another replica: try again`,
     );
   }
 
   /** Whether a read from this offset has to be checked, so that it can't be sent straight from the file. */
   isUnchecked(offset: Offset): boolean {
-    return offset < this.#uncheckedEnd && this.#core.segments.floor(offset)?.isInspected !== true;
+    const segment = offset < this.#uncheckedEnd ? this.#core.segments.floor(offset) : undefined;
+    if (segment === undefined || segment.isInspected) return false;
+    return segment.checkedOffset < minOffset(segment.endOffset, this.#uncheckedEnd);
   }
 
   /**
@@ -194,9 +205,13 @@ export class LogDamage {
    * @throws {DiskError}
    */
   async check(startOffset: Offset, read: BatchChunks | Failure, bounds: ReadBounds): Promise<void> {
-    if (!failed(read) && this.#looksIntact(startOffset, read, bounds)) return;
     const { segments } = this.#core;
     const first = segments.floor(startOffset) ?? segments.first;
+    if (!failed(read) && this.#looksIntact(startOffset, read, bounds)) {
+      if (startOffset <= first.checkedOffset)
+        first.checkedOffset = maxOffset(first.checkedOffset, read.nextOffset);
+      return;
+    }
     const meetsDamage = () => (this.placeFrom(startOffset)?.hole.offset ?? bounds.upTo) < bounds.upTo;
     // Readers of the same damage share one inspection.
     while (this.#inspecting !== undefined) await this.#inspecting;

@@ -18,9 +18,9 @@ const MARK_BYTES = 512;
 const HEADER_BYTES = 16;
 const ENTRY_BYTES = 12;
 const MAX_ENTRIES = Math.floor((MARK_BYTES - HEADER_BYTES) / ENTRY_BYTES);
-/** Delay of the first mark after a quiet time, and interval of the marks while records keep coming. */
-const FIRST_MARK_MS = 20;
-const MARK_INTERVAL_MS = 1_000;
+/** A mark waits longer for each log of the node that waits for its own, so that all marks together cost little. */
+const DELAY_PER_LOG_MS = 20;
+const MAX_DELAY_MS = 1_000;
 
 export interface SyncedPoint {
   readonly offset: Offset;
@@ -85,7 +85,7 @@ export async function lowerSyncedMark(disk: Disk, directory: string, offset: Off
 }
 
 interface MarkedLog {
-  readonly services: { readonly disk: Disk; readonly clock: Clock };
+  readonly services: { readonly disk: Disk; readonly clock: Clock; readonly files: { dueMarks: number } };
   readonly options: { readonly marksEachSync?: boolean };
   readonly directory: string;
   readonly durability: { readonly syncedOffset: Offset };
@@ -97,7 +97,6 @@ interface MarkedLog {
 export class SyncedMark {
   readonly #log: MarkedLog;
   #timer: Timer | undefined;
-  #writtenMs = Number.NEGATIVE_INFINITY;
 
   constructor(log: MarkedLog) {
     this.#log = log;
@@ -110,11 +109,10 @@ export class SyncedMark {
   }
 
   #startTimer(): Timer {
-    const { clock } = this.#log.services;
-    const delayMs = Math.max(FIRST_MARK_MS, this.#writtenMs + MARK_INTERVAL_MS - clock.monotonicMs());
-    return clock.startTimer(delayMs, () => {
-      this.#timer = undefined;
-      this.#writtenMs = clock.monotonicMs();
+    const { clock, files } = this.#log.services;
+    files.dueMarks++;
+    return clock.startTimer(Math.min(MAX_DELAY_MS, files.dueMarks * DELAY_PER_LOG_MS), () => {
+      this.stop();
       this.#write();
     });
   }
@@ -136,6 +134,9 @@ export class SyncedMark {
   }
 
   stop(): void {
-    this.#timer?.cancel();
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.#timer = undefined;
+    this.#log.services.files.dueMarks--;
   }
 }

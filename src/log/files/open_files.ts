@@ -14,6 +14,8 @@ const SYNCS_AT_ONCE = 4;
  * the file open. If there are too many of them, their owners are asked for a sync.
  */
 export class OpenFiles {
+  /** The number of logs that are about to write their `.synced` file. */
+  dueMarks = 0;
   readonly #disk: Disk;
   readonly #maxOpen: number;
   /** One queue for each log directory, so that a stalled disk holds up no other. */

@@ -1,7 +1,7 @@
 import { asOffset, maxOffset, minOffset, type Offset, offsetAfter } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
 import { DAMAGED_MARK, type Loss, lossesIn, readDamagedSegments } from '../damage/damage_files.ts';
-import { lowerSyncedMark, readSyncedMark } from '../damage/synced_mark.ts';
+import { lowerSyncedMark, NOTHING_SYNCED, readSyncedMark } from '../damage/synced_mark.ts';
 import { SyncedPart } from '../damage/synced_part.ts';
 import { readCheckpoint } from '../files/checkpoint_file.ts';
 import {
@@ -84,8 +84,10 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
   const { disk, directory } = environment;
   const wasCaching = files.names.has(CACHING_MARK);
   const mark = readSyncedMark(disk, directory);
+  // Kafka and earlier releases truncate a log without lowering the mark.
+  const isMarkStale = options.isClean && options.recoveryPoint > 0n && mark.offset > options.recoveryPoint;
   const synced = new SyncedPart({
-    mark,
+    mark: isMarkStale ? NOTHING_SYNCED : mark,
     checkpoint: { offset: options.recoveryPoint, epochs: [...epochs.entries] },
     highWatermark: wasCaching || options.config.writeCaching ? asOffset(0n) : options.highWatermark,
     logStartOffset: options.logStartOffset,

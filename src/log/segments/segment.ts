@@ -54,6 +54,8 @@ export class Segment {
   #uncachedBytes = 0;
   /** Whether this process has searched the whole file for damage. */
   isInspected = false;
+  /** Reads have found the batches below this offset intact. */
+  checkedOffset: Offset;
 
   constructor(
     environment: SegmentEnvironment,
@@ -62,6 +64,7 @@ export class Segment {
     this.#environment = environment;
     this.#state = state;
     this.baseOffset = baseOffset;
+    this.checkedOffset = baseOffset;
     this.endOffset = endOffset;
     this.#sizeBytes = sizeBytes;
     this.createdMs = createdMs;

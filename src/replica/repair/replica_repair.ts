@@ -102,7 +102,7 @@ export class ReplicaRepair {
     if (!damage.isWaiting || (asksLeader && !this.#unreachable.has(leader))) damage.endFirstRepair();
     for (const loss of damage.losses) {
       if (partition.isLeader) damage.cutLosses.delete(loss);
-      const isCopied = partition.isr.includes(this.#options.nodeId) && log.highWatermark >= loss.endOffset;
+      const isCopied = asksLeader && partition.isr.includes(this.#options.nodeId);
       if (damage.cutLosses.has(loss) && isCopied) await repair.forget(loss);
     }
     await repair.updateFiles();

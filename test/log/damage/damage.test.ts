@@ -166,6 +166,15 @@ test('a file that lacks synced records is reported, and a torn write is not', as
   }
 });
 
+test('a truncation by a release that does not know the mark is no loss', async () => {
+  const { world } = await stopped(true);
+  const mark = world.content('.synced');
+  const log = await world.open({ config, isClean: true });
+  ok(await world.run(log.truncateTo(asOffset(4n))));
+  world.put('.synced', mark);
+  assert.equal((await world.reopen(log, { config })).damage.needsCare, false);
+});
+
 test('a torn write after a truncation is not damage', async () => {
   const { world } = await stopped(false);
   const log = await world.open({ config });
