@@ -5,6 +5,8 @@ testProfile('calm', [2], 10);
 testProfile('mixed', [1, 7], 40);
 testProfile('crashes', [1], 40);
 testProfile('network', [1], 40);
+testProfile('sick', [2, 5], 25);
+testProfile('ailing', [1], 25);
 testProfile('flips', [4], 30);
 testProfile('large', [1], 15);
 testProfile('trims', [1], 20);

@@ -2,6 +2,7 @@ import { COMPACTION_MUTANTS } from './compaction_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
 import type { Mutant } from './mutant.ts';
+import { SICKNESS_MUTANTS } from './sickness_mutants.ts';
 import { TRANSACTION_MUTANTS } from './transaction_mutants.ts';
 
 /*
@@ -316,5 +317,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...TRANSACTION_MUTANTS,
   ...GROUP_MUTANTS,
   ...COMPACTION_MUTANTS,
+  ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,
 ];
