@@ -4,6 +4,7 @@ import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
+import type { Clock } from '../model/ports.ts';
 import { lockout } from '../settings/open_access.ts';
 import type { BrokerOptions } from './broker_options.ts';
 import type { BrokerParts } from './broker_parts.ts';
@@ -56,6 +57,11 @@ export class Broker {
 
   get #services(): BrokerServices {
     return this.#context.late.opened.value.services;
+  }
+
+  /** The clock of the node, which corrects the machine's while that is in doubt. */
+  get clock(): Clock {
+    return this.#context.ports.clock;
   }
 
   get nodeId(): NodeId {
@@ -131,6 +137,7 @@ export class Broker {
       listeners,
       diskWatch: late.opened.value.diskWatch,
       loop,
+      guardedClock: this.#context.guardedClock,
       requests,
       authorizer,
       credentials,

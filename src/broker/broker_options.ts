@@ -10,6 +10,8 @@ import type { LoopWatch } from './loop_watch.ts';
 
 export interface BrokerPorts {
   readonly clock: Clock;
+  /** Set by a host that moves the date of all its nodes on purpose. The node then never doubts its clock. */
+  readonly isClockExact?: boolean;
   readonly random: Random;
   readonly network: Network;
   readonly disk: Disk;

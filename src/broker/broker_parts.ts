@@ -4,6 +4,7 @@ import type { ControllerChannel } from '../handlers/controller_channel.ts';
 import type { Disk } from '../model/ports.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { PeerConnectionOptions } from '../peers/peer_connection.ts';
+import type { GuardedClock } from './clock/guarded_clock.ts';
 import type { Listeners } from './connections/listeners.ts';
 import type { DiskWatch } from './impairments/disk_watch.ts';
 import type { LoopWatch } from './loop_watch.ts';
@@ -42,6 +43,8 @@ export interface BrokerParts
   readonly listeners: Listeners;
   readonly diskWatch: DiskWatch;
   readonly loop: LoopWatch;
+  /** Undefined if the host's clock is exact. */
+  readonly guardedClock: GuardedClock | undefined;
   readonly requests: RequestStatistics;
   readonly peers: PeerClient;
   /** The client for the quorum's fetches. */

@@ -1,6 +1,6 @@
 import { isActive } from '../metadata/image/broker_registration.ts';
 import type { ClusterImage } from '../metadata/image/cluster_image.ts';
-import { type Impairment, isKeptOut } from '../metadata/impairments.ts';
+import { type Impairment, isKeptOut, severityOf } from '../metadata/impairments.ts';
 import type { BrokerEpoch, NodeId } from '../model/ids.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
 import type { PartitionState } from '../replica/partition_state.ts';
@@ -35,6 +35,11 @@ export class MetadataCluster implements ReplicaCluster {
 
   isKeptOut(id: NodeId, partition: PartitionState, minIsr: number): boolean {
     return isKeptOut(this.#options.impairments(), partition, id, minIsr);
+  }
+
+  fullReplicas(partition: PartitionState): readonly NodeId[] {
+    const full = this.#options.impairments().filter(({ reason }) => reason === 'disk-full');
+    return full.length === 0 ? [] : partition.replicas.filter(id => severityOf(full, partition, id) > 0);
   }
 
   isAlive(id: NodeId): boolean {

@@ -149,7 +149,9 @@ export class ControllerTasks {
 
   #scheduleTokenSweep(): void {
     this.#schedule('tokens', this.#active.settings.delegationTokenExpiryCheckIntervalMs, () => {
-      this.#run(context => separately(undefined, removeExpiredTokens(context, this.#clock.nowMs())));
+      const nowMs = this.#clock.trustedNowMs();
+      if (nowMs !== undefined)
+        this.#run(context => separately(undefined, removeExpiredTokens(context, nowMs)));
       this.#scheduleTokenSweep();
     });
   }

@@ -71,6 +71,8 @@ export class PartitionLog {
   /** Whether the last process acknowledged records before their fsync. */
   readonly wasCaching: boolean;
   #topicId: Uuid | undefined;
+  /** Whether another replica decides where the log starts. Retention then deletes only what is below the start. */
+  isFollower = false;
 
   private constructor(
     core: LogCore,
@@ -214,6 +216,15 @@ export class PartitionLog {
   /** Bytes of the records in all segments. */
   get sizeBytes(): number {
     return this.#core.segments.sizeBytes;
+  }
+
+  get isDiskFull(): boolean {
+    return this.#core.options.owner.room?.isFull === true;
+  }
+
+  /** Removes the files of deleted segments now, instead of after `file.delete.delay.ms`. */
+  removeDeletedFiles(): void {
+    this.#core.deletion.finish();
   }
 
   get segmentCount(): number {
@@ -518,7 +529,8 @@ export class PartitionLog {
   /** Forgets producers that were idle for too long. @returns how many */
   expireProducers(): number {
     const { services, options, producers } = this.#core;
-    return producers.expire(services.clock.nowMs(), options.producerIdExpirationMs());
+    const nowMs = services.clock.trustedNowMs();
+    return nowMs === undefined ? 0 : producers.expire(nowMs, options.producerIdExpirationMs());
   }
 
   /**
@@ -563,12 +575,14 @@ export class PartitionLog {
         segments: [...segments.all],
         highWatermark,
         logStartOffset,
-        nowMs: clock.nowMs(),
+        nowMs: clock.trustedNowMs(),
+        isFollower: this.isFollower,
         modifiedMs,
       };
       const oldSegments = await segmentsToDelete(state, core.config);
       // Retention did not look at records that were appended to the active segment meanwhile.
       if (oldSegments.at(-1) === state.segments.at(-1) && core.endOffset > endOffset) oldSegments.pop();
+      if (this.isFollower && !state.isFollower) return 0;
       if (oldSegments.length === 0 || core.failure !== undefined) return 0;
       if (oldSegments.at(-1) === segments.active) core.roll(core.endOffset);
       const { baseOffset } = segments.after(oldSegments.at(-1)!)!;

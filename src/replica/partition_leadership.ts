@@ -209,6 +209,8 @@ export class PartitionLeadership {
   #holdsBack(follower: FollowerProgress, moment: LeaderMoment): boolean {
     if (this.#state.isr.includes(follower.id)) return true;
     if (this.#pending?.kind === 'expand' && this.maximalIsr.includes(follower.id)) return true;
+    // A follower without room may have been caught up a moment ago, but is not about to join.
+    if (this.#options.cluster.fullReplicas(this.#state).includes(follower.id)) return false;
     return this.#isCaughtUp(follower, moment) && this.#isEligible(follower, moment.minIsr);
   }
 

@@ -10,6 +10,8 @@ export interface ReplicaCluster {
   isActive(id: NodeId): boolean;
   /** Whether the broker's replica is demoted, and the partition has enough in-sync replicas without it. */
   isKeptOut(id: NodeId, partition: PartitionState, minIsr: number): boolean;
+  /** The replicas whose disks are full. */
+  fullReplicas(partition: PartitionState): readonly NodeId[];
   /** Whether the broker is not fenced. */
   isAlive(id: NodeId): boolean;
   /** The address for other brokers; undefined when it is unknown. */

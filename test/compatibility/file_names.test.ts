@@ -15,6 +15,8 @@ const NAMES = [
   '.lock',
   '.kafka_cleanshutdown',
   '.last-change',
+  '.reserve',
+  '.trusted-time',
   'meta.properties',
   'cleaner-offset-checkpoint',
   'log-start-offset-checkpoint',

@@ -35,6 +35,7 @@ const VARYING: ReadonlySet<string> = new Set([
   'batchIndexErrorMessage',
   'finalizedFeaturesEpoch',
   'host',
+  'machineTimeMs',
   'highWatermark',
   'lastCaughtUpTimestamp',
   'lastFetchTimestamp',

@@ -52,7 +52,7 @@ export async function openMetadata(
     identity,
     directory: metadataDirectory,
     logServices,
-    ports: { ...ports, logger: loggers.of('raft') },
+    ports: { ...ports, disk: logServices.disk, logger: loggers.of('raft') },
     peers: controllerPeers,
     fetchPeers: quorumPeers,
     listenerPorts: new Map(served.all.map(({ name, port }) => [name, port])),

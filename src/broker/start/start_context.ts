@@ -5,6 +5,7 @@ import { randomUuid } from '../../model/uuid.ts';
 import { AuditLog } from '../../security/audit.ts';
 import { DynamicSettings } from '../../settings/dynamic_settings.ts';
 import type { BrokerOptions } from '../broker_options.ts';
+import { GuardedClock } from '../clock/guarded_clock.ts';
 import type { ControllerHost } from '../controllers/controller_host.ts';
 import type { DiskWatch } from '../impairments/disk_watch.ts';
 import { OwnImpairments } from '../impairments/own_impairments.ts';
@@ -36,6 +37,8 @@ interface LateParts {
 /** The options and parts that every stage of a node's start works with. */
 export interface StartContext extends Pick<BrokerOptions, 'ports' | 'fatal' | 'handlers' | 'missingData'> {
   readonly node: DynamicSettings;
+  /** The same as `ports.clock`; undefined if the host's clock is exact. */
+  readonly guardedClock: GuardedClock | undefined;
   readonly loggers: Loggers;
   readonly audit: AuditLog;
   readonly loop: LoopWatch;
@@ -47,7 +50,11 @@ export interface StartContext extends Pick<BrokerOptions, 'ports' | 'fatal' | 'h
 }
 
 export function startContext(options: BrokerOptions): StartContext {
-  const { configuration, fatal, handlers, missingData, ports } = options;
+  const { configuration, fatal, handlers, missingData } = options;
+  const node = new DynamicSettings(configuration);
+  const guardedClock =
+    options.ports.isClockExact === true ? undefined : new GuardedClock(options.ports.clock, node);
+  const ports = { ...options.ports, clock: guardedClock ?? options.ports.clock };
   const { clock, loggers, random } = ports;
   const audit = new AuditLog({
     clock,
@@ -66,7 +73,8 @@ export function startContext(options: BrokerOptions): StartContext {
     fatal,
     missingData,
     handlers,
-    node: new DynamicSettings(configuration),
+    node,
+    guardedClock,
     loggers,
     audit,
     loop: ports.loop ?? new LoopWatch({ clock, logger: loggers.of('broker'), busyMs: () => 0 }),

@@ -1,8 +1,10 @@
 import { LogDirectories } from '../../log/directories/log_directories.ts';
+import { normalizePath } from '../../log/directories/open_directories.ts';
 import { OpenFiles } from '../../log/files/open_files.ts';
 import { IndexCache } from '../../log/indexes/index_cache.ts';
 import type { LogServices } from '../../log/log_types.ts';
 import { TailCache } from '../../log/segments/tail_cache.ts';
+import { withReserveFiles } from '../../log/space/reserve_disk.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { DiskWatch } from '../impairments/disk_watch.ts';
 import { NO_BROKER_EPOCH } from '../membership/broker_membership.ts';
@@ -19,7 +21,9 @@ export interface NodeStorage {
 
 export async function openStorage(context: StartContext): Promise<NodeStorage | Failure> {
   const { fatal, late, loggers, node, ports, shutdown } = context;
-  const { clock, disk, random } = ports;
+  const { clock, random } = ports;
+  const { logDirs, metadataLogDir } = node.current;
+  const disk = withReserveFiles(ports.disk, [...logDirs, metadataLogDir].map(normalizePath));
   const logServices: LogServices = {
     disk,
     clock,

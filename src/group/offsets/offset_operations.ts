@@ -223,8 +223,8 @@ export class OffsetOperations {
     if (group.isSubscribedTo(key.topic) || this.#offsets.isPending(key)) return false;
     const { expireTimestampMs } = stored;
     const since = group.retainedSinceMs(stored);
-    if (since === undefined) return false;
-    const nowMs = this.#context.clock.nowMs();
+    const nowMs = this.#context.clock.trustedNowMs();
+    if (since === undefined || nowMs === undefined) return false;
     if (expireTimestampMs !== undefined) return nowMs >= expireTimestampMs;
     return nowMs - since >= this.#context.settings().offsetsRetentionMinutes * MINUTE_MS;
   }

@@ -6,7 +6,7 @@ import type { MessageInput } from '../../protocol/schema.ts';
 import type { Services } from '../broker_services.ts';
 import type { RequestContext } from '../request_context.ts';
 
-type Uses = Services<'clusterId' | 'handlers' | 'incarnationId' | 'metadata' | 'nodeId'>;
+type Uses = Services<'clock' | 'clusterId' | 'handlers' | 'incarnationId' | 'metadata' | 'nodeId'>;
 
 type Response = MessageInput<(typeof ApiVersions)['response']>;
 
@@ -39,6 +39,7 @@ export function handleApiVersions(
     const misdirected = checkNode(request, services);
     if (misdirected !== undefined) return { errorCode: misdirected, apiKeys: [] };
   }
+  const { clock } = services;
   const { image } = services.metadata;
   return {
     errorCode: Errors.NONE,
@@ -59,6 +60,7 @@ export function handleApiVersions(
       maxVersionLevel: level,
     })),
     ...(request.asksForProcess && { process: processOf(services) }),
+    ...(request.asksForTime && { machineTimeMs: BigInt(clock.machineNowMs?.() ?? clock.nowMs()) }),
   };
 }
 

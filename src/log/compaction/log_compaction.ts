@@ -163,6 +163,7 @@ export class LogCompaction {
   async #clean(latest: LatestOffsets, aborted: readonly AbortedTransaction[]): Promise<Failure | undefined> {
     const segments = this.#segments.filter(({ baseOffset }) => baseOffset < latest.end);
     const lastBatches = this.#lastBatchesOfProducers();
+    const trustedMs = this.#options.clock.trustedNowMs();
     const cleaning = new BatchCleaning({
       latest,
       transactions: new CleanedTransactions(aborted),
@@ -173,8 +174,9 @@ export class LogCompaction {
         return batch.isControl && batch.producerEpoch === last.epoch;
       },
       isExpiryPostponed: () =>
+        trustedMs === undefined ||
         this.#log.expiry.isPostponed(segments.at(-1)!.endOffset, this.#options.clock.monotonicMs()),
-      nowMs: this.#options.clock.nowMs(),
+      nowMs: trustedMs ?? this.#options.clock.nowMs(),
       deleteRetentionMs: this.#log.config.deleteRetentionMs,
     });
     for (const group of groupsOf(segments, this.#log.config.segmentBytes)) {

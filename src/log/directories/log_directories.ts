@@ -15,6 +15,8 @@ import type { LogConfig } from '../log_config.ts';
 import type { LogServices } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { markFailedSync } from '../recovery/failed_sync_mark.ts';
+import { DirectoryRoom } from '../space/directory_room.ts';
+import { SpaceWatch } from '../space/space_watch.ts';
 import { TaskSlots } from '../task_slots.ts';
 import { ChangeMarks } from './change_marks.ts';
 import { LogCleaner } from './log_cleaner.ts';
@@ -112,6 +114,7 @@ export class LogDirectories {
   #isClosing = false;
   /** The ids of the node and its cluster. The quorum asks for them. */
   readonly identity: NodeIdentity;
+  readonly space: SpaceWatch;
 
   private constructor(
     services: LogServices,
@@ -130,6 +133,12 @@ export class LogDirectories {
     this.#table = new LogTable(services, { settings, directories: forLogs, pacer, changed, moved });
     this.#maintenance = new LogMaintenance({ ...services, settings, directories: forLogs, pacer });
     this.#cleaner = new LogCleaner({ ...services, settings, directories: forLogs, pacer });
+    this.space = new SpaceWatch({
+      ...services,
+      directories: this.#all,
+      deleteOldSegments: directory => this.#maintenance.freeSpace(directory),
+      removeDeletedLogs: directory => this.#table.removeDeletedLogs(directory),
+    });
     this.identity = new NodeIdentity(settings.current.nodeId, forMetadata, this.#all);
   }
 
@@ -155,6 +164,13 @@ export class LogDirectories {
       refusesEmpty: emptyLogDirs === 'refuse',
       needsMetadataLog:
         emptyLogDirs !== 'accept' && roles.includes('controller') && quorumVoters.length === 1,
+      roomOf: path =>
+        new DirectoryRoom({
+          ...services,
+          path,
+          settings: options.settings,
+          shrunk: () => opened?.space.reviewSoon(),
+        }),
       failed: (directory, failure) => {
         if (opened !== undefined) opened.#failed(directory, failure);
       },
@@ -401,6 +417,7 @@ export class LogDirectories {
    */
   async close({ brokerEpoch }: { readonly brokerEpoch: BrokerEpoch }): Promise<CloseReport> {
     this.#isClosing = true;
+    await this.space.stop();
     await this.#cleaner.stop();
     await this.#maintenance.stop();
     await this.#table.stop();

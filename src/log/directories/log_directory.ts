@@ -12,6 +12,7 @@ import {
 import { readText, writeFileDurably } from '../files/durable_file.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { clearIncomplete } from '../recovery/incomplete_mark.ts';
+import type { DirectoryRoom } from '../space/directory_room.ts';
 import { removeCheckedMark } from './checked_mark.ts';
 import { type CleanShutdown, consumeCleanShutdown, writeCleanShutdown } from './clean_shutdown_file.ts';
 import { DirectoryOffsets } from './directory_offsets.ts';
@@ -34,6 +35,7 @@ interface LogDirectoryOptions {
   readonly disk: Disk;
   readonly logger: Logger;
   readonly path: string;
+  readonly room: DirectoryRoom;
   /** Called once, when the directory goes offline. */
   readonly failed: (directory: LogDirectory, failure: Failure) => void;
 }
@@ -45,6 +47,7 @@ interface LogDirectoryOptions {
  */
 export class LogDirectory {
   readonly path: string;
+  readonly room: DirectoryRoom;
   readonly #disk: Disk;
   readonly #logger: Logger;
   readonly #failed: (directory: LogDirectory, failure: Failure) => void;
@@ -87,10 +90,11 @@ export class LogDirectory {
   /** The logs that have all records acknowledged before the start. */
   readonly wholeLogs = new WeakSet<PartitionLog>();
 
-  constructor({ disk, logger, path, failed }: LogDirectoryOptions) {
+  constructor({ disk, logger, path, room, failed }: LogDirectoryOptions) {
     this.#disk = disk;
     this.#logger = logger.with({ directory: path });
     this.path = path;
+    this.room = room;
     this.#failed = failed;
   }
 

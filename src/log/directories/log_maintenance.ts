@@ -112,6 +112,16 @@ export class LogMaintenance {
     this.#options.logger.info('deleted old segments', { segments, durationMs });
   }
 
+  /** Applies retention in a directory that is low on space, and removes the deleted files at once. */
+  async freeSpace(low: LogDirectory): Promise<void> {
+    await this.#eachLog(async (log, directory) => {
+      if (directory !== low) return;
+      // An active segment would keep its space although all its records are deleted.
+      if (log.logStartOffset === log.endOffset && !log.isTruncating) log.roll();
+      if (!failed(await log.deleteOldSegments())) log.removeDeletedFiles();
+    });
+  }
+
   async #expireProducers(): Promise<void> {
     await this.#eachLog(async log => {
       log.expireProducers();

@@ -89,6 +89,11 @@ export class LogTable {
     await this.#removal.stop();
   }
 
+  /** Removes the files of the directory's deleted logs now, instead of after their delay. */
+  removeDeletedLogs(directory: LogDirectory): Promise<void> {
+    return this.#removal.hurry(directory);
+  }
+
   /** See LogDirectories. */
   open(identity: LogIdentity, config: LogConfig): Promise<PartitionLog | Failure> {
     const name = partitionName(identity.topic, identity.index);

@@ -137,7 +137,9 @@ export class StrayLogs {
       return false;
     }
     const { logStrayRetentionMs } = this.#options.settings.current;
-    return logStrayRetentionMs >= 0 && clock.nowMs() - disk.modifiedMs(mark) >= logStrayRetentionMs;
+    const nowMs = clock.trustedNowMs();
+    if (nowMs === undefined) return false;
+    return logStrayRetentionMs >= 0 && nowMs - disk.modifiedMs(mark) >= logStrayRetentionMs;
   }
 }
 

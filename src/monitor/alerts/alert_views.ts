@@ -12,6 +12,7 @@ import {
   type JudgedGroups,
 } from './cluster_rules.ts';
 import type { HangingTransactions } from './hanging_transactions.ts';
+import { machineView } from './machine_rules.ts';
 import type { NodeAlertView, SinkView } from './node_rules.ts';
 import type { SpaceHistory } from './space_history.ts';
 
@@ -77,6 +78,7 @@ export function nodeAlertView(
         space: { ...space, predictedBytes: history.predict(path, nowMs) },
       };
     }),
+    machine: machineView(parts),
     idleFraction: sampler.idleFraction,
     latencies: latenciesOf(parts.requests.kinds, nowMs),
     certificates: certificateViews(secured, clock.nowMs()),

@@ -2,6 +2,7 @@ import { counted } from '../../model/counted.ts';
 import type { FirstOfMany } from '../first_of_many.ts';
 import type { Finding } from './alert.ts';
 import type { ArchivedInTopic } from './archived_records.ts';
+import { MACHINE_RULES, type MachineView } from './machine_rules.ts';
 import type { Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
 
@@ -55,6 +56,7 @@ export interface NodeAlertView {
   readonly nodeId: number;
   readonly leaderId: number | undefined;
   readonly directories: readonly DirectoryView[];
+  readonly machine?: MachineView;
   readonly idleFraction: number;
   /** The 95th percentile of each API, without the time that fetches wait for records. */
   readonly latencies: readonly { readonly request: string; readonly p95Ms: number }[];
@@ -92,6 +94,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
         failure === undefined ? undefined : { text: `failed: ${failure.replace(/\.$/, '')}`, value: 1 },
       ),
   },
+  ...MACHINE_RULES,
   {
     name: 'RunningOutOfSpace',
     setting: 'running.out.of.space',

@@ -105,9 +105,19 @@ export const ALERT_RULES = {
   'out.of.space': {
     severity: 'critical',
     forMs: 0,
-    when: 'the disk of a log directory is full',
+    when: 'the disk of a log directory is nearly full',
     threshold: GIB,
     thresholdDoc: 'Free bytes of the disk below which the alert fires.',
+  },
+  'disk.full': {
+    severity: 'critical',
+    forMs: 0,
+    when: 'a directory takes no new records, because only the reserve of its disk is left',
+  },
+  'clock.in.doubt': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'the clock of a node has jumped, or differs from those of other nodes',
   },
   'out.of.space.soon': {
     severity: 'warning',

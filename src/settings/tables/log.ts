@@ -64,6 +64,27 @@ export const LOG_SETTINGS = table({
     importance: 'low',
     doc: 'How long a log that was renamed to -stray is kept if its topic is deleted or no other broker has its records; -1 for ever. Other stray logs are deleted once all replicas of their partition are in sync.',
   }),
+  'log.dir.reserve.bytes': long(536_870_912, {
+    atLeast: 1_048_576,
+    ours: true,
+    importance: 'medium',
+    update: 'cluster-wide',
+    doc: 'Free space of a disk below which its log directory takes no new records; at most a tenth of the disk counts. The reserve is for metadata, committed offsets, transaction markers, replication and compaction.',
+  }),
+  'clock.max.skew.ms': long(30_000, {
+    atLeast: 2_000,
+    ours: true,
+    importance: 'low',
+    update: 'cluster-wide',
+    doc: 'Largest jump of the wall clock, and largest difference from the clocks of other nodes, that a node accepts. Beyond it the clock is in doubt, and the node deletes and expires nothing by time.',
+  }),
+  'clock.doubt.ms': long(900_000, {
+    atLeast: 0,
+    ours: true,
+    importance: 'low',
+    update: 'cluster-wide',
+    doc: 'Time after which a node without peers trusts its clock again: after a jump, or after a start more than an hour after it last ran.',
+  }),
   'num.partitions': int(1, {
     atLeast: 1,
     importance: 'medium',

@@ -43,6 +43,8 @@ export class FaultInjector {
   readonly counts = new Map<FaultKind, number>();
   /** By node: until when a disk fault may end its process; Infinity while the fault lasts. */
   readonly #diskFaults = new Map<number, number>();
+  /** By node: the sum of the jumps of its clock. */
+  readonly #jumpedMs = new Map<WorldNode, number>();
   #leftBroken: ReadonlySet<WorldNode> = new Set();
   #isOver = false;
 
@@ -91,6 +93,8 @@ export class FaultInjector {
     for (const node of nodes) {
       this.#lostDisks.resolve(node);
       this.#repairDisk(node);
+      node.jumpWall(-(this.#jumpedMs.get(node) ?? 0));
+      this.#jumpedMs.delete(node);
       node.resume();
       node.start();
     }
@@ -322,6 +326,7 @@ export class FaultInjector {
     const byMs = Math.round((this.#options.random.fraction() - 0.5) * 2 * MAX_JUMP_MS);
     this.#note('clock jump', { node: node.id, byMs });
     node.jumpWall(byMs);
+    this.#jumpedMs.set(node, (this.#jumpedMs.get(node) ?? 0) + byMs);
     return true;
   }
 

@@ -72,6 +72,7 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
         ...(profile.sickness === undefined ? ['replica.lag.time.max.ms=4000'] : []),
         `replica.fetch.wait.max.ms=${pick([500, 1_500])}`,
         'log.segment.delete.delay.ms=5000',
+        'clock.doubt.ms=30000',
         'log.scrub.interval.ms=15000',
         ...(profile.hasTables === true ? cleanerProperties(pick([0.000_001, 0.000_003, 0.9])) : []),
         'alert.broker.down.for.ms=2000',
