@@ -58,7 +58,7 @@ export interface OpenLogOptions {
    * since it may change while the log is open.
    */
   readonly producerIdExpirationMs: () => number;
-  /** Whether the synced offset is stored after each fsync, instead of about once a second. */
+  /** Whether the synced offset is stored after each fsync, instead of a little later. */
   readonly marksEachSync?: boolean;
   readonly owner: LogOwner;
 }

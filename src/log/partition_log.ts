@@ -279,7 +279,8 @@ export class PartitionLog {
    *   KAFKA_STORAGE_ERROR; nothing was appended then
    */
   appendAsLeader(records: Buffer, options: LeaderAppendOptions): Appended | Failure {
-    return this.#appender.appendAsLeader(records, options);
+    const appended = this.#appender.appendAsLeader(records, options);
+    return failed(appended) ? this.#core.damage.excuse(appended) : appended;
   }
 
   /**

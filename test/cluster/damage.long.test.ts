@@ -21,7 +21,7 @@ const partitionOf = ({ services }: Machine) =>
 
 async function produce(world: ClusterWorld, value: string, key = value): Promise<void> {
   const leader = world.all
-    .filter(({ isRunning }) => isRunning)
+    .filter(({ isRunning, roles }) => isRunning && roles.includes('broker'))
     .map(partitionOf)
     .find(({ isLeader }) => isLeader)!;
   ok(leader.append(new RecordBatch(batchOf(value, { key })), { requiredAcks: -1, origin: 'client' }));
@@ -173,6 +173,25 @@ test('replicas that are all damaged in different places repair each other', asyn
     world.all.every(each => bytesAt(each, RECORDS).equals(intact) && partitionOf(each).isr.length === 3),
   );
   await produce(world, 'next');
+});
+
+test('a damaged replica leads only if no other one can', async () => {
+  for (const isAlone of [true, false]) {
+    const world = new ClusterWorld({ controllers: 1, brokers: 2, settings: ['min.insync.replicas=2'] });
+    await world.start();
+    for (const name of ['early', 'orders']) await world.createTopic(2, name, { replicas: 2 });
+    await world.time.advance(500);
+    for (const value of ['value-0', 'value-1']) await produce(world, value);
+    const node = world.machine(partitionOf(world.machine(2)).leader);
+    if (isAlone) await world.time.run(world.machine(5 - node.id).stop());
+    await world.time.advance(3_000);
+    node.kill();
+    flip(node, RECORDS, 'value-1');
+    await start(world, node);
+    await world.time.advance(2_000);
+    assert.equal(partitionOf(node).isLeader, isAlone);
+    assert.deepEqual(await served(world, partitionOf(node).log!), isAlone ? [0] : [0, 1]);
+  }
 });
 
 test('the only replica serves its intact batches and accepts writes, until the operator accepts the loss', async () => {

@@ -5,7 +5,7 @@ import type { TopicsImage } from '../../metadata/image/topics_image.ts';
 import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
 import { BrokerMembership } from '../membership/broker_membership.ts';
 import { logEndsOf } from '../membership/log_ends.ts';
-import { LostData } from '../membership/lost_data.ts';
+import { LostData, mayLead } from '../membership/lost_data.ts';
 import { conditionOf } from './condition.ts';
 import type { NodeMetadata } from './metadata.ts';
 import type { NodeNetwork } from './network.ts';
@@ -54,7 +54,7 @@ export function makeMembership(
     machine: brokerMachine ?? null,
     directories: directories.onlineDirectoryIds,
     previousBrokerEpoch: () => directories.previousBrokerEpoch,
-    wholeLogs: () => directories.wholeLogs(),
+    wholeLogs: () => [...directories.wholeLogs()].filter(log => mayLead(log, metadata.image, nodeId)),
     lastChanges: () => directories.lastChanges,
     logEnds: wanted => logEndsOf(directories.logs(), wanted),
     controller: channel,

@@ -231,11 +231,12 @@ function isWhole(
   { highWatermark, recoveryPoint }: StoredOffsets,
   { wasCleanShutdown }: LogDirectory,
 ): boolean {
-  const { config, damage, endOffset, recoveryReport, wasCaching } = log;
+  const { config, endOffset, recoveryReport, wasCaching } = log;
   if (endOffset < highWatermark || endOffset < recoveryPoint) return false;
-  if (wasCleanShutdown) return !isDamaged(log);
+  if (recoveryReport.loss !== undefined) return false;
+  if (wasCleanShutdown) return recoveryReport.reason === undefined;
   // Earlier releases leave no mark of write caching.
-  return !wasCaching && !config.writeCaching && recoveryReport.loss === undefined && !damage.isWaiting;
+  return !wasCaching && !config.writeCaching;
 }
 
 /** Whether a log that was closed is not as it was left. */

@@ -110,6 +110,24 @@ test('lost batches are kept in a file and skipped, and stay known after a restar
   assert.deepEqual(bytesOf(await world.batches(log)), bytesOf(served));
 });
 
+test('a producer whose last batch is damaged goes on after the repair', async () => {
+  const world = new LogWorld();
+  let log = await world.open();
+  for (const sequence of [0, 1]) append(log, batchOf('a', from(1n, sequence)));
+  await world.time.advance(100);
+  const last = (await world.batches(log))[1]!;
+  world.kill();
+  flip(world, last, 65);
+  log = await world.open();
+  const refused = log.appendAsLeader(batchOf('a', from(1n, 2)), {
+    leaderEpoch: log.latestLeaderEpoch!,
+    origin: 'client',
+  });
+  assert.equal(failed(refused) && refused.code, Errors.KAFKA_STORAGE_ERROR);
+  await world.run(log.repair.overwrite(log.damage.places[0]!, [last]));
+  assert.equal(append(log, batchOf('a', from(1n, 2))).firstOffset, 2n);
+});
+
 test('a large hole is repaired in steps', async () => {
   const { world, batches } = await stopped(false);
   world.put(FIRST, world.content(FIRST).fill(0, 0, 400));

@@ -254,7 +254,11 @@ for (const [what, end, isWhole] of ENDS) {
     const directories = await world.start();
     assert.deepEqual([...directories.wholeLogs()], [], 'it is not opened yet');
     const opened = await world.log();
-    assert.deepEqual([...directories.wholeLogs()], isWhole ? [opened] : []);
+    // A log with a hole keeps its end. Its broker reports it only if no other replica can lead.
+    assert.deepEqual(
+      [...directories.wholeLogs()].filter(log => !log.damage.isWaiting),
+      isWhole ? [opened] : [],
+    );
   });
 }
 
@@ -268,14 +272,14 @@ for (const [what, end] of [
     await world.run(world.directories.registered());
     append(await world.log(), batchOf('a'), EPOCH);
     await world.shutDown(6n);
-    // The base offset of the batch, which no checksum covers.
-    world.device.flipBit(SEGMENT, 1, 3);
+    const file = world.disk.open(SEGMENT, 'write');
+    file.truncate(10);
+    file.close();
     for (let run = 0; run < 2; run++) {
       await world.start();
       await world.log();
       assert.deepEqual([...world.directories.wholeLogs()], []);
       await end(world);
-      if (run === 0) world.device.flipBit(SEGMENT, 1, 3);
     }
     await world.start();
     await world.log();
