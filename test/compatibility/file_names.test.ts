@@ -43,6 +43,7 @@ const NAMES = [
   'partition.metadata',
   '.failed-sync',
   '.incomplete',
+  '.synced',
   '.set-stray',
 ];
 
@@ -51,10 +52,10 @@ const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
   cli: ['.http-port', 'brokers', 'ca.pem', 'ca.key'],
   cluster: ['broker-', 'dev.pid'],
   io: ['.lock', '.lock-'],
-  log: ['.set-aside', '.checked', '.keep'],
+  log: ['.damaged', '.write-caching', '.set-aside', '.checked', '.keep'],
   monitor: ['.probe'],
   recovery: ['.recovery', '.superseded', 'before-recovery-'],
-  raft: ['bootstrap.checkpoint'],
+  raft: ['repair.part', 'repair.ready', 'bootstrap.checkpoint'],
 };
 
 function patternOf(name: string): string {
