@@ -71,6 +71,26 @@ test('a controller whose disk hangs sends waiting clients on, resigns, and retur
   assert.deepEqual(led(), before);
 });
 
+test('health, alerts and metrics name the slow or stalled disk', async () => {
+  const { world, sick, pass, hang } = await cluster();
+  const { monitor } = world.all.find(machine => machine !== sick)!.node;
+  const reason = (name: string) =>
+    monitor.clusterHealth()!.reasons.find(({ what }) => what === name)?.text ?? '';
+  const place = new RegExp(`disk of /data.*${sick.host}`);
+  sick.disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 800 } : undefined);
+  await pass(13_000);
+  assert.match(reason('DiskSlow'), place);
+  assert.match(reason('BrokerDemoted'), place);
+  hang(60_000);
+  await pass(15_000);
+  assert.match(reason('DiskStalled'), place);
+  assert.ok(sick.node.monitor.alerting!.alerts.some(({ labels }) => labels['alertname'] === 'DiskStalled'));
+  const families = [...sick.node.monitor.families()];
+  const samples = (name: string) => [...families.find(each => each.name === name)!.samples];
+  assert.ok(samples('odradek_disk_oldest_call_seconds')[0]!.value > 13);
+  assert.equal(samples('odradek_broker_demoted').filter(({ value }) => value === 1).length, 1);
+});
+
 test('a short stall of any disks moves nothing', async () => {
   const { world, sick, pass, partitions, led, produce, hang } = await cluster();
   const before = [...partitions()];

@@ -1,5 +1,6 @@
 import type { RequestKind } from '../../broker/requests/request_statistics.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
+import { impairmentsIn } from '../../metadata/impairments.ts';
 import { imageState, quorumVoters } from '../image_state.ts';
 import type { ClusterState, Judgement } from '../judge_cluster.ts';
 import type { NodeSource } from '../scrape_source.ts';
@@ -79,6 +80,8 @@ export function nodeAlertView(
       };
     }),
     machine: machineView(parts),
+    diskWaits: parts.diskWatch.directories,
+    impairments: impairmentsIn(parts.metadata.image),
     idleFraction: sampler.idleFraction,
     latencies: latenciesOf(parts.requests.kinds, nowMs),
     certificates: certificateViews(secured, clock.nowMs()),

@@ -5,6 +5,7 @@ import type { ArchivedInTopic } from './archived_records.ts';
 import { MACHINE_RULES, type MachineView } from './machine_rules.ts';
 import type { Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
+import { SICKNESS_RULES, type SicknessView } from './sickness_rules.ts';
 
 interface DirectoryView {
   readonly path: string;
@@ -52,7 +53,7 @@ export interface HangingTransaction {
 }
 
 /** The input of the rules about one node; only the node itself knows it. */
-export interface NodeAlertView {
+export interface NodeAlertView extends SicknessView {
   readonly nodeId: number;
   readonly leaderId: number | undefined;
   readonly directories: readonly DirectoryView[];
@@ -95,6 +96,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
       ),
   },
   ...MACHINE_RULES,
+  ...SICKNESS_RULES,
   {
     name: 'RunningOutOfSpace',
     setting: 'running.out.of.space',

@@ -94,6 +94,21 @@ export const ALERT_RULES = {
     forMs: 0,
     when: 'a log directory has failed',
   },
+  'disk.stalled': {
+    severity: 'critical',
+    forMs: 0,
+    when: 'an fsync or read in a log directory does not return',
+  },
+  'disk.slow': {
+    severity: 'warning',
+    forMs: 10 * SECOND_MS,
+    when: 'the fsyncs of a log directory keep taking half a second or more',
+  },
+  'broker.demoted': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'a broker is demoted for its slow disk or link',
+  },
   'running.out.of.space': {
     severity: 'warning',
     forMs: MINUTE_MS,

@@ -20,6 +20,8 @@ const HEALTHY: NodeAlertView = {
       space: { totalBytes: 100 * GIB, usableBytes: 50 * GIB, predictedBytes: 49 * GIB },
     },
   ],
+  diskWaits: [{ path: '/d', id: undefined, waits: { oldestMs: 2_900, sustainedMs: 400, recentMs: 2_900 } }],
+  impairments: [],
   idleFraction: 0.9,
   latencies: [{ request: 'Produce', p95Ms: 10 }],
   certificates: [{ subject: 'CN=b', daysLeft: 90 }],
