@@ -130,8 +130,14 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
 type Subject = PartitionSubject<PartitionState>;
 
 /** A partition without a leader waits for a broker that is down; or all are up, and none has every record. */
-function offlineTexts(subjects: readonly Subject[], { brokers }: HealthFacts): string[] {
-  const up = new Set(brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id));
+function offlineTexts(subjects: readonly Subject[], { brokers, hasActiveController }: HealthFacts): string[] {
+  if (!hasActiveController)
+    return [
+      `${partitions(subjects, 'has', 'have')} no leader, so clients can't read or write there. Elections need the quorum.`,
+    ];
+  const up = new Set(
+    brokers.filter(({ isFenced, isReachable }) => !isFenced && isReachable).map(({ id }) => id),
+  );
   const down = (ids: readonly number[]) => ids.filter(id => !up.has(id));
   const waiting = subjects.filter(({ partition }) => down(partition.replicas).length > 0);
   const undecided = subjects.filter(subject => !waiting.includes(subject));

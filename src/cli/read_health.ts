@@ -27,10 +27,16 @@ const QUORUM_UNKNOWN: ReadonlySet<ErrorCode> = new Set([
   Errors.CLUSTER_AUTHORIZATION_FAILED,
 ]);
 
+/** A broker with both reasons has had no controller for longer than an election takes. */
+const LOST_QUORUM = ['NoActiveController', 'MetadataStale'];
+
 /** Collects the state of the cluster from the brokers. */
 export async function readHealthFacts(client: ClusterClient): Promise<HealthFacts | Failure> {
-  const [cluster, topics] = await Promise.all([describeCluster(client), allTopics(client)]);
+  const cluster = await describeCluster(client);
   if (failed(cluster)) return cluster;
+  const openListeners = await findOpen(client, cluster.brokers);
+  // An isolated broker closes the connection after this response.
+  const topics = await allTopics(client);
   if (failed(topics)) return topics;
   const dirs = await Promise.all(
     cluster.brokers.map(async ({ brokerId: id, isFenced, machine }) => {
@@ -42,17 +48,27 @@ export async function readHealthFacts(client: ClusterClient): Promise<HealthFact
       return { id, machine, isFenced, found, reasons: failed(reasons) ? [] : reasons };
     }),
   );
-  const minimums = await minInSync(
-    client,
-    topics.map(({ name }) => name),
-  );
-  const openListeners = await findOpen(client, cluster.brokers);
+  const answering = dirs.filter(({ found }) => found !== undefined && !failed(found));
+  const isQuorumLost =
+    answering.length > 0 &&
+    answering.every(({ reasons }) => LOST_QUORUM.every(name => reasons.some(({ what }) => what === name)));
+  // This request goes to the controller's broker, which may be one of the silent ones.
+  const asked = isQuorumLost
+    ? Promise.resolve(undefined)
+    : minInSync(
+        client,
+        topics.map(({ name }) => name),
+      );
+  const isAnySilent = answering.length < dirs.filter(({ isFenced }) => !isFenced).length;
+  const minimums = await (isAnySilent ? inTime(client, asked) : asked);
   // The active controller answers these. Without one they wait, and so would every later request to the same broker.
-  const [quorum, moves, limit] = await Promise.all([
-    inTime(client, describeQuorum(client)),
-    inTime(client, listReassignments(client)),
-    inTime(client, moveLimit(client)),
-  ]);
+  const [quorum, moves, limit] = isQuorumLost
+    ? []
+    : await Promise.all([
+        inTime(client, describeQuorum(client)),
+        inTime(client, listReassignments(client)),
+        inTime(client, moveLimit(client)),
+      ]);
   const moving = new Map(failed(moves) ? [] : moves?.map(move => [partitionKey(move), move]));
   return {
     hasActiveController: failed(quorum) ? QUORUM_UNKNOWN.has(quorum.code) : (quorum?.leaderId ?? -1) >= 0,
@@ -78,7 +94,7 @@ export async function readHealthFacts(client: ClusterClient): Promise<HealthFact
     moveLimit: failed(limit) ? undefined : limit,
     topics: topics.map(({ name, partitions }) => ({
       name,
-      minInsyncReplicas: minimums.get(name) ?? 1,
+      minInsyncReplicas: minimums?.get(name) ?? 1,
       partitions: partitions.map(({ isr, leader, partition, replicas }) => {
         const move = moving.get(partitionKey({ topic: name, partition }));
         const { adding = [], removing = [] } = move ?? {};
