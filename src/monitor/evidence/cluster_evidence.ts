@@ -49,6 +49,8 @@ export class ClusterEvidence {
   #timer: Timer | undefined;
   #isExchanging = false;
   #searches = 0;
+  /** The last time at which evidence was stale, or a node reported that clients are not served. */
+  #troubleMs = -Infinity;
 
   constructor(options: ClusterEvidenceOptions) {
     this.#options = options;
@@ -74,6 +76,14 @@ export class ClusterEvidence {
   /** Whether brokers and partitions may have changed without this node's knowledge. */
   get isMetadataStale(): boolean {
     return (this.metadataAgeMs ?? Infinity) > CONTACT_STALE_MS;
+  }
+
+  /**
+   * Whether trouble ended too recently to be sure of it. A second fault needs time to show, and the first reports after
+   * an outage may have waited in a socket.
+   */
+  get isRecovering(): boolean {
+    return this.#options.clock.monotonicMs() - this.#troubleMs <= REPORT_STALE_MS + REPORT_INTERVAL_MS;
   }
 
   /** The quorum's leader, if there is fresh evidence that it leads. */
@@ -122,10 +132,20 @@ export class ClusterEvidence {
     const { healthReports, nodeId, quorum } = parts;
     if (parts.state === 'stopping') return;
     this.#timer = clock.startTimer(REPORT_INTERVAL_MS, () => this.#report());
+    if (this.#hasTrouble(nodeId)) this.#troubleMs = clock.monotonicMs();
     const isLeader = quorum.leaderAndEpoch.leaderId === nodeId;
     healthReports.add({ nodeId, ageMs: 0, isLeader, conditions: examine() }, clock.monotonicMs());
     this.#updateExpected(parts);
     if (!isLeader && !this.#isExchanging) void this.#exchange(parts);
+  }
+
+  #hasTrouble(ownId: NodeId): boolean {
+    if (this.isMetadataStale && this.metadataAgeMs !== undefined) return true;
+    const { nodes } = this;
+    return nodes.some(({ ageMs = 0, conditions, id, isUnknown }) => {
+      const wasPaused = id === ownId && ageMs > REPORT_STALE_MS && nodes.length > 1;
+      return wasPaused || isUnknown || conditions.some(({ isRed }) => isRed);
+    });
   }
 
   #updateExpected(parts: BrokerParts): void {

@@ -5,8 +5,20 @@ import type { ClusterEvidence } from './cluster_evidence.ts';
 
 const MOST_TEXTS = 3;
 
+const RECOVERING: HealthReason = {
+  status: 'yellow',
+  what: 'Recovering',
+  count: 1,
+  text: 'A node was silent or could not write a moment ago. It takes a few seconds to confirm that this is over.',
+  subjects: [],
+  command: 'odradek cluster health --watch',
+};
+
 /** The health reasons that follow from the reports of nodes, or from their absence. Their subjects are node ids. */
-export function nodeReasons({ isMetadataStale, nodes }: ClusterEvidence, ownId: number): HealthReason[] {
+export function nodeReasons(
+  { isMetadataStale, isRecovering, nodes }: ClusterEvidence,
+  ownId: number,
+): HealthReason[] {
   const byName = new Map<string, (NodeCondition & { readonly id: number })[]>();
   for (const { conditions, id } of nodes) {
     for (const condition of conditions) {
@@ -33,7 +45,7 @@ export function nodeReasons({ isMetadataStale, nodes }: ClusterEvidence, ownId: 
   const unknown = nodes.filter(({ isUnknown }) => isUnknown).map(({ id }) => String(id));
   if (isMetadataStale) reasons.push(staleMetadata(ownId));
   if (unknown.length > 0) reasons.push(unknownNodes(unknown, ownId));
-  return reasons;
+  return reasons.length === 0 && isRecovering ? [RECOVERING] : reasons;
 }
 
 function staleMetadata(ownId: number): HealthReason {

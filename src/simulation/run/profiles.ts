@@ -66,6 +66,8 @@ export interface Profile {
   readonly adminEveryMs: number;
   /** Whether there is a topic whose records are deleted, up to any offset, while producers write to it. */
   readonly deletesRecords?: boolean;
+  /** Whether one long outage hits the healthy cluster, and minutes of calm follow its repair. */
+  readonly hasOutage?: boolean;
   /** Whether records span several pages of the disk. */
   readonly hasLargeRecords?: boolean;
   /** Whether a client asks leaders with other leader epochs than theirs. */
@@ -137,6 +139,18 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   mixed: { ...BASE, shapes: CLUSTERS, weights: [ALL, ALL, ALL_WITH_FLIPS, ALL_WITH_FLIPS] },
   /** No faults. */
   calm: { ...BASE, shapes: CLUSTERS, weights: [{}] },
+  /** One fault that stops all writes, which health must show. */
+  outages: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 1],
+      [0, 3, 3],
+    ],
+    weights: [{}],
+    chaosMs: 20_000,
+    hasOutage: true,
+  },
   /** Faults of machines and processes only. */
   crashes: {
     ...BASE,

@@ -5,9 +5,11 @@ import type { HistoryEvent } from '../../checker/history.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { BrokerProcess } from '../broker_process.ts';
 import { FaultInjector } from '../faults/fault_injector.ts';
+import { beginOutage } from '../faults/outages.ts';
 import { SickMachines } from '../faults/sick_machines.ts';
 import { Invariants } from '../invariants/invariants.ts';
 import { ProgressInvariants } from '../invariants/progress_invariants.ts';
+import { TruthInvariant } from '../invariants/truth_invariant.ts';
 import { SeededRandom } from '../seeded_random.ts';
 import { Workload } from '../workload/workload.ts';
 import { World } from '../world/world.ts';
@@ -16,7 +18,7 @@ import { compareReplicas } from './compare_replicas.ts';
 import { drawCluster } from './draw_cluster.ts';
 import { hasMajority, isLive, isWhole } from './liveness.ts';
 import type { Profile } from './profiles.ts';
-import { demandReports, showsDeadBrokers, showsNoFault } from './reported_health.ts';
+import { demandCalm, demandRed, demandReports, showsDeadBrokers, showsNoFault } from './reported_health.ts';
 
 export interface SimulationOptions {
   readonly seed: number;
@@ -79,6 +81,8 @@ const FORMATION_MS = 60_000;
 const CORE_LIVENESS_MS = 90_000;
 /** When all nodes are healed, every replica is in sync within this time. */
 const WHOLE_LIVENESS_MS = 180_000;
+const BEFORE_OUTAGE_MS = 3_000;
+const RED_WITHIN_MS = 15_000;
 const SETTLE_MS = 60_000;
 const REPAIRED_MS = 60_000;
 const READ_BACK_MS = 120_000;
@@ -94,6 +98,7 @@ export class Simulation {
   readonly #invariants: Invariants;
   readonly #faults: FaultInjector;
   readonly #workload: Workload;
+  readonly #truth: TruthInvariant;
   readonly #shape: string;
   isInChaos = true;
 
@@ -117,6 +122,7 @@ export class Simulation {
     const { world } = this;
     this.#invariants = new Invariants(world, { defaultMinIsr: cluster.defaultMinIsr });
     world.time.afterEvent = () => this.#invariants.check();
+    this.#truth = new TruthInvariant(world);
     const { onHistory } = options;
     this.#workload = new Workload({
       world,
@@ -170,7 +176,9 @@ export class Simulation {
     for (const node of world.nodes) node.start();
     await this.#demand('the cluster serves', FORMATION_MS, () => world.nodes.every(node => node.isServing));
     await this.#settle('the topics exist', FORMATION_MS, this.#workload.createTopics());
+    await this.#settle('the canary exists', FORMATION_MS, this.#truth.start());
     this.#workload.start();
+    if (this.#options.profile.hasOutage === true) await this.#beginOutage();
     this.#faults.start();
     const sicknesses = await this.#runChaos();
     this.#faults.stop();
@@ -179,6 +187,7 @@ export class Simulation {
     await this.#healAll();
     const checked = await this.#readBack();
     await demandReports(world, world.nodes, showsNoFault);
+    if (this.#options.profile.hasOutage === true) await demandCalm(world);
     return {
       seed: this.seed,
       shape: this.#shape,
@@ -207,6 +216,14 @@ export class Simulation {
     await machines.run(chaosMs);
     progress?.stop();
     return machines.counts;
+  }
+
+  async #beginOutage(): Promise<void> {
+    const { world } = this;
+    await world.runUntil(() => false, BEFORE_OUTAGE_MS * this.#random.fraction());
+    beginOutage(world, this.seed);
+    await world.runUntil(() => false, RED_WITHIN_MS);
+    await demandRed(world);
   }
 
   /** Heals a majority, cuts the power of the rest, and demands that everything works that can. */
@@ -259,6 +276,7 @@ export class Simulation {
     await this.#demand('every replica is in sync', WHOLE_LIVENESS_MS, () =>
       isWhole(world, this.#workload.topics),
     );
+    this.#truth.stop();
     await this.#settle('all sent records are settled', SETTLE_MS, this.#workload.endWriting());
     await this.#demand('every replica is in sync at the end', WHOLE_LIVENESS_MS, () =>
       isWhole(world, this.#workload.topics),

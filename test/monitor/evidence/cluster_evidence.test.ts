@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { judgeHealth } from '../../../src/cli/health_verdict.ts';
+import { readHealthFacts } from '../../../src/cli/read_health.ts';
+import { ClusterClient } from '../../../src/client/cluster_client.ts';
 import type { Cluster } from '../../../src/console/api/cluster.ts';
 import { Produce } from '../../../src/messages/00_produce.ts';
 import { DescribeCluster } from '../../../src/messages/60_describe_cluster.ts';
+import { failed } from '../../../src/model/failure.ts';
 import { buildBatch } from '../../../src/records/build_batch.ts';
-import { ClusterWorld, CONTROLLER_PORT, type Machine } from '../../support/cluster_world.ts';
+import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
+import { SimulatedLogger } from '../../../src/simulation/simulated_logger.ts';
+import { BROKER_PORT, ClusterWorld, CONTROLLER_PORT, type Machine } from '../../support/cluster_world.ts';
 
 const healthOf = ({ node }: Machine) => node.monitor.clusterHealth()!;
 const reasonOf = (machine: Machine, name: string) =>
@@ -67,8 +73,11 @@ test('a silent voter is unknown to all other nodes until it returns', async () =
   await world.time.advance(5_100);
   for (const each of world.all.filter(each => each !== silent))
     assert.deepEqual(reasonOf(each, 'NodeStateUnknown')?.subjects, [String(silent.id)]);
+  await world.time.advance(1_000);
   silent.resume();
-  await world.until(() => isGreen(world), 5_000);
+  await world.time.advance(3_000);
+  for (const each of world.all) assert.equal(reasonOf(each, 'Recovering')?.status, 'yellow');
+  await world.until(() => isGreen(world), 6_000);
 });
 
 const TWO_DISKS = { controllers: 1, brokers: 2, settings: ['metadata.log.dir=/meta'] };
@@ -130,3 +139,32 @@ test('topics that are less safe than a new one get advice that stays green', asy
   assert.deepEqual(reasonOf(world.machine(2), 'LowMinIsr')?.subjects, ['low']);
   assert.ok(isGreen(world));
 });
+
+for (const fault of ['kill', 'pause'] as const) {
+  test(`after a ${fault} of the majority, the command is red soon and advises no unclean election`, async () => {
+    const world = await started({ combined: 3 });
+    await world.createTopic(1, 'orders', { partitions: 3, replicas: 3 });
+    await world.time.advance(500);
+    for (const id of [1, 2]) world.machine(id)[fault]();
+    await world.time.advance(6_000);
+    const { random, time } = world;
+    const clock = new SimulatedClock(time);
+    const client = new ClusterClient({
+      ports: {
+        clock,
+        random,
+        network: world.network.host('app').open(clock),
+        logger: new SimulatedLogger(clock),
+      },
+      bootstrapServers: [{ host: 'node3', port: BROKER_PORT }],
+      clientId: 'app',
+    });
+    await time.run(client.connect(5_000));
+    const facts = await time.run(readHealthFacts(client), { limitMs: 6_000 });
+    assert.ok(!failed(facts));
+    const { reasons, verdict } = judgeHealth(facts);
+    assert.equal(verdict, 'red');
+    assert.ok(reasons.some(({ what }) => what === 'NodeStateUnknown'));
+    assert.ok(reasons.every(({ text }) => !text.includes('--unclean')));
+  });
+}
