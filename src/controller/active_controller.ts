@@ -27,6 +27,7 @@ import { ParkedResponses } from './parked_responses.ts';
 import { LogSurvey } from './partitions/log_survey.ts';
 import { PartitionHandover } from './partitions/partition_handover.ts';
 import { firstAdminNote } from './security/first_admin.ts';
+import { TrashControl } from './trash/trash_control.ts';
 
 export interface ActiveControllerOptions {
   readonly clusterId: string;
@@ -81,6 +82,7 @@ export class ActiveController implements ControllerContext {
   readonly demotions: Demotions;
   readonly handover: PartitionHandover;
   readonly disks: DiskReports;
+  readonly trash: TrashControl;
   readonly #options: ActiveControllerOptions;
   readonly #parked: ParkedResponses;
   /** The offset of the last proposed record; before the first proposal, of the last committed record. */
@@ -99,6 +101,7 @@ export class ActiveController implements ControllerContext {
     this.#parked = new ParkedResponses(options.clock);
     this.disks = new DiskReports(options.clock, options.describeDisks);
     this.liveness = new BrokerLiveness(options.clock, this.settings.brokerSessionTimeoutMs);
+    this.trash = new TrashControl(options.clock);
     this.survey = new LogSurvey(options.clock);
     this.demotions = new Demotions(options.clock, options.logger);
     this.handover = new PartitionHandover(this, options.clock, options.logger);
@@ -138,6 +141,10 @@ export class ActiveController implements ControllerContext {
 
   get settings(): BrokerSettings {
     return this.node.current;
+  }
+
+  get nowMs(): number {
+    return this.#options.clock.nowMs();
   }
 
   get random(): Random {

@@ -17,6 +17,8 @@ export interface ControllerContext extends MetadataView {
   /** The settings of this node, with all committed changes. */
   readonly node: DynamicSettings;
   readonly random: Random;
+  /** The wall-clock time. */
+  readonly nowMs: number;
   readonly liveness: BrokerLiveness;
   readonly survey: LogSurvey;
   readonly demotions: Demotions;

@@ -17,6 +17,7 @@ const PAUSE_MS = 100;
 const SURVEY_INTERVAL_MS = 500;
 /** Pause between two rounds of automatic elections. */
 const ELECTION_PAUSE_MS = 1000;
+const TRASH_SWEEP_MS = 1000;
 
 /** The periodic tasks of the active controller, for the time of one leadership. */
 export class ControllerTasks {
@@ -42,6 +43,7 @@ export class ControllerTasks {
     this.#scheduleHealing();
     this.#scheduleSurvey();
     this.#scheduleTokenSweep();
+    this.#scheduleTrashSweep();
   }
 
   /** Why replicas of dead brokers are not rebuilt; undefined when nothing prevents it. */
@@ -153,6 +155,14 @@ export class ControllerTasks {
       if (nowMs !== undefined)
         this.#run(context => separately(undefined, removeExpiredTokens(context, nowMs)));
       this.#scheduleTokenSweep();
+    });
+  }
+
+  #scheduleTrashSweep(): void {
+    this.#schedule('trash', TRASH_SWEEP_MS, () => {
+      const records = this.#active.trash.sweep(this.#active);
+      if (records.length > 0) this.#run(() => atomically(undefined, records));
+      this.#scheduleTrashSweep();
     });
   }
 

@@ -41,7 +41,7 @@ import type { StreamsHeartbeatAnswer } from './streams/streams_heartbeat.ts';
 import { undescribed } from './undescribed.ts';
 
 export interface GroupCoordinatorOptions
-  extends Pick<GroupContext, 'settingsOf' | 'topics'>,
+  extends Pick<GroupContext, 'deletedTopics' | 'settingsOf' | 'topics'>,
     Pick<ShareGroupsOptions, 'shareStates' | 'endOffsets'> {
   readonly log: CoordinatorLog;
   readonly clock: Clock;
@@ -82,6 +82,7 @@ export class GroupCoordinator {
             settings,
             settingsOf,
             topics,
+            deletedTopics: options.deletedTopics,
             topicsLayout: () => this.#topicsLayout,
             memberCount: () => this.shards.reduce((sum, shard) => sum + shard.memberCount, 0),
           },
@@ -128,6 +129,12 @@ export class GroupCoordinator {
         });
       });
     }
+  }
+
+  /** Moves offsets from the trash to the topics that were restored. A shard that is loading does this by itself. */
+  topicsRestored(): void {
+    for (const each of this.#runtime.partitions)
+      void this.#runtime.write(each, shard => shard.followTopics());
   }
 
   /** Deletes expired offsets now, not at the next interval. */

@@ -254,6 +254,11 @@ export class GroupShard implements CoordinatorShard {
     return this.#sweep(this.#groups(), { expires: true });
   }
 
+  /** Moves or deletes the offsets whose topic is gone. */
+  followTopics(): GroupResult {
+    return this.#sweep(this.#groups(), { expires: false });
+  }
+
   /** Deletes useless offsets and groups, some at a time. */
   #scheduleSweep(delayMs: number, what: Sweep, groups: Iterator<Group> = this.#groups()): void {
     this.#context.timers.schedule(SWEEP, delayMs, () => this.#sweep(groups, what));

@@ -41,7 +41,7 @@ import type { FirstBatch, TransactionGuard, TransactionProtocol } from './produc
 import { clearFailedSync, markFailedSync } from './recovery/failed_sync_mark.ts';
 import { type LoadedLog, loadLog } from './recovery/log_loader.ts';
 import type { RecoveryReport } from './recovery/recovery.ts';
-import { segmentsToDelete } from './retention.ts';
+import { type KeeperOfSegments, segmentsToDelete } from './retention.ts';
 import { baseOffsetAt, lastOffsetAt } from './segments/batch_headers.ts';
 import { Segment } from './segments/segment.ts';
 import type { SegmentEnvironment } from './segments/segment_environment.ts';
@@ -565,7 +565,7 @@ export class PartitionLog {
    * Nothing at or above the high watermark is deleted. The files are removed after `file.delete.delay.ms`.
    * @returns how many segments were deleted
    */
-  deleteOldSegments(): Promise<number | Failure> {
+  deleteOldSegments(keeperFor?: KeeperOfSegments): Promise<number | Failure> {
     const core = this.#core;
     return core.exclusively(async () => {
       const { clock, disk } = core.services;
@@ -587,9 +587,12 @@ export class PartitionLog {
       if (oldSegments.length === 0 || core.failure !== undefined) return 0;
       if (oldSegments.at(-1) === segments.active) core.roll(core.endOffset);
       const { baseOffset } = segments.after(oldSegments.at(-1)!)!;
+      const keep = await keeperFor?.(baseOffset);
+      if (core.failure !== undefined) return 0;
       if (baseOffset > core.logStartOffset) core.startAt(baseOffset);
       for (const segment of oldSegments) {
         core.removeSegments([segment]);
+        await keep?.(segment);
         // Each deletion is made durable before the next one, from the oldest segment on: a crash must not leave a gap
         // in the log.
         await disk.syncDirectory(core.directory);

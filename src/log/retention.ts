@@ -2,6 +2,14 @@ import type { Offset } from '../model/ids.ts';
 import type { LogConfig } from './log_config.ts';
 import type { Segment } from './segments/segment.ts';
 
+/**
+ * Called before the segments below an offset are deleted.
+ * @returns a function that takes the file of each deleted segment, if they are to be kept
+ */
+export type KeeperOfSegments = (
+  endOffset: Offset,
+) => Promise<((segment: Segment) => Promise<unknown>) | undefined>;
+
 /** The state of a log that retention depends on. */
 interface RetentionState {
   readonly segments: readonly Segment[];

@@ -21,6 +21,7 @@ export const STORAGE_KEYS = {
   securityHistory: 'security.history',
   throttlesBefore: 'replication.throttled.before',
   topicDefaults: 'topic.defaults.by.size',
+  trashEntry: 'trash.entry',
 } as const satisfies Record<string, keyof typeof BROKER_SETTINGS>;
 
 type StorageKey = (typeof STORAGE_KEYS)[keyof typeof STORAGE_KEYS];

@@ -28,6 +28,7 @@ const VARYING: ReadonlySet<string> = new Set([
   'brokerEpoch',
   'clusterId',
   'deliveries',
+  'trashAnswer',
   'healthReports',
   'healthReasons',
   'errorMessage',

@@ -131,7 +131,13 @@ export class LogDirectories {
     const changed = (directory: LogDirectory) => this.#marks.changed(directory);
     const { moved } = options;
     this.#table = new LogTable(services, { settings, directories: forLogs, pacer, changed, moved });
-    this.#maintenance = new LogMaintenance({ ...services, settings, directories: forLogs, pacer });
+    this.#maintenance = new LogMaintenance({
+      ...services,
+      trash: this.#table.trash,
+      settings,
+      directories: forLogs,
+      pacer,
+    });
     this.#cleaner = new LogCleaner({ ...services, settings, directories: forLogs, pacer });
     this.space = new SpaceWatch({
       ...services,
@@ -214,6 +220,11 @@ export class LogDirectories {
   /** To be called when the disk failed under other files in one of the directories, namely the metadata log. */
   diskFailed(directory: string, error: DiskError): void {
     this.#all.find(({ path }) => path === normalizePath(directory))?.fail(error);
+  }
+
+  /** The deleted logs and segments that can be restored. */
+  get trash() {
+    return { logs: this.#table.trash, restore: this.#table.restore };
   }
 
   /** Path of the directory that has the metadata log. */

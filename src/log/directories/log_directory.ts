@@ -74,6 +74,8 @@ export class LogDirectory {
   readonly checkedStrayLogs = new Set<string>();
   /** Directory names of deleted logs. */
   readonly deletedLogs = new Set<string>();
+  /** The size of the trash, which counts as free {@link space} because it gives way. */
+  trashBytes = (): number => 0;
   /** If the disk ignores letter case: the names of the logs that are here or on their way here, by their lower case. */
   #spellings: Map<string, string> | undefined;
   /** Whether a log of the directory could not be opened or closed, so that the next start has to check the logs. */
@@ -319,7 +321,11 @@ export class LogDirectory {
   space(): DirectorySpace | undefined {
     if (this.#failure !== undefined) return undefined;
     try {
-      return this.#disk.space(this.path);
+      const { totalBytes, usableBytes } = this.#disk.space(this.path);
+      return {
+        totalBytes,
+        usableBytes: usableBytes + Math.max(0, Math.min(this.trashBytes(), totalBytes - usableBytes)),
+      };
     } catch (error) {
       this.fail(error);
       return undefined;

@@ -4,9 +4,8 @@ import type { LogDirectory } from '../directories/log_directory.ts';
 import { parsePartitionDirectory } from '../directories/partition_name.ts';
 import { FileState, parseSegmentFileName } from '../files/file_names.ts';
 import type { LogServices } from '../log_types.ts';
+import { HOLD_MARK, MANIFEST_FILE } from '../trash/trash_folder.ts';
 
-const MANIFEST_FILE = '.trash';
-const HOLD_MARK = '.restoring';
 /** The blocks of large files become free in the background. */
 export const FREEING_MS = 20;
 

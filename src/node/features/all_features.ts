@@ -10,6 +10,7 @@ import { SHARES } from './shares.ts';
 import { SPACE } from './space.ts';
 import { TOPICS } from './topics.ts';
 import { TRANSACTIONS } from './transactions.ts';
+import { TRASH } from './trash.ts';
 
 /** The features of every node. */
 export const FEATURES = FeatureList.EMPTY.with(SECURITY)
@@ -20,6 +21,7 @@ export const FEATURES = FeatureList.EMPTY.with(SECURITY)
   .with(RECORDS)
   .with(SHARES)
   .with(GROUPS)
+  .with(TRASH)
   .with(TRANSACTIONS)
   .with(CLUSTER);
 

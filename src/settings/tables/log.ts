@@ -1,6 +1,6 @@
 /* Log directories, and defaults of the settings of topics. */
 
-import { boolean, className, int, list, long, MAX_LONG, oneOf, table } from '../setting.ts';
+import { boolean, className, int, list, long, MAX_LONG, oneOf, string, table } from '../setting.ts';
 import {
   NO_DECOMPRESSED_BOUND,
   NO_FAILURE_TIMEOUT,
@@ -84,6 +84,26 @@ export const LOG_SETTINGS = table({
     importance: 'low',
     update: 'cluster-wide',
     doc: 'Time after which a node without peers trusts its clock again: after a jump, or after a start more than an hour after it last ran.',
+  }),
+  'trash.retention.ms': long(86_400_000, {
+    atLeast: 0,
+    ours: true,
+    importance: 'high',
+    update: 'cluster-wide',
+    doc: 'How long deleted topics, and records cut by DeleteRecords or a lowered retention, can be restored with `odradek topic restore`. 0 erases them at once, and empties the trash. The value of the active controller counts.',
+  }),
+  'trash.max.bytes': long(-1, {
+    atLeast: -1,
+    ours: true,
+    importance: 'low',
+    update: 'cluster-wide',
+    doc: 'Maximum size of the trash on a broker; -1 for no limit. Above it, or when a disk fills, the oldest logs in the trash are erased.',
+  }),
+  'trash.entry': string('', {
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'Written by the controller: an entry of the trash.',
   }),
   'num.partitions': int(1, {
     atLeast: 1,

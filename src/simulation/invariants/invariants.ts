@@ -6,6 +6,7 @@ import { Ledgers } from './ledger.ts';
 import { MetadataInvariants } from './metadata_invariants.ts';
 import { PartitionInvariants } from './partition_invariants.ts';
 import { QuorumInvariants } from './quorum_invariants.ts';
+import { checkRestores } from './restore_invariants.ts';
 import { TableInvariants } from './table_invariants.ts';
 import { TransactionInvariants } from './transaction_invariants.ts';
 import { VoteInvariants } from './vote_invariants.ts';
@@ -13,6 +14,7 @@ import { VoteInvariants } from './vote_invariants.ts';
 /** All invariants of a world. They are checked after every event. */
 export class Invariants {
   readonly #world: World;
+  readonly #ledgers = new Ledgers();
   readonly #quorum: QuorumInvariants;
   readonly #votes: VoteInvariants;
   readonly #metadata: MetadataInvariants;
@@ -27,7 +29,7 @@ export class Invariants {
     this.#quorum = new QuorumInvariants(fail);
     this.#votes = new VoteInvariants(fail);
     this.#metadata = new MetadataInvariants(world, options);
-    const ledgers = new Ledgers();
+    const ledgers = this.#ledgers;
     this.#eligibility = new EligibilityInvariants(world, ledgers);
     this.#transactions = new TransactionInvariants(fail, ledgers);
     this.#tables = new TableInvariants(fail);
@@ -48,7 +50,8 @@ export class Invariants {
     this.#eligibility.opened(node, process);
     this.#partitions.opened(node, process);
     process.services!.metadata.subscribe('check', {
-      metadataChanged: delta => {
+      metadataChanged: (delta, image) => {
+        checkRestores(this.#world, this.#ledgers, delta, image);
         this.#partitions.metadataChanged(node);
         for (const { topicId, topicName, index, after } of delta.partitions()) {
           if (after !== undefined) {
