@@ -1,5 +1,6 @@
 import { assert } from '../../model/assert.ts';
 import { type Disk, DiskError, type DiskFile, type FileRange, type OpenMode } from '../../model/ports.ts';
+import { CLUSTER_METADATA_TOPIC } from '../../model/topic_name.ts';
 import { TaskSlots } from '../task_slots.ts';
 import { coverHoles, type Hole } from './holes.ts';
 
@@ -30,7 +31,9 @@ export class OpenFiles {
 
   /** The queue in which the log with this folder waits for its turn to sync. */
   syncSlotsOf(folder: string): TaskSlots {
-    const directory = folder.slice(0, folder.lastIndexOf('/'));
+    // The metadata log has its own: behind thousands of partitions, its disk would seem to have stalled.
+    const isMetadata = folder.endsWith(`/${CLUSTER_METADATA_TOPIC}-0`);
+    const directory = isMetadata ? folder : folder.slice(0, folder.lastIndexOf('/'));
     const slots = this.#syncSlots.get(directory) ?? new TaskSlots(() => SYNCS_AT_ONCE);
     this.#syncSlots.set(directory, slots);
     return slots;

@@ -2,6 +2,7 @@ import process from 'node:process';
 import { type CheckReport, checkHistory } from '../../checker/check_history.ts';
 import { describeReport } from '../../checker/describe_report.ts';
 import type { HistoryEvent } from '../../checker/history.ts';
+import { impairmentsIn } from '../../metadata/impairments.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { BrokerProcess } from '../broker_process.ts';
 import { FaultInjector } from '../faults/fault_injector.ts';
@@ -83,6 +84,8 @@ const CORE_LIVENESS_MS = 90_000;
 const WHOLE_LIVENESS_MS = 180_000;
 const BEFORE_OUTAGE_MS = 3_000;
 const RED_WITHIN_MS = 15_000;
+/** A machine that was sick five times has a probation of eight minutes. */
+const PROBATION_MS = 500_000;
 const SETTLE_MS = 60_000;
 const REPAIRED_MS = 60_000;
 const READ_BACK_MS = 120_000;
@@ -273,6 +276,13 @@ export class Simulation {
   async #healAll(): Promise<void> {
     const { world } = this;
     this.#faults.heal(world.nodes);
+    if (this.#options.profile.sickness !== undefined) {
+      await this.#demand('every probation ends', PROBATION_MS, () =>
+        world.nodes.every(
+          node => node.isServing && impairmentsIn(node.services!.metadata.image).length === 0,
+        ),
+      );
+    }
     await this.#demand('every replica is in sync', WHOLE_LIVENESS_MS, () =>
       isWhole(world, this.#workload.topics),
     );

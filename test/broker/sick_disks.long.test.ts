@@ -7,11 +7,17 @@ import { Errors } from '../../src/model/error_codes.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
 import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
 
-async function cluster({ settings = [] as string[], replicas = 3, minIsr = 1, combined = 3 } = {}) {
+async function cluster({
+  settings = [] as string[],
+  replicas = 3,
+  minIsr = 1,
+  combined = 3,
+  count = 30,
+} = {}) {
   const world = new ClusterWorld({ combined, settings });
   await world.start();
   await world.createTopic(1, 't', {
-    partitions: 30,
+    partitions: count,
     replicas,
     configs: { 'min.insync.replicas': String(minIsr) },
   });
@@ -89,6 +95,15 @@ test('health, alerts and metrics name the slow or stalled disk', async () => {
   const samples = (name: string) => [...families.find(each => each.name === name)!.samples];
   assert.ok(samples('odradek_disk_oldest_call_seconds')[0]!.value > 13);
   assert.equal(samples('odradek_broker_demoted').filter(({ value }) => value === 1).length, 1);
+});
+
+test('a long queue of fsyncs on a working disk moves nothing', async () => {
+  const { world, sick, partitions, led, produce } = await cluster({ count: 240 });
+  const before = [...partitions()];
+  sick.disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 300 } : undefined);
+  assert.equal((await produce(sick.id, led())).errorCode, Errors.NONE);
+  assert.equal(world.active!.id, sick.id);
+  assert.deepEqual(partitions(), before);
 });
 
 test('a short stall of any disks moves nothing', async () => {
