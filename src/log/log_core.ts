@@ -94,6 +94,7 @@ export class LogCore {
     this.damage = new LogDamage(this, loaded);
     this.#drawJitter();
     this.setHighWatermark(options.highWatermark);
+    this.#joinProducerBudget();
   }
 
   get syncSlots(): TaskSlots {
@@ -145,6 +146,7 @@ export class LogCore {
     this.durability.fail(failure);
     this.syncedMark.stop();
     this.tail.clear();
+    this.producers.leave();
   }
 
   /** Runs a task on the log's files, after the tasks before it, unless the log has ended by then. */
@@ -188,6 +190,15 @@ export class LogCore {
     this.#drawJitter();
     void this.exclusively(() => this.persistence.storeClosed());
     return segment;
+  }
+
+  /** @throws {DiskError} */
+  #joinProducerBudget(): void {
+    const { disk, producerBudget: budget } = this.services;
+    if (budget === undefined) return;
+    const modifiedMs = this.producers.count > 0 ? disk.modifiedMs(this.segments.active.file.path) : undefined;
+    this.producers.join({ budget, modifiedMs, name: this.name });
+    budget.shedOverflow();
   }
 
   #drawJitter(): void {

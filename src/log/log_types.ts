@@ -4,6 +4,7 @@ import type { ValidationBudget } from '../records/validate_records.ts';
 import type { OpenFiles } from './files/open_files.ts';
 import type { IndexCache } from './indexes/index_cache.ts';
 import type { LogConfig } from './log_config.ts';
+import type { ProducerBudget } from './producers/producer_budget.ts';
 import type { AppendOrigin } from './producers/producer_state.ts';
 import type { TransactionAppend } from './producers/transaction_guards.ts';
 import type { BatchChunks, TailCache } from './segments/tail_cache.ts';
@@ -18,6 +19,9 @@ export interface LogServices {
   readonly files: OpenFiles;
   readonly indexCache: IndexCache;
   readonly tailCache: TailCache;
+  /** The budgets of a running node. Logs that a command opens have none. */
+  readonly producerBudget?: ProducerBudget;
+  readonly compactionBytes?: number;
 }
 
 /** The log directory that a log belongs to, as the log sees it. */

@@ -1,7 +1,7 @@
 import type { ClientInfo } from '../../handlers/request_context.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
-import { MAX_REQUEST_BYTES } from '../../model/limits.ts';
+import { type MemoryLimits, memoryBudgets } from '../../model/memory_budgets.ts';
 import {
   type Clock,
   type Connection,
@@ -38,6 +38,7 @@ interface ListenersOptions {
   readonly settings: () => BrokerSettings;
   readonly loop: LoopWatch;
   readonly logins: Logins;
+  readonly memory?: MemoryLimits | undefined;
   /** Counts a connection for the quota of an address. @returns a throttle time above 0 if the quota is exceeded */
   readonly connected: (host: string) => number;
   /** Whether the cluster has a broker or controller with this id. */
@@ -104,7 +105,9 @@ export class Listeners {
         .slice(0, MAX_NAMED_REQUESTS);
     this.#closings = new ClosingLog(options.clock, options.logger);
     const { queuedMaxRequestBytes } = options.settings();
-    this.#memory = new RequestMemory(queuedMaxRequestBytes > 0 ? queuedMaxRequestBytes : MAX_REQUEST_BYTES);
+    this.#memory = new RequestMemory(
+      queuedMaxRequestBytes > 0 ? queuedMaxRequestBytes : memoryBudgets(options.memory).requestBytes,
+    );
   }
 
   /** Number of admitted connections. */

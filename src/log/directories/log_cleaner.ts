@@ -19,6 +19,8 @@ interface LogCleanerOptions {
   readonly logger: Logger;
   readonly settings: { readonly current: BrokerSettings };
   readonly pacer: Pacer;
+  /** The memory that the node can spare for keys. With less than the setting, a log takes more passes. */
+  readonly compactionBytes?: number;
   readonly directories: readonly LogDirectory[];
 }
 
@@ -129,7 +131,7 @@ export class LogCleaner {
     let hasRoom = true;
     const compaction = new LogCompaction(log, {
       clock,
-      mapBytes,
+      mapBytes: Math.min(mapBytes, this.#options.compactionBytes ?? Infinity),
       loadFactor: settings.current.logCleanerIoBufferLoadFactor,
       bufferBytes: Math.max(1, logCleanerIoBufferSize),
       secret: this.#secret,

@@ -14,6 +14,7 @@ import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { LogConfig } from '../log_config.ts';
 import type { LogServices } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import type { ProducerUsage } from '../producers/producer_budget.ts';
 import { markFailedSync } from '../recovery/failed_sync_mark.ts';
 import { DirectoryRoom } from '../space/directory_room.ts';
 import { SpaceWatch } from '../space/space_watch.ts';
@@ -146,6 +147,10 @@ export class LogDirectories {
       removeDeletedLogs: directory => this.#table.removeDeletedLogs(directory),
     });
     this.identity = new NodeIdentity(settings.current.nodeId, forMetadata, this.#all);
+  }
+
+  get producerUsage(): ProducerUsage | undefined {
+    return this.#services.producerBudget?.usage;
   }
 
   get #all(): readonly LogDirectory[] {

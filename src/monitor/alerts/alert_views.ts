@@ -51,7 +51,7 @@ export function clusterAlertView(
 
 /** The input of the rules about one node. */
 export function nodeAlertView(
-  { parts, sampler, clock, evidence }: NodeSource,
+  { facts, parts, sampler, clock, evidence }: NodeSource,
   more: {
     readonly space: SpaceHistory;
     readonly sinks: readonly SinkView[];
@@ -82,6 +82,8 @@ export function nodeAlertView(
     machine: machineView(parts),
     diskWaits: parts.diskWatch.directories,
     impairments: impairmentsIn(parts.metadata.image),
+    producers: parts.directories.producerUsage,
+    memory: facts.memoryUse?.(),
     idleFraction: sampler.idleFraction,
     latencies: latenciesOf(parts.requests.kinds, nowMs),
     certificates: certificateViews(secured, clock.nowMs()),

@@ -23,6 +23,7 @@ import { CLUSTER_RULES, type JudgedGroups } from './cluster_rules.ts';
 import { CommitTail } from './commit_tail.ts';
 import { CommitWindows } from './commit_windows.ts';
 import { GoneNodes } from './gone_nodes.ts';
+import { HangingBrokers } from './hanging_brokers.ts';
 import { HangingTransactions } from './hanging_transactions.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { MemoryKeeper } from './memory_keeper.ts';
@@ -98,6 +99,7 @@ export class Alerting {
   readonly #search: RecordSearch;
   readonly #windows: CommitWindows;
   readonly #tail: CommitTail;
+  readonly #hanging = new HangingBrokers();
   readonly #space = new SpaceHistory();
   readonly #transactions: HangingTransactions;
   readonly #archived: ArchivedRecords;
@@ -212,6 +214,7 @@ export class Alerting {
     const source = this.#options.source();
     // A node that shuts down gives up its leaderships on purpose: that must not raise alerts.
     if (this.#isStopped || source.parts.state === 'stopping') return;
+    this.#hanging.look(source.parts.metadata.image.cluster, judgement && source.parts.peers);
     const users = this.#users.evaluations;
     const ofNode = [...this.#nodeEvaluations(source), ...users.node];
     if (!this.#hasEvaluated) this.#restoreNode(ofNode);
@@ -298,7 +301,7 @@ export class Alerting {
       if (memory !== undefined) this.#cluster.restore(memory);
       this.#forgetCommits();
     }
-    const view = clusterAlertView(source, judgement, this.#groups);
+    const view = { ...clusterAlertView(source, judgement, this.#groups), hanging: this.#hanging.findings };
     this.#step(this.#cluster, [...evaluate(CLUSTER_RULES, view, this.#settings), ...users]);
     this.#goneNodes.look(pipeline => this.#step(pipeline, []));
     void this.#clusterKeeper.save(this.#cluster.memory);

@@ -3,6 +3,7 @@ import type { FirstOfMany } from '../first_of_many.ts';
 import type { Finding } from './alert.ts';
 import type { ArchivedInTopic } from './archived_records.ts';
 import { MACHINE_RULES, type MachineView } from './machine_rules.ts';
+import { MEMORY_RULES, type MemoryView } from './memory_rules.ts';
 import type { Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
 import { SICKNESS_RULES, type SicknessView } from './sickness_rules.ts';
@@ -53,7 +54,7 @@ export interface HangingTransaction {
 }
 
 /** The input of the rules about one node; only the node itself knows it. */
-export interface NodeAlertView extends SicknessView {
+export interface NodeAlertView extends MemoryView, SicknessView {
   readonly nodeId: number;
   readonly leaderId: number | undefined;
   readonly directories: readonly DirectoryView[];
@@ -134,6 +135,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
             },
       ),
   },
+  ...MEMORY_RULES,
   {
     name: 'RequestHandlerIdle',
     setting: 'request.handler.idle',

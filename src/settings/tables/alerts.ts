@@ -84,6 +84,11 @@ export const ALERT_RULES = {
     forMs: MINUTE_MS,
     when: 'a registered broker is fenced',
   },
+  'broker.hangs': {
+    severity: 'warning',
+    forMs: 10 * SECOND_MS,
+    when: 'a broker is fenced although its process still listens',
+  },
   'brokers.down': {
     severity: 'critical',
     forMs: 10 * SECOND_MS,
@@ -152,6 +157,28 @@ export const ALERT_RULES = {
     when: 'partitions are not led by their preferred replicas',
     threshold: 0,
     thresholdDoc: 'Number of such partitions above which the alert fires.',
+  },
+  'many.producers': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'a broker remembers nearly as many producers as it can',
+    threshold: 0.75,
+    atMost: 1,
+    thresholdDoc: 'Used part of the producer budget, from 0 to 1, above which the alert fires.',
+  },
+  'producers.refused': {
+    severity: 'critical',
+    forMs: 0,
+    when: 'a broker refuses new producers',
+  },
+  'memory.low': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'a node is nearly out of heap or memory',
+    threshold: 0.85,
+    atMost: 1,
+    thresholdDoc:
+      "Used part of the heap's or the container's limit, from 0 to 1, above which the alert fires.",
   },
   'request.handler.idle': {
     severity: 'warning',

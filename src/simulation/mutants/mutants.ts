@@ -2,6 +2,7 @@ import { COMPACTION_MUTANTS } from './compaction_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
 import type { Mutant } from './mutant.ts';
+import { OVERLOAD_MUTANTS } from './overload_mutants.ts';
 import { SICKNESS_MUTANTS } from './sickness_mutants.ts';
 import { TRANSACTION_MUTANTS } from './transaction_mutants.ts';
 
@@ -319,4 +320,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...COMPACTION_MUTANTS,
   ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,
+  ...OVERLOAD_MUTANTS,
 ];

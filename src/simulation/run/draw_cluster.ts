@@ -1,6 +1,7 @@
 import type { SeededRandom } from '../seeded_random.ts';
 import { CONSUMER_SESSION_MS } from '../workload/groups/group_witness.ts';
 import { SHARE_DELIVERY_LIMIT } from '../workload/groups/share_workload.ts';
+import { PRODUCER_BUDGET_PROPERTIES } from '../workload/passing_producers.ts';
 import type { WorldOptions } from '../world/world.ts';
 import type { Profile } from './profiles.ts';
 
@@ -75,6 +76,7 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
         'clock.doubt.ms=30000',
         'log.scrub.interval.ms=15000',
         ...(profile.hasTables === true ? cleanerProperties(pick([0.000_001, 0.000_003, 0.9])) : []),
+        ...(profile.hasPassingProducers === true ? PRODUCER_BUDGET_PROPERTIES : []),
         'alert.broker.down.for.ms=2000',
         'alert.under.min.isr.for.ms=2000',
         'alert.under.replicated.partitions.for.ms=2000',

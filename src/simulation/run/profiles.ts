@@ -72,6 +72,8 @@ export interface Profile {
   readonly hasLargeRecords?: boolean;
   /** Whether a client asks leaders with other leader epochs than theirs. */
   readonly probesEpochs?: boolean;
+  /** Whether short-lived producers exceed a small budget of the brokers. */
+  readonly hasPassingProducers?: boolean;
   /** Whether there are producers with transactions. */
   readonly hasTransactions?: boolean;
   /** Whether there are topics with compaction and retention, whose keys are set and deleted in transactions. */
@@ -359,6 +361,15 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     weights: [{ 'late packets': 1 }],
     writeEveryMs: 300,
     hasTransactions: true,
+  },
+  /** More short-lived producers than brokers can remember, while leaders change. */
+  producers: {
+    ...BASE,
+    shapes: [[3, 0, 0]],
+    chaosMs: 60_000,
+    faultEveryMs: [4_000, 10_000],
+    weights: [{ kill: 3, 'power cut': 2, restart: 2, pause: 2, resets: 2, partition: 1 }],
+    hasPassingProducers: true,
   },
   /** Groups whose members come and go, with all faults. */
   groups: {

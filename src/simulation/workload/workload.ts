@@ -15,6 +15,7 @@ import { GroupWorkload } from './groups/group_workload.ts';
 import { ShareWorkload } from './groups/share_workload.ts';
 import { StreamsWorkload } from './groups/streams_workload.ts';
 import { HistoryRecorder } from './history_recorder.ts';
+import { PASSING_TOPIC, PassingProducers } from './passing_producers.ts';
 import { Reader } from './reader.ts';
 import { TableWorkload, tableTopics } from './table_workload.ts';
 import { TransactionalWorkload, transactionalTopics } from './transactions/transactional_workload.ts';
@@ -66,6 +67,7 @@ export class Workload {
   /** By key: the offsets that members of the group received. */
   readonly #seenByGroup = new Map<string, Set<number>>();
   #prober: EpochProber | undefined;
+  #passing: PassingProducers | undefined;
   #values = 0;
   /** How often each operation of the administrator succeeded. */
   readonly administration = new Map<string, number>();
@@ -84,6 +86,7 @@ export class Workload {
     this.topics = [
       ...topics,
       ...(profile.deletesRecords === true ? [trimmedTopic(brokerCount)] : []),
+      ...(profile.hasPassingProducers === true ? [PASSING_TOPIC] : []),
       ...inTransactions,
       ...tables,
     ];
@@ -180,6 +183,8 @@ export class Workload {
     this.#streams?.start();
     const { profile, random, world } = this.#options;
     if (profile.probesEpochs === true) this.#prober = new EpochProber(world, this.#machine(1), random.fork());
+    if (profile.hasPassingProducers === true)
+      this.#passing = new PassingProducers(world, this.#machine(0), random.fork());
     for (const topic of this.topics) {
       if (topic.isInTransactions) continue;
       for (let index = 0; index < (topic.isRead ? WRITERS_PER_TOPIC : 1); index++) {
@@ -295,6 +300,7 @@ export class Workload {
     await Promise.all([
       this.#administrator.end(),
       this.#prober?.end(),
+      this.#passing?.end(),
       this.#transactions?.endWriting(),
       this.#tables?.endWriting(),
       ...this.#writers.map(writer => writer.end()),
