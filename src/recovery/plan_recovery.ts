@@ -104,7 +104,7 @@ export function planRecovery(input: RecoveryInput): RecoveryPlan | Failure {
   if (copy === undefined) apply(firstRecords(defaults));
   const idFor = (purpose: string | Buffer) => hashedId(survivors, purpose);
   const lastChange = lastChangeOf(survivors);
-  const isMetadataOld = copy === undefined || copy.isCutShort || lastChange >= copy.end.offset;
+  const isMetadataOld = copy === undefined || copy.damage !== undefined || lastChange >= copy.end.offset;
   const topics = new TopicPlan({
     image,
     brokers,

@@ -1,3 +1,4 @@
+import { readSyncedMark } from '../log/damage/synced_mark.ts';
 import { METADATA_LOG } from '../log/directories/log_directory.ts';
 import { OFFSET_FORMAT, OffsetFile } from '../log/directories/offset_checkpoint.ts';
 import { parsePartitionDirectory } from '../log/directories/partition_name.ts';
@@ -13,6 +14,7 @@ import { failed } from '../model/failure.ts';
 import { asOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
 import type { Disk } from '../model/ports.ts';
 import { topicNameProblem } from '../model/topic_name.ts';
+import { readBytes } from '../raft/repair/install_copy.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import type { SurvivingDirectory, SurvivingLog } from './survivor.ts';
 
@@ -35,7 +37,7 @@ export function filesOf(disk: Disk, folder: string, suffix: FileSuffix): FileAtO
 }
 
 /** Visits the batches of a segment up to the first one that is not intact. */
-async function scanSegment(
+export async function scanSegment(
   disk: Disk,
   { path, offset }: FileAtOffset,
   visit: (batch: RecordBatch) => void,
@@ -44,15 +46,6 @@ async function scanSegment(
   const range = { from: 0, to: disk.fileSizeBytes(path), minOffset: offset, endOffset: NO_END };
   try {
     return await scanBatches(file, range, { verify: true }, ({ batch }) => visit(batch));
-  } finally {
-    file.close();
-  }
-}
-
-export function readBytes(disk: Disk, path: string): Buffer {
-  const file = disk.open(path, 'read');
-  try {
-    return file.readNow(0, file.sizeBytes);
   } finally {
     file.close();
   }
@@ -74,7 +67,9 @@ export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Pr
     const recoveryPoint = recoveryPoints.get(name) ?? 0n;
     const { end, producerId } = await readTail(disk, segments, recoveryPoint);
     const lastEntry = entriesOf(disk, `${folder}/${LEADER_EPOCH_FILE}`, LEADER_EPOCH_FORMAT).at(-1);
-    const isShort = end.offset < recoveryPoint || end.offset < (highWatermarks.get(name) ?? 0n);
+    const isShort =
+      end.offset <
+      highest([recoveryPoint, highWatermarks.get(name) ?? 0n, readSyncedMark(disk, folder).offset]);
     logs.push({
       topic: parsed.topic,
       index: parsed.index,
@@ -82,7 +77,7 @@ export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Pr
       directoryId: id,
       end,
       highestEpoch: Math.max(end.epoch, lastEntry?.leaderEpoch ?? 0),
-      highestProducerId: highest([producerId, ...snapshotProducerIds(disk, folder)]),
+      highestProducerId: highest([producerId, ...(await snapshotProducerIds(disk, folder))]),
       modifiedMs: segments.length === 0 ? 0 : disk.modifiedMs(segments.at(-1)!.path),
       isIncomplete: isShort || disk.exists(`${folder}/${INCOMPLETE_MARK}`),
     });
@@ -109,9 +104,9 @@ async function readTail(disk: Disk, segments: readonly FileAtOffset[], recoveryP
   return { end: { offset, epoch }, producerId };
 }
 
-function snapshotProducerIds(disk: Disk, folder: string): bigint[] {
+async function snapshotProducerIds(disk: Disk, folder: string): Promise<bigint[]> {
   const last = filesOf(disk, folder, FileSuffix.producerSnapshot).at(-1);
-  const entries = last === undefined ? [] : decodeProducerSnapshot(readBytes(disk, last.path));
+  const entries = last === undefined ? [] : decodeProducerSnapshot(await readBytes(disk, last.path));
   return typeof entries === 'string' ? [] : entries.map(entry => entry.producerId);
 }
 

@@ -1,5 +1,4 @@
 import { FileSuffix } from '../log/files/file_names.ts';
-import { isPlausibleHeaderAt } from '../log/segments/batch_headers.ts';
 import { MetadataImage } from '../metadata/image/metadata_image.ts';
 import {
   decodeMetadataRecord,
@@ -7,18 +6,19 @@ import {
   type MetadataRecord,
 } from '../metadata/metadata_record.ts';
 import { assert } from '../model/assert.ts';
-import { Errors } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
-import { asOffset } from '../model/ids.ts';
+import { asOffset, type Offset } from '../model/ids.ts';
 import type { Disk } from '../model/ports.ts';
-import { compareOffsetAndEpoch } from '../raft/offset_and_epoch.ts';
+import { compareOffsetAndEpoch, type OffsetAndEpoch } from '../raft/offset_and_epoch.ts';
+import { inspectMetadata } from '../raft/repair/inspect_metadata.ts';
+import { readBytes } from '../raft/repair/install_copy.ts';
+import { fileOf, type MetadataRemains, repairedAlone } from '../raft/repair/metadata_copy.ts';
 import { batchValues, readSnapshot } from '../raft/snapshot_format.ts';
 import { BOOTSTRAP_SNAPSHOT, snapshotIdOf, snapshotName } from '../raft/snapshot_store.ts';
 import { VoterHistory } from '../raft/voter_history.ts';
 import type { VoterSet } from '../raft/voter_set.ts';
-import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../records/record_batch.ts';
-import { batchAt } from '../records/split_batches.ts';
-import { filesOf, readBytes } from './read_logs.ts';
+import { RecordBatch } from '../records/record_batch.ts';
+import { filesOf, scanSegment } from './read_logs.ts';
 import type { MetadataCopy } from './survivor.ts';
 
 /**
@@ -33,24 +33,17 @@ export async function readMetadata(
   staticVoters: VoterSet,
 ): Promise<MetadataCopy | Failure | undefined> {
   if (!disk.exists(folder)) return undefined;
-  const snapshots = disk.list(folder).flatMap(name => snapshotIdOf(name) ?? []);
-  let replay = new Replay(staticVoters);
-  let damage: string | undefined;
-  for (const id of snapshots.sort(compareOffsetAndEpoch).reverse()) {
-    const bytes = readBytes(disk, `${folder}/${snapshotName(id)}`);
-    const read = async (from: number, length: number) => bytes.subarray(from, from + length);
-    const tried = new Replay(staticVoters, id);
-    const file = { name: snapshotName(id), sizeBytes: bytes.length, read };
-    const failure = await readSnapshot(file, batch => tried.apply(batch));
-    if (failure === undefined) {
-      replay = tried;
-      break;
-    }
-    if (failure.code === Errors.UNSUPPORTED_VERSION) return failure;
-    damage ??= failure.message;
-  }
-  const stop = await replayLog(disk, folder, replay);
-  if (failed(stop)) return stop;
+  const snapshots = disk
+    .list(folder)
+    .flatMap(name => snapshotIdOf(name) ?? [])
+    .sort(compareOffsetAndEpoch);
+  const damage = await inspectMetadata(disk, folder, snapshots);
+  const { batches, snapshot } = damage ?? (await readUndamaged(disk, folder, snapshots.at(-1)));
+  const replay = new Replay(staticVoters, snapshot?.id);
+  const failure =
+    (snapshot && (await readSnapshot(fileOf(snapshot), batch => replay.apply(batch)))) ??
+    replay.follow(batches);
+  if (failure !== undefined) return failure;
   const { end, history, image, writtenMs } = replay;
   if (image.metadataVersion === undefined) return undefined;
   return {
@@ -58,59 +51,28 @@ export async function readMetadata(
     writtenMs,
     voters: history.voters.voters,
     records: Array.from(image.records(), record => encodeMetadataRecord(record).toString('base64')),
-    damage: damage ?? stop?.damage,
-    isCutShort: stop?.hasMore === true || snapshots.some(({ offset }) => offset > end.offset),
+    damage: damage !== undefined && repairedAlone(damage) === undefined ? damage.problem : undefined,
   };
 }
 
-/** @returns the damage at which the replay stopped, and whether intact records follow it */
-async function replayLog(
+async function readUndamaged(
   disk: Disk,
   folder: string,
-  replay: Replay,
-): Promise<{ readonly damage: string; readonly hasMore: boolean } | Failure | undefined> {
-  const segments = filesOf(disk, folder, FileSuffix.log);
-  const first = Math.max(
-    0,
-    segments.findLastIndex(({ offset }) => offset <= replay.end.offset),
-  );
-  let damage: string | undefined;
-  for (const { path } of segments.slice(first)) {
-    for (const batch of batchesIn(readBytes(disk, path))) {
-      const { epoch, offset } = replay.end;
-      if (batch === 'damage') damage ??= `${path} has bytes that are no intact batch`;
-      // A crash may leave the end of a diverged log behind a fetched snapshot.
-      else if (batch.nextOffset <= offset || batch.partitionLeaderEpoch < epoch) continue;
-      else if (batch.baseOffset !== offset) {
-        return { damage: `${path} lacks the records from offset ${offset} on`, hasMore: true };
-      } else {
-        const failure = replay.apply(batch);
-        if (failure !== undefined) return failure;
-        replay.end = { offset: batch.nextOffset, epoch: batch.partitionLeaderEpoch };
-      }
-    }
+  id: OffsetAndEpoch | undefined,
+): Promise<Pick<MetadataRemains, 'batches' | 'snapshot'>> {
+  const batches = new Map<Offset, RecordBatch>();
+  for (const segment of filesOf(disk, folder, FileSuffix.log)) {
+    await scanSegment(disk, segment, ({ baseOffset, buffer }) => {
+      if (baseOffset >= (id?.offset ?? 0n)) batches.set(baseOffset, new RecordBatch(Buffer.from(buffer)));
+    });
   }
-  return damage === undefined ? undefined : { damage, hasMore: false };
-}
-
-/** The intact batches of a segment, also those after damage: a snapshot may cover the damaged part. */
-function* batchesIn(bytes: Buffer): Iterable<RecordBatch | 'damage'> {
-  let isInDamage = false;
-  for (let at = 0; at < bytes.length; ) {
-    const hasHeader = at + BATCH_OVERHEAD_BYTES <= bytes.length && isPlausibleHeaderAt(bytes, at);
-    const batch = hasHeader ? batchAt(bytes, at) : undefined;
-    const isIntact = batch instanceof RecordBatch && batch.isCrcValid();
-    if (isIntact) yield batch;
-    else if (!isInDamage) yield 'damage';
-    isInDamage = !isIntact;
-    at += isIntact ? batch.sizeBytes : 1;
-  }
+  return { batches, snapshot: id && { id, bytes: await readBytes(disk, `${folder}/${snapshotName(id)}`) } };
 }
 
 class Replay {
   readonly image = new MetadataImage();
   readonly history: VoterHistory;
-  end: MetadataCopy['end'];
+  end: OffsetAndEpoch;
   writtenMs = 0;
   /** The records of an open transaction. */
   #held: MetadataRecord[] | undefined;
@@ -118,6 +80,17 @@ class Replay {
   constructor(staticVoters: VoterSet, start = BOOTSTRAP_SNAPSHOT) {
     this.history = new VoterHistory(staticVoters);
     this.end = start;
+  }
+
+  /** Applies the batches that continue the log. A crash may leave those of a diverged log behind a fetched snapshot. */
+  follow(batches: MetadataRemains['batches']): Failure | undefined {
+    for (;;) {
+      const batch = batches.get(this.end.offset);
+      if (batch === undefined || batch.partitionLeaderEpoch < this.end.epoch) return undefined;
+      const failure = this.apply(batch);
+      if (failure !== undefined) return failure;
+      this.end = { offset: batch.nextOffset, epoch: batch.partitionLeaderEpoch };
+    }
   }
 
   apply(batch: RecordBatch): Failure | undefined {

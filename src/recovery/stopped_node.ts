@@ -23,6 +23,7 @@ import { DYNAMIC_VERSION } from '../raft/kraft_upgrade.ts';
 import type { OffsetAndEpoch } from '../raft/offset_and_epoch.ts';
 import { metadataLogDirectory } from '../raft/partition_metadata_log.ts';
 import { SUPPORTED_KRAFT_VERSIONS } from '../raft/quorum_settings.ts';
+import { readBytes } from '../raft/repair/install_copy.ts';
 import { snapshotBatches } from '../raft/snapshot_format.ts';
 import { snapshotName } from '../raft/snapshot_store.ts';
 import { VoterSet } from '../raft/voter_set.ts';
@@ -30,7 +31,7 @@ import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { Configuration } from '../settings/configuration.ts';
 import { topicSettings } from '../settings/topic_settings.ts';
 import { BACKUP_PREFIX, backupPath, journalPath, supersededPath } from './marks.ts';
-import { readBytes, readLogs } from './read_logs.ts';
+import { readLogs } from './read_logs.ts';
 import { readMetadata } from './read_metadata.ts';
 import {
   decodeInput,
@@ -226,7 +227,7 @@ export class StoppedNode {
     const names = this.#metadataFiles().filter(name => !folders.includes(name));
     if (!disk.exists(`${backup}/report.json`)) {
       for (const name of names.filter(each => !each.endsWith(TEMPORARY_SUFFIX))) {
-        await writeFileDurably(disk, `${backup}/${name}`, readBytes(disk, `${folder}/${name}`));
+        await writeFileDurably(disk, `${backup}/${name}`, await readBytes(disk, `${folder}/${name}`));
       }
       const meta = readText(disk, `${this.directory}/${META_PROPERTIES_FILE}`);
       if (meta !== undefined) await writeFileDurably(disk, `${backup}/${META_PROPERTIES_FILE}`, meta);

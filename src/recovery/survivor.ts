@@ -42,10 +42,8 @@ export interface MetadataCopy {
   readonly voters: readonly { readonly key: ReplicaKey; readonly endpoints: readonly NamedEndpoint[] }[];
   /** The records of the image at {@link end}, in base64. */
   readonly records: readonly string[];
-  /** The reason why a part of the files can't be read. After a power failure that may be an unfinished write. */
+  /** The reason why the records after {@link end} can't be read; undefined if there were none. */
   readonly damage: string | undefined;
-  /** Whether records are known to have existed after {@link end}. */
-  readonly isCutShort: boolean;
 }
 
 export interface SurvivingLog {

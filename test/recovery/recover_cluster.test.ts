@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { deleteTopics } from '../../src/client/admin/topics.ts';
 import { writeFileDurably } from '../../src/log/files/durable_file.ts';
 import type { Disk } from '../../src/model/ports.ts';
-import { readBytes } from '../../src/recovery/read_logs.ts';
+import { readBytes } from '../../src/raft/repair/install_copy.ts';
 import { METADATA, ok, Ruins } from './ruins.ts';
 
 const STRICT = { 'min.insync.replicas': '2' };
@@ -101,11 +101,11 @@ test('after an interruption at any step, a repeated run finishes, and the old me
     isDone = (await ruins.operator.run(node, { execute: true }, changes)) !== undefined;
     assert.match(await ruins.attempt(), /^(recovery|finished)$/);
     node.powerOff();
-    await ruins.onDisk(1, disk => {
+    await ruins.onDisk(1, async disk => {
       const [snapshot, backup, ...others] = disk.list(METADATA);
       assert.match(snapshot!, /^0+10000000\d\d-0+10000\d\.checkpoint$/);
       assert.deepEqual(others, []);
-      assert.deepEqual(readBytes(disk, `${METADATA}/${backup}/${SEGMENT}`), before);
+      assert.deepEqual(await readBytes(disk, `${METADATA}/${backup}/${SEGMENT}`), before);
     });
     await ruins.start(1);
     await ruins.until(() => ruins.isr('orders').join() === '1');
@@ -118,15 +118,16 @@ test('the report names what may lack records, and a lost node brings its offline
   await ruins.create('cached', [1, 2, 3], { 'write.caching': 'true' });
   await ruins.create('elsewhere', [2, 3], STRICT);
   await ruins.create('behind', [3, 1]);
-  ruins.world.network.partition(['node-1'], ['node-3']);
+  // Node 1 gets the metadata, but no records.
+  ruins.world.node(1).disk.faults = ({ kind, path }) =>
+    kind === 'sync' && path.includes('behind') ? { delayMs: 60_000 } : undefined;
+  await ruins.write('behind', 'late');
   await ruins.until(() => ruins.isr('behind').length === 1);
-  const behind = ruins.isr('behind').includes(1) ? {} : { behind: 'not-in-sync' };
   ruins.kill(1, 2, 3);
-  ruins.world.network.heal();
   assert.deepEqual(risks(await ruins.recover()), {
     cached: 'write-caching',
     elsewhere: 'offline',
-    ...behind,
+    behind: 'not-in-sync',
   });
   assert.match(await ruins.attempt(2, { task: 'join' }), /No controller at node-1:9093/);
   await ruins.start(1);
@@ -159,7 +160,9 @@ test('logs that older metadata does not know become topics, or are kept', async 
   await ruins.start(1);
   await ruins.create('reused', [1]);
   const files = (disk: Disk) =>
-    disk.list(METADATA).map(name => [name, readBytes(disk, `${METADATA}/${name}`)] as const);
+    Promise.all(
+      disk.list(METADATA).map(async name => [name, await readBytes(disk, `${METADATA}/${name}`)] as const),
+    );
   ruins.kill(1);
   const older = await ruins.onDisk(1, files);
   await ruins.start(1);
@@ -212,4 +215,23 @@ test('without metadata, topics keep all records, and missing ACLs deny', async (
   await ruins.write('orders', 'later');
   await ruins.world.time.advance(40_000);
   assert.deepEqual(await ruins.read('orders'), ['orders', 'later']);
+});
+
+test('a single node with damaged metadata names the command, which brings its records back', async () => {
+  const ruins = new Ruins(1);
+  await ruins.start(1);
+  await ruins.create('known', [1], { 'retention.ms': '123456789' });
+  ruins.kill(1);
+  const sizeBytes = await ruins.onDisk(1, disk => disk.fileSizeBytes(`${METADATA}/${SEGMENT}`));
+  await ruins.start(1);
+  await ruins.create('later', [1]);
+  ruins.kill(1);
+  ruins.world.node(1).disk.flipBit(`${METADATA}/${SEGMENT}`, sizeBytes + 70, 0);
+  ruins.world.node(1).start();
+  await ruins.until(() => ruins.endings.has(1));
+  assert.match(ruins.endings.get(1)!, /odradek cluster recover/);
+  assert.deepEqual(risks(await ruins.recover()), { known: 'old-metadata', later: 'unknown' });
+  await ruins.start(1);
+  assert.deepEqual(ruins.configs('known'), { 'retention.ms': '123456789' });
+  assert.deepEqual([await ruins.read('known'), await ruins.read('later')], [['known'], ['later']]);
 });

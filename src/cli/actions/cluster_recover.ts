@@ -68,9 +68,6 @@ function readNodes({ config, override }: Options, environment: NodeJS.ProcessEnv
   for (const file of config.length === 0 ? [{}] : config.map(each => ({ config: each }))) {
     const first = readNodeConfiguration({ ...file, override }, environment);
     if (failed(first)) return first;
-    if (config.length === 0 && !first.properties.has('log.dirs') && !first.properties.has('log.dir')) {
-      return new Misuse("Name the survivor's settings: odradek cluster recover -c server.properties");
-    }
     const plans = first.settings.numBrokers > 1 ? planBrokers(first) : [];
     if (failed(plans)) return plans;
     nodes.push(first);

@@ -25,6 +25,8 @@ export interface Receipt {
 /** A producer that writes with acks=all before, during and after a disaster, and keeps its receipts. */
 export class Witness {
   readonly receipts: Receipt[] = [];
+  /** The numbers of records that {@link check} has expected and read. */
+  counts = { acknowledged: 0, read: 0 };
   readonly #world: World;
   readonly #machine: ClientMachine;
   readonly #client: ClusterClient;
@@ -86,6 +88,7 @@ export class Witness {
       for (const { offset, value } of records) read.add(`${offset} ${Buffer.from(value!)}`);
     }
     consumer.close();
+    this.counts = { acknowledged: promised.length, read: read.size };
     const lost = promised.find(({ offset, value }) => !read.has(`${offset} ${value}`));
     if (lost === undefined) return;
     throw new Error(
