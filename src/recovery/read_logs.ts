@@ -1,3 +1,4 @@
+import { CACHING_MARK } from '../log/recovery/caching_mark.ts';
 import { readSyncedMark } from '../log/damage/synced_mark.ts';
 import { METADATA_LOG } from '../log/directories/log_directory.ts';
 import { OFFSET_FORMAT, OffsetFile } from '../log/directories/offset_checkpoint.ts';
@@ -79,6 +80,7 @@ export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Pr
       highestEpoch: Math.max(end.epoch, lastEntry?.leaderEpoch ?? 0),
       highestProducerId: highest([producerId, ...(await snapshotProducerIds(disk, folder))]),
       modifiedMs: segments.length === 0 ? 0 : disk.modifiedMs(segments.at(-1)!.path),
+      wasCaching: disk.exists(`${folder}/${CACHING_MARK}`),
       isIncomplete: isShort || disk.exists(`${folder}/${INCOMPLETE_MARK}`),
     });
   }

@@ -59,6 +59,8 @@ export interface SurvivingLog {
   readonly modifiedMs: number;
   /** Whether the files show that the log has lost records. */
   readonly isIncomplete: boolean;
+  /** Whether records may have been acknowledged before their fsync, whatever the setting is now. */
+  readonly wasCaching: boolean;
 }
 
 /** The settings of a node that a plan depends on. */
