@@ -101,7 +101,9 @@ function riskOf(facts: PartitionFacts, { log, node }: Replica): Risk | undefined
   const reported = image.cluster.brokers.get(node.nodeId)?.lastChanges.get(directory.id);
   const isRestored = reported !== undefined && directory.lastChange < reported;
   if (log.isIncomplete || isRestored || !hasDiskOf(node, before)) return 'incomplete-log';
-  return (facts.hasWriteCaching || log.wasCaching) && !directory.wasCleanShutdown ? 'write-caching' : undefined;
+  return (facts.hasWriteCaching || log.wasCaching) && !directory.wasCleanShutdown
+    ? 'write-caching'
+    : undefined;
 }
 
 /** Whether the node has the log directory that the metadata names for its replica. */

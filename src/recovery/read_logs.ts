@@ -1,4 +1,3 @@
-import { CACHING_MARK } from '../log/recovery/caching_mark.ts';
 import { readSyncedMark } from '../log/damage/synced_mark.ts';
 import { METADATA_LOG } from '../log/directories/log_directory.ts';
 import { OFFSET_FORMAT, OffsetFile } from '../log/directories/offset_checkpoint.ts';
@@ -9,6 +8,7 @@ import { LogFile, OpenFiles } from '../log/files/open_files.ts';
 import { storedTopicId } from '../log/files/partition_metadata.ts';
 import { LEADER_EPOCH_FORMAT } from '../log/leader_epochs.ts';
 import { decodeProducerSnapshot } from '../log/producers/producer_snapshot.ts';
+import { CACHING_MARK } from '../log/recovery/caching_mark.ts';
 import { INCOMPLETE_MARK } from '../log/recovery/incomplete_mark.ts';
 import { type ScanResult, scanBatches } from '../log/segments/batch_scan.ts';
 import { failed } from '../model/failure.ts';

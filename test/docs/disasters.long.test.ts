@@ -209,8 +209,8 @@ test(`the procedures of ${DOCUMENT}`, {
   await follow('Back to three machines');
   await whole();
   const isRestored = async () =>
-    (await admin('config', 'get', 'topic/orders', 'min.insync.replicas')).stdout.match(/replicas +2 /) !== null &&
-    (await admin('cluster', 'quorum')).stdout.match(/ (leader|voter) /g)?.length === 3;
+    (await admin('config', 'get', 'topic/orders', 'min.insync.replicas')).stdout.match(/replicas +2 /) !==
+      null && (await admin('cluster', 'quorum')).stdout.match(/ (leader|voter) /g)?.length === 3;
   await until(isRestored, { timeoutMs: 60_000, what: () => 'Three voters and min.insync.replicas=2' });
 
   await follow('All addresses have changed');

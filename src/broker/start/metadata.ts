@@ -6,7 +6,6 @@ import type { Uuid } from '../../model/ids.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
 import { KraftNode } from '../../raft/kraft_node.ts';
 import type { QuorumIdentity } from '../../raft/quorum_identity.ts';
-import { recoveryObstacle } from '../../recovery/marks.ts';
 import { ActiveControllerChannel } from '../controllers/active_controller_channel.ts';
 import { QuorumLoss } from '../controllers/quorum_loss.ts';
 import { quorumOptions } from '../controllers/quorum_options.ts';
@@ -45,8 +44,6 @@ export async function openMetadata(
   const settings = node.current;
   const { identity, joinedCluster } = identityOf(directories, incarnationId);
   const { metadataDirectory } = directories;
-  const obstacle = recoveryObstacle(ports.disk, metadataDirectory);
-  if (obstacle !== undefined) return obstacle;
   const options = await quorumOptions({
     settings,
     identity,

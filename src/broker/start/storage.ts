@@ -6,6 +6,7 @@ import type { LogServices } from '../../log/log_types.ts';
 import { TailCache } from '../../log/segments/tail_cache.ts';
 import { withReserveFiles } from '../../log/space/reserve_disk.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { recoveryObstacle } from '../../recovery/marks.ts';
 import { DiskWatch } from '../impairments/disk_watch.ts';
 import { NO_BROKER_EPOCH } from '../membership/broker_membership.ts';
 import type { StartContext } from './start_context.ts';
@@ -24,6 +25,8 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
   const { clock, random } = ports;
   const { logDirs, metadataLogDir } = node.current;
   const disk = withReserveFiles(ports.disk, [...logDirs, metadataLogDir].map(normalizePath));
+  const obstacle = recoveryObstacle(ports.disk, node.current.metadataLogDir);
+  if (obstacle !== undefined) return obstacle;
   const logServices: LogServices = {
     disk,
     clock,

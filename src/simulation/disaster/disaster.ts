@@ -128,7 +128,7 @@ export class Disaster {
     }
     await this.#demand('the survivors have stopped', () => survivors.every(node => !node.isUp));
     // All answers of the lost nodes have timed out after this.
-    await world.runUntil(() => false, 10_000);
+    await world.runUntil(() => false, 5_000);
     if (kind === 'anytime' && random.chance(0.4))
       for (const node of survivors) await this.#damageMetadata(node);
   }

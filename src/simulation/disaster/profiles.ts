@@ -1,7 +1,7 @@
 const BASE = {
   chaosMs: 15_000,
   faultEveryMs: [1_500, 4_000],
-  writeEveryMs: 1_000,
+  writeEveryMs: 4_000,
   adminEveryMs: 5_000,
   weights: [
     {

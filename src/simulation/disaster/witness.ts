@@ -12,7 +12,7 @@ import type { World } from '../world/world.ts';
 export const WITNESS_TOPIC = 'witness';
 export const WITNESS_HOST = 'client-witness';
 const PARTITIONS = [0, 1, 2, 3].map(asPartitionIndex);
-const PAUSE_MS = 200;
+const PAUSE_MS = 700;
 
 export interface Receipt {
   readonly partition: PartitionIndex;
