@@ -4,6 +4,7 @@ import { deleteTopics } from '../../src/client/admin/topics.ts';
 import { writeFileDurably } from '../../src/log/files/durable_file.ts';
 import type { Disk } from '../../src/model/ports.ts';
 import { readBytes } from '../../src/raft/repair/install_copy.ts';
+import { seedCount } from '../support/sweep.ts';
 import { METADATA, ok, Ruins } from './ruins.ts';
 
 const STRICT = { 'min.insync.replicas': '2' };
@@ -96,7 +97,7 @@ test('after an interruption at any step, a repeated run finishes, and the old me
   const before = await ruins.onDisk(1, disk => readBytes(disk, `${METADATA}/${SEGMENT}`));
   const { disk: original } = node;
   let changes = 0;
-  for (let isDone = false; !isDone; changes++) {
+  for (let isDone = false; !isDone; changes += 10 / seedCount(10)) {
     node.replaceDisk(original.copy());
     isDone = (await ruins.operator.run(node, { execute: true }, changes)) !== undefined;
     assert.match(await ruins.attempt(), /^(recovery|finished)$/);
