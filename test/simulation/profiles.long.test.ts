@@ -9,6 +9,7 @@ testProfile('sick', [2, 5], 25);
 testProfile('ailing', [1], 25);
 testProfile('flips', [4], 30);
 testProfile('producers', [1], 30);
+testProfile('damage', [1], 30);
 testProfile('large', [1], 15);
 testProfile('trims', [1], 20);
 // A follower is killed while it deletes all its records, to continue at the start of its leader's log.

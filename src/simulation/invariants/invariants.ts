@@ -1,6 +1,7 @@
 import type { BrokerProcess } from '../broker_process.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
+import { DamageInvariants } from './damage_invariants.ts';
 import { EligibilityInvariants } from './eligibility_invariants.ts';
 import { Ledgers } from './ledger.ts';
 import { MetadataInvariants } from './metadata_invariants.ts';
@@ -16,6 +17,7 @@ export class Invariants {
   readonly #world: World;
   readonly #ledgers = new Ledgers();
   readonly #quorum: QuorumInvariants;
+  readonly #damage: DamageInvariants;
   readonly #votes: VoteInvariants;
   readonly #metadata: MetadataInvariants;
   readonly #eligibility: EligibilityInvariants;
@@ -27,6 +29,7 @@ export class Invariants {
     const fail = (text: string) => world.fail(text);
     this.#world = world;
     this.#quorum = new QuorumInvariants(fail);
+    this.#damage = new DamageInvariants(fail);
     this.#votes = new VoteInvariants(fail);
     this.#metadata = new MetadataInvariants(world, options);
     const ledgers = this.#ledgers;
@@ -45,6 +48,7 @@ export class Invariants {
   /** The services of a node's process exist, and have done nothing yet. */
   opened(node: WorldNode, process: BrokerProcess): void {
     this.#quorum.opened(node, process);
+    this.#damage.opened(node, process);
     this.#votes.opened(node, process);
     this.#metadata.opened(node, process);
     this.#eligibility.opened(node, process);

@@ -1,4 +1,5 @@
 import { COMPACTION_MUTANTS } from './compaction_mutants.ts';
+import { DAMAGE_MUTANTS } from './damage_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -318,6 +319,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TRANSACTION_MUTANTS,
   ...GROUP_MUTANTS,
   ...COMPACTION_MUTANTS,
+  ...DAMAGE_MUTANTS,
   ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,
   ...OVERLOAD_MUTANTS,

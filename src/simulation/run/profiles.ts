@@ -44,6 +44,7 @@ const FAULT_KINDS = [
   'old disk',
   /** Bits of stored records flip on one disk. */
   'bit flips',
+  'metadata flips',
 ] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
@@ -343,6 +344,15 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     ...BASE,
     shapes: CLUSTERS,
     weights: [{ 'bit flips': 6, pause: 1, restart: 1, partition: 1, 'slow disk': 1, resets: 1 }],
+  },
+  /** Flipped bits in partitions, the metadata log and its snapshots, which starts find. */
+  damage: {
+    ...BASE,
+    shapes: CLUSTERS,
+    chaosMs: 60_000,
+    faultEveryMs: [700, 1_500],
+    weights: [{ 'bit flips': 16, 'metadata flips': 5, kill: 1, 'power cut': 1, partition: 1, blackout: 0.3 }],
+    hasTransactions: true,
   },
   /** Transactions of producers and groups, with all faults. */
   transactions: {
