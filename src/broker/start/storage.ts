@@ -1,14 +1,13 @@
 import { LogDirectories } from '../../log/directories/log_directories.ts';
 import { normalizePath } from '../../log/directories/open_directories.ts';
 import { OpenFiles } from '../../log/files/open_files.ts';
-import { IndexCache } from '../../log/indexes/index_cache.ts';
 import type { LogServices } from '../../log/log_types.ts';
-import { TailCache } from '../../log/segments/tail_cache.ts';
 import { withReserveFiles } from '../../log/space/reserve_disk.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { recoveryObstacle } from '../../recovery/marks.ts';
 import { DiskWatch } from '../impairments/disk_watch.ts';
 import { NO_BROKER_EPOCH } from '../membership/broker_membership.ts';
+import { logMemory } from './log_memory.ts';
 import type { StartContext } from './start_context.ts';
 
 /** The log directories of a node, and what the logs in them share. */
@@ -33,8 +32,7 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
     random,
     logger: loggers.of('log'),
     files: new OpenFiles(disk),
-    indexCache: new IndexCache(),
-    tailCache: new TailCache(),
+    ...logMemory(context),
   };
   const directories = await LogDirectories.open(logServices, {
     settings: node,
