@@ -56,14 +56,14 @@ async function reasonOf({ node }: Machine, name: string) {
 test('a full disk refuses records by name, and takes them again when it has room', async () => {
   const { fill, machines, produce, world } = await start(1);
   const machine = machines[0]!;
-  machine.disk.capacityBytes = 4 * MB;
+  machine.disk.capacityBytes = 12 * MB;
   const { errorCode, errorMessage } = await fill();
   assert.equal(errorCode, Errors.KAFKA_STORAGE_ERROR);
   assert.match(errorMessage!, /disk of \/data on broker 1 is full/);
-  assert.ok(logOf(machine).sizeBytes > 3.4 * MB, 'the reserve is a tenth');
+  assert.ok(logOf(machine).sizeBytes > 10.6 * MB, 'the reserve is a tenth');
   await world.time.advance(6_000);
   assert.equal((await reasonOf(machine, 'DiskFull'))?.status, 'red');
-  machine.disk.capacityBytes = 8 * MB;
+  machine.disk.capacityBytes = 16 * MB;
   await world.time.advance(6_000);
   assert.equal((await produce()).errorCode, Errors.NONE);
   assert.equal(await reasonOf(machine, 'DiskFull'), undefined);
@@ -177,3 +177,14 @@ test('when all clocks jump, writes go on at once, and retention when the nodes h
   assert.equal((await produce(10, YEAR_MS)).errorCode, Errors.NONE);
   await world.until(() => machines.every(each => logOf(each).logStartOffset === 1n), 5_000);
 });
+
+for (const shape of [{ combined: 3 }, { controllers: 3 }]) {
+  test(`the active controller steps down if its clock is wrong: ${Object.keys(shape)}`, async () => {
+    const world = new ClusterWorld(shape);
+    await world.start();
+    await world.time.advance(3_000);
+    const wrong = world.active!;
+    wrong.clock.jumpWall(-YEAR_MS);
+    await world.until(() => world.active !== undefined && world.active !== wrong, 6_000);
+  });
+}

@@ -18,6 +18,8 @@ interface ClockWatchOptions {
   /** Undefined while the node does not know the voters. */
   readonly witnesses: () => readonly Witness[] | undefined;
   readonly suspicionChanged: (isSuspect: boolean) => void;
+  /** Called after each comparison in which a majority has agreed on another time. */
+  readonly outvoted: () => void;
   readonly storeTime: (trustedMs: number) => Promise<void>;
 }
 
@@ -67,10 +69,11 @@ export class ClockWatch {
     const answers = await Promise.all(witnesses.map(witness => this.#ask(witness)));
     if (clock.stepCount !== stepCount) return;
     this.#comparedMs = clock.monotonicMs();
-    clock.compare(
+    const isOutvoted = clock.compare(
       answers.filter(answer => typeof answer === 'object'),
       answers.filter(answer => answer === 'silent').length,
     );
+    if (isOutvoted && !this.#isStopped) this.#options.outvoted();
   }
 
   async #ask({ endpoint, isVoter, peers }: Witness): Promise<ClockReading | 'silent' | 'abstains'> {

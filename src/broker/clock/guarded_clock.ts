@@ -125,13 +125,14 @@ export class GuardedClock implements Clock {
   /**
    * Judges the clock by the times of other nodes.
    * @param silentCount the number of nodes that count for the majority, but did not answer
+   * @returns whether a majority agrees on another time
    */
-  compare(readings: readonly ClockReading[], silentCount: number): void {
+  compare(readings: readonly ClockReading[], silentCount: number): boolean {
     this.#read();
     this.#hasPeers = readings.length + silentCount > 0;
     if (!this.#hasPeers) {
       this.#judgeAlone();
-      return;
+      return false;
     }
     this.#aloneSinceMs = this.monotonicMs();
     const own = { baseMs: this.#baseMs, errorMs: 0 };
@@ -144,6 +145,7 @@ export class GuardedClock implements Clock {
       this.#state = 'disputed';
       this.#expectedBaseMs = winner.baseMs;
     } else if (this.#state === 'unconfirmed' && agreeing(own) < all.length) this.#state = 'disputed';
+    return winner !== undefined && winner !== own;
   }
 
   #judgeAlone(): void {

@@ -103,8 +103,10 @@ export class DirectoryRoom {
     ignoringDiskErrors(() => {
       const { totalBytes, usableBytes } = disk.space(path);
       this.#totalBytes = totalBytes;
+      // The file is larger than its share after the reserve or the file system has shrunk.
+      const heldBytes = Math.min(this.#fileBytes, IN_FILE * this.reserveBytes);
       // Some network and user-space file systems report no size.
-      this.#freeBytes = totalBytes > 0 ? usableBytes + this.#fileBytes : Infinity;
+      this.#freeBytes = totalBytes > 0 ? usableBytes + heldBytes : Infinity;
     });
     if (this.roomFor('new') < 0) this.refuse(0);
     else if (this.isLow && !wasLow) shrunk();

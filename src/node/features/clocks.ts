@@ -28,6 +28,10 @@ export const CLOCKS: Feature = {
       logger: loggers.of('broker'),
       witnesses: () => witnessesOf({ ...parts, ...clients }, node.current),
       suspicionChanged: isSuspect => impairments.set('clock', null, isSuspect),
+      outvoted: () => {
+        // A broker gives up the quorum's lead with its demotion.
+        if (!node.current.roles.includes('broker')) parts.quorum.stepDown();
+      },
       storeTime: timeMs => writeTrustedTime(disk, directory, timeMs),
     });
     shutdown.at('stop tasks', () => watch.stop());
