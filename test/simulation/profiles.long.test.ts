@@ -18,3 +18,5 @@ testProfile('trims', [14], 120);
 testProfile('stranded', [2, 7], 8);
 testProfile('anytime', [1], 25);
 testProfile('tables', [5], 60);
+testProfile('recovery', [1], 10);
+testProfile('ruins', [2, 4], 10);

@@ -15,6 +15,8 @@ import { VoteInvariants } from './vote_invariants.ts';
 /** All invariants of a world. They are checked after every event. */
 export class Invariants {
   readonly #world: World;
+  /** The processes that {@link opened} has seen. */
+  readonly #watched = new WeakSet<BrokerProcess>();
   readonly #ledgers = new Ledgers();
   readonly #quorum: QuorumInvariants;
   readonly #damage: DamageInvariants;
@@ -47,6 +49,7 @@ export class Invariants {
 
   /** The services of a node's process exist, and have done nothing yet. */
   opened(node: WorldNode, process: BrokerProcess): void {
+    this.#watched.add(process);
     this.#quorum.opened(node, process);
     this.#damage.opened(node, process);
     this.#votes.opened(node, process);
@@ -75,6 +78,7 @@ export class Invariants {
     for (const node of this.#world.nodes) {
       const { process } = node;
       if (process?.services === undefined || process.clock.lastEvent !== executedCount) continue;
+      if (!this.#watched.has(process)) continue;
       this.#quorum.check(node, process);
       this.#transactions.noteDecisions(process);
       this.#partitions.check(node, process);

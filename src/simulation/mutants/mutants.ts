@@ -4,6 +4,7 @@ import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { OVERLOAD_MUTANTS } from './overload_mutants.ts';
+import { RECOVERY_MUTANTS } from './recovery_mutants.ts';
 import { SICKNESS_MUTANTS } from './sickness_mutants.ts';
 import { TRANSACTION_MUTANTS } from './transaction_mutants.ts';
 
@@ -322,5 +323,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...DAMAGE_MUTANTS,
   ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,
+  ...RECOVERY_MUTANTS,
   ...OVERLOAD_MUTANTS,
 ];

@@ -1,3 +1,5 @@
+import { DISASTER_PROFILES } from '../disaster/profiles.ts';
+
 /** The faults. A profile says how probable each is. */
 const FAULT_KINDS = [
   /** SIGKILL, and a restart after a while. */
@@ -87,6 +89,8 @@ export interface Profile {
   readonly hasShares?: boolean;
   /** Whether there is an application of Kafka Streams whose threads come and go. */
   readonly hasStreams?: boolean;
+  /** Whether the majority of the controllers is lost after the faults (`disaster/`). */
+  readonly disaster?: 'clean' | 'anytime';
   /** Whether disks and links hang or crawl. If that is the only fault, the progress invariants apply. */
   readonly sickness?: 'alone' | 'with other faults';
 }
@@ -405,6 +409,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     weights: [ALL],
     hasStreams: true,
   },
+  ...DISASTER_PROFILES,
   /** One node, which must keep everything that it acknowledged. */
   single: {
     ...BASE,

@@ -5,6 +5,7 @@ import type { HistoryEvent } from '../../checker/history.ts';
 import { impairmentsIn } from '../../metadata/impairments.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { BrokerProcess } from '../broker_process.ts';
+import { Disaster } from '../disaster/disaster.ts';
 import { FaultInjector } from '../faults/fault_injector.ts';
 import { beginOutage } from '../faults/outages.ts';
 import { SickMachines } from '../faults/sick_machines.ts';
@@ -103,6 +104,7 @@ export class Simulation {
   readonly #workload: Workload;
   readonly #truth: TruthInvariant;
   readonly #shape: string;
+  readonly #disaster: Disaster | undefined;
   isInChaos = true;
 
   get chaosMs(): number | undefined {
@@ -124,14 +126,17 @@ export class Simulation {
     );
     const { world } = this;
     this.#invariants = new Invariants(world, { defaultMinIsr: cluster.defaultMinIsr });
-    world.time.afterEvent = () => this.#invariants.check();
+    world.time.afterEvent = () => {
+      this.#disaster?.observe();
+      this.#invariants.check();
+    };
     this.#truth = new TruthInvariant(world);
     const { onHistory } = options;
     this.#workload = new Workload({
       world,
       random: this.#random.fork(),
       profile: options.profile,
-      acknowledged: (topicId, partition, offset) => this.#invariants.acknowledged(topicId, partition, offset),
+      acknowledged: (topicId, partition, offset) => this.#inForce?.acknowledged(topicId, partition, offset),
       ...(onHistory !== undefined && { onHistory }),
     });
     this.#faults = new FaultInjector({
@@ -144,6 +149,16 @@ export class Simulation {
       diskDamaged: (node, topicId, index) => this.#invariants.diskDamaged(node, topicId, index),
       rollingProperties: cluster.rollingProperties,
     });
+    const kind = options.profile.disaster;
+    this.#disaster =
+      kind &&
+      new Disaster({
+        world,
+        kind,
+        random: this.#random.fork(),
+        clientHosts: this.#workload.hosts,
+        heal: nodes => this.#faults.heal(nodes),
+      });
     for (const node of world.nodes) node.jumpWall((this.#random.fraction() - 0.5) * MAX_SKEW_MS);
   }
 
@@ -163,11 +178,20 @@ export class Simulation {
     }
   }
 
+  /** The invariants describe one quorum, so they don't cover processes that start after its loss. */
+  get #inForce(): Invariants | undefined {
+    return this.#disaster?.hasStruck === true ? undefined : this.#invariants;
+  }
+
   #opened(node: WorldNode, process: BrokerProcess): void {
-    this.#invariants.opened(node, process);
+    this.#inForce?.opened(node, process);
   }
 
   #ended(node: WorldNode, failure: Failure): void {
+    if (this.#disaster?.hasStruck === true) {
+      this.#disaster.ended(node, failure);
+      return;
+    }
     if (!this.#faults.hasDiskFault(node)) {
       this.world.fail(`${node.name} ended by itself without a disk fault: ${failure}`);
     }
@@ -180,17 +204,31 @@ export class Simulation {
     await this.#demand('the cluster serves', FORMATION_MS, () => world.nodes.every(node => node.isServing));
     await this.#settle('the topics exist', FORMATION_MS, this.#workload.createTopics());
     await this.#settle('the canary exists', FORMATION_MS, this.#truth.start());
+    if (this.#disaster !== undefined)
+      await this.#settle('the witness writes', FORMATION_MS, this.#disaster.witness.start());
     this.#workload.start();
     if (this.#options.profile.hasOutage === true) await this.#beginOutage();
     this.#faults.start();
     const sicknesses = await this.#runChaos();
     this.#faults.stop();
     this.isInChaos = false;
+    await this.#disaster?.run();
+    // Such a disaster may lose records, so only its witness knows what to expect.
+    if (this.#options.profile.disaster === 'anytime')
+      return { ...this.#report([], sicknesses), ...this.#disaster?.witness.counts };
     await this.#healCore();
     await this.#healAll();
     const checked = await this.#readBack();
     await demandReports(world, world.nodes, showsNoFault);
     if (this.#options.profile.hasOutage === true) await demandCalm(world);
+    return this.#report(checked, sicknesses);
+  }
+
+  #report(
+    checked: readonly CheckReport[],
+    sicknesses: Iterable<readonly [string, number]>,
+  ): SimulationReport {
+    const { world } = this;
     return {
       seed: this.seed,
       shape: this.#shape,
