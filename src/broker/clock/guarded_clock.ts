@@ -48,7 +48,7 @@ export class GuardedClock implements Clock {
   #baseMs: number;
   /** The base that is probably right. Undefined while the clock is trusted, and if nothing is known. */
   #expectedBaseMs: number | undefined;
-  /** The base of the last trusted time before the start, which the right one can't be below. */
+  /** The base of the last trusted time before the start or, without one, of the time before the first step. */
   #earliestBaseMs: number | undefined;
   /** The uptime minus the monotonic time at the last step. It grows when the machine sleeps. */
   #sleptMs: number;
@@ -174,7 +174,7 @@ export class GuardedClock implements Clock {
     if (this.#state === 'trusted') {
       this.#state = 'jumped';
       this.#expectedBaseMs = beforeMs;
-    }
+    } else this.#earliestBaseMs ??= beforeMs;
     if (!this.#isSmall(this.#baseMs - beforeMs - sleepMs)) this.#aloneSinceMs = this.monotonicMs();
     if (this.#expectedBaseMs === undefined) return;
     this.#expectedBaseMs += sleepMs;

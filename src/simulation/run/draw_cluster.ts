@@ -82,6 +82,7 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
         'alert.under.replicated.partitions.for.ms=2000',
         // The default is more than a simulated disk holds.
         'alert.out.of.space.threshold=1000000',
+        ...(profile.scenario?.properties ?? []),
       ],
       latencyMs: pick([0.2, 0.5, 2]),
       diskSyncMs: pick([0.2, 1, 5]),

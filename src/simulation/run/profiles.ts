@@ -1,4 +1,7 @@
 import { DISASTER_PROFILES } from '../disaster/profiles.ts';
+import { FULL_DISKS } from '../scenarios/full_disks.ts';
+import type { Scenario } from '../scenarios/scenario.ts';
+import { WRONG_CLOCKS } from '../scenarios/wrong_clocks.ts';
 
 /** The faults. A profile says how probable each is. */
 const FAULT_KINDS = [
@@ -67,6 +70,7 @@ export interface Profile {
   /** The average time between two records of one lane of a writer. */
   readonly writeEveryMs: number;
   readonly adminEveryMs: number;
+  readonly scenario?: Scenario;
   /** Whether there is a topic whose records are deleted, up to any offset, while producers write to it. */
   readonly deletesRecords?: boolean;
   /** Whether one long outage hits the healthy cluster, and minutes of calm follow its repair. */
@@ -410,6 +414,32 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     hasStreams: true,
   },
   ...DISASTER_PROFILES,
+  /** One clock at a time is wrong by a year, and nothing may expire. */
+  clocks: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [1, 0, 0],
+      [0, 3, 3],
+    ],
+    chaosMs: 60_000,
+    faultEveryMs: [10_000],
+    weights: [{}, { kill: 1, pause: 1, restart: 1, partition: 2 }],
+    scenario: WRONG_CLOCKS,
+  },
+  /** One topic fills the disks, and no node may exit. */
+  space: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [1, 0, 0],
+    ],
+    chaosMs: 50_000,
+    weights: [{}],
+    scenario: FULL_DISKS,
+  },
   /** One node, which must keep everything that it acknowledged. */
   single: {
     ...BASE,

@@ -87,6 +87,7 @@ const BEFORE_OUTAGE_MS = 3_000;
 const RED_WITHIN_MS = 15_000;
 /** A machine that was sick five times has a probation of eight minutes. */
 const PROBATION_MS = 500_000;
+const SCENARIO_MS = 120_000;
 const SETTLE_MS = 60_000;
 const REPAIRED_MS = 60_000;
 const READ_BACK_MS = 120_000;
@@ -209,15 +210,23 @@ export class Simulation {
     this.#workload.start();
     if (this.#options.profile.hasOutage === true) await this.#beginOutage();
     this.#faults.start();
+    const scenario = this.#options.profile.scenario?.run({
+      world,
+      random: this.#random.fork(),
+      isOver: () => !this.isInChaos,
+    });
     const sicknesses = await this.#runChaos();
     this.#faults.stop();
     this.isInChaos = false;
+    if (scenario !== undefined) await this.#settle('the scenario ends', SCENARIO_MS, scenario.ended);
     await this.#disaster?.run();
     // Such a disaster may lose records, so only its witness knows what to expect.
     if (this.#options.profile.disaster === 'anytime')
       return { ...this.#report([], sicknesses), ...this.#disaster?.witness.counts };
     await this.#healCore();
     await this.#healAll();
+    if (scenario?.check !== undefined)
+      await this.#settle('the scenario is checked', SETTLE_MS, scenario.check());
     const checked = await this.#readBack();
     await demandReports(world, world.nodes, showsNoFault);
     if (this.#options.profile.hasOutage === true) await demandCalm(world);

@@ -95,3 +95,11 @@ test('sleep raises no doubt, and hides no later jump', () => {
   machine.jumpWall(DAY_MS);
   assert.equal(clock.state, 'jumped');
 });
+
+test('a new single node does not trust a jump before its first comparison', () => {
+  const machine = new SimulatedClock(new SimulatedTime());
+  const clock = new GuardedClock(machine, { current: { clockMaxSkewMs: 30_000, clockDoubtMs: DOUBT_MS } });
+  machine.jumpWall(DAY_MS);
+  clock.compare([], 0);
+  assert.equal(clock.trustedNowMs(), undefined);
+});
