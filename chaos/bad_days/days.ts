@@ -96,6 +96,8 @@ export const DAYS: readonly Day[] = [
     title: 'one topic fills all disks, and is deleted',
     requires: ['alert'],
     diskMb: 300,
+    // The default thresholds are more than these disks hold.
+    settings: ['alert.out.of.space.threshold=30000000', 'alert.out.of.space.soon.threshold=30000000'],
     async happen({ client, controller, create, flood, victim, witness }) {
       await create(OTHER, [controller, victim, witness]);
       await flood(OTHER, FAULT_MS);
