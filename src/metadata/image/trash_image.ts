@@ -37,7 +37,7 @@ const PART = new StoredSetting<string>(STORAGE_KEYS.trashEntry, {
   encode: text => text,
   decode: text => text,
 });
-/** Enough for a topic with 25,000 partitions. */
+/** Enough for a topic with 10,000 partitions, also after its restore. */
 const PARTS_PER_SLOT = 32;
 /** Kafka reads the ids of brokers as 32-bit integers. */
 const LAST_SLOT = 2 ** 31 / PARTS_PER_SLOT - 1;

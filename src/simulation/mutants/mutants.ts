@@ -8,6 +8,7 @@ import { OVERLOAD_MUTANTS } from './overload_mutants.ts';
 import { RECOVERY_MUTANTS } from './recovery_mutants.ts';
 import { SICKNESS_MUTANTS } from './sickness_mutants.ts';
 import { TRANSACTION_MUTANTS } from './transaction_mutants.ts';
+import { UNDO_MUTANTS } from './undo_mutants.ts';
 
 /*
  * Each is a mistake that a person could make. A hook of the runner (scripts/mutants/) changes the sources while they
@@ -322,6 +323,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...GROUP_MUTANTS,
   ...COMPACTION_MUTANTS,
   ...DAMAGE_MUTANTS,
+  ...UNDO_MUTANTS,
   ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,
   ...MACHINE_MUTANTS,

@@ -75,6 +75,9 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
         'log.segment.delete.delay.ms=5000',
         'clock.doubt.ms=30000',
         'log.scrub.interval.ms=15000',
+        ...(profile.undoes === true
+          ? ['log.retention.check.interval.ms=1000', 'log.initial.task.delay.ms=500']
+          : []),
         ...(profile.hasTables === true ? cleanerProperties(pick([0.000_001, 0.000_003, 0.9])) : []),
         ...(profile.hasPassingProducers === true ? PRODUCER_BUDGET_PROPERTIES : []),
         'alert.broker.down.for.ms=2000',

@@ -93,6 +93,8 @@ export interface Profile {
   readonly hasShares?: boolean;
   /** Whether there is an application of Kafka Streams whose threads come and go. */
   readonly hasStreams?: boolean;
+  /** Whether operators delete topics and records, and restore them. */
+  readonly undoes?: boolean;
   /** Whether the majority of the controllers is lost after the faults (`disaster/`). */
   readonly disaster?: 'clean' | 'anytime';
   /** Whether disks and links hang or crawl. If that is the only fault, the progress invariants apply. */
@@ -439,6 +441,31 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     chaosMs: 50_000,
     weights: [{}],
     scenario: FULL_DISKS,
+  },
+  /** Topics and records are deleted and restored, while replicas are behind, away or without their trash. */
+  undo: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [0, 1, 3],
+    ],
+    chaosMs: 60_000,
+    faultEveryMs: [1_500, 4_000],
+    weights: [
+      {
+        kill: 4,
+        'power cut': 4,
+        blackout: 0.5,
+        pause: 2,
+        restart: 2,
+        partition: 2,
+        resets: 1,
+        'slow disk': 2,
+        'empty disk': 1,
+      },
+    ],
+    undoes: true,
   },
   /** One node, which must keep everything that it acknowledged. */
   single: {

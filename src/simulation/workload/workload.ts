@@ -19,6 +19,7 @@ import { PASSING_TOPIC, PassingProducers } from './passing_producers.ts';
 import { Reader } from './reader.ts';
 import { TableWorkload, tableTopics } from './table_workload.ts';
 import { TransactionalWorkload, transactionalTopics } from './transactions/transactional_workload.ts';
+import { UndoOperator } from './undo/undo_operator.ts';
 import { trimmedTopic, type WorkloadTopic, withLargeSegments, workloadTopics } from './workload_topic.ts';
 import { Writer } from './writer.ts';
 
@@ -68,6 +69,7 @@ export class Workload {
   readonly #seenByGroup = new Map<string, Set<number>>();
   #prober: EpochProber | undefined;
   #passing: PassingProducers | undefined;
+  #operators: readonly UndoOperator[] = [];
   #values = 0;
   /** How often each operation of the administrator succeeded. */
   readonly administration = new Map<string, number>();
@@ -182,6 +184,8 @@ export class Workload {
     this.#shares?.start();
     this.#streams?.start();
     const { profile, random, world } = this.#options;
+    if (profile.undoes === true)
+      this.#operators = this.#machines.map(each => new UndoOperator(world, each, random.fork()));
     if (profile.probesEpochs === true) this.#prober = new EpochProber(world, this.#machine(1), random.fork());
     if (profile.hasPassingProducers === true)
       this.#passing = new PassingProducers(world, this.#machine(0), random.fork());
@@ -301,6 +305,7 @@ export class Workload {
       this.#administrator.end(),
       this.#prober?.end(),
       this.#passing?.end(),
+      ...this.#operators.map(operator => operator.end()),
       this.#transactions?.endWriting(),
       this.#tables?.endWriting(),
       ...this.#writers.map(writer => writer.end()),

@@ -20,6 +20,7 @@ import { PARTITIONS, UndoRecords } from './undo_records.ts';
 
 const CONFIGS = { 'min.insync.replicas': '2', 'internal.segment.bytes': '1024', 'retention.ms': '86400000' };
 const RETRY_MS = 200;
+const RETENTION_CHECK_MS = 1_000;
 /** The time for which a topic is written, and for which it stays in the trash, at most. */
 const PHASE_MS = 4_000;
 
@@ -195,10 +196,7 @@ export class UndoOperator {
     });
     if (!isDone) return;
     await this.#pause();
-    for (const { isServing, services } of this.#world.brokers) {
-      if (isServing && this.#random.chance(0.8)) void services!.directories.runDatedTasks();
-    }
-    await this.#pause();
+    await wait(this.#machine.clock, RETENTION_CHECK_MS);
     const cut = this.#image?.configs.trash.find('records', id);
     if (cut === undefined) return;
     const entry = await this.#restore(cut, this.#newName());
