@@ -12,6 +12,7 @@ import {
   EVENT_WINDOW_MS,
   type JudgedGroups,
 } from './cluster_rules.ts';
+import { damagedReplicas } from './damage_rules.ts';
 import type { HangingTransactions } from './hanging_transactions.ts';
 import { machineView } from './machine_rules.ts';
 import type { NodeAlertView, SinkView } from './node_rules.ts';
@@ -84,6 +85,7 @@ export function nodeAlertView(
     impairments: impairmentsIn(parts.metadata.image),
     producers: parts.directories.producerUsage,
     memory: facts.memoryUse?.(),
+    damagedReplicas: damagedReplicas(parts.replicas.partitions()),
     idleFraction: sampler.idleFraction,
     latencies: latenciesOf(parts.requests.kinds, nowMs),
     certificates: certificateViews(secured, clock.nowMs()),

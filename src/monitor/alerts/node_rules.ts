@@ -2,6 +2,7 @@ import { counted } from '../../model/counted.ts';
 import type { FirstOfMany } from '../first_of_many.ts';
 import type { Finding } from './alert.ts';
 import type { ArchivedInTopic } from './archived_records.ts';
+import { DAMAGE_RULES, type DamagedReplica } from './damage_rules.ts';
 import { MACHINE_RULES, type MachineView } from './machine_rules.ts';
 import { MEMORY_RULES, type MemoryView } from './memory_rules.ts';
 import type { Rule } from './rule.ts';
@@ -59,6 +60,7 @@ export interface NodeAlertView extends MemoryView, SicknessView {
   readonly leaderId: number | undefined;
   readonly directories: readonly DirectoryView[];
   readonly machine?: MachineView;
+  readonly damagedReplicas: readonly DamagedReplica[];
   readonly idleFraction: number;
   /** The 95th percentile of each API, without the time that fetches wait for records. */
   readonly latencies: readonly { readonly request: string; readonly p95Ms: number }[];
@@ -98,6 +100,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
   },
   ...MACHINE_RULES,
   ...SICKNESS_RULES,
+  ...DAMAGE_RULES,
   {
     name: 'RunningOutOfSpace',
     setting: 'running.out.of.space',

@@ -94,6 +94,11 @@ export const ALERT_RULES = {
     forMs: 10 * SECOND_MS,
     when: 'all brokers are fenced',
   },
+  'damaged.records': {
+    severity: 'critical',
+    forMs: 2 * SECOND_MS,
+    when: 'a replica has damaged records that are not repaired',
+  },
   'offline.log.directory': {
     severity: 'critical',
     forMs: 0,
