@@ -44,7 +44,7 @@ export interface RecoveryReport {
   readonly keptLogs: readonly { readonly nodeId: NodeId; readonly name: string }[];
 }
 
-export interface RecoveryPlan extends NewStart {
+interface RecoveryPlan extends NewStart {
   readonly report: RecoveryReport;
 }
 

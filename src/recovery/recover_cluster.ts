@@ -180,25 +180,25 @@ async function checkNobodyRuns(
   { survivors, newId }: { readonly survivors: readonly Survivor[]; readonly newId: string | undefined },
 ): Promise<Failure | undefined> {
   const clusterId = clusterIdOf(survivors);
-  for (const { address, process } of await findRunningNodes(
+  for (const { address, answer } of await findRunningNodes(
     ports,
     nodes[0]!.settings,
     bestCopy(survivors)?.metadata,
   )) {
-    if (process === undefined || failed(process)) {
+    if (answer === undefined || failed(answer)) {
       if (ignoresUnidentified) continue;
-      const why = process?.message ?? 'it is Kafka, or an early release';
+      const why = answer?.message ?? 'it is Kafka, or an early release';
       return refusal(
         `The quorum may be alive: a process listens at ${address}, but does not identify itself (${why}). Stop it. If it is no node of this cluster, use --ignore-unidentified`,
       );
     }
-    if (process.clusterId === undefined || process.clusterId === newId) continue;
-    if (clusterId === undefined || process.clusterId === clusterId) {
+    if (answer.clusterId === undefined || answer.clusterId === newId) continue;
+    if (clusterId === undefined || answer.clusterId === clusterId) {
       return refusal(
-        `Node ${process.nodeId} of the cluster answers at ${address}. If a quorum is left, no recovery is needed: start the stopped nodes. Otherwise stop all survivors, and recover them together`,
+        `Node ${answer.nodeId} of the cluster answers at ${address}. If a quorum is left, no recovery is needed: start the stopped nodes. Otherwise stop all survivors, and recover them together`,
       );
     }
-    if (process.formerClusterIds.includes(clusterId)) {
+    if (answer.formerClusterIds.includes(clusterId)) {
       return refusal(
         `The cluster was already recovered, and its quorum answers at ${address}. A second recovery would split it: use --join, or start this node with empty log directories`,
       );
@@ -215,9 +215,9 @@ async function join(
   const survivors = due.map(({ own }) => own);
   const { settings } = due[0]!.node;
   const running = await findRunningNodes(ports, settings, bestCopy(survivors)?.metadata);
-  for (const { endpoint, isController, process } of running) {
-    if (!isController || failed(process) || process?.clusterId === undefined) continue;
-    const { clusterId, formerClusterIds, nodeId } = process;
+  for (const { endpoint, isController, answer } of running) {
+    if (!isController || failed(answer) || answer?.clusterId === undefined) continue;
+    const { clusterId, formerClusterIds, nodeId } = answer;
     if (survivors.every(each => each.clusterId === clusterId)) return { kind: 'finished', survivors };
     if (!survivors.every(each => each.nodeId !== nodeId && formerClusterIds.includes(each.clusterId ?? '')))
       continue;

@@ -27,7 +27,7 @@ interface RunningNode {
   readonly endpoint: Endpoint;
   readonly isController: boolean;
   /** A failure if the process does not answer; undefined if it does not identify itself. */
-  readonly process: AnsweringProcess | Failure | undefined;
+  readonly answer: AnsweringProcess | Failure | undefined;
 }
 
 /** Finds the processes at the addresses in a node's settings and metadata, with that node's credentials. */
@@ -45,9 +45,9 @@ export async function findRunningNodes(
     const found = await Promise.all(
       Array.from(distinct, async ([address, endpoint]): Promise<RunningNode[]> => {
         if ((await peers.probe(endpoint, TIMEOUT_MS)) !== 'listening') return [];
-        const process = await askProcess(peers, endpoint, TIMEOUT_MS);
+        const answer = await askProcess(peers, endpoint, TIMEOUT_MS);
         // An empty machine that waits for the cluster does not answer as a broker yet.
-        return failed(process) && !isController ? [] : [{ address, endpoint, isController, process }];
+        return failed(answer) && !isController ? [] : [{ address, endpoint, isController, answer }];
       }),
     );
     peers.close();

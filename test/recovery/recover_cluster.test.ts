@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deleteTopics } from '../../src/client/admin/topics.ts';
+import { restoreTopic } from '../../src/client/admin/trash.ts';
 import { writeFileDurably } from '../../src/log/files/durable_file.ts';
 import type { Disk } from '../../src/model/ports.ts';
 import { readBytes } from '../../src/raft/repair/install_copy.ts';
@@ -235,4 +236,16 @@ test('a single node with damaged metadata names the command, which brings its re
   await ruins.start(1);
   assert.deepEqual(ruins.configs('known'), { 'retention.ms': '123456789' });
   assert.deepEqual([await ruins.read('known'), await ruins.read('later')], [['known'], ['later']]);
+});
+
+test('a topic in the trash stays deleted, and can be restored from the survivor', async () => {
+  const ruins = await withOrders();
+  ok(await ruins.world.time.run(deleteTopics(ruins.connect(), ['orders'])));
+  await ruins.world.time.advance(1_000);
+  ruins.kill(1, 2, 3);
+  assert.deepEqual((await ruins.recover()).rebuiltTopics, []);
+  for (const id of [2, 3]) ruins.world.node(id).wipe();
+  await ruins.start(1, 2, 3);
+  ok(await ruins.world.time.run(restoreTopic(ruins.connect(), { topic: 'orders' })));
+  assert.deepEqual(await ruins.read('orders'), ['orders']);
 });

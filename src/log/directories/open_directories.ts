@@ -143,7 +143,7 @@ function checkMetadataLog(
   if (withLogs === undefined) return undefined;
   return new Failure(
     Errors.INVALID_CONFIG,
-    `${withLogs.path} has logs, but the metadata log that describes them is not in ${forMetadata.path}. Perhaps a directory is missing in log.dirs, or is no longer the first one. Correct log.dirs or metadata.log.dir, and start again. To start over without the metadata, start once with --override empty.log.dirs=accept`,
+    `${withLogs.path} has logs, but the metadata log that describes them is not in ${forMetadata.path}. Perhaps a directory is missing in log.dirs, or is no longer the first one. Correct log.dirs or metadata.log.dir, and start again. If the metadata is lost, "odradek cluster recover" rebuilds the topics. To start over without the metadata, start once with --override empty.log.dirs=accept`,
   );
 }
 
