@@ -47,7 +47,7 @@ export class ClusterEvents {
   #alerts: readonly Alert[] = [];
   /** The console addresses of the other nodes that were last sent, as JSON. */
   #addresses = '';
-  /** The evidence behind the last view, without its ages, as JSON. */
+  /** The evidence of the last view, without its ages, as JSON. */
   #evidence = '';
 
   constructor(node: ConsoleNode, peers: PeerNodes) {

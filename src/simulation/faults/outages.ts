@@ -1,4 +1,5 @@
 import type { World } from '../world/world.ts';
+import type { WorldNode } from '../world/world_node.ts';
 
 const HANG_MS = 25_000;
 
@@ -12,7 +13,7 @@ const OUTAGES: Readonly<Record<string, (world: World) => void>> = {
   },
   'all links fail': ({ network, nodes }) => network.partition(...nodes.map(({ name }) => [name])),
   'all fsyncs hang': world => hangSyncs(world, () => true),
-  'fsyncs of partitions hang': world => hangSyncs(world, path => !path.includes('__cluster_metadata')),
+  'fsyncs of leaders hang': world => hangSyncs(world, isLedCanary),
   'links between brokers fail': ({ brokers, network }) =>
     network.partition(...brokers.map(({ name }) => [name])),
 };
@@ -30,10 +31,16 @@ function allButAFollower({ nodes }: World): World['nodes'] {
   return nodes.filter(node => node !== survivor);
 }
 
-function hangSyncs({ nodes, time }: World, isAffected: (path: string) => boolean): void {
+/** The followers stay in sync, so only the leader can know. A new leader fares no better. */
+function isLedCanary({ id, services }: WorldNode, path: string): boolean {
+  const partitions = services?.metadata.image.topics.byName('canary')?.partitions ?? [];
+  return partitions.some(({ leader }, index) => leader === id && path.includes(`/canary-${index}/`));
+}
+
+function hangSyncs({ nodes, time }: World, isAffected: (node: WorldNode, path: string) => boolean): void {
   const endMs = time.nowMs + HANG_MS;
-  for (const { disk } of nodes) {
-    disk.faults = ({ kind, path }) =>
-      kind === 'sync' && isAffected(path) ? { delayMs: Math.max(0, endMs - time.nowMs) } : undefined;
+  for (const node of nodes) {
+    node.disk.faults = ({ kind, path }) =>
+      kind === 'sync' && isAffected(node, path) ? { delayMs: Math.max(0, endMs - time.nowMs) } : undefined;
   }
 }

@@ -29,12 +29,16 @@ const ABOUT_CLIENTS = /^(ConsumerGroup|Group|ShareRecords)/;
 /** Alerts that report the events of the last ten minutes. */
 const ABOUT_THE_PAST: ReadonlySet<string> = new Set(['ControllerElectionsTooMany', 'UncleanLeaderElection']);
 
-/** @throws unless every running node says red now */
+/** @throws unless every running node says red now, and knows it if none of them is the active controller */
 export async function demandRed({ nodes }: World): Promise<void> {
-  const problem = await findProblem(
-    nodes.filter(({ isServing }) => isServing),
-    ({ health }) => (health.status === 'red' ? undefined : `its health is ${health.status}`),
-  );
+  const running = nodes.filter(({ isServing }) => isServing);
+  const hasController = running.some(({ id, services }) => services!.quorum.leaderAndEpoch.leaderId === id);
+  const problem = await findProblem(running, ({ health }) => {
+    if (health.status !== 'red') return `its health is ${health.status}`;
+    return hasController || health.controllerId < 0
+      ? undefined
+      : `it takes node ${health.controllerId} for the controller`;
+  });
   if (problem !== undefined) throw new Error(`Truth: wrong report during an outage: ${problem}`);
 }
 
