@@ -77,6 +77,7 @@ export class NodeNetwork implements Network {
   ): Promise<Listener> {
     const security = tls && (await this.#secure(tls));
     const server = net.createServer({ ...SOCKET_OPTIONS, pauseOnConnect: true }, socket => {
+      this.#handshakes.accepted();
       const connection =
         security === undefined
           ? NodeConnection.ofAccepted(socket)

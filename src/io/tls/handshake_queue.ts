@@ -15,6 +15,7 @@ export class HandshakeQueue {
   readonly #lanes = new Map<string, Set<() => void>>();
   readonly #monotonicMs: () => number;
   #isRunning = false;
+  #hasAccepted = false;
 
   constructor(monotonicMs = realTimers.monotonic) {
     this.#monotonicMs = monotonicMs;
@@ -30,9 +31,23 @@ export class HandshakeQueue {
     };
   }
 
-  #runInNextTurn(): void {
+  /**
+   * To be called for each new connection. Node accepts only one in a turn, so for up to a slice such turns have no
+   * handshakes. Otherwise the system's backlog would overflow, and hold up the connections of nodes too.
+   */
+  accepted(): void {
+    this.#hasAccepted = true;
+  }
+
+  #runInNextTurn(latestMs = this.#monotonicMs() + SLICE_MS): void {
     this.#isRunning = true;
-    realTimers.setImmediate(() => this.#run(this.#monotonicMs() + SLICE_MS));
+    realTimers.setImmediate(() => {
+      const nowMs = this.#monotonicMs();
+      const givesWay = this.#hasAccepted && nowMs < latestMs;
+      this.#hasAccepted = false;
+      if (givesWay) this.#runInNextTurn(latestMs);
+      else this.#run(nowMs + SLICE_MS);
+    });
   }
 
   #run(untilMs: number): void {

@@ -18,6 +18,8 @@ export function waitForTurn(accepted: net.Socket, enqueue: Enqueue, secure: () =
   let hello: Buffer | undefined;
   let hasBegun = false;
   const received = (chunk: Buffer): void => {
+    // The time in the queue is not the client's fault.
+    stopTimer();
     if (hello === undefined) accepted.once('close', enqueue(begin));
     hello = hello === undefined ? chunk : Buffer.concat([hello, chunk]);
     if (hello.length > MAX_HELLO_BYTES) accepted.pause();

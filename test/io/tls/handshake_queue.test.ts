@@ -23,3 +23,15 @@ test('handshakes get one slice of each turn, lanes alternate, and a client that 
     assert.equal(begun, expected);
   }
 });
+
+test('handshakes give way to new connections, but for one slice at most', async () => {
+  let nowMs = 0;
+  const begunMs: number[] = [];
+  const queue = new HandshakeQueue(() => nowMs);
+  queue.add('clients', () => begunMs.push(nowMs));
+  for (; nowMs < 20; nowMs += 4) {
+    queue.accepted();
+    await setImmediate();
+  }
+  assert.deepEqual(begunMs, [12]);
+});
