@@ -16,7 +16,7 @@ const WINDOW_BYTES = 256 * 1024;
 const MAX_HOLES = 1_000;
 
 /** A segment's file, and what is known about it from elsewhere. */
-export interface InspectedFile {
+interface InspectedFile {
   /** Reads the bytes as they are stored. */
   read(position: number, length: number): Promise<Buffer>;
   readonly sizeBytes: number;
