@@ -25,10 +25,10 @@ export class HangingBrokers {
     for (const [id, { epoch }] of this.#processes)
       if (brokers.get(id)?.epoch !== epoch) this.#processes.delete(id);
     for (const { epoch, fenced, id, inControlledShutdown, listeners } of brokers.values()) {
-      const process = this.#processes.get(id);
+      const watched = this.#processes.get(id);
       if (inControlledShutdown) this.#processes.delete(id);
       else if (!fenced) this.#processes.set(id, { epoch });
-      else if (process !== undefined && peers !== undefined) void probe(process, listeners, peers);
+      else if (watched !== undefined && peers !== undefined) void probe(watched, listeners, peers);
     }
   }
 
@@ -47,17 +47,17 @@ export class HangingBrokers {
 }
 
 async function probe(
-  process: Process,
+  watched: Process,
   listeners: readonly Endpoint[],
   peers: Pick<PeerSender, 'probe'>,
 ): Promise<void> {
-  if (process.isProbed === true) return;
-  process.isProbed = true;
+  if (watched.isProbed === true) return;
+  watched.isProbed = true;
   const results = await Promise.all(
     listeners.map(({ host, port }) => peers.probe({ host, port }, PROBE_TIMEOUT_MS)),
   );
-  process.isProbed = false;
+  watched.isProbed = false;
   // The backlog of a paused process fills up, so a timeout does not end the alert.
   if (results.some(result => result !== 'unknown'))
-    process.listensAt = listeners[results.indexOf('listening')];
+    watched.listensAt = listeners[results.indexOf('listening')];
 }
