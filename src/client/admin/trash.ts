@@ -24,7 +24,7 @@ export interface TrashItem {
   readonly offsets: number;
 }
 
-export interface Trash {
+interface Trash {
   /** Newest first. */
   readonly items: readonly TrashItem[];
   /** The time for which the trash keeps what is deleted now; 0 if it keeps nothing. */

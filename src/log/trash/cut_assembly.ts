@@ -11,7 +11,7 @@ import type { BatchFile } from './trash_folder.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
 
-export interface CutSource {
+interface CutSource {
   readonly index: number;
   readonly cutStart: bigint;
   readonly cutEnd: bigint;

@@ -163,7 +163,7 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
   });
 
   test('a lower retention says what it deletes before it is set', async () => {
-    await open('#/topics/orders/settings');
+    await open('#/topics/orders?tab=settings');
     await page.getByText('retention.ms', { exact: true }).click();
     await page.getByLabel('Value for the topic orders').fill('7');
     await page.getByText('This value deletes up to 700 of the 900 records of orders').waitFor();
