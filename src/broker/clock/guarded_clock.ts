@@ -6,7 +6,7 @@ import type { Clock, Timer } from '../../model/ports.ts';
  * - `jumped`: the wall clock moved against the monotonic clock, or is earlier than before the start.
  * - `disputed`: other nodes have another time.
  */
-export type ClockState = 'trusted' | 'unconfirmed' | 'jumped' | 'disputed';
+type ClockState = 'trusted' | 'unconfirmed' | 'jumped' | 'disputed';
 
 /** The time of another node. */
 export interface ClockReading {
