@@ -15,7 +15,7 @@ export class DamageInvariants {
   }
 
   opened({ disk, name }: WorldNode, process: BrokerProcess): void {
-    const { metadata, quorum } = process.services!;
+    const { quorum } = process.services!;
     const { logEndOffset } = quorum.status;
     const receivedEnd = this.#receivedEnd.get(disk) ?? 0n;
     if (logEndOffset < receivedEnd)
@@ -24,10 +24,14 @@ export class DamageInvariants {
       );
     const damage = findDamage(disk, METADATA_DIRECTORY, { mayHaveGaps: false });
     if (damage !== undefined) this.#fail(`${name} joins the quorum with a damaged metadata log: ${damage}`);
-    metadata.subscribe('check', {
-      metadataChanged: (_, { lastOffset }) => {
-        if (lastOffset >= receivedEnd) this.#receivedEnd.set(disk, lastOffset + 1n);
-      },
+    const received = (end: bigint) => {
+      if (end > receivedEnd) this.#receivedEnd.set(disk, end);
+    };
+    // The node's metadata image may be ahead of a slow disk. This listener gets only what is stored there.
+    quorum.register({
+      committed: batches => received(batches.at(-1)!.lastOffset + 1n),
+      loadSnapshot: ({ endOffset }) => received(endOffset),
+      leaderChanged: () => {},
     });
   }
 }
