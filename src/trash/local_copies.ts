@@ -57,11 +57,11 @@ export class LocalCopies {
     entryId: string,
     targetId: string,
   ): Promise<Pick<TrashResponse, 'isPending' | 'reports'> | Failure> {
-    const { caughtUp, clock, nodeId } = this.#parts;
+    const { caughtUp, clock } = this.#parts;
     if (this.#restoring(entryId, targetId) === undefined) await caughtUp();
     const entry = this.#restoring(entryId, targetId);
-    if (entry === undefined)
-      return new Failure(Errors.BROKER_NOT_AVAILABLE, `Broker ${nodeId} does not know of the restore`);
+    // The restore waits until this broker knows of it, or is fenced: its coordinators would deny the groups' offsets.
+    if (entry === undefined) return { isPending: true, reports: [] };
     for (const [id, attempt] of this.#attempts)
       if (this.#restoring(id, attempt.targetId) === undefined) this.#attempts.delete(id);
     if (!this.#attempts.has(entryId)) this.#attempts.set(entryId, { targetId, report: this.#holdAll(entry) });

@@ -12,6 +12,8 @@ testProfile('producers', [1], 30);
 testProfile('damage', [1], 30);
 testProfile('large', [1], 15);
 testProfile('undo', [1], 20);
+// A group's coordinator has old metadata when the restore begins.
+testProfile('undo', [9], 45);
 testProfile('trims', [1], 20);
 // A follower is killed while it deletes all its records, to continue at the start of its leader's log.
 testProfile('trims', [14], 120);

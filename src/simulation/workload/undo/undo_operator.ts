@@ -169,7 +169,6 @@ export class UndoOperator {
 
   async #checkOffset(topic: string, expected: bigint): Promise<void> {
     const offsets = await this.#until(async client => {
-      // With the id of the topic, a coordinator that is cut off refuses instead of answering from its old metadata.
       const fetched =
         (await client.waitForTopic(topic)) ?? (await fetchOffsets(client, this.#group, [firstOf(topic)]));
       return failed(fetched) ? undefined : fetched;
