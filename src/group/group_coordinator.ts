@@ -247,6 +247,10 @@ export class GroupCoordinator {
   async fetchOffsets(asked: GroupFetch): Promise<FetchedGroup> {
     const { groupId } = asked;
     const result = await this.#read(groupId, shard => shard.offsets.fetch(asked));
+    // Offsets are on their way out of the trash. The write that moves them may have found too few replicas.
+    if (!failed(result) && result.errorCode === Errors.COORDINATOR_LOAD_IN_PROGRESS) {
+      void this.#write(groupId, shard => shard.followTopicsOf(groupId));
+    }
     return failed(result) ? { groupId, topics: [], errorCode: result.code } : result;
   }
 

@@ -195,3 +195,16 @@ test('a malformed call is refused', async () => {
   const request = { topics: [], timeoutMs: 0, trashCall: Buffer.from([0, 0, 9]) };
   assert.match(String(trashAnswerIn(await world.ask(1, DeleteTopics, request))), /INVALID_REQUEST/);
 });
+
+test('offsets that could not be written at the restore move when a consumer asks for them', async () => {
+  const world = await withOrders(3);
+  await world.commit('orders', 17n);
+  await world.set({ type: 'topic', name: '__consumer_offsets' }, 'min.insync.replicas', '3');
+  await world.delete('orders');
+  const { leader, replicas } = world.machine(1).services!.metadata.image.topics.byName('__consumer_offsets')!
+    .partitions[0]!;
+  await world.kill(replicas.find(id => id !== leader)!);
+  ok(await world.restore('orders'));
+  await world.start();
+  assert.deepEqual(await world.offsets(), { orders: 17n });
+});

@@ -189,7 +189,7 @@ export class UndoOperator {
         return ![...(await deleteRecords(client, [{ ...firstOf(name), offset }])).values()].some(failed);
       return (
         (await alterConfigs(client, { type: 'topic', name }, [
-          { key: 'retention.bytes', operation: 'set', value: '0' },
+          { key: 'retention.ms', operation: 'set', value: '7' },
         ])) === undefined
       );
     });
