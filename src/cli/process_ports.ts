@@ -3,7 +3,6 @@ import process from 'node:process';
 import { LoopWatch } from '../broker/loop_watch.ts';
 import { isInUse } from '../cluster/running_cluster.ts';
 import { blockedTimeMs } from '../io/blocked_time.ts';
-import { memoryLimits } from '../io/memory_limits.ts';
 import { NodeAlertTransport } from '../io/node_alert_transport.ts';
 import { NodeBatchThread } from '../io/node_batch_thread.ts';
 import { NodeClock } from '../io/node_clock.ts';
@@ -24,8 +23,7 @@ import { serveHttp } from './serve_http.ts';
 export function processPorts(configuration: Configuration, loggers: Loggers): NodePorts {
   const logger = loggers.of('broker');
   const unwatched = new NodeClock();
-  const memory = memoryLimits(configuration.settings.numBrokers);
-  const facts = new NodeProcess(memory);
+  const facts = new NodeProcess();
   const loop = new LoopWatch({
     clock: unwatched,
     logger,
@@ -49,7 +47,6 @@ export function processPorts(configuration: Configuration, loggers: Loggers): No
     alertTransport: new NodeAlertTransport(),
     listenHttp: httpPort(configuration, loggers.of('console').with({ part: 'console' })),
     facts,
-    memory,
     loggers,
     loop,
   };

@@ -11,7 +11,6 @@ export function alertView(alert: ReportedAlert): Alert {
     severity: labels['severity'] as Alert['severity'],
     state,
     muted: muted ?? null,
-    ...(muted === 'inhibited' && { causes: alert.causes }),
     scope,
     labels,
     annotations,

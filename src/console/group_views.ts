@@ -34,13 +34,10 @@ export function groupStatuses(alerts: readonly ReportedAlert[]): GroupStatuses {
 export function statusOf(
   statuses: GroupStatuses,
   key: string,
-  reading: { readonly lag: bigint; readonly readers: number; readonly isLagUnknown: boolean },
+  reading: { readonly lag: bigint; readonly readers: number },
 ): Pick<Group, 'isUnread' | 'status'> {
   const unread = isUnread(reading);
-  return {
-    status: statuses.get(key) ?? (unread || reading.isLagUnknown ? 'unknown' : 'ok'),
-    isUnread: unread,
-  };
+  return { status: statuses.get(key) ?? (unread ? 'unknown' : 'ok'), isUnread: unread };
 }
 
 /** @param topic whose lag is wanted too */
@@ -51,9 +48,7 @@ export function groupView(
 ): Group {
   let lag = 0n;
   let topicLag = 0n;
-  let isLagUnknown = view.isStale === true;
   for (const each of offsets.lagOf(view)) {
-    isLagUnknown ||= each.lag === undefined;
     lag += each.lag ?? 0n;
     if (each.topic === topic) topicLag += each.lag ?? 0n;
   }
@@ -66,7 +61,6 @@ export function groupView(
     topics: [...view.offsets.keys()].sort(),
     lag: String(lag),
     ...(topic !== undefined && { topicLag: String(topicLag) }),
-    ...(isLagUnknown && { isLagUnknown }),
-    ...statusOf(statuses, id, { lag, readers: members, isLagUnknown }),
+    ...statusOf(statuses, id, { lag, readers: members }),
   };
 }

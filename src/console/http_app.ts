@@ -21,7 +21,6 @@ import { sessionRoutes } from './routes/session.ts';
 import { settingRoutes } from './routes/settings.ts';
 import { topicRoutes } from './routes/topics.ts';
 import { transactionRoutes } from './routes/transactions.ts';
-import { trashRoutes } from './routes/trash.ts';
 import { securityHeaders } from './security_headers.ts';
 
 export type { HttpServices } from './console_services.ts';
@@ -58,7 +57,6 @@ const ROUTES = [
   alertRoutes,
   clusterRoutes,
   topicRoutes,
-  trashRoutes,
   moveRoutes,
   messageRoutes,
   groupRoutes,

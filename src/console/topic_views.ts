@@ -51,13 +51,12 @@ export function topicView({ id, name, partitions }: TopicImage, facts: TopicFact
 }
 
 function recordsIn(topic: string, partitions: number, offsets: ClusterOffsets): string | null {
-  let records = 0n;
+  let records: bigint | undefined;
   for (let partition = 0; partition < partitions; partition++) {
     const known = offsets.of(topic, partition);
-    if (known === undefined) return null;
-    records += known.end - known.oldest;
+    if (known !== undefined) records = (records ?? 0n) + known.end - known.oldest;
   }
-  return String(records);
+  return records === undefined ? null : String(records);
 }
 
 interface TopicDetailFacts extends TopicFacts {

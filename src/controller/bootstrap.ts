@@ -68,8 +68,7 @@ export function activationRecords(input: ActivationInput): MetadataRecord[] {
   ];
 }
 
-/** The feature levels of a new cluster. */
-export function initialFeatures(): MetadataRecord[] {
+function initialFeatures(): MetadataRecord[] {
   const [metadataVersion, ...others] = FEATURES;
   const sorted = others
     .filter(feature => feature.initial > 0 && feature.name !== KRAFT_VERSION_FEATURE)

@@ -12,9 +12,7 @@ interface DurabilityOwner {
   readonly config: LogConfig;
   readonly endOffset: Offset;
   readonly syncSlots: TaskSlots;
-  readonly syncedMark: { synced(): void };
-  readonly cachingMark: {
-    readonly isCaching: boolean;
+  readonly persistence: {
     /** Makes the records durable that were appended before the call. @throws {DiskError} */
     sync(): Promise<void>;
   };
@@ -88,8 +86,8 @@ export class Durability {
 
   /** To be called after an append. */
   appended(): void {
-    const { cachingMark, config, endOffset } = this.#owner;
-    if (!cachingMark.isCaching) {
+    const { config, endOffset } = this.#owner;
+    if (!config.writeCaching) {
       this.request();
     } else if (this.#isHeld || Number(endOffset - this.#syncedOffset) >= config.flushMessages) {
       this.#isHeld = true;
@@ -161,8 +159,8 @@ export class Durability {
   async #sync(): Promise<Offset> {
     // While the sync waited for its turn, the log may have failed, and its files may be closed.
     if (this.#failure !== undefined) return this.#syncedOffset;
-    const { endOffset, cachingMark } = this.#owner;
-    await cachingMark.sync();
+    const { endOffset, persistence } = this.#owner;
+    await persistence.sync();
     return endOffset;
   }
 
@@ -170,10 +168,9 @@ export class Durability {
     this.#syncing = undefined;
     if (this.#failure !== undefined) return;
     this.#syncedOffset = maxOffset(this.#syncedOffset, offset);
-    const { cachingMark, config, endOffset, syncedMark } = this.#owner;
-    syncedMark.synced();
-    this.#isHeld = cachingMark.isCaching && Number(endOffset - this.#syncedOffset) >= config.flushMessages;
-    const durable = cachingMark.isCaching && !this.#isHeld ? endOffset : this.#syncedOffset;
+    const { config, endOffset } = this.#owner;
+    this.#isHeld = config.writeCaching && Number(endOffset - this.#syncedOffset) >= config.flushMessages;
+    const durable = config.writeCaching && !this.#isHeld ? endOffset : this.#syncedOffset;
     const rose = durable > this.#durableOffset;
     this.#durableOffset = maxOffset(this.#durableOffset, durable);
     if (this.#wantedOffset > this.#syncedOffset) this.#start();

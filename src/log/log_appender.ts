@@ -15,8 +15,6 @@ import type { LogCore } from './log_core.ts';
 import type { Appended, FollowerAppendOptions, LeaderAppendOptions } from './log_types.ts';
 import { applyToProducers } from './producers/batch_effects.ts';
 import type { Segment } from './segments/segment.ts';
-import type { WriteKind } from './space/directory_room.ts';
-import { isOutOfSpace } from './space/reserve_file.ts';
 
 /** The highest file position that an index can hold. */
 const MAX_SEGMENT_BYTES = 0x7fffffff;
@@ -36,13 +34,11 @@ export class LogAppender {
 
   appendAsLeader(
     records: Buffer,
-    { budget, isChecked, leaderEpoch, markerProtocol, origin, transaction, writeKind }: LeaderAppendOptions,
+    { budget, isChecked, leaderEpoch, markerProtocol, origin, transaction }: LeaderAppendOptions,
   ): Appended | Failure {
     const core = this.#core;
     this.#assertNotTruncating();
     if (core.failure !== undefined) return core.failure;
-    const refusal = this.#admit(records, writeKind);
-    if (refusal !== undefined) return refusal;
     const { config, epochs, producers, logStartOffset } = core;
     const latestEpoch = epochs.latest?.leaderEpoch ?? leaderEpoch;
     if (leaderEpoch < latestEpoch)
@@ -54,7 +50,6 @@ export class LogAppender {
       isChecked,
       markerProtocol,
       nowMs,
-      machineMs: core.services.clock.machineNowMs?.(),
       origin,
       producers,
       transaction,
@@ -75,7 +70,7 @@ export class LogAppender {
     }
     const timestamp = isAppendTime ? BigInt(nowMs) : NO_TIMESTAMP;
     const { chunk, batches } = checked;
-    const appended = this.#append(chunk, batches, timestamp, writeKind);
+    const appended = this.#append(chunk, batches, timestamp);
     if (failed(appended)) return appended;
     if (chunk.length < FULL_BATCH_BYTES) core.persistence.deferSync();
     core.durability.appended();
@@ -84,34 +79,25 @@ export class LogAppender {
 
   appendAsFollower(
     records: Buffer,
-    { isLent, leaderEpoch, writeKind }: FollowerAppendOptions,
+    { isLent, leaderEpoch }: FollowerAppendOptions,
   ): Appended | Failure | undefined {
     const core = this.#core;
     this.#assertNotTruncating();
     if (core.failure !== undefined) return core.failure;
-    const accepted =
-      this.#admit(records, writeKind) ?? acceptFollowerBatches(records, core.endOffset, leaderEpoch);
-    return failed(accepted) ? accepted : this.appendAccepted(accepted, isLent, writeKind);
+    const accepted = acceptFollowerBatches(records, core.endOffset, leaderEpoch);
+    return failed(accepted) ? accepted : this.appendAccepted(accepted, isLent);
   }
 
   /** Appends batches of the leader that {@link acceptFollowerBatches} has checked. */
-  appendAccepted(
-    accepted: AcceptedBatches,
-    isLent = false,
-    writeKind?: WriteKind,
-  ): Appended | Failure | undefined {
+  appendAccepted(accepted: AcceptedBatches, isLent = false): Appended | Failure | undefined {
     let appended: Appended | undefined;
     for (const { chunk, batches } of splitForSegments(accepted, this.#core.config.segmentBytes)) {
-      const part = this.#append(chunk, batches, NO_TIMESTAMP, writeKind, isLent);
+      const part = this.#append(chunk, batches, NO_TIMESTAMP, isLent);
       if (failed(part)) return part;
       this.#core.durability.appended();
       appended = appended === undefined ? part : { ...part, firstOffset: appended.firstOffset };
     }
     return appended;
-  }
-
-  #admit(records: Buffer, writeKind: WriteKind | undefined): Failure | undefined {
-    return writeKind && this.#core.options.owner.room?.admit(records.length, writeKind);
   }
 
   #assertNotTruncating(): void {
@@ -123,7 +109,6 @@ export class LogAppender {
     chunk: Buffer,
     batches: readonly RecordBatch[],
     timestamp: bigint,
-    writeKind: WriteKind | undefined,
     isLent = false,
   ): Appended | Failure {
     const core = this.#core;
@@ -132,8 +117,7 @@ export class LogAppender {
     if (firstOffset < core.endOffset)
       assert(false, `${core.name} is appended to at offset ${firstOffset}, before its end ${core.endOffset}`);
     try {
-      const refusal = this.#write(this.#segmentFor(chunk.length, batches), chunk, batches, writeKind);
-      if (refusal !== undefined) return refusal;
+      this.#write(this.#segmentFor(chunk.length, batches), chunk, batches);
     } catch (error) {
       return core.fail(error);
     }
@@ -144,12 +128,7 @@ export class LogAppender {
     return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: false };
   }
 
-  #write(
-    segment: Segment,
-    chunk: Buffer,
-    batches: readonly RecordBatch[],
-    writeKind: WriteKind | undefined,
-  ): Failure | undefined {
+  #write(segment: Segment, chunk: Buffer, batches: readonly RecordBatch[]): void {
     const { persistence, epochs, producers } = this.#core;
     let position = 0;
     const indexed = batches.map(({ lastOffset, maxTimestamp, sizeBytes }) => {
@@ -159,23 +138,12 @@ export class LogAppender {
     // The copy of a compacted log may start with a gap, which belongs to the epoch of its first batch.
     if (epochs.latest === undefined && segment.sizeBytes === 0)
       epochs.assign(batches[0]!.partitionLeaderEpoch, this.#core.logStartOffset);
-    try {
-      segment.append(chunk, indexed);
-    } catch (error) {
-      const { room } = this.#core.options.owner;
-      if (writeKind === undefined || room === undefined || !isOutOfSpace(error)) throw error;
-      // Another program has filled the disk since it was measured. A part of the chunk may be in the file.
-      segment.file.truncate(segment.sizeBytes);
-      persistence.written(segment.file);
-      this.#core.durability.request();
-      return room.refuse(chunk.length);
-    }
+    segment.append(chunk, indexed);
     persistence.written(segment.file);
     for (const batch of batches) {
       epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
       applyToProducers(batch, producers, transaction => segment.growing.addTransaction(transaction));
     }
-    return undefined;
   }
 
   /** The segment for these batches: the active one, or a new one if the active one is full or too old. */

@@ -73,7 +73,7 @@ export class GroupPoll {
           : this.#committedOffsets(node, ids));
         if (offsets === undefined) return undefined;
         const members = await this.#members(node, type, ids);
-        for (const group of each) views.push(viewOf(group, { offsets, members }, known.get(group.groupId)));
+        for (const group of each) views.push(viewOf(group, offsets, members));
       }
     }
     return views;
@@ -168,16 +168,10 @@ export class GroupPoll {
 
 function viewOf(
   { groupId, groupState, type }: Listed,
-  {
-    members,
-    offsets,
-  }: { readonly offsets: ReadonlyMap<string, Offsets>; readonly members: ReadonlyMap<string, Members> },
-  before: GroupView | undefined,
+  offsets: ReadonlyMap<string, Offsets>,
+  members: ReadonlyMap<string, Members>,
 ): GroupView {
-  const isStale = !offsets.has(groupId) || !members.has(groupId);
-  if (isStale && before !== undefined) return { ...before, isStale };
   return {
-    isStale,
     id: groupId,
     type,
     state: groupState,

@@ -33,11 +33,7 @@ const STATUSES = {
   OpenToAll: 'green',
 } as const satisfies Readonly<Record<string, HealthStatus>>;
 
-type ProblemName = keyof typeof STATUSES;
-
-export function isProblemName(name: string): boolean {
-  return Object.hasOwn(STATUSES, name);
-}
+export type ProblemName = keyof typeof STATUSES;
 
 export interface BrokerState extends BrokerOnMachine {
   readonly isFenced: boolean;
@@ -241,10 +237,9 @@ class Problems<P extends PartitionState> {
   }
 
   get judgement(): Judgement<P> {
-    return { status: worstStatus(this.#problems.map(({ status }) => status)), problems: this.#problems };
+    const worst = (['red', 'yellow'] as const).find(status =>
+      this.#problems.some(each => each.status === status),
+    );
+    return { status: worst ?? 'green', problems: this.#problems };
   }
-}
-
-export function worstStatus(statuses: readonly HealthStatus[]): HealthStatus {
-  return (['red', 'yellow'] as const).find(status => statuses.includes(status)) ?? 'green';
 }

@@ -131,7 +131,6 @@ interface QuorumStateOptions {
 }
 
 export class QuorumState {
-  #fetchedMs: number | undefined;
   readonly local: ReplicaKey;
   readonly #options: QuorumStateOptions;
   /** Never decreases. */
@@ -190,11 +189,6 @@ export class QuorumState {
   /** As messages report it: a leader that resigned is named until the next epoch. */
   get leaderId(): NodeId | undefined {
     return this.#state.leaderId;
-  }
-
-  /** The time of the last successful fetch from any leader. */
-  get fetchedMs(): number | undefined {
-    return this.#fetchedMs;
   }
 
   get leaderEndpoints(): readonly NamedEndpoint[] {
@@ -362,7 +356,6 @@ export class QuorumState {
     const state = this.#state;
     if (state.role !== 'follower') return;
     state.hasFetched = true;
-    this.#fetchedMs = nowMs;
     if (!state.leaderGone) state.fetchDeadlineMs = nowMs + this.#options.timeouts.fetchTimeoutMs;
   }
 

@@ -93,7 +93,6 @@ export class TestNode {
       configuration,
       ports: {
         clock,
-        isClockExact: true,
         random: this.#random,
         network,
         disk: mount,

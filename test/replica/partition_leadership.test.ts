@@ -53,7 +53,7 @@ class World {
       highWatermark: asOffset(BigInt(highWatermark)),
       logStartOffset: asOffset(BigInt(start)),
     };
-    return { minIsr: 1, log, nowMs: this.nowMs };
+    return { log, nowMs: this.nowMs };
   }
 
   fetched(
@@ -70,7 +70,7 @@ class World {
   }
 
   committed(minIsr = 1): number | undefined {
-    const committed = this.leadership.committedOffset({ ...this.moment(), minIsr });
+    const committed = this.leadership.committedOffset(minIsr, this.moment());
     return committed === undefined ? undefined : Number(committed);
   }
 

@@ -5,8 +5,7 @@ import type { TopicsImage } from '../../metadata/image/topics_image.ts';
 import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
 import { BrokerMembership } from '../membership/broker_membership.ts';
 import { logEndsOf } from '../membership/log_ends.ts';
-import { LostData, mayLead } from '../membership/lost_data.ts';
-import { conditionOf } from './condition.ts';
+import { LostData } from '../membership/lost_data.ts';
 import type { NodeMetadata } from './metadata.ts';
 import type { NodeNetwork } from './network.ts';
 import type { NodeReplication } from './replication.ts';
@@ -20,16 +19,8 @@ interface NodeMembership {
 }
 
 export function makeMembership(
-  { fatal, impairments, incarnationId, loggers, node, ports, shutdown }: StartContext,
-  {
-    channel,
-    directories,
-    diskWatch,
-    metadata,
-    replicas,
-    brokerRivals: rivals,
-    served,
-  }: NodeNetwork & NodeStorage & NodeMetadata & NodeReplication,
+  { fatal, incarnationId, loggers, node, ports, shutdown }: StartContext,
+  { channel, directories, metadata, brokerRivals: rivals, served }: NodeNetwork & NodeStorage & NodeMetadata,
 ): NodeMembership {
   const { clock } = ports;
   const logger = loggers.of('broker');
@@ -54,7 +45,7 @@ export function makeMembership(
     machine: brokerMachine ?? null,
     directories: directories.onlineDirectoryIds,
     previousBrokerEpoch: () => directories.previousBrokerEpoch,
-    wholeLogs: () => [...directories.wholeLogs()].filter(log => mayLead(log, metadata.image, nodeId)),
+    wholeLogs: () => directories.wholeLogs(),
     lastChanges: () => directories.lastChanges,
     logEnds: wanted => logEndsOf(directories.logs(), wanted),
     controller: channel,
@@ -66,7 +57,6 @@ export function makeMembership(
     registered: () => metadata.image.cluster.brokers.get(nodeId),
     rivals,
     fatal,
-    condition: () => conditionOf({ impairments, node }, { diskWatch, replicas }),
     cordonedDirectories: () => directories.cordonedDirectoryIds,
   });
   shutdown.at('begin', () => lostData.stop());

@@ -56,7 +56,6 @@ export function makeNetwork(context: StartContext): NodeNetwork {
     logger,
     settings,
     loop,
-    memory: ports.memory,
     logins: new Logins({
       clock,
       random,

@@ -1,6 +1,5 @@
 import type { RequestKind } from '../../broker/requests/request_statistics.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
-import { impairmentsIn } from '../../metadata/impairments.ts';
 import { imageState, quorumVoters } from '../image_state.ts';
 import type { ClusterState, Judgement } from '../judge_cluster.ts';
 import type { NodeSource } from '../scrape_source.ts';
@@ -12,9 +11,7 @@ import {
   EVENT_WINDOW_MS,
   type JudgedGroups,
 } from './cluster_rules.ts';
-import { damagedReplicas } from './damage_rules.ts';
 import type { HangingTransactions } from './hanging_transactions.ts';
-import { machineView } from './machine_rules.ts';
 import type { NodeAlertView, SinkView } from './node_rules.ts';
 import type { SpaceHistory } from './space_history.ts';
 
@@ -52,7 +49,7 @@ export function clusterAlertView(
 
 /** The input of the rules about one node. */
 export function nodeAlertView(
-  { facts, parts, sampler, clock, evidence }: NodeSource,
+  { parts, sampler, clock }: NodeSource,
   more: {
     readonly space: SpaceHistory;
     readonly sinks: readonly SinkView[];
@@ -70,7 +67,7 @@ export function nodeAlertView(
   if (http !== undefined) secured.push(http);
   return {
     nodeId: parts.nodeId,
-    leaderId: evidence.controllerId,
+    leaderId: parts.quorum.leaderAndEpoch.leaderId,
     directories: parts.directories.describe().map(({ path, failure, space }) => {
       if (space === undefined) return { path, failure: failure?.message, space: undefined };
       history.add(path, space.usableBytes, nowMs);
@@ -80,12 +77,6 @@ export function nodeAlertView(
         space: { ...space, predictedBytes: history.predict(path, nowMs) },
       };
     }),
-    machine: machineView(parts),
-    diskWaits: parts.diskWatch.directories,
-    impairments: impairmentsIn(parts.metadata.image),
-    producers: parts.directories.producerUsage,
-    memory: facts.memoryUse?.(),
-    damagedReplicas: damagedReplicas(parts.replicas.partitions()),
     idleFraction: sampler.idleFraction,
     latencies: latenciesOf(parts.requests.kinds, nowMs),
     certificates: certificateViews(secured, clock.nowMs()),

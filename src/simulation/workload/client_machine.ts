@@ -33,11 +33,7 @@ export class ClientMachine {
   }
 
   /** @param witness sees what the client is told as a member of a group */
-  connect(
-    clientId: string,
-    witness?: GroupWitness,
-    requestTimeoutMs = TIMEOUTS.requestTimeoutMs,
-  ): ClusterClient {
+  connect(clientId: string, witness?: GroupWitness): ClusterClient {
     const { trace, random, bootstrapServers } = this.#world;
     const options = {
       ports: {
@@ -48,7 +44,7 @@ export class ClientMachine {
       },
       bootstrapServers,
       clientId,
-      timeouts: { ...TIMEOUTS, requestTimeoutMs },
+      timeouts: TIMEOUTS,
     };
     return witness === undefined ? new ClusterClient(options) : new WitnessedClient(options, witness);
   }

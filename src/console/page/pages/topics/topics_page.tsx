@@ -20,7 +20,6 @@ import { useListChoice } from '../../state/list_choice.ts';
 import { usePagedList } from '../../state/paged_list.ts';
 import { linkTo, navigate, route } from '../../state/route.ts';
 import { CreateTopicDialog } from './create_topic_dialog.tsx';
-import { TrashCard } from './trash_card.tsx';
 
 const COLUMNS: readonly Column<Topic>[] = [
   {
@@ -172,7 +171,6 @@ export function TopicsPage() {
           />
         )}
       </Card>
-      <TrashCard />
       {isCreating && (
         <CreateTopicDialog
           onClose={() => setCreating(false)}
