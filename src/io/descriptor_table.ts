@@ -4,7 +4,7 @@
  * An open file may be *parked*: its descriptor is closed, and its next use opens it again by its path.
  *
  * 1. At their budget, files without unsynced writes are parked. If there are none, others are, after a blocking fsync.
- *    That is the last resort: producers and followers wait for the logs' own syncs before it comes to this.
+ *    A blocking fsync is the last resort: producers and followers first wait for the logs' own fsyncs.
  * 2. When the system refuses a descriptor, files are parked in the same way. For a while the table then stays below the
  *    size at which that happened, so that other nodes can connect.
  * 3. In a node, the table never holds fewer descriptors than the running calls can occupy, plus a few. Spare ones make up

@@ -11,7 +11,7 @@ import type { MessageInput } from '../../protocol/schema.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { type Decision, separately } from '../decision.ts';
 import type { StepRules } from '../request_steps.ts';
-import { PartitionChanger } from './partition_changer.ts';
+import { PartitionChanger, type PartitionPlace } from './partition_changer.ts';
 
 /** The election types of ElectLeaders (KIP-460). */
 export const ELECTION_TYPES: Readonly<Record<number, 'preferred' | 'unclean'>> = {
@@ -73,7 +73,7 @@ export function electLeaders(
   const elected = new Set<string>();
   // A leader with an empty log is elected only if the request names the partition: its records may still come back.
   const mayLeadEmpty = !request.isAboutAll;
-  const rank = (place: Place) => context.survey.rank(context, place);
+  const rank = (place: PartitionPlace) => context.survey.rank(context, place);
   const electOne = (topic: TopicImage | undefined, name: string, index: number) => {
     if (elected.has(`${name}-${index}`)) return { partitionId: index, ...ELECTED };
     const { record, ...result } = elect(changer, type, { topic, name, index, mayLeadEmpty, rank });
@@ -101,7 +101,7 @@ interface Candidate {
   readonly index: number;
   readonly mayLeadEmpty: boolean;
   /** The replicas by the length of their logs, as far as it is known. */
-  readonly rank: (place: Place) => readonly NodeId[];
+  readonly rank: (place: PartitionPlace) => readonly NodeId[];
 }
 
 function elect(
@@ -151,12 +151,10 @@ export function electUncleanLeaders(context: ControllerContext): ElectionRound {
   );
 }
 
-type Place = Parameters<PartitionChanger['change']>[0];
-
 function electionRound(
   context: ControllerContext,
   type: 'preferred' | 'unclean',
-  isNeeded: (changer: PartitionChanger, place: Place) => boolean,
+  isNeeded: (changer: PartitionChanger, place: PartitionPlace) => boolean,
 ): ElectionRound {
   const changer = new PartitionChanger(context);
   const records: MetadataRecord[] = [];
