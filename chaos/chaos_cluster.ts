@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import type { Command } from '../conformance/runner/children.ts';
 import type { NetworkLab } from './network_lab.ts';
 import { NodeProcess } from './node_process.ts';
+import { flipMetadataBit, Sickness, type Symptoms } from './sickness.ts';
 
 export const BROKER_PORT = 9092;
 export const CONTROLLER_PORT = 9093;
@@ -117,6 +118,16 @@ export class ChaosCluster {
     this.#hasSmallDisk = mounted.status === 0;
   }
 
+  /** Gives a node a sick disk or a wrong clock; `{}` heals it. */
+  sicken(id: number, symptoms: Symptoms): void {
+    new Sickness(this.#folder, id).set(symptoms);
+  }
+
+  /** See {@link flipMetadataBit}. */
+  damageMetadata(id: number, share: number): void {
+    flipMetadataBit(this.#dataOf(id), share);
+  }
+
   /** Fills the small disk to its last byte. */
   fillDisk(): void {
     const file = openSync(join(this.#dataOf(this.nodes.at(-1)!.id), BALLAST), 'w');
@@ -180,7 +191,8 @@ export class ChaosCluster {
 const settingsFile = (folder: string, id: number): string => join(folder, `${id}.properties`);
 
 function serveCommand(lab: NetworkLab, folder: string, id: number, [file, ...args]: Program): Command {
-  return lab.on(hostOf(id), { file, args: [...args, 'serve', '-c', settingsFile(folder, id)] });
+  const serve = { file, args: [...args, 'serve', '-c', settingsFile(folder, id)] };
+  return lab.on(hostOf(id), new Sickness(folder, id).around(serve));
 }
 
 interface NodePlace {

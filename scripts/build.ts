@@ -41,6 +41,7 @@ const SHARED = {
 const WORKERS = {
   'chunks/batch_worker': 'src/io/batch_worker.ts',
   'chunks/schema_worker': 'src/schema/schema_worker.ts',
+  'chunks/watchdog_worker': 'src/io/watchdog/watchdog_worker.ts',
 };
 
 /** Commands are split into chunks, so that each loads only its own code. */

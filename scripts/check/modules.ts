@@ -39,6 +39,9 @@ export const MODULES: readonly Module[] = [
   { name: 'transaction', kind: 'pure' },
   { name: 'metadata', kind: 'pure' },
   { name: 'controller', kind: 'pure' },
+  { name: 'trash', kind: 'pure' },
+  // Checksums of files, and ids that all survivors compute alike.
+  { name: 'recovery', kind: 'pure', packages: ['node:crypto'] },
   // Clients filter transactions by regular expressions.
   { name: 'handlers', kind: 'pure', packages: ['re2js'] },
   { name: 'broker', kind: 'pure' },

@@ -4,15 +4,18 @@ import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
+import type { Clock } from '../model/ports.ts';
 import { lockout } from '../settings/open_access.ts';
 import type { BrokerOptions } from './broker_options.ts';
 import type { BrokerParts } from './broker_parts.ts';
 import { endSession } from './connections/end_session.ts';
 import type { ServedListener } from './connections/served_listeners.ts';
+import { watchCondition } from './start/condition.ts';
 import { openController } from './start/controller.ts';
 import { followMetadata } from './start/follow_metadata.ts';
 import { joinCluster, makeMembership } from './start/membership.ts';
 import { type NodeMetadata, openMetadata } from './start/metadata.ts';
+import { checkMetadata } from './start/metadata_repair.ts';
 import { listen, makeNetwork, type NodeNetwork } from './start/network.ts';
 import { makeReplication } from './start/replication.ts';
 import { type CoreParts, makeServices, type StartFeatures } from './start/services.ts';
@@ -54,6 +57,11 @@ export class Broker {
 
   get #services(): BrokerServices {
     return this.#context.late.opened.value.services;
+  }
+
+  /** The clock of the node, which corrects the machine's while that is in doubt. */
+  get clock(): Clock {
+    return this.#context.ports.clock;
   }
 
   get nodeId(): NodeId {
@@ -118,13 +126,18 @@ export class Broker {
       isNewNode: this.#isNewNode,
       controller: late.controller.ifSet?.controller,
       channel,
+      toControllers: this.#network.toControllers,
+      disk: this.#context.ports.disk,
+      healthReports: this.#services.healthReports,
       membership: late.broker.ifSet?.membership,
       replicas,
       sharePartitions,
       transactions,
       directories,
       listeners,
+      diskWatch: late.opened.value.diskWatch,
       loop,
+      guardedClock: this.#context.guardedClock,
       requests,
       authorizer,
       credentials,
@@ -162,6 +175,12 @@ export class Broker {
     const storage = this.#unlessStopped(await openStorage(context));
     if (failed(storage)) return storage;
     this.#isNewNode = storage.isNewNode;
+    const damage = await checkMetadata(
+      context,
+      { ...network, ...storage },
+      () => this.#stopped !== undefined,
+    );
+    if (damage !== undefined) return damage;
     const listening = this.#unlessStopped(await listen(context, network));
     if (failed(listening)) return listening;
     const metadata = this.#unlessStopped(await openMetadata(context, { ...network, ...storage }));
@@ -171,7 +190,8 @@ export class Broker {
     const { features, services: ofFeatures } = this.#startFeatures(context, parts);
     for (const feature of features) context.shutdown.at('fail waiting requests', () => feature.stop?.());
     const services = makeServices(context, parts, ofFeatures);
-    context.late.opened.set({ services, features, reports: parts.reports });
+    context.late.opened.set({ services, features, diskWatch: parts.diskWatch, reports: parts.reports });
+    watchCondition(context, parts);
     this.#watch?.(services);
     return this.#unlessStopped(await followMetadata(context, parts, features)) ?? parts;
   }

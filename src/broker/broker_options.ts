@@ -2,6 +2,7 @@ import type { ApiHandler } from '../handlers/api_handler.ts';
 import type { BrokerServices } from '../handlers/broker_services.ts';
 import type { Failure } from '../model/failure.ts';
 import type { Loggers } from '../model/loggers.ts';
+import type { MemoryLimits } from '../model/memory_budgets.ts';
 import type { Clock, Disk, Network, Random, Web } from '../model/ports.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { TokenProvider } from '../security/login/token_provider.ts';
@@ -10,6 +11,8 @@ import type { LoopWatch } from './loop_watch.ts';
 
 export interface BrokerPorts {
   readonly clock: Clock;
+  /** Set by a host that moves the date of all its nodes on purpose. The node then never doubts its clock. */
+  readonly isClockExact?: boolean;
   readonly random: Random;
   readonly network: Network;
   readonly disk: Disk;
@@ -21,6 +24,8 @@ export interface BrokerPorts {
   readonly web?: Web;
   /** The host's watch over its event loop. */
   readonly loop?: LoopWatch;
+  /** The limits of a node that has a process to itself. */
+  readonly memory?: MemoryLimits;
 }
 
 export interface BrokerOptions {

@@ -103,6 +103,8 @@ export class LoopWatch {
   watched(clock: Clock): Clock {
     return {
       nowMs: () => clock.nowMs(),
+      trustedNowMs: () => clock.trustedNowMs(),
+      uptimeMs: () => clock.uptimeMs?.() ?? clock.monotonicMs(),
       monotonicMs: () => clock.monotonicMs(),
       startTimer: (delayMs, callback) =>
         clock.startTimer(delayMs, () => {

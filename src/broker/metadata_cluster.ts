@@ -1,11 +1,14 @@
 import { isActive } from '../metadata/image/broker_registration.ts';
 import type { ClusterImage } from '../metadata/image/cluster_image.ts';
+import { type Impairment, isKeptOut, severityOf } from '../metadata/impairments.ts';
 import type { BrokerEpoch, NodeId } from '../model/ids.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
+import type { PartitionState } from '../replica/partition_state.ts';
 import type { ReplicaCluster } from '../replica/replica_cluster.ts';
 
 interface MetadataClusterOptions {
   readonly cluster: () => ClusterImage;
+  readonly impairments: () => readonly Impairment[];
   /** `inter.broker.listener.name`. */
   readonly listenerName: () => string;
 }
@@ -28,6 +31,15 @@ export class MetadataCluster implements ReplicaCluster {
 
   isActive(id: NodeId): boolean {
     return isActive(this.#broker(id));
+  }
+
+  isKeptOut(id: NodeId, partition: PartitionState, minIsr: number): boolean {
+    return isKeptOut(this.#options.impairments(), partition, id, minIsr);
+  }
+
+  fullReplicas(partition: PartitionState): readonly NodeId[] {
+    const full = this.#options.impairments().filter(({ reason }) => reason === 'disk-full');
+    return full.length === 0 ? [] : partition.replicas.filter(id => severityOf(full, partition, id) > 0);
   }
 
   isAlive(id: NodeId): boolean {

@@ -1,6 +1,6 @@
 import { DeliveryFailure } from '../client/producer/delivery.ts';
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
-import type { Failure } from '../model/failure.ts';
+import { Failure } from '../model/failure.ts';
 
 /** Hints for the user after an error, by its code. */
 const HINTS: ReadonlyMap<ErrorCode, string> = new Map([
@@ -46,7 +46,18 @@ const HINTS: ReadonlyMap<ErrorCode, string> = new Map([
   [Errors.MESSAGE_TOO_LARGE, '"odradek topic alter NAME -c max.message.bytes=…" allows larger records'],
 ]);
 
+/** A failure whose code means something else in this command than in others. */
+export class HintedFailure extends Failure {
+  readonly hint: string | undefined;
+
+  constructor({ code, message }: Failure, hint: string | undefined) {
+    super(code, message);
+    this.hint = hint;
+  }
+}
+
 export function hintFor(failure: Failure): string | undefined {
+  if (failure instanceof HintedFailure && failure.hint !== undefined) return failure.hint;
   const { code, message } = failure;
   // Producers have timeouts of their own.
   if (code === Errors.REQUEST_TIMED_OUT && failure instanceof DeliveryFailure) {

@@ -49,9 +49,17 @@ export async function describeWithLag(client: ClusterClient, groupId: string) {
     };
   });
   const lag = partitions.reduce((sum, each) => sum + (each.lag ?? 0n), 0n);
+  const isLagUnknown = partitions.some(each => each.lag === null && positions.has(partitionKey(each)));
   const { topology } = group;
   const topics = topology === undefined ? {} : { missingTopics: await missingTopics(client, topology) };
-  return { ...group, ...topics, lag, isUnread: isUnread({ lag, readers: group.members.length }), partitions };
+  return {
+    ...group,
+    ...topics,
+    lag,
+    ...(isLagUnknown && { isLagUnknown }),
+    isUnread: isUnread({ lag, readers: group.members.length }),
+    partitions,
+  };
 }
 
 /** The topics that a streams group needs and that do not exist: it has no tasks without them. */

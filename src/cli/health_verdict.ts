@@ -1,13 +1,15 @@
+import type { DescribeClusterResponse } from '../messages/60_describe_cluster.ts';
 import { counted, listed } from '../model/counted.ts';
 import {
   type BrokerState,
   type ClusterState,
   type HealthStatus,
+  isProblemName,
   judgeCluster,
   type PartitionSubject,
   type Problem,
-  type ProblemName,
   type VoterState,
+  worstStatus,
 } from '../monitor/judge_cluster.ts';
 import type { PartitionState } from '../monitor/partition_health.ts';
 import { limitText } from './limited_moves.ts';
@@ -21,7 +23,7 @@ interface HealthReason {
   /** Green means that this is not a fault, but worth knowing. */
   readonly verdict: HealthStatus;
   /** A word for programs: `OfflinePartitions`. */
-  readonly what: ProblemName | 'NoAnswer' | 'MovesLimited';
+  readonly what: string;
   /** The problem, and what to do about it. */
   readonly text: string;
 }
@@ -36,6 +38,8 @@ export interface HealthFacts extends ClusterState {
   readonly voters: readonly (VoterState & { readonly lag: bigint | null })[] | undefined;
   /** Bytes a second that moves may copy at each broker; undefined if there is no limit. */
   readonly moveLimit?: number | undefined;
+  /** The reasons of each broker's own view of the health. */
+  readonly reported?: DescribeClusterResponse['healthReasons'];
 }
 
 export interface Health {
@@ -47,15 +51,28 @@ export interface Health {
 const MAX_NAMED = 5;
 
 export function judgeHealth(facts: HealthFacts): Health {
-  const { problems, status } = judgeCluster(facts, Infinity);
-  const reasons = problems.flatMap(problem =>
+  const { problems } = judgeCluster(facts, Infinity);
+  const judged = problems.flatMap(problem =>
     textsOf(problem, facts).map(text => ({ verdict: problem.status, what: problem.name, text })),
   );
+  const reasons = [...judged, ...reportedReasons(facts)];
+  const status = worstStatus(reasons.map(({ verdict }) => verdict));
   const { moveLimit } = facts;
   if (moveLimit === undefined) return { verdict: status, reasons };
   const isMoving = facts.topics.some(topic => topic.partitions.some(each => each.addingReplicas.length > 0));
   const limited = { verdict: 'green', what: 'MovesLimited', text: limitText(moveLimit, isMoving) } as const;
   return { verdict: status, reasons: [...reasons, limited] };
+}
+
+/** The reasons that only nodes can see. Several brokers may report the same one. */
+function reportedReasons({ reported = [] }: HealthFacts): HealthReason[] {
+  const reasons = new Map<string, HealthReason>();
+  for (const { status, subjects, text, what } of reported) {
+    const key = `${what} ${subjects.join()}`;
+    if (isProblemName(what) || reasons.get(key)?.verdict === 'red') continue;
+    reasons.set(key, { verdict: status === 'green' || status === 'red' ? status : 'yellow', what, text });
+  }
+  return [...reasons.values()];
 }
 
 function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[] {
@@ -70,9 +87,10 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
           `Broker ${id} is fenced: it is down, or has lost the controller. Start it, or look into its log. If it will not come back, "odradek broker unregister ${id}" removes it.`,
       );
     case 'BrokerUnreachable':
-      return problem.subjects.map(
-        ({ id }) =>
-          `Broker ${id} does not answer this computer, but the controller gets its heartbeats. Check its listeners and the network.`,
+      return problem.subjects.map(({ id }) =>
+        !facts.hasActiveController
+          ? `Broker ${id} does not answer this computer. Start it, or check the network.`
+          : `Broker ${id} does not answer this computer, but the controller gets its heartbeats. Check its listeners and the network.`,
       );
     case 'QuorumVoterLagging':
       return problem.subjects.map(({ id }) => {
@@ -112,8 +130,14 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
 type Subject = PartitionSubject<PartitionState>;
 
 /** A partition without a leader waits for a broker that is down; or all are up, and none has every record. */
-function offlineTexts(subjects: readonly Subject[], { brokers }: HealthFacts): string[] {
-  const up = new Set(brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id));
+function offlineTexts(subjects: readonly Subject[], { brokers, hasActiveController }: HealthFacts): string[] {
+  if (!hasActiveController)
+    return [
+      `${partitions(subjects, 'has', 'have')} no leader, so clients can't read or write there. Elections need the quorum.`,
+    ];
+  const up = new Set(
+    brokers.filter(({ isFenced, isReachable }) => !isFenced && isReachable).map(({ id }) => id),
+  );
   const down = (ids: readonly number[]) => ids.filter(id => !up.has(id));
   const waiting = subjects.filter(({ partition }) => down(partition.replicas).length > 0);
   const undecided = subjects.filter(subject => !waiting.includes(subject));

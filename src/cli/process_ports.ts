@@ -3,6 +3,7 @@ import process from 'node:process';
 import { LoopWatch } from '../broker/loop_watch.ts';
 import { isInUse } from '../cluster/running_cluster.ts';
 import { blockedTimeMs } from '../io/blocked_time.ts';
+import { memoryLimits } from '../io/memory_limits.ts';
 import { NodeAlertTransport } from '../io/node_alert_transport.ts';
 import { NodeBatchThread } from '../io/node_batch_thread.ts';
 import { NodeClock } from '../io/node_clock.ts';
@@ -23,7 +24,8 @@ import { serveHttp } from './serve_http.ts';
 export function processPorts(configuration: Configuration, loggers: Loggers): NodePorts {
   const logger = loggers.of('broker');
   const unwatched = new NodeClock();
-  const facts = new NodeProcess();
+  const memory = memoryLimits(configuration.settings.numBrokers);
+  const facts = new NodeProcess(memory);
   const loop = new LoopWatch({
     clock: unwatched,
     logger,
@@ -47,6 +49,7 @@ export function processPorts(configuration: Configuration, loggers: Loggers): No
     alertTransport: new NodeAlertTransport(),
     listenHttp: httpPort(configuration, loggers.of('console').with({ part: 'console' })),
     facts,
+    memory,
     loggers,
     loop,
   };

@@ -10,6 +10,7 @@ import { declareConfig } from './commands/config.ts';
 import { declareConsole } from './commands/console.ts';
 import { declareConsume } from './commands/consume.ts';
 import { declareDev } from './commands/dev.ts';
+import { declareDrill } from './commands/drill.ts';
 import { declareDumpLog } from './commands/dump_log.ts';
 import { declareGroup } from './commands/group.ts';
 import { declareLogDirs } from './commands/log_dirs.ts';
@@ -51,6 +52,7 @@ export function buildProgram(session: Session): Command {
   declareConsole(program, session);
   declareLogDirs(program, session);
   declareDumpLog(program, session);
+  declareDrill(program, session);
   declareBench(program, session);
   declareApiVersions(program, session);
   declareCompletion(program, session);

@@ -51,6 +51,17 @@ export function readConfiguration(
   return withFirstAdmin(configuration, sources);
 }
 
+/** Like {@link readConfiguration}, with all problems in one failure: for commands that act for a node. */
+export function readNodeConfiguration(
+  options: ConfigurationOptions,
+  environment: NodeJS.ProcessEnv,
+): Configuration | Failure {
+  const read = readConfiguration(options, environment);
+  return 'settings' in read
+    ? read
+    : new Failure(Errors.INVALID_REQUEST, read.map(({ message }) => message).join('\n'));
+}
+
 /** Kafka's users often have the users of SASL in a file that is named in `KAFKA_OPTS`. */
 function readJaasFile(environment: NodeJS.ProcessEnv): ConfigurationSources['jaasFile'] | Failure {
   const name = jaasFileIn(environment['KAFKA_OPTS'] ?? '');

@@ -4,6 +4,7 @@ import { nodeFolderProblem } from '../cluster/local_layout.ts';
 import { FileSink } from '../io/file_sink.ts';
 import { createNodeLogger, LOG_LEVELS, type LogLevel } from '../io/node_logger.ts';
 import { reserveResources } from '../io/process_resources.ts';
+import { startWatchdog } from '../io/watchdog/watchdog.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { LogFields, Logger } from '../model/ports.ts';
@@ -29,6 +30,8 @@ const EXAMPLE = 'examples/hello.js';
 
 /** A ready node waits this long before it keeps its compiled code, so that the code for its first clients is part of it. */
 const FIRST_CLIENTS_MS = 200;
+/** A blocked node keeps its connections this much longer than its session lasts. Others lead its partitions by then. */
+const BLOCKED_GRACE_MS = 2_000;
 
 const OK = 0;
 const LOGGER_LEVEL = { debug: 'DEBUG', info: 'INFO', warn: 'WARN', error: 'ERROR' } as const;
@@ -107,6 +110,7 @@ async function run(configuration: Configuration, options: ServeOptions, level: L
     return failed(started) ? await refuse(started) : started;
   }
   announce(node);
+  watchForBlocks(node, settings, logger);
   dataNote?.write();
   rememberHttpPort(node, configuration);
   if (options.hints === true) printHints(node, settings);
@@ -118,6 +122,15 @@ async function run(configuration: Configuration, options: ServeOptions, level: L
   logger.info('Odradek ends');
   await node.stop();
   return code;
+}
+
+function watchForBlocks({ broker }: OdradekNode, settings: BrokerSettings, logger: Logger): void {
+  const { metadata } = broker.parts;
+  startWatchdog({
+    logger,
+    timeoutMs: settings.brokerSessionTimeoutMs + BLOCKED_GRACE_MS,
+    ports: () => (metadata.image.cluster.brokers.size > 1 ? broker.listeners.map(({ port }) => port) : []),
+  });
 }
 
 /** @param own fields for every line */

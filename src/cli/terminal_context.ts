@@ -18,6 +18,8 @@ import type { Terminal, TextStream } from './terminal.ts';
 
 export interface TerminalOptions extends ConnectionOptions {
   readonly output: OutputFormat;
+  /** The server.properties of a broker whose credentials the command uses. */
+  readonly asNode?: string;
 }
 
 /** The context of a command that runs in this process, with a real network and real files. */
@@ -81,6 +83,10 @@ export class TerminalContext implements CommandContext {
   }
 
   async settings(): Promise<ClientSettings | Failure> {
+    const { asNode } = this.#options;
+    if (asNode !== undefined) {
+      return (await import('./node_login.ts')).nodeClientSettings(asNode, this.terminal.environment);
+    }
     return await readClientSettings(this.#options, this.terminal.environment, text =>
       this.note(`odradek: ${text}`),
     );

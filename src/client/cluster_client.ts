@@ -173,6 +173,18 @@ export class ClusterClient {
     return await this.#keeper.waitForTopic(topic, new Deadline(this.ports.clock, timeoutMs));
   }
 
+  /** Like {@link waitForTopic}, but the topics share their requests. @returns the failures by topic */
+  async waitForTopics(topics: readonly string[], timeoutMs?: number): Promise<ReadonlyMap<string, Failure>> {
+    const failures = new Map<string, Failure>();
+    await Promise.all(
+      Array.from(new Set(topics), async topic => {
+        const failure = await this.waitForTopic(topic, timeoutMs);
+        if (failure !== undefined) failures.set(topic, failure);
+      }),
+    );
+    return failures;
+  }
+
   /** Sends a request and waits for the response. Retries within the timeout if the error allows it. */
   async request<A extends Api>(
     target: Target,

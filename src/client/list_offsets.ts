@@ -62,10 +62,14 @@ export async function listOffsets(
   const results = new Map<string, FoundOffset | Failure>();
   let open = [...queries];
   for (let failures = 1; open.length > 0; failures++) {
-    for (const topic of new Set(open.map(query => query.topic))) {
-      const failure = await client.waitForTopic(topic, deadline.leftMs);
-      if (failure === undefined) continue;
-      for (const query of open) if (query.topic === topic) results.set(partitionKey(query), failure);
+    // A missing topic must leave time to ask for the others.
+    const unusable = await client.waitForTopics(
+      open.map(query => query.topic),
+      failures === 1 ? deadline.leftMs / 2 : deadline.leftMs,
+    );
+    for (const query of open) {
+      const failure = unusable.get(query.topic);
+      if (failure !== undefined) results.set(partitionKey(query), failure);
     }
     const asked = open.filter(query => !isFinal(results.get(partitionKey(query))));
     const answers = await Promise.all(

@@ -37,6 +37,8 @@ export class MetadataKeeper {
   /** The earliest time for the next request. */
   #notBeforeMs = 0;
   #failures = 0;
+  /** The broker that sent the last response. Without a quorum, dead brokers stay in the metadata. */
+  #answering: Endpoint | undefined;
   #isClosed = false;
   /** A request that is not sent yet. All callers until then share it. */
   #next: Promise<Failure | undefined> | undefined;
@@ -80,20 +82,21 @@ export class MetadataKeeper {
     await this.refresh(new Deadline(ports.clock, timeouts.requestTimeoutMs));
   }
 
-  /** Picks a random broker, or a bootstrap server if no broker is known. */
+  /** Picks the broker that answered last. After a failure, the refresh finds a random one that works. */
   async anyBroker(deadline: Deadline): Promise<Endpoint | Failure> {
     if (!this.#isFresh) {
       const failure = await this.refresh(deadline);
       if (failure !== undefined) return failure;
     }
-    return this.#places()[0]!;
+    return this.#answering!;
   }
 
   /** Waits until the metadata has the topic without an error. */
   async waitForTopic(topic: string, deadline: Deadline): Promise<Failure | undefined> {
     this.watch(topic);
-    for (;;) {
-      const known = this.#isFresh ? this.metadata.topic(topic) : undefined;
+    // A caller that waits for a missing topic marks the metadata as stale, but the shared response holds for this one.
+    for (let isRefreshed = false; ; isRefreshed = true) {
+      const known = isRefreshed || this.#isFresh ? this.metadata.topic(topic) : undefined;
       if (known !== undefined && known.errorCode === Errors.NONE) return undefined;
       if (known !== undefined) {
         const failure = topicFailure(topic, known.errorCode);
@@ -154,9 +157,11 @@ export class MetadataKeeper {
     if (this.#isClosed) return new Failure(Errors.NETWORK_EXCEPTION, 'The client is closed');
     let failure = new Failure(Errors.NETWORK_EXCEPTION, 'There are no bootstrap servers');
     const places = this.#places();
+    if (topics === null && this.#isFresh) places.unshift(this.#answering!);
     for (const [index, place] of places.entries()) {
       const response = await this.#askOne(place, topics, { deadline, others: places.length - index });
       if (!failed(response)) {
+        this.#answering = place;
         this.#learn(response);
         return undefined;
       }

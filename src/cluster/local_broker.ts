@@ -42,7 +42,7 @@ export class LocalBroker {
     const { child, ended } = startServing([...program, ...serveArguments(node)], {
       stderr: 'pipe',
       // Without a note about its data, the broker starts again after its folder was emptied.
-      env: { ...process.env, ODRADEK_STATE_DIRECTORY: '' },
+      env: { ...(node.environment ?? process.env), ODRADEK_STATE_DIRECTORY: '' },
     });
     this.#child = child;
     child.on('close', () => this.#log.end());
@@ -82,9 +82,13 @@ export class LocalBroker {
     events.logged(message, fields);
   }
 
+  signal(signal: NodeJS.Signals): void {
+    if (this.isRunning) this.#child.kill(signal);
+  }
+
   /** Shuts the broker down cleanly; a second call kills it. */
   stop(): void {
-    if (this.isRunning) this.#child.kill(this.#isStopping ? 'SIGKILL' : 'SIGTERM');
+    this.signal(this.#isStopping ? 'SIGKILL' : 'SIGTERM');
     this.#isStopping = true;
   }
 }

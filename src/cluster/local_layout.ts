@@ -29,6 +29,8 @@ export interface LocalNode {
   readonly logFile: string;
   /** Settings that take precedence over its file, as `key=value`. */
   readonly overrides?: readonly string[];
+  /** The variables of its process. Default: those of this one. */
+  readonly environment?: NodeJS.ProcessEnv;
 }
 
 export const CONTROLLERS_ABOVE = 100;

@@ -11,6 +11,7 @@ export function alertView(alert: ReportedAlert): Alert {
     severity: labels['severity'] as Alert['severity'],
     state,
     muted: muted ?? null,
+    ...(muted === 'inhibited' && { causes: alert.causes }),
     scope,
     labels,
     annotations,

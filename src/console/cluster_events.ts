@@ -47,6 +47,8 @@ export class ClusterEvents {
   #alerts: readonly Alert[] = [];
   /** The console addresses of the other nodes that were last sent, as JSON. */
   #addresses = '';
+  /** The evidence of the last view, without its ages, as JSON. */
+  #evidence = '';
 
   constructor(node: ConsoleNode, peers: PeerNodes) {
     this.#node = node;
@@ -86,6 +88,7 @@ export class ClusterEvents {
   #begin(): void {
     this.#alerts = this.#alertsNow();
     this.#addresses = this.#addressesNow();
+    this.#evidence = this.#evidenceNow();
     this.#unwatch = this.#node.monitor.changes.watch(changes => this.#changed(changes));
     this.#lookAtAlertsLater();
   }
@@ -143,6 +146,7 @@ export class ClusterEvents {
     this.#alertsTimer = this.#node.ports.clock.startTimer(ALERTS_INTERVAL_MS, () => {
       this.#lookAtAlerts();
       this.#lookAtAddresses();
+      this.#lookAtEvidence();
       if (this.#readers.size > 0) this.#lookAtAlertsLater();
     });
   }
@@ -172,6 +176,20 @@ export class ClusterEvents {
     if (addresses === this.#addresses) return;
     this.#addresses = addresses;
     this.#sendViewSoon();
+  }
+
+  /** Health also changes without new metadata: a lost quorum writes none. */
+  #lookAtEvidence(): void {
+    const evidence = this.#evidenceNow();
+    if (evidence === this.#evidence) return;
+    this.#evidence = evidence;
+    this.#sendViewSoon();
+  }
+
+  #evidenceNow(): string {
+    const { controllerId, isMetadataStale, nodes } = this.#node.monitor.evidence!;
+    const states = nodes.map(({ conditions, id, isUnknown }) => [id, isUnknown, conditions]);
+    return JSON.stringify([controllerId, isMetadataStale, states]);
   }
 
   #addressesNow(): string {

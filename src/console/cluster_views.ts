@@ -37,7 +37,12 @@ type HttpAddresses = ReadonlyMap<number, string>;
 /** The state of the cluster in this node's metadata. */
 export function clusterView(node: ConsoleNode, addresses: HttpAddresses): Cluster {
   const { image, monitor, parts } = node;
-  const { epoch, leaderId } = parts.quorum.leaderAndEpoch;
+  const { epoch } = parts.quorum.leaderAndEpoch;
+  const leaderId = monitor.evidence?.controllerId;
+  const brokers = brokerViews(node, addresses);
+  const active = brokers.filter(
+    each => !each.isFenced && !each.isInControlledShutdown && each.isUnknown !== true,
+  );
   const health = monitor.clusterHealth();
   return {
     clusterId: parts.clusterId,
@@ -45,8 +50,9 @@ export function clusterView(node: ConsoleNode, addresses: HttpAddresses): Cluste
     version: VERSION,
     controller: leaderId === undefined ? null : { id: leaderId, epoch },
     health: { status: health?.status ?? 'red', reasons: health?.reasons ?? [] },
-    brokers: brokerViews(node, addresses),
-    counts: clusterTally(image, parts.node.current.minInsyncReplicas),
+    brokers,
+    counts: { ...clusterTally(image, parts.node.current.minInsyncReplicas), activeBrokers: active.length },
+    ...(monitor.evidence?.isMetadataStale === true && { isStale: true }),
     alertsFiring:
       monitor.alerting?.alerts.filter(({ muted, state }) => state === 'firing' && muted === undefined)
         .length ?? 0,
@@ -57,7 +63,9 @@ export function clusterView(node: ConsoleNode, addresses: HttpAddresses): Cluste
 export function brokerViews(node: ConsoleNode, addresses: HttpAddresses): Broker[] {
   const { image, listenerName, monitor, parts } = node;
   const tallies = brokerTallies(image);
-  const { leaderId, voters } = parts.quorum.status;
+  const { voters } = parts.quorum.status;
+  const { controllerId: leaderId, isMetadataStale, nodes } = monitor.evidence!;
+  const silent = new Set(nodes.filter(each => each.isUnknown).map(({ id }) => id));
   const view = (broker: BrokerRegistration): Broker => {
     const { fenced, id, inControlledShutdown, listeners, machine, rack } = broker;
     const own = listeners.find(({ name }) => name === listenerName) ?? listeners[0];
@@ -70,6 +78,7 @@ export function brokerViews(node: ConsoleNode, addresses: HttpAddresses): Broker
       port: own?.port ?? null,
       listeners: listeners.map(({ host, name, port }) => ({ name, host, port })),
       isFenced: fenced,
+      ...(!fenced && id !== parts.nodeId && (isMetadataStale || silent.has(id)) && { isUnknown: true }),
       isInControlledShutdown: inControlledShutdown,
       roles: voters.has(id) ? ['broker', 'controller'] : ['broker'],
       isController: id === leaderId,

@@ -33,7 +33,11 @@ export function groupPartition(
     startOffset: bounds === undefined ? null : String(bounds.earliest),
     endOffset: bounds === undefined ? null : String(bounds.latest),
     lag: lag === null ? null : String(lag),
-    ...statusOf(statuses, `${group} ${topic} ${partition}`, { lag: lag ?? 0n, readers }),
+    ...statusOf(statuses, `${group} ${topic} ${partition}`, {
+      lag: lag ?? 0n,
+      readers,
+      isLagUnknown: lag === null && committed !== undefined,
+    }),
     memberId,
     metadata: committed?.metadata || null,
     deliveries: bounds?.deliveries ?? null,
@@ -52,6 +56,7 @@ export function groupDetails(
 ): GroupDetails {
   const { mayName, partitions, statuses } = view;
   const lag = partitions.reduce((sum, each) => sum + BigInt(each.lag ?? 0), 0n);
+  const isLagUnknown = partitions.some(each => each.lag === null && each.offset !== null);
   const named = (some: readonly TopicPartition[] = []) => some.filter(({ topic }) => mayName(topic));
   return {
     id: group.groupId,
@@ -60,7 +65,8 @@ export function groupDetails(
     members: members.length,
     topics: [...new Set(partitions.map(({ topic }) => topic))],
     lag: String(lag),
-    ...statusOf(statuses, group.groupId, { lag, readers: members.length }),
+    ...(isLagUnknown && { isLagUnknown }),
+    ...statusOf(statuses, group.groupId, { lag, readers: members.length, isLagUnknown }),
     coordinator: group.coordinator,
     assignor: group.assignor,
     epoch: group.epoch ?? null,

@@ -34,10 +34,13 @@ export function groupStatuses(alerts: readonly ReportedAlert[]): GroupStatuses {
 export function statusOf(
   statuses: GroupStatuses,
   key: string,
-  reading: { readonly lag: bigint; readonly readers: number },
+  reading: { readonly lag: bigint; readonly readers: number; readonly isLagUnknown: boolean },
 ): Pick<Group, 'isUnread' | 'status'> {
   const unread = isUnread(reading);
-  return { status: statuses.get(key) ?? (unread ? 'unknown' : 'ok'), isUnread: unread };
+  return {
+    status: statuses.get(key) ?? (unread || reading.isLagUnknown ? 'unknown' : 'ok'),
+    isUnread: unread,
+  };
 }
 
 /** @param topic whose lag is wanted too */
@@ -48,7 +51,9 @@ export function groupView(
 ): Group {
   let lag = 0n;
   let topicLag = 0n;
+  let isLagUnknown = view.isStale === true;
   for (const each of offsets.lagOf(view)) {
+    isLagUnknown ||= each.lag === undefined;
     lag += each.lag ?? 0n;
     if (each.topic === topic) topicLag += each.lag ?? 0n;
   }
@@ -61,6 +66,7 @@ export function groupView(
     topics: [...view.offsets.keys()].sort(),
     lag: String(lag),
     ...(topic !== undefined && { topicLag: String(topicLag) }),
-    ...statusOf(statuses, id, { lag, readers: members }),
+    ...(isLagUnknown && { isLagUnknown }),
+    ...statusOf(statuses, id, { lag, readers: members, isLagUnknown }),
   };
 }

@@ -21,6 +21,7 @@ import { sessionRoutes } from './routes/session.ts';
 import { settingRoutes } from './routes/settings.ts';
 import { topicRoutes } from './routes/topics.ts';
 import { transactionRoutes } from './routes/transactions.ts';
+import { trashRoutes } from './routes/trash.ts';
 import { securityHeaders } from './security_headers.ts';
 
 export type { HttpServices } from './console_services.ts';
@@ -57,6 +58,7 @@ const ROUTES = [
   alertRoutes,
   clusterRoutes,
   topicRoutes,
+  trashRoutes,
   moveRoutes,
   messageRoutes,
   groupRoutes,

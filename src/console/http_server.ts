@@ -3,6 +3,7 @@ import net, { type AddressInfo, type Socket } from 'node:net';
 import type { Hono } from 'hono';
 import { descriptorBudget } from '../io/descriptor_budget.ts';
 import { listen } from '../io/listen.ts';
+import { HandshakeQueue } from '../io/tls/handshake_queue.ts';
 import type { ListenerCredentials } from '../io/tls/listener_credentials.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
@@ -38,20 +39,39 @@ async function loadListener(loadApp: AppLoader): Promise<http.RequestListener> {
  */
 class Endpoint {
   readonly listener: net.Server;
+  readonly #handshakes = new HandshakeQueue();
+  /** Sockets whose handshake has not begun. The HTTP server does not know them yet. */
+  readonly #waiting = new Set<Socket>();
   #server: http.Server | undefined;
 
   constructor(loadApp: AppLoader, credentials: ListenerCredentials | undefined) {
     const serve = (socket: Socket): void => {
       this.#server ??= makeServer(loadApp);
-      this.#server.emit('connection', credentials?.accept(socket) ?? socket);
+      this.#server.emit('connection', socket);
     };
-    this.listener = net.createServer({ allowHalfOpen: true, noDelay: true }, serve);
+    this.listener = net.createServer({ allowHalfOpen: true, noDelay: true }, socket =>
+      credentials === undefined ? serve(socket) : this.#secure(socket, credentials, serve),
+    );
+  }
+
+  #secure(socket: Socket, credentials: ListenerCredentials, serve: (secured: Socket) => void): void {
+    this.#waiting.add(socket);
+    socket.once('close', () => this.#waiting.delete(socket));
+    credentials.accept(
+      socket,
+      begin => this.#handshakes.add('https', begin),
+      secured => {
+        this.#waiting.delete(socket);
+        serve(secured);
+      },
+    );
   }
 
   /** Closes the listener and all its connections at once. */
   close(): Promise<void> {
     return new Promise(resolve => {
       this.listener.close(() => resolve());
+      for (const socket of this.#waiting) socket.destroy();
       this.#server?.close();
       this.#server?.closeAllConnections();
     });

@@ -51,12 +51,13 @@ export function topicView({ id, name, partitions }: TopicImage, facts: TopicFact
 }
 
 function recordsIn(topic: string, partitions: number, offsets: ClusterOffsets): string | null {
-  let records: bigint | undefined;
+  let records = 0n;
   for (let partition = 0; partition < partitions; partition++) {
     const known = offsets.of(topic, partition);
-    if (known !== undefined) records = (records ?? 0n) + known.end - known.oldest;
+    if (known === undefined) return null;
+    records += known.end - known.oldest;
   }
-  return records === undefined ? null : String(records);
+  return String(records);
 }
 
 interface TopicDetailFacts extends TopicFacts {

@@ -20,12 +20,14 @@ import type { DynamicSettings } from '../settings/dynamic_settings.ts';
 import { activationRecords } from './bootstrap.ts';
 import type { ControllerContext } from './controller_context.ts';
 import { atomically, type Decision } from './decision.ts';
+import { Demotions } from './demotion/demotions.ts';
 import { type DescribeDisks, DiskReports } from './healing/disk_reports.ts';
 import { BrokerLiveness } from './nodes/broker_liveness.ts';
 import { ParkedResponses } from './parked_responses.ts';
 import { LogSurvey } from './partitions/log_survey.ts';
 import { PartitionHandover } from './partitions/partition_handover.ts';
 import { firstAdminNote } from './security/first_admin.ts';
+import { TrashControl } from './trash/trash_control.ts';
 
 export interface ActiveControllerOptions {
   readonly clusterId: string;
@@ -77,8 +79,10 @@ export class ActiveController implements ControllerContext {
   readonly image: MetadataImage;
   readonly liveness: BrokerLiveness;
   readonly survey: LogSurvey;
+  readonly demotions: Demotions;
   readonly handover: PartitionHandover;
   readonly disks: DiskReports;
+  readonly trash: TrashControl;
   readonly #options: ActiveControllerOptions;
   readonly #parked: ParkedResponses;
   /** The offset of the last proposed record; before the first proposal, of the last committed record. */
@@ -97,7 +101,9 @@ export class ActiveController implements ControllerContext {
     this.#parked = new ParkedResponses(options.clock);
     this.disks = new DiskReports(options.clock, options.describeDisks);
     this.liveness = new BrokerLiveness(options.clock, this.settings.brokerSessionTimeoutMs);
+    this.trash = new TrashControl(options.clock);
     this.survey = new LogSurvey(options.clock);
+    this.demotions = new Demotions(options.clock, options.logger);
     this.handover = new PartitionHandover(this, options.clock, options.logger);
     for (const broker of this.image.cluster.brokers.values()) {
       if (!broker.fenced) this.liveness.inherit(broker);
@@ -135,6 +141,10 @@ export class ActiveController implements ControllerContext {
 
   get settings(): BrokerSettings {
     return this.node.current;
+  }
+
+  get nowMs(): number {
+    return this.#options.clock.nowMs();
   }
 
   get random(): Random {

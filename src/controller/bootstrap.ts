@@ -68,7 +68,8 @@ export function activationRecords(input: ActivationInput): MetadataRecord[] {
   ];
 }
 
-function initialFeatures(): MetadataRecord[] {
+/** The feature levels of a new cluster. */
+export function initialFeatures(): MetadataRecord[] {
   const [metadataVersion, ...others] = FEATURES;
   const sorted = others
     .filter(feature => feature.initial > 0 && feature.name !== KRAFT_VERSION_FEATURE)

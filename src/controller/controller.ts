@@ -61,6 +61,7 @@ import type {
   UnregisterControllerRequest,
   UnregisterControllerResponse,
 } from '../messages/94_unregister_controller.ts';
+import type { TrashRequest, TrashResponse } from '../messages/trash/trash_calls.ts';
 import type { MetadataDelta } from '../metadata/image/metadata_delta.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { MetadataPublisher, MetadataSubscriber } from '../metadata/metadata_publisher.ts';
@@ -221,7 +222,9 @@ export class Controller implements MetadataSubscriber {
   }
 
   heartbeat(request: BrokerHeartbeatRequest): Answer<typeof BrokerHeartbeatResponse> {
-    return this.#decide(context => heartbeat(context, request));
+    const answer = this.#decide(context => heartbeat(context, request));
+    void answer.then(this.#active?.liveness.hold(asNodeId(request.brokerId), request.brokerEpoch));
+    return answer;
   }
 
   unregisterBroker(request: UnregisterBrokerRequest): Answer<typeof UnregisterBrokerResponse> {
@@ -250,6 +253,10 @@ export class Controller implements MetadataSubscriber {
     return this.#decideInSteps(inOneList(request), DELETED_TOPICS, (context, step) =>
       deleteTopics(context, step, options),
     );
+  }
+
+  changeTrash(request: TrashRequest): Answer<typeof TrashResponse> {
+    return this.#decide(context => this.#active!.trash.decide(context, request));
   }
 
   createPartitions(

@@ -4,6 +4,7 @@ import { Failure } from '../model/failure.ts';
 import { asNodeId, type BrokerEpoch, type NodeId, type Offset, type Uuid } from '../model/ids.ts';
 import type { Random } from '../model/ports.ts';
 import type { DynamicSettings } from '../settings/dynamic_settings.ts';
+import type { Demotions } from './demotion/demotions.ts';
 import type { DiskReports } from './healing/disk_reports.ts';
 import type { MetadataView } from './metadata_view.ts';
 import type { BrokerLiveness } from './nodes/broker_liveness.ts';
@@ -16,8 +17,11 @@ export interface ControllerContext extends MetadataView {
   /** The settings of this node, with all committed changes. */
   readonly node: DynamicSettings;
   readonly random: Random;
+  /** The wall-clock time. */
+  readonly nowMs: number;
   readonly liveness: BrokerLiveness;
   readonly survey: LogSurvey;
+  readonly demotions: Demotions;
   readonly handover: PartitionHandover;
   /** The last report of each broker about its disks. */
   readonly disks: DiskReports;

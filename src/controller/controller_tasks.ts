@@ -17,6 +17,7 @@ const PAUSE_MS = 100;
 const SURVEY_INTERVAL_MS = 500;
 /** Pause between two rounds of automatic elections. */
 const ELECTION_PAUSE_MS = 1000;
+const TRASH_SWEEP_MS = 1000;
 
 /** The periodic tasks of the active controller, for the time of one leadership. */
 export class ControllerTasks {
@@ -42,6 +43,7 @@ export class ControllerTasks {
     this.#scheduleHealing();
     this.#scheduleSurvey();
     this.#scheduleTokenSweep();
+    this.#scheduleTrashSweep();
   }
 
   /** Why replicas of dead brokers are not rebuilt; undefined when nothing prevents it. */
@@ -90,6 +92,15 @@ export class ControllerTasks {
     const expired = this.#active.liveness.expired();
     if (expired.length > 0) this.fence(expired, 'no heartbeat for a whole session');
     this.#scheduleSessionCheck();
+    this.#demote();
+  }
+
+  #demote(): void {
+    const active = this.#active;
+    for (const step of ['review', 'move'] as const) {
+      const records = active.hasEnded ? [] : active.demotions[step](active);
+      if (records.length > 0) active.propose(separately(undefined, records));
+    }
   }
 
   #scheduleBalancing(): void {
@@ -140,8 +151,18 @@ export class ControllerTasks {
 
   #scheduleTokenSweep(): void {
     this.#schedule('tokens', this.#active.settings.delegationTokenExpiryCheckIntervalMs, () => {
-      this.#run(context => separately(undefined, removeExpiredTokens(context, this.#clock.nowMs())));
+      const nowMs = this.#clock.trustedNowMs();
+      if (nowMs !== undefined)
+        this.#run(context => separately(undefined, removeExpiredTokens(context, nowMs)));
       this.#scheduleTokenSweep();
+    });
+  }
+
+  #scheduleTrashSweep(): void {
+    this.#schedule('trash', TRASH_SWEEP_MS, () => {
+      const records = this.#active.trash.sweep(this.#active);
+      if (records.length > 0) this.#run(() => atomically(undefined, records));
+      this.#scheduleTrashSweep();
     });
   }
 

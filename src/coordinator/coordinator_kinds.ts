@@ -2,7 +2,7 @@ import { GROUP_OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC } from 
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 
 /** The partitions, replicas and settings that an internal topic is created with. */
-interface InternalTopic {
+export interface InternalTopic {
   readonly partitions: number;
   readonly replicationFactor: number;
   readonly configs: Readonly<Record<string, string>>;

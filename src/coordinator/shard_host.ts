@@ -27,6 +27,8 @@ import { endMarker, type TransactionEnd } from './end_marker.ts';
 import type { CoordinatorRuntimeOptions } from './runtime_options.ts';
 
 const TIMER_RETRY_MS = 500;
+/** Timers stand still once a commit has taken this long: members can't send heartbeats while they wait for it. */
+const SLOW_COMMIT_MS = 1_000;
 
 /** Loading a shard yields the event loop after this time. */
 const REPLAY_STRETCH_MS = 5;
@@ -42,9 +44,10 @@ const RECORD_OVERHEAD_BYTES = 24;
 interface ShardTimer {
   /** Monotonic milliseconds. */
   dueMs: number;
+  delayMs: number;
   operation: () => CoordinatorResult<void>;
   timer: Timer;
-  /** Never after `dueMs`. */
+  /** Never after `dueMs`, unless a slow commit has held the timer. */
   firesMs: number;
 }
 
@@ -73,6 +76,9 @@ export class ShardHost<Shard extends CoordinatorShard> {
   /** All records before this offset are known to be committed. */
   #committedOffset = asOffset(0n);
   #stopReason = '';
+  #openCommits = 0;
+  /** The time since which commits are open and none has ended. */
+  #waitingSinceMs = 0;
 
   constructor(options: ShardHostOptions<Shard>) {
     this.#options = options;
@@ -258,10 +264,29 @@ export class ShardHost<Shard extends CoordinatorShard> {
         ),
       ),
     );
+    if (this.#openCommits++ === 0) this.#waitingSinceMs = clock.monotonicMs();
     log.whenCommitted(partition, offset, failure => {
+      this.#commitEnded();
       if (failure === undefined && offset > this.#committedOffset) this.#committedOffset = offset;
       finish(failure === undefined ? undefined : coordinatorFailure(failure));
     });
+  }
+
+  /** The time for which the timers have been standing still; not positive while they run. */
+  get #stalledMs(): number {
+    return this.#openCommits === 0
+      ? 0
+      : this.#options.clock.monotonicMs() - this.#waitingSinceMs - SLOW_COMMIT_MS;
+  }
+
+  #commitEnded(): void {
+    const stalledMs = this.#stalledMs;
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#openCommits--;
+    this.#waitingSinceMs = nowMs;
+    if (stalledMs <= 0) return;
+    for (const each of this.#timers.values())
+      each.dueMs = Math.min(each.dueMs + stalledMs, nowMs + each.delayMs);
   }
 
   /** Refuses all requests from now on, because this broker no longer leads the partition. */
@@ -315,11 +340,18 @@ export class ShardHost<Shard extends CoordinatorShard> {
     const pending = this.#timers.get(key);
     if (pending !== undefined && pending.firesMs <= dueMs) {
       pending.dueMs = dueMs;
+      pending.delayMs = delayMs;
       pending.operation = operation;
       return;
     }
     pending?.timer.cancel();
-    this.#timers.set(key, { dueMs, operation, timer: this.#startTimer(key, delayMs), firesMs: dueMs });
+    this.#timers.set(key, {
+      dueMs,
+      delayMs,
+      operation,
+      timer: this.#startTimer(key, delayMs),
+      firesMs: dueMs,
+    });
   }
 
   #startTimer(key: string, delayMs: number): Timer {
@@ -328,10 +360,11 @@ export class ShardHost<Shard extends CoordinatorShard> {
 
   #fire(key: string): void {
     const pending = this.#timers.get(key)!;
-    const missingMs = pending.dueMs - this.#options.clock.monotonicMs();
+    const nowMs = this.#options.clock.monotonicMs();
+    const missingMs = this.#stalledMs > 0 ? TIMER_RETRY_MS : pending.dueMs - nowMs;
     if (missingMs > 0) {
       pending.timer = this.#startTimer(key, missingMs);
-      pending.firesMs = pending.dueMs;
+      pending.firesMs = nowMs + missingMs;
       return;
     }
     this.#timers.delete(key);

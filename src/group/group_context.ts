@@ -7,6 +7,7 @@ import { ConsumerGroup } from './consumer/consumer_group.ts';
 import type { Group } from './group.ts';
 import type { GroupTopics } from './group_topics.ts';
 import type { MemberSessions } from './member_sessions.ts';
+import type { DeletedTopics } from './offsets/trashed_offsets.ts';
 
 /** The settings of the broker that concern groups. */
 export type CoordinatorSettings = Pick<
@@ -38,6 +39,8 @@ export interface GroupContext {
   readonly settings: () => CoordinatorSettings;
   readonly settingsOf: (groupId: string) => GroupSettings;
   readonly topics: () => GroupTopics;
+  /** Without it, offsets are deleted with their topic. */
+  readonly deletedTopics?: DeletedTopics | undefined;
   /** Rises when topics are created or deleted, or get partitions. */
   readonly topicsLayout: () => number;
   /** Members of consumer, share and streams groups that this broker coordinates. */

@@ -41,7 +41,7 @@ import type { StreamsHeartbeatAnswer } from './streams/streams_heartbeat.ts';
 import { undescribed } from './undescribed.ts';
 
 export interface GroupCoordinatorOptions
-  extends Pick<GroupContext, 'settingsOf' | 'topics'>,
+  extends Pick<GroupContext, 'deletedTopics' | 'settingsOf' | 'topics'>,
     Pick<ShareGroupsOptions, 'shareStates' | 'endOffsets'> {
   readonly log: CoordinatorLog;
   readonly clock: Clock;
@@ -82,6 +82,7 @@ export class GroupCoordinator {
             settings,
             settingsOf,
             topics,
+            deletedTopics: options.deletedTopics,
             topicsLayout: () => this.#topicsLayout,
             memberCount: () => this.shards.reduce((sum, shard) => sum + shard.memberCount, 0),
           },
@@ -128,6 +129,12 @@ export class GroupCoordinator {
         });
       });
     }
+  }
+
+  /** Moves offsets from the trash to the topics that were restored. A shard that is loading does this by itself. */
+  topicsRestored(): void {
+    for (const each of this.#runtime.partitions)
+      void this.#runtime.write(each, shard => shard.followTopics());
   }
 
   /** Deletes expired offsets now, not at the next interval. */
@@ -240,6 +247,10 @@ export class GroupCoordinator {
   async fetchOffsets(asked: GroupFetch): Promise<FetchedGroup> {
     const { groupId } = asked;
     const result = await this.#read(groupId, shard => shard.offsets.fetch(asked));
+    // Offsets are on their way out of the trash. The write that moves them may have found too few replicas.
+    if (!failed(result) && result.errorCode === Errors.COORDINATOR_LOAD_IN_PROGRESS) {
+      void this.#write(groupId, shard => shard.followTopicsOf(groupId));
+    }
     return failed(result) ? { groupId, topics: [], errorCode: result.code } : result;
   }
 

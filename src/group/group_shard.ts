@@ -254,6 +254,22 @@ export class GroupShard implements CoordinatorShard {
     return this.#sweep(this.#groups(), { expires: true });
   }
 
+  /** Moves or deletes the offsets whose topic is gone. */
+  followTopics(): GroupResult {
+    return this.#sweep(this.#groups(), { expires: false });
+  }
+
+  /** Like {@link followTopics}, for one group. */
+  followTopicsOf(groupId: string): GroupResult {
+    const group = this.#context.groups.get(groupId);
+    if (group === undefined) return NO_RECORDS;
+    return {
+      records: this.offsets.sweep(group, { expires: false }).records,
+      response: undefined,
+      isDivisible: true,
+    };
+  }
+
   /** Deletes useless offsets and groups, some at a time. */
   #scheduleSweep(delayMs: number, what: Sweep, groups: Iterator<Group> = this.#groups()): void {
     this.#context.timers.schedule(SWEEP, delayMs, () => this.#sweep(groups, what));

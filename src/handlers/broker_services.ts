@@ -23,6 +23,8 @@ import type { ShareStateClient } from '../share/state/share_state_client.ts';
 import type { ShareStateCoordinator } from '../share/state/share_state_coordinator.ts';
 import type { TransactionCoordinator } from '../transaction/transaction_coordinator.ts';
 import type { TransactionGate } from '../transaction/transaction_gate.ts';
+import type { ClusterTrash } from '../trash/cluster_trash.ts';
+import type { HealthReports } from './cluster/health_reports.ts';
 import type { HeartbeatListener } from './cluster/heartbeat_listener.ts';
 import type { PeerLiveness } from './cluster/peer_liveness.ts';
 import type { ControllerChannel } from './controller_channel.ts';
@@ -55,9 +57,11 @@ export interface FeatureServices {
   readonly fetchSessions: FetchSessions;
   readonly fetchMemory: FetchMemory;
   readonly autoTopics: AutoTopics;
+  readonly trash: ClusterTrash;
   readonly streamsTopics: StreamsTopics;
   readonly producerIds: ProducerIdPool;
   readonly quotas: ClientQuotas;
+  readonly healthReports: HealthReports;
   /** Decides what clients may do. */
   readonly authorizer: Authorizer;
   /** The SCRAM credentials and delegation tokens of the cluster. */

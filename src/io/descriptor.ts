@@ -5,7 +5,7 @@ import { assert } from '../model/assert.ts';
 import { DiskError } from '../model/ports.ts';
 import type { DescriptorTable, TableEntry } from './descriptor_table.ts';
 import { errorCode, withDiskErrors } from './disk_errors.ts';
-import { backgroundThreads, syncThreads, type Threads } from './thread_pool.ts';
+import { type FileThreads, PROCESS_THREADS, type Threads } from './thread_pool.ts';
 
 /**
  * Files from this size on are closed on the thread pool: freeing the blocks of a removed file takes up to a quarter of
@@ -19,6 +19,7 @@ export const LARGE_FILE_BYTES = 16 * 2 ** 20;
  */
 export class Descriptor implements TableEntry {
   path: string;
+  readonly threads: FileThreads;
   readonly #table: DescriptorTable;
   readonly #reopenFlags: number;
   /** Undefined while the file is parked, and at the end. */
@@ -35,7 +36,8 @@ export class Descriptor implements TableEntry {
   #isLarge = false;
 
   /** Opens the file. Throws the system's errors. */
-  constructor(table: DescriptorTable, file: string, flags: number) {
+  constructor(table: DescriptorTable, file: string, flags: number, threads = PROCESS_THREADS) {
+    this.threads = threads;
     this.path = path.resolve(file);
     this.#table = table;
     this.#reopenFlags = flags & ~(fs.constants.O_CREAT | fs.constants.O_EXCL);
@@ -98,8 +100,8 @@ export class Descriptor implements TableEntry {
   }
 
   /** Makes the writes before the call durable. Rejects with the system's errors. */
-  sync(call: 'fsync' | 'fdatasync'): Promise<void> {
-    return this.run(syncThreads, async number => {
+  sync(call: 'fsync' | 'fdatasync', sizeBytes = 0): Promise<void> {
+    return this.run(this.threads.syncs(sizeBytes), async number => {
       if (this.#syncError !== undefined) throw this.#syncError;
       const writes = this.#writes;
       await new Promise<void>((resolve, reject) => {
@@ -162,7 +164,7 @@ export class Descriptor implements TableEntry {
     this.#table.delete(this);
     // Windows refuses to rename a directory with open files, so there the file must be closed on return.
     if (this.#isLarge && process.platform !== 'win32') {
-      void backgroundThreads.run(() => this.#closeInThread());
+      void this.threads.background.run(() => this.#closeInThread());
       return;
     }
     this.park();

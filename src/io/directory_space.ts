@@ -4,6 +4,8 @@ import process from 'node:process';
 import type { DirectorySpace } from '../model/ports.ts';
 
 const TIMEOUT_MS = 2_000;
+/** The block size of ext4, XFS and tmpfs. It needs no check, which saves each start a child process. */
+const USUAL_BLOCK_BYTES = 4096;
 
 /** Returns the fragment size of a file system, in which it counts its blocks; undefined if it is unknown. */
 type FindFragmentBytes = (path: string) => number | undefined;
@@ -53,6 +55,7 @@ export class DirectorySpaces {
   }
 
   #fragmentBytes(path: string, bsize: number): number {
+    if (bsize === USUAL_BLOCK_BYTES) return bsize;
     const known = this.#fragments.get(path);
     if (known?.bsize === bsize) return known.bytes;
     const bytes = this.#findFragmentBytes(path) ?? bsize;

@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
+import { blocking } from './blocked_time.ts';
 import { processDescriptors } from './descriptor_table.ts';
 import { StderrSink } from './stderr_sink.ts';
 
@@ -32,7 +33,7 @@ export class FileSink {
   write(line: string): void {
     try {
       processDescriptors.withRoom(this.#path, () =>
-        fs.appendFileSync(this.#path, line, { mode: ONLY_OWNER }),
+        blocking(() => fs.appendFileSync(this.#path, line, { mode: ONLY_OWNER })),
       );
     } catch {
       this.#stderr.write(line);

@@ -1,3 +1,4 @@
+import os from 'node:os';
 import type { Clock, Timer } from '../model/ports.ts';
 import { NOWHERE, type Scheduled, TimerHeap } from './timer_heap.ts';
 
@@ -18,6 +19,19 @@ export class NodeClock implements Clock {
 
   nowMs(): number {
     return Date.now();
+  }
+
+  trustedNowMs(): number | undefined {
+    return this.nowMs();
+  }
+
+  uptimeMs(): number {
+    try {
+      return os.uptime() * 1000;
+    } catch {
+      // Some sandboxes hide the uptime. A sleep then looks like a jump of the wall clock.
+      return performance.now();
+    }
   }
 
   monotonicMs(): number {

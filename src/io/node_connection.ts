@@ -184,6 +184,6 @@ function isInMemory(chunks: readonly (Uint8Array | FileRange)[]): chunks is read
 }
 
 /** Removes the prefix that an IPv4 address has on a socket for IPv4 and IPv6. */
-function plainAddress(address: string): string {
+export function plainAddress(address: string): string {
   return address.startsWith('::ffff:') && address.includes('.') ? address.slice(7) : address;
 }

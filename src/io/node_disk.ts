@@ -5,10 +5,12 @@ import {
   type DirectoryLock,
   type DirectorySpace,
   type Disk,
+  type DiskCallWatcher,
   DiskError,
   type OpenMode,
 } from '../model/ports.ts';
 import { RecentHistogram } from '../model/recent_histogram.ts';
+import { WatchedDirectories } from '../model/watched_directories.ts';
 import { Descriptor, LARGE_FILE_BYTES } from './descriptor.ts';
 import { type DescriptorTable, processDescriptors } from './descriptor_table.ts';
 import { lockDirectory } from './directory_lock.ts';
@@ -16,6 +18,7 @@ import { DirectorySpaces } from './directory_space.ts';
 import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
 import { makeFolder } from './make_folder.ts';
 import { NodeFile } from './node_file.ts';
+import { directoryThreads, type FileThreads } from './thread_pool.ts';
 
 const { O_CREAT, O_EXCL, O_RDONLY, O_RDWR } = fs.constants;
 
@@ -37,6 +40,7 @@ export class NodeDisk implements Disk {
   readonly #spaces = new DirectorySpaces();
   /** All the memory of a read counts against the limit for fetches, so most of it must be used. */
   readonly #buffers = new BufferPool(2);
+  readonly #threads = new WatchedDirectories<FileThreads>();
   readonly #table: DescriptorTable;
 
   constructor(table = processDescriptors) {
@@ -50,7 +54,7 @@ export class NodeDisk implements Disk {
 
   open(path: string, mode: OpenMode): NodeFile {
     return withDiskErrors('open', path, () => {
-      const descriptor = new Descriptor(this.#table, path, FLAGS[mode]);
+      const descriptor = this.#descriptor(path, FLAGS[mode]);
       const shared = { descriptor, table: this.#table, syncTimes: this.syncTimes, buffers: this.#buffers };
       if (mode === 'create-new') return new NodeFile(path, { sizeBytes: 0, ...shared });
       try {
@@ -62,6 +66,17 @@ export class NodeDisk implements Disk {
         throw error;
       }
     });
+  }
+
+  #descriptor(path: string, flags: number): Descriptor {
+    return new Descriptor(this.#table, path, flags, this.#threads.find(this.absolutePath(path)));
+  }
+
+  watchDirectory(path: string, watcher: DiskCallWatcher): () => void {
+    return this.#threads.add(
+      this.absolutePath(path),
+      directoryThreads(watcher, () => this.#threads.size > 1),
+    );
   }
 
   reuse(buffer: Buffer): void {
@@ -113,7 +128,7 @@ export class NodeDisk implements Disk {
       this.#table.unlinking(path);
       // The name goes at once. The thread pool frees the blocks of a large file when it closes the last descriptor.
       const isLarge = stats.isFile() && stats.size >= LARGE_FILE_BYTES;
-      const last = isLarge ? new Descriptor(this.#table, path, O_RDONLY) : undefined;
+      const last = isLarge ? this.#descriptor(path, O_RDONLY) : undefined;
       try {
         fs.unlinkSync(path);
       } finally {
@@ -147,7 +162,7 @@ export class NodeDisk implements Disk {
       withDiskErrors('sync', path, () => this.#table.withRoom(path, () => fs.readdirSync(path)));
       return;
     }
-    const descriptor = withDiskErrors('sync', path, () => new Descriptor(this.#table, path, O_RDONLY));
+    const descriptor = withDiskErrors('sync', path, () => this.#descriptor(path, O_RDONLY));
     try {
       await descriptor.sync('fsync');
     } catch (error) {

@@ -11,7 +11,6 @@ import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
 import { NodeFileRange } from './node_file_range.ts';
 import { realTimers } from './real_timers.ts';
 import { canSendFiles, dropCached, MAX_CACHED_READ_BYTES, readCached } from './system_calls.ts';
-import { backgroundThreads, readThreads } from './thread_pool.ts';
 
 /** The most chunks that a system call takes (IOV_MAX of Linux and macOS). */
 const MAX_CHUNKS_PER_WRITE = 1_024;
@@ -43,6 +42,8 @@ export class NodeFile implements DiskFile {
   readonly #syncTimes: RecentHistogram;
   readonly #buffers: BufferPool;
   #sizeBytes: number;
+  #writtenBytes = 0;
+  #syncedBytes = 0;
 
   constructor(path: string, { descriptor, table, sizeBytes, syncTimes, buffers }: OpenFile) {
     this.path = path;
@@ -68,6 +69,7 @@ export class NodeFile implements DiskFile {
       at += written;
       rest = after(rest, written);
     }
+    this.#writtenBytes += at - position;
     if (at > this.#sizeBytes) this.#sizeBytes = at;
   }
 
@@ -92,7 +94,7 @@ export class NodeFile implements DiskFile {
       if (cached !== undefined) return cached;
       const count = this.#availableBytes(position, length);
       if (count === 0) return Buffer.alloc(0);
-      return await this.#descriptor.run(readThreads(isUrgent), file =>
+      return await this.#descriptor.run(this.#descriptor.threads.reads(isUrgent), file =>
         readInto(this.#buffers.take(count), file, position),
       );
     } catch (error) {
@@ -124,15 +126,16 @@ export class NodeFile implements DiskFile {
     this.#assertOpen();
     if (this.#table.isFull || !canSendFiles()) return undefined;
     const read = (start: number, count: number) => this.#read(start, count, isUrgent);
-    const threads = readThreads(isUrgent);
+    const threads = this.#descriptor.threads.reads(isUrgent);
     return new NodeFileRange({ descriptor: this.#descriptor, position, length, threads, read, failed });
   }
 
   uncache(position: number, length: number): void {
     this.#assertOpen();
-    if (backgroundThreads.waitingCount >= MAX_QUEUED_UNCACHES) return;
+    const { background } = this.#descriptor.threads;
+    if (background.waitingCount >= MAX_QUEUED_UNCACHES) return;
     // If the file can't be opened again, its next read or write reports that.
-    this.#descriptor.run(backgroundThreads, file => dropCached(file, position, length)).catch(() => {});
+    this.#descriptor.run(background, file => dropCached(file, position, length)).catch(() => {});
   }
 
   truncate(sizeBytes: number): void {
@@ -152,7 +155,9 @@ export class NodeFile implements DiskFile {
     if (isDeferred) await new Promise<void>(resolve => realTimers.setImmediate(resolve));
     const startedMs = performance.now();
     try {
-      await this.#descriptor.sync('fdatasync');
+      const writtenBytes = this.#writtenBytes;
+      await this.#descriptor.sync('fdatasync', writtenBytes - this.#syncedBytes);
+      this.#syncedBytes = writtenBytes;
     } catch (error) {
       throw asDiskError(error, 'sync', this.path);
     } finally {

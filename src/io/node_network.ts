@@ -14,17 +14,20 @@ import type { TlsSettings } from '../model/security.ts';
 import { formatHostPort } from '../settings/address.ts';
 import { descriptorBudget } from './descriptor_budget.ts';
 import { listen } from './listen.ts';
-import { NodeConnection } from './node_connection.ts';
+import { NodeConnection, plainAddress } from './node_connection.ts';
 import { realTimers } from './real_timers.ts';
 import { SocketReader } from './socket_reader.ts';
 import type { ClientCredentials, Place } from './tls/client_credentials.ts';
 import { explainHandshake } from './tls/handshake_problems.ts';
+import { HandshakeQueue } from './tls/handshake_queue.ts';
 import type { ListenerCredentials } from './tls/listener_credentials.ts';
 
 /** The system probes a silent peer after this time: a machine that lost its power does not close its connections. */
 const KEEP_ALIVE_DELAY_MS = 60_000;
 /** Failures to accept a connection are logged at most this often: they come in floods. */
 const ACCEPT_WARNING_MS = 10_000;
+/** Addresses of other nodes that are remembered. Above it, the one that was connected to longest ago goes. */
+const MAX_PEER_HOSTS = 1_000;
 
 const SOCKET_OPTIONS = {
   noDelay: true,
@@ -52,6 +55,9 @@ interface NodeNetworkOptions {
 export class NodeNetwork implements Network {
   readonly #logger: Logger;
   readonly #keepsRunning: boolean;
+  readonly #handshakes = new HandshakeQueue();
+  /** The addresses that this process has connected to, which are those of other nodes. */
+  readonly #peerHosts = new Set<string>();
   #clients: ClientCredentials | undefined;
 
   constructor(logger: Logger, { keepsRunning = true }: NodeNetworkOptions = {}) {
@@ -71,10 +77,11 @@ export class NodeNetwork implements Network {
   ): Promise<Listener> {
     const security = tls && (await this.#secure(tls));
     const server = net.createServer({ ...SOCKET_OPTIONS, pauseOnConnect: true }, socket => {
+      this.#handshakes.accepted();
       const connection =
         security === undefined
           ? NodeConnection.ofAccepted(socket)
-          : NodeConnection.ofSecured(security.accept(socket));
+          : security.connectionOf(socket, begin => this.#handshakes.add(this.#laneOf(socket), begin));
       if (!this.#keepsRunning) connection.unref();
       connection.attach(accept(connection));
     });
@@ -126,11 +133,23 @@ export class NodeNetwork implements Network {
         realTimers.clearTimeout(timer);
         socket.off('error', fail);
         const connection = new NodeConnection(socket, reader);
+        this.#rememberPeer(connection.remoteHost);
         if (!this.#keepsRunning) connection.unref();
         connection.attach(attach(connection));
         resolve(connection);
       });
     });
+  }
+
+  #rememberPeer(host: string): void {
+    this.#peerHosts.delete(host);
+    const [oldest] = this.#peerHosts.add(host);
+    if (this.#peerHosts.size > MAX_PEER_HOSTS) this.#peerHosts.delete(oldest!);
+  }
+
+  /** Each listener has one lane for the handshakes from machines of nodes, and one for all others. */
+  #laneOf({ localPort, remoteAddress = '' }: net.Socket): string {
+    return `${localPort} ${this.#peerHosts.has(plainAddress(remoteAddress)) ? 'nodes' : 'clients'}`;
   }
 
   async addressesOf(name: string): Promise<readonly string[]> {

@@ -1,18 +1,39 @@
 import fs from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import process from 'node:process';
-import type { EventLoopDelay, ProcessFacts } from '../monitor/process_facts.ts';
+import type { MemoryLimits } from '../model/memory_budgets.ts';
+import type { EventLoopDelay, MemoryUse, ProcessFacts } from '../monitor/process_facts.ts';
 import { descriptorLimit } from './descriptor_budget.ts';
+import { usedMemory } from './memory_limits.ts';
 
 const MICROSECONDS_A_SECOND = 1e6;
 /** The most delays that are kept: those of a minute. They are taken every second. */
 const MAX_DELAYS = 1_200;
+/** Memory is sampled at each evaluation of the alerts. */
+const MEMORY_SAMPLES = 5;
 
 /** This process. Some facts come from `/proc`, and are unknown on other systems than Linux. */
 export class NodeProcess implements ProcessFacts {
   readonly startedMs = Date.now() - process.uptime() * 1000;
   #utilization = performance.eventLoopUtilization();
   #delaysMs: number[] = [];
+  readonly #limits: MemoryLimits | undefined;
+  #memorySamples: readonly MemoryLimits[] = [];
+
+  /** @param limits those of a node that has this process to itself */
+  constructor(limits?: MemoryLimits) {
+    this.#limits = limits;
+  }
+
+  memoryUse(): MemoryUse | undefined {
+    if (this.#limits === undefined) return undefined;
+    this.#memorySamples = [...this.#memorySamples, usedMemory()].slice(-MEMORY_SAMPLES);
+    const lowest = (key: keyof MemoryLimits) => Math.min(...this.#memorySamples.map(each => each[key]));
+    return {
+      limits: this.#limits,
+      used: { heapBytes: lowest('heapBytes'), totalBytes: lowest('totalBytes') },
+    };
+  }
 
   /** Notes how late a regular timer has fired. */
   timerFired(lateMs: number): void {

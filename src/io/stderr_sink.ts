@@ -1,4 +1,5 @@
 import fs from 'node:fs';
+import { blocking } from './blocked_time.ts';
 
 const STDERR = 2;
 /** Time for which a line waits for a slow reader before it is dropped. */
@@ -18,7 +19,7 @@ export class StderrSink {
     let waitedMs = 0;
     while (written < bytes.length) {
       try {
-        written += fs.writeSync(STDERR, bytes, written);
+        written += blocking(() => fs.writeSync(STDERR, bytes, written));
       } catch (error) {
         const { code } = error as NodeJS.ErrnoException;
         if (code === 'EINTR') continue;

@@ -6,6 +6,7 @@
  */
 import process from 'node:process';
 import { TaskSlots } from '../log/task_slots.ts';
+import type { DiskCallWatcher } from '../model/ports.ts';
 
 /** The size of the pool without UV_THREADPOOL_SIZE. `bin/odradek` sets that variable for a node. */
 const DEFAULT_THREADS = 4;
@@ -37,19 +38,58 @@ export const MAX_RUNNING_CALLS = shares.reads + shares.background + shares.syncs
 
 export type Threads = Pick<TaskSlots, 'run'>;
 
-const allReads = new TaskSlots(() => shares.reads);
-const admittedReads = new TaskSlots(() => shares.reads);
-const ordinaryReads: Threads = { run: task => admittedReads.run(() => allReads.run(task)) };
-
 /**
- * Reads of files, including `sendfile`. Only one ordinary read per thread enters the common queue at a time. So an
- * urgent read waits for one round of them, however many there are, and neither kind starves the other.
+ * Only one ordinary read per thread enters the common queue at a time. So an urgent read waits for one round of them,
+ * however many there are, and neither kind starves the other.
  */
-export function readThreads(isUrgent: boolean): Threads {
-  return isUrgent ? allReads : ordinaryReads;
+function readQueues(limit: () => number): (isUrgent: boolean) => Threads {
+  const all = new TaskSlots(limit);
+  const ordinary = through(new TaskSlots(limit), all);
+  return isUrgent => (isUrgent ? all : ordinary);
 }
 
-/** Slow calls that no record waits for: dropping pages from the cache and freeing large files. */
-export const backgroundThreads = new TaskSlots(() => shares.background);
-/** Fsyncs of files and directories. */
-export const syncThreads = new TaskSlots(() => shares.syncs);
+function through(first: Threads, second: Threads): Threads {
+  return { run: task => first.run(() => second.run(task)) };
+}
+
+/** The queues for the calls of a file. */
+export interface FileThreads {
+  /** Reads, including `sendfile`. */
+  reads(isUrgent: boolean): Threads;
+  /** Fsyncs of files and directories. */
+  syncs(sizeBytes: number): Threads;
+  /** Slow calls that no record waits for: dropping pages from the cache and freeing large files. */
+  readonly background: Threads & Pick<TaskSlots, 'waitingCount'>;
+}
+
+const allSyncs = new TaskSlots(() => shares.syncs);
+
+export const PROCESS_THREADS: FileThreads = {
+  reads: readQueues(() => shares.reads),
+  syncs: () => allSyncs,
+  background: new TaskSlots(() => shares.background),
+};
+
+/**
+ * The queues of one log directory. A hung call keeps its thread, so a directory that has neighbours takes at most half
+ * of each share.
+ */
+export function directoryThreads(watcher: DiskCallWatcher, hasNeighbours: () => boolean): FileThreads {
+  const limit = (share: number) => () => (hasNeighbours() ? Math.max(1, Math.floor(share / 2)) : share);
+  const reads = readQueues(limit(shares.reads));
+  const syncs = through(new TaskSlots(limit(shares.syncs)), allSyncs);
+  const background = new TaskSlots(limit(shares.background));
+  const watched = (threads: Threads, ...call: Parameters<DiskCallWatcher>): Threads => ({
+    run: task => threads.run(() => task().finally(watcher(...call))),
+  });
+  return {
+    reads: isUrgent => watched(through(reads(isUrgent), PROCESS_THREADS.reads(isUrgent)), 'read', 0),
+    syncs: sizeBytes => watched(syncs, 'sync', sizeBytes),
+    background: {
+      ...through(background, PROCESS_THREADS.background),
+      get waitingCount() {
+        return background.waitingCount;
+      },
+    },
+  };
+}

@@ -60,6 +60,7 @@ export function checkLeaderBatches(records: Buffer, options: LeaderCheckOptions)
 interface LeaderCheckOptions extends Omit<LeaderAppendOptions, 'leaderEpoch'> {
   readonly config: LogConfig;
   readonly nowMs: number;
+  readonly machineMs: number | undefined;
   readonly producers: ProducerState;
 }
 
@@ -147,7 +148,7 @@ export function splitForSegments(
  */
 function takeClientBatch(
   batch: RecordBatch,
-  { config, nowMs, budget, isChecked }: LeaderCheckOptions,
+  { config, nowMs, machineMs, budget, isChecked }: LeaderCheckOptions,
 ): readonly RecordBatch[] | Failure {
   if (isChecked === true) return checkSize(batch, config) ?? [batch];
   const refused =
@@ -155,7 +156,7 @@ function takeClientBatch(
     checkProducedHeader(batch) ??
     checkTimestampType(batch, config);
   if (refused !== undefined) return refused;
-  const valid = validateRecords(batch, recordRules(config, nowMs), budget);
+  const valid = validateRecords(batch, recordRules(config, nowMs, machineMs), budget);
   if (failed(valid)) return valid;
   // Recompression may have made the batch larger.
   return checkSize(valid, config) ?? [valid];

@@ -12,7 +12,9 @@ interface DurabilityOwner {
   readonly config: LogConfig;
   readonly endOffset: Offset;
   readonly syncSlots: TaskSlots;
-  readonly persistence: {
+  readonly syncedMark: { synced(): void };
+  readonly cachingMark: {
+    readonly isCaching: boolean;
     /** Makes the records durable that were appended before the call. @throws {DiskError} */
     sync(): Promise<void>;
   };
@@ -86,8 +88,8 @@ export class Durability {
 
   /** To be called after an append. */
   appended(): void {
-    const { config, endOffset } = this.#owner;
-    if (!config.writeCaching) {
+    const { cachingMark, config, endOffset } = this.#owner;
+    if (!cachingMark.isCaching) {
       this.request();
     } else if (this.#isHeld || Number(endOffset - this.#syncedOffset) >= config.flushMessages) {
       this.#isHeld = true;
@@ -159,8 +161,8 @@ export class Durability {
   async #sync(): Promise<Offset> {
     // While the sync waited for its turn, the log may have failed, and its files may be closed.
     if (this.#failure !== undefined) return this.#syncedOffset;
-    const { endOffset, persistence } = this.#owner;
-    await persistence.sync();
+    const { endOffset, cachingMark } = this.#owner;
+    await cachingMark.sync();
     return endOffset;
   }
 
@@ -168,9 +170,10 @@ export class Durability {
     this.#syncing = undefined;
     if (this.#failure !== undefined) return;
     this.#syncedOffset = maxOffset(this.#syncedOffset, offset);
-    const { config, endOffset } = this.#owner;
-    this.#isHeld = config.writeCaching && Number(endOffset - this.#syncedOffset) >= config.flushMessages;
-    const durable = config.writeCaching && !this.#isHeld ? endOffset : this.#syncedOffset;
+    const { cachingMark, config, endOffset, syncedMark } = this.#owner;
+    syncedMark.synced();
+    this.#isHeld = cachingMark.isCaching && Number(endOffset - this.#syncedOffset) >= config.flushMessages;
+    const durable = cachingMark.isCaching && !this.#isHeld ? endOffset : this.#syncedOffset;
     const rose = durable > this.#durableOffset;
     this.#durableOffset = maxOffset(this.#durableOffset, durable);
     if (this.#wantedOffset > this.#syncedOffset) this.#start();

@@ -15,6 +15,8 @@ import type { LogCore } from './log_core.ts';
 import type { Appended, FollowerAppendOptions, LeaderAppendOptions } from './log_types.ts';
 import { applyToProducers } from './producers/batch_effects.ts';
 import type { Segment } from './segments/segment.ts';
+import type { WriteKind } from './space/directory_room.ts';
+import { isOutOfSpace } from './space/reserve_file.ts';
 
 /** The highest file position that an index can hold. */
 const MAX_SEGMENT_BYTES = 0x7fffffff;
@@ -34,11 +36,13 @@ export class LogAppender {
 
   appendAsLeader(
     records: Buffer,
-    { budget, isChecked, leaderEpoch, markerProtocol, origin, transaction }: LeaderAppendOptions,
+    { budget, isChecked, leaderEpoch, markerProtocol, origin, transaction, writeKind }: LeaderAppendOptions,
   ): Appended | Failure {
     const core = this.#core;
     this.#assertNotTruncating();
     if (core.failure !== undefined) return core.failure;
+    const refusal = this.#admit(records, writeKind);
+    if (refusal !== undefined) return refusal;
     const { config, epochs, producers, logStartOffset } = core;
     const latestEpoch = epochs.latest?.leaderEpoch ?? leaderEpoch;
     if (leaderEpoch < latestEpoch)
@@ -50,6 +54,7 @@ export class LogAppender {
       isChecked,
       markerProtocol,
       nowMs,
+      machineMs: core.services.clock.machineNowMs?.(),
       origin,
       producers,
       transaction,
@@ -70,7 +75,7 @@ export class LogAppender {
     }
     const timestamp = isAppendTime ? BigInt(nowMs) : NO_TIMESTAMP;
     const { chunk, batches } = checked;
-    const appended = this.#append(chunk, batches, timestamp);
+    const appended = this.#append(chunk, batches, timestamp, writeKind);
     if (failed(appended)) return appended;
     if (chunk.length < FULL_BATCH_BYTES) core.persistence.deferSync();
     core.durability.appended();
@@ -79,25 +84,34 @@ export class LogAppender {
 
   appendAsFollower(
     records: Buffer,
-    { isLent, leaderEpoch }: FollowerAppendOptions,
+    { isLent, leaderEpoch, writeKind }: FollowerAppendOptions,
   ): Appended | Failure | undefined {
     const core = this.#core;
     this.#assertNotTruncating();
     if (core.failure !== undefined) return core.failure;
-    const accepted = acceptFollowerBatches(records, core.endOffset, leaderEpoch);
-    return failed(accepted) ? accepted : this.appendAccepted(accepted, isLent);
+    const accepted =
+      this.#admit(records, writeKind) ?? acceptFollowerBatches(records, core.endOffset, leaderEpoch);
+    return failed(accepted) ? accepted : this.appendAccepted(accepted, isLent, writeKind);
   }
 
   /** Appends batches of the leader that {@link acceptFollowerBatches} has checked. */
-  appendAccepted(accepted: AcceptedBatches, isLent = false): Appended | Failure | undefined {
+  appendAccepted(
+    accepted: AcceptedBatches,
+    isLent = false,
+    writeKind?: WriteKind,
+  ): Appended | Failure | undefined {
     let appended: Appended | undefined;
     for (const { chunk, batches } of splitForSegments(accepted, this.#core.config.segmentBytes)) {
-      const part = this.#append(chunk, batches, NO_TIMESTAMP, isLent);
+      const part = this.#append(chunk, batches, NO_TIMESTAMP, writeKind, isLent);
       if (failed(part)) return part;
       this.#core.durability.appended();
       appended = appended === undefined ? part : { ...part, firstOffset: appended.firstOffset };
     }
     return appended;
+  }
+
+  #admit(records: Buffer, writeKind: WriteKind | undefined): Failure | undefined {
+    return writeKind && this.#core.options.owner.room?.admit(records.length, writeKind);
   }
 
   #assertNotTruncating(): void {
@@ -109,6 +123,7 @@ export class LogAppender {
     chunk: Buffer,
     batches: readonly RecordBatch[],
     timestamp: bigint,
+    writeKind: WriteKind | undefined,
     isLent = false,
   ): Appended | Failure {
     const core = this.#core;
@@ -117,7 +132,8 @@ export class LogAppender {
     if (firstOffset < core.endOffset)
       assert(false, `${core.name} is appended to at offset ${firstOffset}, before its end ${core.endOffset}`);
     try {
-      this.#write(this.#segmentFor(chunk.length, batches), chunk, batches);
+      const refusal = this.#write(this.#segmentFor(chunk.length, batches), chunk, batches, writeKind);
+      if (refusal !== undefined) return refusal;
     } catch (error) {
       return core.fail(error);
     }
@@ -128,7 +144,12 @@ export class LogAppender {
     return { firstOffset, lastOffset, timestamp, logStartOffset, isDuplicate: false };
   }
 
-  #write(segment: Segment, chunk: Buffer, batches: readonly RecordBatch[]): void {
+  #write(
+    segment: Segment,
+    chunk: Buffer,
+    batches: readonly RecordBatch[],
+    writeKind: WriteKind | undefined,
+  ): Failure | undefined {
     const { persistence, epochs, producers } = this.#core;
     let position = 0;
     const indexed = batches.map(({ lastOffset, maxTimestamp, sizeBytes }) => {
@@ -138,12 +159,23 @@ export class LogAppender {
     // The copy of a compacted log may start with a gap, which belongs to the epoch of its first batch.
     if (epochs.latest === undefined && segment.sizeBytes === 0)
       epochs.assign(batches[0]!.partitionLeaderEpoch, this.#core.logStartOffset);
-    segment.append(chunk, indexed);
+    try {
+      segment.append(chunk, indexed);
+    } catch (error) {
+      const { room } = this.#core.options.owner;
+      if (writeKind === undefined || room === undefined || !isOutOfSpace(error)) throw error;
+      // Another program has filled the disk since it was measured. A part of the chunk may be in the file.
+      segment.file.truncate(segment.sizeBytes);
+      persistence.written(segment.file);
+      this.#core.durability.request();
+      return room.refuse(chunk.length);
+    }
     persistence.written(segment.file);
     for (const batch of batches) {
       epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
       applyToProducers(batch, producers, transaction => segment.growing.addTransaction(transaction));
     }
+    return undefined;
   }
 
   /** The segment for these batches: the active one, or a new one if the active one is full or too old. */

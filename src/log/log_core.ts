@@ -3,6 +3,8 @@ import { Failure } from '../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { DiskError } from '../model/ports.ts';
 import { DeletionExpiry } from './compaction/deletion_expiry.ts';
+import { LogDamage } from './damage/log_damage.ts';
+import { SyncedMark } from './damage/synced_mark.ts';
 import { Durability } from './durability.ts';
 import { FileState } from './files/file_names.ts';
 import type { LeaderEpochs } from './leader_epochs.ts';
@@ -11,6 +13,7 @@ import { LogPersistence } from './log_persistence.ts';
 import type { LogServices, OpenLogOptions } from './log_types.ts';
 import { assertOffsetOrder } from './offset_order.ts';
 import type { ProducerState } from './producers/producer_state.ts';
+import { CachingMark } from './recovery/caching_mark.ts';
 import { markFailedSync } from './recovery/failed_sync_mark.ts';
 import type { LoadedLog } from './recovery/log_loader.ts';
 import { Segment } from './segments/segment.ts';
@@ -41,6 +44,9 @@ export class LogCore {
   readonly deletion: SegmentDeletion;
   readonly tail: LogTail;
   readonly expiry: DeletionExpiry = new DeletionExpiry(this);
+  readonly syncedMark: SyncedMark = new SyncedMark(this);
+  readonly cachingMark: CachingMark;
+  readonly damage: LogDamage;
   config: LogConfig;
   /** Records below are deleted. Never above the high watermark. */
   logStartOffset: Offset;
@@ -84,12 +90,15 @@ export class LogCore {
     this.durability = new Durability(this, services.clock, loaded.recoveryPoint);
     this.persistence = new LogPersistence(this, loaded);
     this.deletion = new SegmentDeletion(services.clock, error => this.fail(error));
+    this.cachingMark = new CachingMark(this, { exists: loaded.wasCaching });
+    this.damage = new LogDamage(this, loaded);
     this.#drawJitter();
     this.setHighWatermark(options.highWatermark);
+    this.#joinProducerBudget();
   }
 
   get syncSlots(): TaskSlots {
-    return this.services.files.syncSlots;
+    return this.services.files.syncSlotsOf(this.environment.directory);
   }
 
   /** See {@link PartitionLog.lastStableOffset}. */
@@ -135,7 +144,9 @@ export class LogCore {
   end(failure: Failure): void {
     this.failure = failure;
     this.durability.fail(failure);
+    this.syncedMark.stop();
     this.tail.clear();
+    this.producers.leave();
   }
 
   /** Runs a task on the log's files, after the tasks before it, unless the log has ended by then. */
@@ -179,6 +190,15 @@ export class LogCore {
     this.#drawJitter();
     void this.exclusively(() => this.persistence.storeClosed());
     return segment;
+  }
+
+  /** @throws {DiskError} */
+  #joinProducerBudget(): void {
+    const { disk, producerBudget: budget } = this.services;
+    if (budget === undefined) return;
+    const modifiedMs = this.producers.count > 0 ? disk.modifiedMs(this.segments.active.file.path) : undefined;
+    this.producers.join({ budget, modifiedMs, name: this.name });
+    budget.shedOverflow();
   }
 
   #drawJitter(): void {

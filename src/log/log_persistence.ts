@@ -81,7 +81,8 @@ export class LogPersistence {
   /** The size of the records that a checkpoint now would save from being checked after a crash; 0 if there are few. */
   get bytesToCheckpoint(): number {
     const newBytes = this.#parts.segments.active.sizeBytes - this.#checkpointedBytes;
-    return this.#isStored || newBytes < MIN_CHECKPOINT_BYTES ? 0 : newBytes;
+    const leastBytes = this.#parts.producers.hasEvicted ? 1 : MIN_CHECKPOINT_BYTES;
+    return this.#isStored || newBytes < leastBytes ? 0 : newBytes;
   }
 
   /** Whether the name of the newest segment may still be lost. Until it is synced, no other segment may be started. */
@@ -211,6 +212,7 @@ export class LogPersistence {
     const { sizeBytes } = active;
     const { endOffset } = producers;
     const content = encodeProducerSnapshot(producers.producers);
+    producers.checkpointed();
     this.#isStored = true;
     const failure = await durability.awaitSynced();
     if (failure !== undefined) return failure;

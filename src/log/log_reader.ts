@@ -138,9 +138,10 @@ async function findInSegment(
 async function search(
   segment: Segment,
   startOffset: Offset,
-  from: number,
+  indexed: number,
   { maxBytes, isUrgent }: SearchBounds,
 ): Promise<Found | Failure | undefined> {
+  const from = segment.file.walkStart(indexed);
   let position = from;
   let wantedBytes = maxBytes + LOOKUP_SLACK_BYTES;
   while (position < segment.sizeBytes) {

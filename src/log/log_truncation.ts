@@ -1,6 +1,7 @@
 import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { minOffset, type Offset } from '../model/ids.ts';
+import { lowerSyncedMark } from './damage/synced_mark.ts';
 import type { LogCore } from './log_core.ts';
 import { assertOffsetOrder } from './offset_order.ts';
 import { loadProducers } from './producers/producer_loader.ts';
@@ -25,7 +26,10 @@ export class LogTruncation {
         return;
       }
       if (offset < core.segments.first.baseOffset) return this.#deleteAll(offset);
-      await this.#prepare(offset);
+      const last = core.segments.floor(offset)!;
+      // A damaged header would make the search for the offset end too early.
+      if (!(await last.isIntactBefore(offset))) await core.damage.findHolesOf(last);
+      await this.#prepare(await last.endAfterTruncation(offset));
       while (core.segments.active.baseOffset > offset) {
         const { active } = core.segments;
         core.removeSegments([active]);
@@ -61,6 +65,7 @@ export class LogTruncation {
   async #prepare(offset: Offset): Promise<void> {
     await this.#core.durability.pause();
     await this.#core.options.owner.lowerRecoveryPoint(offset);
+    await lowerSyncedMark(this.#core.services.disk, this.#core.directory, offset);
   }
 
   async #deleteAll(offset: Offset): Promise<void> {

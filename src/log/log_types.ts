@@ -4,9 +4,11 @@ import type { ValidationBudget } from '../records/validate_records.ts';
 import type { OpenFiles } from './files/open_files.ts';
 import type { IndexCache } from './indexes/index_cache.ts';
 import type { LogConfig } from './log_config.ts';
+import type { ProducerBudget } from './producers/producer_budget.ts';
 import type { AppendOrigin } from './producers/producer_state.ts';
 import type { TransactionAppend } from './producers/transaction_guards.ts';
 import type { BatchChunks, TailCache } from './segments/tail_cache.ts';
+import type { DirectoryRoom, WriteKind } from './space/directory_room.ts';
 
 /** The objects that all logs of a broker share. */
 export interface LogServices {
@@ -17,10 +19,14 @@ export interface LogServices {
   readonly files: OpenFiles;
   readonly indexCache: IndexCache;
   readonly tailCache: TailCache;
+  /** The budgets of a running node. Logs that a command opens have none. */
+  readonly producerBudget?: ProducerBudget;
+  readonly compactionBytes?: number;
 }
 
 /** The log directory that a log belongs to, as the log sees it. */
 export interface LogOwner {
+  readonly room?: DirectoryRoom;
   /**
    * Called once, when the disk fails under the log, or the log can't be opened. The log answers KAFKA_STORAGE_ERROR
    * from then on.
@@ -56,17 +62,27 @@ export interface OpenLogOptions {
    * since it may change while the log is open.
    */
   readonly producerIdExpirationMs: () => number;
+  /** Whether the synced offset is stored after each fsync, instead of a little later. */
+  readonly marksEachSync?: boolean;
   readonly owner: LogOwner;
 }
 
-export interface FollowerAppendOptions {
+interface RoomOptions {
+  /**
+   * If set, a full disk refuses the append with KAFKA_STORAGE_ERROR, and the log stays usable. A follower's first batches
+   * may have been appended then.
+   */
+  readonly writeKind?: WriteKind | undefined;
+}
+
+export interface FollowerAppendOptions extends RoomOptions {
   /** The epoch of the leader that sent the batches. */
   readonly leaderEpoch: LeaderEpoch;
   /** Whether the memory of the batches is overwritten after the call. */
   readonly isLent?: boolean | undefined;
 }
 
-export interface LeaderAppendOptions extends TransactionAppend {
+export interface LeaderAppendOptions extends TransactionAppend, RoomOptions {
   /** Written into the batches. */
   readonly leaderEpoch: LeaderEpoch;
   readonly origin: AppendOrigin;

@@ -12,6 +12,8 @@ import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { acceptFollowerBatches } from './append_checks.ts';
 import type { DeletionExpiry, ExpiryMark } from './compaction/deletion_expiry.ts';
+import type { LogDamage } from './damage/log_damage.ts';
+import { LogRepair } from './damage/log_repair.ts';
 import { awaitFileBudget } from './files/file_budget.ts';
 import { FileState, PARTITION_METADATA_FILE } from './files/file_names.ts';
 import { findTopicId, writePartitionMetadata } from './files/partition_metadata.ts';
@@ -39,7 +41,7 @@ import type { FirstBatch, TransactionGuard, TransactionProtocol } from './produc
 import { clearFailedSync, markFailedSync } from './recovery/failed_sync_mark.ts';
 import { type LoadedLog, loadLog } from './recovery/log_loader.ts';
 import type { RecoveryReport } from './recovery/recovery.ts';
-import { segmentsToDelete } from './retention.ts';
+import { type KeeperOfSegments, segmentsToDelete } from './retention.ts';
 import { baseOffsetAt, lastOffsetAt } from './segments/batch_headers.ts';
 import { Segment } from './segments/segment.ts';
 import type { SegmentEnvironment } from './segments/segment_environment.ts';
@@ -66,12 +68,16 @@ export class PartitionLog {
   readonly recoveryReport: RecoveryReport;
   /** Whether the log had the mark of a log that may lack acknowledged records when it was opened. */
   readonly isMarkedIncomplete: boolean;
+  /** Whether the last process acknowledged records before their fsync. */
+  readonly wasCaching: boolean;
   #topicId: Uuid | undefined;
+  /** Whether another replica decides where the log starts. Retention then deletes only what is below the start. */
+  isFollower = false;
 
   private constructor(
     core: LogCore,
     topicId: Uuid | undefined,
-    { report, isMarkedIncomplete }: Pick<LoadedLog, 'report' | 'isMarkedIncomplete'>,
+    { report, isMarkedIncomplete, wasCaching }: LoadedLog,
   ) {
     this.#core = core;
     this.#appender = new LogAppender(core);
@@ -79,6 +85,7 @@ export class PartitionLog {
     this.#topicId = topicId;
     this.recoveryReport = report;
     this.isMarkedIncomplete = isMarkedIncomplete;
+    this.wasCaching = wasCaching;
   }
 
   /**
@@ -109,6 +116,8 @@ export class PartitionLog {
         clock,
         isNew,
         isClean: options.isClean,
+        config: options.config,
+        highWatermark: options.highWatermark,
         recoveryPoint: options.recoveryPoint,
         logStartOffset: options.logStartOffset,
         producerIdExpirationMs: options.producerIdExpirationMs(),
@@ -209,6 +218,15 @@ export class PartitionLog {
     return this.#core.segments.sizeBytes;
   }
 
+  get isDiskFull(): boolean {
+    return this.#core.options.owner.room?.isFull === true;
+  }
+
+  /** Removes the files of deleted segments now, instead of after `file.delete.delay.ms`. */
+  removeDeletedFiles(): void {
+    this.#core.deletion.finish();
+  }
+
   get segmentCount(): number {
     return this.#core.segments.count;
   }
@@ -261,7 +279,8 @@ export class PartitionLog {
    *   KAFKA_STORAGE_ERROR; nothing was appended then
    */
   appendAsLeader(records: Buffer, options: LeaderAppendOptions): Appended | Failure {
-    return this.#appender.appendAsLeader(records, options);
+    const appended = this.#appender.appendAsLeader(records, options);
+    return failed(appended) ? this.#core.damage.excuse(appended) : appended;
   }
 
   /**
@@ -335,7 +354,7 @@ export class PartitionLog {
    *   is being truncated; CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR
    */
   read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
-    const { tail, endOffset, logStartOffset, name } = this.#core;
+    const { damage, tail, endOffset, logStartOffset, name } = this.#core;
     const refused = this.#readRefusal();
     if (refused !== undefined) return refused;
     if (startOffset < logStartOffset || startOffset > endOffset) {
@@ -350,6 +369,13 @@ export class PartitionLog {
     const bounded = { maxBytes, upTo, minOneBatch, maxRangeBytes, isUrgent };
     const cached = tail.read(startOffset, bounded);
     if (cached !== undefined) return withMore(cached, bounded);
+    const place = damage.placeFrom(startOffset);
+    if (place !== undefined && place.hole.offset <= startOffset) {
+      const filler = damage.readAt(place, startOffset, bounded);
+      return failed(filler) ? filler : withMore(filler, bounded);
+    }
+    if (place !== undefined || damage.isUnchecked(startOffset))
+      return this.#readFromDisk(startOffset, { ...bounded, maxRangeBytes: 0 });
     return this.#readCachedRange(startOffset, bounded) ?? this.#readFromDisk(startOffset, bounded);
   }
 
@@ -365,15 +391,23 @@ export class PartitionLog {
   async #readFromDisk(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {
     const core = this.#core;
     let found: BatchChunks | Failure | undefined;
+    const { damage } = core;
+    const { foundCount } = damage;
+    const upTo = minOffset(bounds.upTo, damage.placeFrom(startOffset)?.hole.offset ?? bounds.upTo);
+    const intact = upTo === bounds.upTo ? bounds : { ...bounds, upTo };
     const result = await this.#stable(async () => {
-      found = await readSegments(core.segments, startOffset, bounds);
-      return found;
+      found = await readSegments(core.segments, startOffset, intact);
+      if (failed(found) || damage.isUnchecked(startOffset)) await damage.check(startOffset, found, intact);
+      return damage.foundCount === foundCount ? found : 'changed';
     });
     if (result === 'changed') {
       if (found !== undefined && !failed(found)) found.range?.release();
       return this.read(startOffset, bounds);
     }
-    return failed(result) ? result : withMore(result, bounds);
+    if (failed(result)) return result;
+    // A compacted log may have only a gap between the offset and a damaged place.
+    const isAtDamage = result.sizeBytes === 0 && bounds.minOneBatch && upTo < bounds.upTo;
+    return isAtDamage ? this.read(upTo, bounds) : withMore(result, bounds);
   }
 
   #readRefusal(): Failure | undefined {
@@ -442,6 +476,8 @@ export class PartitionLog {
     endOffset: Offset,
   ): Promise<readonly AbortedTransaction[] | Failure> {
     return this.#find(async () => {
+      const { transactionsRefusal } = this.#core.damage;
+      if (transactionsRefusal !== undefined) return transactionsRefusal;
       const found: AbortedTransaction[] = [];
       for (const segment of this.#core.segments.from(startOffset)) {
         const index = await segment.transactionIndex();
@@ -494,7 +530,8 @@ export class PartitionLog {
   /** Forgets producers that were idle for too long. @returns how many */
   expireProducers(): number {
     const { services, options, producers } = this.#core;
-    return producers.expire(services.clock.nowMs(), options.producerIdExpirationMs());
+    const nowMs = services.clock.trustedNowMs();
+    return nowMs === undefined ? 0 : producers.expire(nowMs, options.producerIdExpirationMs());
   }
 
   /**
@@ -528,7 +565,7 @@ export class PartitionLog {
    * Nothing at or above the high watermark is deleted. The files are removed after `file.delete.delay.ms`.
    * @returns how many segments were deleted
    */
-  deleteOldSegments(): Promise<number | Failure> {
+  deleteOldSegments(keeperFor?: KeeperOfSegments): Promise<number | Failure> {
     const core = this.#core;
     return core.exclusively(async () => {
       const { clock, disk } = core.services;
@@ -539,18 +576,23 @@ export class PartitionLog {
         segments: [...segments.all],
         highWatermark,
         logStartOffset,
-        nowMs: clock.nowMs(),
+        nowMs: clock.trustedNowMs(),
+        isFollower: this.isFollower,
         modifiedMs,
       };
       const oldSegments = await segmentsToDelete(state, core.config);
       // Retention did not look at records that were appended to the active segment meanwhile.
       if (oldSegments.at(-1) === state.segments.at(-1) && core.endOffset > endOffset) oldSegments.pop();
+      if (this.isFollower && !state.isFollower) return 0;
       if (oldSegments.length === 0 || core.failure !== undefined) return 0;
       if (oldSegments.at(-1) === segments.active) core.roll(core.endOffset);
       const { baseOffset } = segments.after(oldSegments.at(-1)!)!;
+      const keep = await keeperFor?.(baseOffset);
+      if (core.failure !== undefined) return 0;
       if (baseOffset > core.logStartOffset) core.startAt(baseOffset);
       for (const segment of oldSegments) {
         core.removeSegments([segment]);
+        await keep?.(segment);
         // Each deletion is made durable before the next one, from the oldest segment on: a crash must not leave a gap
         // in the log.
         await disk.syncDirectory(core.directory);
@@ -572,10 +614,13 @@ export class PartitionLog {
     return this.#truncation.truncateFullyAndStartAt(offset);
   }
 
-  /** The segments that no longer grow and are on the disk with their indexes, so that they can be compacted. */
+  /** The segments that no longer grow and are on the disk with their indexes, up to the first damaged one: they can be compacted. */
   get closedSegments(): readonly Segment[] {
     const { segments, persistence } = this.#core;
-    return segments.all.slice(0, -1).filter(segment => segment.endOffset <= persistence.recoveryPoint);
+    const damaged = segments.all.findIndex(({ file }) => file.holes.length > 0);
+    return segments.all
+      .slice(0, damaged < 0 ? -1 : damaged)
+      .filter(segment => segment.endOffset <= persistence.recoveryPoint);
   }
 
   get expiry(): DeletionExpiry {
@@ -603,23 +648,12 @@ export class PartitionLog {
     return this.#core.truncationCount;
   }
 
-  /**
-   * Overwrites damaged bytes of a segment with the original ones. Durable when the promise resolves.
-   * @returns false if the log was truncated meanwhile, or if the segment is no longer part of it
-   */
-  async overwrite(
-    segment: Segment,
-    { position, bytes, truncationCount }: { position: number; bytes: Uint8Array; truncationCount: number },
-  ): Promise<boolean> {
-    const core = this.#core;
-    const done = await core.exclusively(async () => {
-      const isPart = core.segments.all.includes(segment) && core.truncationCount === truncationCount;
-      if (!isPart || core.isTruncating) return false;
-      segment.file.write(position, [bytes]);
-      await segment.file.sync();
-      return true;
-    });
-    return done === true;
+  get damage(): LogDamage {
+    return this.#core.damage;
+  }
+
+  get repair(): LogRepair {
+    return new LogRepair(this.#core);
   }
 
   /**
@@ -658,6 +692,8 @@ export class PartitionLog {
     const old = this.#core;
     const next = copy.#core;
     if (!copyState(old, next)) return false;
+    next.damage.listener = old.damage.listener;
+    old.damage.endFirstRepair();
     this.#use(next);
     copy.#use(old);
     next.durableListener?.(next.durability.durableOffset);

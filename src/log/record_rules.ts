@@ -3,16 +3,23 @@ import { CompressionType } from '../records/record_batch.ts';
 import type { RecordRules } from '../records/validate_records.ts';
 import type { LogConfig } from './log_config.ts';
 
-/** The rules of a topic's settings for records that clients produce at `nowMs`. */
-export function recordRules(config: LogConfig, nowMs: number): RecordRules {
+/**
+ * The rules of a topic's settings for records that clients produce at `nowMs`.
+ * @param machineMs differs from `nowMs` while the clock is in doubt. Timestamps that fit either time are accepted
+ */
+export function recordRules(config: LogConfig, nowMs: number, machineMs = nowMs): RecordRules {
   const isProducersTime = config.messageTimestampType === 'CreateTime';
   const { messageTimestampBeforeMaxMs: beforeMs, messageTimestampAfterMaxMs: afterMs } = config;
   return {
     needsKeys: config.cleanupPolicy.compact,
     compression: compressionOf(config),
     compressionLevel: levelOf(config),
-    earliestTimestamp: isProducersTime && isLimit(beforeMs) ? BigInt(nowMs) - BigInt(beforeMs) : undefined,
-    latestTimestamp: isProducersTime && isLimit(afterMs) ? BigInt(nowMs) + BigInt(afterMs) : undefined,
+    earliestTimestamp:
+      isProducersTime && isLimit(beforeMs)
+        ? BigInt(Math.min(nowMs, machineMs)) - BigInt(beforeMs)
+        : undefined,
+    latestTimestamp:
+      isProducersTime && isLimit(afterMs) ? BigInt(Math.max(nowMs, machineMs)) + BigInt(afterMs) : undefined,
     maxRecordBytes: MAX_RECORD_BYTES,
   };
 }

@@ -2,12 +2,22 @@ import type { Offset } from '../model/ids.ts';
 import type { LogConfig } from './log_config.ts';
 import type { Segment } from './segments/segment.ts';
 
+/**
+ * Called before the segments below an offset are deleted.
+ * @returns a function that takes the file of each deleted segment, if they are to be kept
+ */
+export type KeeperOfSegments = (
+  endOffset: Offset,
+) => Promise<((segment: Segment) => Promise<unknown>) | undefined>;
+
 /** The state of a log that retention depends on. */
 interface RetentionState {
   readonly segments: readonly Segment[];
   readonly highWatermark: Offset;
   readonly logStartOffset: Offset;
-  readonly nowMs: number;
+  /** Undefined while the clock is in doubt. */
+  readonly nowMs: number | undefined;
+  readonly isFollower: boolean;
   /** When the segment's file was last written. It counts if the records have no timestamps. */
   readonly modifiedMs: (segment: Segment) => number;
 }
@@ -16,9 +26,12 @@ interface RetentionState {
  * Finds the segments to delete, from the oldest on. As in Kafka, these are the segments below the log start offset and,
  * with the cleanup policy `delete`, those above `retention.bytes` and those whose latest record is older than
  * `retention.ms`. Segments that end above the high watermark stay, and so does an active segment that is empty.
+ *
+ * A follower deletes only what its leader has deleted, so that neither its clock nor its settings cost records.
  */
 export async function segmentsToDelete(state: RetentionState, config: LogConfig): Promise<Segment[]> {
-  const reasons = config.cleanupPolicy.delete ? [beforeStart, aboveSize, beforeTime] : [beforeStart];
+  const byPolicy = state.isFollower ? [deletedByLeader] : [aboveSize, beforeTime];
+  const reasons = config.cleanupPolicy.delete ? [beforeStart, ...byPolicy] : [beforeStart];
   let left = state.segments;
   for (const reason of reasons) {
     const test = reason({ ...state, segments: left }, config);
@@ -40,6 +53,11 @@ function beforeStart({ logStartOffset }: RetentionState): Test {
   return (_, next) => next !== undefined && next.baseOffset <= logStartOffset;
 }
 
+/** Unlike {@link beforeStart}, this includes the active segment. */
+function deletedByLeader({ logStartOffset }: RetentionState): Test {
+  return segment => segment.endOffset <= logStartOffset;
+}
+
 function aboveSize({ segments }: RetentionState, { retentionBytes }: LogConfig): Test {
   let above = segments.reduce((sum, segment) => sum + segment.sizeBytes, 0) - retentionBytes;
   return segment => {
@@ -51,7 +69,7 @@ function aboveSize({ segments }: RetentionState, { retentionBytes }: LogConfig):
 
 function beforeTime({ nowMs, modifiedMs }: RetentionState, { retentionMs }: LogConfig): Test {
   return async segment => {
-    if (retentionMs < 0) return false;
+    if (retentionMs < 0 || nowMs === undefined) return false;
     const { timestamp } = await segment.largestTimestamp();
     const latest = timestamp >= 0n ? timestamp : BigInt(Math.floor(modifiedMs(segment)));
     return BigInt(nowMs) - latest > BigInt(Math.min(retentionMs, Number.MAX_SAFE_INTEGER));

@@ -16,6 +16,8 @@ import {
 
 /** A high number, because Kafka numbers its own tags from 0. Its nodes ignore fields with unknown tags. */
 const PROCESS_TAG = 10_010;
+const TIME_TAG = 10_140;
+const FORMER_IDS_TAG = 10_220;
 
 export const ApiVersionsRequest = message(
   { name: 'ApiVersionsRequest', key: 18, versions: '0-5', flexible: '3+' },
@@ -26,6 +28,8 @@ export const ApiVersionsRequest = message(
     nodeId: int32('5+', { default: -1, ignorable: true }),
     /** Odradek's own field: a node asks which process answers. */
     asksForProcess: bool('3+', { default: false, ignorable: true, tag: PROCESS_TAG }),
+    /** Odradek's own field: a node compares its clock. */
+    asksForTime: bool('3+', { default: false, ignorable: true, tag: TIME_TAG }),
   },
 );
 export type ApiVersionsRequest = MessageOf<typeof ApiVersionsRequest>;
@@ -69,9 +73,13 @@ export const ApiVersionsResponse = message(
         clusterId: string('3+'),
         /** New after each start. */
         incarnationId: uuid('3+'),
+        /** The ids that the cluster had before recoveries. */
+        formerClusterIds: array('3+', 'string', { ignorable: true, tag: FORMER_IDS_TAG }),
       },
       { ignorable: true, tag: PROCESS_TAG },
     ),
+    /** Odradek's own field: the wall clock of the machine, if the request asks for it. */
+    machineTimeMs: int64('3+', { default: -1n, ignorable: true, tag: TIME_TAG }),
   },
 );
 export type ApiVersionsResponse = MessageOf<typeof ApiVersionsResponse>;

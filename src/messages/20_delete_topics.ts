@@ -1,6 +1,20 @@
-import { api, array, int16, int32, type MessageOf, message, string, uuid } from '../protocol/schema.ts';
+import {
+  api,
+  array,
+  bool,
+  bytes,
+  int16,
+  int32,
+  type MessageOf,
+  message,
+  string,
+  uuid,
+} from '../protocol/schema.ts';
 
 /* Deletes topics. Topics can be named by id since version 6. */
+
+const TRASH_CALL_TAG = 10_200;
+const PURGE_TAG = 10_201;
 
 export const DeleteTopicsRequest = message(
   { name: 'DeleteTopicsRequest', key: 20, versions: '1-6', flexible: '4+' },
@@ -11,6 +25,10 @@ export const DeleteTopicsRequest = message(
     }),
     topicNames: array('0-5', 'string', { ignorable: true }),
     timeoutMs: int32('0+'),
+    /** Odradek's own: see trash/trash_calls.ts. */
+    trashCall: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: TRASH_CALL_TAG }),
+    /** Odradek's own: erases the topics at once, instead of keeping them in the trash. */
+    purge: bool('4+', { ignorable: true, tag: PURGE_TAG }),
   },
 );
 export type DeleteTopicsRequest = MessageOf<typeof DeleteTopicsRequest>;
@@ -25,6 +43,7 @@ export const DeleteTopicsResponse = message(
       errorCode: int16('0+'),
       errorMessage: string('5+', { nullable: '5+', default: null, ignorable: true }),
     }),
+    trashAnswer: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: TRASH_CALL_TAG }),
   },
 );
 export type DeleteTopicsResponse = MessageOf<typeof DeleteTopicsResponse>;

@@ -1,4 +1,5 @@
 import { api, array, bool, int8, int16, int32, type MessageOf, message, string } from '../protocol/schema.ts';
+import { HEALTH_REASONS, HEALTH_REPORTS, HEALTH_TAG } from './health_fields.ts';
 import { RELEASE_TAG } from './node_release.ts';
 
 /* Returns the cluster id and lists the brokers or the controllers (KIP-700, KIP-919). */
@@ -13,6 +14,8 @@ export const DescribeClusterRequest = message(
     includeFencedBrokers: bool('2+'),
     /** Odradek's own field. Only clients that ask get the versions, since not all can skip unknown tags. */
     includeVersions: bool('0+', { default: false, tag: RELEASE_TAG }),
+    healthReports: HEALTH_REPORTS,
+    includeHealth: bool('0+', { default: false, tag: HEALTH_TAG }),
   },
 );
 export type DescribeClusterRequest = MessageOf<typeof DescribeClusterRequest>;
@@ -38,6 +41,8 @@ export const DescribeClusterResponse = message(
       version: string('0+', { nullable: '0+', default: null, tag: RELEASE_TAG }),
     }),
     clusterAuthorizedOperations: int32('0+', { default: -2147483648 }),
+    healthReports: HEALTH_REPORTS,
+    healthReasons: HEALTH_REASONS,
   },
 );
 export type DescribeClusterResponse = MessageOf<typeof DescribeClusterResponse>;

@@ -8,6 +8,7 @@ import {
   type MessageOf,
   message,
   string,
+  struct,
   uuid,
 } from '../protocol/schema.ts';
 import { NODE_RELEASE } from './node_release.ts';
@@ -18,6 +19,7 @@ const LAST_CHANGES_TAG = 10_001;
 const LOG_ENDS_TAG = 10_002;
 const KNOWS_TRANSACTIONS_TAG = 10_030;
 const MACHINE_TAG = 10_070;
+const CONDITION_TAG = 10_120;
 
 export const BrokerHeartbeatRequest = message(
   { name: 'BrokerHeartbeatRequest', key: 63, versions: '0-2', flexible: '0+' },
@@ -53,9 +55,29 @@ export const BrokerHeartbeatRequest = message(
      */
     machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
     release: NODE_RELEASE,
+    /** Odradek's own field: the evidence from which the controller decides about demotions. */
+    condition: struct(
+      '0+',
+      {
+        /** The directory is zero for the whole broker. */
+        declared: array('0+', { reason: string('0+'), directory: uuid('0+') }),
+        disks: array('0+', {
+          directory: uuid('0+'),
+          oldestMs: int32('0+'),
+          sustainedMs: int32('0+'),
+          recentMs: int32('0+'),
+        }),
+        /** The brokers that hold up commits of this one, while its other followers are far faster. */
+        slowFollowers: array('0+', 'int32'),
+        /** Whether the operator has set `replica.lag.time.max.ms`. */
+        hasLagLimit: bool('0+'),
+      },
+      { tag: CONDITION_TAG },
+    ),
   },
 );
 export type BrokerHeartbeatRequest = MessageOf<typeof BrokerHeartbeatRequest>;
+export type BrokerCondition = BrokerHeartbeatRequest['condition'];
 
 export const BrokerHeartbeatResponse = message(
   { name: 'BrokerHeartbeatResponse', key: 63, versions: '0-2', flexible: '0+' },

@@ -27,11 +27,14 @@ interface CapabilityFacts {
 /** The keys are stored in the metadata, and must not change. */
 const CAPABILITIES = {
   transactions: { title: 'transactions', isImplied: node => !isFirstRelease(node) },
+  'health.reports': { title: 'health reports', isImplied: () => false },
   'share.groups': {
     title: 'share groups',
     isImplied: node => !isFirstRelease(node) && highestLevel(node, 'share.version') >= 1,
   },
   'case.sensitive.disks': { title: 'topics that differ only in letter case', isImplied: () => true },
+  demotion: { title: 'demotion of impaired brokers', isImplied: () => false },
+  trash: { title: 'a trash', isImplied: () => false },
 } satisfies Record<string, CapabilityFacts>;
 
 type Capability = keyof typeof CAPABILITIES;

@@ -72,6 +72,8 @@ interface PendingRecord {
  * on old states, this broker could lead partitions in past epochs, beside the current leaders.
  */
 export class MetadataPublisher implements QuorumListener {
+  /** A crash may take such records from the local log. That is safe, since the next process catches up before it acts. */
+  readonly readsAhead = true;
   readonly #options: MetadataPublisherOptions;
   /** Sorted by phase. */
   #subscribers: readonly { readonly phase: Phase; readonly subscriber: MetadataSubscriber }[] = [];

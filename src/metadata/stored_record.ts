@@ -14,3 +14,17 @@ export function storedRecord<Value>(setting: StoredSetting<Value>, value: NoInfe
     value: text,
   });
 }
+
+/** The record that changes a setting of a topic; null removes it. */
+export function topicConfigRecord(
+  topic: string,
+  name: string,
+  value: string | number | null,
+): MetadataRecord {
+  return metadataRecord('ConfigRecord', 0, {
+    resourceType: ConfigResourceType.TOPIC,
+    resourceName: topic,
+    name,
+    value: value === null ? null : String(value),
+  });
+}

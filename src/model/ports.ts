@@ -18,6 +18,15 @@ export interface Clock {
    */
   nowMs(): number;
   /**
+   * The wall-clock time by which things may be deleted or expire. Undefined while a node doubts its clock: then nothing
+   * is old.
+   */
+  trustedNowMs(): number | undefined;
+  /** The machine's own wall-clock time, on a clock whose {@link nowMs} corrects it. */
+  machineNowMs?(): number;
+  /** Like {@link monotonicMs}, but coarser, slower to read, and including the time for which the machine slept. */
+  uptimeMs?(): number;
+  /**
    * Milliseconds since an arbitrary start, with fractions. It never goes back: use it for durations and deadlines.
    */
   monotonicMs(): number;
@@ -277,6 +286,13 @@ export interface DirectorySpace {
   readonly usableBytes: number;
 }
 
+/**
+ * Told when a call begins to wait for the disk itself, after any wait for a thread.
+ * @param sizeBytes the bytes that a sync has to write, as far as they are known
+ * @returns the function to call when it has ended
+ */
+export type DiskCallWatcher = (kind: 'read' | 'sync', sizeBytes: number) => () => void;
+
 /** Files and directories. Paths use `/` on every system. Every method throws a {@link DiskError} when it fails. */
 export interface Disk {
   /** From this size on, to send a part of a file costs less than to read it. */
@@ -311,6 +327,12 @@ export interface Disk {
   /** Undefined when another process has the lock. */
   lockDirectory(path: string): Promise<DirectoryLock | undefined>;
   space(path: string): DirectorySpace;
+  /**
+   * Reports the asynchronous calls for files that are opened in the directory from now on. Calls that hang there leave
+   * threads to the other watched directories. Never throws.
+   * @returns the function that ends the watch
+   */
+  watchDirectory(path: string, watcher: DiskCallWatcher): () => void;
   /** The path from the root on, which is the same for every process. */
   absolutePath(path: string): string;
 }

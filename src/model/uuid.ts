@@ -22,7 +22,7 @@ export function isUuid(text: string): text is Uuid {
  * A random version 4 UUID. It is never one of the reserved ones (below 100), and never starts with `-`, which command
  * lines take for an option.
  */
-export function randomUuid(random: Random): Uuid {
+export function randomUuid(random: Pick<Random, 'bytes'>): Uuid {
   for (;;) {
     const bytes = random.bytes(16);
     bytes[6] = (bytes[6]! & 0x0f) | 0x40;

@@ -28,13 +28,15 @@ export interface GroupView {
   readonly offsets: ReadonlyMap<string, ReadonlyMap<number, bigint>>;
   /** Records that a share group has yet to finish, as far as its coordinator knows. */
   readonly lags?: ReadonlyMap<string, ReadonlyMap<number, bigint>>;
+  /** The coordinator did not answer in the last round, so everything may have changed. */
+  readonly isStale?: boolean;
 }
 
 interface GroupPartitionLag {
   readonly topic: string;
   readonly partition: number;
   readonly offset: bigint;
-  /** Records after the committed offset; undefined while the partition's end is not known. */
+  /** Records after the committed offset; undefined while that offset or the partition's end is stale or unknown. */
   readonly lag: bigint | undefined;
 }
 
@@ -43,8 +45,22 @@ export class ClusterOffsets {
   /** By topic, then partition; partitions that no leader has reported yet are missing. */
   readonly #partitions = new Map<string, Map<number, PartitionOffsets>>();
   #groups: ReadonlyMap<string, GroupView> = new Map();
+  /** Offsets that the leader did not confirm in the last round. */
+  readonly #stale = new WeakSet<PartitionOffsets>();
 
+  /** Undefined if the offsets are stale. */
   of(topic: string, partition: number): PartitionOffsets | undefined {
+    const known = this.lastKnown(topic, partition);
+    return known === undefined || this.#stale.has(known) ? undefined : known;
+  }
+
+  markStale(topic: string, partition: number): void {
+    const known = this.lastKnown(topic, partition);
+    if (known !== undefined) this.#stale.add(known);
+  }
+
+  /** Includes stale offsets, for alerts: these must not resolve because a broker is silent. */
+  lastKnown(topic: string, partition: number): PartitionOffsets | undefined {
     return this.#partitions.get(topic)?.get(partition);
   }
 
@@ -71,15 +87,18 @@ export class ClusterOffsets {
   }
 
   /** The lag of a group in each of its partitions. */
-  *lagOf({ lags, offsets }: GroupView): Iterable<GroupPartitionLag> {
+  *lagOf(
+    { isStale = false, lags, offsets }: GroupView,
+    { acceptsStale = false } = {},
+  ): Iterable<GroupPartitionLag> {
     for (const [topic, partitions] of offsets) {
-      const ends = this.#partitions.get(topic);
       for (const [partition, offset] of partitions) {
-        const end = ends?.get(partition)?.end;
+        const end = (acceptsStale ? this.lastKnown(topic, partition) : this.of(topic, partition))?.end;
         // A commit may be newer than the last known end of the partition: then the lag is 0, not negative.
         const behind = end === undefined ? undefined : end > offset ? end - offset : 0n;
         // A share group may have finished records after its start offset.
-        yield { topic, partition, offset, lag: lags?.get(topic)?.get(partition) ?? behind };
+        const lag = lags?.get(topic)?.get(partition) ?? behind;
+        yield { topic, partition, offset, lag: isStale && !acceptsStale ? undefined : lag };
       }
     }
   }

@@ -4,6 +4,7 @@ import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import { MAX_WATCHED_GROUPS } from '../model/limits.ts';
+import { GROUP_OFFSETS_TOPIC } from '../model/topic_name.ts';
 import type { PeerSender } from '../peers/peer_sender.ts';
 import type { ClusterOffsets, GroupView } from './cluster_offsets.ts';
 import { GroupPoll } from './group_poll.ts';
@@ -23,7 +24,8 @@ const LATEST = -1n;
 const PARTITIONS_A_REQUEST = 1000;
 
 /**
- * Asks the brokers for the offsets of partitions and groups. If a broker does not answer, its last known offsets stay.
+ * Asks the brokers for the offsets of partitions and groups. If a broker does not answer, its last known offsets become
+ * stale.
  */
 export class ClusterPoll {
   readonly #options: ClusterPollOptions;
@@ -40,9 +42,18 @@ export class ClusterPoll {
     const { image, listenerName, offsets } = this.#options;
     const nodes = aliveBrokerNodes(image(), listenerName());
     offsets.retainTopics(topic => image().topics.byName(topic) !== undefined);
+    const alive = new Set(nodes.map(({ id }) => id));
+    let lacksCoordinator = false;
+    image().topics.forEachPartition(({ leader }, index, { name }) => {
+      if (alive.has(leader)) return;
+      offsets.markStale(name, index);
+      if (name === GROUP_OFFSETS_TOPIC) lacksCoordinator = true;
+    });
     const found = await Promise.all(nodes.map(node => this.#pollNode(node)));
-    // Groups whose broker did not answer stay as they were.
-    const groups = new Map(found.includes(undefined) ? offsets.groups : []);
+    const groups = new Map<string, GroupView>();
+    if (lacksCoordinator || found.includes(undefined)) {
+      for (const [id, view] of offsets.groups) groups.set(id, { ...view, isStale: true });
+    }
     for (const view of found.flatMap(views => views ?? [])) {
       if (groups.has(view.id) || groups.size < MAX_WATCHED_GROUPS) groups.set(view.id, view);
     }
@@ -68,6 +79,7 @@ export class ClusterPoll {
         const [first, last] = [oldest.get(key), end.get(key)];
         if (first !== undefined && last !== undefined)
           this.#options.offsets.set(topic, index, { oldest: first, end: last });
+        else this.#options.offsets.markStale(topic, index);
       }
     }
   }

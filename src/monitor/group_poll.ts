@@ -73,7 +73,7 @@ export class GroupPoll {
           : this.#committedOffsets(node, ids));
         if (offsets === undefined) return undefined;
         const members = await this.#members(node, type, ids);
-        for (const group of each) views.push(viewOf(group, offsets, members));
+        for (const group of each) views.push(viewOf(group, { offsets, members }, known.get(group.groupId)));
       }
     }
     return views;
@@ -168,10 +168,16 @@ export class GroupPoll {
 
 function viewOf(
   { groupId, groupState, type }: Listed,
-  offsets: ReadonlyMap<string, Offsets>,
-  members: ReadonlyMap<string, Members>,
+  {
+    members,
+    offsets,
+  }: { readonly offsets: ReadonlyMap<string, Offsets>; readonly members: ReadonlyMap<string, Members> },
+  before: GroupView | undefined,
 ): GroupView {
+  const isStale = !offsets.has(groupId) || !members.has(groupId);
+  if (isStale && before !== undefined) return { ...before, isStale };
   return {
+    isStale,
     id: groupId,
     type,
     state: groupState,

@@ -2,11 +2,11 @@ import type { BrokerParts } from '../broker/broker_parts.ts';
 import { TOO_OLD } from '../controller/nodes/older_brokers.ts';
 import { counted, listed } from '../model/counted.ts';
 import { type ClusterView, imageState } from './image_state.ts';
-import { type HealthStatus, judgeCluster, type Problem } from './judge_cluster.ts';
+import { type HealthStatus, judgeCluster, type Problem, worstStatus } from './judge_cluster.ts';
 import type { PartitionState } from './partition_health.ts';
 
 /** Why a cluster is not healthy. */
-interface HealthReason {
+export interface HealthReason {
   /** Green means that this is not a fault, but worth knowing. */
   readonly status: HealthStatus;
   /** A word for programs: `OfflinePartitions`. */
@@ -34,7 +34,7 @@ export interface Readiness {
 /** A node that lacks no more metadata records than this counts as caught up. */
 const CAUGHT_UP_RECORDS = 100n;
 /** Maximum number of partitions, brokers or directories that a reason names. */
-const MOST_SUBJECTS = 10;
+export const MOST_SUBJECTS = 10;
 
 /**
  * Whether a node can serve clients, from its own view alone. A node that has lost the controller is ready: it serves
@@ -70,10 +70,11 @@ function* notReady({ state, membership, metadata, quorum }: BrokerParts): Iterab
   if (behind > CAUGHT_UP_RECORDS) yield `the node is ${behind} metadata records behind`;
 }
 
-/** The health of the cluster as far as this node knows it. */
-export function clusterHealth(view: ClusterView): ClusterHealth {
-  const { problems, status } = judgeCluster(imageState(view), MOST_SUBJECTS);
-  return { status, reasons: problems.map(reasonOf) };
+/** The health of the cluster as far as this node knows it. @param more reasons from other sources than the view */
+export function clusterHealth(view: ClusterView, more: readonly HealthReason[] = []): ClusterHealth {
+  const { problems } = judgeCluster(imageState(view), MOST_SUBJECTS);
+  const reasons = [...problems.map(reasonOf), ...more];
+  return { status: worstStatus(reasons.map(({ status }) => status)), reasons };
 }
 
 function reasonOf(problem: Problem<PartitionState>): HealthReason {

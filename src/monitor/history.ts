@@ -195,13 +195,15 @@ export class History {
     const pacer = new Pacer(this.#clock);
     for (const view of offsets.groups.values()) {
       let sum = 0n;
+      let isKnown = view.isStale !== true;
       for (const { lag, partition, topic } of offsets.lagOf(view)) {
+        isKnown &&= lag !== undefined;
         if (lag === undefined) continue;
         sum += lag;
         this.#groupPartitions.set(`${view.id}\0${topic}\0${partition}`, { lag: Number(lag) });
         if (pacer.step()) await pacer.rest();
       }
-      this.#groups.set(view.id, { lag: Number(sum) });
+      if (isKnown) this.#groups.set(view.id, { lag: Number(sum) });
     }
   }
 }

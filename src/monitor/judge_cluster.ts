@@ -33,7 +33,11 @@ const STATUSES = {
   OpenToAll: 'green',
 } as const satisfies Readonly<Record<string, HealthStatus>>;
 
-export type ProblemName = keyof typeof STATUSES;
+type ProblemName = keyof typeof STATUSES;
+
+export function isProblemName(name: string): boolean {
+  return Object.hasOwn(STATUSES, name);
+}
 
 export interface BrokerState extends BrokerOnMachine {
   readonly isFenced: boolean;
@@ -237,9 +241,10 @@ class Problems<P extends PartitionState> {
   }
 
   get judgement(): Judgement<P> {
-    const worst = (['red', 'yellow'] as const).find(status =>
-      this.#problems.some(each => each.status === status),
-    );
-    return { status: worst ?? 'green', problems: this.#problems };
+    return { status: worstStatus(this.#problems.map(({ status }) => status)), problems: this.#problems };
   }
+}
+
+export function worstStatus(statuses: readonly HealthStatus[]): HealthStatus {
+  return (['red', 'yellow'] as const).find(status => statuses.includes(status)) ?? 'green';
 }

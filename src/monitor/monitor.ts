@@ -11,9 +11,14 @@ import { ClusterOffsets } from './cluster_offsets.ts';
 import { ClusterPoll } from './cluster_poll.ts';
 import { alertMetrics } from './collect/alert_metrics.ts';
 import { exporterMetrics } from './collect/exporter_metrics.ts';
+import { healthMetrics } from './collect/health_metrics.ts';
 import { processMetrics } from './collect/process_metrics.ts';
 import { requestMetrics } from './collect/request_metrics.ts';
 import { brokerState, serverMetrics } from './collect/server_metrics.ts';
+import { ClusterEvidence } from './evidence/cluster_evidence.ts';
+import { nodeReasons } from './evidence/node_reasons.ts';
+import { PathProbe } from './evidence/path_probe.ts';
+import { growthAdvice } from './growth_advice.ts';
 import { type ClusterHealth, clusterHealth, type Readiness, readiness } from './health.ts';
 import { History, type HistorySource } from './history.ts';
 import { quorumVoters } from './image_state.ts';
@@ -54,6 +59,7 @@ export class Monitor {
   readonly #history: History;
   #parts: (() => BrokerParts) | undefined;
   #watch: MetadataWatch | undefined;
+  #evidence: ClusterEvidence | undefined;
   #poll: ClusterPoll | undefined;
   #alerting: Alerting | undefined;
   #pollTimer: Timer | undefined;
@@ -95,7 +101,18 @@ export class Monitor {
       offsets: this.#offsets,
     });
     const { clock, logger, random, transport, rulesFile } = this.#options;
+    const probe = new PathProbe(nodeId, clock);
+    this.#evidence = new ClusterEvidence({
+      clock,
+      parts,
+      examine: () => {
+        probe.check(parts(), this.#evidence!);
+        return this.#alerting!.conditions();
+      },
+    });
     this.#alerting = new Alerting({
+      probe,
+      health: () => this.clusterHealth()!,
       clock,
       logger,
       random,
@@ -109,12 +126,15 @@ export class Monitor {
       allFamilies: () => this.#allFamilies(),
     });
     this.#alerting.start();
+    this.#evidence.start();
+    parts().healthReports.reasons = () => this.clusterHealth()!.reasons;
     this.#pollAfter(FIRST_POLL_MS);
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#alerting?.stop();
+    this.#evidence?.stop();
     this.#sampler.stop();
     this.#history.stop();
     this.#pollTimer?.cancel();
@@ -148,6 +168,7 @@ export class Monitor {
     }
     yield* serverMetrics(source);
     yield* requestMetrics(source);
+    yield* healthMetrics(source.evidence, () => this.clusterHealth()!);
     yield* this.#options.featureMetrics(source);
     if (isActiveController(source)) yield* exporterMetrics(source, this.#offsets);
     if (this.#alerting !== undefined) yield* alertMetrics(this.#alerting);
@@ -166,7 +187,7 @@ export class Monitor {
 
   #source(): NodeSource | undefined {
     if (this.#parts === undefined || this.#watch === undefined) return undefined;
-    return { ...this.#scrapeSource(), parts: this.#parts(), watch: this.#watch };
+    return { ...this.#scrapeSource(), parts: this.#parts(), watch: this.#watch, evidence: this.#evidence! };
   }
 
   /** Undefined before the node has started. */
@@ -179,6 +200,11 @@ export class Monitor {
     return this.#alerting;
   }
 
+  /** Undefined before the node has started. */
+  get evidence(): ClusterEvidence | undefined {
+    return this.#evidence;
+  }
+
   readiness(): Readiness {
     return readiness(this.#parts?.() ?? { waitsFor: this.#options.waitsFor() });
   }
@@ -189,16 +215,21 @@ export class Monitor {
     | undefined {
     const parts = this.#parts?.();
     if (parts === undefined) return undefined;
-    const { leaderId } = parts.quorum.leaderAndEpoch;
+    const evidence = this.#evidence!;
+    const leaderId = evidence.controllerId;
     const failedDirectories = parts.directories.describe().filter(({ failure }) => failure !== undefined);
-    const health = clusterHealth({
+    const view = {
       image: parts.metadata.image,
       leaderId,
       defaultMinIsr: parts.node.current.minInsyncReplicas,
       voters: quorumVoters(parts, this.#options.clock),
       offlineDirectories: failedDirectories.map(({ path }) => path),
       isOpenToAll: isOpenToAll(parts.node.current),
-    });
+    };
+    const health = clusterHealth(view, [
+      ...nodeReasons(evidence, parts.nodeId),
+      ...growthAdvice(view.image, parts.node),
+    ]);
     return { ...health, clusterId: parts.clusterId, controllerId: leaderId ?? -1 };
   }
 

@@ -1,6 +1,7 @@
 import type { BrokerParts } from '../broker/broker_parts.ts';
 import type { Clock } from '../model/ports.ts';
 import type { RecentHistogram } from '../model/recent_histogram.ts';
+import type { ClusterEvidence } from './evidence/cluster_evidence.ts';
 import type { MetadataWatch } from './metadata_watch.ts';
 import type { ProcessFacts } from './process_facts.ts';
 import type { Sampler } from './sampler.ts';
@@ -18,6 +19,7 @@ export interface ScrapeSource {
 export interface NodeSource extends ScrapeSource {
   readonly parts: BrokerParts;
   readonly watch: MetadataWatch;
+  readonly evidence: ClusterEvidence;
 }
 
 /** Whether this node has the active controller. Metrics and alerts of the whole cluster come from this node only. */

@@ -78,7 +78,7 @@ export class OdradekNode {
     });
     this.#rulesFile = new UserRulesFile({ disk, clock, logger });
     this.monitor = new Monitor({
-      clock,
+      clock: this.broker.clock,
       random,
       logger,
       facts,
@@ -108,7 +108,11 @@ export class OdradekNode {
     const { createHttpApp } = await import('../console/http_app.ts');
     return createHttpApp({
       monitor: this.monitor,
-      ports: { ...this.#ports, logger: this.#ports.loggers.of('console').with({ part: 'console' }) },
+      ports: {
+        ...this.#ports,
+        clock: this.broker.clock,
+        logger: this.#ports.loggers.of('console').with({ part: 'console' }),
+      },
       settings: () => this.#configuration.settings,
       httpAddresses: () => this.httpAddresses,
       tls: this.#httpTls,

@@ -12,6 +12,11 @@ export interface ProcessIdentity {
   readonly incarnationId: Uuid;
 }
 
+export interface AnsweringProcess extends ProcessIdentity {
+  /** The ids that its cluster had before recoveries. */
+  readonly formerClusterIds: readonly string[];
+}
+
 /**
  * The process that answers at an address, for a process that looks for others with its own node id:
  *
@@ -35,17 +40,19 @@ const MIN_VERSION = 3;
 export async function askProcess(
   peers: PeerSender,
   endpoint: Endpoint,
-): Promise<ProcessIdentity | Failure | undefined> {
+  timeoutMs = TIMEOUT_MS,
+): Promise<AnsweringProcess | Failure | undefined> {
   const request = { clientSoftwareName: 'odradek', clientSoftwareVersion: '1', asksForProcess: true };
-  const options = { timeoutMs: TIMEOUT_MS, minVersion: MIN_VERSION };
+  const options = { timeoutMs, minVersion: MIN_VERSION };
   const answer = await peers.send(endpoint, ApiVersions, request, options);
   if (failed(answer)) return answer.code === Errors.UNSUPPORTED_VERSION ? undefined : answer;
-  const { nodeId, clusterId, incarnationId } = answer.process;
+  const { nodeId, clusterId, incarnationId, formerClusterIds } = answer.process;
   if (nodeId < 0) return undefined;
   return {
     nodeId: asNodeId(nodeId),
     clusterId: clusterId === '' ? undefined : clusterId,
     incarnationId: incarnationId as Uuid,
+    formerClusterIds,
   };
 }
 

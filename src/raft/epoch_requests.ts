@@ -129,7 +129,7 @@ export class EpochRequests {
       }),
       leaderEndpoints: localVoter.endpoints.map(({ name, host, port }) => ({ name, host, port })),
     };
-    const to = { lane: this.beginLane(voter), endpoint: voter.endpoints[0]! };
+    const to = { lane: this.beginLane(voter), endpoint: this.#core.endpointOf(voter) };
     requests.send(to, BeginQuorumEpoch, request, answer => this.#handleResponse(answer, acknowledged));
   }
 
@@ -152,7 +152,7 @@ export class EpochRequests {
       }),
       leaderEndpoints: localVoter.endpoints.map(({ name, host, port }) => ({ name, host, port })),
     };
-    const to = { lane: this.endLane(voter), endpoint: voter.endpoints[0]! };
+    const to = { lane: this.endLane(voter), endpoint: this.#core.endpointOf(voter) };
     requests.send(to, EndQuorumEpoch, request, answer => this.#handleResponse(answer, acknowledged));
   }
 

@@ -169,6 +169,7 @@ export class FetchLoop {
     const partition = partitionOf(answer);
     if (answer.errorCode !== Errors.NONE || partition === undefined) {
       if (answer.errorCode !== Errors.BROKER_NOT_AVAILABLE) core.unexpected('a fetch', answer.errorCode);
+      else if (asked !== undefined) this.#isLeaderDoubtful = true;
       return false;
     }
     const { leaderId, leaderEpoch } = partition.currentLeader;

@@ -10,6 +10,7 @@ import { leaderEndpoint, type QuorumContext } from './metadata_partition.ts';
 import type { OffsetAndEpoch } from './offset_and_epoch.ts';
 import type { QuorumCore } from './quorum_core.ts';
 import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from './quorum_settings.ts';
+import { REPAIR_REPLICA_ID } from './repair/metadata_copy.ts';
 import { type ReplicaKey, replicaKey, replicaText } from './replica_key.ts';
 
 type Response = MessageInput<typeof FetchResponse>;
@@ -18,6 +19,8 @@ type RequestPartition = FetchRequest['topics'][number]['partitions'][number];
 const TOPIC_IDS_VERSION = 13;
 const REPLICA_STATE_VERSION = 15;
 const NODE_ENDPOINTS_VERSION = 16;
+/** A fetch waits this long for a new epoch to be stored. Then its sender has to find the leader through other nodes. */
+const STORE_WAIT_MS = 100;
 const NO_OFFSET = asOffset(-1n);
 
 /** A fetch that is being answered. */
@@ -56,6 +59,7 @@ export class FetchServer {
   readonly #highWatermarkMoved: () => void;
   /** Waiting fetches, by replica. Each fetch of a consumer has a key of its own. */
   readonly #parked = new Map<unknown, Parked>();
+  #storing: Promise<boolean> | undefined;
 
   constructor(core: QuorumCore, highWatermarkMoved: () => void) {
     this.#core = core;
@@ -72,7 +76,7 @@ export class FetchServer {
       lastFetchedEpoch >= 0 &&
       lastFetchedEpoch <= currentLeaderEpoch;
     if (!isValid) return this.#response({ errorCode: Errors.INVALID_REQUEST }, context);
-    if (!(await this.#core.store.whenDurable())) return topLevel(Errors.BROKER_NOT_AVAILABLE);
+    if (!(await this.#whenEpochStored())) return topLevel(Errors.BROKER_NOT_AVAILABLE);
     const { replicaId } = context.version >= REPLICA_STATE_VERSION ? request.replicaState : request;
     const pending: PendingFetch = {
       replica: replicaKey(replicaId, partition.replicaDirectoryId),
@@ -82,6 +86,7 @@ export class FetchServer {
       highWatermark: asOffset(partition.highWatermark),
       context,
     };
+    if (replicaId === REPAIR_REPLICA_ID) return await this.#answerRepair(pending);
     let outcome = this.#outcomeOf(pending);
     this.#acknowledge(pending, outcome);
     // The acknowledgement may have moved the high watermark, which this follower waits for.
@@ -93,22 +98,44 @@ export class FetchServer {
     return await this.#answer(pending, outcome);
   }
 
+  /** Gives a node with damaged metadata this node's log, in any role. That acknowledges nothing. */
+  async #answerRepair(pending: PendingFetch): Promise<Response> {
+    const { log } = this.#core;
+    const { position, maxBytes, context } = pending;
+    const fit = log.fit(position);
+    if (fit.kind !== 'valid') return await this.#answer(pending, fit);
+    const records = await log.read(position.offset, maxBytes);
+    if (failed(records)) return this.#response({ errorCode: records.code }, context);
+    const isSame = !log.isChanging && log.fit(position).kind === 'valid';
+    return this.#response(
+      isSame ? { errorCode: Errors.NONE, records } : { errorCode: Errors.REPLICA_NOT_AVAILABLE },
+      context,
+    );
+  }
+
+  #whenEpochStored(): Promise<boolean> {
+    const { clock, store } = this.#core;
+    if (store.isDurable) return store.whenDurable();
+    // All fetches share one wait, so a disk that hangs collects none.
+    this.#storing ??= new Promise(resolve => {
+      const timer = clock.startTimer(STORE_WAIT_MS, () => resolve(false));
+      void store.whenDurable().then(isDurable => {
+        timer.cancel();
+        this.#storing = undefined;
+        resolve(isDurable);
+      });
+    });
+    return this.#storing.then(() => store.isDurable);
+  }
+
   #outcomeOf(pending: PendingFetch): FetchOutcome {
-    const errorCode = this.#leaderOnlyError(pending.leaderEpoch);
+    const errorCode = leaderOnlyError(this.#core.quorum, pending.leaderEpoch);
     if (errorCode !== undefined) return { kind: 'error', errorCode };
     const { log } = this.#core;
     const fit = log.fit(pending.position);
     if (fit.kind !== 'valid') return fit;
     if (pending.position.offset < log.endOffset) return { kind: 'records' };
     return this.#highWatermark > pending.highWatermark ? { kind: 'highWatermark' } : { kind: 'nothing' };
-  }
-
-  /** Why this node can't answer a request for the leader of `epoch`; undefined when it leads. */
-  #leaderOnlyError(epoch: number): ErrorCode | undefined {
-    const { quorum } = this.#core;
-    if (epoch < quorum.epoch) return Errors.FENCED_LEADER_EPOCH;
-    if (epoch > quorum.epoch) return Errors.UNKNOWN_LEADER_EPOCH;
-    return quorum.role === 'leader' ? undefined : Errors.NOT_LEADER_OR_FOLLOWER;
   }
 
   get #highWatermark(): Offset {
@@ -177,7 +204,7 @@ export class FetchServer {
     const { state } = quorum;
     const records = await log.read(pending.position.offset, pending.maxBytes);
     // A leader never truncates its log, so the records are valid if this node led the whole time.
-    const errorCode = this.#leaderOnlyError(pending.leaderEpoch);
+    const errorCode = leaderOnlyError(quorum, pending.leaderEpoch);
     if (errorCode !== undefined || quorum.state !== state) {
       return this.#response({ errorCode: errorCode ?? Errors.NOT_LEADER_OR_FOLLOWER }, pending.context);
     }
@@ -232,6 +259,13 @@ export class FetchServer {
     for (const parked of [...this.#parked.values()]) parked.release();
     assert(this.#parked.size === 0, 'no pending waits after its release');
   }
+}
+
+/** Why a node can't answer a request for the leader of `epoch`; undefined when it leads. */
+export function leaderOnlyError(quorum: QuorumCore['quorum'], epoch: number): ErrorCode | undefined {
+  if (epoch < quorum.epoch) return Errors.FENCED_LEADER_EPOCH;
+  if (epoch > quorum.epoch) return Errors.UNKNOWN_LEADER_EPOCH;
+  return quorum.role === 'leader' ? undefined : Errors.NOT_LEADER_OR_FOLLOWER;
 }
 
 function topLevel(errorCode: ErrorCode): Response {

@@ -33,6 +33,7 @@ import { QuorumLeadership } from './quorum_leadership.ts';
 import { type QuorumSettings, SUPPORTED_KRAFT_VERSIONS } from './quorum_settings.ts';
 import { type ElectionState, QuorumState, type Role, type RoleState } from './quorum_state.ts';
 import { RaftLog } from './raft_log.ts';
+import { ReadAhead } from './read_ahead.ts';
 import type { ReplicaKey } from './replica_key.ts';
 import { SnapshotServer } from './snapshot_server.ts';
 import { SnapshotStore } from './snapshot_store.ts';
@@ -60,6 +61,12 @@ export interface KraftNodeOptions {
   readonly missingData?: Failure | undefined;
   /** Asked before this node removes its lost directory from the voters. */
   readonly mayReplaceVoter?: () => boolean;
+  /** A controller asks to become a voter while there are fewer than this. */
+  readonly wantedVoters?: () => number;
+  /** The known reason why the node finds no leader. */
+  readonly whyLeaderless?: () => string | undefined;
+  /** Asked when a peer has another cluster id: whether that shows a mistake in this node's settings. */
+  readonly isMisconfigured?: (endpoint: Endpoint) => Promise<boolean>;
   /** Whether `process.roles` includes `controller`. Other nodes never vote. */
   readonly isController: boolean;
   /** `controller.quorum.voters`. A single node without that setting passes itself. */
@@ -102,13 +109,14 @@ interface QuorumStatus {
  *
  * Nothing that follows from an epoch or a vote leaves the node before these are durable (ElectionStore). A follower
  * fetches from its durable end on, and the leader counts its own log only up to its durable end (RaftLog). Listeners
- * get what is committed and durable here.
+ * get what is committed and durable here, unless they read ahead of a slow disk (ReadAhead).
  */
 export class KraftNode implements MetadataQuorum {
   readonly nodeId: NodeId;
   readonly #core: QuorumCore;
   readonly #staticVoters: VoterSet;
   readonly #fatal: (failure: Failure) => void;
+  readonly #whyLeaderless: KraftNodeOptions['whyLeaderless'];
   readonly #elections: Elections;
   readonly #epochs: EpochRequests;
   readonly #leadership: QuorumLeadership;
@@ -118,6 +126,7 @@ export class KraftNode implements MetadataQuorum {
   readonly #changes: VoterChanges;
   readonly #upgrade: KraftUpgrade;
   readonly #follower: FetchLoop;
+  readonly #readAhead: ReadAhead;
   readonly #upkeep: VoterUpkeep;
   readonly #formation: ClusterFormation;
   readonly #feeds = new Map<QuorumListener, ListenerFeed>();
@@ -177,6 +186,7 @@ export class KraftNode implements MetadataQuorum {
     this.nodeId = identity.nodeId;
     this.#staticVoters = parts.staticVoters;
     this.#fatal = options.fatal;
+    this.#whyLeaderless = options.whyLeaderless;
     const local = { id: identity.nodeId, directoryId: identity.directoryId };
     const nowMs = ports.clock.monotonicMs();
     let core: QuorumCore | undefined;
@@ -209,7 +219,10 @@ export class KraftNode implements MetadataQuorum {
       {
         transitioned: before => this.#transitioned(before),
         wake: () => this.#advance(),
-        peerAnswered: (endpoint, isForeign) => this.#peerAnswered(endpoint, isForeign),
+        peerAnswered: (endpoint, isForeign) => {
+          if (!isForeign || options.isMisconfigured === undefined) this.#peerAnswered(endpoint, isForeign);
+          else void options.isMisconfigured(endpoint).then(isWrong => this.#peerAnswered(endpoint, isWrong));
+        },
         fatal: failure => this.#fail(failure),
       },
     );
@@ -235,8 +248,8 @@ export class KraftNode implements MetadataQuorum {
       isOwn: options.isOwn,
       useStaticVoters: () => log.useStaticVoters(parts.staticVoters),
     });
-    const { isController, mayReplaceVoter = () => true } = options;
-    this.#upkeep = new VoterUpkeep(core, { isController, mayReplaceVoter });
+    const { isController, mayReplaceVoter = () => true, wantedVoters = () => 0 } = options;
+    this.#upkeep = new VoterUpkeep(core, { isController, mayReplaceVoter, wantedVoters });
     this.#follower = new FetchLoop({
       core,
       bootstrap: known,
@@ -244,6 +257,11 @@ export class KraftNode implements MetadataQuorum {
       leaderLost: leader => this.#elections.peerGone(leader),
       committed: highWatermark => this.#committed(highWatermark),
     });
+    this.#readAhead = new ReadAhead(
+      core,
+      () => this.#feeds.values(),
+      () => this.stepDown(),
+    );
     this.#cleanAtMs = nowMs + CLEAN_INTERVAL_MS;
   }
 
@@ -304,6 +322,7 @@ export class KraftNode implements MetadataQuorum {
       this.#leadership.advance(nowMs),
       this.#changes.advance(nowMs),
       this.#follower.advance(nowMs),
+      this.#readAhead.advance(nowMs),
       this.#upkeep.advance(nowMs),
     );
     for (const feed of this.#feeds.values()) feed.advance();
@@ -410,6 +429,25 @@ export class KraftNode implements MetadataQuorum {
     return { leaderId: role === 'resigned' ? undefined : leaderId, epoch };
   }
 
+  /**
+   * The monotonic time of the last evidence that a leader works; undefined if there was none. {@link leaderAndEpoch}
+   * names a dead leader until another is elected. A leader is its own evidence, since it resigns without a majority.
+   */
+  get leaderContactMs(): number | undefined {
+    const { quorum } = this.#core;
+    return quorum.role === 'leader' ? this.#core.now() : quorum.fetchedMs;
+  }
+
+  /** Whether this node leads, or its leader answers. */
+  get hasLiveLeader(): boolean {
+    return this.#core.now() - (this.leaderContactMs ?? -Infinity) < this.#core.settings.fetchTimeoutMs;
+  }
+
+  /** Sends the requests for these voters to other addresses than the log has. */
+  relocateVoters(moves: QuorumCore['movedVoters']): void {
+    this.#core.movedVoters = moves;
+  }
+
   /** Where the leader listens; undefined when no leader is known or this node leads. */
   get leaderEndpoint(): Endpoint | undefined {
     const { state } = this.#core.quorum;
@@ -436,9 +474,9 @@ export class KraftNode implements MetadataQuorum {
     return this.#upkeep.isReplacing;
   }
 
-  /** The condition that a node without data waits for; undefined for none. */
+  /** The condition that a node without data or without a leader waits for; undefined for none. */
   get waitsFor(): string | undefined {
-    return this.#formation.waitsFor;
+    return this.#formation.waitsFor ?? this.#whyLeaderless?.();
   }
 
   get highWatermark(): Offset | undefined {
@@ -484,6 +522,14 @@ export class KraftNode implements MetadataQuorum {
 
   resign(epoch: LeaderEpoch): void {
     this.#leadership.resign(epoch);
+  }
+
+  /** Gives up the lead, if the other voters can go on without this one. */
+  stepDown(): void {
+    const { leader } = this.#leadership;
+    const { local, voters } = this.#core;
+    const able = voters.others(local).filter(({ key }) => leader?.isCaughtUp(key, this.#core.now()));
+    if (leader !== undefined && able.length >= voters.majority) this.resign(leader.epoch);
   }
 
   async takeSnapshot(endOffset: Offset, values: Iterable<Buffer>): Promise<SnapshotId | Failure> {

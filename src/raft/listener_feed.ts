@@ -1,7 +1,8 @@
 import { Errors } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
-import { asOffset, maxOffset, type Offset } from '../model/ids.ts';
+import { asOffset, type LeaderEpoch, maxOffset, type Offset } from '../model/ids.ts';
 import { wait } from '../model/wait.ts';
+import type { RecordBatch } from '../records/record_batch.ts';
 import { metadataBatches } from './metadata_batches.ts';
 import type { CommittedBatch, LeaderAndEpoch, QuorumListener } from './metadata_quorum.ts';
 import type { OffsetAndEpoch } from './offset_and_epoch.ts';
@@ -24,6 +25,10 @@ export class ListenerFeed {
   readonly #listener: QuorumListener;
   /** The next offset to deliver; undefined before the first delivery. */
   #next: Offset | undefined;
+  /** The epoch of the last record that was delivered. */
+  #epoch: LeaderEpoch | undefined;
+  /** The local log has committed records up to here, which need not be durable on this node. */
+  #unsyncedEnd = LOG_START;
   /** The leader in the last call of the listener. */
   #lastLeader: LeaderAndEpoch | undefined;
   #isReading = false;
@@ -45,13 +50,39 @@ export class ListenerFeed {
     this.#isClosed = true;
   }
 
-  get #hasMore(): boolean {
+  /** The position from which the listener takes records that are not on this node's disk; undefined if it takes none. */
+  get aheadPosition(): OffsetAndEpoch | undefined {
+    if (this.#listener.readsAhead !== true || this.#next === undefined || this.#epoch === undefined)
+      return undefined;
+    return { offset: this.#next, epoch: this.#epoch };
+  }
+
+  /** Lets a listener that reads ahead have the local log up to `committedEnd`, durable or not. */
+  allowUnsynced(committedEnd: Offset): void {
+    if (this.#listener.readsAhead === true) this.#unsyncedEnd = committedEnd;
+  }
+
+  /** Delivers batches of the leader's log to a listener that reads ahead. */
+  deliverAhead(batches: readonly RecordBatch[], committedEnd: Offset): void {
+    const offset = this.aheadPosition?.offset;
+    if (this.#isClosed || !batches.some(batch => batch.baseOffset === offset)) return;
+    const failure = this.#deliver(batches, committedEnd);
+    if (failure !== undefined) this.#core.fatal(failure);
+  }
+
+  /** The end of what the listener may get from the local log. */
+  get #end(): Offset | undefined {
     const { committedEnd } = this.#core;
+    return committedEnd === undefined ? undefined : maxOffset(committedEnd, this.#unsyncedEnd);
+  }
+
+  get #hasMore(): boolean {
+    const committedEnd = this.#end;
     return committedEnd !== undefined && (this.#next ?? LOG_START) < committedEnd;
   }
 
   get #hasMany(): boolean {
-    const { committedEnd } = this.#core;
+    const committedEnd = this.#end;
     return committedEnd !== undefined && committedEnd - (this.#next ?? LOG_START) >= MANY_RECORDS;
   }
 
@@ -91,8 +122,9 @@ export class ListenerFeed {
     const file = log.snapshotFile(id);
     const values = failed(file) ? file : await readSnapshotValues(file);
     if (failed(values)) return log.snapshots.has(id) ? values : undefined;
-    if (this.#isClosed) return undefined;
+    if (this.#isClosed || (this.#next ?? LOG_START) >= id.offset) return undefined;
     this.#next = id.offset;
+    this.#epoch = id.epoch;
     this.#listener.loadSnapshot({ endOffset: id.offset, epoch: id.epoch }, values);
     return undefined;
   }
@@ -107,11 +139,14 @@ export class ListenerFeed {
       return isPassing ? undefined : buffers;
     }
     if (this.#isClosed) return undefined;
-    const { committedEnd } = this.#core;
+    const batches = metadataBatches(buffers);
+    return failed(batches) ? batches : this.#deliver(batches, this.#end);
+  }
+
+  #deliver(batches: readonly RecordBatch[], committedEnd: Offset | undefined): Failure | undefined {
+    const next = this.#next ?? LOG_START;
     const delivered: CommittedBatch[] = [];
     let end = next;
-    const batches = metadataBatches(buffers);
-    if (failed(batches)) return batches;
     for (const batch of batches) {
       if (committedEnd === undefined || batch.nextOffset > committedEnd) break;
       if (batch.nextOffset <= next) continue;
@@ -122,6 +157,7 @@ export class ListenerFeed {
       end = batch.nextOffset;
     }
     this.#next = end;
+    this.#epoch = delivered.at(-1)?.epoch ?? this.#epoch;
     if (delivered.length > 0) this.#listener.committed(delivered);
     return undefined;
   }

@@ -9,10 +9,13 @@ import type { RecordBatch } from '../records/record_batch.ts';
  */
 export function metadataBatches(chunks: readonly Buffer[]): readonly RecordBatch[] | Failure {
   const batches = intactBatches(chunks);
-  if (!failed(batches)) return batches;
+  return failed(batches) ? damagedMetadata(batches.message) : batches;
+}
+
+/** The reason to stop for a node that finds damage while it runs. */
+export function damagedMetadata(problem: string): Failure {
   return new Failure(
     Errors.CORRUPT_MESSAGE,
-    `The metadata log is damaged. ${batches.message}. While other controllers run, move this node's directory ` +
-      '__cluster_metadata-0 away and start it again: it fetches everything from them',
+    `The metadata log is damaged. ${problem}. Start the node again: it repairs the log from its snapshot or from another controller`,
   );
 }

@@ -32,6 +32,8 @@ export interface SnapshotId {
 
 /** Receives what the quorum has committed, in order, one call at a time. */
 export interface QuorumListener {
+  /** Whether the listener gets committed records before they are durable on this node, if its disk is slow. */
+  readonly readsAhead?: boolean;
   /** These batches were committed. They continue where the last call ended. */
   committed(batches: readonly CommittedBatch[]): void;
   /** Discard the state and load this snapshot instead. The records after it come through {@link committed}. */

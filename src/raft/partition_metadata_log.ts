@@ -1,9 +1,17 @@
 import type { LogConfig } from '../log/log_config.ts';
-import type { LogOwner, LogServices } from '../log/log_types.ts';
+import type { LogOwner, LogRead, LogServices } from '../log/log_types.ts';
 import { PartitionLog } from '../log/partition_log.ts';
 import { type Failure, failed } from '../model/failure.ts';
-import { asOffset, asPartitionIndex, asUuid, type LeaderEpoch, type Offset } from '../model/ids.ts';
+import {
+  asOffset,
+  asPartitionIndex,
+  asUuid,
+  type LeaderEpoch,
+  minOffset,
+  type Offset,
+} from '../model/ids.ts';
 import { MAX_QUORUM_BATCH_BYTES } from '../model/limits.ts';
+import { damagedMetadata, metadataBatches } from './metadata_batches.ts';
 import type { MetadataLog } from './metadata_log.ts';
 import type { OffsetAndEpoch } from './offset_and_epoch.ts';
 import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from './quorum_settings.ts';
@@ -47,13 +55,18 @@ export class PartitionMetadataLog implements MetadataLog {
       topicId: asUuid(METADATA_TOPIC_ID),
       config: configOf(settings),
       isClean: false,
+      marksEachSync: true,
       recoveryPoint: ZERO,
       logStartOffset: ZERO,
       highWatermark: ZERO,
       producerIdExpirationMs: () => MAX_INT,
       owner: { diskFailed: error => owner.diskFailed(error), lowerRecoveryPoint: () => Promise.resolve() },
     });
-    return failed(log) ? log : new PartitionMetadataLog(log);
+    if (failed(log)) return log;
+    const [place] = log.damage.places;
+    if (place === undefined) return new PartitionMetadataLog(log);
+    await log.discard();
+    return damagedMetadata(`In ${place.segment.file.path}, ${place.hole.problem}`);
   }
 
   get startOffset(): Offset {
@@ -88,8 +101,26 @@ export class PartitionMetadataLog implements MetadataLog {
       minOneBatch: true,
       isUrgent: true,
     });
-    if (!(found instanceof Promise)) return failed(found) ? found : found.chunks;
-    return found.then(read => (failed(read) ? read : read.chunks));
+    if (found instanceof Promise) return found.then(read => this.#checked(offset, read));
+    return failed(found) ? this.#checked(offset, found) : found.chunks;
+  }
+
+  /** Checks what came from the disk, so that no follower copies a wrong leader epoch or waits for intact records. */
+  #checked(offset: Offset, read: LogRead | Failure): readonly Buffer[] | Failure {
+    const place = this.#log.damage.placeFrom(offset);
+    if (place !== undefined) return damagedMetadata(`In ${place.segment.file.path}, ${place.hole.problem}`);
+    if (failed(read)) return read;
+    const batches = metadataBatches(read.chunks);
+    if (failed(batches)) return batches;
+    let next = minOffset(offset, batches[0]?.baseOffset ?? offset);
+    for (const { baseOffset, nextOffset, partitionLeaderEpoch: epoch } of batches) {
+      if (baseOffset !== next || (this.epochAt(baseOffset) ?? epoch) !== epoch) break;
+      next = nextOffset;
+    }
+    const isIntact = batches.length === 0 ? offset >= this.endOffset : next === read.nextOffset;
+    return isIntact
+      ? read.chunks
+      : damagedMetadata(`The batch at offset ${next} has a wrong offset or leader epoch`);
   }
 
   endOfEpoch(epoch: LeaderEpoch): OffsetAndEpoch | undefined {

@@ -65,6 +65,8 @@ export class QuorumCore {
   readonly listenerName: string;
   /** Undefined until the node knows its cluster. */
   clusterId: string | undefined;
+  /** Voters that were found at another address than the log has. */
+  movedVoters: ReadonlyMap<NodeId, { readonly from: Endpoint; readonly to: Endpoint }> = new Map();
   readonly #incarnationId: Uuid;
   readonly #events: CoreEvents;
   #knownHighWatermark: Offset | undefined;
@@ -113,6 +115,13 @@ export class QuorumCore {
 
   get voters(): VoterSet {
     return this.log.history.voters;
+  }
+
+  /** The address for requests to a voter. A move counts until the log has another address. */
+  endpointOf({ endpoints, key }: Voter): Endpoint {
+    const recorded = endpoints[0]!;
+    const move = this.movedVoters.get(key.id);
+    return move?.from.host === recorded.host && move.from.port === recorded.port ? move.to : recorded;
   }
 
   /** The highest high watermark that this node knows of. Never decreases. The local log may end before it. */

@@ -131,6 +131,7 @@ interface QuorumStateOptions {
 }
 
 export class QuorumState {
+  #fetchedMs: number | undefined;
   readonly local: ReplicaKey;
   readonly #options: QuorumStateOptions;
   /** Never decreases. */
@@ -189,6 +190,11 @@ export class QuorumState {
   /** As messages report it: a leader that resigned is named until the next epoch. */
   get leaderId(): NodeId | undefined {
     return this.#state.leaderId;
+  }
+
+  /** The time of the last successful fetch from any leader. */
+  get fetchedMs(): number | undefined {
+    return this.#fetchedMs;
   }
 
   get leaderEndpoints(): readonly NamedEndpoint[] {
@@ -356,6 +362,7 @@ export class QuorumState {
     const state = this.#state;
     if (state.role !== 'follower') return;
     state.hasFetched = true;
+    this.#fetchedMs = nowMs;
     if (!state.leaderGone) state.fetchDeadlineMs = nowMs + this.#options.timeouts.fetchTimeoutMs;
   }
 

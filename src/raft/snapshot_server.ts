@@ -4,11 +4,15 @@ import { failed } from '../model/failure.ts';
 import { asLeaderEpoch, asOffset } from '../model/ids.ts';
 import { MAX_QUORUM_FETCH_BYTES } from '../model/limits.ts';
 import type { MessageInput } from '../protocol/schema.ts';
+import { leaderOnlyError } from './fetch_server.ts';
+import { damagedMetadata } from './metadata_batches.ts';
 import { leaderEndpoint, type QuorumContext } from './metadata_partition.ts';
-import { compareOffsetAndEpoch } from './offset_and_epoch.ts';
+import { compareOffsetAndEpoch, type OffsetAndEpoch } from './offset_and_epoch.ts';
 import type { QuorumCore } from './quorum_core.ts';
 import { METADATA_PARTITION, METADATA_TOPIC } from './quorum_settings.ts';
+import { REPAIR_REPLICA_ID } from './repair/metadata_copy.ts';
 import { replicaKey } from './replica_key.ts';
+import { readSnapshot } from './snapshot_format.ts';
 import { BOOTSTRAP_SNAPSHOT } from './snapshot_store.ts';
 
 type Response = MessageInput<typeof FetchSnapshotResponse>;
@@ -20,6 +24,7 @@ const NO_SNAPSHOT = { endOffset: 0n, epoch: 0 };
 /** Answers FetchSnapshot (KIP-630) with a piece of a snapshot, from any position. */
 export class SnapshotServer {
   readonly #core: QuorumCore;
+  #isChecking = false;
 
   constructor(core: QuorumCore) {
     this.#core = core;
@@ -50,10 +55,10 @@ export class SnapshotServer {
   async #read(request: FetchSnapshotRequest, partition: RequestPartition): Promise<ResponsePartition> {
     const { quorum, log } = this.#core;
     const { currentLeaderEpoch, position, snapshotId } = partition;
-    if (currentLeaderEpoch < quorum.epoch) return this.#part(Errors.FENCED_LEADER_EPOCH);
-    if (currentLeaderEpoch > quorum.epoch) return this.#part(Errors.UNKNOWN_LEADER_EPOCH);
     const { state } = quorum;
-    if (state.role !== 'leader') return this.#part(Errors.NOT_LEADER_OR_FOLLOWER);
+    const isRepair = request.replicaId === REPAIR_REPLICA_ID;
+    const refusal = isRepair ? undefined : leaderOnlyError(quorum, currentLeaderEpoch);
+    if (refusal !== undefined) return this.#part(refusal);
     const id = { offset: asOffset(snapshotId.endOffset), epoch: asLeaderEpoch(snapshotId.epoch) };
     const sizeBytes = log.snapshots.sizeBytes(id);
     if (failed(sizeBytes) || compareOffsetAndEpoch(id, BOOTSTRAP_SNAPSHOT) === 0) {
@@ -61,19 +66,31 @@ export class SnapshotServer {
     }
     if (position < 0n || position >= sizeBytes) return this.#part(Errors.POSITION_OUT_OF_RANGE);
     const length = Math.min(Math.max(request.maxBytes, 1), MAX_QUORUM_FETCH_BYTES);
+    if (position === 0n && !isRepair) void this.#check(id);
     const bytes = await log.snapshots.read(id, Number(position), length);
     if (failed(bytes)) {
       if (log.snapshots.has(id)) this.#core.fatal(bytes);
       return this.#part(Errors.SNAPSHOT_NOT_FOUND);
     }
     const replica = replicaKey(request.replicaId, partition.replicaDirectoryId);
-    if (quorum.state === state) state.leader.noteSnapshotFetch(replica, this.#core.now());
+    if (quorum.state === state && state.role === 'leader' && !isRepair)
+      state.leader.noteSnapshotFetch(replica, this.#core.now());
     return this.#part(Errors.NONE, {
       snapshotId,
       size: BigInt(sizeBytes),
       position,
       unalignedRecords: [bytes],
     });
+  }
+
+  /** Checks a snapshot while a follower gets it. The follower would refuse a damaged one and ask for it again. */
+  async #check(id: OffsetAndEpoch): Promise<void> {
+    if (this.#isChecking) return;
+    this.#isChecking = true;
+    const file = this.#core.log.snapshotFile(id);
+    const failure = failed(file) ? file : await readSnapshot(file, () => undefined);
+    this.#isChecking = false;
+    if (failure?.code === Errors.CORRUPT_MESSAGE) this.#core.fatal(damagedMetadata(failure.message));
   }
 
   #part(errorCode: ErrorCode, fields: Partial<ResponsePartition> = {}): ResponsePartition {

@@ -25,6 +25,14 @@ export function snapshotName(id: OffsetAndEpoch): string {
   return `${String(id.offset).padStart(20, '0')}-${String(id.epoch).padStart(10, '0')}${SUFFIX}`;
 }
 
+/** The id in the file name of a complete snapshot; undefined for other files. */
+export function snapshotIdOf(name: string): OffsetAndEpoch | undefined {
+  const match = NAME.exec(name);
+  if (match === null) return undefined;
+  const id = { offset: asOffset(BigInt(match[1]!)), epoch: asLeaderEpoch(Number(match[2])) };
+  return name === snapshotName(id) ? id : undefined;
+}
+
 /** A snapshot that is not complete yet. */
 export interface PartialSnapshot {
   readonly id: OffsetAndEpoch;
@@ -61,11 +69,9 @@ export class SnapshotStore {
   load(): Failure | undefined {
     try {
       for (const name of this.#disk.list(this.#directory)) {
-        const match = NAME.exec(name);
-        if (match === null) continue;
-        const id = { offset: asOffset(BigInt(match[1]!)), epoch: asLeaderEpoch(Number(match[2])) };
-        if (match[3] === undefined && name === snapshotName(id)) this.#ids.push(id);
-        else this.#disk.remove(`${this.#directory}/${name}`);
+        const id = snapshotIdOf(name);
+        if (id !== undefined) this.#ids.push(id);
+        else if (NAME.test(name)) this.#disk.remove(`${this.#directory}/${name}`);
       }
       this.#ids.sort(compareOffsetAndEpoch);
       return undefined;

@@ -96,7 +96,7 @@ export class SnapshotTaker {
   /** Deletes snapshots and log according to the retention. */
   clean(): void {
     const { log, settings, clock } = this.#core;
-    const failure = log.clean(settings.retention, clock.nowMs());
+    const failure = log.clean(settings.retention, clock.trustedNowMs() ?? -Infinity);
     if (failure !== undefined) this.#core.fatal(failure);
   }
 }

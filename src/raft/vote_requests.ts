@@ -126,7 +126,7 @@ export class VoteRequests {
         preVote: isPreVote,
       }),
     };
-    const to = { lane: this.laneOf(voter), endpoint: voter.endpoints[0]! };
+    const to = { lane: this.laneOf(voter), endpoint: this.#core.endpointOf(voter) };
     const options = isPreVote ? { minVersion: PRE_VOTE_VERSION } : {};
     core.requests.send(to, Vote, request, answer => this.#handleResponse(answer, isPreVote, handle), options);
   }

@@ -25,12 +25,13 @@ interface VoterUpkeepOptions {
   readonly isController: boolean;
   /** Asked before this node removes its lost directory from the voters. */
   readonly mayReplaceVoter: () => boolean;
+  readonly wantedVoters: () => number;
 }
 
 /**
  * The requests of a follower to the leader about its own entry in the voters (KIP-853):
  * - to correct its endpoints and versions;
- * - to add it as a voter (`controller.quorum.auto.join.enable`);
+ * - to add it as a voter (`controller.quorum.auto.join.enable`, or after a recovery);
  * - if it was a voter and lost its directory, to remove the old directory and add the new one.
  *
  * A `node.id`, or a whole directory, may have been copied to another machine. So before the node changes its entry,
@@ -159,13 +160,14 @@ export class VoterUpkeep {
     const { log, local, settings } = this.#core;
     if (log.history.kraftVersion < DYNAMIC_VERSION) return;
     const known = log.history.voters.get(local.id);
+    const isNeeded = log.history.voters.size < this.#options.wantedVoters();
     if (known !== undefined) {
       const check = () => this.#predecessor.isGone(known, state, this.#followedSinceMs);
       void this.#whenFree(state, check).then(isFree => {
         if (isFree && this.#options.mayReplaceVoter()) this.#removeOld(state, known);
         else this.#dueWithin(CHECK_AGAIN_MS);
       });
-    } else if (settings.autoJoin || this.#replaces || this.#wasRemoved) this.#join(state);
+    } else if (settings.autoJoin || this.#replaces || this.#wasRemoved || isNeeded) this.#join(state);
   }
 
   /** Whether the last change of the voters removed this node with a directory that it no longer has. */

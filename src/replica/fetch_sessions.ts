@@ -83,6 +83,8 @@ interface FetchSessionsOptions {
   readonly random: Random;
   /** `max.incremental.fetch.session.cache.slots`. */
   readonly maxSessions: number;
+  /** The partitions of all sessions together. */
+  readonly maxPartitions?: number;
   /** After this long without use a session may be replaced (Kafka's fixed value is 2 minutes). */
   readonly evictionMs: number;
 }
@@ -90,10 +92,12 @@ interface FetchSessionsOptions {
 export class FetchSessions {
   readonly #options: FetchSessionsOptions;
   readonly #sessions = new Map<number, Session>();
-  /** The partitions of all sessions together: at most {@link MAX_FETCH_SESSION_PARTITIONS} after a request. */
+  /** The partitions of all sessions together: at most {@link #maxPartitions} after a request. */
   #partitionCount = 0;
+  readonly #maxPartitions: number;
 
   constructor(options: FetchSessionsOptions) {
+    this.#maxPartitions = options.maxPartitions ?? MAX_FETCH_SESSION_PARTITIONS;
     this.#options = options;
   }
 
@@ -145,7 +149,7 @@ export class FetchSessions {
     this.#partitionCount += partitions.size - before;
     session.nextEpoch = session.nextEpoch === 0x7fffffff ? 1 : session.nextEpoch + 1;
     session.lastUsedMs = nowMs;
-    if (this.#partitionCount > MAX_FETCH_SESSION_PARTITIONS) this.#remove(session.id);
+    if (this.#partitionCount > this.#maxPartitions) this.#remove(session.id);
   }
 
   #emptied(session: Session): FetchContext {
@@ -180,7 +184,7 @@ export class FetchSessions {
 
   /** Makes room for a new session, if necessary by removing a less valuable one. @returns whether there is room */
   #makeRoom(request: FetchSessionRequest, nowMs: number): boolean {
-    if (this.#partitionCount + request.partitions.length > MAX_FETCH_SESSION_PARTITIONS) return false;
+    if (this.#partitionCount + request.partitions.length > this.#maxPartitions) return false;
     if (this.#sessions.size < this.#options.maxSessions) return true;
     let oldest: Session | undefined;
     for (const session of this.#sessions.values()) {

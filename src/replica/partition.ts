@@ -19,11 +19,13 @@ import {
   type Uuid,
 } from '../model/ids.ts';
 import type { Clock } from '../model/ports.ts';
+import { isInternalTopic } from '../model/topic_name.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
 import { AcknowledgedEnd } from './acknowledged_end.ts';
 import { CommitWaiters } from './commit_waiters.ts';
+import { fetchedWriteKind, fullFollowerFailure } from './disk_room.ts';
 import type { FollowerFetch, FollowerProgress } from './follower_progress.ts';
 import type { IsrChange } from './isr_change.ts';
 import { type LeaderMoment, PartitionLeadership } from './partition_leadership.ts';
@@ -227,6 +229,7 @@ export class Partition {
     const before = this.#role;
     if (this.#isTruncating && this.#offline === undefined) return false;
     const role = this.#dueRole();
+    if (this.#log !== undefined) this.#log.isFollower = role.kind !== 'leading';
     if (sameRole(before, role)) return false;
     this.#role = role;
     const leadership = this.#leadership;
@@ -277,7 +280,7 @@ export class Partition {
   }
 
   #moment(): LeaderMoment {
-    return { log: this.#log!, nowMs: this.#environment.clock.monotonicMs() };
+    return { log: this.#log!, nowMs: this.#environment.clock.monotonicMs(), minIsr: this.#minIsr() };
   }
 
   /** The number of in-sync replicas that is needed to commit: at most the number of replicas. */
@@ -288,7 +291,7 @@ export class Partition {
   /** @param moment the current one, if the caller has it */
   #advanceHighWatermark(moment?: LeaderMoment): void {
     const log = this.#log;
-    const committed = this.#leadership?.committedOffset(this.#minIsr(), moment ?? this.#moment());
+    const committed = this.#leadership?.committedOffset(moment ?? this.#moment());
     if (log === undefined || committed === undefined || !log.setHighWatermark(committed)) return;
     this.#isHighWatermarkCertain = true;
     this.#commits.release(log.highWatermark);
@@ -421,6 +424,10 @@ export class Partition {
   ): Appended | Failure {
     const log = this.isolationFailure() ?? this.leaderLog();
     if (failed(log)) return log;
+    const writeKind = origin === 'client' && !isInternalTopic(this.topic) ? 'new' : undefined;
+    // The error of this broker's own disk comes first, because it names the directory.
+    const refusal = writeKind === undefined || log.isDiskFull ? undefined : this.fullFollowerFailure();
+    if (refusal !== undefined) return refusal;
     const missing = requiredAcks === -1 ? this.underMinIsr() : undefined;
     if (missing !== undefined) {
       return new Failure(Errors.NOT_ENOUGH_REPLICAS, `${missing}: nothing was written`);
@@ -432,6 +439,7 @@ export class Partition {
       markerProtocol,
       origin,
       transaction,
+      writeKind,
     });
     if (failed(appended)) return appended;
     if (requiredAcks !== -1) {
@@ -443,6 +451,11 @@ export class Partition {
     this.#leadership!.reviewIdle(log);
     this.#notify('appended');
     return appended;
+  }
+
+  /** Says that too few replicas have room on their disks for new records; undefined if enough have. */
+  fullFollowerFailure(): Failure | undefined {
+    return this.#state && fullFollowerFailure(this.#environment.cluster, this.#state, this.#minIsr());
   }
 
   /** Says why acks=all is not possible now; undefined when it is. */
@@ -486,6 +499,11 @@ export class Partition {
     if (failed(log)) done(log);
     else if (log.highWatermark >= offset) done(undefined);
     else this.#commits.add(offset, done);
+  }
+
+  /** Whether a request waits in {@link whenCommitted}. */
+  get awaitsCommit(): boolean {
+    return this.#commits.size > 0;
   }
 
   /** The lowest log start of all replicas on live brokers; undefined unless this broker leads. */
@@ -623,8 +641,17 @@ export class Partition {
     { records, isLent, highWatermark, logStartOffset }: FetchedRecords,
   ): Failure | undefined | Promise<Failure | undefined> {
     if (records.length > 0) {
-      const appended = log.appendAsFollower(records, { leaderEpoch: this.leaderEpoch, isLent });
-      if (failed(appended)) return appended;
+      const isAwaited = this.isr.includes(this.#environment.nodeId) || this.isr.length < this.#minIsr();
+      const writeKind = isInternalTopic(this.topic)
+        ? undefined
+        : fetchedWriteKind(records, { isAwaited, isFull: log.isDiskFull });
+      const appended = log.appendAsFollower(records, { leaderEpoch: this.leaderEpoch, isLent, writeKind });
+      if (failed(appended)) {
+        const isRefused = appended.code === Errors.KAFKA_STORAGE_ERROR && log.failure === undefined;
+        return isRefused
+          ? this.#skipRecords(log, { records: NO_RECORDS, highWatermark, logStartOffset }, appended)
+          : appended;
+      }
     }
     if (highWatermark > log.highWatermark && log.setHighWatermark(highWatermark)) {
       this.#isHighWatermarkCertain = true;
@@ -634,6 +661,11 @@ export class Partition {
     const failure = log.incrementLogStartOffset(logStartOffset);
     if (failure === undefined) return this.#storeLogStart(log);
     return failure.code === Errors.OFFSET_OUT_OF_RANGE ? undefined : failure;
+  }
+
+  /** A follower without room still follows its leader's log start: only that frees its disk. */
+  async #skipRecords(log: PartitionLog, offsets: FetchedRecords, refusal: Failure): Promise<Failure> {
+    return (await this.#append(log, offsets)) ?? (await log.awaitDurable(log.endOffset)) ?? refusal;
   }
 
   /**

@@ -103,6 +103,8 @@ export class PartitionCoordinatorLog {
 
 function isDamaged(batches: readonly RecordBatch[] | Failure): boolean {
   if (!failed(batches)) return false;
+  // A leader's log is never being truncated, so a replica that is not available waits for a repair.
+  if (batches.code === Errors.REPLICA_NOT_AVAILABLE) return true;
   return batches.code === Errors.CORRUPT_MESSAGE || batches.code === Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT;
 }
 

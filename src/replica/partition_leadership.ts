@@ -31,6 +31,8 @@ interface LeaderLog {
 export interface LeaderMoment {
   readonly log: LeaderLog;
   readonly nowMs: number;
+  /** The number of in-sync replicas that is needed to commit anything. */
+  readonly minIsr: number;
 }
 
 const UNKNOWN_BROKER_EPOCH = asBrokerEpoch(-1n);
@@ -191,11 +193,10 @@ export class PartitionLeadership {
   /**
    * The offset up to which everything is committed: all replicas that may be in sync have it. Caught-up replicas that
    * are about to join count too. Otherwise they could never catch up with a busy leader.
-   * @param minIsr the number of in-sync replicas that is needed to commit anything
    * @returns undefined when the high watermark must not rise
    */
-  committedOffset(minIsr: number, moment: LeaderMoment): Offset | undefined {
-    if (this.#state.isr.length < minIsr) return undefined;
+  committedOffset(moment: LeaderMoment): Offset | undefined {
+    if (this.#state.isr.length < moment.minIsr) return undefined;
     const { log } = moment;
     let committed = log.durableOffset;
     for (const follower of this.#followers) {
@@ -208,7 +209,9 @@ export class PartitionLeadership {
   #holdsBack(follower: FollowerProgress, moment: LeaderMoment): boolean {
     if (this.#state.isr.includes(follower.id)) return true;
     if (this.#pending?.kind === 'expand' && this.maximalIsr.includes(follower.id)) return true;
-    return this.#isCaughtUp(follower, moment) && this.#isEligible(follower);
+    // A follower without room may have been caught up a moment ago, but is not about to join.
+    if (this.#options.cluster.fullReplicas(this.#state).includes(follower.id)) return false;
+    return this.#isCaughtUp(follower, moment) && this.#isEligible(follower, moment.minIsr);
   }
 
   #isCaughtUp(follower: FollowerProgress, { log, nowMs }: LeaderMoment): boolean {
@@ -216,11 +219,13 @@ export class PartitionLeadership {
   }
 
   /**
-   * Whether the controller would accept the follower: it is active, and fetched with its current broker epoch
-   * (KIP-903).
+   * Whether the controller would accept the follower: it is active, not demoted, and fetched with its current broker
+   * epoch (KIP-903).
    */
-  #isEligible(follower: FollowerProgress): boolean {
-    return this.#options.cluster.isActive(follower.id) && this.#isCurrent(follower);
+  #isEligible(follower: FollowerProgress, minIsr: number): boolean {
+    const { cluster } = this.#options;
+    if (cluster.isKeptOut(follower.id, this.#state, minIsr)) return false;
+    return cluster.isActive(follower.id) && this.#isCurrent(follower);
   }
 
   #isCurrent({ id, brokerEpoch }: FollowerProgress): boolean {
@@ -244,7 +249,7 @@ export class PartitionLeadership {
    * that the leader has deleted, or they would come back if it led next.
    * @returns the change to send; undefined for none
    */
-  expand({ log, nowMs }: LeaderMoment): IsrChange | undefined {
+  expand({ log, nowMs, minIsr }: LeaderMoment): IsrChange | undefined {
     if (this.#pending !== undefined || !this.isIncomplete) return undefined;
     const joining = this.#followers.filter(
       follower =>
@@ -254,7 +259,7 @@ export class PartitionLeadership {
         follower.endOffset >= log.highWatermark &&
         follower.endOffset >= this.epochStartOffset &&
         follower.hasDeletedRecords &&
-        this.#isEligible(follower),
+        this.#isEligible(follower, minIsr),
     );
     if (joining.length === 0) return undefined;
     return this.#propose('expand', [...this.#state.isr, ...joining.map(follower => follower.id)]);

@@ -1,5 +1,5 @@
 import { assert } from '../model/assert.ts';
-import type { LeaderEpoch, NodeId } from '../model/ids.ts';
+import type { LeaderEpoch, NodeId, Uuid } from '../model/ids.ts';
 
 /** The part of a partition's metadata that its replicas use. */
 export interface PartitionState {
@@ -10,6 +10,8 @@ export interface PartitionState {
   readonly partitionEpoch: number;
   /** The first one is the preferred leader. */
   readonly replicas: readonly NodeId[];
+  /** The log directory of each replica. */
+  readonly directories?: readonly Uuid[];
   /** In-sync replicas. */
   readonly isr: readonly NodeId[];
 }

@@ -1,5 +1,6 @@
 import type { BrokerEpoch, NodeId } from '../model/ids.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
+import type { PartitionState } from './partition_state.ts';
 
 /** The metadata of brokers, as far as replication needs it. */
 export interface ReplicaCluster {
@@ -7,6 +8,10 @@ export interface ReplicaCluster {
   brokerEpoch(id: NodeId): BrokerEpoch | undefined;
   /** Whether the broker may be in sync: it is neither fenced nor shutting down. */
   isActive(id: NodeId): boolean;
+  /** Whether the broker's replica is demoted, and the partition has enough in-sync replicas without it. */
+  isKeptOut(id: NodeId, partition: PartitionState, minIsr: number): boolean;
+  /** The replicas whose disks are full. */
+  fullReplicas(partition: PartitionState): readonly NodeId[];
   /** Whether the broker is not fenced. */
   isAlive(id: NodeId): boolean;
   /** The address for other brokers; undefined when it is unknown. */

@@ -7,6 +7,7 @@ import type { Clock, Logger, Timer } from '../model/ports.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
+import { FollowerWaits } from './follower_waits.ts';
 import { type AlterPartitionPort, IsrChangeSender } from './isr_change_sender.ts';
 import type { LogIdentity, LogStore } from './log_store.ts';
 import { Partition, type PartitionEnvironment, type Role } from './partition.ts';
@@ -64,6 +65,7 @@ export class ReplicaManager {
   readonly #unopened = new WeakMap<Partition, LogIdentity>();
   /** The partitions that this broker leads. */
   readonly #led = new Set<Partition>();
+  readonly followerWaits = new FollowerWaits(this.#led);
   /** The running tasks of each log, which run one after another: a topic may be deleted and created again at once. */
   readonly #pending = new Map<string, Promise<void>>();
   readonly #deletions = new TaskSlots(() => MAX_RUNNING_DELETIONS);

@@ -8,6 +8,7 @@ const TEXTS = {
   acls: { allowed: 'ACLs changed', denied: 'Change of ACLs refused' },
   users: { allowed: 'Users changed', denied: 'Change of users refused' },
   tokens: { allowed: 'Delegation tokens changed', denied: 'Change of delegation tokens refused' },
+  topics: { allowed: 'Topics changed', denied: 'Change of topics refused' },
   console: { allowed: 'Changed in the console', denied: 'Change in the console refused' },
   settings: { allowed: 'Settings changed', denied: 'Change of settings refused' },
 } as const;

@@ -16,9 +16,12 @@ import type { Properties } from './values.ts';
 export const STORAGE_KEYS = {
   alertSilences: 'alerts.silences',
   alertState: 'alerts.state',
+  impairments: 'broker.impairments',
+  recoveryState: 'recovery.state',
   securityHistory: 'security.history',
   throttlesBefore: 'replication.throttled.before',
   topicDefaults: 'topic.defaults.by.size',
+  trashEntry: 'trash.entry',
 } as const satisfies Record<string, keyof typeof BROKER_SETTINGS>;
 
 type StorageKey = (typeof STORAGE_KEYS)[keyof typeof STORAGE_KEYS];

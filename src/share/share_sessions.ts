@@ -43,6 +43,8 @@ export interface ShareSession {
 interface ShareSessionsOptions {
   /** `group.share.max.share.sessions` */
   readonly maxSessions: () => number;
+  /** The partitions of all sessions together. */
+  readonly maxPartitions?: number;
   /** Called when a member is gone from this broker. `isLast` tells that its group has no other here. */
   readonly left: (groupId: string, memberId: string, isLast: boolean) => void;
 }
@@ -53,10 +55,12 @@ export class ShareSessions {
   readonly #groups = new Map<string, Map<string, ShareSession>>();
   readonly #connections = new Map<string, Set<ShareSession>>();
   #count = 0;
-  /** The partitions of all sessions together: at most {@link MAX_SHARE_SESSION_PARTITIONS}. */
+  /** The partitions of all sessions together: at most {@link #maxPartitions}. */
   #partitionCount = 0;
+  readonly #maxPartitions: number;
 
   constructor(options: ShareSessionsOptions) {
+    this.#maxPartitions = options.maxPartitions ?? MAX_SHARE_SESSION_PARTITIONS;
     this.#options = options;
   }
 
@@ -128,7 +132,7 @@ export class ShareSessions {
   }
 
   #checkRoom(partitionCount: number): Failure | undefined {
-    if (this.#partitionCount + partitionCount <= MAX_SHARE_SESSION_PARTITIONS) return undefined;
+    if (this.#partitionCount + partitionCount <= this.#maxPartitions) return undefined;
     return new Failure(
       Errors.SHARE_SESSION_LIMIT_REACHED,
       `The share sessions of this broker have ${this.#partitionCount} partitions, and ${partitionCount} more are too many`,

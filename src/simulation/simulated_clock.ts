@@ -36,6 +36,10 @@ export class SimulatedClock implements Clock {
     return Math.floor(this.#wallStartMs + this.time.nowMs);
   }
 
+  trustedNowMs(): number | undefined {
+    return this.nowMs();
+  }
+
   monotonicMs(): number {
     return this.time.nowMs;
   }

@@ -1,4 +1,5 @@
-import type { DirectoryLock, DirectorySpace, Disk, OpenMode } from '../model/ports.ts';
+import type { DirectoryLock, DirectorySpace, Disk, DiskCallWatcher, OpenMode } from '../model/ports.ts';
+import { WatchedDirectories } from '../model/watched_directories.ts';
 import { type DiskFault, type DiskOperation, diskError } from './disk_faults.ts';
 import type { MountedDisk } from './mounted_disk.ts';
 import type { SimulatedClock } from './simulated_clock.ts';
@@ -16,6 +17,7 @@ export class SimulatedMount implements Disk {
   readonly disk: MountedDisk;
   readonly clock: SimulatedClock;
   readonly #handles = new Set<SimulatedHandle>();
+  readonly #watchers = new WatchedDirectories<DiskCallWatcher>();
   #isDead = false;
 
   constructor(disk: MountedDisk, clock: SimulatedClock) {
@@ -152,6 +154,10 @@ export class SimulatedMount implements Disk {
     });
   }
 
+  watchDirectory(path: string, watcher: DiskCallWatcher): () => void {
+    return this.#watchers.add(path, watcher);
+  }
+
   async lockDirectory(path: string): Promise<DirectoryLock | undefined> {
     this.#beginNow('open', `${path}/${LOCK_FILE}`);
     const directory = this.#directory('lock', path);
@@ -204,6 +210,7 @@ export class SimulatedMount implements Disk {
       const fault = this.disk.faults?.({ kind, path, position, length });
       if (this.#isDead) return;
       const { delayMs, end } = start();
+      const ended = this.#watchers.find(path)?.(kind === 'read' ? 'read' : 'sync', 0);
       const { crashCount } = this.disk;
       this.disk.time.schedule(delayMs + (fault?.delayMs ?? 0), () => {
         // A power failure stopped the operation.
@@ -211,6 +218,7 @@ export class SimulatedMount implements Disk {
         const outcome = attempt(() => end(fault?.code));
         this.clock.deliver(() => {
           if (this.#isDead) return;
+          ended?.();
           if ('value' in outcome) resolve(outcome.value);
           else reject(outcome.error);
         });

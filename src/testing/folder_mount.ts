@@ -3,6 +3,7 @@ import { NodeDisk } from '../io/node_disk.ts';
 import {
   type DirectoryLock,
   type DirectorySpace,
+  type DiskCallWatcher,
   DiskError,
   type DiskFile,
   type OpenMode,
@@ -23,6 +24,10 @@ export class FolderMount implements NodeMount {
     this.#table = table;
     this.#disk = new NodeDisk(table);
     table.keepSpares(this);
+  }
+
+  watchDirectory(path: string, watcher: DiskCallWatcher): () => void {
+    return this.#disk.watchDirectory(path, watcher);
   }
 
   get isDead(): boolean {

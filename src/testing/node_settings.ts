@@ -4,6 +4,7 @@ export const CLIENT_LISTENER = 'PLAINTEXT';
 export const NODE_PORT = 9092;
 const CONTROLLER_PORT = 9093;
 const MOST_REPLICAS = 3;
+const TRASH_BYTES = 16 * 1024 ** 2;
 
 /** The host name of a node in the network between nodes. */
 export const hostOf = (id: number): string => `node-${id}`;
@@ -65,6 +66,8 @@ export function nodeSettings(
     'controller.quorum.election.timeout.ms=150',
     'controller.quorum.election.backoff.max.ms=100',
     'controller.quorum.fetch.timeout.ms=600',
+    // The disks may be in memory.
+    `trash.max.bytes=${TRASH_BYTES}`,
     // Tests cause faults on purpose.
     'alerts.log.enable=false',
     ...(users === undefined ? [] : loginSettings(users)),

@@ -93,6 +93,7 @@ export class TestNode {
       configuration,
       ports: {
         clock,
+        isClockExact: true,
         random: this.#random,
         network,
         disk: mount,

@@ -315,7 +315,7 @@ export class TransactionShard implements CoordinatorShard {
   /** The date may be earlier than that of the coordinator with which a transaction began, so its age counts, too. */
   #findLate(): void {
     const { clock, timedOut } = this.#options;
-    const nowMs = clock.nowMs();
+    const nowMs = clock.trustedNowMs() ?? -Infinity;
     const late: string[] = [];
     for (const [id, { seenMs, startedMs }] of this.#unfinished) {
       const leastNowMs = startedMs + clock.monotonicMs() - seenMs;
@@ -338,7 +338,7 @@ export class TransactionShard implements CoordinatorShard {
   /** Deletes expired transactional ids, some at a time. */
   #expire(ids: Iterator<[string, Transaction]>): CoordinatorResult<void> {
     const { clock, settings } = this.#options;
-    const since = clock.nowMs() - settings().transactionalIdExpirationMs;
+    const since = (clock.trustedNowMs() ?? -Infinity) - settings().transactionalIdExpirationMs;
     const records: CoordinatorRecord[] = [];
     for (let looked = 0; looked < EXPIRED_AT_ONCE; looked++) {
       const next = ids.next();

@@ -6,6 +6,7 @@ import {
   type PendingRequest,
   type RequestOutcome,
 } from '../../src/broker/connections/client_connection.ts';
+import { ClientTurns } from '../../src/broker/connections/client_turns.ts';
 import { ListenerTraffic } from '../../src/broker/connections/listener_traffic.ts';
 import { RequestMemory } from '../../src/broker/requests/request_memory.ts';
 import type { RequestSizes, RequestTimes } from '../../src/broker/requests/request_statistics.ts';
@@ -57,6 +58,7 @@ const client: ClientInfo = {
 
 let time: SimulatedTime;
 let network: FakeConnection;
+let turns: ClientTurns;
 let memory: RequestMemory;
 let connection: ClientConnection;
 /** Names of the requests in the order in which they started. */
@@ -95,7 +97,9 @@ function accept(frame: Buffer): PendingRequest | string {
   };
 }
 
-function make(more: { isHeld?: boolean; maxRequestBytes?: number; maxIdleMs?: number } = {}): void {
+function make(
+  more: { isHeld?: boolean; maxRequestBytes?: number; maxIdleMs?: number; isOfNode?: boolean } = {},
+): void {
   memory = new RequestMemory(more.maxRequestBytes ?? 1_000_000_000);
   const clock = new SimulatedClock(time);
   connection = new ClientConnection(network, {
@@ -104,6 +108,8 @@ function make(more: { isHeld?: boolean; maxRequestBytes?: number; maxIdleMs?: nu
     clock,
     logger: new SimulatedLogger(clock),
     memory,
+    turns,
+    isOfNode: () => more.isOfNode ?? false,
     loop: { begun() {}, ended() {} },
     traffic,
     maxIdleMs: more.maxIdleMs ?? 1000,
@@ -119,6 +125,7 @@ function make(more: { isHeld?: boolean; maxRequestBytes?: number; maxIdleMs?: nu
 
 beforeEach(() => {
   time = new SimulatedTime();
+  turns = new ClientTurns(new SimulatedClock(time));
   network = new FakeConnection();
   started = [];
   finish = new Map();
@@ -415,4 +422,35 @@ test('a response is released once if the connection ends just before the shared 
   queueMicrotask(() => connection.closed());
   await time.advance(0);
   assert.deepEqual([network.sent, told], [[], [false]]);
+});
+
+test('when clients have used up their slice, a node is served and clients wait in order', async () => {
+  turns.spent(100);
+  receive('now1');
+  assert.equal(network.isPaused, true);
+  make();
+  receive('now2');
+  make({ isOfNode: true });
+  receive('now-heartbeat');
+  assert.deepEqual(started, ['now-heartbeat']);
+  await time.advance(0);
+  assert.deepEqual(started, ['now-heartbeat', 'now1', 'now2']);
+  assert.equal(network.isPaused, false);
+});
+
+test('a request that fills the memory while it waits for its turn still starts', async () => {
+  make({ maxRequestBytes: 1 });
+  turns.spent(100);
+  receive('now1');
+  await time.advance(0);
+  assert.deepEqual(started, ['now1']);
+});
+
+test('records that wait for their turn are appended although the client closes', async () => {
+  turns.spent(100);
+  receive('pipe1', 'pipe2');
+  assert.deepEqual(started, []);
+  connection.closed();
+  assert.deepEqual(started, ['pipe1', 'pipe2']);
+  assert.equal(memory.usedBytes, 0);
 });

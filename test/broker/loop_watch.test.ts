@@ -27,6 +27,7 @@ beforeEach(() => {
   const simulated = new SimulatedClock(time);
   clock = {
     nowMs: () => simulated.nowMs() + tookMs,
+    trustedNowMs: () => simulated.nowMs(),
     monotonicMs: () => simulated.monotonicMs() + tookMs,
     startTimer: (delayMs, callback) => simulated.startTimer(delayMs, callback),
   };

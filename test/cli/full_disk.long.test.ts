@@ -65,7 +65,7 @@ async function logDirs(
 
 const small = mountSmall(4);
 
-test('a full disk: its directory goes offline, the others work, and no acknowledged record is lost', {
+test('a full disk: its directory refuses records, the others work, and no acknowledged record is lost', {
   skip: small === '' && 'no permission to mount a small file system',
 }, async () => {
   const large = place.path('large');
@@ -82,13 +82,10 @@ test('a full disk: its directory goes offline, the others work, and no acknowled
   assert.equal(errorCode, Errors.KAFKA_STORAGE_ERROR);
   assert.ok(acknowledged.length > 20);
   const during = await logDirs(node);
-  assert.equal(during.get(small)!.errorCode, Errors.KAFKA_STORAGE_ERROR);
+  assert.equal(during.get(small)!.errorCode, Errors.NONE);
   assert.equal(during.get(large)!.errorCode, Errors.NONE);
   assert.equal((await produce(send, topic, 'goes on', { partition: onLarge })).errorCode, Errors.NONE);
-  assert.ok(
-    node.log.some(({ level, code }) => level === 'error' && code === 'ENOSPC'),
-    node.stderr,
-  );
+  assert.deepEqual(await readAll(send, topic, onSmall), acknowledged);
   node.signal('SIGTERM');
   assert.equal(await node.ended(), 0);
 

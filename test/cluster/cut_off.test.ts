@@ -5,6 +5,7 @@ import { Produce } from '../../src/messages/00_produce.ts';
 import { ListOffsets } from '../../src/messages/02_list_offsets.ts';
 import { OffsetFetch } from '../../src/messages/09_offset_fetch.ts';
 import { FindCoordinator } from '../../src/messages/10_find_coordinator.ts';
+import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../src/model/topic_name.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
@@ -69,7 +70,11 @@ test('a leader that is isolated from the other brokers does not send clients to 
 test('a leader that hung and was replaced does not answer with old offsets', async () => {
   const world = new ClusterWorld({ combined: 3 });
   await world.start();
-  await world.createTopic(1, 'led', { replicas: 3 });
+  // The broker of a hung controller is replaced before its session ends: see the known weaknesses in the manual.
+  const brokerIds = [0, 1, 2].map(step => 1 + ((world.active!.id + step) % 3));
+  const assignments = [{ partitionIndex: 0, brokerIds }];
+  const topics = [{ name: 'led', numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
+  await world.ask(1, CreateTopics, { topics, timeoutMs: 5_000 });
   const { leaderId } = (await world.metadata(1, 'led')).topics[0]!.partitions[0]!;
   const hung = world.machine(leaderId);
   await world.until(() => hung.broker!.image.topics.byName('led')!.partitions[0]!.isr.length === 3);

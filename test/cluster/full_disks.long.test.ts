@@ -69,8 +69,14 @@ test('self-healing does not fill disks that are almost full', async () => {
   }, 120_000);
 });
 
-test('self-healing fills disks and stops brokers if self.healing.max.disk.usage is 1', async () => {
+test('self-healing fills disks up to their reserve if self.healing.max.disk.usage is 1', async () => {
   const world = await fullCluster(['self.healing.max.disk.usage=1']);
   world.machine(5).kill();
-  await world.until(() => world.all.filter(({ failures }) => failures.length > 0).length >= 2, 5 * DEAD_MS);
+  const full = () => world.all.filter(({ services }) => services?.directories.space.describe()[0]?.isFull);
+  await world.until(() => full().length >= 2, 5 * DEAD_MS);
+  await world.time.advance(DEAD_MS);
+  assert.deepEqual(
+    world.all.flatMap(({ failures }) => failures),
+    [],
+  );
 });

@@ -1,4 +1,5 @@
 /* Other releases, Kafka's tools and operators' scripts find files by these names. Add to the lists, but never rename. */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
@@ -8,6 +9,7 @@ import { SimulatedDirectory } from '../../src/simulation/simulated_namespace.ts'
 import { DirectoriesWorld, identityOf } from '../support/directories_world.ts';
 import { append, batchOf, ok } from '../support/log_world.ts';
 import { SingleNode } from '../support/single_node.ts';
+import { TrashWorld } from '../trash/trash_world.ts';
 import { missing, RELEASES, readFixture } from './releases.ts';
 
 /** The names in log directories, as the manual writes them. */
@@ -15,6 +17,8 @@ const NAMES = [
   '.lock',
   '.kafka_cleanshutdown',
   '.last-change',
+  '.reserve',
+  '.trusted-time',
   'meta.properties',
   'cleaner-offset-checkpoint',
   'log-start-offset-checkpoint',
@@ -41,7 +45,11 @@ const NAMES = [
   'partition.metadata',
   '.failed-sync',
   '.incomplete',
+  '.synced',
   '.set-stray',
+  '.trash',
+  '.restoring',
+  '*.cut',
 ];
 
 /** The names that only real processes write, or that are only read, by the module that has them. */
@@ -49,13 +57,16 @@ const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
   cli: ['.http-port', 'brokers', 'ca.pem', 'ca.key'],
   cluster: ['broker-', 'dev.pid'],
   io: ['.lock', '.lock-'],
-  log: ['.set-aside', '.checked'],
-  raft: ['bootstrap.checkpoint'],
+  log: ['.damaged', '.write-caching', '.set-aside', '.checked', '.keep'],
+  monitor: ['.probe'],
+  recovery: ['.recovery', '.superseded', 'before-recovery-'],
+  raft: ['repair.part', 'repair.ready', 'bootstrap.checkpoint'],
 };
 
 function patternOf(name: string): string {
   if (name === '__cluster_metadata-0') return `${name}/`;
   return name
+    .replace(/^\d+-\d+-\d+(?=\.cut$)/, '*')
     .replace(/^.*(?=\.(tmp|deleted|cleaned|swap)$)/, '*')
     .replace(/^\d{20}(-\d{10})?(?=\.)/, '*')
     .replace(/^\w+-\d+\.[0-9a-f]{32}(?=-)/, '*')
@@ -124,11 +135,23 @@ async function exerciseQuorum(seen: Set<string>): Promise<void> {
   await node.stop();
 }
 
+async function exerciseTrash(seen: Set<string>): Promise<void> {
+  const world = await TrashWorld.start(1);
+  const { disk } = world.machine(1);
+  await world.create('orders');
+  await world.write('orders', 0, 20);
+  await world.trim('orders', 20n);
+  await world.applyRetention();
+  disk.faults = () => note(seen, disk);
+  ok(await world.restore('orders', { as: 'saved' }));
+}
+
 test('a node writes exactly the listed names', async () => {
   // Only an aborted transaction creates this index.
   const seen = new Set([`*${FileSuffix.transactionIndex}`]);
   await exerciseLogs(seen);
   await exerciseQuorum(seen);
+  await exerciseTrash(seen);
   assert.deepEqual([...new Set([...seen].map(patternOf))].sort(), [...NAMES].sort());
 });
 

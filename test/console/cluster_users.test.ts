@@ -1,18 +1,20 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { inspect } from 'node:util';
-import { createAcls } from '../../src/client/admin/acls.ts';
+import { createAcls, deleteAcls } from '../../src/client/admin/acls.ts';
 import { removeUser, setPassword } from '../../src/client/admin/users.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
 import type { AclPage, ClusterUser, Explained } from '../../src/console/api/access.ts';
 import type { Page } from '../../src/console/api/common.ts';
 import type { Me } from '../../src/console/api/session.ts';
 import type { Topic } from '../../src/console/api/topics.ts';
+import type { DeletionPreview, Trash } from '../../src/console/api/trash.ts';
 import { declaredRoutes } from '../../src/console/needs.ts';
 import { failed } from '../../src/model/failure.ts';
 import { PATTERN_TYPES, PERMISSION_TYPES } from '../../src/security/acl/acl.ts';
 import { OPERATIONS, RESOURCE_TYPES } from '../../src/security/operations.ts';
 import { parseHostPort } from '../../src/settings/address.ts';
+import { aclOf } from '../support/acls.ts';
 import { MonitoredNode } from '../support/monitored_node.ts';
 
 const HOST = 'broker.example:9080';
@@ -101,6 +103,33 @@ describe('users of the cluster at the console', () => {
     assert.equal((await login('nobody', PASSWORD)).status, 401);
     // Sessions of other nodes have this name.
     assert.equal((await login('#node', PASSWORD)).status, 401);
+  });
+
+  test('the trash shows what the user may describe, and a restore needs all its ACLs', async () => {
+    const post = (path: string, user: string, body: unknown) =>
+      ask(`/api/v1/${path}`, { user, method: 'POST', body });
+    const items = async (user: string) =>
+      ((await (await ask('/api/v1/trash', { user })).json()) as Trash).items;
+    await setPassword(client, 'dora', PASSWORD);
+    await post('topics', 'root', { name: 'lost' });
+    await ask('/api/v1/topics/lost', { user: 'root', method: 'DELETE' });
+    const path = `trash/lost/${(await items('root'))[0]!.id}/restore`;
+    assert.deepEqual(await items('dora'), []);
+    const acls = ['READ', 'DELETE', 'CREATE'].map(each =>
+      aclOf(`ALLOW User:dora ${each} on Topic:LITERAL:lost from *`),
+    );
+    for (const acl of acls) {
+      assert.equal((await post(path, 'dora', {})).status, 403);
+      await createAcls(client, [acl]);
+    }
+    assert.equal((await post(path, 'dora', {})).status, 201);
+    const preview = await post('topics/lost/configs/preview', 'root', { set: { 'retention.ms': '7' } });
+    assert.equal(((await preview.json()) as DeletionPreview).topics[0]!.topic, 'lost');
+    await ask('/api/v1/topics/lost', { user: 'dora', method: 'DELETE' });
+    await ask(`/api/v1/trash/lost/${(await items('dora'))[0]!.id}`, { user: 'dora', method: 'DELETE' });
+    assert.deepEqual(await items('root'), []);
+    await deleteAcls(client, acls);
+    await removeUser(client, 'dora');
   });
 
   test('lists show what the user may describe', async () => {

@@ -323,3 +323,15 @@ test('timers are cancelled when the runtime closes', async () => {
 function buildCounterBatch(key: string, count: number): Buffer {
   return buildBatch([{ timestamp: 0n, key: Buffer.from(key), value: Buffer.from(String(count)) }]).buffer;
 }
+
+test('timers stand still while a commit hangs, and get the lost time back', async () => {
+  const shard = await activate();
+  shard.timers.schedule('session', 10_000, () => ({ ...shard.add('expired'), response: undefined }));
+  void runtime.write(partition, each => each.add('a'));
+  await time.advance(60_000);
+  log.commit();
+  await time.advance(8_000);
+  assert.equal(shard.counts.has('expired'), false);
+  await time.advance(2_000);
+  assert.equal(shard.counts.has('expired'), true);
+});

@@ -6,6 +6,7 @@
  *   ```properties FILE on log1   a file of the machine
  *   ```text                      what the block before it prints
  */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -13,14 +14,13 @@ import { after, before, describe, test } from 'node:test';
 import { CONTROLLERS_ABOVE, HTTP_BELOW } from '../../src/cluster/local_layout.ts';
 import { CLUSTER_RULES } from '../../src/monitor/alerts/cluster_rules.ts';
 import { NODE_RULES } from '../../src/monitor/alerts/node_rules.ts';
+import { PROBE_RULES } from '../../src/monitor/alerts/probe_rules.ts';
 import { clusterPort } from '../support/cluster_port.ts';
 import { Workplace } from '../support/node_process.ts';
-import { until } from '../support/until.ts';
-import { PlayMachine, type Printed } from './play_machine.ts';
-import { patternOf, readSteps, type Step } from './steps_of_document.ts';
+import { PlayMachine } from './play_machine.ts';
+import { readSteps } from './steps_of_document.ts';
 
 const DOCUMENT = 'docs/operating.md';
-const PATIENCE_MS = 60_000;
 const NAMES = ['log1', 'log2', 'log3', 'log4'];
 
 const markdown = fs.readFileSync(DOCUMENT, 'utf8');
@@ -50,22 +50,6 @@ describe('the procedures of docs/operating.md', {
     await Promise.all([...machines.values()].map(machine => machine.stop()));
   });
 
-  async function run(machine: PlayMachine, { block, expected }: Step): Promise<void> {
-    const patterns = expected.map(({ text }) => patternOf(machine.here(text), { isWhole: true }));
-    const isRepeated = block.info.endsWith(' again');
-    let last: Printed = { code: 0, text: '' };
-    const isAsPromised = async () => {
-      last = await machine.run(block.text);
-      // `cluster health` ends with another code while something is wrong: what it prints counts.
-      const hasEndedWell = last.code === 0 || (isRepeated && patterns.length > 0);
-      return hasEndedWell && patterns.every(pattern => pattern.test(last.text));
-    };
-    const what = () =>
-      `What line ${block.line} of ${DOCUMENT} promises; it ended with ${last.code} and printed\n${last.text}\n${machine.lastLines}\nThat`;
-    if (isRepeated) await until(isAsPromised, { timeoutMs: PATIENCE_MS, what });
-    else assert.ok(await isAsPromised(), what());
-  }
-
   for (const step of readSteps(markdown)) {
     const { block, heading } = step;
     test(`${heading}, line ${block.line}: ${block.text.split('\n')[0]}`, async context => {
@@ -73,7 +57,7 @@ describe('the procedures of docs/operating.md', {
       hasFailed = true;
       const [, kind, , names] = /^(sh|properties (\S+)) on (log\d(?:, log\d)*)(?: again)?$/.exec(block.info)!;
       const chosen = names!.split(', ').map(name => machines.get(name)!);
-      if (kind === 'sh') await Promise.all(chosen.map(machine => run(machine, step)));
+      if (kind === 'sh') await Promise.all(chosen.map(machine => machine.follow(step, DOCUMENT)));
       else for (const machine of chosen) machine.writeFile(kind!.split(' ')[1]!, block.text);
       hasFailed = false;
     });
@@ -97,7 +81,7 @@ describe('the procedures of docs/operating.md', {
 
 test('every alert has its part in docs/operating.md', () => {
   const headings = new Set([...markdown.matchAll(/^### (.+)$/gm)].flatMap(([, text]) => text!.split(', ')));
-  const names = [...CLUSTER_RULES, ...NODE_RULES].map(({ name }) => name);
+  const names = [...CLUSTER_RULES, ...NODE_RULES, ...PROBE_RULES].map(({ name }) => name);
   assert.deepEqual(
     names.filter(name => !headings.has(name)),
     [],

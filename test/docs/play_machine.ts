@@ -4,12 +4,15 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
+import { until } from '../support/until.ts';
+import { patternOf, type Step } from './steps_of_document.ts';
 
 /** The folders that each machine of docs/operating.md has of its own: everything else is this machine's. */
 const OWN_FOLDERS = /(?<![\w./-])\/(etc|opt|srv|usr\/local|var)\//g;
+const PATIENCE_MS = 60_000;
 const UNIT = 'etc/systemd/system/odradek.service';
 
-export interface Printed {
+interface Printed {
   readonly code: number | null;
   readonly text: string;
 }
@@ -84,6 +87,23 @@ export class PlayMachine {
     return { code, text: text.endsWith('\n') || text === '' ? text : `${text}\n` };
   }
 
+  /** Runs a step of a document, and checks what it prints. */
+  async follow({ block, expected }: Step, document: string): Promise<void> {
+    const patterns = expected.map(({ text }) => patternOf(this.here(text), { isWhole: true }));
+    const isRepeated = block.info.endsWith(' again');
+    let last: Printed = { code: 0, text: '' };
+    const isAsPromised = async () => {
+      last = await this.run(block.text);
+      // `cluster health` ends with another code while something is wrong: what it prints counts.
+      const hasEndedWell = last.code === 0 || (isRepeated && patterns.length > 0);
+      return hasEndedWell && patterns.every(pattern => pattern.test(last.text));
+    };
+    const what = () =>
+      `What line ${block.line} of ${document} promises; it ended with ${last.code} and printed\n${last.text}\n${this.lastLines}\nThat`;
+    if (isRepeated) await until(isAsPromised, { timeoutMs: PATIENCE_MS, what });
+    else assert.ok(await isAsPromised(), what());
+  }
+
   get #environment(): NodeJS.ProcessEnv {
     return {
       ...process.env,
@@ -131,12 +151,12 @@ export class PlayMachine {
     this.#node = node;
   }
 
-  async stop(): Promise<void> {
+  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     const node = this.#node;
     this.#node = undefined;
     if (node === undefined || node.exitCode !== null || node.signalCode !== null) return;
     const ended = once(node, 'close');
-    node.kill('SIGTERM');
+    node.kill(signal);
     await ended;
   }
 
@@ -164,7 +184,7 @@ interface PlayMachineOptions {
 /** Substitutes for programs that need the whole machine: the test is asked to play them. */
 const PLAYED = `
 played() { echo "$*" >&3; read -r _ <&4; }
-sudo() { "$@"; }
+sudo() { if [ "$1" = -u ]; then shift 2; fi; "$@"; }
 useradd() { :; }
 umount() { :; }
 install() { mkdir -p "\${@: -1}"; }

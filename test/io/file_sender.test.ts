@@ -9,7 +9,7 @@ import { NodeDisk } from '../../src/io/node_disk.ts';
 import { NodeFileRange } from '../../src/io/node_file_range.ts';
 import { NodeNetwork } from '../../src/io/node_network.ts';
 import { canSendFiles, dropCached } from '../../src/io/system_calls.ts';
-import { readThreads } from '../../src/io/thread_pool.ts';
+import { PROCESS_THREADS } from '../../src/io/thread_pool.ts';
 import type { Connection } from '../../src/model/ports.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
@@ -79,7 +79,7 @@ test('a part of a file that the cache lacks is sent by a thread to its end', {
   fs.fdatasyncSync(descriptor.number());
   const withRange = async (use: (range: NodeFileRange) => Promise<void>) => {
     const range = new NodeFileRange({
-      threads: readThreads(false),
+      threads: PROCESS_THREADS.reads(false),
       descriptor,
       position: 0,
       length,

@@ -8,7 +8,7 @@ import { bindFunctions, callInThread, loadKoffi } from '../../src/io/foreign_fun
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import type { NodeFileRange } from '../../src/io/node_file_range.ts';
 import { canSendFiles, sendFile } from '../../src/io/system_calls.ts';
-import { backgroundThreads, threadShares } from '../../src/io/thread_pool.ts';
+import { PROCESS_THREADS, threadShares } from '../../src/io/thread_pool.ts';
 
 const withKoffi = { skip: !canSendFiles() && 'this system has no sendfile' };
 const FILE_BYTES = 100_000;
@@ -44,6 +44,39 @@ test('reads that hang take only their share of the threads', async context => {
   assert.ok((await Promise.all(reads)).every(bytes => bytes.length === FILE_BYTES));
 });
 
+test('calls that hang in one directory leave threads to another, and only running ones are timed', async context => {
+  const folder = path.dirname(writtenFile(context).path);
+  const disk = new NodeDisk();
+  const open = new Set<readonly unknown[]>();
+  const [sick, healthy] = ['data', 'data2'].map(name => {
+    disk.makeDirectory(`${folder}/${name}`);
+    disk.watchDirectory(`${folder}/${name}`, (...call) => {
+      const entry = [name, ...call];
+      open.add(entry);
+      return () => open.delete(entry);
+    });
+    const file = disk.open(`${folder}/${name}/file`, 'create');
+    file.write(0, [Buffer.alloc(FILE_BYTES)]);
+    context.after(() => file.close());
+    return file;
+  });
+  const mocks = (['read', 'fdatasync'] as const).map(name => ({
+    name,
+    mock: context.mock.method(fs, name, () => {}).mock,
+  }));
+  const waiting = Array.from({ length: 50 }, () => [sick!.sync(), sick!.read(0, FILE_BYTES)]).flat();
+  const hung = mocks.flatMap(({ name, mock }) =>
+    mock.calls.map(call => () => Reflect.apply(fs[name], fs, call.arguments)),
+  );
+  context.mock.restoreAll();
+  await Promise.all([healthy!.sync(), healthy!.read(0, FILE_BYTES)]);
+  assert.equal(open.size, hung.length);
+  assert.deepEqual(new Set([...open].map(String)), new Set([`data,sync,${FILE_BYTES}`, 'data,read,0']));
+  for (const resume of hung) resume();
+  await Promise.all(waiting);
+  assert.equal(open.size, 0);
+});
+
 test('urgent reads overtake waiting ones, and do not starve them', async context => {
   const file = writtenFile(context);
   const { mock } = context.mock.method(fs, 'read');
@@ -72,7 +105,7 @@ test('1,000 calls of sendfile and of fadvise at once all complete', withKoffi, a
   range.release();
   assert.ok(sends.every(sent => sent instanceof Promise));
   assert.deepEqual(new Set(await Promise.all(sends)), new Set([10]));
-  await backgroundThreads.run(async () => {});
+  await PROCESS_THREADS.background.run(async () => {});
 });
 
 test('a queued sendfile does not use the number of a socket that has closed', withKoffi, async context => {

@@ -160,7 +160,8 @@ test('a log with damaged files has only records that were written, in their orde
             const read = await world.run(
               Promise.resolve(again.read(offset, { maxBytes: 1, upTo: again.endOffset, minOneBatch: true })),
             );
-            if (failed(read)) assert.equal(ERROR_NAMES.get(read.code), 'CORRUPT_MESSAGE');
+            if (failed(read))
+              assert.match(ERROR_NAMES.get(read.code)!, /^(CORRUPT_MESSAGE|REPLICA_NOT_AVAILABLE)$/);
           }
           await world.run(again.offsetForTimestamp(NOW));
           append(again, batchOf('next'));
@@ -168,7 +169,8 @@ test('a log with damaged files has only records that were written, in their orde
           assert.deepEqual(world.diskErrors, []);
           return;
         }
-        const left = shown(await world.batches(again));
+        for (const place of again.damage.places) await world.run(again.repair.skip(place));
+        const left = shown((await world.batches(again)).filter(batch => batch.recordCount > 0));
         // A segment that has become shorter looks like a compacted one, so the segments after it stay.
         assert.deepEqual(
           left,

@@ -109,30 +109,38 @@ test('a log that fails while it waits for its turn does not block the others', a
 test('with write caching, appends wait for a sync only if flush.messages is reached', async () => {
   const world = new LogWorld();
   const log = await world.open({ config: { writeCaching: true, flushMessages: 5 } });
-  for (let index = 0; index < 4; index++) append(log, batchOf('a'));
-  assert.equal(log.durableOffset, 4n);
+  // The first append is synced together with the mark of write caching.
   append(log, batchOf('a'));
-  append(log, batchOf('a'));
-  assert.equal(log.durableOffset, 4n);
+  assert.equal(log.durableOffset, 0n);
   await world.durable(log);
-  assert.equal(log.durableOffset, 6n);
+  for (let index = 0; index < 4; index++) append(log, batchOf('a'));
+  assert.equal(log.durableOffset, 5n);
+  append(log, batchOf('a'));
+  append(log, batchOf('a'));
+  assert.equal(log.durableOffset, 5n);
+  await world.durable(log);
+  assert.equal(log.durableOffset, 7n);
 });
 
 test('with write caching, records are synced after flush.ms', async () => {
   const world = new LogWorld();
   const log = await world.open({ config: { writeCaching: true, flushMs: 500 } });
   append(log, batchOf('a'));
+  await world.durable(log);
+  append(log, batchOf('b'));
   await world.time.advance(499);
   world.crash();
-  assert.equal((await world.open()).endOffset, 0n);
+  assert.equal((await world.open()).endOffset, 1n);
   const again = await world.open({
     directory: '/data/events-1',
     config: { writeCaching: true, flushMs: 500 },
   });
   append(again, batchOf('a'));
+  await world.durable(again);
+  append(again, batchOf('b'));
   await world.time.advance(510);
   world.crash();
-  assert.equal((await world.open({ directory: '/data/events-1' })).endOffset, 1n);
+  assert.equal((await world.open({ directory: '/data/events-1' })).endOffset, 2n);
 });
 
 test('a log that was closed has everything when it is opened again', async () => {

@@ -183,17 +183,18 @@ test('without timestamps, the idle time of a producer starts at the first expiry
   assert.equal(state.expire(Number(NOW) + DAY_MS, DAY_MS), 1);
 });
 
-test('the number of producers is bounded: the longest idle ones are forgotten', () => {
+test('the number of producers is bounded: the earliest in the log are forgotten, whatever their timestamps', () => {
   const state = fresh();
   const batch = new RecordBatch(batchOf('a', from(0n, 0)));
-  for (let producer = 0n; producer <= 100_000n; producer++) {
-    batch.buffer.writeBigInt64BE(NOW + producer, 35);
+  for (let producer = 0n; producer <= 220_000n; producer++) {
+    batch.baseOffset = asOffset(producer);
+    batch.buffer.writeBigInt64BE(NOW - producer, 35);
     batch.buffer.writeBigInt64BE(producer, 43);
     state.apply(batch);
   }
-  assert.equal(state.count, 90_001);
-  assert.equal(state.get(asProducerId(9_999n)), undefined);
-  assert.notEqual(state.get(asProducerId(10_000n)), undefined);
+  assert.equal(state.count, 200_001);
+  assert.equal(state.get(asProducerId(19_999n)), undefined);
+  assert.notEqual(state.get(asProducerId(20_000n)), undefined);
 });
 
 test('a snapshot is written as Kafka writes it', () => {

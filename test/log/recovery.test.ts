@@ -69,7 +69,7 @@ test('a file that ends in the middle of a batch is truncated to the last whole b
   }
 });
 
-test('a flipped bit in a batch truncates the log before it, and later segments are deleted', async () => {
+test('an invalid batch that is not known to be synced truncates the log before it, and later segments are deleted', async () => {
   const { world, before } = await written(30);
   const names = world.names().filter(name => name.endsWith('.log'));
   assert.ok(names.length > 2);
@@ -84,6 +84,7 @@ test('a flipped bit in a batch truncates the log before it, and later segments a
     if (byte < 8 || (byte >= 12 && byte < 16)) continue;
     world.kill();
     for (const { name, content } of files) world.put(name, content);
+    world.disk.remove(`${LOG_DIRECTORY}/.synced`);
     world.device.flipBit(`${LOG_DIRECTORY}/${names[1]}`, byte, byte % 8);
     const log = await world.open({ config: SMALL });
     assert.deepEqual(shown(await world.batches(log)), before.slice(0, firstBatches), `byte ${byte}`);

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { scrubLog } from '../../src/log/recovery/log_scrub.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
@@ -39,13 +38,14 @@ for (const [name, times] of Object.entries({ reads: { readMs: 100 }, fsyncs: { s
 test('a scrub survives the replacement of its segment', async context => {
   const world = new LogWorld({ readMs: 100 });
   const { log, old, replace } = await compactable(world);
-  const read = old.file.read.bind(old.file);
+  const read = old.file.readStored.bind(old.file);
   // The read waits in a queue until its file is gone.
-  context.mock.method(old.file, 'read', async (position: number, length: number) => {
+  context.mock.method(old.file, 'readStored', async (position: number, length: number) => {
     ok(await replace());
     return read(position, length);
   });
-  assert.deepEqual(await world.run(scrubLog(log, { wait: async () => {} })), []);
+  await world.run(log.damage.inspect(old));
+  assert.deepEqual(log.damage.places, []);
   assert.ok(old.isDeleted);
 });
 

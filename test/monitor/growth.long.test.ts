@@ -34,7 +34,7 @@ function world(size: number) {
   const clock = new SimulatedClock(time);
   const builder = new ImageBuilder().broker(1).broker(2).broker(3, { fenced: true });
   const offsets = new ClusterOffsets();
-  const windows = new CommitWindows();
+  const windows = new CommitWindows((_topic, _partition, offset) => offset);
   const groups = new Map<string, GroupView>();
   for (let index = 0; index < TOPICS * size; index++) {
     const [topic, group] = [`t${index}`, `g${index}`];

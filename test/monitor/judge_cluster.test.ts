@@ -170,6 +170,7 @@ test('the judgement of a large cluster lets the event loop serve others', async 
   const clock: Clock = {
     nowMs: () => nowMs,
     // Each look at the clock finds it a millisecond later.
+    trustedNowMs: () => undefined,
     monotonicMs: () => nowMs++,
     startTimer: (_, callback) => {
       rests++;

@@ -9,9 +9,6 @@ test('the failure for a damaged metadata log says what to do', () => {
   bytes[bytes.length - 1]! ^= 1;
   const failure = refused(metadataBatches([bytes]));
   assert.equal(failure.code, Errors.CORRUPT_MESSAGE);
-  assert.match(
-    failure.message,
-    /^The metadata log is damaged\. .* fails its checksum.*__cluster_metadata-0 away/,
-  );
+  assert.match(failure.message, /^The metadata log is damaged\. .* fails its checksum.*Start the node again/);
   assert.equal(ok(metadataBatches([Buffer.concat([batchOf('a'), batchOf('b')])])).length, 2);
 });

@@ -35,7 +35,10 @@ test('a record is committed when it is on disk, not before', async () => {
 test('with write.caching, a record is committed at once', async () => {
   const partition = await world.leading({ 'write.caching': 'true' });
   ok(partition.append(producerBatch({ count: 3 }), ALL));
-  assert.equal(commitOf(partition, 3n).result, 'committed');
+  // The first append waits for the mark of write caching.
+  await world.time.advance(50);
+  ok(partition.append(producerBatch({ count: 3 }), ALL));
+  assert.equal(commitOf(partition, 6n).result, 'committed');
 });
 
 test('appends during a sync share the next sync', async () => {

@@ -53,7 +53,7 @@ class World {
       highWatermark: asOffset(BigInt(highWatermark)),
       logStartOffset: asOffset(BigInt(start)),
     };
-    return { log, nowMs: this.nowMs };
+    return { minIsr: 1, log, nowMs: this.nowMs };
   }
 
   fetched(
@@ -70,7 +70,7 @@ class World {
   }
 
   committed(minIsr = 1): number | undefined {
-    const committed = this.leadership.committedOffset(minIsr, this.moment());
+    const committed = this.leadership.committedOffset({ ...this.moment(), minIsr });
     return committed === undefined ? undefined : Number(committed);
   }
 

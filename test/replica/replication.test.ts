@@ -36,6 +36,8 @@ test('a record is not acknowledged while an in-sync replica has it only in its p
 
 test('with write.caching, a record is acknowledged when it is in the page caches', async () => {
   const world = await new ReplicaWorld({ topic: { 'write.caching': 'true' } }).start();
+  const first = world.leader().produce('first');
+  await world.until(() => acknowledged(first), 'the mark of write caching is on the disks');
   for (const id of world.ids) {
     world.machine(id).disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 10_000 } : undefined);
   }

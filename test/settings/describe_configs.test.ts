@@ -148,8 +148,8 @@ test('a value that follows from other settings is described as the default', () 
   assert.equal(SOURCES[voters!.configSource], 'DEFAULT_CONFIG');
 });
 
-/** All except the internal one. */
-const ALL_OF_TOPICS = Object.keys(TOPIC_SETTINGS).length - 1;
+/** All except the hidden ones. */
+const ALL_OF_TOPICS = Object.values(TOPIC_SETTINGS).filter(({ hidden }) => !hidden).length;
 
 test('only the requested settings are described', () => {
   const node = nodeWith([]);

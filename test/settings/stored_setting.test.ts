@@ -11,9 +11,12 @@ test('the keys are those that earlier releases wrote, and all hidden settings of
   const keys = [
     'alerts.silences',
     'alerts.state',
+    'broker.impairments',
+    'recovery.state',
     'replication.throttled.before',
     'security.history',
     'topic.defaults.by.size',
+    'trash.entry',
   ];
   assert.deepEqual(Object.values(STORAGE_KEYS).sort(), keys);
   const hidden = Object.values(BROKER_SETTINGS).filter(({ hidden, ours }) => hidden && ours);

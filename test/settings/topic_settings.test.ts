@@ -34,6 +34,8 @@ test('a topic without settings has the defaults', () => {
     cleanupPolicy: { compact: false, delete: true },
     uncleanLeaderElectionEnable: false,
     minInsyncReplicas: 1,
+    recoveryMinInsyncReplicas: 0,
+    recoveryReplicas: 0,
     compressionType: 'producer',
     compressionGzipLevel: -1,
     compressionZstdLevel: 3,

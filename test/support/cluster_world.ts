@@ -187,6 +187,11 @@ export class Machine {
     return this.#process?.broker;
   }
 
+  get node(): BrokerProcess['node'] {
+    assert.ok(this.#process !== undefined, `node ${this.id} doesn't run`);
+    return this.#process.node;
+  }
+
   get services(): BrokerServices | undefined {
     return this.#process?.services;
   }

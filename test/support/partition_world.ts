@@ -50,6 +50,14 @@ export class FakeCluster implements ReplicaCluster {
     return asBrokerEpoch(this.epochs.get(id) ?? 7n);
   }
 
+  fullReplicas(): [] {
+    return [];
+  }
+
+  isKeptOut(): boolean {
+    return false;
+  }
+
   isActive(id: NodeId): boolean {
     return !this.inactive.has(id) && !this.fenced.has(id);
   }

@@ -42,6 +42,7 @@ import { FetchMemory } from '../../src/replica/fetch_memory.ts';
 import { FetchSessions } from '../../src/replica/fetch_sessions.ts';
 import type { Partition } from '../../src/replica/partition.ts';
 import { ReplicaManager } from '../../src/replica/replica_manager.ts';
+import { NO_AUDIT } from '../../src/security/audit.ts';
 import { ALLOW_ALL } from '../../src/security/authorizer.ts';
 import { DynamicSettings } from '../../src/settings/dynamic_settings.ts';
 import { SimulatedBatchThread } from '../../src/simulation/simulated_batch_thread.ts';
@@ -151,6 +152,7 @@ export class ReplicaMachine {
     this.directories = directories;
     directories.start();
     const cluster = new MetadataCluster({
+      impairments: () => [],
       cluster: () => this.image.cluster,
       listenerName: () => 'PLAINTEXT',
     });
@@ -195,6 +197,9 @@ export class ReplicaMachine {
       replicas: this.replicas,
       fetchMemory: new FetchMemory({ reuse: () => {} }),
       fetchSessions: new FetchSessions({ random, maxSessions: 1000, evictionMs: 120_000 }),
+      audit: NO_AUDIT,
+      // This world has no controller that could list cuts.
+      trash: { cuts: { beforeCut: async () => {} } },
       authorizer: ALLOW_ALL,
       quotas: new ClientQuotas({ clock, image: () => this.image.clientQuotas, windows: () => node.current }),
       handlers,
@@ -356,7 +361,7 @@ export class ReplicaMachine {
   async deleteRecords(offset: bigint, index = 0): Promise<{ errorCode: number; lowWatermark: bigint }> {
     const partitions = [{ partitionIndex: index, offset }];
     const request = { topics: [{ name: TOPIC, partitions }], timeoutMs: 5_000 };
-    const response = await handleDeleteRecords(request, {} as RequestContext, this.services);
+    const response = await handleDeleteRecords(request, { client: {} } as RequestContext, this.services);
     return response.topics![0]!.partitions![0]! as { errorCode: number; lowWatermark: bigint };
   }
 

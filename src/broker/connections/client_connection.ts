@@ -16,6 +16,7 @@ import type { Payload, Sendable } from '../../protocol/writer.ts';
 import type { LoopWatch } from '../loop_watch.ts';
 import type { RequestMemory } from '../requests/request_memory.ts';
 import type { RequestSizes, RequestTimes } from '../requests/request_statistics.ts';
+import type { ClientTurns } from './client_turns.ts';
 import type { ListenerTraffic } from './listener_traffic.ts';
 
 /** The answer to a request. */
@@ -50,6 +51,9 @@ interface ClientConnectionOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly memory: RequestMemory;
+  readonly turns: ClientTurns;
+  /** Whether the connection is another node's, whose requests wait for no turn. */
+  readonly isOfNode: () => boolean;
   readonly loop: Pick<LoopWatch, 'begun' | 'ended'>;
   readonly traffic: ListenerTraffic;
   /** `connections.max.idle.ms`; a negative value is no limit. */
@@ -105,7 +109,7 @@ export class ClientConnection implements ConnectionHandler {
   readonly #assembler: FrameAssembler;
   /** In the order of their arrival. */
   readonly #inFlight: InFlight[] = [];
-  /** The next request, while it has to wait for those in flight. */
+  /** The next request, while it has to wait for those in flight or for its turn. */
   #next: Taken | undefined;
   /** Bytes of the frames of {@link #inFlight} and {@link #next}. */
   #requestBytes = 0;
@@ -118,6 +122,9 @@ export class ClientConnection implements ConnectionHandler {
   /** Whether the connection starts no more requests, and ends when those in flight are answered. */
   #isDraining = false;
   #isPumping = false;
+  /** Whether the client has gone while a request waited for its turn. */
+  #isAbandoned = false;
+  readonly #resume = (): void => this.#pump();
   #isHeld: boolean;
   /** Pending while the connection is muted. */
   #muteTimer: Timer | undefined;
@@ -174,6 +181,9 @@ export class ClientConnection implements ConnectionHandler {
   }
 
   closed(error?: Error): void {
+    // A producer with acks=0 may close right after its last request, which must still be appended.
+    this.#isAbandoned = this.#options.turns.forget(this.#resume);
+    if (this.#isAbandoned) this.#pump();
     if (this.#isClosed) return;
     this.#options.logger.debug('Connection ended', { error: error?.message });
     // The client needs to know why its handshake fails, and its own log often does not tell.
@@ -228,7 +238,7 @@ export class ClientConnection implements ConnectionHandler {
       this.#isDraining ||
       this.#connection.unsentBytes > MAX_CONNECTION_UNSENT_BYTES ||
       this.#requestBytes > MAX_CONNECTION_REQUEST_BYTES ||
-      (this.#requestBytes > 0 && this.#options.memory.isFull)
+      (this.#inFlight.length > 0 && this.#options.memory.isFull)
     );
   }
 
@@ -238,8 +248,10 @@ export class ClientConnection implements ConnectionHandler {
     if (this.#next === undefined && !this.#takeNext()) return false;
     const next = this.#next;
     if (next === undefined || !this.#mayStart(next.request)) return false;
+    const { clock, turns } = this.#options;
+    const takesTurns = !(this.#options.isOfNode() || (this.#isAbandoned && next.request.isPipelined));
+    if (takesTurns && !turns.take(this.#resume)) return false;
     this.#next = undefined;
-    const { clock } = this.#options;
     const startedMs = clock.monotonicMs();
     this.#lastActiveMs = startedMs;
     const { request, frameBytes, arrivedMs } = next;
@@ -259,6 +271,7 @@ export class ClientConnection implements ConnectionHandler {
     const outcome = request.run();
     entry.localDoneMs = clock.monotonicMs();
     loop.ended(entry.localDoneMs, request);
+    if (takesTurns) turns.spent(entry.localDoneMs - startedMs);
     if (!(outcome instanceof Promise)) {
       this.#done(entry, outcome);
       this.#send(entry.doneMs);
@@ -397,7 +410,7 @@ export class ClientConnection implements ConnectionHandler {
     this.#isPaused = isPaused;
     if (isPaused) {
       this.#connection.pause();
-      this.#options.memory.whenFree(this, () => this.#pump());
+      this.#options.memory.whenFree(this, this.#resume);
     } else {
       this.#options.memory.forget(this);
       this.#connection.resume();
@@ -420,6 +433,7 @@ export class ClientConnection implements ConnectionHandler {
     this.#isClosed = true;
     this.#idleTimer?.cancel();
     this.#muteTimer?.cancel();
+    this.#options.turns.forget(this.#resume);
     this.#options.memory.forget(this);
     this.#options.memory.remove(this.#requestBytes);
     this.#requestBytes = 0;

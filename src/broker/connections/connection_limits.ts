@@ -148,6 +148,11 @@ export class ConnectionLimits {
     else this.#admitAll();
   }
 
+  /** Whether a connection belongs to another node, or is logging in as one. */
+  isOfNode(connection: LimitedConnection): boolean {
+    return this.#nodeOf.has(connection) || this.#claims.has(connection);
+  }
+
   /** Called when a connection has ended. */
   left(connection: LimitedConnection): void {
     const wasClient = this.#clients.has(connection);

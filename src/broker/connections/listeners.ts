@@ -1,7 +1,7 @@
 import type { ClientInfo } from '../../handlers/request_context.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
-import { MAX_REQUEST_BYTES } from '../../model/limits.ts';
+import { type MemoryLimits, memoryBudgets } from '../../model/memory_budgets.ts';
 import {
   type Clock,
   type Connection,
@@ -26,6 +26,7 @@ import type { LoopWatch } from '../loop_watch.ts';
 import type { RequestDispatcher } from '../requests/request_dispatcher.ts';
 import { RequestMemory } from '../requests/request_memory.ts';
 import { ClientConnection } from './client_connection.ts';
+import { ClientTurns } from './client_turns.ts';
 import { ClosingLog } from './closing_log.ts';
 import { ConnectionLimits, type LimitedConnection } from './connection_limits.ts';
 import { ListenerTraffic } from './listener_traffic.ts';
@@ -37,6 +38,7 @@ interface ListenersOptions {
   readonly settings: () => BrokerSettings;
   readonly loop: LoopWatch;
   readonly logins: Logins;
+  readonly memory?: MemoryLimits | undefined;
   /** Counts a connection for the quota of an address. @returns a throttle time above 0 if the quota is exceeded */
   readonly connected: (host: string) => number;
   /** Whether the cluster has a broker or controller with this id. */
@@ -79,6 +81,7 @@ const DRAIN_POLL_MS = 5;
 
 /** The listeners of a node and their connections. */
 export class Listeners {
+  readonly turns: ClientTurns;
   readonly #options: ListenersOptions;
   /** By name. */
   readonly #open = new Map<string, Listener>();
@@ -94,6 +97,7 @@ export class Listeners {
 
   constructor(options: ListenersOptions) {
     this.#options = options;
+    this.turns = new ClientTurns(options.clock);
     this.#limits = new ConnectionLimits(options);
     options.loop.underWay = () =>
       Array.from(this.#connections, ({ handler }) => handler.underWay)
@@ -101,7 +105,9 @@ export class Listeners {
         .slice(0, MAX_NAMED_REQUESTS);
     this.#closings = new ClosingLog(options.clock, options.logger);
     const { queuedMaxRequestBytes } = options.settings();
-    this.#memory = new RequestMemory(queuedMaxRequestBytes > 0 ? queuedMaxRequestBytes : MAX_REQUEST_BYTES);
+    this.#memory = new RequestMemory(
+      queuedMaxRequestBytes > 0 ? queuedMaxRequestBytes : memoryBudgets(options.memory).requestBytes,
+    );
   }
 
   /** Number of admitted connections. */
@@ -202,6 +208,8 @@ export class Listeners {
       clock,
       logger: logger.with({ connection: client.connectionId, remote }),
       memory: this.#memory,
+      turns: this.turns,
+      isOfNode: () => this.#limits.isOfNode(served),
       loop: this.#options.loop,
       traffic,
       maxIdleMs: connectionsMaxIdleMs,

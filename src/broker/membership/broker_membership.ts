@@ -2,7 +2,7 @@ import type { ControllerChannel } from '../../handlers/controller_channel.ts';
 import type { DirectoryChange } from '../../log/directories/log_directories.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import { BrokerRegistration } from '../../messages/62_broker_registration.ts';
-import { BrokerHeartbeat } from '../../messages/63_broker_heartbeat.ts';
+import { type BrokerCondition, BrokerHeartbeat } from '../../messages/63_broker_heartbeat.ts';
 import { FEATURES } from '../../metadata/features.ts';
 import type { ListenerEndpoint } from '../../metadata/image/broker_registration.ts';
 import type { NodeRelease } from '../../metadata/image/node_release.ts';
@@ -51,6 +51,8 @@ interface BrokerMembershipOptions {
   readonly offlineDirectories: () => readonly Uuid[];
   /** The process that is registered with this broker's id. */
   readonly registered: () => Registered | undefined;
+  /** The evidence from which the controller decides about demotions. */
+  readonly condition: () => BrokerCondition;
   readonly rivals: RivalWatch;
   /** Called when the broker cannot continue. */
   readonly fatal: (failure: Failure) => void;
@@ -272,6 +274,7 @@ export class BrokerMembership {
         knowsTransactions: true,
         release: this.#options.release,
         machine: this.#options.machine,
+        condition: this.#options.condition(),
         logEnds: logEnds(this.#wantedLogEnds),
       },
       REQUEST_TIMEOUT_MS,

@@ -1,5 +1,7 @@
+import type { PartitionLog } from '../../log/partition_log.ts';
 import type { BrokerRegistration } from '../../metadata/image/broker_registration.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
+import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { NodeId, Uuid } from '../../model/ids.ts';
 import type { Clock, Logger } from '../../model/ports.ts';
@@ -101,13 +103,20 @@ export class LostData {
 /** The partitions that have a replica on this broker, and no in-sync or eligible replica on another live broker. */
 function heldAlone(image: MetadataImage, id: NodeId): string[] {
   const names: string[] = [];
-  const { brokers } = image.cluster;
-  image.topics.forEachPartition(({ replicas, isr, elr }, index, topic) => {
-    if (!replicas.includes(id)) return;
-    const isElsewhere = [...isr, ...elr].some(
-      replica => replica !== id && brokers.get(replica)?.fenced === false,
-    );
-    if (!isElsewhere) names.push(`${topic.name}-${index}`);
+  image.topics.forEachPartition((partition, index, topic) => {
+    if (partition.replicas.includes(id) && !isElsewhere(partition, image, id))
+      names.push(`${topic.name}-${index}`);
   });
   return names;
+}
+
+/** Whether a log stays eligible to lead at a start. A damaged one does only if no other broker can lead. */
+export function mayLead(log: PartitionLog, image: MetadataImage, id: NodeId): boolean {
+  if (!log.damage.isWaiting) return true;
+  const partition = image.topics.byName(log.topic)?.partitions[log.partition];
+  return partition !== undefined && !isElsewhere(partition, image, id);
+}
+
+function isElsewhere({ isr, elr }: PartitionRegistration, { cluster }: MetadataImage, id: NodeId): boolean {
+  return [...isr, ...elr].some(replica => replica !== id && cluster.brokers.get(replica)?.fenced === false);
 }

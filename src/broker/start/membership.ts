@@ -5,7 +5,8 @@ import type { TopicsImage } from '../../metadata/image/topics_image.ts';
 import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
 import { BrokerMembership } from '../membership/broker_membership.ts';
 import { logEndsOf } from '../membership/log_ends.ts';
-import { LostData } from '../membership/lost_data.ts';
+import { LostData, mayLead } from '../membership/lost_data.ts';
+import { conditionOf } from './condition.ts';
 import type { NodeMetadata } from './metadata.ts';
 import type { NodeNetwork } from './network.ts';
 import type { NodeReplication } from './replication.ts';
@@ -19,8 +20,16 @@ interface NodeMembership {
 }
 
 export function makeMembership(
-  { fatal, incarnationId, loggers, node, ports, shutdown }: StartContext,
-  { channel, directories, metadata, brokerRivals: rivals, served }: NodeNetwork & NodeStorage & NodeMetadata,
+  { fatal, impairments, incarnationId, loggers, node, ports, shutdown }: StartContext,
+  {
+    channel,
+    directories,
+    diskWatch,
+    metadata,
+    replicas,
+    brokerRivals: rivals,
+    served,
+  }: NodeNetwork & NodeStorage & NodeMetadata & NodeReplication,
 ): NodeMembership {
   const { clock } = ports;
   const logger = loggers.of('broker');
@@ -45,7 +54,7 @@ export function makeMembership(
     machine: brokerMachine ?? null,
     directories: directories.onlineDirectoryIds,
     previousBrokerEpoch: () => directories.previousBrokerEpoch,
-    wholeLogs: () => directories.wholeLogs(),
+    wholeLogs: () => [...directories.wholeLogs()].filter(log => mayLead(log, metadata.image, nodeId)),
     lastChanges: () => directories.lastChanges,
     logEnds: wanted => logEndsOf(directories.logs(), wanted),
     controller: channel,
@@ -57,6 +66,7 @@ export function makeMembership(
     registered: () => metadata.image.cluster.brokers.get(nodeId),
     rivals,
     fatal,
+    condition: () => conditionOf({ impairments, node }, { diskWatch, replicas }),
     cordonedDirectories: () => directories.cordonedDirectoryIds,
   });
   shutdown.at('begin', () => lostData.stop());

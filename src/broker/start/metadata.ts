@@ -1,5 +1,6 @@
 import type { LogDirectories } from '../../log/directories/log_directories.ts';
 import { MetadataPublisher } from '../../metadata/metadata_publisher.ts';
+import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Uuid } from '../../model/ids.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
@@ -10,6 +11,7 @@ import { QuorumLoss } from '../controllers/quorum_loss.ts';
 import { quorumOptions } from '../controllers/quorum_options.ts';
 import { RemoteController } from '../controllers/remote_controller.ts';
 import type { NodeNetwork } from './network.ts';
+import { startSearch } from './search.ts';
 import type { StartContext } from './start_context.ts';
 import type { NodeStorage } from './storage.ts';
 
@@ -47,7 +49,7 @@ export async function openMetadata(
     identity,
     directory: metadataDirectory,
     logServices,
-    ports: { ...ports, logger: loggers.of('raft') },
+    ports: { ...ports, disk: logServices.disk, logger: loggers.of('raft') },
     peers: controllerPeers,
     fetchPeers: quorumPeers,
     listenerPorts: new Map(served.all.map(({ name, port }) => [name, port])),
@@ -59,7 +61,12 @@ export async function openMetadata(
     fatal,
   });
   if (failed(options)) return options;
-  const quorum = await KraftNode.open(options);
+  const quorum = await KraftNode.open({
+    ...options,
+    wantedVoters: (): number => RECOVERY_STATE.read(metadata.image.configs).voterCount,
+    whyLeaderless: (): string | undefined => search.problem,
+    isMisconfigured: (endpoint): Promise<boolean> => search.isMisconfigured(endpoint),
+  });
   if (failed(quorum)) return quorum;
   const metadata = new MetadataPublisher({
     quorum,
@@ -71,6 +78,7 @@ export async function openMetadata(
     },
     stop: fatal,
   });
+  const search = startSearch(context, { directories, metadata, quorum, toControllers });
   const channel = new ActiveControllerChannel({
     quorum: () => quorum,
     controller: () => late.controller.ifSet?.controller,

@@ -56,6 +56,7 @@ export function makeNetwork(context: StartContext): NodeNetwork {
     logger,
     settings,
     loop,
+    memory: ports.memory,
     logins: new Logins({
       clock,
       random,

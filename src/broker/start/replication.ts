@@ -1,5 +1,6 @@
 import { coordinatorKindOf } from '../../coordinator/coordinator_kinds.ts';
 import { AlterPartition } from '../../messages/56_alter_partition.ts';
+import { impairmentsIn } from '../../metadata/impairments.ts';
 import { PeerClient } from '../../peers/peer_client.ts';
 import { ReplicaManager } from '../../replica/replica_manager.ts';
 import { ReplicaScrub } from '../../replica/replica_scrub.ts';
@@ -37,7 +38,11 @@ export function makeReplication(
     const kind = coordinatorKindOf(topic);
     return kind && late.opened.value.services[kind.service];
   };
-  const cluster = new MetadataCluster({ cluster: () => metadata.image.cluster, listenerName });
+  const cluster = new MetadataCluster({
+    cluster: () => metadata.image.cluster,
+    impairments: () => impairmentsIn(metadata.image),
+    listenerName,
+  });
   const reports = new DirectoryReports({
     nodeId,
     brokerEpoch,
@@ -60,7 +65,10 @@ export function makeReplication(
     isControllerSilent: () =>
       (late.broker.ifSet?.membership.silentMs ?? 0) > node.current.brokerSessionTimeoutMs,
     alterPartition: request => channel.send(AlterPartition, request, ALTER_PARTITION_TIMEOUT_MS),
-    opened: partition => reports.opened(partition),
+    opened: partition => {
+      reports.opened(partition);
+      scrub.repair.watch(partition);
+    },
     leadershipChanged: ({ index, isLeader, leaderEpoch, topic }) => {
       if (isLeader) coordinatorOf(topic)?.lead(index, leaderEpoch);
       else coordinatorOf(topic)?.resign(index);

@@ -5,7 +5,10 @@ import { randomUuid } from '../../model/uuid.ts';
 import { AuditLog } from '../../security/audit.ts';
 import { DynamicSettings } from '../../settings/dynamic_settings.ts';
 import type { BrokerOptions } from '../broker_options.ts';
+import { GuardedClock } from '../clock/guarded_clock.ts';
 import type { ControllerHost } from '../controllers/controller_host.ts';
+import type { DiskWatch } from '../impairments/disk_watch.ts';
+import { OwnImpairments } from '../impairments/own_impairments.ts';
 import { LoopWatch } from '../loop_watch.ts';
 import type { BrokerMembership } from '../membership/broker_membership.ts';
 import type { DirectoryReports } from '../membership/directory_reports.ts';
@@ -22,6 +25,7 @@ interface LateParts {
   readonly opened: Late<{
     readonly services: BrokerServices;
     readonly features: readonly FeatureHooks[];
+    readonly diskWatch: DiskWatch;
     readonly reports: DirectoryReports;
   }>;
   /** Set when the node belongs to a cluster, if it has the controller role. */
@@ -33,17 +37,24 @@ interface LateParts {
 /** The options and parts that every stage of a node's start works with. */
 export interface StartContext extends Pick<BrokerOptions, 'ports' | 'fatal' | 'handlers' | 'missingData'> {
   readonly node: DynamicSettings;
+  /** The same as `ports.clock`; undefined if the host's clock is exact. */
+  readonly guardedClock: GuardedClock | undefined;
   readonly loggers: Loggers;
   readonly audit: AuditLog;
   readonly loop: LoopWatch;
   /** New with each start of the process. */
   readonly incarnationId: Uuid;
+  readonly impairments: OwnImpairments;
   readonly late: LateParts;
   readonly shutdown: Shutdown;
 }
 
 export function startContext(options: BrokerOptions): StartContext {
-  const { configuration, fatal, handlers, missingData, ports } = options;
+  const { configuration, fatal, handlers, missingData } = options;
+  const node = new DynamicSettings(configuration);
+  const guardedClock =
+    options.ports.isClockExact === true ? undefined : new GuardedClock(options.ports.clock, node);
+  const ports = { ...options.ports, clock: guardedClock ?? options.ports.clock };
   const { clock, loggers, random } = ports;
   const audit = new AuditLog({
     clock,
@@ -52,21 +63,24 @@ export function startContext(options: BrokerOptions): StartContext {
   });
   const shutdown = new Shutdown();
   shutdown.at('close logs', () => audit.stop());
+  const late: LateParts = {
+    opened: new Late('services'),
+    controller: new Late('controller'),
+    broker: new Late('membership'),
+  };
   return {
     ports,
     fatal,
     missingData,
     handlers,
-    node: new DynamicSettings(configuration),
+    node,
+    guardedClock,
     loggers,
     audit,
     loop: ports.loop ?? new LoopWatch({ clock, logger: loggers.of('broker'), busyMs: () => 0 }),
     incarnationId: randomUuid(random),
-    late: {
-      opened: new Late('services'),
-      controller: new Late('controller'),
-      broker: new Late('membership'),
-    },
+    impairments: new OwnImpairments(() => late.broker.ifSet?.membership.sendHeartbeat()),
+    late,
     shutdown,
   };
 }

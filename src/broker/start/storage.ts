@@ -1,31 +1,38 @@
 import { LogDirectories } from '../../log/directories/log_directories.ts';
+import { normalizePath } from '../../log/directories/open_directories.ts';
 import { OpenFiles } from '../../log/files/open_files.ts';
-import { IndexCache } from '../../log/indexes/index_cache.ts';
 import type { LogServices } from '../../log/log_types.ts';
-import { TailCache } from '../../log/segments/tail_cache.ts';
+import { withReserveFiles } from '../../log/space/reserve_disk.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { recoveryObstacle } from '../../recovery/marks.ts';
+import { DiskWatch } from '../impairments/disk_watch.ts';
 import { NO_BROKER_EPOCH } from '../membership/broker_membership.ts';
+import { logMemory } from './log_memory.ts';
 import type { StartContext } from './start_context.ts';
 
 /** The log directories of a node, and what the logs in them share. */
 export interface NodeStorage {
   readonly logServices: LogServices;
   readonly directories: LogDirectories;
+  readonly diskWatch: DiskWatch;
   /** Whether the directories belonged to no cluster when this process opened them. */
   readonly isNewNode: boolean;
 }
 
 export async function openStorage(context: StartContext): Promise<NodeStorage | Failure> {
   const { fatal, late, loggers, node, ports, shutdown } = context;
-  const { clock, disk, random } = ports;
+  const { clock, random } = ports;
+  const { logDirs, metadataLogDir } = node.current;
+  const disk = withReserveFiles(ports.disk, [...logDirs, metadataLogDir].map(normalizePath));
+  const obstacle = recoveryObstacle(ports.disk, node.current.metadataLogDir);
+  if (obstacle !== undefined) return obstacle;
   const logServices: LogServices = {
     disk,
     clock,
     random,
     logger: loggers.of('log'),
     files: new OpenFiles(disk),
-    indexCache: new IndexCache(),
-    tailCache: new TailCache(),
+    ...logMemory(context),
   };
   const directories = await LogDirectories.open(logServices, {
     settings: node,
@@ -41,6 +48,8 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
     fatal,
   });
   if (failed(directories)) return directories;
+  const diskWatch = new DiskWatch(ports, directories.places);
+  shutdown.at('stop tasks', () => diskWatch.stop());
   let brokerEpoch = NO_BROKER_EPOCH;
   shutdown.at('begin', () => {
     brokerEpoch = late.broker.ifSet?.membership.brokerEpoch ?? NO_BROKER_EPOCH;
@@ -54,5 +63,5 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
       });
     }
   });
-  return { logServices, directories, isNewNode: directories.identity.clusterId === undefined };
+  return { logServices, directories, diskWatch, isNewNode: directories.identity.clusterId === undefined };
 }

@@ -2,6 +2,7 @@ import type { Alert, Alerts } from '../../console/api/alerts.ts';
 import { failed } from '../../model/failure.ts';
 import { askNodes, type HttpOptions, httpNodes } from '../alert_api.ts';
 import { table, titled } from '../output/blocks.ts';
+import { foldInhibited } from '../output/folded_alerts.ts';
 import type { Painter } from '../output/painter.ts';
 import { asCalled } from '../program_name.ts';
 import type { Action } from '../run_action.ts';
@@ -26,10 +27,14 @@ export const alertList: Action<[], HttpOptions> = async (context, _args, options
       { header: 'ALERT', value: row => row.name },
       { header: 'SINCE', value: row => inSeconds(row.since) },
       { header: 'MUTED', value: row => row.muted, isOptional: true },
-      { header: 'WHAT', value: row => asCalled(whatOf(row), context.terminal.program), hasSentences: true },
+      {
+        header: 'WHAT',
+        value: row => asCalled(whatOf(row, row.effects), context.terminal.program),
+        hasSentences: true,
+      },
       { header: 'LABELS', value: row => labelText(row), isWide: true },
     ],
-    alerts,
+    foldInhibited(alerts),
     { empty: 'No alerts are pending or firing.' },
   );
   const shownSinks = table(
@@ -52,11 +57,11 @@ export const alertList: Action<[], HttpOptions> = async (context, _args, options
 };
 
 /** The text of an alert has its times, too, which are in columns here. */
-function whatOf({ annotations, resolved, text }: Alert): string {
+function whatOf({ annotations, resolved, text }: Alert, effects: string): string {
   const { command, summary } = annotations;
   if (summary === undefined || command === undefined) return text;
   const ended = resolved === null ? '' : ` Resolved at ${inSeconds(resolved)}.`;
-  return `${summary}${ended} See: "${command}"`;
+  return `${summary}${ended}${effects && ` ${effects}`} See: "${command}"`;
 }
 
 const inSeconds = (time: string): string => time.replace(/\.\d+Z$/, 'Z');

@@ -45,7 +45,7 @@ export const bench: Action<[], Options> = async (context, _args, options) => {
   const failure = failed(created) ? created : created[0]?.failure;
   if (failure !== undefined) return failure;
   const results = await run(context, client, { topic, producer: settings.producer, ...numbers });
-  const deleted = await deleteTopics(client, [topic]);
+  const deleted = await deleteTopics(client, [topic], { purge: true });
   if (failed(deleted)) context.note(`odradek: Cannot delete the topic ${topic}: ${deleted.message}`);
   if (failed(results)) return results;
   await show(context, results);

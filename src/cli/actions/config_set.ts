@@ -1,7 +1,9 @@
+import { previewDeletions } from '../../admin/deletion_preview.ts';
 import { alterConfigs, type ConfigChange } from '../../client/admin/configs.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { CommandContext } from '../command_context.ts';
 import { parseEntity } from '../config_entity.ts';
+import { noteDeletions } from '../deletion_notes.ts';
 import { Misuse } from '../exit_codes.ts';
 import { table } from '../output/blocks.ts';
 import { parsePairs } from '../parse.ts';
@@ -49,8 +51,10 @@ async function alter(
   if (failed(resource)) return resource;
   const client = await context.connect();
   if (failed(client)) return client;
+  const planned = await previewDeletions(client, resource, changes);
   const failure = await alterConfigs(client, resource, changes, { validateOnly: dryRun });
   if (failure !== undefined) return failure;
+  noteDeletions(context, planned, { dryRun });
   const rows = changes.map(change => ({ entity, ...change, isDone: !dryRun }));
   const block = table(
     [

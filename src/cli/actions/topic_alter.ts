@@ -1,6 +1,8 @@
+import { previewDeletions } from '../../admin/deletion_preview.ts';
 import type { Outcome } from '../../client/admin/answers.ts';
 import { alterConfigs, type ConfigChange } from '../../client/admin/configs.ts';
 import { failed } from '../../model/failure.ts';
+import { noteDeletions } from '../deletion_notes.ts';
 import { Misuse } from '../exit_codes.ts';
 import { parsePairs } from '../parse.ts';
 import type { Action } from '../run_action.ts';
@@ -26,7 +28,9 @@ export const topicAlter: Action<[names: string[]], Options> = async (context, [n
   if (failed(client)) return client;
   const outcomes: Outcome[] = [];
   for (const name of names) {
+    const planned = await previewDeletions(client, { type: 'topic', name }, changes);
     const failure = await alterConfigs(client, { type: 'topic', name }, changes, { validateOnly: dryRun });
+    if (failure === undefined) noteDeletions(context, planned, { dryRun });
     outcomes.push({ name, failure });
   }
   return await reportOutcomes(context, outcomes, {

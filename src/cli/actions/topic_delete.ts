@@ -3,6 +3,7 @@ import { deleteTopics } from '../../client/admin/topics.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { noteUndo } from '../deletion_notes.ts';
 import { findNames } from '../find_names.ts';
 import { allTopics } from '../find_topics.ts';
 import type { Action } from '../run_action.ts';
@@ -11,16 +12,17 @@ import { reportOutcomes, reportProposal } from './report_outcomes.ts';
 interface Options {
   readonly ifExists?: boolean;
   readonly execute?: boolean;
+  readonly purge?: boolean;
 }
 
 export const topicDelete: Action<[names: string[]], Options> = async (
   context,
   [names],
-  { execute = false, ifExists = false },
+  { execute = false, ifExists = false, purge = false },
 ) => {
   const client = await context.connect();
   if (failed(client)) return client;
-  const deleted = await (execute ? deleteTopics : findAll)(client, names);
+  const deleted = await (execute ? deleteTopics(client, names, { purge }) : findAll(client, names));
   if (failed(deleted)) return deleted;
   const isMissing = ({ failure }: Outcome) => failure?.code === Errors.UNKNOWN_TOPIC_OR_PARTITION;
   if (!execute) {
@@ -31,7 +33,17 @@ export const topicDelete: Action<[names: string[]], Options> = async (
   const outcomes = deleted.map(each =>
     ifExists && isMissing(each) ? { ...each, failure: undefined } : each,
   );
-  return await reportOutcomes(context, outcomes, { noun: 'topic', done: ifExists ? 'is gone' : 'deleted' });
+  const code = await reportOutcomes(context, outcomes, {
+    noun: 'topic',
+    done: ifExists ? 'is gone' : 'deleted',
+  });
+  if (!purge)
+    await noteUndo(
+      context,
+      client,
+      deleted.filter(each => each.failure === undefined).map(each => each.name),
+    );
+  return code;
 };
 
 async function findAll(client: ClusterClient, names: readonly string[]): Promise<Outcome[] | Failure> {

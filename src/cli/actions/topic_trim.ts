@@ -1,6 +1,7 @@
 import { deleteRecords } from '../../client/admin/records.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { noteUndo } from '../deletion_notes.ts';
 import { ExitCode } from '../exit_codes.ts';
 import { choosePartitions, findTopics } from '../find_topics.ts';
 import { table, text } from '../output/blocks.ts';
@@ -65,5 +66,6 @@ export const topicTrim: Action<[name: string], Options> = async (context, [name]
   );
   const notes = execute || due.length === 0 ? [] : context.proposes('Nothing was deleted yet').map(text);
   await context.output.show({ topic: name, isDone: execute, partitions: rows }, block, ...notes);
+  if (execute && due.length > 0) await noteUndo(context, client, [name]);
   return rows.some(({ error }) => error !== null) ? ExitCode.failed : undefined;
 };

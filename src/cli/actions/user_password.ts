@@ -9,6 +9,7 @@ import { reportOutcomes } from './report_outcomes.ts';
 
 interface Options {
   readonly passwordFile?: string;
+  readonly asNode?: string;
 }
 
 export const userAdd: Action<[name: string], Options> = (context, [name], options) =>
@@ -20,8 +21,15 @@ export const userPassword: Action<[name: string], Options> = (context, [name], o
 async function change(
   context: CommandContext,
   name: string,
-  { isNew, passwordFile: file }: Options & { readonly isNew: boolean },
+  { asNode, isNew, passwordFile: file }: Options & { readonly isNew: boolean },
 ): Promise<number | Failure> {
+  const settings = asNode === undefined ? undefined : await context.settings();
+  if (failed(settings)) return settings;
+  const login = settings?.security.sasl;
+  if (login !== undefined && 'username' in login && login.mechanism !== 'PLAIN' && login.username === name) {
+    const text = `Brokers authenticate to each other as "${name}", and a new password would lock them out. The password is in the JAAS settings of ${asNode}`;
+    return new Failure(Errors.INVALID_REQUEST, text);
+  }
   const client = await context.connect();
   if (failed(client)) return client;
   const users = await listUsers(client, [name]);

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { asksFirst, withConsent } from '../consent.ts';
-import { collect, runs, type Session, withConnection } from '../run_action.ts';
+import { collect, runs, type Session, withConnection, withOutput } from '../run_action.ts';
 import { noun } from './noun.ts';
 
 export function declareCluster(program: Command, session: Session): void {
@@ -77,5 +77,36 @@ export function declareCluster(program: Command, session: Session): void {
       asksFirst((await import('../actions/cluster_reassign.ts')).clusterReassign, {
         question: 'Make these changes?',
       }),
+  );
+  declareRecover(cluster, session);
+}
+
+function declareRecover(cluster: Command, session: Session): void {
+  const command = withConsent(withOutput(cluster.command('recover')))
+    .description(
+      'make stopped survivors a working cluster, when the majority of the controllers or the metadata is lost for good',
+    )
+    .option('-c, --config <file>', "a survivor's server.properties; may be repeated", collect, [])
+    .option(
+      '--override <key=value>',
+      'a setting that takes precedence over the file; may be repeated',
+      collect,
+      [],
+    )
+    .option('--save <file>', "with survivors on several machines: only write this machine's state to a file")
+    .option('--with <file...>', 'the saved files of all survivors, including this one')
+    .option(
+      '--empty-lost',
+      'start partitions without a surviving replica empty, instead of leaving them offline',
+    )
+    .option('--join', 'add this node with its logs to a cluster that was recovered without it')
+    .option(
+      '--ignore-unidentified',
+      "continue although an unknown process, such as a proxy, listens at a node's address",
+    );
+  runs(session, command, async () =>
+    asksFirst((await import('../actions/cluster_recover.ts')).clusterRecover, {
+      question: 'Make these changes?',
+    }),
   );
 }

@@ -4,7 +4,7 @@ import { collect, runs, type Session, withConnection } from '../run_action.ts';
 import { noun } from './noun.ts';
 
 export function declareTopic(program: Command, session: Session): void {
-  const topic = noun(program, 'topic', 'show, create, change and delete topics');
+  const topic = noun(program, 'topic', 'show, create, change, delete and restore topics');
   runs(
     session,
     withConnection(topic.command('list'))
@@ -37,7 +37,8 @@ export function declareTopic(program: Command, session: Session): void {
   runs(
     session,
     withConsent(withConnection(topic.command('delete <name...>')))
-      .description('delete topics with all of their records')
+      .description('delete topics with all of their records; they stay in the trash for a day by default')
+      .option('--purge', 'erase them at once, so that they cannot be restored')
       .option('--if-exists', 'succeed if the topic does not exist'),
     async () =>
       asksFirst((await import('../actions/topic_delete.ts')).topicDelete, {
@@ -47,11 +48,39 @@ export function declareTopic(program: Command, session: Session): void {
   );
   runs(
     session,
+    withConnection(topic.command('restore <name>'))
+      .description(
+        "bring a deleted topic back with its settings and its groups' offsets, or records that were cut from a topic",
+      )
+      .option('--as <name>', 'the name of the restored topic; needed if the old name is in use')
+      .option('--id <id>', 'the item of the trash (default: the newest of this topic that has records)')
+      .option('--allow-incomplete', 'restore what is left if the trash no longer has all records'),
+    async () => (await import('../actions/topic_restore.ts')).topicRestore,
+  );
+  runs(
+    session,
+    withConsent(withConnection(topic.command('trash [name...]')))
+      .description('list the deleted topics and records that can be restored, or erase them')
+      .option('--id <id>', 'only this item')
+      .option('--purge', 'erase the items for good')
+      .option('--all', 'with --purge: empty the whole trash'),
+    async () =>
+      asksFirst((await import('../actions/topic_trash.ts')).topicTrash, {
+        question: 'Erase for good?',
+        actsUnasked: true,
+        onlyWith: 'purge',
+      }),
+  );
+  runs(
+    session,
     withConnection(topic.command('alter <name...>'))
       .description('change settings of topics')
       .option('-c, --config <key=value>', 'set a setting; may be repeated', collect, [])
       .option('-d, --unset <key>', 'reset a setting to its default; may be repeated', collect, [])
-      .option('--dry-run', 'only check whether the brokers would accept the change'),
+      .option(
+        '--dry-run',
+        'only check whether the brokers would accept the change, and say what it would delete',
+      ),
     async () => (await import('../actions/topic_alter.ts')).topicAlter,
   );
   runs(

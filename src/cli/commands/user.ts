@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { asksFirst, withConsent } from '../consent.ts';
 import { runs, type Session, withConnection } from '../run_action.ts';
 import { noun } from './noun.ts';
@@ -38,5 +38,12 @@ export function declareUser(program: Command, session: Session): void {
 }
 
 function withPassword(command: Command): Command {
-  return command.option('--password-file <file>', 'read the password from the first line of this file');
+  return command
+    .option('--password-file <file>', 'read the password from the first line of this file')
+    .addOption(
+      new Option(
+        '--as-node <file>',
+        "on a broker: authenticate with the credentials in its server.properties, for example after the administrator's password is lost",
+      ).conflicts(['bootstrapServer', 'profile', 'commandConfig', 'X']),
+    );
 }

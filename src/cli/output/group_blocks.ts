@@ -25,6 +25,7 @@ function summary({
   assignor,
   coordinator,
   groupId,
+  isLagUnknown,
   lag,
   members,
   state,
@@ -41,7 +42,7 @@ function summary({
     ['Members', members.length],
     ...(group.epoch === undefined ? [] : [['Epoch', epochs(group)] as const]),
     ...(missingTopics.length === 0 ? [] : [['Missing topics', missingTopics] as const]),
-    ['Lag', formatCount(lag)],
+    ['Lag', isLagUnknown ? `unknown${lag > 0n ? `, at least ${formatCount(lag)}` : ''}` : formatCount(lag)],
     ...(group.isUnread ? [['Read by', 'nobody: the group has no members'] as const] : []),
   ]);
 }

@@ -34,6 +34,20 @@ export async function describeCluster(client: ClusterClient): Promise<DescribeCl
   );
 }
 
+/** The reasons of a broker's health. There are none from Kafka, from older releases, or without DESCRIBE on the cluster. */
+export async function healthReasonsOf(
+  client: ClusterClient,
+  nodeId: NodeId,
+): Promise<DescribeClusterResponse['healthReasons'] | Failure> {
+  const request = {
+    includeClusterAuthorizedOperations: false,
+    includeFencedBrokers: false,
+    includeHealth: true,
+  };
+  const response = await client.request({ node: nodeId }, DescribeCluster, request);
+  return failed(response) ? response : response.healthReasons;
+}
+
 export async function apiVersionsOf(
   client: ClusterClient,
   nodeId: NodeId,

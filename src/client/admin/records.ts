@@ -21,10 +21,10 @@ export async function deleteRecords(
   points: readonly TrimPoint[],
 ): Promise<Map<string, Offset | Failure>> {
   const results = new Map<string, Offset | Failure>();
-  for (const topic of new Set(points.map(point => point.topic))) {
-    const failure = await client.waitForTopic(topic);
-    if (failure === undefined) continue;
-    for (const point of points) if (point.topic === topic) results.set(partitionKey(point), failure);
+  const unusable = await client.waitForTopics(points.map(point => point.topic));
+  for (const point of points) {
+    const failure = unusable.get(point.topic);
+    if (failure !== undefined) results.set(partitionKey(point), failure);
   }
   const byLeader = new Map<NodeId, TrimPoint[]>();
   for (const point of points) {

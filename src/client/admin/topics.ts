@@ -71,9 +71,11 @@ export async function createTopics(
   }));
 }
 
+/** @param purge erases the topics at once, instead of keeping them in the trash */
 export async function deleteTopics(
   client: ClusterClient,
   names: readonly string[],
+  { purge = false }: { readonly purge?: boolean } = {},
 ): Promise<Outcome[] | Failure> {
   const timeoutMs = client.timeouts.requestTimeoutMs;
   const response = await client.request(
@@ -81,7 +83,7 @@ export async function deleteTopics(
     DeleteTopics,
     version =>
       version >= FIRST_DELETE_BY_ID
-        ? { topics: names.map(name => ({ name, topicId: ZERO_UUID })), timeoutMs }
+        ? { topics: names.map(name => ({ name, topicId: ZERO_UUID })), timeoutMs, purge }
         : { topics: [], topicNames: names, timeoutMs },
     {
       errorOf: answer =>

@@ -21,6 +21,10 @@ export interface Health {
   readonly clusterId: string;
   /** The leader of the quorum; -1 when this node knows none. */
   readonly controllerId: number;
+  /** Time since the quorum's leader confirmed this node's metadata; null if it never has. */
+  readonly metadataAgeMs: number | null;
+  /** The age of each node's last report about itself; null if none has arrived. */
+  readonly reports: readonly { readonly nodeId: number; readonly ageMs: number | null }[];
 }
 
 /**
@@ -42,9 +46,12 @@ export interface Cluster {
     readonly underMinIsr: number;
     readonly offline: number;
     readonly offPreferred: number;
+    /** Without brokers whose state is unknown. */
     readonly activeBrokers: number;
     readonly fencedBrokers: number;
   };
+  /** Set while this node gets no metadata: leaders, in-sync replicas and their counts are the last known ones. */
+  readonly isStale?: true;
   /** Firing alerts that are not muted. */
   readonly alertsFiring: number;
   /** The offset of the last metadata record in this view. */
@@ -64,6 +71,8 @@ export interface Broker {
   readonly listeners: readonly { readonly name: string; readonly host: string; readonly port: number }[];
   /** The controller considers the broker dead, so it leads no partitions. */
   readonly isFenced: boolean;
+  /** Set if the broker is not fenced, but there is no fresh evidence that it is alive. */
+  readonly isUnknown?: true;
   readonly isInControlledShutdown: boolean;
   /** `broker`, and `controller` if the node is a voter of the quorum. */
   readonly roles: readonly ('broker' | 'controller')[];

@@ -8,7 +8,7 @@ export interface GroupsQuery extends ListQuery {
   readonly topic?: string;
 }
 
-/** The status that Burrow defines; `unknown` if the group lags and has not committed often enough to be judged. */
+/** The status that Burrow defines; `unknown` if the lag is not known, or the group has too few commits to be judged. */
 export type GroupStatus = 'ok' | 'warn' | 'stop' | 'stall' | 'rewind' | 'unknown';
 
 export interface Group {
@@ -20,6 +20,8 @@ export interface Group {
   readonly topics: readonly string[];
   /** Sum of the lags that are known. */
   readonly lag: Int64;
+  /** Set if a leader or the coordinator did not answer: the lag may be higher. */
+  readonly isLagUnknown?: true;
   /** Sum of the lags in the requested topic; missing if none was requested. */
   readonly topicLag?: Int64;
   /** The worst status of the group's partitions. */

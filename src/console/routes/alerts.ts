@@ -4,6 +4,7 @@ import { type Failure, failed } from '../../model/failure.ts';
 import type { Alerting } from '../../monitor/alerts/alerting.ts';
 import { CLUSTER_RULES } from '../../monitor/alerts/cluster_rules.ts';
 import { NODE_RULES } from '../../monitor/alerts/node_rules.ts';
+import { PROBE_RULES } from '../../monitor/alerts/probe_rules.ts';
 import { formatTime } from '../../monitor/alerts/rfc3339.ts';
 import { ruleSettings } from '../../monitor/alerts/rule.ts';
 import type { Silence } from '../../monitor/alerts/silences.ts';
@@ -99,7 +100,7 @@ function shownSink(sink: Alerting['sinks'][number]) {
 function shownRules(alerting: Alerting, settings: ReturnType<HttpServices['settings']>) {
   const builtIn = [
     ...CLUSTER_RULES.map(rule => ({ ...rule, scope: 'cluster' })),
-    ...NODE_RULES.map(rule => ({ ...rule, scope: 'node' })),
+    ...[...NODE_RULES, ...PROBE_RULES].map(rule => ({ ...rule, scope: 'node' })),
   ].map(({ name, setting, scope }) => {
     const { severity, forMs, threshold } = ruleSettings(settings, setting);
     return {

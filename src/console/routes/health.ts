@@ -1,4 +1,5 @@
 import { Hono } from 'hono';
+import type { Health } from '../api/cluster.ts';
 import type { HttpServices } from '../console_services.ts';
 import { needsNothing } from '../needs.ts';
 
@@ -16,7 +17,10 @@ export function healthRoutes({ monitor }: HttpServices): Hono {
     })
     .get('/api/v1/health', needsNothing(), context => {
       const health = monitor.clusterHealth();
-      if (health !== undefined) return context.json(health);
-      return context.json({ error: monitor.readiness().reasons[0] ?? 'the node is starting' }, 503);
+      if (health === undefined)
+        return context.json({ error: monitor.readiness().reasons[0] ?? 'the node is starting' }, 503);
+      const { metadataAgeMs = null, nodes } = monitor.evidence!;
+      const reports = nodes.map(({ ageMs = null, id }) => ({ nodeId: id, ageMs }));
+      return context.json({ ...health, metadataAgeMs, reports } satisfies Health);
     });
 }

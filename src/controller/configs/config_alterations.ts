@@ -26,6 +26,7 @@ import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
 import { minIsrWasSet } from '../topics/topic_defaults.ts';
 import { MIN_ISR_CONFIG } from '../topics/topic_policies.ts';
+import { TrashChanges } from '../trash/trash_changes.ts';
 
 const CORDONED_CONFIG = 'cordoned.log.dirs';
 
@@ -77,6 +78,7 @@ type ChangesOf<Entry> = (
 
 function alter<Entry>(context: ControllerContext, request: AlterRequest<Entry>, changesOf: ChangesOf<Entry>) {
   const records: MetadataRecord[] = [];
+  const trash = new TrashChanges(context);
   const responses = Array.from(groupBy(request.resources, keyOf).values(), ([first, ...others]) => {
     const { resourceType, resourceName, configs } = first!;
     const resource = { type: resourceType, name: resourceName };
@@ -86,7 +88,7 @@ function alter<Entry>(context: ControllerContext, request: AlterRequest<Entry>, 
             Errors.INVALID_REQUEST,
             `The resource ${resourceName} is in the request ${others.length + 1} times`,
           )
-        : alterOne(context, resource, current => changesOf(resource, current, configs));
+        : alterOne(context, { resource, trash }, current => changesOf(resource, current, configs));
     const answer = { resourceType, resourceName };
     if (failed(altered)) return { ...answer, errorCode: altered.code, errorMessage: altered.message };
     for (const record of altered) records.push(record);
@@ -97,7 +99,7 @@ function alter<Entry>(context: ControllerContext, request: AlterRequest<Entry>, 
 
 function alterOne(
   context: ControllerContext,
-  resource: ConfigResource,
+  { resource, trash }: { readonly resource: ConfigResource; readonly trash: TrashChanges },
   changesOf: (current: Properties) => readonly ConfigChange[] | Failure,
 ): MetadataRecord[] | Failure {
   const refused = checkResource(resource) ?? checkExists(context, resource);
@@ -113,6 +115,7 @@ function alterOne(
   const records = changes.map(({ name, value }) =>
     metadataRecord('ConfigRecord', 0, { resourceType, resourceName, name, value }),
   );
+  records.push(...trash.settingsChanged(resource, changes));
   const isForAll = resourceType === ConfigResourceType.BROKER && resourceName === '';
   if (isForAll && changes.some(change => change.name === MIN_ISR_CONFIG)) {
     records.push(...minIsrWasSet(context));

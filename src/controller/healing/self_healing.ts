@@ -2,6 +2,7 @@ import { COORDINATOR_KINDS, internalTopic } from '../../coordinator/coordinator_
 import { isActive } from '../../metadata/image/broker_registration.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
+import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { failed } from '../../model/failure.ts';
 import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
@@ -9,6 +10,7 @@ import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { PartitionChanger, type PartitionPlace } from '../partitions/partition_changer.ts';
 import { cancellationOf, reassignmentTo } from '../partitions/reassignments.ts';
+import { finishRecovery, rebuiltTopics } from './after_recovery.ts';
 import { WantedSizes } from './disk_reports.ts';
 import { DiskRoom } from './disk_room.ts';
 import { MovePlanner, type ReplicaMove, replicasAfter } from './replica_moves.ts';
@@ -81,7 +83,7 @@ export class SelfHealing {
   round(context: ControllerContext): HealingRound {
     this.#observe(context);
     const { settings } = context;
-    const records: MetadataRecord[] = [];
+    const records = finishRecovery(context);
     const actions: string[] = [];
     if (!settings.selfHealingEnable) {
       return { records, actions, obstacle: undefined, wanted: new WantedSizes() };
@@ -103,8 +105,7 @@ export class SelfHealing {
     const plan = this.#plan(context, room, settings.selfHealingConcurrentMoves - running);
     for (const move of plan.moves) {
       const { place, from, to } = move;
-      const target = reassignmentTo(context, place, replicasAfter(place.partition, move), false);
-      if (failed(target)) continue;
+      const target = reassignmentTo(place.partition, replicasAfter(place.partition, move));
       const isDead = this.#isDead(context, from);
       if (isDead) this.#replaced.set(nameOf(place), from);
       const why = isDead ? 'which is dead' : 'which has more than others';
@@ -114,8 +115,7 @@ export class SelfHealing {
       );
     }
     for (const { place, to } of plan.additions) {
-      const target = reassignmentTo(context, place, withReplica(place, to), true);
-      if (failed(target)) continue;
+      const target = reassignmentTo(place.partition, withReplica(place, to));
       note(
         changer.change(place, target, 'online'),
         `${nameOf(place)}: broker ${to} gets an additional replica`,
@@ -143,7 +143,9 @@ export class SelfHealing {
     for (const name of this.#replaced.keys()) if (!isMoving(image.topics, name)) this.#replaced.delete(name);
   }
 
-  #isDead({ settings }: ControllerContext, id: NodeId): boolean {
+  #isDead({ image, settings }: ControllerContext, id: NodeId): boolean {
+    if (!image.cluster.brokers.has(id) && RECOVERY_STATE.read(image.configs).lostBrokers.includes(id))
+      return true;
     const known = this.#sinceMs.get(id);
     return (
       known?.isActive === false && this.#clock.monotonicMs() - known.sinceMs >= settings.selfHealingDeadMs
@@ -225,16 +227,15 @@ export class SelfHealing {
   }
 }
 
-/** Adds replicas to internal topics that have fewer than their settings ask for, if there are enough brokers now. */
-function planAdditions(
-  { image, settings }: ControllerContext,
-  planner: MovePlanner,
-  budget: number,
-): ReplicaAddition[] {
+/** Adds replicas to internal and rebuilt topics that have fewer than they should, if there are enough brokers now. */
+function planAdditions(context: ControllerContext, planner: MovePlanner, budget: number): ReplicaAddition[] {
   const additions: ReplicaAddition[] = [];
-  for (const name of GROWING_TOPICS) {
+  const { image, settings } = context;
+  const internal = GROWING_TOPICS.map(
+    name => [name, internalTopic(name, settings)?.replicationFactor ?? 0] as const,
+  );
+  for (const [name, wanted] of new Map([...rebuiltTopics(context), ...internal])) {
     const topic = image.topics.byName(name);
-    const wanted = internalTopic(name, settings)?.replicationFactor ?? 0;
     for (const [index, partition] of topic?.partitions.entries() ?? []) {
       if (additions.length >= budget) return additions;
       if (partition.isReassigning || !isFullyInSync(partition) || partition.replicas.length >= wanted)

@@ -87,6 +87,7 @@ export function heartbeat(
   ];
   context.liveness.heartbeat(broker, metadataOffset);
   if (after === 'shutdown now') context.liveness.end(broker.id);
+  context.demotions.report(broker, request.condition);
   context.survey.addReport(broker, request);
   const isFenced = after === 'fenced' || after === 'shutdown now';
   const response = {

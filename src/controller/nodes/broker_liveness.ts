@@ -5,6 +5,8 @@ import type { Clock } from '../../model/ports.ts';
 interface Session {
   readonly epoch: BrokerEpoch;
   lastContactMs: number;
+  /** Heartbeats that wait for slow disks of the quorum. The broker sends no other meanwhile, so it can't expire. */
+  unanswered: number;
   /** Whether this controller has received a request from the broker. */
   isHeard: boolean;
   /** Whether the connection that its heartbeats came through has closed since the last one. */
@@ -46,6 +48,7 @@ export class BrokerLiveness {
     this.#sessions.set(brokerId, {
       epoch,
       lastContactMs: this.#clock.monotonicMs(),
+      unanswered: 0,
       isHeard,
       isDisconnected: false,
       metadataOffset: undefined,
@@ -61,6 +64,17 @@ export class BrokerLiveness {
     current.isHeard = true;
     current.isDisconnected = false;
     current.metadataOffset = metadataOffset;
+  }
+
+  /** Notes a heartbeat whose response waits for a commit. @returns the function to call when it is answered */
+  hold(id: NodeId, epoch: bigint): () => void {
+    const session = this.#sessions.get(id);
+    if (session?.epoch !== epoch) return () => {};
+    session.unanswered++;
+    return () => {
+      session.unanswered--;
+      session.lastContactMs = this.#clock.monotonicMs();
+    };
   }
 
   /** Shortens the session to `leftMs`, unless a heartbeat arrives before. */
@@ -110,8 +124,8 @@ export class BrokerLiveness {
   /** The time until the next session expires, unless its broker sends a heartbeat; Infinity without sessions. */
   untilExpiryMs(): number {
     let firstContactMs = Infinity;
-    for (const { lastContactMs } of this.#sessions.values()) {
-      if (lastContactMs < firstContactMs) firstContactMs = lastContactMs;
+    for (const { lastContactMs, unanswered } of this.#sessions.values()) {
+      if (unanswered === 0 && lastContactMs < firstContactMs) firstContactMs = lastContactMs;
     }
     return firstContactMs + this.#sessionTimeoutMs - this.#clock.monotonicMs();
   }
@@ -149,6 +163,7 @@ export class BrokerLiveness {
   }
 
   #isExpired(session: Session): boolean {
+    if (session.unanswered > 0) return false;
     return this.#clock.monotonicMs() - session.lastContactMs > this.#sessionTimeoutMs;
   }
 }

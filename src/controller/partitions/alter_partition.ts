@@ -82,13 +82,14 @@ function alterOne(
   const change: Change = { leaderId, partition, request, members };
   const error = checkEpochs(change) ?? checkMembers(change) ?? checkEligible(context, members);
   if (error !== undefined) return refused(index, error);
-  const record = changer.change(
-    { topic, index, partition },
-    {
-      isr: members.map(member => member.id),
-      leaderRecoveryState: request.leaderRecoveryState as LeaderRecoveryState,
-    },
-  );
+  const place = { topic, index, partition };
+  if (members.some(({ id }) => !partition.isr.includes(id) && changer.isKeptOut(place, id))) {
+    return refused(index, Errors.INELIGIBLE_REPLICA);
+  }
+  const record = changer.change(place, {
+    isr: members.map(member => member.id),
+    leaderRecoveryState: request.leaderRecoveryState as LeaderRecoveryState,
+  });
   if (record?.type !== 'PartitionChangeRecord') return accepted(index, partition);
   records.push(record);
   const { leader } = record.value;

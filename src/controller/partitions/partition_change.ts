@@ -28,7 +28,7 @@ import { asNodeId, NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '
  * 3. Elect a leader. The current one stays if it is available. Otherwise the order is: a replica of the ISR; if the ISR
  *    is empty, one of the ELR; the last known leader; in an unclean election, any available replica. The last two may
  *    lack records, so they recover first. A leader from outside the ISR becomes the only in-sync replica. If one is
- *    enough for min.insync.replicas, the ELR is cleared.
+ *    enough for min.insync.replicas, the ELR is cleared. Within the ISR or ELR, only the least impaired replicas count.
  * 4. Begin a new leader epoch if the leader changes or a replica leaves the assignment.
  *
  * A last leader that has lost its disk is forgotten, where Kafka elects it with an empty log. If its disk was restored
@@ -64,6 +64,8 @@ export interface PartitionChangeInput {
   readonly election: ElectionType;
   /** Whether a replica is available as leader. */
   readonly canLead: (replica: NodeId) => boolean;
+  /** The severity of a replica's impairment; undefined if no broker has one. */
+  readonly severity?: ((replica: NodeId) => number) | undefined;
   /** The directory of a replica that has none yet. */
   readonly defaultDirectory: (replica: NodeId) => Uuid;
   /** `min.insync.replicas` of the topic, at most its number of replicas. */
@@ -210,9 +212,11 @@ interface Electorate {
 }
 
 function elect(input: PartitionChangeInput, { isr, elr, replicas }: Electorate): Elected {
-  const { partition, election, canLead, target } = input;
+  const { partition, election, canLead, severity, target } = input;
   const eligible = isr.length > 0 ? isr : elr;
-  const mayLead = (replica: NodeId) => eligible.includes(replica) && canLead(replica);
+  const lowest = severity && Math.min(...eligible.filter(canLead).map(severity));
+  const mayLead = (replica: NodeId) =>
+    eligible.includes(replica) && canLead(replica) && severity?.(replica) === lowest;
   const clean = (leader: NodeId): Elected => ({ leader, isUnclean: false });
   if (target.leader !== undefined && canLead(target.leader)) {
     return { leader: target.leader, isUnclean: true };

@@ -2,6 +2,7 @@ import { ELIGIBLE_LEADER_REPLICAS_FEATURE } from '../../metadata/features.ts';
 import { defaultDirectory, hasOnlineDirectory, isActive } from '../../metadata/image/broker_registration.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
+import { type Impairment, impairmentsIn, isKeptOut, severityOf } from '../../metadata/impairments.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '../../model/ids.ts';
 import { UNASSIGNED_DIRECTORY } from '../../model/uuid.ts';
@@ -40,6 +41,7 @@ export class PartitionChanger {
   readonly #empty: readonly NodeId[];
   readonly #outdated: readonly NodeId[];
   readonly #elrEnabled: boolean;
+  readonly #impairments: readonly Impairment[];
   readonly #policies = new Map<Uuid, TopicPolicies>();
 
   constructor(context: MetadataView, changes: BrokerChanges = {}) {
@@ -49,6 +51,7 @@ export class PartitionChanger {
     this.#unclean = [...(changes.unclean ?? NO_BROKERS)];
     this.#empty = [...(changes.empty ?? NO_BROKERS)];
     this.#outdated = [...(changes.outdated ?? NO_BROKERS)];
+    this.#impairments = impairmentsIn(context.image);
     this.#elrEnabled = context.image.features.levelOf(ELIGIBLE_LEADER_REPLICAS_FEATURE) > 0;
   }
 
@@ -78,6 +81,10 @@ export class PartitionChanger {
       target,
       election: election ?? (policies.uncleanElection ? 'unclean' : 'online'),
       canLead: replica => this.#canLead(partition, replica, target),
+      severity:
+        this.#impairments.length === 0
+          ? undefined
+          : replica => severityOf(this.#impairments, partition, replica),
       defaultDirectory: replica => defaultDirectory(cluster.brokers.get(replica), metadataVersion),
       minIsr: policies.minIsr,
       elrEnabled: this.#elrEnabled,
@@ -121,6 +128,22 @@ export class PartitionChanger {
   leave(place: PartitionPlace): MetadataRecord | undefined {
     const isStaying = (replica: NodeId) => !this.#removed.has(replica) && !this.#unclean.includes(replica);
     return this.change(place, { isr: place.partition.isr.filter(isStaying) });
+  }
+
+  /** Takes the leadership, and the place among the in-sync replicas, from impaired replicas that others can replace. */
+  demote(place: PartitionPlace): MetadataRecord | undefined {
+    const { partition } = place;
+    const severity = (replica: NodeId) => severityOf(this.#impairments, partition, replica);
+    const isr = partition.isr.filter(replica => !this.isKeptOut(place, replica));
+    const isDue =
+      isr.length < partition.isr.length || isr.some(each => severity(each) < severity(partition.leader));
+    // Brokers that shut down are still in sync for a moment, but replace nobody.
+    if (!isDue || !isr.every(replica => this.#canLead(partition, replica, {}))) return undefined;
+    return this.change(place, { isr }, 'online');
+  }
+
+  isKeptOut({ partition, topic }: PartitionPlace, replica: NodeId): boolean {
+    return isKeptOut(this.#impairments, partition, replica, this.policiesOf(topic).minIsr);
   }
 
   #canLead(partition: PartitionRegistration, replica: NodeId, target: PartitionTarget): boolean {

@@ -52,7 +52,7 @@ export function alterReassignments(
     const target =
       replicas === null
         ? cancellationOf(changer, place)
-        : reassignmentTo(context, place, asNodes(replicas), allowReplicationFactorChange);
+        : checkedReassignment(context, place, asNodes(replicas), allowReplicationFactorChange);
     if (failed(target)) return target;
     const record = changer.change(place, target, replicas === null ? undefined : 'online');
     if (record !== undefined) records.push(record);
@@ -107,8 +107,7 @@ function placeOf({ image }: ControllerContext, name: string, index: number): Par
   return new Failure(Errors.UNKNOWN_TOPIC_OR_PARTITION, what);
 }
 
-/** The change that starts to reassign the partition to `replicas`. */
-export function reassignmentTo(
+function checkedReassignment(
   { image }: ControllerContext,
   { topic, index, partition }: PartitionPlace,
   replicas: readonly NodeId[],
@@ -124,6 +123,14 @@ export function reassignmentTo(
       `${what}: the number of replicas would change from ${replicationFactor} to ${replicas.length}, which the request does not allow`,
     );
   }
+  return reassignmentTo(partition, replicas);
+}
+
+/** The change that starts to reassign the partition to `replicas`. Those that it has already need not be registered. */
+export function reassignmentTo(
+  partition: PartitionRegistration,
+  replicas: readonly NodeId[],
+): PartitionTarget {
   const ascending = (left: NodeId, right: NodeId) => left - right;
   // Includes replicas that an earlier reassignment was adding, even if this one removes them: cancelling has to remove
   // them.

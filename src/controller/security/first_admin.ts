@@ -92,6 +92,11 @@ export function userWasAdded(context: Pick<Context, 'image'>): MetadataRecord[] 
   return history.includes(USERS) ? [] : [storedRecord(HISTORY, [...history, USERS])];
 }
 
+/** Notes that a cluster without metadata has had an authorizer, so that missing ACLs allow nothing. */
+export function hadAuthorizer(): MetadataRecord {
+  return storedRecord(HISTORY, [RIGHTS]);
+}
+
 function credentials({ random }: Context, { name, password }: FirstAdmin): MetadataRecord[] {
   return SCRAM_MECHANISMS.map(mechanism => {
     const salting = { salt: random.bytes(SALT_BYTES), iterations: MIN_SCRAM_ITERATIONS };

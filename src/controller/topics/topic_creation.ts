@@ -73,6 +73,11 @@ function partitionsOf({ assignments, numPartitions }: TopicRequest, { settings }
   return numPartitions === BY_DEFAULT ? settings.numPartitions : numPartitions;
 }
 
+/** Checks that a single new topic can have this name. */
+export function checkNewName(context: ControllerContext, name: string): Failure | undefined {
+  return checkName(context, name, 1, new Map()) ?? checkLetterCase(context, name, new Map());
+}
+
 /** @param created the earlier topics of this request, by collision form */
 function checkName(
   { image }: ControllerContext,
@@ -173,7 +178,7 @@ function createTopic(
   };
 }
 
-function configRecords(resourceName: string, configs: Properties): MetadataRecord[] {
+export function configRecords(resourceName: string, configs: Properties): MetadataRecord[] {
   const resourceType = ConfigResourceType.TOPIC;
   return [...configs].map(([name, value]) =>
     metadataRecord('ConfigRecord', 0, { resourceType, resourceName, name, value }),

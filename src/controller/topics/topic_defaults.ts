@@ -26,10 +26,12 @@ type Context = Pick<ControllerContext, 'image' | 'node'>;
 
 /** The record that marks a new cluster as one with defaults by size. */
 export function foundingDefaults({ node }: Pick<Context, 'node'>): MetadataRecord {
-  return storedRecord(
-    BY_SIZE,
-    node.resolved.properties.has(MIN_ISR_CONFIG) ? [REPLICAS] : [REPLICAS, MIN_ISR],
-  );
+  return defaultsBySize({ hasMinIsr: node.resolved.properties.has(MIN_ISR_CONFIG) });
+}
+
+/** @param hasMinIsr whether `min.insync.replicas` is configured */
+export function defaultsBySize({ hasMinIsr }: { readonly hasMinIsr: boolean }): MetadataRecord {
+  return storedRecord(BY_SIZE, hasMinIsr ? [REPLICAS] : [REPLICAS, MIN_ISR]);
 }
 
 /**
@@ -40,7 +42,7 @@ export function minIsrWasSet(context: Pick<Context, 'image'>): MetadataRecord[] 
 }
 
 /** The default number of replicas of a new topic. */
-export function defaultReplicationFactor(context: ControllerContext): number {
+export function defaultReplicationFactor(context: Context & Pick<ControllerContext, 'settings'>): number {
   if (!isBySize(context, REPLICAS)) return context.settings.defaultReplicationFactor;
   return Math.max(1, Math.min(MAX_DEFAULT_REPLICAS, countMachines(placeableBrokers(context))));
 }

@@ -12,6 +12,7 @@ import type { MessageInput } from '../../protocol/schema.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
 import type { StepRules } from '../request_steps.ts';
+import { TrashChanges } from '../trash/trash_changes.ts';
 import { type ChargeMutations, FREE_OF_CHARGE } from './mutation_charge.ts';
 
 type TopicResponse = MessageInput<typeof DeleteTopicsResponse>['responses'][number];
@@ -56,15 +57,17 @@ export function inOneList(request: DeleteTopicsRequest): DeleteTopicsRequest {
 
 /** Deletes topics by name or by id. A topic that is refused does not affect the others. */
 export function deleteTopics(
-  { image, settings }: ControllerContext,
+  context: ControllerContext,
   request: DeleteTopicsRequest,
   { version: requestVersion, charge = FREE_OF_CHARGE, rights = ALL_RIGHTS }: DeleteTopicsOptions,
 ): Decision<MessageInput<typeof DeleteTopicsResponse>> | Failure {
+  const { image, settings } = context;
   if (!settings.deleteTopicEnable) {
     const code = requestVersion < 3 ? Errors.INVALID_REQUEST : Errors.TOPIC_DELETION_DISABLED;
     return new Failure(code, 'Cannot delete topics: delete.topic.enable is false');
   }
   const records: MetadataRecord[] = [];
+  const trash = new TrashChanges(context);
   const deleted = new Set<TopicImage>();
   const responses: TopicResponse[] = [];
   for (const same of groupBy(request.topics, ({ name, topicId }) => `${topicId} ${name ?? ''}`).values()) {
@@ -79,6 +82,7 @@ export function deleteTopics(
     }
     deleted.add(checked);
     records.push(metadataRecord('RemoveTopicRecord', 0, { topicId: checked.id }));
+    records.push(...((request.purge ? undefined : trash.keepTopic(checked)) ?? trash.purgeTopic(checked)));
     responses.push({ name: checked.name, topicId: checked.id, errorCode: Errors.NONE, errorMessage: null });
   }
   return atomically({ throttleTimeMs: 0, responses }, records);

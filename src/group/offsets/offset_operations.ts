@@ -21,6 +21,7 @@ import { groupNotFound } from '../group_failures.ts';
 import { type OffsetKey, offsetRecord, offsetTombstone } from '../group_records.ts';
 import type { GroupOffsets, OffsetStore } from './offset_store.ts';
 import { isOfOtherTopic, type StoredOffset } from './stored_offset.ts';
+import { isParked, TrashedOffsets } from './trashed_offsets.ts';
 
 type CommitResponse = MessageInput<typeof OffsetCommitResponse>;
 type DeleteResponse = MessageInput<typeof OffsetDeleteResponse>;
@@ -46,7 +47,7 @@ export interface GroupFetch {
 
 /** The useless offsets of a group. */
 interface Swept {
-  /** Tombstones. */
+  /** Tombstones, and offsets that move into the trash or out of it. */
   readonly records: CoordinatorRecord[];
   /** Whether the group has no other offsets. */
   readonly isLeftEmpty: boolean;
@@ -63,11 +64,13 @@ export class OffsetOperations {
   readonly #context: GroupContext;
   readonly #offsets: OffsetStore;
   readonly #rebalance: ClassicRebalance;
+  readonly #trashed: TrashedOffsets;
 
   constructor(context: GroupContext, store: OffsetStore, rebalance: ClassicRebalance) {
     this.#context = context;
     this.#offsets = store;
     this.#rebalance = rebalance;
+    this.#trashed = new TrashedOffsets(store, context.topics, context.deletedTopics);
   }
 
   /** Handles OffsetCommit, with topics by name. All offsets of a request are written in one batch. */
@@ -136,6 +139,9 @@ export class OffsetOperations {
     const group = this.#context.groups.get(groupId);
     const refused = group?.checkFetch(client);
     if (refused !== undefined) return { groupId, topics: [], errorCode: refused.code };
+    if (this.#trashed.areOnTheirWay(groupId, topics)) {
+      return { groupId, topics: [], errorCode: Errors.COORDINATOR_LOAD_IN_PROGRESS };
+    }
     const offsets = group === undefined ? NO_OFFSETS : this.#offsets.ofGroup(groupId);
     const asked =
       topics ??
@@ -143,12 +149,12 @@ export class OffsetOperations {
         name,
         topicId: ZERO_UUID,
         partitionIndexes: [...partitions.keys()],
-      }));
+      })).filter(({ name }) => !isParked(name));
     return {
       groupId,
       errorCode: Errors.NONE,
       topics: asked.map(({ name, topicId, partitionIndexes }) => {
-        const partitions = offsets.get(name);
+        const partitions = isParked(name) ? undefined : offsets.get(name);
         return {
           name,
           partitions: partitionIndexes.map(index => {
@@ -190,9 +196,9 @@ export class OffsetOperations {
     return tombstones(Array.from(this.#offsets.allOf(groupId), ([key]) => key));
   }
 
-  /** Tombstones for the offsets of deleted topics, in all groups. */
+  /** Deletes the offsets of deleted topics in all groups, or moves them to the trash. */
   deleteTopics(topics: readonly string[]): CoordinatorRecord[] {
-    return tombstones(this.#offsets.keysOfTopics(topics));
+    return this.#trashed.dispose(this.#offsets.keysOfTopics(topics)).records;
   }
 
   /**
@@ -201,15 +207,17 @@ export class OffsetOperations {
    */
   sweep(group: Group, { expires }: { readonly expires: boolean }): Swept {
     const doomed: OffsetKey[] = [];
+    const gone: OffsetKey[] = [];
     let looked = 0;
     for (const [key, stored] of this.#offsets.allOf(group.id)) {
       looked++;
-      if (this.#isGone(key.topic, stored) || (expires && this.#isExpired(group, key, stored)))
-        doomed.push(key);
+      if (this.#isGone(key.topic, stored)) gone.push(key);
+      else if (expires && this.#isExpired(group, key, stored)) doomed.push(key);
     }
+    const { records, keepsAny } = this.#trashed.dispose(gone);
     return {
-      records: tombstones(doomed),
-      isLeftEmpty: doomed.length === looked && !this.#offsets.hasPending(group.id),
+      records: [...tombstones(doomed), ...records],
+      isLeftEmpty: !keepsAny && doomed.length + gone.length === looked && !this.#offsets.hasPending(group.id),
       looked,
     };
   }
@@ -223,8 +231,8 @@ export class OffsetOperations {
     if (group.isSubscribedTo(key.topic) || this.#offsets.isPending(key)) return false;
     const { expireTimestampMs } = stored;
     const since = group.retainedSinceMs(stored);
-    if (since === undefined) return false;
-    const nowMs = this.#context.clock.nowMs();
+    const nowMs = this.#context.clock.trustedNowMs();
+    if (since === undefined || nowMs === undefined) return false;
     if (expireTimestampMs !== undefined) return nowMs >= expireTimestampMs;
     return nowMs - since >= this.#context.settings().offsetsRetentionMinutes * MINUTE_MS;
   }

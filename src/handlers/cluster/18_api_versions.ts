@@ -1,11 +1,12 @@
 import type { ApiVersions, ApiVersionsRequest } from '../../messages/18_api_versions.ts';
 import { FEATURES } from '../../metadata/features.ts';
+import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import type { Services } from '../broker_services.ts';
 import type { RequestContext } from '../request_context.ts';
 
-type Uses = Services<'clusterId' | 'handlers' | 'incarnationId' | 'metadata' | 'nodeId'>;
+type Uses = Services<'clock' | 'clusterId' | 'handlers' | 'incarnationId' | 'metadata' | 'nodeId'>;
 
 type Response = MessageInput<(typeof ApiVersions)['response']>;
 
@@ -38,6 +39,7 @@ export function handleApiVersions(
     const misdirected = checkNode(request, services);
     if (misdirected !== undefined) return { errorCode: misdirected, apiKeys: [] };
   }
+  const { clock } = services;
   const { image } = services.metadata;
   return {
     errorCode: Errors.NONE,
@@ -58,11 +60,13 @@ export function handleApiVersions(
       maxVersionLevel: level,
     })),
     ...(request.asksForProcess && { process: processOf(services) }),
+    ...(request.asksForTime && { machineTimeMs: BigInt(clock.machineNowMs?.() ?? clock.nowMs()) }),
   };
 }
 
-function processOf({ nodeId, clusterId, incarnationId }: Services<'clusterId' | 'incarnationId' | 'nodeId'>) {
-  return { nodeId, clusterId, incarnationId };
+function processOf({ nodeId, clusterId, incarnationId, metadata }: Uses) {
+  const formerClusterIds = [...RECOVERY_STATE.read(metadata.image.configs).formerIds];
+  return { nodeId, clusterId, incarnationId, formerClusterIds };
 }
 
 /** An address may belong to another node or cluster by now. The client then starts again from its bootstrap servers. */

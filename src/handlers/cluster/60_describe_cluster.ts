@@ -20,7 +20,7 @@ const NOTHING = { throttleTimeMs: 0, clusterId: '', brokers: [] };
 export function handleDescribeCluster(
   request: DescribeClusterRequest,
   context: RequestContext,
-  services: Services<'authorizer' | 'clusterId' | 'metadata'>,
+  services: Services<'authorizer' | 'clock' | 'clusterId' | 'healthReports' | 'metadata'>,
 ): Response {
   const { endpointType, includeClusterAuthorizedOperations } = request;
   const access = accessOf(context, services);
@@ -28,6 +28,7 @@ export function handleDescribeCluster(
   if (denied !== undefined) return { ...NOTHING, errorCode: denied.code, errorMessage: denied.message };
   const served = context.client.listenerKind === 'broker' ? BROKERS : CONTROLLERS;
   if (endpointType !== served) return refusal(endpointType, context);
+  if (served === CONTROLLERS && request.healthReports.length > 0) return exchangeReports(request, services);
   const nodes = served === BROKERS ? brokers(request, context, services) : controllers(context, services);
   const { image, leader } = services.metadata;
   const controllerId =
@@ -49,7 +50,19 @@ export function handleDescribeCluster(
     clusterAuthorizedOperations: includeClusterAuthorizedOperations
       ? access.clusterOperations
       : OPERATIONS_NOT_ASKED_FOR,
+    ...(request.includeHealth &&
+      access.allows('DESCRIBE Cluster') && { healthReasons: services.healthReports.reasons?.() ?? [] }),
   };
+}
+
+/** Takes a node's report about itself, and returns the reports of all nodes. */
+function exchangeReports(
+  request: DescribeClusterRequest,
+  services: Services<'clock' | 'healthReports'>,
+): Response {
+  const nowMs = services.clock.monotonicMs();
+  services.healthReports.add(request.healthReports[0]!, nowMs);
+  return { errorCode: Errors.NONE, healthReports: services.healthReports.toSend(nowMs), ...NOTHING };
 }
 
 function refusal(endpointType: number, { apiVersion, client }: RequestContext): Response {

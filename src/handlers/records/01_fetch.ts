@@ -101,7 +101,9 @@ export async function handleFetch(
   const Operation = follower === undefined ? ConsumerFetch : FetchOperation;
   const operation = new Operation(targets, bounds, { clock, memory: services.fetchMemory });
   context.sent = isSent => operation.release(isSent);
+  const answered = follower && services.replicas.followerWaits.fetching(follower.id);
   const fetched = await operation.run();
+  answered?.();
   if (follower !== undefined) {
     recordThrottled(fetched, operation.targets, services);
     countFetched(operation.targets, fetched, {

@@ -1,16 +1,18 @@
 import type { DeleteRecords, DeleteRecordsRequest } from '../../messages/21_delete_records.ts';
+import { keepsCutsOf } from '../../metadata/trash_rules.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import type { Partition } from '../../replica/partition.ts';
+import { auditChanges } from '../audit_changes.ts';
 import { accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
 import { findPartition } from '../find_partition.ts';
 import type { RequestContext } from '../request_context.ts';
 
-type Uses = Services<'authorizer' | 'clock' | 'directories' | 'metadata' | 'replicas'>;
+type Uses = Services<'audit' | 'authorizer' | 'clock' | 'directories' | 'metadata' | 'replicas' | 'trash'>;
 
 type Response = MessageInput<(typeof DeleteRecords)['response']>;
 
@@ -38,7 +40,15 @@ export async function handleDeleteRecords(
     });
     return { name, partitions: await Promise.all(answers) };
   });
-  return { throttleTimeMs: 0, topics: await Promise.all(topics) };
+  const answered = await Promise.all(topics);
+  // After a timeout the records are gone as well.
+  const isCut = ({ errorCode }: { readonly errorCode: number }) =>
+    errorCode === Errors.NONE || errorCode === Errors.REQUEST_TIMED_OUT;
+  const resources = answered
+    .filter(({ name, partitions }) => keepsCutsOf(name) && partitions.some(isCut))
+    .map(({ name }) => `Topic:${name}`);
+  auditChanges(services.audit, { context, subject: 'topics', operation: 'DELETE_RECORDS', resources });
+  return { throttleTimeMs: 0, topics: answered };
 }
 
 async function deleteBefore(
@@ -72,7 +82,9 @@ async function deleteBefore(
       `Cannot delete records of ${topic}-${index} before offset ${offset}: use an offset up to the high watermark, or -1 for the high watermark`,
     );
   }
-  const refused = log.incrementLogStartOffset(before);
+  await services.trash.cuts.beforeCut(log, before);
+  const stillLed = partition.leaderLog();
+  const refused = failed(stillLed) ? stillLed : log.incrementLogStartOffset(before);
   if (refused !== undefined) return refused;
   // Stored before the response, so that deleted records do not come back after a crash.
   const failure = await services.directories.storeLogStart(log);

@@ -39,23 +39,24 @@ export function acceptTls(accepted: net.Socket, { current, settings }: RenewedCr
     rejectUnauthorized: clientAuth === 'required',
   });
   socket.disableRenegotiation();
-  const timer = realTimers.setTimeout(
-    () =>
-      socket.destroy(
-        tlsError(
-          `TLS with the other side failed: no handshake within ${HANDSHAKE_TIMEOUT_MS / 1000} seconds`,
-        ),
-      ),
-    HANDSHAKE_TIMEOUT_MS,
-  );
-  socket.once('close', () => realTimers.clearTimeout(timer));
+  const stopTimer = limitHandshakeTime(socket);
   socket.once('secure', () => {
-    realTimers.clearTimeout(timer);
+    stopTimer();
     (socket as unknown as TlsInside)._releaseControl();
     const problem = clientAuth === 'none' ? undefined : identifyClient(socket, clientAuth, current);
     if (problem !== undefined) socket.destroy(tlsError(`TLS with the other side failed: ${problem}`));
   });
   return socket;
+}
+
+/** Ends the socket with an error unless the returned function is called in time. */
+export function limitHandshakeTime(socket: net.Socket): () => void {
+  const why = `no handshake within ${HANDSHAKE_TIMEOUT_MS / 1000} seconds`;
+  const end = () => socket.destroy(tlsError(`TLS with the other side failed: ${why}`));
+  const timer = realTimers.setTimeout(end, HANDSHAKE_TIMEOUT_MS);
+  const stop = () => realTimers.clearTimeout(timer);
+  socket.once('close', stop);
+  return stop;
 }
 
 /**

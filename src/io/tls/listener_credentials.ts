@@ -4,7 +4,9 @@ import type { CertificateFacts, ListenerTls, Logger } from '../../model/ports.ts
 import type { TlsSettings } from '../../model/security.ts';
 import { subjectOf } from '../../security/names/distinguished_name.ts';
 import { acceptTls } from './accept_tls.ts';
+import { QueuedConnection } from './queued_connection.ts';
 import { RenewedCredentials } from './renewed_credentials.ts';
+import { type Enqueue, waitForTurn } from './wait_for_turn.ts';
 import { watchFiles } from './watch_files.ts';
 
 /** The certificates of a listener, which follow their files until {@link close}. */
@@ -45,9 +47,17 @@ export class ListenerCredentials implements ListenerTls {
     }
   }
 
-  /** Starts TLS on a socket that a server has accepted and paused. */
-  accept(socket: net.Socket): tls.TLSSocket {
-    return acceptTls(socket, this.#credentials);
+  /**
+   * Starts TLS on a socket that a server has accepted and paused, when it has its turn.
+   * @returns a function that starts it at once
+   */
+  accept(socket: net.Socket, enqueue: Enqueue, started: (socket: tls.TLSSocket) => void): () => void {
+    return waitForTurn(socket, enqueue, () => started(acceptTls(socket, this.#credentials)));
+  }
+
+  /** As {@link accept}, for a listener of the network port. */
+  connectionOf(socket: net.Socket, enqueue: Enqueue): QueuedConnection {
+    return new QueuedConnection(socket, started => this.accept(socket, enqueue, started));
   }
 
   close(): void {

@@ -55,6 +55,7 @@ export class LogCompaction {
   readonly #truncationCount: number;
   /** The closed segments at the start. */
   readonly #segments: readonly Segment[];
+  readonly #damageCount: number;
   #removedRecords = 0;
   #bytesBefore = 0;
   #bytesAfter = 0;
@@ -64,6 +65,7 @@ export class LogCompaction {
     this.#options = options;
     this.#truncationCount = log.truncationCount;
     this.#segments = log.closedSegments;
+    this.#damageCount = log.damage.foundCount;
   }
 
   /**
@@ -72,13 +74,21 @@ export class LogCompaction {
    * @throws {DiskError}
    */
   async run(cleanable: CleanableRange): Promise<CompactionReport | Failure> {
+    const { damage } = this.#log;
+    damage.isCompacting = true;
     try {
-      return await this.#run(cleanable);
+      const result = await this.#run(cleanable);
+      if (!failed(result) || result.code !== Errors.CORRUPT_MESSAGE) return result;
+      // The next compaction ends before the damage, until that is repaired.
+      for (const segment of this.#segments) await damage.inspect(segment);
+      return damage.foundCount > this.#damageCount ? this.#stopped(result.message) : result;
     } catch (error) {
       // Segments can be deleted while they are read.
       const interruption = isMissingFile(error) ? (this.#interruption() ?? this.#deletion()) : undefined;
       if (interruption === undefined) throw error;
       return interruption;
+    } finally {
+      damage.isCompacting = false;
     }
   }
 
@@ -153,6 +163,7 @@ export class LogCompaction {
   async #clean(latest: LatestOffsets, aborted: readonly AbortedTransaction[]): Promise<Failure | undefined> {
     const segments = this.#segments.filter(({ baseOffset }) => baseOffset < latest.end);
     const lastBatches = this.#lastBatchesOfProducers();
+    const trustedMs = this.#options.clock.trustedNowMs();
     const cleaning = new BatchCleaning({
       latest,
       transactions: new CleanedTransactions(aborted),
@@ -163,8 +174,9 @@ export class LogCompaction {
         return batch.isControl && batch.producerEpoch === last.epoch;
       },
       isExpiryPostponed: () =>
+        trustedMs === undefined ||
         this.#log.expiry.isPostponed(segments.at(-1)!.endOffset, this.#options.clock.monotonicMs()),
-      nowMs: this.#options.clock.nowMs(),
+      nowMs: trustedMs ?? this.#options.clock.nowMs(),
       deleteRetentionMs: this.#log.config.deleteRetentionMs,
     });
     for (const group of groupsOf(segments, this.#log.config.segmentBytes)) {

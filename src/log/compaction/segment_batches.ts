@@ -13,9 +13,9 @@ import type { Segment } from '../segments/segment.ts';
 export async function* segmentBatches(
   segment: Segment,
   chunkBytes: number,
+  { from, to: sizeBytes } = { from: 0, to: segment.sizeBytes },
 ): AsyncGenerator<readonly RecordBatch[] | Failure> {
-  const { sizeBytes } = segment;
-  let position = 0;
+  let position = from;
   let wantedBytes = chunkBytes;
   while (position < sizeBytes) {
     const chunk = await segment.file.read(position, Math.min(wantedBytes, sizeBytes - position));

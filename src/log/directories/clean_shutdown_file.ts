@@ -7,7 +7,7 @@ import { readText, writeFileDurably } from '../files/durable_file.ts';
  * epoch (KIP-966).
  */
 
-const FILE = '.kafka_cleanshutdown';
+export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown';
 const VERSION = 0;
 
 export interface CleanShutdown {
@@ -24,7 +24,7 @@ export async function consumeCleanShutdown(
   disk: Disk,
   directory: string,
 ): Promise<CleanShutdown | undefined> {
-  const path = `${directory}/${FILE}`;
+  const path = `${directory}/${CLEAN_SHUTDOWN_FILE}`;
   const text = readText(disk, path);
   if (text === undefined) return undefined;
   disk.remove(path);
@@ -44,5 +44,9 @@ export async function writeCleanShutdown(
   directory: string,
   brokerEpoch: BrokerEpoch,
 ): Promise<void> {
-  await writeFileDurably(disk, `${directory}/${FILE}`, `{"version":${VERSION},"brokerEpoch":${brokerEpoch}}`);
+  await writeFileDurably(
+    disk,
+    `${directory}/${CLEAN_SHUTDOWN_FILE}`,
+    `{"version":${VERSION},"brokerEpoch":${brokerEpoch}}`,
+  );
 }

@@ -43,6 +43,8 @@ export class DirectoryOffsets {
   readonly #limits = new Map<string, OffsetLimit>();
   /** The offsets up to which logs are compacted. */
   readonly #cleaned = new Map<string, Offset>();
+  /** See {@link storeFor}. */
+  readonly #arriving = new Map<string, StoredOffsets>();
 
   /** Reads the files. @throws {DiskError} */
   constructor(services: CheckpointServices, path: string, content: DirectoryContent) {
@@ -68,19 +70,26 @@ export class DirectoryOffsets {
       offsets.set(name, limit === undefined ? offset : minOffset(offset, limit.offset));
     };
     for (const name of unopenedLogs.keys()) set(name, stored.get(name));
+    for (const [name, arriving] of this.#arriving)
+      set(name, this.#valueOf(file, name, { durableOffset: arriving.recoveryPoint, ...arriving }));
     for (const [name, log] of futureLogs) set(name, this.#valueOf(file, name, log));
     for (const [name, log] of logs) set(name, this.#valueOf(file, name, log));
     return offsets;
   }
 
-  #valueOf(file: OffsetFile, name: string, log: PartitionLog): Offset | undefined {
+  #valueOf(
+    file: OffsetFile,
+    name: string,
+    log: StoredOffsets & { readonly durableOffset: Offset },
+  ): Offset | undefined {
     switch (file) {
       case OffsetFile.recoveryPoints:
         return log.recoveryPoint;
       case OffsetFile.logStarts:
         return log.logStartOffset > 0n ? log.logStartOffset : undefined;
       case OffsetFile.highWatermarks:
-        return log.highWatermark;
+        // A follower that is catching up may know of a higher one than it has synced.
+        return minOffset(log.highWatermark, log.durableOffset);
       case OffsetFile.cleanerOffsets:
         return this.cleanedUpTo(name);
     }
@@ -154,6 +163,18 @@ export class DirectoryOffsets {
     this.#cleaned.delete(name);
     for (const checkpoint of this.#checkpoints.values()) {
       if (checkpoint.largest(name) !== undefined) await checkpoint.store();
+    }
+  }
+
+  /** Stores the offsets of a log before `arrive` makes it an unopened log of the directory. @throws {DiskError} */
+  async storeFor(name: string, offsets: StoredOffsets, arrive: () => Promise<void>): Promise<void> {
+    await this.forget(name);
+    this.#arriving.set(name, offsets);
+    try {
+      await this.storeAll();
+      await arrive();
+    } finally {
+      this.#arriving.delete(name);
     }
   }
 

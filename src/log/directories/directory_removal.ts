@@ -13,7 +13,7 @@ interface RemovalServices {
 export class DirectoryRemoval {
   readonly #services: RemovalServices;
   readonly #pacer: Pacer;
-  readonly #timers = new Set<Timer>();
+  readonly #timers = new Map<Timer, { readonly directory: LogDirectory; readonly name: string }>();
   #isStopped = false;
   /** Settles when all removals so far are done: they run one after the other. */
   #removing: Promise<void> = Promise.resolve();
@@ -26,11 +26,23 @@ export class DirectoryRemoval {
   /** Removes the directory of a deleted log after `delayMs`. If the process ends earlier, the next start removes it. */
   schedule(directory: LogDirectory, name: string, delayMs: number): void {
     if (this.#isStopped) return;
-    const timer = this.#services.clock.startTimer(Math.min(delayMs, MAX_TIMER_MS), () => {
-      this.#timers.delete(timer);
-      this.#removing = this.#removing.then(() => this.#remove(directory, name));
-    });
-    this.#timers.add(timer);
+    const timer: Timer = this.#services.clock.startTimer(Math.min(delayMs, MAX_TIMER_MS), () =>
+      this.#begin(timer),
+    );
+    this.#timers.set(timer, { directory, name });
+  }
+
+  /** Ends the delays in a directory. Resolves when the files are removed. */
+  hurry(directory: LogDirectory): Promise<void> {
+    for (const [timer, waiting] of this.#timers) if (waiting.directory === directory) this.#begin(timer);
+    return this.#removing;
+  }
+
+  #begin(timer: Timer): void {
+    const { directory, name } = this.#timers.get(timer)!;
+    timer.cancel();
+    this.#timers.delete(timer);
+    this.#removing = this.#removing.then(() => this.#remove(directory, name));
   }
 
   async #remove(directory: LogDirectory, name: string): Promise<void> {
@@ -54,7 +66,7 @@ export class DirectoryRemoval {
   /** Resolves when no removal is running. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    for (const timer of this.#timers) timer.cancel();
+    for (const timer of this.#timers.keys()) timer.cancel();
     await this.#removing;
   }
 }

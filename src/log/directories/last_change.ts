@@ -21,10 +21,8 @@ export const NEVER_CHANGED = asOffset(-1n);
  * @throws {DiskError}
  */
 export async function loadLastChange(disk: Disk, directory: string): Promise<Offset> {
-  const text = readText(disk, `${directory}/${LAST_CHANGE_FILE}`) ?? '';
-  if (!/^\d{20}\n$/.test(text)) return NEVER_CHANGED;
-  const offset = asOffset(BigInt(text.trimEnd()));
-  await writeLastChange(disk, directory, offset);
+  const offset = readLastChange(disk, directory);
+  if (offset !== NEVER_CHANGED) await writeLastChange(disk, directory, offset);
   return offset;
 }
 
@@ -40,4 +38,10 @@ export async function writeLastChange(disk: Disk, directory: string, offset: Off
     file.close();
   }
   if (isNew) await disk.syncDirectory(directory);
+}
+
+/** @throws {DiskError} */
+export function readLastChange(disk: Disk, directory: string): Offset {
+  const text = readText(disk, `${directory}/${LAST_CHANGE_FILE}`) ?? '';
+  return /^\d{20}\n$/.test(text) ? asOffset(BigInt(text.trimEnd())) : NEVER_CHANGED;
 }

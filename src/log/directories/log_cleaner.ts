@@ -7,6 +7,7 @@ import { type CleanableRange, findCleanableRange } from '../compaction/cleanable
 import { LogCompaction } from '../compaction/log_compaction.ts';
 import { SECRET_BYTES } from '../compaction/sip_hash.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import { isOutOfSpace } from '../space/reserve_file.ts';
 import { DiskThrottle } from './disk_throttle.ts';
 import type { LogDirectory } from './log_directory.ts';
 import { OffsetFile } from './offset_checkpoint.ts';
@@ -18,8 +19,13 @@ interface LogCleanerOptions {
   readonly logger: Logger;
   readonly settings: { readonly current: BrokerSettings };
   readonly pacer: Pacer;
+  /** The memory that the node can spare for keys. With less than the setting, a log takes more passes. */
+  readonly compactionBytes?: number;
   readonly directories: readonly LogDirectory[];
 }
+
+/** A compaction that found no room is tried again after this time, or when the room has doubled. */
+const NO_ROOM_PAUSE_MS = 600_000;
 
 /** A log that needs to be compacted. */
 interface Candidate {
@@ -40,6 +46,8 @@ export class LogCleaner {
   readonly #secret: Uint8Array;
   /** Logs whose compaction failed. They are left alone until the broker restarts. */
   readonly #uncleanable = new WeakSet<PartitionLog>();
+  /** Logs whose compaction found no room, with the room that it started with. */
+  readonly #postponed = new WeakMap<PartitionLog, { readonly roomBytes: number; readonly untilMs: number }>();
   #task: RepeatedTask | undefined;
   #isStopping = false;
   readonly #throttle: DiskThrottle;
@@ -96,8 +104,9 @@ export class LogCleaner {
     name: string,
     log: PartitionLog,
   ): Promise<Candidate | undefined> {
-    if (log.failure !== undefined) return undefined;
-    const nowMs = this.#options.clock.nowMs();
+    if (log.failure !== undefined || this.#lacksRoom(directory, log)) return undefined;
+    // With a clock in doubt, no record counts as older than `min.compaction.lag.ms`.
+    const nowMs = this.#options.clock.trustedNowMs() ?? 0;
     const cleanable = await directory.attempt(() =>
       findCleanableRange(log, directory.offsets.cleanedUpTo(name), nowMs),
     );
@@ -107,20 +116,44 @@ export class LogCleaner {
     return isDue ? { log, name, directory, cleanable } : undefined;
   }
 
+  #lacksRoom({ room }: LogDirectory, log: PartitionLog): boolean {
+    const last = this.#postponed.get(log);
+    const isPaused = last !== undefined && this.#options.clock.monotonicMs() < last.untilMs;
+    return isPaused && room.roomFor('needed') <= Math.max(0, 2 * last.roomBytes);
+  }
+
   async #compact({ log, name, directory, cleanable }: Candidate): Promise<void> {
     const { clock, logger, settings } = this.#options;
     const { logCleanerDedupeBufferSize: mapBytes, logCleanerIoBufferSize } = settings.current;
     const startedMs = clock.monotonicMs();
+    const { room } = directory;
+    const roomBytes = room.roomFor('needed');
+    let hasRoom = true;
     const compaction = new LogCompaction(log, {
       clock,
-      mapBytes,
+      mapBytes: Math.min(mapBytes, this.#options.compactionBytes ?? Infinity),
       loadFactor: settings.current.logCleanerIoBufferLoadFactor,
       bufferBytes: Math.max(1, logCleanerIoBufferSize),
       secret: this.#secret,
-      turn: bytes => this.#throttle.turn(bytes, () => this.#isStopping),
-      isStopping: () => this.#isStopping,
+      turn: bytes => {
+        room.measure();
+        hasRoom &&= room.roomFor('needed') > 0;
+        return this.#throttle.turn(bytes, () => this.#isStopping);
+      },
+      isStopping: () => this.#isStopping || !hasRoom,
     });
-    const report = await directory.attempt(() => compaction.run(cleanable));
+    const report = await directory.attempt(() =>
+      compaction.run(cleanable).catch(error => {
+        // Only the unfinished output is affected, and it is removed.
+        if (!isOutOfSpace(error)) throw error;
+        return undefined;
+      }),
+    );
+    if (report === undefined || (failed(report) && !hasRoom)) {
+      this.#postponed.set(log, { roomBytes, untilMs: clock.monotonicMs() + NO_ROOM_PAUSE_MS });
+      logger.warn('A compaction is postponed, because the disk has no room for its output', { log: name });
+      return;
+    }
     if (failed(report)) {
       const isOver = report.code === Errors.OPERATION_NOT_ATTEMPTED || log.failure !== undefined;
       if (isOver) logger.debug('a compaction was stopped', { log: name, reason: report.message });

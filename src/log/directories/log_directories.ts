@@ -14,7 +14,10 @@ import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { LogConfig } from '../log_config.ts';
 import type { LogServices } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import type { ProducerUsage } from '../producers/producer_budget.ts';
 import { markFailedSync } from '../recovery/failed_sync_mark.ts';
+import { DirectoryRoom } from '../space/directory_room.ts';
+import { SpaceWatch } from '../space/space_watch.ts';
 import { TaskSlots } from '../task_slots.ts';
 import { ChangeMarks } from './change_marks.ts';
 import { LogCleaner } from './log_cleaner.ts';
@@ -112,6 +115,7 @@ export class LogDirectories {
   #isClosing = false;
   /** The ids of the node and its cluster. The quorum asks for them. */
   readonly identity: NodeIdentity;
+  readonly space: SpaceWatch;
 
   private constructor(
     services: LogServices,
@@ -128,9 +132,25 @@ export class LogDirectories {
     const changed = (directory: LogDirectory) => this.#marks.changed(directory);
     const { moved } = options;
     this.#table = new LogTable(services, { settings, directories: forLogs, pacer, changed, moved });
-    this.#maintenance = new LogMaintenance({ ...services, settings, directories: forLogs, pacer });
+    this.#maintenance = new LogMaintenance({
+      ...services,
+      trash: this.#table.trash,
+      settings,
+      directories: forLogs,
+      pacer,
+    });
     this.#cleaner = new LogCleaner({ ...services, settings, directories: forLogs, pacer });
+    this.space = new SpaceWatch({
+      ...services,
+      directories: this.#all,
+      deleteOldSegments: directory => this.#maintenance.freeSpace(directory),
+      removeDeletedLogs: directory => this.#table.removeDeletedLogs(directory),
+    });
     this.identity = new NodeIdentity(settings.current.nodeId, forMetadata, this.#all);
+  }
+
+  get producerUsage(): ProducerUsage | undefined {
+    return this.#services.producerBudget?.usage;
   }
 
   get #all(): readonly LogDirectory[] {
@@ -155,6 +175,13 @@ export class LogDirectories {
       refusesEmpty: emptyLogDirs === 'refuse',
       needsMetadataLog:
         emptyLogDirs !== 'accept' && roles.includes('controller') && quorumVoters.length === 1,
+      roomOf: path =>
+        new DirectoryRoom({
+          ...services,
+          path,
+          settings: options.settings,
+          shrunk: () => opened?.space.reviewSoon(),
+        }),
       failed: (directory, failure) => {
         if (opened !== undefined) opened.#failed(directory, failure);
       },
@@ -198,6 +225,11 @@ export class LogDirectories {
   /** To be called when the disk failed under other files in one of the directories, namely the metadata log. */
   diskFailed(directory: string, error: DiskError): void {
     this.#all.find(({ path }) => path === normalizePath(directory))?.fail(error);
+  }
+
+  /** The deleted logs and segments that can be restored. */
+  get trash() {
+    return { logs: this.#table.trash, restore: this.#table.restore };
   }
 
   /** Path of the directory that has the metadata log. */
@@ -252,6 +284,15 @@ export class LogDirectories {
   /** Whether the disk of any directory takes names that differ only in letter case for the same. */
   get ignoresCase(): boolean {
     return this.#directories.some(directory => directory.ignoresCase);
+  }
+
+  get onlinePaths(): readonly string[] {
+    return this.#directories.filter(({ isOnline }) => isOnline).map(({ path }) => path);
+  }
+
+  /** All directories, including that of the metadata log. */
+  get places(): readonly Pick<LogDirectory, 'id' | 'path'>[] {
+    return this.#all;
   }
 
   /** Ids of the directories that are online. */
@@ -392,6 +433,7 @@ export class LogDirectories {
    */
   async close({ brokerEpoch }: { readonly brokerEpoch: BrokerEpoch }): Promise<CloseReport> {
     this.#isClosing = true;
+    await this.space.stop();
     await this.#cleaner.stop();
     await this.#maintenance.stop();
     await this.#table.stop();

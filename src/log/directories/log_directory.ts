@@ -12,6 +12,7 @@ import {
 import { readText, writeFileDurably } from '../files/durable_file.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { clearIncomplete } from '../recovery/incomplete_mark.ts';
+import type { DirectoryRoom } from '../space/directory_room.ts';
 import { removeCheckedMark } from './checked_mark.ts';
 import { type CleanShutdown, consumeCleanShutdown, writeCleanShutdown } from './clean_shutdown_file.ts';
 import { DirectoryOffsets } from './directory_offsets.ts';
@@ -34,6 +35,7 @@ interface LogDirectoryOptions {
   readonly disk: Disk;
   readonly logger: Logger;
   readonly path: string;
+  readonly room: DirectoryRoom;
   /** Called once, when the directory goes offline. */
   readonly failed: (directory: LogDirectory, failure: Failure) => void;
 }
@@ -45,6 +47,7 @@ interface LogDirectoryOptions {
  */
 export class LogDirectory {
   readonly path: string;
+  readonly room: DirectoryRoom;
   readonly #disk: Disk;
   readonly #logger: Logger;
   readonly #failed: (directory: LogDirectory, failure: Failure) => void;
@@ -71,6 +74,8 @@ export class LogDirectory {
   readonly checkedStrayLogs = new Set<string>();
   /** Directory names of deleted logs. */
   readonly deletedLogs = new Set<string>();
+  /** The size of the trash, which counts as free {@link space} because it gives way. */
+  trashBytes = (): number => 0;
   /** If the disk ignores letter case: the names of the logs that are here or on their way here, by their lower case. */
   #spellings: Map<string, string> | undefined;
   /** Whether a log of the directory could not be opened or closed, so that the next start has to check the logs. */
@@ -87,10 +92,11 @@ export class LogDirectory {
   /** The logs that have all records acknowledged before the start. */
   readonly wholeLogs = new WeakSet<PartitionLog>();
 
-  constructor({ disk, logger, path, failed }: LogDirectoryOptions) {
+  constructor({ disk, logger, path, room, failed }: LogDirectoryOptions) {
     this.#disk = disk;
     this.#logger = logger.with({ directory: path });
     this.path = path;
+    this.room = room;
     this.#failed = failed;
   }
 
@@ -315,7 +321,11 @@ export class LogDirectory {
   space(): DirectorySpace | undefined {
     if (this.#failure !== undefined) return undefined;
     try {
-      return this.#disk.space(this.path);
+      const { totalBytes, usableBytes } = this.#disk.space(this.path);
+      return {
+        totalBytes,
+        usableBytes: usableBytes + Math.max(0, Math.min(this.trashBytes(), totalBytes - usableBytes)),
+      };
     } catch (error) {
       this.fail(error);
       return undefined;

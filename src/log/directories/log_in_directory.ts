@@ -1,6 +1,7 @@
 import type { Offset } from '../../model/ids.ts';
 import type { DiskError } from '../../model/ports.ts';
 import type { LogOwner } from '../log_types.ts';
+import type { DirectoryRoom } from '../space/directory_room.ts';
 import type { LogDirectory } from './log_directory.ts';
 
 export interface LogHooks {
@@ -31,6 +32,10 @@ export class OwnerOfLog implements LogOwner {
   opened(): DiskError | undefined {
     this.#isOpening = false;
     return this.#problem;
+  }
+
+  get room(): DirectoryRoom {
+    return this.#directory.room;
   }
 
   diskFailed(error: DiskError): void {

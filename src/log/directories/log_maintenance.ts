@@ -3,6 +3,7 @@ import type { Pacer } from '../../model/pacer.ts';
 import type { Clock, Logger } from '../../model/ports.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import type { LogTrash } from '../trash/log_trash.ts';
 import type { LogDirectory } from './log_directory.ts';
 import { OffsetFile } from './offset_checkpoint.ts';
 import { RepeatedTask } from './repeated_task.ts';
@@ -12,6 +13,7 @@ interface LogMaintenanceOptions {
   readonly logger: Logger;
   readonly settings: { readonly current: BrokerSettings };
   readonly pacer: Pacer;
+  readonly trash: LogTrash;
   readonly directories: readonly LogDirectory[];
 }
 
@@ -103,13 +105,26 @@ export class LogMaintenance {
   async deleteOldSegments(): Promise<void> {
     const startedMs = this.#options.clock.monotonicMs();
     let segments = 0;
-    await this.#eachLog(async log => {
-      const deleted = await log.deleteOldSegments();
+    await this.#eachLog(async (log, directory) => {
+      const deleted = await log.deleteOldSegments(end =>
+        this.#options.trash.takeSegments(directory, log, end),
+      );
       if (!failed(deleted)) segments += deleted;
     });
     if (segments === 0) return;
     const durationMs = Math.round(this.#options.clock.monotonicMs() - startedMs);
     this.#options.logger.info('deleted old segments', { segments, durationMs });
+  }
+
+  /** Applies retention in a directory that is low on space, and removes the deleted files at once. */
+  async freeSpace(low: LogDirectory): Promise<void> {
+    await this.#eachLog(async (log, directory) => {
+      if (directory !== low) return;
+      // An active segment would keep its space although all its records are deleted.
+      if (log.logStartOffset === log.endOffset && !log.isTruncating) log.roll();
+      if (!failed(await log.deleteOldSegments(end => this.#options.trash.takeSegments(directory, log, end))))
+        log.removeDeletedFiles();
+    });
   }
 
   async #expireProducers(): Promise<void> {

@@ -198,7 +198,7 @@ export class LogMove {
     for (const records of read.chunks) {
       const appended = copy.beginsInside(records)
         ? await copy.beginWith(records, { leaderEpoch })
-        : copy.appendAsFollower(records, { leaderEpoch });
+        : copy.appendAsFollower(records, { leaderEpoch, writeKind: 'new' });
       if (failed(appended)) return appended;
     }
     if (this.#state === 'named' && this.#exchange()) return read.sizeBytes;

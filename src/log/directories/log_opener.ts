@@ -120,8 +120,7 @@ export class LogOpener {
       ...offsets.of(name),
     });
     if (failed(log)) return log;
-    if (directory.wasCleanShutdown && log.recoveryReport.reason !== undefined)
-      directory.hasDamagedLogs = true;
+    if (directory.wasCleanShutdown && isDamaged(log)) directory.hasDamagedLogs = true;
     const failure = await directory.attempt(async () => {
       await this.#checkWhole(directory, log, stored);
       // Stored offsets above the end of a log that lost records would apply to the next records written there.
@@ -228,10 +227,19 @@ export class LogOpener {
  * process ended.
  */
 function isWhole(
-  { config, endOffset, recoveryReport }: PartitionLog,
+  log: PartitionLog,
   { highWatermark, recoveryPoint }: StoredOffsets,
   { wasCleanShutdown }: LogDirectory,
 ): boolean {
+  const { config, endOffset, recoveryReport, wasCaching } = log;
   if (endOffset < highWatermark || endOffset < recoveryPoint) return false;
-  return wasCleanShutdown ? recoveryReport.reason === undefined : !config.writeCaching;
+  if (recoveryReport.loss !== undefined) return false;
+  if (wasCleanShutdown) return recoveryReport.reason === undefined;
+  // Earlier releases leave no mark of write caching.
+  return !wasCaching && !config.writeCaching;
+}
+
+/** Whether a log that was closed is not as it was left. */
+function isDamaged({ damage, recoveryReport }: PartitionLog): boolean {
+  return recoveryReport.reason !== undefined || recoveryReport.loss !== undefined || damage.isWaiting;
 }

@@ -21,7 +21,7 @@ export interface LogIdentity {
 
 /**
  * Chooses the directory for a log that was not found: the one that the metadata assigns, else the one with the fewest
- * logs.
+ * logs that is not full.
  *
  * An empty log must not take the place of one that has records. So while a directory is offline, the log is created
  * only if it can't be there. If the assigned directory is missing in `log.dirs`, and no other replica has the records,
@@ -55,7 +55,9 @@ export function placeLog(
     );
   }
   const open = online.filter(({ path }) => !cordoned.has(path));
-  const candidates = open.length > 0 ? open : online;
+  const allowed = open.length > 0 ? open : online;
+  const withRoom = allowed.filter(({ room }) => !room.isFull);
+  const candidates = withRoom.length > 0 ? withRoom : allowed;
   return candidates.reduce((least, each) => (countOf(each) < countOf(least) ? each : least));
 }
 

@@ -8,6 +8,8 @@ import { findTopicId } from '../files/partition_metadata.ts';
 import type { LogConfig } from '../log_config.ts';
 import type { LogServices } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import { LogRestore } from '../trash/log_restore.ts';
+import { LogTrash } from '../trash/log_trash.ts';
 import { DirectoryRemoval } from './directory_removal.ts';
 import { KeyedTasks } from './keyed_tasks.ts';
 import type { LogDirectory } from './log_directory.ts';
@@ -15,7 +17,7 @@ import { LogMoves } from './log_moves.ts';
 import { LogOpener } from './log_opener.ts';
 import { type LogIdentity, placeLog } from './log_placement.ts';
 import { normalizePath } from './open_directories.ts';
-import { partitionName } from './partition_name.ts';
+import { parsePartitionDirectory, partitionName } from './partition_name.ts';
 import { type PartitionHealth, removeStrayMarks, StrayLogs } from './stray_logs.ts';
 
 /** Looks up the state of a partition's replicas in the metadata. */
@@ -46,6 +48,8 @@ export class LogTable {
   /** Runs the tasks on logs of the same name one after the other. */
   readonly #tasks = new KeyedTasks();
   readonly moves: LogMoves;
+  readonly trash: LogTrash;
+  readonly restore: LogRestore;
   #isClosing = false;
 
   constructor(services: LogServices, options: LogTableOptions) {
@@ -59,6 +63,9 @@ export class LogTable {
     const parts = { ...options, tasks: this.#tasks, removal: this.#removal, opener: this.#opener };
     this.#strays = new StrayLogs(services, parts);
     this.moves = new LogMoves(services, parts);
+    const forTrash = { ...services, settings: options.settings };
+    this.trash = new LogTrash(forTrash, parts);
+    this.restore = new LogRestore(forTrash, this.trash, directories);
   }
 
   /** Finishes what an earlier process left undone. */
@@ -89,10 +96,25 @@ export class LogTable {
     await this.#removal.stop();
   }
 
+  /** Removes the files of the directory's deleted logs now, instead of after their delay. */
+  removeDeletedLogs(directory: LogDirectory): Promise<void> {
+    return this.#removal.hurry(directory);
+  }
+
   /** See LogDirectories. */
   open(identity: LogIdentity, config: LogConfig): Promise<PartitionLog | Failure> {
     const name = partitionName(identity.topic, identity.index);
-    return this.#tasks.run(name, () => this.#open(name, identity, config));
+    const open = () => this.#tasks.run(name, () => this.#open(name, identity, config));
+    const adoption = this.trash.policy?.adoptionOf(identity.topicId, identity.index);
+    if (adoption === undefined) return open();
+    // A broker that has missed the deletion still has the log under its former name.
+    const former = partitionName(adoption.formerTopic, identity.index);
+    return this.#tasks.run(former, () => this.#trashUnopened(former)).then(open);
+  }
+
+  async #trashUnopened(name: string): Promise<void> {
+    for (const directory of this.#online(each => each.unopenedLogs.has(name)))
+      await this.trash.takeLog(directory, name);
   }
 
   async #open(name: string, identity: LogIdentity, config: LogConfig): Promise<PartitionLog | Failure> {
@@ -141,6 +163,9 @@ export class LogTable {
     const { topicId } = identity;
     const lost = this.#directories.find(each => !each.isOnline && hadLog(each, name, topicId));
     if (lost?.failure !== undefined) return lost.failure;
+    const isRestored = this.trash.policy?.adoptionOf(topicId, identity.index) !== undefined;
+    const adopted = isRestored && !this.#isClosing ? await this.restore.adopt(name, identity) : undefined;
+    if (adopted !== undefined) return adopted;
     const cordoned = new Set(this.#options.settings.current.cordonedLogDirs.map(normalizePath));
     const directory = this.moves.takePlanned(name) ?? placeLog(identity, this.#directories, cordoned);
     if (failed(directory)) return directory;
@@ -193,6 +218,8 @@ export class LogTable {
   }
 
   async #setAside(directory: LogDirectory, name: string, why: string): Promise<Failure | undefined> {
+    const isTaken = await this.trash.takeLog(directory, name);
+    if (isTaken !== false) return failed(isTaken) ? isTaken : undefined;
     const uuid = randomUuid(this.#services.random);
     const renamed = await directory.attempt(() => {
       // A mark that a release has overlooked when it restored the log would shorten the retention.
@@ -239,8 +266,14 @@ export class LogTable {
         log === undefined ? this.#topicIdIn(directory, name) : log.topicId,
       );
       if (stored !== topicId) continue;
+      // The trash must have what was acknowledged from the page cache.
+      if (log?.config.writeCaching === true) await log.awaitSynced();
       directory.logs.delete(name);
+      // The stored offsets must outlast a crash before the rename.
+      directory.unopenedLogs.set(name, parsePartitionDirectory(name)!);
       await log?.discard();
+      const isTaken = await this.trash.takeLog(directory, name, log);
+      if (isTaken !== false) return failed(isTaken) ? isTaken : undefined;
       return this.#remove(directory, name, log?.config.fileDeleteDelayMs ?? 0);
     }
     const offline = this.#directories.find(directory => !directory.isOnline);

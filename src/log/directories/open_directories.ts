@@ -1,8 +1,10 @@
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import type { NodeId } from '../../model/ids.ts';
-import type { Disk, Logger, Random } from '../../model/ports.ts';
+import type { Clock, Disk, Logger, Random } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
+import type { DirectoryRoom } from '../space/directory_room.ts';
+import { freeAtStart } from '../space/free_at_start.ts';
 import { LogDirectory, METADATA_LOG } from './log_directory.ts';
 import { checkMetaProperties, newMetaProperties } from './meta_properties.ts';
 import { parsePartitionDirectory } from './partition_name.ts';
@@ -17,6 +19,7 @@ interface OpenDirectoriesOptions {
   readonly refusesEmpty: boolean;
   /** Whether no other node has the metadata log. Then the node must not start if it has logs but no metadata log. */
   readonly needsMetadataLog: boolean;
+  readonly roomOf: (path: string) => DirectoryRoom;
   /** Called for each directory that goes offline, during the start or later. */
   readonly failed: (directory: LogDirectory, failure: Failure) => void;
 }
@@ -29,6 +32,7 @@ export interface OpenedDirectories {
 }
 
 interface Ports {
+  readonly clock: Clock;
   readonly disk: Disk;
   readonly random: Random;
   readonly logger: Logger;
@@ -49,7 +53,8 @@ export async function openDirectories(
   if (twice !== undefined) {
     return new Failure(Errors.INVALID_CONFIG, `log.dirs names ${twice} twice: remove one of the two`);
   }
-  const make = (path: string): LogDirectory => new LogDirectory({ ...ports, path, failed: options.failed });
+  const make = (path: string): LogDirectory =>
+    new LogDirectory({ ...ports, path, room: options.roomOf(path), failed: options.failed });
   const forLogs = paths.map(make);
   const metadataPath = normalizePath(options.metadataLogDir);
   const forMetadata = forLogs.find(({ path }) => path === metadataPath) ?? make(metadataPath);
@@ -99,6 +104,7 @@ async function prepare(
     ? await forMetadata.attempt(() => checkMetadataLog(ports.disk, online, forMetadata))
     : undefined;
   if (missing !== undefined && forMetadata.isOnline) return missing;
+  for (const directory of online) await directory.attempt(() => freeAtStart(ports, directory));
   for (const directory of online) await completeMetaProperties(ports.random, nodeId, directory, forMetadata);
   const unusable = checkUsable(forLogs, forMetadata);
   if (unusable !== undefined) return unusable;
@@ -137,7 +143,7 @@ function checkMetadataLog(
   if (withLogs === undefined) return undefined;
   return new Failure(
     Errors.INVALID_CONFIG,
-    `${withLogs.path} has logs, but the metadata log that describes them is not in ${forMetadata.path}. Perhaps a directory is missing in log.dirs, or is no longer the first one. Correct log.dirs or metadata.log.dir, and start again. To start over without the metadata, start once with --override empty.log.dirs=accept`,
+    `${withLogs.path} has logs, but the metadata log that describes them is not in ${forMetadata.path}. Perhaps a directory is missing in log.dirs, or is no longer the first one. Correct log.dirs or metadata.log.dir, and start again. If the metadata is lost, "odradek cluster recover" rebuilds the topics. To start over without the metadata, start once with --override empty.log.dirs=accept`,
   );
 }
 

@@ -30,6 +30,8 @@ interface StrayLogsOptions {
  * Only the first is written, since the last release knows no other. Builds before it wrote the second.
  */
 const STRAY_MARKS = ['.set-stray', '.set-aside'] as const;
+/** An empty file that a recovery leaves in logs that its metadata may not know. As strays, these don't expire. */
+export const KEEP_MARK = '.keep';
 /** Delay before stray logs are first reviewed: other replicas may still be catching up after a restart. */
 const FIRST_REVIEW_MS = 30_000;
 
@@ -128,13 +130,16 @@ export class StrayLogs {
     const topicId = storedTopicId(disk, path);
     const health = topicId === undefined ? 'gone' : healthOf(topicId, parsePartitionDirectory(name)!.index);
     if (health === 'replicated') return true;
+    if (disk.exists(`${path}/${KEEP_MARK}`)) return false;
     const mark = STRAY_MARKS.map(each => `${path}/${each}`).find(each => disk.exists(each));
     if (mark === undefined) {
       disk.open(`${path}/${STRAY_MARKS[0]}`, 'create').close();
       return false;
     }
     const { logStrayRetentionMs } = this.#options.settings.current;
-    return logStrayRetentionMs >= 0 && clock.nowMs() - disk.modifiedMs(mark) >= logStrayRetentionMs;
+    const nowMs = clock.trustedNowMs();
+    if (nowMs === undefined) return false;
+    return logStrayRetentionMs >= 0 && nowMs - disk.modifiedMs(mark) >= logStrayRetentionMs;
   }
 }
 

@@ -1,10 +1,12 @@
 import { assert } from '../../model/assert.ts';
 import { type Disk, DiskError, type DiskFile, type FileRange, type OpenMode } from '../../model/ports.ts';
+import { CLUSTER_METADATA_TOPIC } from '../../model/topic_name.ts';
 import { TaskSlots } from '../task_slots.ts';
+import { coverHoles, type Hole } from './holes.ts';
 
 /** Default for the number of files that the logs of a broker keep open. */
 const DEFAULT_MAX_OPEN_FILES = 2_000;
-/** Maximum number of logs that sync at a time. The others wait here, where later appends still join their sync. */
+/** Maximum number of logs of a log directory that sync at a time. The others wait, where later appends still join their sync. */
 const SYNCS_AT_ONCE = 4;
 
 /**
@@ -13,16 +15,28 @@ const SYNCS_AT_ONCE = 4;
  * the file open. If there are too many of them, their owners are asked for a sync.
  */
 export class OpenFiles {
+  /** The number of logs that are about to write their `.synced` file. */
+  dueMarks = 0;
   readonly #disk: Disk;
   readonly #maxOpen: number;
-  /** The queue of the logs that wait for their turn to sync. */
-  readonly syncSlots = new TaskSlots(() => SYNCS_AT_ONCE);
+  /** One queue for each log directory, so that a stalled disk holds up no other. */
+  readonly #syncSlots = new Map<string, TaskSlots>();
   /** The open files, the least recently used first. */
   readonly #open = new Set<LogFile>();
 
   constructor(disk: Disk, maxOpen = Math.min(DEFAULT_MAX_OPEN_FILES, disk.maxKeptFiles ?? Infinity)) {
     this.#disk = disk;
     this.#maxOpen = maxOpen;
+  }
+
+  /** The queue in which the log with this folder waits for its turn to sync. */
+  syncSlotsOf(folder: string): TaskSlots {
+    // The metadata log has its own: behind thousands of partitions, its disk would seem to have stalled.
+    const isMetadata = folder.endsWith(`/${CLUSTER_METADATA_TOPIC}-0`);
+    const directory = isMetadata ? folder : folder.slice(0, folder.lastIndexOf('/'));
+    const slots = this.#syncSlots.get(directory) ?? new TaskSlots(() => SYNCS_AT_ONCE);
+    this.#syncSlots.set(directory, slots);
+    return slots;
   }
 
   get openCount(): number {
@@ -70,6 +84,8 @@ export class OpenFiles {
   }
 }
 
+const NO_HOLES: readonly Hole[] = [];
+
 /** A segment's log file. It is open only while it is used, or if it was used recently. */
 export class LogFile {
   readonly #files: OpenFiles;
@@ -85,6 +101,8 @@ export class LogFile {
    * Set when the file is being removed. Then unsynced writes do not matter, and the last operation closes the handle.
    */
   #isAbandoned = false;
+  /** The known damage, in order. Reads cover it, except for {@link readStored} and {@link range}. */
+  holes = NO_HOLES;
 
   /** @param askForSync called when the file should be synced soon, so that it can be closed */
   constructor(files: OpenFiles, path: string, askForSync: () => void) {
@@ -148,11 +166,19 @@ export class LogFile {
     const handle = this.#opened();
     this.#writes++;
     handle.truncate(sizeBytes);
+    if (this.holes.length > 0) this.holes = this.holes.filter(({ position }) => position < sizeBytes);
+  }
+
+  /** The position from which to walk over batches, for one of an index, which may point into a hole. */
+  walkStart(position: number): number {
+    return (
+      this.holes.find(hole => hole.position < position && position < hole.endPosition)?.position ?? position
+    );
   }
 
   /** @throws {DiskError} */
   readNow(position: number, length: number): Buffer {
-    return this.#opened().readNow(position, length);
+    return coverHoles(this.#opened().readNow(position, length), position, this.holes);
   }
 
   /** As {@link DiskFile.readCached}, if the file is open. @throws {DiskError} */
@@ -161,7 +187,14 @@ export class LogFile {
   }
 
   /** @throws {DiskError} */
-  async read(position: number, length: number, isUrgent = false): Promise<Buffer> {
+  read(position: number, length: number, isUrgent = false): Promise<Buffer> {
+    const { holes } = this;
+    const reading = this.readStored(position, length, isUrgent);
+    return holes.length === 0 ? reading : reading.then(bytes => coverHoles(bytes, position, holes));
+  }
+
+  /** Reads the bytes as they are, also those of holes. @throws {DiskError} */
+  async readStored(position: number, length: number, isUrgent = false): Promise<Buffer> {
     const handle = this.#opened();
     this.#running++;
     try {

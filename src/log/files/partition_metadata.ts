@@ -13,6 +13,10 @@ import { PARTITION_METADATA_FILE } from './file_names.ts';
 
 const VERSION = 0;
 
+export function formatPartitionMetadata(topicId: Uuid): string {
+  return `version: ${VERSION}\ntopic_id: ${topicId}`;
+}
+
 /** The topic id in the text of the file; undefined if there is none. */
 function parsePartitionMetadata(text: string): Uuid | undefined {
   const match = /^version:\s+(\d+)\r?\ntopic_id:\s+(\S+)\s*$/.exec(text);
@@ -55,7 +59,7 @@ export function writePartitionMetadata(disk: Disk, directory: string, topicId: U
     // An empty file is not truncated: ext4 would then write the new content to the disk when the file is closed, which
     // takes time.
     if (file.sizeBytes > 0) file.truncate(0);
-    file.write(0, [Buffer.from(`version: ${VERSION}\ntopic_id: ${topicId}`)]);
+    file.write(0, [Buffer.from(formatPartitionMetadata(topicId))]);
   } finally {
     file.close();
   }

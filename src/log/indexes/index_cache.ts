@@ -1,5 +1,5 @@
 /** Default memory limit for the indexes of closed segments. */
-const DEFAULT_INDEX_CACHE_BYTES = 16 * 1024 * 1024;
+export const DEFAULT_INDEX_CACHE_BYTES = 16 * 1024 * 1024;
 
 /** The place of one index in the {@link IndexCache}. It is empty if the index is not cached. */
 export class IndexSlot<Index> {

@@ -79,8 +79,10 @@ function fromSnapshot(
     }
     if (typeof entries !== 'string') {
       const state = new ProducerState(offset);
-      const nowMs = clock.nowMs();
-      state.restore(entries.filter(entry => !isExpired(entry, nowMs, producerIdExpirationMs)));
+      const nowMs = clock.trustedNowMs();
+      state.restore(
+        entries.filter(entry => nowMs === undefined || !isExpired(entry, nowMs, producerIdExpirationMs)),
+      );
       return state;
     }
     logger.warn('removed a corrupt producer snapshot', { path, problem: entries });

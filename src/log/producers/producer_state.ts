@@ -11,6 +11,8 @@ import {
 } from '../../model/ids.ts';
 import type { EndTransactionMarker } from '../../records/control_records.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
+import { type AccountOptions, inLogOrder, ProducerAccount } from './producer_account.ts';
+import { MAX_PARTITION_PRODUCERS } from './producer_budget.ts';
 import { checkEpoch, checkMarkerEpoch, checkSequence, findDuplicate } from './producer_checks.ts';
 import { isExpired, type ProducerEntry, type RememberedBatch } from './producer_entry.ts';
 import {
@@ -30,11 +32,10 @@ import {
 const REMEMBERED_BATCHES = 5;
 const NO_COORDINATOR_EPOCH = -1;
 /**
- * The number of producers that a partition remembers. Above it, the tenth that was idle longest is forgotten as if it
- * had expired, except for producers with an open transaction. A forgotten producer may continue with any sequence
- * number.
+ * A partition that is recovered or copied is cut back to {@link MAX_PARTITION_PRODUCERS} after so many more. Its leader
+ * admitted no more recent ones. A forgotten producer may continue with any sequence number.
  */
-const MAX_PRODUCERS = 100_000;
+const SURPLUS_PRODUCERS = 20_000;
 
 /** The sender of a batch, which decides how the batch is checked. */
 export type AppendOrigin =
@@ -70,11 +71,32 @@ export class ProducerState {
   /** The lowest first offset among {@link #unreplicated}. */
   #firstUnreplicated: Offset | undefined;
   readonly #guards = new TransactionGuards();
+  /** Set while this is the state of an open log of a node. */
+  #account: ProducerAccount | undefined;
   /** The state includes all batches below this offset. */
   endOffset: Offset;
 
   constructor(endOffset: Offset) {
     this.endOffset = endOffset;
+  }
+
+  /** Counts the producers in the node's budget, which may evict idle ones, until {@link leave}. */
+  join(options: AccountOptions): void {
+    this.#account = new ProducerAccount(this.#producers, options);
+  }
+
+  leave(): void {
+    this.#account?.close();
+    this.#account = undefined;
+  }
+
+  /** Whether producers were evicted since {@link checkpointed}. They would be back after a crash. */
+  get hasEvicted(): boolean {
+    return this.#account?.hasEvicted === true;
+  }
+
+  checkpointed(): void {
+    if (this.#account !== undefined) this.#account.hasEvicted = false;
   }
 
   get count(): number {
@@ -108,7 +130,7 @@ export class ProducerState {
    */
   check(batch: RecordBatch, origin: AppendOrigin): RememberedBatch | Failure | undefined {
     const entry = this.#producers.get(batch.producerId);
-    if (entry === undefined) return undefined;
+    if (entry === undefined) return origin === 'client' ? this.#account?.admit(batch) : undefined;
     if (origin === 'client') {
       const duplicate = findDuplicate(entry, batch);
       if (duplicate !== undefined) return duplicate;
@@ -182,12 +204,15 @@ export class ProducerState {
     this.#setEpoch(entry, batch.producerEpoch);
     const { baseOffset, lastOffsetDelta, lastSequence, maxTimestamp } = batch;
     if (entry.batches.length === REMEMBERED_BATCHES) entry.batches.shift();
-    entry.batches.push({
+    const remembered = {
       lastSequence,
       lastOffset: asOffset(baseOffset + BigInt(lastOffsetDelta)),
       offsetDelta: lastOffsetDelta,
       timestamp: maxTimestamp,
-    });
+    };
+    // A push reserves room for 17 elements, and short-lived producers write one batch.
+    if (entry.batches.length === 0) entry.batches = [remembered];
+    else entry.batches.push(remembered);
     entry.lastTimestamp = maxTimestamp;
     this.#guards.opened(batch.producerId);
     if (batch.isTransactional && entry.transactionFirstOffset === undefined) {
@@ -278,19 +303,26 @@ export class ProducerState {
       if (entry.lastTimestamp < 0n) entry.lastTimestamp = BigInt(nowMs);
       if (isExpired(entry, nowMs, expirationMs)) this.#producers.delete(producerId);
     }
+    if (this.#producers.size < before) this.#account?.recount();
     return before - this.#producers.size;
   }
 
   /** Takes over everything from another state, which must not be used afterwards. */
   replaceWith(other: ProducerState): void {
-    this.clear(other.endOffset);
+    this.#clear(other.endOffset);
     for (const [producerId, entry] of other.#producers) this.#producers.set(producerId, entry);
     for (const [offset, producerId] of other.#open) this.#open.set(offset, producerId);
     this.#unreplicated.push(...other.#unreplicated);
     this.#firstUnreplicated = other.#firstUnreplicated;
+    this.#account?.recount();
   }
 
   clear(endOffset: Offset): void {
+    this.#clear(endOffset);
+    this.#account?.recount();
+  }
+
+  #clear(endOffset: Offset): void {
     this.#producers.clear();
     this.#guards.clear();
     this.#open.clear();
@@ -310,9 +342,11 @@ export class ProducerState {
         transactionFirstOffset: undefined,
         batches: [],
       };
-      if (this.#producers.size >= MAX_PRODUCERS) this.#forgetLongestIdle();
+      if (this.#producers.size - this.#open.size >= MAX_PARTITION_PRODUCERS + SURPLUS_PRODUCERS)
+        this.#forgetEarliest();
       this.#producers.set(producerId, entry);
     }
+    this.#account?.written(producerId);
     return entry;
   }
 
@@ -322,10 +356,10 @@ export class ProducerState {
     entry.batches = [];
   }
 
-  #forgetLongestIdle(): void {
-    const idle = [...this.#producers.values()].filter(entry => entry.transactionFirstOffset === undefined);
-    idle.sort((left, right) => (left.lastTimestamp < right.lastTimestamp ? -1 : 1));
-    for (const entry of idle.slice(0, Math.ceil(MAX_PRODUCERS / 10)))
-      this.#producers.delete(entry.producerId);
+  #forgetEarliest(): void {
+    const earliest = inLogOrder(this.#producers.values()).slice(0, -MAX_PARTITION_PRODUCERS);
+    for (const { producerId, transactionFirstOffset } of earliest)
+      if (transactionFirstOffset === undefined) this.#producers.delete(producerId);
+    this.#account?.recount();
   }
 }

@@ -1,5 +1,8 @@
-import { maxOffset, minOffset, type Offset, offsetAfter } from '../../model/ids.ts';
+import { asOffset, maxOffset, minOffset, type Offset, offsetAfter } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
+import { DAMAGED_MARK, type Loss, lossesIn, readDamagedSegments } from '../damage/damage_files.ts';
+import { lowerSyncedMark, NOTHING_SYNCED, readSyncedMark } from '../damage/synced_mark.ts';
+import { SyncedPart } from '../damage/synced_part.ts';
 import { readCheckpoint } from '../files/checkpoint_file.ts';
 import {
   FileState,
@@ -11,11 +14,13 @@ import {
 } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import { LEADER_EPOCH_FORMAT, LeaderEpochs } from '../leader_epochs.ts';
-import { loadProducers, removeStaleSnapshots } from '../producers/producer_loader.ts';
+import type { LogConfig } from '../log_config.ts';
+import { loadProducers, removeStaleSnapshots, snapshotPath } from '../producers/producer_loader.ts';
 import { ProducerState } from '../producers/producer_state.ts';
 import { scanHeadersNow } from '../segments/batch_scan.ts';
 import { Segment } from '../segments/segment.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
+import { CACHING_MARK } from './caching_mark.ts';
 import { FAILED_SYNC_MARK } from './failed_sync_mark.ts';
 import { INCOMPLETE_MARK } from './incomplete_mark.ts';
 import { emptyReport, Recovery, type RecoveryReport } from './recovery.ts';
@@ -32,6 +37,9 @@ interface LoadOptions {
   readonly recoveryPoint: Offset;
   /** The stored log start offset. Records below are deleted, even if their segment still exists. */
   readonly logStartOffset: Offset;
+  /** The stored high watermark. */
+  readonly highWatermark: Offset;
+  readonly config: LogConfig;
   readonly producerIdExpirationMs: number;
 }
 
@@ -54,6 +62,10 @@ export interface LoadedLog {
   readonly hadFailedSync: boolean;
   /** Whether the log has the mark of a log that may lack acknowledged records. */
   readonly isMarkedIncomplete: boolean;
+  readonly wasCaching: boolean;
+  /** The losses that earlier processes have found, and the segments in which they knew of holes. */
+  readonly losses: readonly Loss[];
+  readonly markedSegments: readonly Offset[];
   readonly report: RecoveryReport;
 }
 
@@ -69,15 +81,30 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
   const { segments, snapshots } = files;
   const hadFailedSync = files.names.has(FAILED_SYNC_MARK);
   const { epochs, areKnown } = loadEpochs(environment, files);
-  const firstToCheck =
+  const { disk, directory } = environment;
+  const wasCaching = files.names.has(CACHING_MARK);
+  const mark = readSyncedMark(disk, directory);
+  // Kafka and earlier releases truncate a log without lowering the mark.
+  const isMarkStale = options.isClean && options.recoveryPoint > 0n && mark.offset > options.recoveryPoint;
+  const synced = new SyncedPart({
+    mark: isMarkStale ? NOTHING_SYNCED : mark,
+    checkpoint: { offset: options.recoveryPoint, epochs: [...epochs.entries] },
+    highWatermark: wasCaching || options.config.writeCaching ? asOffset(0n) : options.highWatermark,
+    logStartOffset: options.logStartOffset,
+    isCompacted: options.config.cleanupPolicy.compact,
+  });
+  const markedSegments = files.names.has(DAMAGED_MARK) ? readDamagedSegments(disk, directory) : [];
+  const repaired = await inspectMarked(segments, markedSegments, synced);
+  const corrupt =
     areKnown || segments.every(segment => segment.sizeBytes === 0)
       ? firstCorruptSegment(environment, files)
       : segments[0];
+  const firstToCheck = segments.find(segment => segment === corrupt || segment === repaired);
   const isClean =
     options.isClean &&
     !hadFailedSync &&
     firstToCheck === undefined &&
-    (await isEndIntact(environment, files));
+    (await isEndIntact(environment, files, synced));
   const trustedOffset = options.isClean
     ? (segments.at(-1)?.baseOffset ?? options.logStartOffset)
     : options.recoveryPoint;
@@ -89,6 +116,8 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     trustedOffset,
     epochs,
     hadFailedSync,
+    synced,
+    hasStaleSnapshots: repaired !== undefined,
   });
   let producers = isClean ? undefined : await recovery.run();
   const logStartOffset = maxOffset(options.logStartOffset, segments[0]?.baseOffset ?? options.logStartOffset);
@@ -102,7 +131,12 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
   producers.endOffset = endOffset;
   epochs.truncateFromEnd(endOffset);
   epochs.truncateFromStart(logStartOffset);
+  if (repaired !== undefined) {
+    const { baseOffset } = segments.at(-1)!;
+    while ((snapshots.at(-1) ?? -1n) > baseOffset) disk.remove(snapshotPath(environment, snapshots.pop()!));
+  }
   await removeStaleSnapshots(environment, snapshots, segments);
+  if (mark.offset > endOffset) await lowerSyncedMark(disk, directory, endOffset);
   for (const { file } of segments) if (file.isIdle) file.close();
   return {
     segments,
@@ -114,8 +148,27 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     isStored: isClean && !isNew && endOffset > 0n,
     hadFailedSync,
     isMarkedIncomplete: files.names.has(INCOMPLETE_MARK),
+    wasCaching,
+    losses: lossesIn(files.names),
+    markedSegments,
     report: recovery.report,
   };
+}
+
+/**
+ * Finds the holes that an earlier process knew of.
+ * @returns the first of their segments that has none any more: the state that follows from its records may be stale
+ */
+async function inspectMarked(
+  segments: readonly Segment[],
+  marked: readonly Offset[],
+  synced: SyncedPart,
+): Promise<Segment | undefined> {
+  let repaired: Segment | undefined;
+  for (const segment of segments.filter(({ baseOffset }) => marked.includes(baseOffset))) {
+    if (!(await synced.inspect(segment, { isLast: segment === segments.at(-1) }))) repaired ??= segment;
+  }
+  return repaired;
 }
 
 /** The log of an empty directory. No file is looked for, to save time: a topic may have thousands of partitions. */
@@ -130,6 +183,9 @@ function newLog(environment: SegmentEnvironment, { clock, logStartOffset }: Load
     isStored: false,
     hadFailedSync: false,
     isMarkedIncomplete: false,
+    wasCaching: false,
+    losses: [],
+    markedSegments: [],
     report: emptyReport(),
   };
 }
@@ -212,7 +268,11 @@ function firstCorruptSegment({ logger }: SegmentEnvironment, files: LogFiles): S
  * Checks the end of a log that was closed, and sets its end offset. Rebuilds missing indexes.
  * @returns false if the end is damaged
  */
-async function isEndIntact({ logger }: SegmentEnvironment, files: LogFiles): Promise<boolean> {
+async function isEndIntact(
+  { logger }: SegmentEnvironment,
+  files: LogFiles,
+  synced: SyncedPart,
+): Promise<boolean> {
   const last = files.segments.at(-1);
   if (last === undefined) return true;
   for (const segment of files.segments) {
@@ -222,7 +282,7 @@ async function isEndIntact({ logger }: SegmentEnvironment, files: LogFiles): Pro
     logger.warn('an index is missing', { path: segment.file.path });
     await segment.rebuildIndexes();
   }
-  if (last.sizeBytes === 0) return true;
+  if (last.sizeBytes === 0) return synced.endOffset <= last.baseOffset;
   const { lastPosition, lastOffset } = await last.offsetIndex();
   const range = {
     from: lastPosition,
@@ -235,6 +295,8 @@ async function isEndIntact({ logger }: SegmentEnvironment, files: LogFiles): Pro
     logger.warn('a log is damaged although it was closed', { path: last.file.path, problem });
     return false;
   }
+  // No checksum has confirmed the offsets of the last batch.
+  if (synced.endOffset > 0n && nextOffset !== synced.endOffset) return false;
   last.endOffset = nextOffset;
   // The segment is going to grow, so its time index must be valid, too. This rebuilds it if necessary.
   await last.timeIndex();

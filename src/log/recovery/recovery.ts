@@ -1,6 +1,8 @@
 import { assert } from '../../model/assert.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
+import { keepLostBytes, type Loss } from '../damage/damage_files.ts';
+import type { SyncedPart } from '../damage/synced_part.ts';
 import { writeFile } from '../files/durable_file.ts';
 import { FileState } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
@@ -31,6 +33,8 @@ export interface RecoveryReport {
   deletedBytes: number;
   /** Why the log was truncated; undefined if it was not. */
   reason: string | undefined;
+  /** Synced records that are missing at the end of the log. */
+  loss?: Loss;
   durationMs: number;
 }
 
@@ -62,6 +66,16 @@ interface RecoveryOptions {
   readonly producerIdExpirationMs: number;
   /** Whether a sync of the log has failed before. Then everything that is checked is written again, to be synced. */
   readonly hadFailedSync: boolean;
+  readonly synced: SyncedPart;
+  /** Whether the producer snapshots of the checked segments may lack repaired records, and are written again. */
+  readonly hasStaleSnapshots: boolean;
+}
+
+interface SegmentScan extends ScanResult {
+  /** Whether a synced batch has an unexpected offset or leader epoch. */
+  readonly isSuspect: boolean;
+  /** Position after the last batch that is known to be synced. */
+  readonly syncedPosition: number;
 }
 
 /** Where the check of a segment starts. */
@@ -75,8 +89,12 @@ interface Start {
 /**
  * Checks a log from its recovery point on after an unclean shutdown: the length, format, checksum and offsets of every
  * batch. That includes a kill of the process alone, because a remount or a failed write-back loses unsynced pages
- * without a trace. At the first invalid byte the log is truncated, since nothing after it was acknowledged. The indexes,
- * leader epochs and producer state of the checked part are rebuilt.
+ * without a trace. Invalid bytes in the part that is known to be synced are damage: they become holes, and the check goes
+ * on after them. At the first other invalid byte the log is truncated, as after a torn write. The indexes, leader epochs
+ * and producer state of the checked part are rebuilt.
+ *
+ * Records above the synced part are written again. Their fsync may have failed as the process was killed, and then the
+ * system would never write them.
  *
  * A recovery may be interrupted at any point and run again. Later segments are deleted first, from the last one on, and
  * then the damaged one is truncated. So there is never a gap in the log.
@@ -109,10 +127,10 @@ export class Recovery {
       0,
       segments.findLastIndex(segment => segment.baseOffset <= recoveryPoint),
     );
-    const start = segments[first] === undefined ? undefined : this.#start(segments[first]);
-    if (start !== undefined) {
+    for (let isDone = segments.length === 0; !isDone; ) {
+      const start = this.#start(segments[first]!);
       await this.#prepare(first, start);
-      await this.#check(first, start);
+      isDone = (await this.#check(first, start)) !== 'found holes';
     }
     this.report.durationMs = clock.monotonicMs() - this.#startedMs;
     this.#logReport();
@@ -167,25 +185,53 @@ export class Recovery {
     return { position: endPosition, offset: nextOffset, indexes };
   }
 
-  async #check(first: number, start: Start): Promise<void> {
-    const { segments, trustedOffset, hadFailedSync } = this.#options;
+  /** Holes change what the batches mean, so the check has to start over when it has found some. */
+  async #check(first: number, start: Start): Promise<'found holes' | undefined> {
+    const { segments, trustedOffset, hadFailedSync, synced } = this.#options;
     for (let index = first; index < segments.length; index++) {
       const segment = segments[index]!;
       const next = segments[index + 1];
       const from = index === first ? start : startOf(segment);
       const isTrusted = next !== undefined && next.baseOffset <= trustedOffset;
-      const { problem, endPosition, nextOffset } = await this.#scan(segment, from, { verify: !isTrusted });
-      segment.recovered(from.indexes, isTrusted ? next.baseOffset : nextOffset);
-      if (hadFailedSync) await rewrite(segment, from.position, endPosition);
-      if (problem !== undefined && !isTrusted) return this.#truncate(index, endPosition, problem);
+      const scan = await this.#scan(segment, from, { verify: !isTrusted });
+      const { problem, endPosition, nextOffset, syncedPosition } = scan;
+      const mayBeDamaged =
+        scan.isSuspect ||
+        (problem !== undefined && (nextOffset < synced.endOffset || endPosition === from.position));
+      if (mayBeDamaged && (await synced.inspect(segment, { isLast: next === undefined })))
+        return 'found holes';
+      const isSynced = isTrusted || (next !== undefined && next.baseOffset <= synced.endOffset);
+      segment.recovered(from.indexes, isSynced ? next.baseOffset : nextOffset);
+      await rewrite(segment, hadFailedSync ? from.position : syncedPosition, endPosition);
+      if (problem !== undefined && !isSynced) return this.#truncate(index, endPosition, problem);
       if (problem !== undefined) this.#logDamage(segment, endPosition, problem);
-      if (next === undefined) return;
-      if (!isTrusted && this.#isCrashGap(nextOffset, next.baseOffset)) {
+      if (next === undefined) return this.#keepLoss(segment, endPosition);
+      if (!isTrusted && problem === undefined && this.#isCrashGap(nextOffset, next.baseOffset)) {
         const reason = `there is a gap between offset ${nextOffset} and segment ${next.baseOffset}`;
-        return this.#truncate(index, segment.sizeBytes, reason);
+        if (!isSynced) return this.#truncate(index, segment.sizeBytes, reason);
+        synced.addMissingEnd(segment, nextOffset, reason);
       }
       await this.#closeSegment(segment, next.baseOffset);
     }
+    return undefined;
+  }
+
+  /** Reports synced records that are missing after `position` of the last segment, and keeps what is left of them. */
+  async #keepLoss(segment: Segment, position: number): Promise<undefined> {
+    const loss = this.#options.synced.lossAfter(segment.endOffset, {
+      hasBytes: position < segment.sizeBytes,
+    });
+    if (loss === undefined) return;
+    this.report.loss = loss;
+    await keepLostBytes(this.#environment, segment.file, {
+      ...loss,
+      position,
+      endPosition: segment.sizeBytes,
+    });
+    this.#environment.logger.error('a log ends before records that were on the disk', {
+      path: segment.file.path,
+      ...loss,
+    });
   }
 
   #logDamage(segment: Segment, endPosition: number, problem: string): void {
@@ -218,10 +264,11 @@ export class Recovery {
     await segment.persistIndexes();
     segment.releaseIndexes();
     await segment.file.sync();
-    if (snapshots.includes(nextOffset)) return;
+    const exists = snapshots.includes(nextOffset);
+    if (exists && !this.#options.hasStaleSnapshots) return;
     const content = encodeProducerSnapshot(this.#producers.producers);
     await writeFile(disk, snapshotPath(this.#environment, nextOffset), content);
-    snapshots.push(nextOffset);
+    if (!exists) snapshots.push(nextOffset);
     snapshots.sort((left, right) => (left < right ? -1 : 1));
   }
 
@@ -229,23 +276,37 @@ export class Recovery {
     segment: Segment,
     { position: from, offset: minOffset, indexes }: Start,
     { verify }: { verify: boolean },
-  ): Promise<ScanResult> {
-    const { epochs } = this.#options;
+  ): Promise<SegmentScan> {
+    const { epochs, synced } = this.#options;
+    const holes = new Map(segment.file.holes.map(hole => [hole.position, hole]));
+    let expected = minOffset;
+    let syncedPosition = from;
+    let isSuspect = false;
     const interval = this.#environment.indexIntervalBytes();
     const visit = ({ batch, position, sizeBytes }: ScannedBatch): void => {
       const { lastOffset, maxTimestamp, partitionLeaderEpoch, baseOffset } = batch;
+      if (expected < synced.endOffset) {
+        const epoch = synced.epochAt(baseOffset) ?? partitionLeaderEpoch;
+        isSuspect ||= baseOffset !== expected || epoch !== partitionLeaderEpoch;
+        expected = batch.nextOffset;
+        if (expected <= synced.endOffset) syncedPosition = position + sizeBytes;
+      }
       indexes.add({ lastOffset, maxTimestamp, position, sizeBytes }, interval);
       if (partitionLeaderEpoch > (epochs.latest?.leaderEpoch ?? -1)) {
         // A compacted log may start with a gap, which belongs to the epoch of its first batch.
         const isFirst = epochs.latest === undefined && position === 0;
         epochs.assign(partitionLeaderEpoch, isFirst ? segment.baseOffset : baseOffset);
       }
+      const hole = holes.get(position);
+      if (hole)
+        for (const entry of synced.epochsIn(hole)) epochs.assign(entry.leaderEpoch, entry.startOffset);
       applyToProducers(batch, this.#producers, transaction => indexes.addTransaction(transaction));
     };
     const { file, sizeBytes, endOffset } = segment;
     const range = { from, to: sizeBytes, minOffset, endOffset };
     const progress = (bytes: number): void => this.#progressed(bytes, segment);
-    return scanBatches(file, range, { verify, progress }, visit);
+    const result = await scanBatches(file, range, { verify, progress }, visit);
+    return { ...result, isSuspect, syncedPosition };
   }
 
   #progressed(bytes: number, segment: Segment): void {
@@ -262,9 +323,10 @@ export class Recovery {
   }
 
   /** Truncates the log at `position` of the segment at `index`. */
-  async #truncate(index: number, position: number, reason: string): Promise<void> {
+  async #truncate(index: number, position: number, reason: string): Promise<undefined> {
     const segment = this.#options.segments[index]!;
     this.report.reason = reason;
+    await this.#keepLoss(segment, position);
     await this.#deleteFrom(index + 1);
     this.report.truncatedBytes = segment.sizeBytes - position;
     if (this.report.truncatedBytes > 0) {
@@ -314,7 +376,7 @@ function startOf({ baseOffset }: Segment): Start {
 /** Writes bytes again to the place where they are. @throws {DiskError} */
 async function rewrite({ file }: Segment, from: number, to: number): Promise<void> {
   for (let position = from; position < to; ) {
-    const bytes = await file.read(position, Math.min(REWRITE_BYTES, to - position));
+    const bytes = await file.readStored(position, Math.min(REWRITE_BYTES, to - position));
     assert(bytes.length > 0, `${file.path} has become shorter while it is checked`);
     file.write(position, [bytes]);
     position += bytes.length;

@@ -63,8 +63,13 @@ export async function scanBatches(
   options: ScanOptions,
   visit: (scanned: ScannedBatch) => void,
 ): Promise<ScanResult> {
-  const scanner = new BatchScanner(range, options.verify, visit);
-  let position = range.from;
+  let position = file.walkStart(range.from);
+  const holes = new Set(file.holes.map(hole => hole.position));
+  const scanner = new BatchScanner(
+    { ...range, from: position },
+    at => options.verify && !holes.has(at),
+    visit,
+  );
   const readAhead = (): Promise<Buffer> | undefined => {
     if (position >= range.to) return undefined;
     const length = Math.min(CHUNK_BYTES, range.to - position);
@@ -87,7 +92,8 @@ export async function scanBatches(
 /** Finds the batches in a file whose bytes arrive in chunks of any size. */
 class BatchScanner {
   readonly #range: ScanRange;
-  readonly #verify: boolean;
+  /** Whether to verify the checksum of the batch at a position. */
+  readonly #verify: (position: number) => boolean;
   readonly #visit: (scanned: ScannedBatch) => void;
   #position: number;
   #nextOffset: Offset;
@@ -100,7 +106,11 @@ class BatchScanner {
   /** Checksum of that batch's bytes so far, if they are not kept. */
   #partialCrc: number | undefined;
 
-  constructor(range: ScanRange, verify: boolean, visit: (scanned: ScannedBatch) => void) {
+  constructor(
+    range: ScanRange,
+    verify: (position: number) => boolean,
+    visit: (scanned: ScannedBatch) => void,
+  ) {
     this.#range = range;
     this.#verify = verify;
     this.#visit = visit;
@@ -195,7 +205,7 @@ class BatchScanner {
 
   #visitBatch(bytes: Buffer, sizeBytes: number, crc?: number): void {
     const batch = new RecordBatch(bytes);
-    if (this.#verify && (crc === undefined ? !batch.isCrcValid() : crc !== batch.crc)) {
+    if (this.#verify(this.#position) && (crc === undefined ? !batch.isCrcValid() : crc !== batch.crc)) {
       this.problem = 'the batch fails its checksum';
       return;
     }
@@ -215,7 +225,7 @@ export function scanHeadersNow(
   range: ScanRange,
   visit: (chunk: Buffer, at: number, position: number) => boolean,
 ): ScanResult {
-  let position = range.from;
+  let position = file.walkStart(range.from);
   let nextOffset = range.minOffset;
   let chunkBytes = HEADER_CHUNK_BYTES;
   const stop = (problem?: string): ScanResult => ({ endPosition: position, nextOffset, problem });

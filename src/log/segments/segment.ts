@@ -52,6 +52,10 @@ export class Segment {
   #firstTimestamp: bigint | undefined;
   /** The system was told to drop the bytes before this position from its cache. */
   #uncachedBytes = 0;
+  /** Whether this process has searched the whole file for damage. */
+  isInspected = false;
+  /** Reads have found the batches below this offset intact. */
+  checkedOffset: Offset;
 
   constructor(
     environment: SegmentEnvironment,
@@ -60,6 +64,7 @@ export class Segment {
     this.#environment = environment;
     this.#state = state;
     this.baseOffset = baseOffset;
+    this.checkedOffset = baseOffset;
     this.endOffset = endOffset;
     this.#sizeBytes = sizeBytes;
     this.createdMs = createdMs;
@@ -90,7 +95,10 @@ export class Segment {
 
   /** Whether there may be a {@link range} of at most `maxBytes`. */
   mayHaveRange(maxBytes: number): boolean {
-    return Math.min(maxBytes, this.#sizeBytes) >= this.#environment.disk.minRangeBytes;
+    return (
+      this.file.holes.length === 0 &&
+      Math.min(maxBytes, this.#sizeBytes) >= this.#environment.disk.minRangeBytes
+    );
   }
 
   /**
@@ -318,24 +326,49 @@ export class Segment {
     const indexes = this.#indexes ?? (await this.#loadAll());
     this.#indexes = indexes;
     this.#stored?.drop();
-    let endOffset = offset;
-    const range = {
-      from: indexes.offsets.lookup(offset),
-      to: this.#sizeBytes,
-      minOffset: this.baseOffset,
-      endOffset: this.endOffset,
-    };
-    const { endPosition } = scanHeadersNow(this.file, range, (chunk, at) => {
-      if (lastOffsetAt(chunk, at) < offset) return true;
-      endOffset = minOffset(offset, baseOffsetAt(chunk, at));
-      return false;
-    });
+    const { endPosition, endOffset } = this.#cutFor(offset, indexes.offsets);
     this.file.truncate(endPosition);
     this.#sizeBytes = endPosition;
     this.endOffset = endOffset;
     this.#largestTimestamp = undefined;
     if (endPosition === 0) this.#firstTimestamp = undefined;
     indexes.truncateTo(endOffset, (from, before) => this.#largestFrom(from, before));
+  }
+
+  /** The offset at which {@link truncateTo} would let the segment end. @throws {DiskError} */
+  async endAfterTruncation(offset: Offset): Promise<Offset> {
+    return this.#cutFor(offset, await this.offsetIndex()).endOffset;
+  }
+
+  #cutFor(offset: Offset, index: OffsetIndex) {
+    let endOffset = offset;
+    const range = {
+      from: index.lookup(offset),
+      to: this.#sizeBytes,
+      minOffset: this.baseOffset,
+      endOffset: this.endOffset,
+    };
+    const { endPosition, problem } = scanHeadersNow(this.file, range, (chunk, at) => {
+      if (lastOffsetAt(chunk, at) < offset) return true;
+      endOffset = minOffset(offset, baseOffsetAt(chunk, at));
+      return false;
+    });
+    return { endPosition, endOffset, problem };
+  }
+
+  /** Whether the batches from the index entry before `offset` up to it are intact. @throws {DiskError} */
+  async isIntactBefore(offset: Offset): Promise<boolean> {
+    const index = await this.offsetIndex();
+    const cut = this.#cutFor(offset, index);
+    const { endPosition: to, endOffset } = cut;
+    const range = { from: index.lookup(offset), to, minOffset: this.baseOffset, endOffset: this.endOffset };
+    const { problem, nextOffset } = await scanBatches(this.file, range, { verify: true }, () => {});
+    return (
+      problem === undefined &&
+      endOffset === offset &&
+      (nextOffset === offset || to === range.from) &&
+      cut.problem === undefined
+    );
   }
 
   async #loadAll(): Promise<SegmentIndexes> {

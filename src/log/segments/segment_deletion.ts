@@ -32,7 +32,7 @@ export class SegmentDeletion {
     }
   }
 
-  /** Removes all files now, because the log is being closed. */
+  /** Removes all files now, because the log is being closed or the disk is nearly full. */
   finish(): void {
     for (const [segment, timer] of this.#waiting ?? []) {
       timer.cancel();

@@ -7,7 +7,7 @@ import { baseOffsetAt, batchSizeAt, lastOffsetAt } from './batch_headers.ts';
  * among them. With half of that or more in this cache, most would outlive two such collections, and stay in memory until
  * V8 collects the whole heap.
  */
-const DEFAULT_TAIL_CACHE_BYTES = 12 * 1024 * 1024;
+export const DEFAULT_TAIL_CACHE_BYTES = 12 * 1024 * 1024;
 /** Batches below this size are copied together. Larger ones are kept by reference. */
 const COPY_BELOW_BYTES = 16 * 1024;
 /** A batch is kept by reference only if it fills at least an eighth of the memory that it keeps alive. */

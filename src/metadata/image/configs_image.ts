@@ -2,6 +2,7 @@ import { type ConfigResource, ConfigResourceType } from '../../settings/config_r
 import type { Properties } from '../../settings/values.ts';
 import { type MetadataRecord, type MetadataRecordValue, metadataRecord } from '../metadata_record.ts';
 import type { MetadataDelta } from './metadata_delta.ts';
+import { TrashImage } from './trash_image.ts';
 
 const NO_CONFIGS: Properties = new Map();
 
@@ -9,6 +10,8 @@ const NO_CONFIGS: Properties = new Map();
 export class ConfigsImage {
   /** Settings by resource type and name. A resource without settings has no entry. The inner maps are immutable. */
   readonly #resources = new Map<number, Map<string, Properties>>();
+  /** The entries of the trash, which are stored as settings. */
+  readonly trash = new TrashImage();
 
   /** The resource's own settings, without defaults. */
   of({ type, name }: ConfigResource): Properties {
@@ -29,6 +32,7 @@ export class ConfigsImage {
   clone(): ConfigsImage {
     const clone = new ConfigsImage();
     for (const [type, byName] of this.#resources) clone.#resources.set(type, new Map(byName));
+    clone.trash.copyFrom(this.trash);
     return clone;
   }
 
@@ -70,5 +74,6 @@ export class ConfigsImage {
     else byName.delete(resource.name);
     if (byName.size > 0) this.#resources.set(resource.type, byName);
     else this.#resources.delete(resource.type);
+    if (resource.type === ConfigResourceType.BROKER) this.trash.settingsChanged(resource.name, this);
   }
 }

@@ -15,6 +15,8 @@ export interface Finding {
    * The brokers that cause the problem by being down: while each of them has an alert, nobody is notified of this one.
    */
   readonly causes?: readonly number[];
+  /** Replaces the `health` of the rule for this finding. */
+  readonly health?: 'yellow' | 'red';
 }
 
 /** The findings of a rule, with its settings. */

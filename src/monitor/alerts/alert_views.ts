@@ -1,5 +1,6 @@
 import type { RequestKind } from '../../broker/requests/request_statistics.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
+import { impairmentsIn } from '../../metadata/impairments.ts';
 import { imageState, quorumVoters } from '../image_state.ts';
 import type { ClusterState, Judgement } from '../judge_cluster.ts';
 import type { NodeSource } from '../scrape_source.ts';
@@ -11,7 +12,9 @@ import {
   EVENT_WINDOW_MS,
   type JudgedGroups,
 } from './cluster_rules.ts';
+import { damagedReplicas } from './damage_rules.ts';
 import type { HangingTransactions } from './hanging_transactions.ts';
+import { machineView } from './machine_rules.ts';
 import type { NodeAlertView, SinkView } from './node_rules.ts';
 import type { SpaceHistory } from './space_history.ts';
 
@@ -49,7 +52,7 @@ export function clusterAlertView(
 
 /** The input of the rules about one node. */
 export function nodeAlertView(
-  { parts, sampler, clock }: NodeSource,
+  { facts, parts, sampler, clock, evidence }: NodeSource,
   more: {
     readonly space: SpaceHistory;
     readonly sinks: readonly SinkView[];
@@ -67,7 +70,7 @@ export function nodeAlertView(
   if (http !== undefined) secured.push(http);
   return {
     nodeId: parts.nodeId,
-    leaderId: parts.quorum.leaderAndEpoch.leaderId,
+    leaderId: evidence.controllerId,
     directories: parts.directories.describe().map(({ path, failure, space }) => {
       if (space === undefined) return { path, failure: failure?.message, space: undefined };
       history.add(path, space.usableBytes, nowMs);
@@ -77,6 +80,12 @@ export function nodeAlertView(
         space: { ...space, predictedBytes: history.predict(path, nowMs) },
       };
     }),
+    machine: machineView(parts),
+    diskWaits: parts.diskWatch.directories,
+    impairments: impairmentsIn(parts.metadata.image),
+    producers: parts.directories.producerUsage,
+    memory: facts.memoryUse?.(),
+    damagedReplicas: damagedReplicas(parts.replicas.partitions()),
     idleFraction: sampler.idleFraction,
     latencies: latenciesOf(parts.requests.kinds, nowMs),
     certificates: certificateViews(secured, clock.nowMs()),

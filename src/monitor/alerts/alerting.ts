@@ -1,3 +1,4 @@
+import type { NodeCondition } from '../../handlers/cluster/health_reports.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -5,6 +6,9 @@ import type { Clock, Logger, Random, Timer } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { ClusterOffsets } from '../cluster_offsets.ts';
+import { conditionsOf, withMachine } from '../evidence/node_conditions.ts';
+import type { PathProbe } from '../evidence/path_probe.ts';
+import type { ClusterHealth } from '../health.ts';
 import { type Judgement, judgeWithRests } from '../judge_cluster.ts';
 import type { MetricFamily } from '../metric.ts';
 import { isActiveController, type NodeSource } from '../scrape_source.ts';
@@ -19,11 +23,15 @@ import { CLUSTER_RULES, type JudgedGroups } from './cluster_rules.ts';
 import { CommitTail } from './commit_tail.ts';
 import { CommitWindows } from './commit_windows.ts';
 import { GoneNodes } from './gone_nodes.ts';
+import { HangingBrokers } from './hanging_brokers.ts';
 import { HangingTransactions } from './hanging_transactions.ts';
+import { Heartbeat } from './heartbeat.ts';
 import { MemoryKeeper } from './memory_keeper.ts';
-import { NODE_RULES } from './node_rules.ts';
+import { NODE_RULES, type NodeAlertView } from './node_rules.ts';
 import { type Muted, mutedAlerts, type Notification } from './notifier.ts';
 import { oldIncidents } from './old_incidents.ts';
+import { PROBE_RULES } from './probe_rules.ts';
+import { RecordSearch } from './record_search.ts';
 import { ResolvedAlerts } from './resolved_alerts.ts';
 import { evaluate } from './rule.ts';
 import { parseSilence, type Silence } from './silences.ts';
@@ -41,6 +49,8 @@ interface AlertingOptions {
   readonly transport: AlertTransport;
   readonly rulesFile: UserRulesFile;
   readonly offsets: ClusterOffsets;
+  readonly probe: PathProbe;
+  readonly health: () => ClusterHealth & { readonly clusterId: string };
   readonly source: () => NodeSource;
   /** The metrics of this node. */
   readonly families: () => Iterable<MetricFamily>;
@@ -62,11 +72,14 @@ export interface ReportedAlert extends Alert {
 /** Evaluating the rules takes no more of the time than this: after a long evaluation the next one comes later. */
 const BUSY_FRACTION = 0.02;
 const CLUSTER = 'cluster';
-/**
- * When there is no active controller, every broker notices. Each waits this much longer than the one with the next lower
- * id before it notifies anybody, so that one message is sent and not one from each broker.
- */
-const RANK_DELAY_MS = 15_000;
+/** Limits that pause: the evaluation may have been slow only because the process was stopped or blocked. */
+const MAX_BUSY_PAUSE_MS = 30_000;
+/** Health shares the view of the last evaluation up to this age. */
+const VIEW_FRESH_MS = 2_100;
+/** The rules whose alerts send somebody to a machine. */
+const ABOUT_MACHINE: ReadonlySet<string> = new Set(
+  [...NODE_RULES, ...PROBE_RULES].filter(({ health }) => health !== undefined).map(({ name }) => name),
+);
 /** Time for which a silence is still listed after its end. */
 const OLD_SILENCES_KEPT_MS = 3_600_000;
 
@@ -83,8 +96,10 @@ const OLD_SILENCES_KEPT_MS = 3_600_000;
 export class Alerting {
   readonly #options: AlertingOptions;
   readonly #store: AlertStore;
-  readonly #windows = new CommitWindows();
+  readonly #search: RecordSearch;
+  readonly #windows: CommitWindows;
   readonly #tail: CommitTail;
+  readonly #hanging = new HangingBrokers();
   readonly #space = new SpaceHistory();
   readonly #transactions: HangingTransactions;
   readonly #archived: ArchivedRecords;
@@ -92,6 +107,8 @@ export class Alerting {
   /** Consumer groups with problems, as of the last poll; only at the active controller. */
   #groups: JudgedGroups | undefined;
   #sinks: Sinks;
+  readonly #heartbeat: Heartbeat;
+  #lastView: { readonly view: NodeAlertView; readonly atMs: number } | undefined;
   readonly #node: AlertPipeline;
   #cluster: AlertPipeline | undefined;
   readonly #resolved = new ResolvedAlerts<ReportedAlert>();
@@ -110,14 +127,16 @@ export class Alerting {
     this.#transactions = new HangingTransactions(clock);
     this.#archived = new ArchivedRecords(clock);
     this.#store = new AlertStore({ image: () => source().parts.metadata.image, channel: parts.channel });
-    this.#tail = new CommitTail({
+    const brokers = {
       peers: parts.peers,
       clock,
       image: () => source().parts.metadata.image,
       listenerName: () => this.#settings.interBrokerListenerName,
       offsets,
-      windows: this.#windows,
-    });
+    };
+    this.#search = new RecordSearch(brokers);
+    this.#windows = new CommitWindows(this.#search.nextRecord);
+    this.#tail = new CommitTail({ ...brokers, windows: this.#windows });
     this.#sinks = new Sinks({
       settings: this.#settings,
       transport,
@@ -125,6 +144,7 @@ export class Alerting {
       logger,
       clusterId: () => source().parts.clusterId,
     });
+    this.#heartbeat = new Heartbeat({ ...options, settings: this.#settings });
     const nodeId = String(parts.nodeId);
     this.#node = new AlertPipeline({ source: `node ${nodeId}`, nodeId, sinks: () => this.#sinks });
     this.#users = new UserAlerts({
@@ -157,7 +177,10 @@ export class Alerting {
 
   #schedule(tookMs: number): void {
     if (this.#isStopped) return;
-    const delayMs = Math.max(this.#settings.alertsIntervalMs, tookMs / BUSY_FRACTION);
+    const delayMs = Math.max(
+      this.#settings.alertsIntervalMs,
+      Math.min(MAX_BUSY_PAUSE_MS, tookMs / BUSY_FRACTION),
+    );
     this.#timer = this.#options.clock.startTimer(delayMs, () => {
       const { clock } = this.#options;
       const startedMs = clock.monotonicMs();
@@ -171,7 +194,8 @@ export class Alerting {
     await this.#tail.run();
     if (!this.#tail.isCaughtUp) return;
     const allowedLag = BigInt(Math.round(this.#settings.alertConsumerGroupLaggingThreshold));
-    const groups = await this.#windows.judge(offsets, allowedLag, clock);
+    let groups = await this.#windows.judge(offsets, allowedLag, clock);
+    if (await this.#search.run()) groups = await this.#windows.judge(offsets, allowedLag, clock);
     // Another controller may have become active meanwhile.
     if (this.#tail.isCaughtUp) this.#groups = groups;
   }
@@ -190,6 +214,7 @@ export class Alerting {
     const source = this.#options.source();
     // A node that shuts down gives up its leaderships on purpose: that must not raise alerts.
     if (this.#isStopped || source.parts.state === 'stopping') return;
+    this.#hanging.look(source.parts.metadata.image.cluster, judgement && source.parts.peers);
     const users = this.#users.evaluations;
     const ofNode = [...this.#nodeEvaluations(source), ...users.node];
     if (!this.#hasEvaluated) this.#restoreNode(ofNode);
@@ -204,6 +229,7 @@ export class Alerting {
       this.#forgetCommits();
     }
     this.#resolved.note(this.alerts);
+    if (source.evidence.controllerId !== undefined) this.#heartbeat.sendIfDue();
   }
 
   /** Continues with the alerts of this node's last process. */
@@ -225,8 +251,33 @@ export class Alerting {
     pipeline.step(this.#options.clock.nowMs(), evaluations, { silences, settings });
   }
 
+  /** The problems of this node that affect the health of the cluster. */
+  conditions(): NodeCondition[] {
+    const source = this.#options.source();
+    const last = this.#lastView;
+    const isFresh = last !== undefined && source.clock.monotonicMs() - last.atMs <= VIEW_FRESH_MS;
+    return [
+      ...conditionsOf(PROBE_RULES, this.#options.probe.view, source.parts),
+      ...conditionsOf(NODE_RULES, isFresh ? last.view : this.#nodeView(source), source.parts),
+    ];
+  }
+
   #nodeEvaluations(source: NodeSource): Evaluation[] {
-    const sinks = this.#sinks.statuses.map(({ name, failure }) => ({ name, failure }));
+    return [
+      ...evaluate(NODE_RULES, this.#nodeView(source), this.#settings),
+      ...evaluate(PROBE_RULES, this.#options.probe.view, this.#settings),
+    ].map(evaluation =>
+      ABOUT_MACHINE.has(evaluation.name)
+        ? { ...evaluation, findings: evaluation.findings?.map(each => withMachine(each, source.parts)) }
+        : evaluation,
+    );
+  }
+
+  #nodeView(source: NodeSource): NodeAlertView {
+    const sinks = [...this.#sinks.statuses, ...this.#heartbeat.sinks].map(({ name, failure }) => ({
+      name,
+      failure,
+    }));
     const view = nodeAlertView(source, {
       space: this.#space,
       transactions: this.#transactions,
@@ -234,11 +285,8 @@ export class Alerting {
       http: this.#options.http(),
       sinks,
     });
-    return evaluate(NODE_RULES, view, this.#settings).map(evaluation =>
-      evaluation.name === 'NoActiveController'
-        ? { ...evaluation, forMs: evaluation.forMs + rankOf(source) * RANK_DELAY_MS }
-        : evaluation,
-    );
+    this.#lastView = { view, atMs: source.clock.monotonicMs() };
+    return view;
   }
 
   #evaluateCluster(
@@ -253,7 +301,7 @@ export class Alerting {
       if (memory !== undefined) this.#cluster.restore(memory);
       this.#forgetCommits();
     }
-    const view = clusterAlertView(source, judgement, this.#groups);
+    const view = { ...clusterAlertView(source, judgement, this.#groups), hanging: this.#hanging.findings };
     this.#step(this.#cluster, [...evaluate(CLUSTER_RULES, view, this.#settings), ...users]);
     this.#goneNodes.look(pipeline => this.#step(pipeline, []));
     void this.#clusterKeeper.save(this.#cluster.memory);
@@ -353,10 +401,4 @@ export class Alerting {
     this.#sinks.tellAlertmanagers(`test ${this.#tests}`, [alert]);
     return statuses;
   }
-}
-
-/** Number of brokers with a lower id that are not fenced. */
-function rankOf({ parts }: NodeSource): number {
-  const brokers = [...parts.metadata.image.cluster.brokers.values()];
-  return brokers.filter(({ id, fenced }) => !fenced && id < parts.nodeId).length;
 }

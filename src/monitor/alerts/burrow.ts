@@ -16,7 +16,6 @@ export interface Commit {
 export const WINDOW_COMMITS = 10;
 
 export type PartitionVerdict = 'ok' | 'stop' | 'rewind' | 'stall' | 'warn';
-export type GroupVerdict = 'ok' | 'warn' | 'error';
 
 interface PartitionEvidence {
   /** The last commits, the oldest first; at most {@link WINDOW_COMMITS}. */
@@ -55,16 +54,6 @@ export function judgePartition(
   if (commits.some(({ lag }) => lag !== undefined && lag <= allowedLag)) return 'ok';
   if (commits.every(({ offset }) => offset === first.offset)) return 'stall';
   return lagNeverFell(commits) ? 'warn' : 'ok';
-}
-
-/** A group is as bad as its worst partition. */
-export function judgeGroup(partitions: Iterable<PartitionVerdict>): GroupVerdict {
-  let verdict: GroupVerdict = 'ok';
-  for (const each of partitions) {
-    if (each === 'stop' || each === 'stall' || each === 'rewind') return 'error';
-    if (each === 'warn') verdict = 'warn';
-  }
-  return verdict;
 }
 
 /** Whether the offset fell, and the last commit is still below the highest offset from which it fell. */

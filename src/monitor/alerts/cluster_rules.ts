@@ -42,6 +42,8 @@ export interface ClusterAlertView {
   readonly isrChanges: readonly string[];
   /** New leaders of the quorum in the last {@link EVENT_WINDOW_MS}. */
   readonly controllerChanges: readonly string[];
+  /** Fenced brokers whose process still listens. */
+  readonly hanging?: readonly Finding[];
   /** Undefined until enough commits are known. */
   readonly groups: JudgedGroups | undefined;
   /** Undefined when this node does not lead the quorum. */
@@ -116,6 +118,7 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
           ],
   },
   { name: 'BrokerDown', setting: 'broker.down', find: fencedBrokers },
+  { name: 'BrokerHangs', setting: 'broker.hangs', find: ({ hanging = [] }) => hanging },
   {
     name: 'BrokersDown',
     setting: 'brokers.down',

@@ -3,9 +3,10 @@ import { Pacer } from '../../model/pacer.ts';
 import type { Clock } from '../../model/ports.ts';
 import type { ClusterOffsets } from '../cluster_offsets.ts';
 import { FirstOfMany } from '../first_of_many.ts';
-import { type Commit, judgePartition, WINDOW_COMMITS } from './burrow.ts';
+import { type Commit, judgePartition, type PartitionVerdict, WINDOW_COMMITS } from './burrow.ts';
 import type { JudgedGroups, JudgedPartition } from './cluster_rules.ts';
 import { findGroupStates } from './group_states.ts';
+import type { NextRecord } from './record_search.ts';
 
 /** A group that has committed within this time is read. */
 const LATELY_MS = 600_000;
@@ -21,6 +22,11 @@ interface Window {
 /** The last commits of every group in each partition. */
 export class CommitWindows {
   readonly #windows = new Map<string, Window>();
+  readonly #nextRecord: NextRecord;
+
+  constructor(nextRecord: NextRecord) {
+    this.#nextRecord = nextRecord;
+  }
 
   get size(): number {
     return this.#windows.size;
@@ -61,18 +67,44 @@ export class CommitWindows {
     for (const { group, topic, partition, commits } of this.#windows.values()) {
       if (pacer.step()) await pacer.rest();
       if (commits.at(-1)!.atMs > nowMs - LATELY_MS) read.add(group);
-      const end = offsets.of(topic, partition)?.end;
+      const end = offsets.lastKnown(topic, partition)?.end;
       if (end === undefined) continue;
       const last = commits.at(-1)!.offset;
       const lag = end > last ? end - last : 0n;
-      const evidence = { commits, currentLag: lag, nowMs };
-      const verdict = judgePartition(evidence, 0n);
+      const limits = { lag, allowedLag, nowMs };
+      if (verdictOf(commits, limits) === 'ok') continue;
+      const next = this.#nextRecord(topic, partition, last);
+      clearEmptyLags(commits, next);
+      const verdict = next >= end ? 'ok' : verdictOf(commits, limits);
       if (verdict === 'ok') continue;
       if (verdict === 'stop') read.add(group);
-      if (verdict === 'warn' && judgePartition(evidence, allowedLag) !== 'warn') continue;
       judged[verdict].add({ group, topic, partition, lag });
     }
-    return { ...judged, ...(await findGroupStates(offsets, group => read.has(group), pacer)) };
+    const states = await findGroupStates(offsets, {
+      isRead: group => read.has(group),
+      nextRecord: this.#nextRecord,
+      pacer,
+    });
+    return { ...judged, ...states };
+  }
+}
+
+/** The allowed lag excuses a group that falls behind, but not one that has stopped. */
+function verdictOf(
+  commits: readonly Commit[],
+  { allowedLag, lag, nowMs }: { readonly allowedLag: bigint; readonly lag: bigint; readonly nowMs: number },
+): PartitionVerdict {
+  const evidence = { commits, currentLag: lag, nowMs };
+  const verdict = judgePartition(evidence, 0n);
+  return verdict === 'warn' && judgePartition(evidence, allowedLag) !== 'warn' ? 'ok' : verdict;
+}
+
+/** Notes that the group had caught up at those commits of its last offset whose lag held no record. */
+function clearEmptyLags(commits: Commit[], nextRecord: bigint): void {
+  const last = commits.at(-1)!.offset;
+  for (const [index, { atMs, lag, offset }] of commits.entries()) {
+    if (offset === last && lag !== undefined && offset + lag <= nextRecord)
+      commits[index] = { offset, atMs, lag: 0n };
   }
 }
 

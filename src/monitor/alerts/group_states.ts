@@ -3,6 +3,7 @@ import type { Pacer } from '../../model/pacer.ts';
 import type { ClusterOffsets, GroupView, SlowMember } from '../cluster_offsets.ts';
 import { FirstOfMany } from '../first_of_many.ts';
 import { isUnread } from '../unread_group.ts';
+import type { NextRecord } from './record_search.ts';
 
 /** A group that has records to read, and nobody who reads them. */
 interface UnreadGroup {
@@ -26,11 +27,16 @@ export interface GroupStates {
 /** Older brokers do not tell the state. */
 const SETTLED: ReadonlySet<string> = new Set(['Stable', 'Empty', 'Dead', '']);
 
-/** @param isRead whether somebody reads for the group without being a member, or another alert reports the group */
+interface GroupStatesOptions {
+  /** Whether somebody reads for the group without being a member, or another alert reports the group. */
+  readonly isRead: (group: string) => boolean;
+  readonly nextRecord: NextRecord;
+  readonly pacer: Pacer;
+}
+
 export async function findGroupStates(
   offsets: ClusterOffsets,
-  isRead: (group: string) => boolean,
-  pacer: Pacer,
+  { isRead, nextRecord, pacer }: GroupStatesOptions,
 ): Promise<GroupStates> {
   const unread = new FirstOfMany<UnreadGroup>(MAX_ALERTS_OF_RULE);
   const rebalancing = new FirstOfMany<RebalancingGroup>(MAX_ALERTS_OF_RULE);
@@ -40,7 +46,13 @@ export async function findGroupStates(
     if (!SETTLED.has(state)) rebalancing.add({ group, state, slowMember: slowest(view) });
     if (members > 0 || isRead(group)) continue;
     let lag = 0n;
-    for (const each of offsets.lagOf(view)) lag += each.lag ?? 0n;
+    for (const { lag: behind = 0n, offset, partition, topic } of offsets.lagOf(view, {
+      acceptsStale: true,
+    })) {
+      const end = offsets.lastKnown(topic, partition)?.end;
+      if (behind > 0n && (end === undefined || nextRecord(topic, partition, offset) < end)) lag += behind;
+      if (pacer.step()) await pacer.rest();
+    }
     if (isUnread({ lag, readers: members })) unread.add({ group, lag });
   }
   return { unread, rebalancing };

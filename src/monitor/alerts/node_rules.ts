@@ -2,8 +2,12 @@ import { counted } from '../../model/counted.ts';
 import type { FirstOfMany } from '../first_of_many.ts';
 import type { Finding } from './alert.ts';
 import type { ArchivedInTopic } from './archived_records.ts';
+import { DAMAGE_RULES, type DamagedReplica } from './damage_rules.ts';
+import { MACHINE_RULES, type MachineView } from './machine_rules.ts';
+import { MEMORY_RULES, type MemoryView } from './memory_rules.ts';
 import type { Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
+import { SICKNESS_RULES, type SicknessView } from './sickness_rules.ts';
 
 interface DirectoryView {
   readonly path: string;
@@ -51,10 +55,12 @@ export interface HangingTransaction {
 }
 
 /** The input of the rules about one node; only the node itself knows it. */
-export interface NodeAlertView {
+export interface NodeAlertView extends MemoryView, SicknessView {
   readonly nodeId: number;
   readonly leaderId: number | undefined;
   readonly directories: readonly DirectoryView[];
+  readonly machine?: MachineView;
+  readonly damagedReplicas: readonly DamagedReplica[];
   readonly idleFraction: number;
   /** The 95th percentile of each API, without the time that fetches wait for records. */
   readonly latencies: readonly { readonly request: string; readonly p95Ms: number }[];
@@ -86,11 +92,15 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
   {
     name: 'OfflineLogDirectory',
     setting: 'offline.log.directory',
+    health: 'yellow',
     find: view =>
       directories(view, ({ failure }) =>
         failure === undefined ? undefined : { text: `failed: ${failure.replace(/\.$/, '')}`, value: 1 },
       ),
   },
+  ...MACHINE_RULES,
+  ...SICKNESS_RULES,
+  ...DAMAGE_RULES,
   {
     name: 'RunningOutOfSpace',
     setting: 'running.out.of.space',
@@ -128,6 +138,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
             },
       ),
   },
+  ...MEMORY_RULES,
   {
     name: 'RequestHandlerIdle',
     setting: 'request.handler.idle',

@@ -11,6 +11,8 @@ export interface Rule<View> {
   readonly setting: AlertRuleName;
   /** For rules about events, which don't last: how long their alerts keep firing. */
   readonly keepFiringForMs?: number;
+  /** For rules about a node: the health of the cluster while the rule has a finding, even if its alert is off. */
+  readonly health?: 'yellow' | 'red';
   /**
    * @param threshold `alert.….threshold`; NaN for a rule without one
    * @returns undefined when the view lacks the data at the moment

@@ -74,7 +74,7 @@ function* partitionMetrics({ parts }: NodeSource, offsets: ClusterOffsets): Iter
 }
 
 function* groupMetrics(offsets: ClusterOffsets): Iterable<MetricFamily> {
-  const groups = [...offsets.groups.values()];
+  const groups = [...offsets.groups.values()].filter(({ isStale }) => isStale !== true);
   const partitions = function* (pick: 'offset' | 'lag'): Iterable<Sample> {
     for (const group of groups) {
       for (const each of offsets.lagOf(group)) {
@@ -88,10 +88,13 @@ function* groupMetrics(offsets: ClusterOffsets): Iterable<MetricFamily> {
   const sums = function* (pick: 'offset' | 'lag'): Iterable<Sample> {
     for (const group of groups) {
       const byTopic = new Map<string, bigint>();
+      const incomplete = new Set<string>();
       for (const each of offsets.lagOf(group)) {
+        if (each[pick] === undefined) incomplete.add(each.topic);
         byTopic.set(each.topic, (byTopic.get(each.topic) ?? 0n) + (each[pick] ?? 0n));
       }
       for (const [topic, value] of byTopic) {
+        if (incomplete.has(topic)) continue;
         const labels: Labels = { consumergroup: group.id, topic };
         yield { labels, value };
       }

@@ -2,6 +2,7 @@ import type { BrokerParts } from '../../broker/broker_parts.ts';
 import type { LogDirectoryDescription } from '../../log/directories/log_directories.ts';
 import { counter, counters, gauge, gauges, type Labels, type MetricFamily, type Sample } from '../metric.ts';
 import type { NodeSource } from '../scrape_source.ts';
+import { sicknessMetrics } from './sickness_metrics.ts';
 
 /** Kafka's numbers for the states of a broker. */
 const BROKER_STATES = {
@@ -33,6 +34,7 @@ export function* serverMetrics(source: NodeSource): Iterable<MetricFamily> {
     parts.loop.heldMs / 1000,
   );
   yield* directoryMetrics(parts.directories.describe());
+  yield* sicknessMetrics(parts);
   const { image } = parts.metadata;
   yield gauge(
     {

@@ -1,4 +1,5 @@
 import type { ApiHandler } from '../../handlers/api_handler.ts';
+import { CLOCKS } from './clocks.ts';
 import { CLUSTER } from './cluster.ts';
 import { FeatureList } from './feature.ts';
 import { GROUPS } from './groups.ts';
@@ -6,16 +7,21 @@ import { QUOTAS } from './quotas.ts';
 import { RECORDS } from './records.ts';
 import { SECURITY } from './security.ts';
 import { SHARES } from './shares.ts';
+import { SPACE } from './space.ts';
 import { TOPICS } from './topics.ts';
 import { TRANSACTIONS } from './transactions.ts';
+import { TRASH } from './trash.ts';
 
 /** The features of every node. */
 export const FEATURES = FeatureList.EMPTY.with(SECURITY)
   .with(QUOTAS)
+  .with(CLOCKS)
+  .with(SPACE)
   .with(TOPICS)
   .with(RECORDS)
   .with(SHARES)
   .with(GROUPS)
+  .with(TRASH)
   .with(TRANSACTIONS)
   .with(CLUSTER);
 

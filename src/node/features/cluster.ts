@@ -10,6 +10,7 @@ import { handleUnregisterBroker } from '../../handlers/cluster/64_unregister_bro
 import { handleControllerRegistration } from '../../handlers/cluster/70_controller_registration.ts';
 import { handleAssignReplicasToDirs } from '../../handlers/cluster/73_assign_replicas_to_dirs.ts';
 import { handleUnregisterController } from '../../handlers/cluster/94_unregister_controller.ts';
+import { HealthReports } from '../../handlers/cluster/health_reports.ts';
 import { handleFindCoordinator } from '../../handlers/groups/10_find_coordinator.ts';
 import { handleVote } from '../../handlers/quorum/52_vote.ts';
 import { handleBeginQuorumEpoch } from '../../handlers/quorum/53_begin_quorum_epoch.ts';
@@ -39,6 +40,7 @@ import { AddRaftVoter } from '../../messages/80_add_raft_voter.ts';
 import { RemoveRaftVoter } from '../../messages/81_remove_raft_voter.ts';
 import { UpdateRaftVoter } from '../../messages/82_update_raft_voter.ts';
 import { UnregisterController } from '../../messages/94_unregister_controller.ts';
+import { asNodeId } from '../../model/ids.ts';
 import { controllerMetrics } from '../../monitor/collect/controller_metrics.ts';
 import { quorumMetrics } from '../../monitor/collect/quorum_metrics.ts';
 import {
@@ -52,9 +54,13 @@ import {
 import type { Feature } from './feature.ts';
 
 /** The quorum, the registration of nodes, and the requests with which clients find their way in a cluster. */
-export const CLUSTER: Feature = {
-  start: () => ({
-    services: {},
+export const CLUSTER: Feature<'healthReports'> = {
+  start: (_context, { metadata, quorum }) => ({
+    services: {
+      healthReports: new HealthReports(
+        id => id === quorum.nodeId || metadata.image.cluster.isNode(asNodeId(id)),
+      ),
+    },
     *metrics(source) {
       yield* controllerMetrics(source);
       yield* quorumMetrics(source);

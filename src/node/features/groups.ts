@@ -49,6 +49,7 @@ import { groupMetrics } from '../../monitor/collect/group_metrics.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { groupSettings } from '../../settings/group_settings.ts';
 import type { ShareStates } from '../../share/share_states.ts';
+import { deletedTopicsIn } from '../../trash/deleted_topics.ts';
 import { DESCRIBE_TOPICS, READ_GROUP } from './api_options.ts';
 import { coordinatorLog } from './coordinator_log.ts';
 import type { Feature } from './feature.ts';
@@ -168,6 +169,7 @@ function makeGroups(
     },
     topics,
     shareStates,
+    deletedTopics: deletedTopicsIn(() => parts.metadata.image),
     endOffsets: asked => endOffsets(asked, { leader, own, peers }),
   });
 }

@@ -16,6 +16,8 @@ import { AlterReplicaLogDirs } from '../../messages/34_alter_replica_log_dirs.ts
 import { DescribeLogDirs } from '../../messages/35_describe_log_dirs.ts';
 import { DescribeProducers } from '../../messages/61_describe_producers.ts';
 import { Errors } from '../../model/error_codes.ts';
+import { memoryBudgets } from '../../model/memory_budgets.ts';
+import { overloadMetrics } from '../../monitor/collect/overload_metrics.ts';
 import { replicaMetrics } from '../../monitor/collect/replica_metrics.ts';
 import { topicMetrics } from '../../monitor/collect/topic_metrics.ts';
 import { FetchMemory } from '../../replica/fetch_memory.ts';
@@ -28,18 +30,20 @@ const SESSION_EVICTION_MS = 120_000;
 
 /** Writing and reading the records of partitions, and the log directories that hold them. */
 export const RECORDS: Feature<'fetchMemory' | 'fetchSessions'> = {
-  start: ({ node, ports: { disk, random } }) => ({
+  start: ({ node, ports: { disk, memory, random } }) => ({
     services: {
-      fetchMemory: new FetchMemory(disk),
+      fetchMemory: new FetchMemory(disk, memoryBudgets(memory).fetchedBytes),
       fetchSessions: new FetchSessions({
         random,
         maxSessions: node.current.maxIncrementalFetchSessionCacheSlots,
+        maxPartitions: memoryBudgets(memory).fetchSessionPartitions,
         evictionMs: SESSION_EVICTION_MS,
       }),
     },
     *metrics(source) {
       yield* topicMetrics(source);
       yield* replicaMetrics(source);
+      yield* overloadMetrics(source);
     },
   }),
   apis: [

@@ -22,6 +22,7 @@ import { ReadShareGroupStateSummary } from '../../messages/87_read_share_group_s
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asUuid, NO_NODE } from '../../model/ids.ts';
+import { memoryBudgets } from '../../model/memory_budgets.ts';
 import { SHARE_STATE_TOPIC } from '../../model/topic_name.ts';
 import { shareMetrics } from '../../monitor/collect/share_metrics.ts';
 import { PeerClient } from '../../peers/peer_client.ts';
@@ -156,6 +157,7 @@ function makeShares(
   });
   const shareSessions = new ShareSessions({
     maxSessions: () => node.current.groupShareMaxShareSessions,
+    maxPartitions: memoryBudgets(ports.memory).shareSessionPartitions,
     left: (groupId, memberId, isLast) => {
       sharePartitions.release(groupId, memberId);
       if (isLast) sharePartitions.retire(groupId);

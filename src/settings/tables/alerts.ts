@@ -49,6 +49,16 @@ export const ALERT_RULES = {
     forMs: 10 * SECOND_MS,
     when: 'the quorum has no leader',
   },
+  'writes.stalled': {
+    severity: 'critical',
+    forMs: 10 * SECOND_MS,
+    when: 'a leader can not commit records',
+  },
+  'probe.failing': {
+    severity: 'warning',
+    forMs: 10 * SECOND_MS,
+    when: "a node's test writes fail or take too long",
+  },
   'under.min.isr': {
     severity: 'critical',
     forMs: MINUTE_MS,
@@ -74,15 +84,40 @@ export const ALERT_RULES = {
     forMs: MINUTE_MS,
     when: 'a registered broker is fenced',
   },
+  'broker.hangs': {
+    severity: 'warning',
+    forMs: 10 * SECOND_MS,
+    when: 'a broker is fenced although its process still listens',
+  },
   'brokers.down': {
     severity: 'critical',
     forMs: 10 * SECOND_MS,
     when: 'all brokers are fenced',
   },
+  'damaged.records': {
+    severity: 'critical',
+    forMs: 2 * SECOND_MS,
+    when: 'a replica has damaged records that are not repaired',
+  },
   'offline.log.directory': {
     severity: 'critical',
     forMs: 0,
     when: 'a log directory has failed',
+  },
+  'disk.stalled': {
+    severity: 'critical',
+    forMs: 0,
+    when: 'an fsync or read in a log directory does not return',
+  },
+  'disk.slow': {
+    severity: 'warning',
+    forMs: 10 * SECOND_MS,
+    when: 'the fsyncs of a log directory keep taking half a second or more',
+  },
+  'broker.demoted': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'a broker is demoted for its slow disk or link',
   },
   'running.out.of.space': {
     severity: 'warning',
@@ -95,9 +130,19 @@ export const ALERT_RULES = {
   'out.of.space': {
     severity: 'critical',
     forMs: 0,
-    when: 'the disk of a log directory is full',
+    when: 'the disk of a log directory is nearly full',
     threshold: GIB,
     thresholdDoc: 'Free bytes of the disk below which the alert fires.',
+  },
+  'disk.full': {
+    severity: 'critical',
+    forMs: 0,
+    when: 'a directory takes no new records, because only the reserve of its disk is left',
+  },
+  'clock.in.doubt': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'the clock of a node has jumped, or differs from those of other nodes',
   },
   'out.of.space.soon': {
     severity: 'warning',
@@ -117,6 +162,28 @@ export const ALERT_RULES = {
     when: 'partitions are not led by their preferred replicas',
     threshold: 0,
     thresholdDoc: 'Number of such partitions above which the alert fires.',
+  },
+  'many.producers': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'a broker remembers nearly as many producers as it can',
+    threshold: 0.75,
+    atMost: 1,
+    thresholdDoc: 'Used part of the producer budget, from 0 to 1, above which the alert fires.',
+  },
+  'producers.refused': {
+    severity: 'critical',
+    forMs: 0,
+    when: 'a broker refuses new producers',
+  },
+  'memory.low': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'a node is nearly out of heap or memory',
+    threshold: 0.85,
+    atMost: 1,
+    thresholdDoc:
+      "Used part of the heap's or the container's limit, from 0 to 1, above which the alert fires.",
   },
   'request.handler.idle': {
     severity: 'warning',
@@ -302,6 +369,15 @@ export const ALERT_SETTINGS = table({
   }),
   'alerts.alertmanager.urls': custom('password', '', httpUrls, {
     doc: 'Alertmanagers that get all alerts, as http://host:9093 or http://user:password@host:9093.',
+    ...OURS,
+  }),
+  'alerts.heartbeat.urls': custom('password', '', httpUrls, {
+    doc: 'Webhooks that get a regular message from each node that has an active controller, for a service that alerts when the messages stop.',
+    ...OURS,
+  }),
+  'alerts.heartbeat.interval.ms': int(60_000, {
+    atLeast: 1000,
+    doc: 'Time between two messages of a node to alerts.heartbeat.urls.',
     ...OURS,
   }),
   'alerts.slack.url': password({ doc: 'Incoming webhook of Slack.', ...OURS }),

@@ -1,6 +1,6 @@
 /* Log directories, and defaults of the settings of topics. */
 
-import { boolean, className, int, list, long, MAX_LONG, oneOf, table } from '../setting.ts';
+import { boolean, className, int, list, long, MAX_LONG, oneOf, string, table } from '../setting.ts';
 import {
   NO_DECOMPRESSED_BOUND,
   NO_FAILURE_TIMEOUT,
@@ -37,6 +37,13 @@ export const LOG_SETTINGS = table({
     unused: 'all records above the recovery point are verified',
     doc: 'Bytes at the end of each segment whose checksums are verified after a crash of the process.',
   }),
+  'log.damage.wait.ms': long(300_000, {
+    atLeast: 0,
+    ours: true,
+    importance: 'medium',
+    update: 'cluster-wide',
+    doc: 'How long readers wait at damaged records while a replica that may have them is away. After this time they skip the records.',
+  }),
   'log.scrub.interval.ms': long(604_800_000, {
     atLeast: 0,
     ours: true,
@@ -56,6 +63,47 @@ export const LOG_SETTINGS = table({
     ours: true,
     importance: 'low',
     doc: 'How long a log that was renamed to -stray is kept if its topic is deleted or no other broker has its records; -1 for ever. Other stray logs are deleted once all replicas of their partition are in sync.',
+  }),
+  'log.dir.reserve.bytes': long(536_870_912, {
+    atLeast: 1_048_576,
+    ours: true,
+    importance: 'medium',
+    update: 'cluster-wide',
+    doc: 'Free space of a disk below which its log directory takes no new records; at most a tenth of the disk counts. The reserve is for metadata, committed offsets, transaction markers, replication and compaction.',
+  }),
+  'clock.max.skew.ms': long(30_000, {
+    atLeast: 2_000,
+    ours: true,
+    importance: 'low',
+    update: 'cluster-wide',
+    doc: 'Largest jump of the wall clock, and largest difference from the clocks of other nodes, that a node accepts. Beyond it the clock is in doubt, and the node deletes and expires nothing by time.',
+  }),
+  'clock.doubt.ms': long(900_000, {
+    atLeast: 0,
+    ours: true,
+    importance: 'low',
+    update: 'cluster-wide',
+    doc: 'Time after which a node without peers trusts its clock again: after a jump, or after a start more than an hour after it last ran.',
+  }),
+  'trash.retention.ms': long(86_400_000, {
+    atLeast: 0,
+    ours: true,
+    importance: 'high',
+    update: 'cluster-wide',
+    doc: 'How long deleted topics, and records cut by DeleteRecords or a lowered retention, can be restored with `odradek topic restore NAME`. 0 erases them at once, and empties the trash. The value of the active controller counts.',
+  }),
+  'trash.max.bytes': long(-1, {
+    atLeast: -1,
+    ours: true,
+    importance: 'low',
+    update: 'cluster-wide',
+    doc: 'Maximum size of the trash on a broker; -1 for no limit. Above it, or when a disk fills, the oldest logs in the trash are erased.',
+  }),
+  'trash.entry': string('', {
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'Written by the controller: an entry of the trash.',
   }),
   'num.partitions': int(1, {
     atLeast: 1,

@@ -109,7 +109,7 @@ export const NETWORK_SETTINGS = table({
   }),
   'queued.max.request.bytes': long(-1, {
     importance: 'medium',
-    doc: 'Bytes of requests that may wait in the broker before it stops reading from its connections; -1 for no limit.',
+    doc: 'Bytes of requests that may wait in the broker before it stops reading from its connections; -1 for a sixteenth of its memory, at most 128 MiB.',
   }),
   'request.timeout.ms': int(30_000, {
     atLeast: 1,

@@ -27,6 +27,19 @@ export const REPLICATION_SETTINGS = table({
     hidden: true,
     doc: 'Written by the controller that creates a cluster: the defaults of new topics that depend on the size of the cluster.',
   }),
+  'broker.demotion.enable': boolean(true, {
+    importance: 'medium',
+    update: 'cluster-wide',
+    ours: true,
+    doc: 'Whether the controller moves leaderships away from a broker with a stalled, slow or full disk, a slow link or a wrong clock.',
+  }),
+  'broker.impairments': list('', {
+    importance: 'low',
+    update: 'cluster-wide',
+    ours: true,
+    hidden: true,
+    doc: 'Written by the controller: the brokers and log directories that are demoted.',
+  }),
   'min.insync.replicas': int(1, {
     atLeast: 1,
     importance: 'high',
@@ -36,7 +49,7 @@ export const REPLICATION_SETTINGS = table({
   'replica.lag.time.max.ms': long(30_000, {
     atLeast: 1,
     importance: 'high',
-    doc: 'Time after which a follower that has not caught up leaves the in-sync replicas.',
+    doc: 'Time after which a follower that has not caught up leaves the in-sync replicas. Unless this is set, a follower with a slow disk or link leaves sooner.',
   }),
   'replica.socket.timeout.ms': int(30_000, {
     atLeast: 1,

@@ -16,6 +16,13 @@ export const SECURITY_SETTINGS = table({
     ours: true,
     doc: 'File whose first line is the value of first.admin, such as a secret of a container.',
   }),
+  'recovery.state': string('', {
+    importance: 'low',
+    update: 'cluster-wide',
+    ours: true,
+    hidden: true,
+    doc: 'Written by "odradek cluster recover": the voters and brokers that are missing, and the former ids of the cluster.',
+  }),
   'security.history': list('', {
     importance: 'low',
     update: 'cluster-wide',

@@ -40,6 +40,20 @@ export const TOPIC_SETTINGS = table({
     hidden: true,
     doc: 'For tests: segment.bytes without its minimum.',
   }),
+  'recovery.min.insync.replicas': int(0, {
+    atLeast: 0,
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'Written by "odradek cluster recover": the min.insync.replicas that returns when enough replicas are in sync; 0 for the default.',
+  }),
+  'recovery.replicas': int(0, {
+    atLeast: 0,
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'Written by "odradek cluster recover": the number of replicas to which a rebuilt topic grows.',
+  }),
   'flush.messages': long(MAX_LONG, {
     atLeast: 1,
     importance: 'medium',

@@ -75,6 +75,20 @@ export const TRANSACTION_SETTINGS = table({
     update: 'cluster-wide',
     doc: 'Time after which a partition forgets a producer that sends nothing.',
   }),
+  'producer.state.max.entries': int(0, {
+    atLeast: 0,
+    importance: 'low',
+    update: 'cluster-wide',
+    ours: true,
+    doc: 'Producers that a broker remembers, counted once in each partition. Above half of it idle ones are evicted, and at it new ones get a retriable error. 0 for one in each 3 KiB of heap.',
+  }),
+  'producer.id.eviction.idle.ms': int(300_000, {
+    atLeast: 1000,
+    importance: 'low',
+    update: 'cluster-wide',
+    ours: true,
+    doc: "Time without a write after which a producer may be evicted to make room. Keep it at least as long as the producers' delivery timeout, or a late retry may be written twice.",
+  }),
   'producer.id.expiration.check.interval.ms': int(600_000, {
     atLeast: 1,
     importance: 'low',

@@ -1,6 +1,7 @@
 import type { Partition } from '../../replica/partition.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import { SimulatedFile } from '../simulated_file.ts';
+import { SimulatedDirectory } from '../simulated_namespace.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 
@@ -19,9 +20,7 @@ interface Flip {
  * Flips bits of stored records, in one replica of a partition at a time, so that another replica has the right bytes.
  *
  * It only damages records that the disk knows to be committed: after them a recovery can't tell damage from a torn
- * write. If processes crash too, a partition must need two replicas to commit: a replica that had committed records
- * alone would lose those after the damage in its recovery. The base offset and the leader epoch of a batch are left
- * alone then, because no checksum covers them and a recovery reads the epochs of the log from there.
+ * write. If processes crash too, it spares logs with write caching, whose other replicas may lose the records.
  */
 export class BitFlips {
   readonly #world: World;
@@ -44,24 +43,23 @@ export class BitFlips {
         partition.log !== undefined &&
         partition.isr.length > 1 &&
         partition.isr.length === partition.replicas.length &&
-        (!this.#withCrashes || isKeptByOthers(partition)) &&
+        (!this.#withCrashes || !partition.config.writeCaching) &&
         this.#isWhole(partition.topicId, partition.index),
     );
     const partition = candidates[this.#random.below(Math.max(1, candidates.length))];
     if (partition === undefined) return undefined;
     // The records that were committed some time ago. Later ones may have no other copy.
-    const endOffset = storedHighWatermark(node, partition);
+    const committed = storedHighWatermark(node, partition);
+    const synced = this.#withCrashes ? writeBackSyncedMark(node, partition.log!.directory) : committed;
+    const endOffset = synced < committed ? synced : committed;
     const segments = partition.log!.segments.filter(segment => segment.baseOffset < endOffset);
     const segment = segments[this.#random.below(Math.max(1, segments.length))];
     if (segment === undefined || segment.sizeBytes === 0) return undefined;
     const file = fileAt(node, segment.file.path);
     if (file === undefined) return undefined;
     const batches = [...batchesBelow(file, endOffset)];
-    const position = this.#random.below(batches.at(-1)?.end ?? 1);
-    const batch = batches.find(({ end }) => position < end);
-    if (batch === undefined) return undefined;
-    if (this.#withCrashes && UNCHECKED.some(([from, to]) => isWithin(position - batch.start, from, to)))
-      return undefined;
+    if (batches.length === 0) return undefined;
+    const position = drawPosition(batches, this.#random, { withOffsetAndEpoch: true });
     const flip: Flip = {
       node,
       diskCount: node.diskCount,
@@ -96,14 +94,23 @@ function isRepaired({ node, diskCount, path, position, file, byte }: Flip): bool
   return position >= file.sizeBytes || file.read(position, 1)[0] === byte;
 }
 
-function fileAt(node: WorldNode, path: string): SimulatedFile | undefined {
+export function fileAt(node: WorldNode, path: string): SimulatedFile | undefined {
   const entry = node.disk.namespace.find(path);
   return entry instanceof SimulatedFile ? entry : undefined;
 }
 
-/** Whether committed records are on the disks of two replicas at least, whatever crashes. */
-function isKeptByOthers({ config }: Partition): boolean {
-  return config.minInsyncReplicas > 1 && !config.writeCaching;
+/**
+ * Puts the `.synced` file of a log on the disk, as the system does within half a minute.
+ * @returns its offset
+ */
+export function writeBackSyncedMark(node: WorldNode, directory: string): bigint {
+  const file = fileAt(node, `${directory}/.synced`);
+  const folder = node.disk.namespace.find(directory);
+  if (file === undefined || file.sizeBytes < SYNCED_MARK_BYTES || !(folder instanceof SimulatedDirectory))
+    return 0n;
+  file.completeSync(file.beginSync());
+  node.disk.namespace.completeSync(folder, node.disk.namespace.beginSync(folder));
+  return file.read(SYNCED_OFFSET_AT, 8).readBigInt64BE();
 }
 
 /** The high watermark of the partition that is stored on the node's disk. */
@@ -117,22 +124,26 @@ function storedHighWatermark(node: WorldNode, { log, name }: Partition): bigint 
   return BigInt(lines.find(each => each.startsWith(line))?.slice(line.length) ?? 0);
 }
 
+const SYNCED_MARK_BYTES = 512;
+const SYNCED_OFFSET_AT = 4;
 const LENGTH_AT = 8;
-const EPOCH_AT = 12;
 const MAGIC_AT = 16;
 const LAST_OFFSET_DELTA_AT = 23;
 const OVERHEAD_BYTES = 12;
 
-/** Where a batch has its base offset and its leader epoch. */
-const UNCHECKED = [
-  [0, LENGTH_AT],
-  [EPOCH_AT, MAGIC_AT],
-] as const;
-
-const isWithin = (value: number, from: number, to: number) => value >= from && value < to;
+/** A position in one of the batches. The fields that no checksum covers are short, so they get a third of the draws. */
+export function drawPosition(
+  batches: readonly { readonly start: number; readonly end: number }[],
+  random: SeededRandom,
+  { withOffsetAndEpoch }: { readonly withOffsetAndEpoch: boolean },
+): number {
+  const { start, end } = batches[random.below(batches.length)]!;
+  if (withOffsetAndEpoch && random.chance(1 / 3)) return start + random.below(MAGIC_AT);
+  return start + MAGIC_AT + random.below(end - start - MAGIC_AT);
+}
 
 /** The positions of the batches at the start of the file that are completely below the offset. */
-function* batchesBelow(
+export function* batchesBelow(
   file: SimulatedFile,
   endOffset: bigint,
 ): Iterable<{ readonly start: number; readonly end: number }> {

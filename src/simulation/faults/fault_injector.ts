@@ -7,6 +7,7 @@ import type { WorldNode } from '../world/world_node.ts';
 import { BitFlips } from './bit_flips.ts';
 import { mayLoseDisk } from './last_copy.ts';
 import { LostDisks, type LostDisksOptions } from './lost_disks.ts';
+import { MetadataFlips } from './metadata_flips.ts';
 
 interface FaultInjectorOptions extends LostDisksOptions {
   readonly random: SeededRandom;
@@ -39,10 +40,13 @@ export class FaultInjector {
   readonly #everyMs: number;
   readonly #weights: readonly (readonly [kind: FaultKind, weight: number])[];
   readonly #bitFlips: BitFlips;
+  readonly #metadataFlips: MetadataFlips;
   /** How often each fault happened. */
   readonly counts = new Map<FaultKind, number>();
   /** By node: until when a disk fault may end its process; Infinity while the fault lasts. */
   readonly #diskFaults = new Map<number, number>();
+  /** By node: the sum of the jumps of its clock. */
+  readonly #jumpedMs = new Map<WorldNode, number>();
   #leftBroken: ReadonlySet<WorldNode> = new Set();
   #isOver = false;
 
@@ -55,6 +59,7 @@ export class FaultInjector {
     this.#weights = Object.entries(this.#pick(weights)) as [FaultKind, number][];
     const withCrashes = this.#weights.some(([kind]) => kind === 'kill' || kind === 'power cut');
     this.#bitFlips = new BitFlips(options.world, ofBitFlips, { withCrashes });
+    this.#metadataFlips = new MetadataFlips(options.world, ofBitFlips);
   }
 
   start(): void {
@@ -68,6 +73,7 @@ export class FaultInjector {
 
   /** Whether a disk fault explains that the node ends by itself. */
   hasDiskFault(node: WorldNode): boolean {
+    if (this.#metadataFlips.damagedNode === node) return true;
     return (this.#diskFaults.get(node.id) ?? 0) >= this.#options.world.time.nowMs;
   }
 
@@ -91,6 +97,8 @@ export class FaultInjector {
     for (const node of nodes) {
       this.#lostDisks.resolve(node);
       this.#repairDisk(node);
+      node.jumpWall(-(this.#jumpedMs.get(node) ?? 0));
+      this.#jumpedMs.delete(node);
       node.resume();
       node.start();
     }
@@ -177,6 +185,8 @@ export class FaultInjector {
         return this.#loseLastDisk(node);
       case 'old disk':
         return this.#restoreDisk(node);
+      case 'metadata flips':
+        return this.#flipMetadata(node);
       case 'bit flips':
         return this.#flipBits(node);
     }
@@ -322,6 +332,7 @@ export class FaultInjector {
     const byMs = Math.round((this.#options.random.fraction() - 0.5) * 2 * MAX_JUMP_MS);
     this.#note('clock jump', { node: node.id, byMs });
     node.jumpWall(byMs);
+    this.#jumpedMs.set(node, (this.#jumpedMs.get(node) ?? 0) + byMs);
     return true;
   }
 
@@ -362,9 +373,19 @@ export class FaultInjector {
     return this.#note('bit flips', { node: node.id, path: flipped.path, position: flipped.position });
   }
 
+  /** A node reads its old metadata at a start, so the process ends after the flip, in one of three ways. */
+  #flipMetadata(node: WorldNode): boolean {
+    const flipped = this.#metadataFlips.flip(node);
+    if (flipped === undefined) return false;
+    this.#note('metadata flips', { node: node.id, path: flipped.path, position: flipped.position });
+    this.#inflict(this.#pick(['kill', 'power cut', 'restart'] as const), node);
+    return true;
+  }
+
   /** The nodes on whose disks a flipped bit is neither repaired nor deleted with its file. */
   get damagedNodes(): ReadonlySet<WorldNode> {
-    return this.#bitFlips.damagedNodes;
+    const { damagedNode } = this.#metadataFlips;
+    return new Set([...this.#bitFlips.damagedNodes, ...(damagedNode === undefined ? [] : [damagedNode])]);
   }
 
   /**

@@ -81,7 +81,7 @@ export class EligibilityInvariants {
     { topicId, index }: { readonly topicId: string; readonly index: number },
   ): void {
     const ledger = this.#ledgers.find(topicId, index);
-    if (ledger === undefined || ledger.damaged.has(id)) return;
+    if (ledger === undefined) return;
     const { name, process } = this.#world.node(id);
     const registered = image.cluster.brokers.get(id);
     if (process?.services === undefined || registered === undefined) return;

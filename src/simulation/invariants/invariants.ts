@@ -1,11 +1,13 @@
 import type { BrokerProcess } from '../broker_process.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
+import { DamageInvariants } from './damage_invariants.ts';
 import { EligibilityInvariants } from './eligibility_invariants.ts';
 import { Ledgers } from './ledger.ts';
 import { MetadataInvariants } from './metadata_invariants.ts';
 import { PartitionInvariants } from './partition_invariants.ts';
 import { QuorumInvariants } from './quorum_invariants.ts';
+import { checkRestores } from './restore_invariants.ts';
 import { TableInvariants } from './table_invariants.ts';
 import { TransactionInvariants } from './transaction_invariants.ts';
 import { VoteInvariants } from './vote_invariants.ts';
@@ -13,7 +15,11 @@ import { VoteInvariants } from './vote_invariants.ts';
 /** All invariants of a world. They are checked after every event. */
 export class Invariants {
   readonly #world: World;
+  /** The processes that {@link opened} has seen. */
+  readonly #watched = new WeakSet<BrokerProcess>();
+  readonly #ledgers = new Ledgers();
   readonly #quorum: QuorumInvariants;
+  readonly #damage: DamageInvariants;
   readonly #votes: VoteInvariants;
   readonly #metadata: MetadataInvariants;
   readonly #eligibility: EligibilityInvariants;
@@ -25,9 +31,10 @@ export class Invariants {
     const fail = (text: string) => world.fail(text);
     this.#world = world;
     this.#quorum = new QuorumInvariants(fail);
+    this.#damage = new DamageInvariants(fail);
     this.#votes = new VoteInvariants(fail);
     this.#metadata = new MetadataInvariants(world, options);
-    const ledgers = new Ledgers();
+    const ledgers = this.#ledgers;
     this.#eligibility = new EligibilityInvariants(world, ledgers);
     this.#transactions = new TransactionInvariants(fail, ledgers);
     this.#tables = new TableInvariants(fail);
@@ -42,13 +49,16 @@ export class Invariants {
 
   /** The services of a node's process exist, and have done nothing yet. */
   opened(node: WorldNode, process: BrokerProcess): void {
+    this.#watched.add(process);
     this.#quorum.opened(node, process);
+    this.#damage.opened(node, process);
     this.#votes.opened(node, process);
     this.#metadata.opened(node, process);
     this.#eligibility.opened(node, process);
     this.#partitions.opened(node, process);
     process.services!.metadata.subscribe('check', {
-      metadataChanged: delta => {
+      metadataChanged: (delta, image) => {
+        checkRestores(this.#world, this.#ledgers, delta, image);
         this.#partitions.metadataChanged(node);
         for (const { topicId, topicName, index, after } of delta.partitions()) {
           if (after !== undefined) {
@@ -68,6 +78,7 @@ export class Invariants {
     for (const node of this.#world.nodes) {
       const { process } = node;
       if (process?.services === undefined || process.clock.lastEvent !== executedCount) continue;
+      if (!this.#watched.has(process)) continue;
       this.#quorum.check(node, process);
       this.#transactions.noteDecisions(process);
       this.#partitions.check(node, process);

@@ -40,7 +40,7 @@ export interface Ledger {
    * still count those records.
    */
   readonly lost: Map<number, number>;
-  /** The nodes with flipped bits in their replica. The next process may have to truncate it. */
+  /** The nodes with flipped bits in their replica. */
   readonly damaged: Set<number>;
 }
 

@@ -177,10 +177,6 @@ export class PartitionInvariants {
     ledger.truncations.delete(node.id);
     if (!ledger.damaged.has(node.id)) this.#checkWhole(node, partition);
     if (durable === undefined || config.writeCaching || log!.endOffset >= durable) return;
-    if (ledger.damaged.delete(node.id)) {
-      noteLoss(ledger, node);
-      return;
-    }
     this.#options.fail(`${name} at ${node.name} ends at ${log!.endOffset}, but was synced up to ${durable}`);
   }
 
@@ -189,6 +185,8 @@ export class PartitionInvariants {
    */
   #checkWhole(node: WorldNode, { name, log, config }: Partition): void {
     if (log!.failure !== undefined) return;
+    if (log!.damage.foundCount > 0 || log!.recoveryReport.loss !== undefined)
+      this.#options.fail(`${name} at ${node.name} takes a torn write for damage`);
     const damage = findDamage(node.disk, log!.directory, { mayHaveGaps: config.cleanupPolicy.compact });
     if (damage !== undefined)
       this.#options.fail(`${name} at ${node.name} is damaged after its recovery: ${damage}`);

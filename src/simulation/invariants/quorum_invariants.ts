@@ -26,7 +26,8 @@ interface Seen {
 
 /**
  * The invariants of the quorum, checked without its own code: all nodes receive the same batch at an offset, an epoch
- * has one leader, the epoch and the high watermark of a node never go back, and what a node receives is on its disk.
+ * has one leader, the epoch and the high watermark of a node never go back, and what a node receives is on its disk
+ * unless it reads ahead.
  */
 export class QuorumInvariants {
   readonly #fail: (text: string) => void;
@@ -52,6 +53,14 @@ export class QuorumInvariants {
   opened(node: WorldNode, process: BrokerProcess): void {
     this.#seen.set(node.id, { process, epoch: -1, highWatermark: -1n });
     process.services!.quorum.register(this.#listener(node, process));
+    // The node's own publisher reads ahead of a slow disk. It must still get committed batches only.
+    process.services!.quorum.register({
+      ...this.#listener(node, process),
+      readsAhead: true,
+      committed: batches => {
+        for (const batch of batches) this.#received(node, batch);
+      },
+    });
   }
 
   #listener(node: WorldNode, process: BrokerProcess): QuorumListener {

@@ -1,8 +1,14 @@
 import { COMPACTION_MUTANTS } from './compaction_mutants.ts';
+import { DAMAGE_MUTANTS } from './damage_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
+import { MACHINE_MUTANTS } from './machine_mutants.ts';
 import type { Mutant } from './mutant.ts';
+import { OVERLOAD_MUTANTS } from './overload_mutants.ts';
+import { RECOVERY_MUTANTS } from './recovery_mutants.ts';
+import { SICKNESS_MUTANTS } from './sickness_mutants.ts';
 import { TRANSACTION_MUTANTS } from './transaction_mutants.ts';
+import { UNDO_MUTANTS } from './undo_mutants.ts';
 
 /*
  * Each is a mistake that a person could make. A hook of the runner (scripts/mutants/) changes the sources while they
@@ -28,10 +34,10 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'follower-before-sync',
     bug: 'appended records count as durable before their sync',
     file: 'log/durability.ts',
-    find: `    if (!config.writeCaching) {
+    find: `    if (!cachingMark.isCaching) {
       this.request();
     } else`,
-    replace: `    if (!config.writeCaching) {
+    replace: `    if (!cachingMark.isCaching) {
       this.#durableOffset = endOffset;
       this.request();
     } else`,
@@ -78,7 +84,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'min-isr-ignored',
     bug: 'acks=all is accepted with too few in-sync replicas',
     file: 'replica/partition_leadership.ts',
-    find: 'if (this.#state.isr.length < minIsr) return undefined;',
+    find: 'if (this.#state.isr.length < moment.minIsr) return undefined;',
     replace: '',
   },
   {
@@ -150,9 +156,9 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'hole-kept',
     bug: 'a recovery keeps the segments after a torn one',
     file: 'log/recovery/recovery.ts',
-    find: 'if (problem !== undefined && !isTrusted) return this.#truncate(index, endPosition, problem);',
+    find: 'if (problem !== undefined && !isSynced) return this.#truncate(index, endPosition, problem);',
     replace:
-      'if (problem !== undefined && !isTrusted && next === undefined) return this.#truncate(index, endPosition, problem);',
+      'if (problem !== undefined && !isSynced && next === undefined) return this.#truncate(index, endPosition, problem);',
     profile: 'torn',
   },
   {
@@ -316,5 +322,11 @@ export const MUTANTS: readonly Mutant[] = [
   ...TRANSACTION_MUTANTS,
   ...GROUP_MUTANTS,
   ...COMPACTION_MUTANTS,
+  ...DAMAGE_MUTANTS,
+  ...UNDO_MUTANTS,
+  ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,
+  ...MACHINE_MUTANTS,
+  ...RECOVERY_MUTANTS,
+  ...OVERLOAD_MUTANTS,
 ];

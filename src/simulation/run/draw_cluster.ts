@@ -1,6 +1,7 @@
 import type { SeededRandom } from '../seeded_random.ts';
 import { CONSUMER_SESSION_MS } from '../workload/groups/group_witness.ts';
 import { SHARE_DELIVERY_LIMIT } from '../workload/groups/share_workload.ts';
+import { PRODUCER_BUDGET_PROPERTIES } from '../workload/passing_producers.ts';
 import type { WorldOptions } from '../world/world.ts';
 import type { Profile } from './profiles.ts';
 
@@ -69,16 +70,22 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
         'internal.metadata.log.segment.bytes=20000',
         `metadata.max.idle.interval.ms=${pick([500, 5_000])}`,
         // Shorter than in a real cluster, because a simulated one lives for minutes only.
-        'replica.lag.time.max.ms=4000',
+        ...(profile.sickness === undefined ? ['replica.lag.time.max.ms=4000'] : []),
         `replica.fetch.wait.max.ms=${pick([500, 1_500])}`,
         'log.segment.delete.delay.ms=5000',
+        'clock.doubt.ms=30000',
         'log.scrub.interval.ms=15000',
+        ...(profile.undoes === true
+          ? ['log.retention.check.interval.ms=1000', 'log.initial.task.delay.ms=500']
+          : []),
         ...(profile.hasTables === true ? cleanerProperties(pick([0.000_001, 0.000_003, 0.9])) : []),
+        ...(profile.hasPassingProducers === true ? PRODUCER_BUDGET_PROPERTIES : []),
         'alert.broker.down.for.ms=2000',
         'alert.under.min.isr.for.ms=2000',
         'alert.under.replicated.partitions.for.ms=2000',
         // The default is more than a simulated disk holds.
         'alert.out.of.space.threshold=1000000',
+        ...(profile.scenario?.properties ?? []),
       ],
       latencyMs: pick([0.2, 0.5, 2]),
       diskSyncMs: pick([0.2, 1, 5]),

@@ -1,3 +1,8 @@
+import { DISASTER_PROFILES } from '../disaster/profiles.ts';
+import { FULL_DISKS } from '../scenarios/full_disks.ts';
+import type { Scenario } from '../scenarios/scenario.ts';
+import { WRONG_CLOCKS } from '../scenarios/wrong_clocks.ts';
+
 /** The faults. A profile says how probable each is. */
 const FAULT_KINDS = [
   /** SIGKILL, and a restart after a while. */
@@ -44,6 +49,7 @@ const FAULT_KINDS = [
   'old disk',
   /** Bits of stored records flip on one disk. */
   'bit flips',
+  'metadata flips',
 ] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
@@ -64,12 +70,17 @@ export interface Profile {
   /** The average time between two records of one lane of a writer. */
   readonly writeEveryMs: number;
   readonly adminEveryMs: number;
+  readonly scenario?: Scenario;
   /** Whether there is a topic whose records are deleted, up to any offset, while producers write to it. */
   readonly deletesRecords?: boolean;
+  /** Whether one long outage hits the healthy cluster, and minutes of calm follow its repair. */
+  readonly hasOutage?: boolean;
   /** Whether records span several pages of the disk. */
   readonly hasLargeRecords?: boolean;
   /** Whether a client asks leaders with other leader epochs than theirs. */
   readonly probesEpochs?: boolean;
+  /** Whether short-lived producers exceed a small budget of the brokers. */
+  readonly hasPassingProducers?: boolean;
   /** Whether there are producers with transactions. */
   readonly hasTransactions?: boolean;
   /** Whether there are topics with compaction and retention, whose keys are set and deleted in transactions. */
@@ -82,6 +93,12 @@ export interface Profile {
   readonly hasShares?: boolean;
   /** Whether there is an application of Kafka Streams whose threads come and go. */
   readonly hasStreams?: boolean;
+  /** Whether operators delete topics and records, and restore them. */
+  readonly undoes?: boolean;
+  /** Whether the majority of the controllers is lost after the faults (`disaster/`). */
+  readonly disaster?: 'clean' | 'anytime';
+  /** Whether disks and links hang or crawl. If that is the only fault, the progress invariants apply. */
+  readonly sickness?: 'alone' | 'with other faults';
 }
 
 /** The faults of most clusters. */
@@ -135,11 +152,45 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   mixed: { ...BASE, shapes: CLUSTERS, weights: [ALL, ALL, ALL_WITH_FLIPS, ALL_WITH_FLIPS] },
   /** No faults. */
   calm: { ...BASE, shapes: CLUSTERS, weights: [{}] },
+  /** One fault that stops all writes, which health must show. */
+  outages: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 1],
+      [0, 3, 3],
+    ],
+    weights: [{}],
+    chaosMs: 20_000,
+    hasOutage: true,
+  },
   /** Faults of machines and processes only. */
   crashes: {
     ...BASE,
     shapes: CLUSTERS,
     weights: [{ kill: 3, 'power cut': 3, blackout: 1, pause: 2, restart: 2, 'empty disk': 1 }],
+  },
+  /** One machine at a time has a disk or link that hangs or crawls. The others have to take over in time. */
+  sick: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [0, 3, 3],
+    ],
+    weights: [{}],
+    sickness: 'alone',
+  },
+  /** Sick machines among crashes and network faults, with transactions. */
+  ailing: {
+    ...BASE,
+    shapes: CLUSTERS,
+    faultEveryMs: [4_000, 10_000],
+    weights: [
+      { kill: 2, 'power cut': 4, blackout: 1, pause: 2, partition: 2, 'one-way partition': 2, resets: 1 },
+    ],
+    sickness: 'with other faults',
+    hasTransactions: true,
   },
   /** Faults of the network only. */
   network: {
@@ -304,6 +355,15 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     shapes: CLUSTERS,
     weights: [{ 'bit flips': 6, pause: 1, restart: 1, partition: 1, 'slow disk': 1, resets: 1 }],
   },
+  /** Flipped bits in partitions, the metadata log and its snapshots, which starts find. */
+  damage: {
+    ...BASE,
+    shapes: CLUSTERS,
+    chaosMs: 60_000,
+    faultEveryMs: [700, 1_500],
+    weights: [{ 'bit flips': 16, 'metadata flips': 5, kill: 1, 'power cut': 1, partition: 1, blackout: 0.3 }],
+    hasTransactions: true,
+  },
   /** Transactions of producers and groups, with all faults. */
   transactions: {
     ...BASE,
@@ -321,6 +381,15 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     weights: [{ 'late packets': 1 }],
     writeEveryMs: 300,
     hasTransactions: true,
+  },
+  /** More short-lived producers than brokers can remember, while leaders change. */
+  producers: {
+    ...BASE,
+    shapes: [[3, 0, 0]],
+    chaosMs: 60_000,
+    faultEveryMs: [4_000, 10_000],
+    weights: [{ kill: 3, 'power cut': 2, restart: 2, pause: 2, resets: 2, partition: 1 }],
+    hasPassingProducers: true,
   },
   /** Groups whose members come and go, with all faults. */
   groups: {
@@ -345,6 +414,58 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     faultEveryMs: [4_000, 10_000],
     weights: [ALL],
     hasStreams: true,
+  },
+  ...DISASTER_PROFILES,
+  /** One clock at a time is wrong by a year, and nothing may expire. */
+  clocks: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [1, 0, 0],
+      [0, 3, 3],
+    ],
+    chaosMs: 60_000,
+    faultEveryMs: [10_000],
+    weights: [{}, { kill: 1, pause: 1, restart: 1, partition: 2 }],
+    scenario: WRONG_CLOCKS,
+  },
+  /** One topic fills the disks, and no node may exit. */
+  space: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [1, 0, 0],
+    ],
+    chaosMs: 50_000,
+    weights: [{}],
+    scenario: FULL_DISKS,
+  },
+  /** Topics and records are deleted and restored, while replicas are behind, away or without their trash. */
+  undo: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [0, 1, 3],
+    ],
+    chaosMs: 60_000,
+    faultEveryMs: [1_500, 4_000],
+    weights: [
+      {
+        kill: 4,
+        'power cut': 4,
+        blackout: 0.5,
+        pause: 2,
+        restart: 2,
+        partition: 2,
+        resets: 1,
+        'slow disk': 2,
+        'empty disk': 1,
+      },
+    ],
+    undoes: true,
   },
   /** One node, which must keep everything that it acknowledged. */
   single: {

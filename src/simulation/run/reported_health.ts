@@ -20,18 +20,36 @@ type ReportCheck = (report: NodeReport, node: WorldNode) => string | undefined;
 const READ_EVERY_MS = 1_000;
 const REPORTED_WITHIN_MS = 60_000;
 
-/** Alerts that end with their fault. Others look back for minutes, or are about clients. */
-const FAULT_ALERTS: ReadonlySet<string> = new Set([
-  'BrokerDown',
-  'BrokersDown',
-  'NoActiveController',
-  'OfflineLogDirectory',
-  'OfflinePartitions',
-  'OutOfSpace',
-  'QuorumVoterLagging',
-  'UnderMinIsr',
-  'UnderReplicatedPartitions',
-]);
+/** Longer than the time for which most rules must hold before they fire. */
+const CALM_MS = 330_000;
+const CALM_READ_EVERY_MS = 10_000;
+
+/** Alerts about the workload's consumers, which really stop and fall behind. */
+const ABOUT_CLIENTS = /^(ConsumerGroup|Group|ShareRecords)/;
+/** Alerts that report the events of the last ten minutes. */
+const ABOUT_THE_PAST: ReadonlySet<string> = new Set(['ControllerElectionsTooMany', 'UncleanLeaderElection']);
+
+/** @throws unless every running node says red now, and knows it if none of them is the active controller */
+export async function demandRed({ nodes }: World): Promise<void> {
+  const running = nodes.filter(({ isServing }) => isServing);
+  const hasController = running.some(({ id, services }) => services!.quorum.leaderAndEpoch.leaderId === id);
+  const problem = await findProblem(running, ({ health }) => {
+    if (health.status !== 'red') return `its health is ${health.status}`;
+    return hasController || health.controllerId < 0
+      ? undefined
+      : `it takes node ${health.controllerId} for the controller`;
+  });
+  if (problem !== undefined) throw new Error(`Truth: wrong report during an outage: ${problem}`);
+}
+
+/** Runs a repaired world for some minutes. @throws if a node reports a fault */
+export async function demandCalm(world: World): Promise<void> {
+  for (let ms = 0; ms < CALM_MS; ms += CALM_READ_EVERY_MS) {
+    await world.runUntil(() => false, CALM_READ_EVERY_MS);
+    const problem = await findProblem(world.nodes, showsNoFault);
+    if (problem !== undefined) throw new Error(`Truth: false alarm in a calm cluster: ${problem}`);
+  }
+}
 
 /** Health and firing alerts name these brokers as dead, and no others. */
 export function showsDeadBrokers(dead: readonly WorldNode[]): ReportCheck {
@@ -49,7 +67,7 @@ export function showsDeadBrokers(dead: readonly WorldNode[]): ReportCheck {
 }
 
 /**
- * The node is ready, the alerts of faults have resolved, and the cluster is green. It is yellow only while leaders are not
+ * The node is ready, no alert fires, and the cluster is green. It is yellow only while leaders are not
  * back at their preferred replicas, which takes minutes.
  */
 export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { services }) => {
@@ -61,7 +79,7 @@ export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { service
   const partitions = [...services!.metadata.image.topics.all()].flatMap(topic => topic.partitions);
   const expected = partitions.every(({ leader, replicas }) => leader === replicas[0]) ? 'green' : 'yellow';
   if (health.status !== expected) return `its health is ${health.status} instead of ${expected}`;
-  const stale = firing.find(({ name }) => FAULT_ALERTS.has(name));
+  const stale = firing.find(({ name }) => !ABOUT_CLIENTS.test(name) && !ABOUT_THE_PAST.has(name));
   return stale && `${stale.name} still fires: ${stale.text}`;
 };
 

@@ -2,10 +2,16 @@ import process from 'node:process';
 import { type CheckReport, checkHistory } from '../../checker/check_history.ts';
 import { describeReport } from '../../checker/describe_report.ts';
 import type { HistoryEvent } from '../../checker/history.ts';
+import { impairmentsIn } from '../../metadata/impairments.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { BrokerProcess } from '../broker_process.ts';
+import { Disaster } from '../disaster/disaster.ts';
 import { FaultInjector } from '../faults/fault_injector.ts';
+import { beginOutage } from '../faults/outages.ts';
+import { SickMachines } from '../faults/sick_machines.ts';
 import { Invariants } from '../invariants/invariants.ts';
+import { ProgressInvariants } from '../invariants/progress_invariants.ts';
+import { TruthInvariant } from '../invariants/truth_invariant.ts';
 import { SeededRandom } from '../seeded_random.ts';
 import { Workload } from '../workload/workload.ts';
 import { World } from '../world/world.ts';
@@ -14,7 +20,7 @@ import { compareReplicas } from './compare_replicas.ts';
 import { drawCluster } from './draw_cluster.ts';
 import { hasMajority, isLive, isWhole } from './liveness.ts';
 import type { Profile } from './profiles.ts';
-import { demandReports, showsDeadBrokers, showsNoFault } from './reported_health.ts';
+import { demandCalm, demandRed, demandReports, showsDeadBrokers, showsNoFault } from './reported_health.ts';
 
 export interface SimulationOptions {
   readonly seed: number;
@@ -77,6 +83,11 @@ const FORMATION_MS = 60_000;
 const CORE_LIVENESS_MS = 90_000;
 /** When all nodes are healed, every replica is in sync within this time. */
 const WHOLE_LIVENESS_MS = 180_000;
+const BEFORE_OUTAGE_MS = 3_000;
+const RED_WITHIN_MS = 15_000;
+/** A machine that was sick five times has a probation of eight minutes. */
+const PROBATION_MS = 500_000;
+const SCENARIO_MS = 120_000;
 const SETTLE_MS = 60_000;
 const REPAIRED_MS = 60_000;
 const READ_BACK_MS = 120_000;
@@ -92,7 +103,9 @@ export class Simulation {
   readonly #invariants: Invariants;
   readonly #faults: FaultInjector;
   readonly #workload: Workload;
+  readonly #truth: TruthInvariant;
   readonly #shape: string;
+  readonly #disaster: Disaster | undefined;
   isInChaos = true;
 
   get chaosMs(): number | undefined {
@@ -114,13 +127,17 @@ export class Simulation {
     );
     const { world } = this;
     this.#invariants = new Invariants(world, { defaultMinIsr: cluster.defaultMinIsr });
-    world.time.afterEvent = () => this.#invariants.check();
+    world.time.afterEvent = () => {
+      this.#disaster?.observe();
+      this.#invariants.check();
+    };
+    this.#truth = new TruthInvariant(world);
     const { onHistory } = options;
     this.#workload = new Workload({
       world,
       random: this.#random.fork(),
       profile: options.profile,
-      acknowledged: (topicId, partition, offset) => this.#invariants.acknowledged(topicId, partition, offset),
+      acknowledged: (topicId, partition, offset) => this.#inForce?.acknowledged(topicId, partition, offset),
       ...(onHistory !== undefined && { onHistory }),
     });
     this.#faults = new FaultInjector({
@@ -133,6 +150,16 @@ export class Simulation {
       diskDamaged: (node, topicId, index) => this.#invariants.diskDamaged(node, topicId, index),
       rollingProperties: cluster.rollingProperties,
     });
+    const kind = options.profile.disaster;
+    this.#disaster =
+      kind &&
+      new Disaster({
+        world,
+        kind,
+        random: this.#random.fork(),
+        clientHosts: this.#workload.hosts,
+        heal: nodes => this.#faults.heal(nodes),
+      });
     for (const node of world.nodes) node.jumpWall((this.#random.fraction() - 0.5) * MAX_SKEW_MS);
   }
 
@@ -152,11 +179,20 @@ export class Simulation {
     }
   }
 
+  /** The invariants describe one quorum, so they don't cover processes that start after its loss. */
+  get #inForce(): Invariants | undefined {
+    return this.#disaster?.hasStruck === true ? undefined : this.#invariants;
+  }
+
   #opened(node: WorldNode, process: BrokerProcess): void {
-    this.#invariants.opened(node, process);
+    this.#inForce?.opened(node, process);
   }
 
   #ended(node: WorldNode, failure: Failure): void {
+    if (this.#disaster?.hasStruck === true) {
+      this.#disaster.ended(node, failure);
+      return;
+    }
     if (!this.#faults.hasDiskFault(node)) {
       this.world.fail(`${node.name} ended by itself without a disk fault: ${failure}`);
     }
@@ -168,27 +204,76 @@ export class Simulation {
     for (const node of world.nodes) node.start();
     await this.#demand('the cluster serves', FORMATION_MS, () => world.nodes.every(node => node.isServing));
     await this.#settle('the topics exist', FORMATION_MS, this.#workload.createTopics());
+    await this.#settle('the canary exists', FORMATION_MS, this.#truth.start());
+    if (this.#disaster !== undefined)
+      await this.#settle('the witness writes', FORMATION_MS, this.#disaster.witness.start());
     this.#workload.start();
+    if (this.#options.profile.hasOutage === true) await this.#beginOutage();
     this.#faults.start();
-    await world.runUntil(() => false, this.#options.chaosMs ?? this.#options.profile.chaosMs);
+    const scenario = this.#options.profile.scenario?.run({
+      world,
+      random: this.#random.fork(),
+      isOver: () => !this.isInChaos,
+    });
+    const sicknesses = await this.#runChaos();
     this.#faults.stop();
     this.isInChaos = false;
+    if (scenario !== undefined) await this.#settle('the scenario ends', SCENARIO_MS, scenario.ended);
+    await this.#disaster?.run();
+    // Such a disaster may lose records, so only its witness knows what to expect.
+    if (this.#options.profile.disaster === 'anytime')
+      return { ...this.#report([], sicknesses), ...this.#disaster?.witness.counts };
     await this.#healCore();
     await this.#healAll();
+    if (scenario?.check !== undefined)
+      await this.#settle('the scenario is checked', SETTLE_MS, scenario.check());
     const checked = await this.#readBack();
     await demandReports(world, world.nodes, showsNoFault);
+    if (this.#options.profile.hasOutage === true) await demandCalm(world);
+    return this.#report(checked, sicknesses);
+  }
+
+  #report(
+    checked: readonly CheckReport[],
+    sicknesses: Iterable<readonly [string, number]>,
+  ): SimulationReport {
+    const { world } = this;
     return {
       seed: this.seed,
       shape: this.#shape,
       simulatedMs: world.time.nowMs,
       events: world.time.executedCount,
       hash: world.trace.hash,
-      faults: this.#faults.counts,
+      faults: new Map([...this.#faults.counts, ...sicknesses]),
       operations: sum(checked, report => report.operationCount),
       acknowledged: sum(checked, report => report.acknowledgedCount),
       read: sum(checked, report => report.polledCount),
       transactions: this.#workload.transactionCount,
     };
+  }
+
+  /** @returns how often machines were sick in each way */
+  async #runChaos(): Promise<ReadonlyMap<string, number>> {
+    const { world } = this;
+    const { profile, chaosMs = profile.chaosMs } = this.#options;
+    if (profile.sickness === undefined) {
+      await world.runUntil(() => false, chaosMs);
+      return new Map();
+    }
+    const progress = profile.sickness === 'alone' ? new ProgressInvariants(world) : undefined;
+    if (progress !== undefined) await this.#settle('progress is watched', FORMATION_MS, progress.start());
+    const machines = new SickMachines(world, this.#random.fork(), progress);
+    await machines.run(chaosMs);
+    progress?.stop();
+    return machines.counts;
+  }
+
+  async #beginOutage(): Promise<void> {
+    const { world } = this;
+    await world.runUntil(() => false, BEFORE_OUTAGE_MS * this.#random.fraction());
+    beginOutage(world, this.seed);
+    await world.runUntil(() => false, RED_WITHIN_MS);
+    await demandRed(world);
   }
 
   /** Heals a majority, cuts the power of the rest, and demands that everything works that can. */
@@ -238,9 +323,17 @@ export class Simulation {
   async #healAll(): Promise<void> {
     const { world } = this;
     this.#faults.heal(world.nodes);
+    if (this.#options.profile.sickness !== undefined) {
+      await this.#demand('every probation ends', PROBATION_MS, () =>
+        world.nodes.every(
+          node => node.isServing && impairmentsIn(node.services!.metadata.image).length === 0,
+        ),
+      );
+    }
     await this.#demand('every replica is in sync', WHOLE_LIVENESS_MS, () =>
       isWhole(world, this.#workload.topics),
     );
+    this.#truth.stop();
     await this.#settle('all sent records are settled', SETTLE_MS, this.#workload.endWriting());
     await this.#demand('every replica is in sync at the end', WHOLE_LIVENESS_MS, () =>
       isWhole(world, this.#workload.topics),

@@ -33,7 +33,11 @@ export class ClientMachine {
   }
 
   /** @param witness sees what the client is told as a member of a group */
-  connect(clientId: string, witness?: GroupWitness): ClusterClient {
+  connect(
+    clientId: string,
+    witness?: GroupWitness,
+    requestTimeoutMs = TIMEOUTS.requestTimeoutMs,
+  ): ClusterClient {
     const { trace, random, bootstrapServers } = this.#world;
     const options = {
       ports: {
@@ -44,7 +48,7 @@ export class ClientMachine {
       },
       bootstrapServers,
       clientId,
-      timeouts: TIMEOUTS,
+      timeouts: { ...TIMEOUTS, requestTimeoutMs },
     };
     return witness === undefined ? new ClusterClient(options) : new WitnessedClient(options, witness);
   }

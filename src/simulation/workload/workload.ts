@@ -15,9 +15,11 @@ import { GroupWorkload } from './groups/group_workload.ts';
 import { ShareWorkload } from './groups/share_workload.ts';
 import { StreamsWorkload } from './groups/streams_workload.ts';
 import { HistoryRecorder } from './history_recorder.ts';
+import { PASSING_TOPIC, PassingProducers } from './passing_producers.ts';
 import { Reader } from './reader.ts';
 import { TableWorkload, tableTopics } from './table_workload.ts';
 import { TransactionalWorkload, transactionalTopics } from './transactions/transactional_workload.ts';
+import { UndoOperator } from './undo/undo_operator.ts';
 import { trimmedTopic, type WorkloadTopic, withLargeSegments, workloadTopics } from './workload_topic.ts';
 import { Writer } from './writer.ts';
 
@@ -66,6 +68,8 @@ export class Workload {
   /** By key: the offsets that members of the group received. */
   readonly #seenByGroup = new Map<string, Set<number>>();
   #prober: EpochProber | undefined;
+  #passing: PassingProducers | undefined;
+  #operators: readonly UndoOperator[] = [];
   #values = 0;
   /** How often each operation of the administrator succeeded. */
   readonly administration = new Map<string, number>();
@@ -84,6 +88,7 @@ export class Workload {
     this.topics = [
       ...topics,
       ...(profile.deletesRecords === true ? [trimmedTopic(brokerCount)] : []),
+      ...(profile.hasPassingProducers === true ? [PASSING_TOPIC] : []),
       ...inTransactions,
       ...tables,
     ];
@@ -179,7 +184,11 @@ export class Workload {
     this.#shares?.start();
     this.#streams?.start();
     const { profile, random, world } = this.#options;
+    if (profile.undoes === true)
+      this.#operators = this.#machines.map(each => new UndoOperator(world, each, random.fork()));
     if (profile.probesEpochs === true) this.#prober = new EpochProber(world, this.#machine(1), random.fork());
+    if (profile.hasPassingProducers === true)
+      this.#passing = new PassingProducers(world, this.#machine(0), random.fork());
     for (const topic of this.topics) {
       if (topic.isInTransactions) continue;
       for (let index = 0; index < (topic.isRead ? WRITERS_PER_TOPIC : 1); index++) {
@@ -295,6 +304,8 @@ export class Workload {
     await Promise.all([
       this.#administrator.end(),
       this.#prober?.end(),
+      this.#passing?.end(),
+      ...this.#operators.map(operator => operator.end()),
       this.#transactions?.endWriting(),
       this.#tables?.endWriting(),
       ...this.#writers.map(writer => writer.end()),

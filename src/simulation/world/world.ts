@@ -68,7 +68,7 @@ export class World {
         network: this.network,
         random: this.random.fork(),
         trace: this.trace,
-        properties: () => this.#propertiesOf(id),
+        properties: () => this.propertiesOf(id),
         diskSyncMs: options.diskSyncMs,
         diskReadMs: options.diskReadMs,
         diskCapacityBytes: options.diskCapacityBytes,
@@ -120,7 +120,8 @@ export class World {
     this.#extraProperties.set(id, properties);
   }
 
-  #propertiesOf(id: number): readonly string[] {
+  /** The lines of a node's server.properties. */
+  propertiesOf(id: number): readonly string[] {
     const name = `node-${id}`;
     const { machines } = this.#options;
     const voters = this.nodes

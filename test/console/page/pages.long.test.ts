@@ -136,6 +136,39 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
     await page.getByRole('heading', { name: 'Topics' }).waitFor();
   });
 
+  test('a deletion is undone from the trash', async () => {
+    await open('#/topics/orders');
+    const times = { deletedMs: Date.now(), expiresMs: Date.now() + 86_400_000 };
+    node.trash.push({
+      id: 'one',
+      kind: 'topic',
+      topic: 'orders',
+      ...times,
+      partitionCount: 6,
+      missingPartitions: 0,
+      sizeBytes: 9_000,
+      offsets: 900,
+    });
+    await button('Delete').click();
+    await page.getByText('You can undo this').waitFor();
+    await page.getByLabel('Type orders to confirm').fill('orders');
+    await button('Delete the topic').click();
+    await button('Undo').click();
+    await button('Restore').click();
+    await toast('Restored orders').waitFor();
+    assert.deepEqual((await lastChange('trash/orders/one/restore')).body, {
+      as: 'orders',
+      allowIncomplete: false,
+    });
+  });
+
+  test('a lower retention says what it deletes before it is set', async () => {
+    await open('#/topics/orders?tab=settings');
+    await page.getByText('retention.ms', { exact: true }).click();
+    await page.getByLabel('Value for the topic orders').fill('7');
+    await page.getByText('This value deletes up to 700 of the 900 records of orders').waitFor();
+  });
+
   test('partitions are added, and records before a time deleted', async () => {
     await open('#/topics/orders');
     await button('Add partitions').click();

@@ -257,7 +257,8 @@ test('a corrupt batch ends the compaction, and no file is changed', async () => 
   const bytes = world.content(name);
   bytes[bytes.length - 1]! ^= 1;
   world.put(name, bytes);
-  assert.equal(refused(await world.tryCompact()).code, Errors.CORRUPT_MESSAGE);
+  assert.equal(refused(await world.tryCompact()).code, Errors.OPERATION_NOT_ATTEMPTED);
+  assert.equal(world.log.damage.places[0]?.hole.offset, 1n);
   assert.deepEqual(world.content(name), bytes);
   assert.deepEqual(
     world.names().filter(each => each.endsWith('.cleaned')),

@@ -125,7 +125,7 @@ test('a log that can not be read is skipped, and the others are compacted', asyn
   file.close();
   await world.time.advance(4 * BACKOFF_MS);
   assert.equal(await values(world, good!), 1);
-  const errors = world.logger.lines.filter(({ message }) => message === 'cannot compact a log');
+  const errors = world.logger.lines.filter(({ message }) => message === 'Found damaged records on the disk');
   assert.equal(errors.length, 1);
   assert.equal(world.failures.length, 0);
 });

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LogConfig } from '../../../src/log/log_config.ts';
 import type { PartitionLog } from '../../../src/log/partition_log.ts';
-import { scrubLog } from '../../../src/log/recovery/log_scrub.ts';
 import { Errors } from '../../../src/model/error_codes.ts';
 import {
   asLeaderEpoch,
@@ -146,7 +145,11 @@ test('a log moves again and again while it is read, compacted and scrubbed', asy
   const work = Promise.all([
     again(async () => ok(await log.read(asOffset(0n), { ...bounds, upTo: log.endOffset }))),
     again(async () => ok(await log.offsetForTimestamp(1n))),
-    again(async () => scrubLog(log, { wait: async () => {} })),
+    again(async () => {
+      const { damage, segments } = log;
+      for (const segment of [...segments]) await damage.inspect(segment);
+      assert.equal(damage.foundCount, 0);
+    }),
     again(async () => {
       append(log, batchOf(`v${written++}`, { key: `k${written % 7}`, valueBytes: 300 }));
       assert.equal(await log.awaitDurable(log.endOffset), undefined);

@@ -184,7 +184,7 @@ test('the broker epoch is unknown if a log has lost records since it was closed'
   world.device.flipBit('/data/events-0/00000000000000000000.log', 1, 3);
   const directories = await world.start();
   assert.equal(directories.previousBrokerEpoch, 6n);
-  assert.equal((await world.log()).endOffset, 0n);
+  assert.equal((await world.log()).damage.places.length, 1);
   assert.equal(directories.previousBrokerEpoch, -1n);
 });
 
@@ -254,7 +254,11 @@ for (const [what, end, isWhole] of ENDS) {
     const directories = await world.start();
     assert.deepEqual([...directories.wholeLogs()], [], 'it is not opened yet');
     const opened = await world.log();
-    assert.deepEqual([...directories.wholeLogs()], isWhole ? [opened] : []);
+    // A log with a hole keeps its end. Its broker reports it only if no other replica can lead.
+    assert.deepEqual(
+      [...directories.wholeLogs()].filter(log => !log.damage.isWaiting),
+      isWhole ? [opened] : [],
+    );
   });
 }
 
@@ -268,8 +272,9 @@ for (const [what, end] of [
     await world.run(world.directories.registered());
     append(await world.log(), batchOf('a'), EPOCH);
     await world.shutDown(6n);
-    // The base offset of the batch, which no checksum covers.
-    world.device.flipBit(SEGMENT, 1, 3);
+    const file = world.disk.open(SEGMENT, 'write');
+    file.truncate(10);
+    file.close();
     for (let run = 0; run < 2; run++) {
       await world.start();
       await world.log();

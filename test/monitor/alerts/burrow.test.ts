@@ -1,12 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  type Commit,
-  type GroupVerdict,
-  judgeGroup,
-  judgePartition,
-  type PartitionVerdict,
-} from '../../../src/monitor/alerts/burrow.ts';
+import { type Commit, judgePartition, type PartitionVerdict } from '../../../src/monitor/alerts/burrow.ts';
 
 /** Commits a second apart, the last one at 9000 ms: offset and lag of each. */
 const window = (...commits: readonly (readonly [offset: number, lag: number])[]): Commit[] =>
@@ -103,20 +97,5 @@ const TABLE: readonly Case[] = [
 for (const { what, commits, lag = 10, nowMs = LAST_MS, allowed = 0, verdict } of TABLE) {
   test(`${verdict}: ${what}`, () => {
     assert.equal(judgePartition({ commits, currentLag: BigInt(lag), nowMs }, BigInt(allowed)), verdict);
-  });
-}
-
-const GROUPS: readonly (readonly [PartitionVerdict[], GroupVerdict])[] = [
-  [[], 'ok'],
-  [['ok', 'ok'], 'ok'],
-  [['ok', 'warn'], 'warn'],
-  [['warn', 'stop'], 'error'],
-  [['stall'], 'error'],
-  [['rewind', 'ok'], 'error'],
-];
-
-for (const [partitions, verdict] of GROUPS) {
-  test(`a group of ${partitions.join(', ') || 'no partitions'} is ${verdict}`, () => {
-    assert.equal(judgeGroup(partitions), verdict);
   });
 }

@@ -20,6 +20,8 @@ const HEALTHY: NodeAlertView = {
       space: { totalBytes: 100 * GIB, usableBytes: 50 * GIB, predictedBytes: 49 * GIB },
     },
   ],
+  diskWaits: [{ path: '/d', id: undefined, waits: { oldestMs: 2_900, sustainedMs: 400, recentMs: 2_900 } }],
+  impairments: [],
   idleFraction: 0.9,
   latencies: [{ request: 'Produce', p95Ms: 10 }],
   certificates: [{ subject: 'CN=b', daysLeft: 90 }],
@@ -27,6 +29,7 @@ const HEALTHY: NodeAlertView = {
   sinks: [{ name: 'slack', failure: undefined }],
   hangingTransactions: { first: [], more: 0 },
   archivedRecords: [],
+  damagedReplicas: [],
 };
 const withTransaction = (transaction: Partial<HangingTransaction>): Partial<NodeAlertView> => ({
   hangingTransactions: {
@@ -62,6 +65,15 @@ interface Case {
 
 const TABLE: readonly Case[] = [
   { rule: 'NoActiveController', view: { leaderId: undefined }, summary: /^The quorum has no leader/ },
+  ...[undefined, '/d/t-0/7-8.lost'].map(lostFile => ({
+    rule: 'DamagedRecords',
+    view: {
+      damagedReplicas: [
+        { topic: 't', partition: 0, logDirectory: '/d', isLeader: true, offsets: 'offset 7', lostFile },
+      ],
+    },
+    summary: new RegExp(`^t-0 is damaged at offset 7 in /d of node 2.*${lostFile ?? 'start the brokers'}`),
+  })),
   {
     rule: 'OfflineLogDirectory',
     view: { directories: [{ path: '/d', failure: 'EIO. Check its disk.', space: undefined }] },

@@ -48,7 +48,10 @@ const STATUSES: Readonly<
     title: 'The group commits the same offset again and again, although there are new records.',
   },
   rewind: { tone: 'bad', word: 'went back', title: 'The group went back to an earlier offset.' },
-  unknown: { word: 'unknown', title: 'The group has not committed often enough to judge it.' },
+  unknown: {
+    word: 'unknown',
+    title: 'The lag is not known, or the group has not committed often enough to judge it.',
+  },
 };
 
 /** A badge that tells whether a group keeps up with its records, in all partitions or in one. */

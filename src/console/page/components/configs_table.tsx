@@ -6,6 +6,7 @@ import { useWhyNot } from '../state/session.ts';
 import { toast } from '../state/toasts.ts';
 import { Badge } from './badge.tsx';
 import { Button } from './button.tsx';
+import { DeletionWarning } from './deletion_warning.tsx';
 import { Dialog, FormDialog } from './dialog.tsx';
 import { Check, Field, Select, TextInput } from './form.tsx';
 import { Name } from './name.tsx';
@@ -158,6 +159,7 @@ function ConfigDialog({ what, path, entry, isOwn, onClose, onChanged }: ConfigDi
       </Dialog>
     );
   }
+  const mayDelete = /retention|cleanup/.test(entry.name);
   const unset = async () => {
     await change({ unset: [entry.name] }, `Reset ${entry.name} of ${what}.`);
     onClose();
@@ -200,6 +202,12 @@ function ConfigDialog({ what, path, entry, isOwn, onClose, onChanged }: ConfigDi
           )
         }
       </Field>
+      {mayDelete && value !== entry.value && (
+        <DeletionWarning path={path} change={{ set: { [entry.name]: value } }} subject="This value" />
+      )}
+      {mayDelete && isOwn && (
+        <DeletionWarning path={path} change={{ unset: [entry.name] }} subject="A reset" />
+      )}
     </FormDialog>
   );
 }

@@ -9,7 +9,7 @@ import type { WorkloadTopic } from '../workload_topic.ts';
 interface CommittedReaderOptions {
   readonly name: string;
   readonly machine: ClientMachine;
-  readonly topic: WorkloadTopic;
+  readonly topic: Pick<WorkloadTopic, 'name' | 'partitions'>;
   /** Called with each record. */
   readonly seen: (value: string, place: string) => void;
 }

@@ -11,6 +11,7 @@ import type { ClusterEvent } from '../../../../src/console/api/events.ts';
 import type { GroupReset, GroupResetRequest } from '../../../../src/console/api/groups.ts';
 import type { MessageQuery, Messages } from '../../../../src/console/api/messages.ts';
 import type { Moves, MovesRequest } from '../../../../src/console/api/moves.ts';
+import type { DeletionPreview, TrashItem } from '../../../../src/console/api/trash.ts';
 import { HttpServer } from '../../../../src/console/http_server.ts';
 import { pageRoutes } from '../../../../src/console/routes/page.ts';
 import { securityHeaders } from '../../../../src/console/security_headers.ts';
@@ -37,6 +38,7 @@ export class FixtureNode {
   readonly changes: ReceivedChange[] = [];
   /** Answers with this in place of the canned ones, by `METHOD path`. */
   readonly refusals = new Map<string, { status: 400 | 403 | 404 | 409 | 429 | 503; error: string }>();
+  readonly trash: TrashItem[] = [];
   readonly #pageFolder: string;
   readonly #streams = new Set<(event: ClusterEvent) => void>();
   #silences: Silence[] = [];
@@ -175,6 +177,18 @@ export class FixtureNode {
       .delete('/topics/:name', context => context.body(null, 204))
       .get('/topics/:name/configs', context => context.json(data.configs()))
       .patch('/topics/:name/configs', context => context.json(data.configs()))
+      .post('/:kind/:name/configs/preview', context => {
+        const planned = {
+          topic: 'orders',
+          totalRecords: 900,
+          records: 700,
+          sizeBytes: null,
+          startsCompaction: false,
+        };
+        return context.json({ topics: [planned] } satisfies DeletionPreview);
+      })
+      .get('/trash', context => context.json({ items: this.trash, retentionMs: 86_400_000 }))
+      .post('/trash/:name/:id/restore', context => context.json({ topic: 'orders', partitions: [] }, 201))
       .post('/topics/:name/partitions', context => context.body(null, 204))
       .post('/topics/:name/trim', context =>
         context.json({ partitions: [{ partition: 0, startOffset: '9007199254741000', error: null }] }),

@@ -52,7 +52,7 @@ export const GROUP_COLUMNS: readonly Column<Group>[] = [
     width: '110px',
     isNumber: true,
     isSortable: true,
-    cell: ({ lag }) => groupDigits(lag),
+    cell: group => lagText(group),
   },
 ];
 
@@ -65,9 +65,14 @@ export const TOPIC_GROUP_COLUMNS: readonly Column<Group>[] = [
     width: '110px',
     isNumber: true,
     isSortable: true,
-    cell: ({ topicLag }) => groupDigits(topicLag),
+    cell: group => lagText(group, group.topicLag),
   },
 ];
+
+export function lagText(group: Group, lag = group.lag): string {
+  if (!group.isLagUnknown) return groupDigits(lag);
+  return lag === '0' ? 'unknown' : `≥ ${groupDigits(lag)}`;
+}
 
 export function StateBadge({ group }: { group: Group }) {
   const { state } = group;

@@ -5,12 +5,12 @@ import { GroupStatusBadge } from '../../components/badge.tsx';
 import { Action } from '../../components/button.tsx';
 import { Chart } from '../../components/chart.tsx';
 import { Card, Empty, Figure, Loaded } from '../../components/states.tsx';
-import { counted, formatCount, groupDigits } from '../../format/numbers.ts';
+import { counted, formatCount } from '../../format/numbers.ts';
 import { PageHead } from '../../shell/page_head.tsx';
 import { useResource } from '../../state/resource.ts';
 import { linkTo } from '../../state/route.ts';
 import { type GroupAction, GroupActionDialog } from './group_actions.tsx';
-import { StateBadge } from './group_columns.tsx';
+import { lagText, StateBadge } from './group_columns.tsx';
 import { MembersTable } from './members_table.tsx';
 import { OffsetsTable } from './offsets_table.tsx';
 import { TopologyTable } from './topology_table.tsx';
@@ -89,7 +89,7 @@ function GroupView({ group, onAction }: { group: GroupDetails; onAction(action: 
       <div class="grid">
         <Card title="Summary" size="third">
           <dl class="figures">
-            <Figure name="Lag">{groupDigits(group.lag)}</Figure>
+            <Figure name="Lag">{lagText(group)}</Figure>
             <Figure name="Members">{formatCount(group.members)}</Figure>
             <Figure name="Coordinator">broker {group.coordinator}</Figure>
             <Figure name="Type">

@@ -15,7 +15,9 @@ const COLUMNS: readonly Column<Broker>[] = [
     width: '220px',
     cell: broker => (
       <span class="nowrap">
-        {!broker.isFenced && !broker.isInControlledShutdown && <Badge tone="good">alive</Badge>}{' '}
+        {!broker.isFenced && !broker.isUnknown && !broker.isInControlledShutdown && (
+          <Badge tone="good">alive</Badge>
+        )}{' '}
         <BrokerBadges broker={{ ...broker, rack: null, machine: null }} />
       </span>
     ),

@@ -98,14 +98,19 @@ const VERDICTS = {
 } as const;
 
 function Glance({ cluster }: { cluster: Cluster }) {
-  const { health, counts, controller } = cluster;
+  const { health, counts, controller, brokers, isStale } = cluster;
+  const unknown = brokers.filter(({ isUnknown }) => isUnknown).length;
+  const current = (count: number) => (isStale ? 'unknown' : formatCount(count));
+  const isInDoubt = health.status === 'yellow' && (isStale || unknown > 0);
   return (
     <Card title="Cluster">
       <div class="stack">
         <div class="verdict">
           <div class="verdict-head">
             <HealthBadge status={health.status} />
-            <span>{VERDICTS[health.status]}</span>
+            <span>
+              {isInDoubt ? 'The state of a part of the cluster is unknown.' : VERDICTS[health.status]}
+            </span>
           </div>
           {health.reasons.length > 0 && (
             <ul class="plain reasons">
@@ -122,7 +127,11 @@ function Glance({ cluster }: { cluster: Cluster }) {
         </div>
         <dl class="figures">
           <Figure name="Brokers alive">
-            {counts.activeBrokers} <small>of {counts.activeBrokers + counts.fencedBrokers}</small>
+            {counts.activeBrokers}{' '}
+            <small>
+              of {brokers.length}
+              {unknown > 0 && `, ${unknown} unknown`}
+            </small>
           </Figure>
           <Figure name="Quorum leader">
             {controller === null ? (
@@ -137,10 +146,10 @@ function Glance({ cluster }: { cluster: Cluster }) {
             <a href={linkTo(['topics'])}>{formatCount(counts.topics)}</a>
           </Figure>
           <Figure name="Partitions">{formatCount(counts.partitions)}</Figure>
-          <Figure name="Under-replicated">{formatCount(counts.underReplicated)}</Figure>
-          <Figure name="Under min ISR">{formatCount(counts.underMinIsr)}</Figure>
-          <Figure name="Without a leader">{formatCount(counts.offline)}</Figure>
-          <Figure name="Leader not preferred">{formatCount(counts.offPreferred)}</Figure>
+          <Figure name="Under-replicated">{current(counts.underReplicated)}</Figure>
+          <Figure name="Under min ISR">{current(counts.underMinIsr)}</Figure>
+          <Figure name="Without a leader">{current(counts.offline)}</Figure>
+          <Figure name="Leader not preferred">{current(counts.offPreferred)}</Figure>
         </dl>
       </div>
     </Card>

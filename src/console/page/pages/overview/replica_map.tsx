@@ -144,6 +144,7 @@ export function BrokerBadges({ broker }: { broker: Broker | undefined }) {
   return (
     <>
       {broker.isController && <Badge tone="accent">quorum leader</Badge>}
+      {broker.isUnknown && <Badge tone="warn">unknown</Badge>}
       {broker.isFenced && <Badge tone="bad">fenced</Badge>}
       {broker.isInControlledShutdown && !broker.isFenced && <Badge tone="warn">shutting down</Badge>}
       {[broker.rack, broker.machine].map(

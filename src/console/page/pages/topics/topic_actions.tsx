@@ -9,6 +9,7 @@ import { send } from '../../state/api_client.ts';
 import { preferences } from '../../state/preferences.ts';
 import { linkTo, navigate } from '../../state/route.ts';
 import { toast } from '../../state/toasts.ts';
+import { UndoPromise } from './trash_card.tsx';
 
 export type TopicAction = 'add partitions' | 'trim' | 'delete';
 
@@ -96,7 +97,10 @@ function TrimDialog({ topic, onDone, onClose }: TopicActionProps) {
       onSubmit={trim}
       onClose={onClose}
     >
-      <p>Deletes all records before a time or an offset. This cannot be undone.</p>
+      <p>
+        Deletes all records before a time or an offset.{' '}
+        {topic.name.endsWith('-repartition') ? 'This is final.' : <UndoPromise />}
+      </p>
       <div class="fields columns">
         <Field label="Partition">
           {attributes => (
@@ -173,8 +177,8 @@ function DeleteDialog({ topic, onClose }: TopicActionProps) {
       onClose={onClose}
     >
       <p>
-        Deletes the topic with {counted(topic.partitions, 'partition')} and all records. This cannot be
-        undone.
+        Deletes the topic with {counted(topic.partitions, 'partition')} and all records.{' '}
+        {topic.isInternal ? 'This is final.' : <UndoPromise />}
         {topic.groups.length > 0 &&
           ` Groups with offsets in it: ${topic.groups.slice(0, 5).join(', ')}${topic.groups.length > 5 ? ', …' : ''}.`}
       </p>

@@ -20,6 +20,7 @@ import { useListChoice } from '../../state/list_choice.ts';
 import { usePagedList } from '../../state/paged_list.ts';
 import { linkTo, navigate, route } from '../../state/route.ts';
 import { CreateTopicDialog } from './create_topic_dialog.tsx';
+import { TrashCard } from './trash_card.tsx';
 
 const COLUMNS: readonly Column<Topic>[] = [
   {
@@ -171,6 +172,7 @@ export function TopicsPage() {
           />
         )}
       </Card>
+      <TrashCard />
       {isCreating && (
         <CreateTopicDialog
           onClose={() => setCreating(false)}

@@ -1,0 +1,69 @@
+/* Many clients at once. */
+import { once } from 'node:events';
+import net from 'node:net';
+import tls from 'node:tls';
+import type { ClusterClient } from '../../src/client/cluster_client.ts';
+import { Produce } from '../../src/messages/00_produce.ts';
+import { InitProducerId } from '../../src/messages/22_init_producer_id.ts';
+import { Errors } from '../../src/model/error_codes.ts';
+import { failed } from '../../src/model/failure.ts';
+import { asNodeId, asProducerEpoch, asProducerId } from '../../src/model/ids.ts';
+import { buildBatch } from '../../src/records/build_batch.ts';
+import { HOST } from './sick_cluster.ts';
+
+const PRODUCERS_AT_ONCE = 50;
+
+/** Opens the connections, and then begins TLS on all at once. @returns the number of completed handshakes */
+export async function reconnectWithTls(port: number, count: number): Promise<number> {
+  const sockets: net.Socket[] = [];
+  while (sockets.length < count) {
+    sockets.push(net.connect(port, HOST).on('error', () => {}));
+    await once(sockets.at(-1)!, 'connect');
+  }
+  const secureContext = tls.createSecureContext();
+  const handshakes = await Promise.allSettled(
+    sockets.map(socket => {
+      const secure = tls.connect({ socket, secureContext, rejectUnauthorized: false }).on('error', () => {});
+      return once(secure, 'secureConnect', { signal: AbortSignal.timeout(60_000) });
+    }),
+  );
+  for (const socket of sockets) socket.destroy();
+  return handshakes.filter(({ status }) => status === 'fulfilled').length;
+}
+
+/** Each producer gets an id, and writes one record to each partition, without a retry. @returns those that succeeded */
+export async function produceOnceEach(client: ClusterClient, topic: string, count: number): Promise<number> {
+  await client.waitForTopic(topic);
+  const { topicId, partitions } = client.metadata.topics.get(topic)!;
+  const leader = { node: asNodeId(partitions[0]!.leader) };
+  let begun = 0;
+  let accepted = 0;
+  const work = async () => {
+    while (begun++ < count) {
+      const id = await client.request(leader, InitProducerId, {
+        transactionalId: null,
+        transactionTimeoutMs: 60_000,
+      });
+      if (failed(id)) return;
+      if (id.errorCode !== Errors.NONE) continue;
+      const producer = {
+        producerId: asProducerId(id.producerId),
+        producerEpoch: asProducerEpoch(id.producerEpoch),
+        baseSequence: 0,
+      };
+      const { buffer } = buildBatch([{ timestamp: BigInt(Date.now()), key: null, value: null }], producer);
+      const partitionData = partitions.map(({ partition }) => ({ index: partition, records: [buffer] }));
+      const answer = await client.request(leader, Produce, {
+        transactionalId: null,
+        acks: -1,
+        timeoutMs: 30_000,
+        topicData: [{ name: topic, topicId, partitionData }],
+      });
+      if (failed(answer)) return;
+      if (answer.responses[0]!.partitionResponses.every(({ errorCode }) => errorCode === Errors.NONE))
+        accepted++;
+    }
+  };
+  await Promise.all(Array.from({ length: PRODUCERS_AT_ONCE }, work));
+  return accepted;
+}

@@ -1,0 +1,129 @@
+import { ApiVersions } from '../../messages/18_api_versions.ts';
+import { failed } from '../../model/failure.ts';
+import type { Logger, Timer } from '../../model/ports.ts';
+import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
+import type { ClockReading, GuardedClock } from './guarded_clock.ts';
+
+/** Another node whose clock is compared with this one's. */
+export interface Witness {
+  readonly peers: PeerSender;
+  readonly endpoint: Endpoint;
+  /** A voter counts for the majority even while it is silent, so a node that is cut off can't confirm its own clock. */
+  readonly isVoter: boolean;
+}
+
+interface ClockWatchOptions {
+  readonly clock: GuardedClock;
+  readonly logger: Logger;
+  /** Undefined while the node does not know the voters. */
+  readonly witnesses: () => readonly Witness[] | undefined;
+  readonly suspicionChanged: (isSuspect: boolean) => void;
+  /** Called after each comparison in which a majority has agreed on another time. */
+  readonly outvoted: () => void;
+  readonly storeTime: (trustedMs: number) => Promise<void>;
+}
+
+const TICK_MS = 1_000;
+/** Time between comparisons while the clock is trusted. In doubt there is one at each tick. */
+const COMPARE_INTERVAL_MS = 10_000;
+const STORE_INTERVAL_MS = 600_000;
+/** Peers usually confirm the clock of a starting node within this time. */
+const QUIET_START_MS = 10_000;
+const QUESTION = { clientSoftwareName: 'odradek', clientSoftwareVersion: '1', asksForTime: true };
+const SEND_OPTIONS = { timeoutMs: 2_000 };
+
+/** Asks other nodes for their time, gives the answers to the {@link GuardedClock}, and reports its verdict. */
+export class ClockWatch {
+  readonly #options: ClockWatchOptions;
+  #timer: Timer;
+  #isStopped = false;
+  #isSuspect = false;
+  #isDoubtLogged = false;
+  readonly #startedMs: number;
+  #comparedMs = -Infinity;
+  /** The wall-clock time that was stored last. */
+  #storedMs = -Infinity;
+  #storing: Promise<void> | undefined;
+
+  constructor(options: ClockWatchOptions) {
+    this.#options = options;
+    this.#startedMs = options.clock.monotonicMs();
+    this.#timer = options.clock.startTimer(0, () => void this.#tick());
+  }
+
+  async #tick(): Promise<void> {
+    const { clock } = this.#options;
+    const isDue = clock.state !== 'trusted' || clock.monotonicMs() - this.#comparedMs >= COMPARE_INTERVAL_MS;
+    if (isDue) await this.#compare();
+    if (this.#isStopped) return;
+    this.#report();
+    this.#store();
+    this.#timer = clock.startTimer(TICK_MS, () => void this.#tick());
+  }
+
+  async #compare(): Promise<void> {
+    const { clock } = this.#options;
+    const witnesses = this.#options.witnesses();
+    if (witnesses === undefined) return;
+    const { stepCount } = clock;
+    const answers = await Promise.all(witnesses.map(witness => this.#ask(witness)));
+    if (clock.stepCount !== stepCount) return;
+    this.#comparedMs = clock.monotonicMs();
+    const isOutvoted = clock.compare(
+      answers.filter(answer => typeof answer === 'object'),
+      answers.filter(answer => answer === 'silent').length,
+    );
+    if (isOutvoted && !this.#isStopped) this.#options.outvoted();
+  }
+
+  async #ask({ endpoint, isVoter, peers }: Witness): Promise<ClockReading | 'silent' | 'abstains'> {
+    const { clock } = this.#options;
+    const sentMs = clock.monotonicMs();
+    const answer = await peers.send(endpoint, ApiVersions, QUESTION, SEND_OPTIONS);
+    const errorMs = (clock.monotonicMs() - sentMs) / 2;
+    // After a pause of this process an answer may be so old that it agrees with any time.
+    if (failed(answer) || errorMs > SEND_OPTIONS.timeoutMs) return isVoter ? 'silent' : 'abstains';
+    // Apache Kafka and earlier releases don't tell their time.
+    if (answer.machineTimeMs < 0n) return 'abstains';
+    return { baseMs: Number(answer.machineTimeMs) - (sentMs + errorMs), errorMs };
+  }
+
+  #report(): void {
+    const { clock, logger, suspicionChanged } = this.#options;
+    const { aheadMs, isSuspect, state } = clock;
+    if (isSuspect !== this.#isSuspect) suspicionChanged(isSuspect);
+    if (isSuspect && !this.#isSuspect) {
+      logger.warn(
+        'The clock is in doubt, so nothing is deleted or expires by time: check the date of this machine',
+        { state, aheadMs },
+      );
+      this.#isDoubtLogged = true;
+    } else if (state === 'trusted') {
+      if (this.#isDoubtLogged) logger.info('The clock is trusted: retention and expiry run again');
+      this.#isDoubtLogged = false;
+    } else if (!this.#isDoubtLogged && clock.monotonicMs() - this.#startedMs >= QUIET_START_MS) {
+      logger.info(
+        'Retention and expiry wait until other nodes confirm the clock or, on a single node, for clock.doubt.ms',
+      );
+      this.#isDoubtLogged = true;
+    }
+    this.#isSuspect = isSuspect;
+  }
+
+  #store(): void {
+    const trustedMs = this.#options.clock.trustedNowMs();
+    if (trustedMs === undefined || this.#storing !== undefined) return;
+    if (trustedMs >= this.#storedMs && trustedMs - this.#storedMs < STORE_INTERVAL_MS) return;
+    this.#storedMs = trustedMs;
+    this.#storing = this.#options.storeTime(trustedMs).then(() => {
+      this.#storing = undefined;
+    });
+  }
+
+  /** Returns a promise if the time is still being stored. */
+  stop(): Promise<void> | undefined {
+    this.#isStopped = true;
+    this.#timer.cancel();
+    return this.#storing;
+  }
+}

@@ -1,0 +1,67 @@
+import { type RestoredTopic, restoreTopic } from '../../client/admin/trash.ts';
+import { counted } from '../../model/counted.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { failed } from '../../model/failure.ts';
+import { HintedFailure } from '../error_hints.ts';
+import { table, text } from '../output/blocks.ts';
+import { formatTime } from '../output/units.ts';
+import type { Action } from '../run_action.ts';
+
+interface Options {
+  readonly as?: string;
+  readonly id?: string;
+  readonly allowIncomplete?: boolean;
+}
+
+const HINTS: ReadonlyMap<number, string> = new Map([
+  [Errors.TOPIC_ALREADY_EXISTS, '--as OTHER restores it under another name'],
+  [Errors.NOT_ENOUGH_REPLICAS, '--allow-incomplete restores what is left'],
+  [Errors.REPLICA_NOT_AVAILABLE, '"odradek cluster health" shows which brokers are missing'],
+  [Errors.RESOURCE_NOT_FOUND, '"odradek topic trash" shows what can be restored'],
+]);
+
+export const topicRestore: Action<[name: string], Options> = async (
+  context,
+  [name],
+  { allowIncomplete, as, id },
+) => {
+  const client = await context.connect();
+  if (failed(client)) return client;
+  const restored = await restoreTopic(client, { topic: name, id, as, allowsIncomplete: allowIncomplete });
+  if (failed(restored)) return new HintedFailure(restored, HINTS.get(restored.code));
+  const { item, partitions, topic } = restored;
+  const isComplete = partitions.every(({ problem }) => problem === null);
+  const what = item.kind === 'topic' ? `the topic ${name}` : `records of ${name}`;
+  const block = table(
+    [
+      { header: 'PARTITION', value: row => row.partition, isRight: true },
+      { header: 'EARLIEST', value: row => row.startOffset, isRight: true },
+      { header: 'LATEST', value: row => row.endOffset, isRight: true },
+      {
+        header: 'RESULT',
+        value: (row, paint) => (row.problem === null ? 'complete' : paint.bad(`incomplete: ${row.problem}`)),
+      },
+    ],
+    partitions,
+    { empty: 'The topic has no partitions.' },
+  );
+  await context.output.show(
+    { topic, from: name, id: item.id, kind: item.kind, isComplete, partitions },
+    text(
+      `Restored ${isComplete ? '' : 'a part of '}${what}${topic === name ? '' : ` as ${topic}`}, deleted at ${formatTime(item.deletedMs)}.`,
+    ),
+    block,
+  );
+  for (const note of notesOn(restored)) context.note(note);
+  return undefined;
+};
+
+function* notesOn({ item, otherItems, partitions, topic }: RestoredTopic): Iterable<string> {
+  const withOpen = partitions.filter(each => each.abortedTransactions > 0).length;
+  if (withOpen > 0)
+    yield `Transactions that were still open in ${counted(withOpen, 'partition')} are aborted there.`;
+  if (item.kind === 'records')
+    yield `${topic} keeps its records until you delete it or set its retention.ms.`;
+  if (otherItems > 0)
+    yield `The trash has ${counted(otherItems, 'more item')} of ${item.topic}: see "odradek topic trash".`;
+}

@@ -1,0 +1,124 @@
+import { counted, listed } from '../../model/counted.ts';
+import { groupBy } from '../../model/group_by.ts';
+import { RISKS } from '../../recovery/plan_partition.ts';
+import { describeCopies, type RecoveryReport } from '../../recovery/plan_recovery.ts';
+import type { RecoveryOutcome } from '../../recovery/recover_cluster.ts';
+import type { CommandContext } from '../command_context.ts';
+import { type Block, facts, table, text, titled } from './blocks.ts';
+import { formatPartitions } from './partition_list.ts';
+import { formatTime } from './units.ts';
+
+/** `-o json` has all names. */
+const MAX_NAMES = 20;
+
+const WITHOUT_CHANGE = {
+  surveyed: 'Saved. Copy the files of all survivors to each of them, and name all with --with.',
+  intact:
+    'Nothing to recover: these nodes are a majority of the voters, and their metadata is intact. Start them.',
+  finished: 'The recovery of this machine has finished. Start the node.',
+};
+
+const JOIN =
+  'The node joins the recovered cluster with its logs. Offline partitions get their records back from it. In all others ' +
+  'it follows the cluster, and loses records that only it has: copy its log directories first if you need them.';
+
+export async function showRecovery(
+  context: CommandContext,
+  outcome: RecoveryOutcome,
+  isExecuted: boolean,
+): Promise<void> {
+  if ('survivors' in outcome) {
+    const copies = describeCopies(outcome.survivors);
+    const data = { result: outcome.kind, isExecuted: false, copies };
+    return await context.output.show(data, copiesTable(copies), text(WITHOUT_CHANGE[outcome.kind]));
+  }
+  const { backups, clusterId, kind } = outcome;
+  const report = outcome.kind === 'recovery' ? outcome.report : undefined;
+  const ending = isExecuted
+    ? [
+        `The cluster id is now ${clusterId}. The old metadata is in ${backups.join(', ')}.\nRecovered. Start the node.`,
+      ]
+    : context.proposes('Nothing was changed yet');
+  await context.output.show(
+    { result: kind, isExecuted, ...report, ...(isExecuted && { clusterId, backups }) },
+    ...(report === undefined ? [text(JOIN)] : reportBlocks(report)),
+    ...ending.map(text),
+  );
+}
+
+function copiesTable(copies: RecoveryReport['copies']): Block {
+  const block = table(
+    [
+      { header: 'NODE', value: row => row.nodeId, isRight: true },
+      {
+        header: 'COPY',
+        value: (row, paint) => (row.isBest ? paint.good('best') : row.epoch === null ? 'none' : 'unused'),
+      },
+      { header: 'EPOCH', value: row => row.epoch, isRight: true },
+      { header: 'LOG END', value: row => row.endOffset, isRight: true },
+      { header: 'LAST RECORD', value: row => formatTime(row.lastRecordMs ?? -1) },
+      { header: 'TOPICS', value: row => row.topics, isRight: true },
+      { header: 'USERS', value: row => row.users, isRight: true },
+      { header: 'ACLS', value: row => row.acls, isRight: true },
+      { header: 'LOGS', value: row => row.logs, isRight: true },
+      { header: 'DAMAGE', value: row => row.damage, isOptional: true, hasSentences: true },
+    ],
+    copies,
+    { empty: 'None' },
+  );
+  return titled('Copies of the metadata', block);
+}
+
+function reportBlocks(report: RecoveryReport): Block[] {
+  const { copies, lostNodes, partitionCount, partitionsAtRisk, voters } = report;
+  const rows = [...groupBy(partitionsAtRisk, ({ risk, topic }) => `${risk} ${topic}`).values()];
+  const atRisk = table(
+    [
+      { header: 'PARTITIONS', value: row => formatPartitions(row) },
+      { header: 'WHY', value: row => RISKS[row[0]!.risk], hasSentences: true },
+    ],
+    rows,
+    { empty: 'None' },
+  );
+  return [
+    copiesTable(copies),
+    facts([
+      ['New voters', voters],
+      ['Lost nodes', lostNodes],
+      ['In sync', `${partitionCount - partitionsAtRisk.length} of ${counted(partitionCount, 'partition')}`],
+    ]),
+    titled('Partitions that may lack records', atRisk),
+    text(notesOf(report).join('\n')),
+  ];
+}
+
+function notesOf({
+  copies,
+  keptLogs,
+  loweredTopics,
+  partitionsAtRisk,
+  rebuiltTopics,
+}: RecoveryReport): string[] {
+  const lastRecordMs = copies.find(({ isBest }) => isBest)?.lastRecordMs ?? undefined;
+  const naming = (what: string, names: readonly string[]) =>
+    names.length === 0 ? [] : [`${what}: ${listed(names, MAX_NAMES)}.`];
+  return [
+    lastRecordMs === undefined
+      ? 'No metadata is left: users, ACLs, quotas and settings are lost. first.admin creates the administrator again.'
+      : `This is the state of ${formatTime(lastRecordMs)}. If the lost nodes ran on after that, any partition may lack later records.`,
+    ...naming(
+      'Rebuilt from their directories; check their partition counts, and set retention, compaction and ACLs',
+      rebuiltTopics,
+    ),
+    ...naming(
+      'Kept as -stray directories, since another topic has their name or id',
+      keptLogs.map(({ name, nodeId }) => `${name} on node ${nodeId}`),
+    ),
+    ...naming('min.insync.replicas is 1 until enough machines have joined', loweredTopics),
+    ...(partitionsAtRisk.some(({ risk }) => risk === 'offline')
+      ? [
+          'Offline partitions wait for a lost node to return. A recovery with --empty-lost starts them empty instead.',
+        ]
+      : []),
+  ];
+}

@@ -1,0 +1,162 @@
+import { DeleteTopics } from '../../messages/20_delete_topics.ts';
+import type { TrashCall, TrashResponse } from '../../messages/trash/trash_calls.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import { asPartitionIndex } from '../../model/ids.ts';
+import { wait } from '../../model/wait.ts';
+import { trashAnswerIn, trashRequest } from '../../peers/trash_call.ts';
+import type { ClusterClient } from '../cluster_client.ts';
+import { findLogBounds } from '../log_bounds.ts';
+
+/** A deleted topic, or records that were cut from a topic. */
+export interface TrashItem {
+  readonly id: string;
+  readonly kind: 'topic' | 'records';
+  readonly topic: string;
+  readonly deletedMs: number;
+  readonly expiresMs: number;
+  readonly partitionCount: number;
+  /** The number of partitions of which no running broker has a copy. */
+  readonly missingPartitions: number;
+  /** The size of one replica. */
+  readonly sizeBytes: number;
+  /** The number of offsets: compaction and transaction markers make it higher than the number of records. */
+  readonly offsets: number;
+}
+
+interface Trash {
+  /** Newest first. */
+  readonly items: readonly TrashItem[];
+  /** The time for which the trash keeps what is deleted now; 0 if it keeps nothing. */
+  readonly retentionMs: number;
+}
+
+interface RestoreOptions {
+  readonly topic: string;
+  /** The item, if the trash has several of this topic. */
+  readonly id?: string | undefined;
+  /** The name of the restored topic; by default the old one. */
+  readonly as?: string | undefined;
+  readonly allowsIncomplete?: boolean | undefined;
+}
+
+export interface RestoredTopic {
+  readonly topic: string;
+  readonly item: TrashItem;
+  /** The number of other items of the old topic that are still in the trash. */
+  readonly otherItems: number;
+  readonly partitions: readonly {
+    readonly partition: number;
+    readonly startOffset: bigint;
+    readonly endOffset: bigint;
+    /** The number of transactions whose outcome the partition did not know. */
+    readonly abortedTransactions: number;
+    /** The reason why records may be missing; null if none is. */
+    readonly problem: string | null;
+  }[];
+}
+
+/** Errors between the broker and the controller, after which a call is repeated. */
+const PASSING: ReadonlySet<number> = new Set([
+  Errors.NOT_CONTROLLER,
+  Errors.REQUEST_TIMED_OUT,
+  Errors.NETWORK_EXCEPTION,
+]);
+/** A broker may wait for the controller and for other brokers in turn. */
+const CALL_TIMEOUT_MS = 30_000;
+const POLL_MS = 100;
+/** The time that a restore waits for the leaders of the new topic. */
+const SERVING_MS = 10_000;
+
+async function ask(client: ClusterClient, call: TrashCall, what: string): Promise<TrashResponse | Failure> {
+  const response = await client.request('controller', DeleteTopics, trashRequest(call), {
+    timeoutMs: Math.max(CALL_TIMEOUT_MS, client.timeouts.apiTimeoutMs),
+    attemptTimeoutMs: CALL_TIMEOUT_MS,
+    errorOf: each => {
+      const answer = trashAnswerIn(each);
+      return failed(answer) && PASSING.has(answer.code) ? answer : undefined;
+    },
+  });
+  const answer = trashAnswerIn(response);
+  return failed(answer) ? new Failure(answer.code, `${what}: ${answer.message}`) : answer;
+}
+
+/** Lists the items of a topic, or of all that the client may describe. */
+export async function listTrash(client: ClusterClient, topic = ''): Promise<Trash | Failure> {
+  const answer = await ask(client, { operation: 'list', target: topic }, 'Cannot list the trash');
+  if (failed(answer)) return answer;
+  const items = answer.entries.map(entry => ({
+    ...entry,
+    kind: entry.kind as TrashItem['kind'],
+    deletedMs: Number(entry.deletedMs),
+    expiresMs: Number(entry.expiresMs),
+    sizeBytes: Number(entry.sizeBytes),
+    offsets: Number(entry.offsets),
+  }));
+  return { items, retentionMs: Number(answer.retentionMs) };
+}
+
+/** Erases an item for good. A deleted topic takes the records with it that were cut from it. */
+export async function purgeItem(
+  client: ClusterClient,
+  { id, topic }: Pick<TrashItem, 'id' | 'topic'>,
+): Promise<Failure | undefined> {
+  const answer = await ask(client, { operation: 'purge', entryId: id }, `Cannot purge "${topic}"`);
+  return failed(answer) && answer.code !== Errors.RESOURCE_NOT_FOUND ? answer : undefined;
+}
+
+/**
+ * Restores the newest item of a topic. An empty one is passed over: a client may have created the name again.
+ * @returns RESOURCE_NOT_FOUND; TOPIC_ALREADY_EXISTS; NOT_ENOUGH_REPLICAS if records may be missing, and that is not
+ *   allowed; REPLICA_NOT_AVAILABLE while a broker that is down may have them
+ */
+export async function restoreTopic(
+  client: ClusterClient,
+  { topic, id, as: target = topic, allowsIncomplete = false }: RestoreOptions,
+): Promise<RestoredTopic | Failure> {
+  const what = `Cannot restore "${topic}"`;
+  const trash = await listTrash(client, topic);
+  if (failed(trash)) return trash;
+  const items = trash.items.filter(each => each.topic === topic && (id === undefined || each.id === id));
+  const item = items.find(each => each.sizeBytes > 0 || each.missingPartitions > 0) ?? items[0];
+  if (item === undefined) {
+    const why =
+      trash.retentionMs === 0
+        ? 'the trash is off: trash.retention.ms is 0, or a broker runs an older release'
+        : `the trash has ${id === undefined ? 'nothing' : `no item ${id}`} of this topic`;
+    return new Failure(Errors.RESOURCE_NOT_FOUND, `${what}: ${why}`);
+  }
+  for (;;) {
+    const answer = await ask(
+      client,
+      { operation: 'restore', entryId: item.id, target, allowsIncomplete },
+      what,
+    );
+    if (failed(answer)) return answer;
+    const [restored] = answer.restored;
+    if (restored !== undefined) {
+      await untilServed(client, target, restored.partitions.length);
+      const partitions = restored.partitions.map(
+        ({ index, startOffset, endOffset, abortedTransactions, problem }) => ({
+          partition: index,
+          startOffset,
+          endOffset,
+          abortedTransactions,
+          problem: problem || null,
+        }),
+      );
+      return { topic: target, item, otherItems: trash.items.length - 1, partitions };
+    }
+    await wait(client.ports.clock, POLL_MS);
+  }
+}
+
+/** Waits until the leaders answer. The topic exists even if they don't, or if the client may not ask them. */
+async function untilServed(client: ClusterClient, topic: string, partitionCount: number): Promise<void> {
+  client.forgetTopic(topic);
+  const partitions = Array.from({ length: partitionCount }, (_, index) => ({
+    topic,
+    partition: asPartitionIndex(index),
+  }));
+  await findLogBounds(client, partitions, { isolationLevel: 'read_uncommitted', timeoutMs: SERVING_MS });
+}

@@ -1,0 +1,74 @@
+import type { CopyReport } from '../../messages/trash/trash_calls.ts';
+import type { TrashPartition } from '../../messages/trash/trash_entry.ts';
+import type { NodeId } from '../../model/ids.ts';
+
+/** A copy of a partition that an active broker has checked and holds. */
+export interface HeldCopy extends CopyReport {
+  readonly brokerId: NodeId;
+}
+
+export interface Choice {
+  /** The best copy and those with the same records. Only these are in sync at first, so no other can lead. */
+  readonly best: readonly HeldCopy[];
+  /** The reason why the best copy may lack records; empty if it is complete. */
+  readonly problem: string;
+}
+
+const NO_COPY: Choice = { best: [], problem: 'no copy is left' };
+
+/**
+ * Chooses among the logs of a deleted partition: the latest leader epoch wins, then the longest log. Such a log has all
+ * committed records of every other. So it is complete if any replica that was in sync still has all that it had.
+ */
+export function chooseLog({ inSync }: TrashPartition, copies: readonly HeldCopy[]): Choice {
+  const best = bestOf(copies, copy => [
+    copy.leaderEpoch,
+    copy.endOffset,
+    Number(copy.isWhole),
+    copy.openTransactions,
+  ]);
+  if (best.length === 0) return NO_COPY;
+  const { endOffset } = best[0]!;
+  if (copies.some(({ highWatermark }) => highWatermark > endOffset)) {
+    return { best, problem: `records from offset ${endOffset} on are missing` };
+  }
+  const isComplete = copies.some(copy => copy.isWhole && inSync.includes(copy.brokerId));
+  return {
+    best,
+    problem: isComplete
+      ? ''
+      : `no intact in-sync copy is left, so records from offset ${endOffset} on may be missing`,
+  };
+}
+
+/** Chooses among the logs that brokers have assembled from cut records. All of these records were committed. */
+export function chooseCut({ cutStart, cutEnd }: TrashPartition, copies: readonly HeldCopy[]): Choice {
+  const best = bestOf(copies, copy => [
+    Number(copy.isWhole),
+    copy.endOffset - copy.startOffset,
+    -copy.openTransactions,
+    copy.startOffset,
+  ]);
+  if (best.length === 0) return NO_COPY;
+  const { isWhole, startOffset, endOffset } = best[0]!;
+  return {
+    best,
+    problem: isWhole
+      ? ''
+      : `of the offsets ${cutStart} to ${cutEnd - 1n}, only ${startOffset} to ${endOffset - 1n} are left`,
+  };
+}
+
+/** The copies with the highest rank. Earlier numbers of a rank count more. */
+function bestOf(
+  copies: readonly HeldCopy[],
+  rankOf: (copy: HeldCopy) => readonly (number | bigint)[],
+): HeldCopy[] {
+  const compare = (one: HeldCopy, other: HeldCopy): number => {
+    const [left, right] = [rankOf(one), rankOf(other)];
+    const at = left.findIndex((value, position) => value !== right[position]);
+    if (at < 0) return 0;
+    return left[at]! > right[at]! ? 1 : -1;
+  };
+  return copies.filter(copy => copies.every(other => compare(copy, other) >= 0));
+}

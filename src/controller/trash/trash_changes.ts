@@ -1,0 +1,228 @@
+import type { Cut } from '../../messages/trash/trash_calls.ts';
+import type { TrashPartition } from '../../messages/trash/trash_entry.ts';
+import type { TopicImage } from '../../metadata/image/topics_image.ts';
+import {
+  configsOf,
+  partitionOf,
+  type TrashEntry,
+  type TrashImage,
+} from '../../metadata/image/trash_image.ts';
+import type { MetadataRecord } from '../../metadata/metadata_record.ts';
+import { findBrokerWithoutTrash, keepsCutsOf, trashRetentionMs } from '../../metadata/trash_rules.ts';
+import { failed } from '../../model/failure.ts';
+import { asNodeId } from '../../model/ids.ts';
+import { isInternalTopic } from '../../model/topic_name.ts';
+import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
+import { applyChanges, type ConfigChange } from '../../settings/config_changes.ts';
+import { type ConfigResource, ConfigResourceType } from '../../settings/config_resource.ts';
+import {
+  isRetentionLowered,
+  RETENTION_SETTING,
+  type Retention,
+  retentionLimits,
+} from '../../settings/retention_limits.ts';
+import { topicSettings } from '../../settings/topic_settings.ts';
+import type { Properties } from '../../settings/values.ts';
+import type { ControllerContext } from '../controller_context.ts';
+
+/** Cuts of a topic within this time share an entry, so that an application that trims all day adds few. */
+const MERGED_CUTS_MS = 3_600_000;
+/** The number of topics whose former retention one change of the cluster's defaults stores. They share its batch. */
+const MAX_LOWERED_TOPICS = 3_000;
+
+export const NO_OFFSETS = {
+  cutStart: 0n,
+  cutEnd: 0n,
+  startOffset: 0n,
+  endOffset: 0n,
+  abortedTransactions: 0,
+  problem: '',
+} as const;
+
+/** Makes the records that fill and empty the trash, for one decision. */
+export class TrashChanges {
+  readonly #context: ControllerContext;
+  readonly #trash: TrashImage;
+  readonly #slots: Iterator<number, never>;
+  readonly #isOn: boolean;
+
+  constructor(context: ControllerContext) {
+    this.#context = context;
+    this.#trash = context.image.configs.trash;
+    this.#slots = this.#trash.freeSlots();
+    this.#isOn = trashRetentionMs(context.image, context.settings) > 0;
+  }
+
+  /** Puts a deleted topic into the trash. @returns undefined if the trash does not take it */
+  keepTopic(topic: TopicImage): MetadataRecord[] | undefined {
+    if (!this.#isOn || isInternalTopic(topic.name)) return undefined;
+    const partitions = topic.partitions.map(({ replicas, isr, elr }, index) => ({
+      index,
+      replicas: [...replicas],
+      inSync: [...isr, ...elr],
+      ...NO_OFFSETS,
+    }));
+    const brokers = [...new Set(partitions.flatMap(({ inSync }) => inSync))]
+      .flatMap(id => this.#context.image.cluster.brokers.get(asNodeId(id)) ?? [])
+      .map(({ id, incarnationId, directories, lastChanges }) => ({
+        id,
+        incarnationId,
+        directories: directories.map(each => ({ id: each, lastChange: lastChanges.get(each) ?? -1n })),
+      }));
+    return this.#trash.recordsToStore({
+      ...this.#newEntry('topic', topic),
+      ...this.#describe(topic),
+      partitions,
+      brokers,
+    });
+  }
+
+  /** Has the logs of a deleted topic erased, with all records that were cut from it. */
+  purgeTopic(topic: { readonly id: string; readonly name: string }): MetadataRecord[] {
+    const trash = this.#trash;
+    const entries = trash.lineageOf(topic.id).flatMap(id => trash.ofTopic(id));
+    const removals = entries
+      .filter(({ state }) => state !== 'restored')
+      .flatMap(each => trash.recordsToRemove(each));
+    if (findBrokerWithoutTrash(this.#context.image) !== undefined) return removals;
+    return [...removals, ...trash.recordsToStore(this.#newEntry('purged', topic))!];
+  }
+
+  purgeEntry(entry: TrashEntry): MetadataRecord[] {
+    if (entry.kind === 'topic') return this.purgeTopic({ id: entry.topicId, name: entry.topic });
+    // Brokers list their cut segments again while the mark exists.
+    const mark = this.#trash.find('lowered', entry.topicId);
+    return [entry, ...(mark === undefined ? [] : [mark])].flatMap(each => this.#trash.recordsToRemove(each));
+  }
+
+  /** Marks the topics whose retention a change of settings lowers. */
+  settingsChanged(resource: ConfigResource, changes: readonly ConfigChange[]): MetadataRecord[] {
+    if (!this.#isOn || !changes.some(({ name }) => RETENTION_SETTING.test(name))) return [];
+    const { image, node, settings } = this.#context;
+    const before = image.configs.of(resource);
+    const after = applyChanges(before, changes);
+    if (resource.type === ConfigResourceType.TOPIC) {
+      return this.#markLowered(
+        image.topics.byName(resource.name)!,
+        topicSettings(settings, before),
+        topicSettings(settings, after),
+      );
+    }
+    if (resource.type !== ConfigResourceType.BROKER) return [];
+    const scope = resource.name === '' ? 'cluster' : 'broker';
+    const ofRetention = (all: Properties) =>
+      new Map([...all].filter(([name]) => RETENTION_SETTING.test(name)));
+    const [old, next] = [node.propose(scope, ofRetention(before)), node.propose(scope, ofRetention(after))];
+    if (failed(old) || failed(next)) return [];
+    const records: MetadataRecord[] = [];
+    for (const topic of image.topics.all()) {
+      if (records.length >= MAX_LOWERED_TOPICS) break;
+      const own = this.#configsOf(topic);
+      records.push(...this.#markLowered(topic, topicSettings(old, own), topicSettings(next, own)));
+    }
+    return records;
+  }
+
+  #markLowered(topic: TopicImage, before: Retention, after: Retention): MetadataRecord[] {
+    if (!keepsCutsOf(topic.name) || !isRetentionLowered(before, after)) return [];
+    const { nowMs, settings } = this.#context;
+    const mark = this.#trash.find('lowered', topic.id);
+    const last = retentionLimits(before);
+    const first = mark === undefined ? last : retentionLimits(topicSettings(settings, configsOf(mark)));
+    const text = (limit: number) => String(limit > Number.MAX_SAFE_INTEGER ? -1 : limit);
+    const configs = [
+      { name: 'cleanup.policy', value: 'delete' },
+      { name: 'retention.ms', value: text(Math.max(first.ageMs, last.ageMs)) },
+      { name: 'retention.bytes', value: text(Math.max(first.sizeBytes, last.sizeBytes)) },
+    ];
+    return this.#trash.recordsToStore({
+      ...(mark ?? this.#newEntry('lowered', topic)),
+      configs,
+      changedMs: BigInt(nowMs),
+    })!;
+  }
+
+  /** Lists offsets that are cut from a topic's partitions. Several replicas may report the same ones. */
+  keepCuts(topic: TopicImage, reported: readonly Cut[]): MetadataRecord[] {
+    const cuts = reported.flatMap(cut => (topic.partitions[cut.index] && this.#trash.unlisted(cut)) ?? []);
+    if (!this.#isOn || cuts.length === 0) return [];
+    const entry = this.#entryToExtend(topic, cuts) ?? this.#newEntry('records', topic);
+    const partitions = new Map<number, TrashPartition>(entry.partitions.map(each => [each.index, each]));
+    for (const cut of cuts) {
+      const { index } = cut;
+      const replicas = [...topic.partitions[index]!.replicas];
+      partitions.set(index, {
+        index,
+        replicas,
+        inSync: [],
+        ...NO_OFFSETS,
+        ...joinCuts(partitions.get(index) ?? cut, cut),
+      });
+    }
+    const sorted = [...partitions.values()].sort((one, other) => one.index - other.index);
+    const changedMs = BigInt(this.#context.nowMs);
+    return (
+      this.#trash.recordsToStore({ ...entry, ...this.#describe(topic), changedMs, partitions: sorted }) ?? []
+    );
+  }
+
+  #entryToExtend(topic: TopicImage, cuts: readonly Cut[]): TrashEntry | undefined {
+    const entry = this.#trash.find('records', topic.id);
+    if (entry?.state !== 'kept') return undefined;
+    // All that one lowered retention cuts belongs together.
+    const mark = this.#trash.find('lowered', topic.id);
+    if (mark !== undefined && mark.sequence <= entry.sequence) return entry;
+    const hasGap = cuts.some(
+      ({ index, cutStart }) => cutStart > (partitionOf(entry, index)?.cutEnd ?? cutStart),
+    );
+    return hasGap || this.#context.nowMs - Number(entry.createdMs) >= MERGED_CUTS_MS ? undefined : entry;
+  }
+
+  #configsOf({ name }: TopicImage): Properties {
+    return this.#context.image.configs.of({ type: ConfigResourceType.TOPIC, name });
+  }
+
+  #describe(topic: TopicImage): Pick<TrashEntry, 'configs' | 'leaderEpoch' | 'partitionCount'> {
+    return {
+      partitionCount: topic.partitions.length,
+      leaderEpoch: topic.partitions.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch), 0),
+      configs: Array.from(this.#configsOf(topic), ([name, value]) => ({ name, value })),
+    };
+  }
+
+  #newEntry(
+    kind: TrashEntry['kind'],
+    { id, name }: { readonly id: string; readonly name: string },
+  ): TrashEntry {
+    const { nextOffset, nowMs, random } = this.#context;
+    return {
+      slot: this.#slots.next().value,
+      // A topic is deleted only once.
+      id: kind === 'topic' ? id : randomUuid(random),
+      kind,
+      state: 'kept',
+      topic: name,
+      topicId: id,
+      sequence: nextOffset,
+      createdMs: BigInt(nowMs),
+      changedMs: BigInt(nowMs),
+      partitionCount: 0,
+      leaderEpoch: 0,
+      configs: [],
+      partitions: [],
+      brokers: [],
+      target: '',
+      targetId: ZERO_UUID,
+    };
+  }
+}
+
+type CutRange = Pick<Cut, 'cutStart' | 'cutEnd'>;
+
+/** The smallest range that contains both. */
+export function joinCuts(one: CutRange, other: CutRange): CutRange {
+  return {
+    cutStart: one.cutStart < other.cutStart ? one.cutStart : other.cutStart,
+    cutEnd: one.cutEnd > other.cutEnd ? one.cutEnd : other.cutEnd,
+  };
+}

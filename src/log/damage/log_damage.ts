@@ -1,0 +1,300 @@
+import { type ErrorCode, Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import { maxOffset, minOffset, type Offset } from '../../model/ids.ts';
+import { intactBatches } from '../../records/intact_batches.ts';
+import { fillerOf, type Hole, offsetsText } from '../files/holes.ts';
+import type { LeaderEpochs } from '../leader_epochs.ts';
+import type { LogConfig } from '../log_config.ts';
+import { isMissingFile } from '../log_reader.ts';
+import type { LogServices } from '../log_types.ts';
+import type { ProducerState } from '../producers/producer_state.ts';
+import type { LoadedLog } from '../recovery/log_loader.ts';
+import type { Segment } from '../segments/segment.ts';
+import type { SegmentEnvironment } from '../segments/segment_environment.ts';
+import type { SegmentList } from '../segments/segment_list.ts';
+import type { BatchChunks, ReadBounds } from '../segments/tail_cache.ts';
+import type { Loss } from './damage_files.ts';
+import { findHoles } from './find_holes.ts';
+
+/** The parts of a log that {@link LogDamage} needs. */
+interface WatchedLog {
+  readonly services: LogServices;
+  readonly environment: SegmentEnvironment;
+  readonly config: LogConfig;
+  readonly segments: SegmentList;
+  readonly epochs: LeaderEpochs;
+  readonly producers: ProducerState;
+  readonly logStartOffset: Offset;
+  readonly truncationCount: number;
+  readonly isTruncating: boolean;
+  readonly failure: Failure | undefined;
+  exclusively(task: () => Promise<void>): Promise<unknown>;
+}
+
+/**
+ * A hole of an open log.
+ *
+ *     waiting → repairing → (gone)   another replica has the records
+ *     waiting → skipped              none has them, or the wait is over; a repair may still follow
+ */
+export interface DamagedPlace {
+  readonly segment: Segment;
+  hole: Hole;
+  /** Readers get past the place only if it is `skipped`. */
+  state: 'waiting' | 'repairing' | 'skipped';
+  /** Monotonic time. */
+  readonly foundMs: number;
+  /** Whether the producer state and the aborted transactions may have been rebuilt without these records. */
+  wasSkippedByReplay: boolean;
+}
+
+/**
+ * The damage of an open log: finds it, and keeps it from readers. The start checks only the end of a log, so older
+ * records are checked when they are read, until a reader or a scrub has seen their whole segment.
+ */
+export class LogDamage {
+  readonly #core: WatchedLog;
+  #places: readonly DamagedPlace[] = [];
+  /** The records below were written by an earlier process, and not checked at the start. */
+  readonly #uncheckedEnd: Offset;
+  #inspecting: Promise<unknown> | undefined;
+  /** The losses that have a file. */
+  losses: readonly Loss[];
+  /** The losses at the end of the log that this start found. A follower gets these records again by replication. */
+  readonly cutLosses: Set<Loss>;
+  /** The number of places that were found since the log was opened. */
+  foundCount = 0;
+  /** Called when damage is found. */
+  listener: (() => void) | undefined;
+  /** The segments that the file `.damaged` names. */
+  markedSegments: readonly Offset[];
+  /** Set while the cleaner works on the log. A repair must not write segments of the same names then. */
+  isCompacting = false;
+  /** While set, the replica does not follow its leader, and so stays out of the in-sync replicas. */
+  firstRepair: { readonly tried: Promise<void>; readonly end: () => void } | undefined;
+
+  constructor(core: WatchedLog, { segments, recoveryPoint, losses, markedSegments, report }: LoadedLog) {
+    this.#core = core;
+    this.#uncheckedEnd = recoveryPoint;
+    this.cutLosses = new Set(report.loss && [report.loss]);
+    this.losses = [...losses, ...this.cutLosses];
+    this.markedSegments = markedSegments;
+    for (const segment of segments) this.#add(segment, segment.file.holes, true);
+    if (this.places.length === 0) return;
+    let end = () => {};
+    const tried = new Promise<void>(resolve => {
+      end = resolve;
+    });
+    this.firstRepair = { tried, end };
+  }
+
+  /** The damaged places, in the order of their offsets. Those whose records were deleted or truncated are gone. */
+  get places(): readonly DamagedPlace[] {
+    if (this.#places.length === 0) return this.#places;
+    const { logStartOffset, segments } = this.#core;
+    this.#places = this.#places.filter(
+      ({ segment, hole, state }) =>
+        state === 'repairing' ||
+        (hole.endOffset > logStartOffset &&
+          segments.floor(hole.offset) === segment &&
+          segment.file.holes.includes(hole)),
+    );
+    return this.#places;
+  }
+
+  /** Whether readers have to wait somewhere. */
+  get isWaiting(): boolean {
+    return this.places.some(({ state }) => state !== 'skipped');
+  }
+
+  endFirstRepair(): void {
+    this.firstRepair?.end();
+    this.firstRepair = undefined;
+  }
+
+  /** Whether the repair has something to do or to watch. */
+  get needsCare(): boolean {
+    const count = this.#places.length + this.losses.length + this.markedSegments.length;
+    return count > 0 || this.firstRepair !== undefined;
+  }
+
+  #add(segment: Segment, holes: readonly Hole[], wasSkippedByReplay: boolean): void {
+    if (holes.length === 0) return;
+    const { environment, services } = this.#core;
+    const foundMs = services.clock.monotonicMs();
+    const added = holes.map(
+      (hole): DamagedPlace => ({ segment, hole, state: 'waiting', foundMs, wasSkippedByReplay }),
+    );
+    this.#places = [...this.#places, ...added].sort((left, right) =>
+      Number(left.hole.offset - right.hole.offset),
+    );
+    for (const { position, offset, endOffset, problem } of holes) {
+      const { path } = segment.file;
+      environment.logger.error('Found damaged records on the disk', {
+        path,
+        position,
+        offset,
+        endOffset,
+        problem,
+      });
+    }
+    this.foundCount += holes.length;
+    this.listener?.();
+  }
+
+  /** The first damaged place that a reader from `offset` on would meet. */
+  placeFrom(offset: Offset): DamagedPlace | undefined {
+    return this.#places.length === 0 ? undefined : this.places.find(({ hole }) => hole.endOffset > offset);
+  }
+
+  /** The answer to a read inside a damaged place: a retriable error, or a batch that takes the reader past it. */
+  readAt(place: DamagedPlace, startOffset: Offset, { upTo }: ReadBounds): BatchChunks | Failure {
+    const { hole, state } = place;
+    if (state !== 'skipped') return this.#waiting(place);
+    const offset = maxOffset(hole.offset, startOffset);
+    const { epochs } = this.#core;
+    // A follower that copies the filler must get the same leader epochs.
+    const epochEnd = epochs.entries.find(entry => entry.startOffset > offset)?.startOffset ?? upTo;
+    const endOffset = minOffset(minOffset(hole.endOffset, upTo), epochEnd);
+    const { buffer } = fillerOf({
+      ...hole,
+      offset,
+      endOffset,
+      leaderEpoch: epochs.epochAt(offset) ?? hole.leaderEpoch,
+    });
+    return { chunks: [buffer], sizeBytes: buffer.length, nextOffset: endOffset, isReusable: false };
+  }
+
+  /** Refuses to list aborted transactions while a damaged batch may be the start or the end of one. */
+  get transactionsRefusal(): Failure | undefined {
+    const place = this.#unreplayed;
+    if (place === undefined) return undefined;
+    const { producers, oldestTransaction } = this.#core.producers;
+    const hasTransactions =
+      oldestTransaction !== undefined || [...producers].some(({ coordinatorEpoch }) => coordinatorEpoch >= 0);
+    return hasTransactions ? this.#waiting(place) : undefined;
+  }
+
+  /** Makes the refusal of a producer's sequence number retriable while its previous batch may be a damaged one. */
+  excuse(refusal: Failure): Failure {
+    const place = refusal.code === Errors.OUT_OF_ORDER_SEQUENCE_NUMBER ? this.#unreplayed : undefined;
+    return place === undefined ? refusal : this.#waiting(place, Errors.KAFKA_STORAGE_ERROR);
+  }
+
+  /** A place whose records are missing from the producer state, and may still be repaired. */
+  get #unreplayed(): DamagedPlace | undefined {
+    return this.places.find(({ state, wasSkippedByReplay }) => wasSkippedByReplay && state !== 'skipped');
+  }
+
+  #waiting({ segment, hole }: DamagedPlace, code: ErrorCode = Errors.REPLICA_NOT_AVAILABLE): Failure {
+    return new Failure(
+      code,
+      `${segment.file.path} is damaged at ${offsetsText(hole)}, and waits for the records of another replica: try again`,
+    );
+  }
+
+  /** Whether a read from this offset has to be checked, so that it can't be sent straight from the file. */
+  isUnchecked(offset: Offset): boolean {
+    const segment = offset < this.#uncheckedEnd ? this.#core.segments.floor(offset) : undefined;
+    if (segment === undefined || segment.isInspected) return false;
+    return segment.checkedOffset < minOffset(segment.endOffset, this.#uncheckedEnd);
+  }
+
+  /**
+   * Checks the result of a read, and inspects its segment if it looks damaged.
+   * @throws {DiskError}
+   */
+  async check(startOffset: Offset, read: BatchChunks | Failure, bounds: ReadBounds): Promise<void> {
+    const { segments } = this.#core;
+    const first = segments.floor(startOffset) ?? segments.first;
+    if (!failed(read) && this.#looksIntact(startOffset, read, bounds)) {
+      if (startOffset <= first.checkedOffset)
+        first.checkedOffset = maxOffset(first.checkedOffset, read.nextOffset);
+      return;
+    }
+    const meetsDamage = () => (this.placeFrom(startOffset)?.hole.offset ?? bounds.upTo) < bounds.upTo;
+    // Readers of the same damage share one inspection.
+    while (this.#inspecting !== undefined) await this.#inspecting;
+    const inspecting = (async () => {
+      // A read that starts in a gap may have come from the next segment.
+      for (const segment of [first, segments.after(first)]) {
+        if (segment === undefined || meetsDamage()) return;
+        if (failed(read) || !segment.isInspected) await this.inspect(segment);
+      }
+    })().finally(() => {
+      this.#inspecting = undefined;
+    });
+    this.#inspecting = inspecting.catch(() => {});
+    await inspecting;
+  }
+
+  #looksIntact(startOffset: Offset, { chunks }: BatchChunks, { minOneBatch }: ReadBounds): boolean {
+    const { config, epochs } = this.#core;
+    const batches = intactBatches(chunks);
+    if (failed(batches)) return false;
+    if (batches.length === 0) return !minOneBatch;
+    let expected = minOffset(startOffset, batches[0]!.baseOffset);
+    for (const { baseOffset, nextOffset, partitionLeaderEpoch } of batches) {
+      if (config.cleanupPolicy.compact ? baseOffset < expected : baseOffset !== expected) return false;
+      if ((epochs.epochAt(baseOffset) ?? partitionLeaderEpoch) !== partitionLeaderEpoch) return false;
+      expected = nextOffset;
+    }
+    return true;
+  }
+
+  /**
+   * Reads a segment from the disk and notes its holes.
+   * @param pace called with the size of each read; resolves when the bytes may be used
+   * @throws {DiskError}
+   */
+  async inspect(segment: Segment, pace?: (bytes: number) => Promise<void>): Promise<void> {
+    const core = this.#core;
+    if (core.isTruncating || !(await this.findHolesOf(segment, pace))) return;
+    // Indexes that were rebuilt before the holes were known end at the first one.
+    await core.exclusively(async () => {
+      if (!segment.isDeleted && !segment.isGrowing && segment !== core.segments.active)
+        await segment.rebuildIndexes();
+    });
+  }
+
+  /** Like {@link inspect}, but leaves the indexes alone. @returns whether there are new holes */
+  async findHolesOf(segment: Segment, pace?: (bytes: number) => Promise<void>): Promise<boolean> {
+    const core = this.#core;
+    const { truncationCount } = core;
+    const { file, sizeBytes, baseOffset, endOffset } = segment;
+    const before = file.holes;
+    const isStale = () =>
+      core.failure !== undefined || core.truncationCount !== truncationCount || segment.isDeleted;
+    const found = await findHoles({
+      read: async (position, length) => {
+        if (isStale()) return Buffer.alloc(0);
+        const bytes = await file.readStored(position, length);
+        await pace?.(length);
+        return bytes;
+      },
+      sizeBytes,
+      baseOffset,
+      writtenOffset: endOffset,
+      limitOffset: endOffset,
+      gaps: core.config.cleanupPolicy.compact ? 'usual' : 'unusual',
+      epochAt: offset => core.epochs.epochAt(offset),
+    }).catch(error => {
+      if (isMissingFile(error) && isStale()) return [];
+      throw error;
+    });
+    // If the holes have changed, a repair or another inspection was faster.
+    if (isStale() || file.holes !== before) return false;
+    segment.isInspected = true;
+    const contains = (outer: Hole, inner: Hole) =>
+      outer.position <= inner.position && inner.endPosition <= outer.endPosition;
+    const added = found.filter(hole => !before.some(known => contains(known, hole)));
+    if (added.length === 0) return false;
+    const kept = before.filter(known =>
+      added.every(hole => hole.endPosition <= known.position || hole.position >= known.endPosition),
+    );
+    file.holes = [...kept, ...added].sort((left, right) => left.position - right.position);
+    // A hole that has grown may have been there at the start.
+    this.#add(segment, added, kept.length < before.length);
+    return true;
+  }
+}

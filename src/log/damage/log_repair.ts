@@ -1,0 +1,210 @@
+import { failed } from '../../model/failure.ts';
+import { DiskError } from '../../model/ports.ts';
+import { intactBatches } from '../../records/intact_batches.ts';
+import { BATCH_OVERHEAD_BYTES, type RecordBatch } from '../../records/record_batch.ts';
+import { segmentBatches } from '../compaction/segment_batches.ts';
+import { SegmentWriter } from '../compaction/segment_writer.ts';
+import { FileState } from '../files/file_names.ts';
+import { fillerOf, type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
+import type { LogCore } from '../log_core.ts';
+import { isMissingFile } from '../log_reader.ts';
+import { Segment } from '../segments/segment.ts';
+import { SegmentReplacement } from '../segments/segment_replacement.ts';
+import { keepLostBytes, type Loss, lossPath, writeDamagedSegments } from './damage_files.ts';
+import type { DamagedPlace } from './log_damage.ts';
+import { replayFrom } from './replay.ts';
+
+const COPY_BYTES = 1024 * 1024;
+
+/** The changes to a log's files that repair damage or accept it. One runs at a time. A disk error fails the log. */
+export class LogRepair {
+  readonly #core: LogCore;
+
+  constructor(core: LogCore) {
+    this.#core = core;
+  }
+
+  /** Stores which segments are damaged, and forgets the losses whose files the operator has removed. */
+  async updateFiles(): Promise<void> {
+    const { damage, directory, services } = this.#core;
+    await this.#exclusively(async () => {
+      damage.losses = damage.losses.filter(loss => services.disk.exists(lossPath(directory, loss)));
+      await this.#markSegments();
+    });
+  }
+
+  async #markSegments(): Promise<void> {
+    const { damage, directory, services } = this.#core;
+    const bases = [...new Set(damage.places.map(({ segment }) => segment.baseOffset))];
+    if (bases.join() === damage.markedSegments.join()) return;
+    await writeDamagedSegments(services.disk, directory, bases);
+    damage.markedSegments = bases;
+  }
+
+  /** The batches of a hole without another replica: from memory, or from the disk if only their framing is damaged. */
+  async ownBatches({ segment, hole }: DamagedPlace): Promise<readonly RecordBatch[]> {
+    const maxBytes = hole.endPosition - hole.position;
+    const cached = this.#core.tail.read(hole.offset, { maxBytes, upTo: hole.endOffset, minOneBatch: true });
+    const batches = intactBatches(cached?.chunks.map(chunk => Buffer.from(chunk)) ?? []);
+    if (!failed(batches) && batches.at(-1)?.nextOffset === hole.endOffset) return batches;
+    if (maxBytes > MAX_REFRAMED_BYTES) return [];
+    const bytes = await this.#attempt(() => segment.file.readStored(hole.position, maxBytes));
+    const batch = bytes && reframed(bytes, hole);
+    return batch === undefined ? [] : [batch];
+  }
+
+  /**
+   * Writes batches over the start of a hole, or over all of it.
+   * @returns false if they don't fit, or the hole is gone
+   */
+  async overwrite(place: DamagedPlace, batches: readonly RecordBatch[]): Promise<boolean> {
+    const { segment, hole } = place;
+    const offset = batches.at(-1)?.nextOffset;
+    const position = batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, hole.position);
+    const isWhole = position === hole.endPosition;
+    if (offset === undefined) return false;
+    if (!isWhole && (position + BATCH_OVERHEAD_BYTES > hole.endPosition || offset >= hole.endOffset))
+      return false;
+    const isDone = await this.#exclusively(async () => {
+      if (!this.#core.damage.places.includes(place)) return false;
+      await this.#markSegments();
+      const { file } = segment;
+      file.write(hole.position, [Buffer.concat(batches.map(({ buffer }) => buffer))]);
+      await file.sync();
+      if (!isWhole) {
+        const leaderEpoch = this.#core.epochs.epochAt(offset) ?? hole.leaderEpoch;
+        place.hole = { ...hole, position, offset, leaderEpoch };
+      }
+      file.holes = file.holes.flatMap(each => (each !== hole ? [each] : isWhole ? [] : [place.hole]));
+      if (isWhole && place.wasSkippedByReplay)
+        await whileRepairing([place], () => replayFrom(this.#core, hole.offset));
+      this.#forgetLosses(loss => isWhole && loss.endOffset === hole.endOffset);
+      return true;
+    });
+    return isDone === true;
+  }
+
+  /**
+   * Replaces a segment with a copy that has other batches in place of its holes: for batches of another size than their
+   * hole, as after a compaction. A hole without batches becomes a filler.
+   * @returns whether that was possible now
+   */
+  async rewrite(segment: Segment, repairs: ReadonlyMap<Hole, readonly RecordBatch[]>): Promise<boolean> {
+    const core = this.#core;
+    const { truncationCount: truncations, damage, environment, services } = core;
+    const { holes } = segment.file;
+    const places = damage.places.filter(place => place.segment === segment);
+    if (damage.isCompacting || !(await this.#close(segment))) return false;
+    const isDone = await this.#attempt(async () => {
+      if (services.disk.space(core.directory).usableBytes < 2 * segment.sizeBytes) return false;
+      const options = { createdMs: services.clock.nowMs(), state: FileState.cleaned };
+      const copy = Segment.create(environment, segment.baseOffset, options);
+      const isCopied = await this.#attempt(() => copySegment(segment, copy, repairs));
+      if (isCopied !== true || segment.file.holes !== holes) {
+        copy.remove();
+        if (isCopied === false) await damage.inspect(segment);
+        return false;
+      }
+      return whileRepairing(places, async () => {
+        if (failed(await new SegmentReplacement(core).replace([segment], [copy], { truncations })))
+          return false;
+        if (places.some(({ hole, wasSkippedByReplay }) => wasSkippedByReplay && repairs.has(hole)))
+          await core.exclusively(() => replayFrom(core, copy.baseOffset));
+        this.#forgetLosses(loss => [...repairs.keys()].some(hole => hole.endOffset === loss.endOffset));
+        return true;
+      });
+    });
+    return isDone === true;
+  }
+
+  /** Closes the segment if it is the active one. @returns whether it is closed and stored */
+  async #close(segment: Segment): Promise<boolean> {
+    const core = this.#core;
+    const isClosed = await this.#exclusively(async () => {
+      if (segment === core.segments.active && !core.persistence.isNewestUnnamed) core.roll(core.endOffset);
+      await core.persistence.storeClosed();
+      await this.#markSegments();
+      return segment !== core.segments.active && !segment.isDeleted;
+    });
+    return isClosed === true;
+  }
+
+  /** Lets readers skip a place, once its bytes are kept in a file. @returns whether they do */
+  async skip(place: DamagedPlace): Promise<boolean> {
+    const { damage, environment } = this.#core;
+    const { offset, endOffset } = place.hole;
+    await this.#exclusively(async () => {
+      if (!damage.places.includes(place)) return;
+      await keepLostBytes(environment, place.segment.file, place.hole);
+      const others = damage.losses.filter(loss => loss.offset !== offset || loss.endOffset !== endOffset);
+      damage.losses = [...others, { offset, endOffset }];
+      place.state = 'skipped';
+    });
+    return place.state === 'skipped';
+  }
+
+  /** Removes the file of a loss whose records are back in the log. */
+  async forget(loss: Loss): Promise<void> {
+    await this.#exclusively(async () => this.#forgetLosses(each => each === loss));
+    this.#core.damage.cutLosses.delete(loss);
+  }
+
+  #forgetLosses(isRepaired: (loss: Loss) => boolean): void {
+    const { damage, directory, services } = this.#core;
+    for (const loss of damage.losses.filter(isRepaired)) services.disk.remove(lossPath(directory, loss));
+    damage.losses = damage.losses.filter(loss => !isRepaired(loss));
+  }
+
+  async #exclusively<T>(task: () => Promise<T>): Promise<T | undefined> {
+    const result = await this.#core.exclusively(() => this.#attempt(task));
+    return failed(result) ? undefined : result;
+  }
+
+  /** @returns undefined after a disk error. A full disk or a deleted segment only ends this attempt. */
+  async #attempt<T>(task: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await task();
+    } catch (error) {
+      const isFull = error instanceof DiskError && error.code === 'ENOSPC' && !error.path.endsWith('.log');
+      if (!isFull && !isMissingFile(error)) this.#core.fail(error);
+      return undefined;
+    }
+  }
+}
+
+/** Keeps readers from the places during a task, even when their holes are gone. */
+async function whileRepairing<T>(places: readonly DamagedPlace[], task: () => Promise<T>): Promise<T> {
+  const states = places.map(({ state }) => state);
+  for (const place of places) place.state = 'repairing';
+  try {
+    return await task();
+  } finally {
+    for (const [index, place] of places.entries()) place.state = states[index]!;
+  }
+}
+
+/** @returns false if the segment has damage besides its known holes @throws {DiskError} */
+async function copySegment(
+  segment: Segment,
+  copy: Segment,
+  repairs: ReadonlyMap<Hole, readonly RecordBatch[]>,
+): Promise<boolean> {
+  const writer = new SegmentWriter(copy, COPY_BYTES);
+  let from = 0;
+  for (const hole of [...segment.file.holes, undefined]) {
+    for await (const batches of segmentBatches(segment, COPY_BYTES, {
+      from,
+      to: hole?.position ?? segment.sizeBytes,
+    })) {
+      if (failed(batches)) return false;
+      for (const batch of batches) writer.add(batch);
+    }
+    if (hole === undefined) break;
+    for (const batch of repairs.get(hole) ?? [fillerOf(hole)]) writer.add(batch);
+    from = hole.endPosition;
+  }
+  for (const aborted of (await segment.transactionIndex()).transactions) writer.keepAborted(aborted);
+  writer.flush();
+  copy.endOffset = segment.endOffset;
+  return true;
+}

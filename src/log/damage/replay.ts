@@ -1,0 +1,89 @@
+import type { Offset } from '../../model/ids.ts';
+import { writeFile } from '../files/durable_file.ts';
+import { SegmentIndexes } from '../indexes/segment_indexes.ts';
+import type { LogCore } from '../log_core.ts';
+import { applyToProducers } from '../producers/batch_effects.ts';
+import { loadProducers, snapshotPath } from '../producers/producer_loader.ts';
+import { encodeProducerSnapshot } from '../producers/producer_snapshot.ts';
+import type { ProducerState } from '../producers/producer_state.ts';
+import { scanBatches } from '../segments/batch_scan.ts';
+import type { Segment } from '../segments/segment.ts';
+
+/**
+ * Rebuilds the indexes, the producer state and its snapshots from the segment with `offset` on, after records were
+ * repaired that the recovery had to skip. Appends go on meanwhile. To be run exclusively. After an error the log has
+ * failed, and the next start does the work.
+ */
+export async function replayFrom(core: LogCore, offset: Offset): Promise<void> {
+  try {
+    await core.persistence.storeClosed();
+    await replay(core, core.segments.floor(offset) ?? core.segments.first);
+  } catch (error) {
+    core.fail(error);
+  }
+}
+
+async function replay(core: LogCore, first: Segment): Promise<void> {
+  const { environment, segments, snapshots, persistence } = core;
+  const producers = await loadProducers(environment, {
+    clock: core.services.clock,
+    segments: segments.all.slice(0, segments.all.indexOf(first) + 1),
+    snapshots,
+    endOffset: first.baseOffset,
+    producerIdExpirationMs: core.options.producerIdExpirationMs(),
+  });
+  const bases = new Set(segments.all.map(({ baseOffset }) => baseOffset));
+  const stale = new Set(snapshots.filter(offset => offset > first.baseOffset && !bases.has(offset)));
+  for (const offset of stale) environment.disk.remove(snapshotPath(environment, offset));
+  persistence.forgetSnapshots(stale);
+  for (let segment: Segment | undefined = first; segment !== undefined; ) {
+    const next: Segment | undefined = await replaySegment(core, segment, producers);
+    if (next !== undefined) segment.complete();
+    await segment.persistIndexes();
+    await segment.file.sync();
+    if (next !== undefined) {
+      // A segment that was closed meanwhile has a snapshot of the old state waiting to be stored.
+      await persistence.storeClosed();
+      segment.releaseIndexes();
+      const content = encodeProducerSnapshot(producers.producers);
+      await writeFile(environment.disk, snapshotPath(environment, next.baseOffset), content);
+    }
+    segment = next;
+  }
+  persistence.renamed();
+  await environment.disk.syncDirectory(core.directory);
+}
+
+/** @returns the next segment; undefined at the end of the log, which then has the new producer state */
+async function replaySegment(
+  core: LogCore,
+  segment: Segment,
+  producers: ProducerState,
+): Promise<Segment | undefined> {
+  const indexes = SegmentIndexes.empty(segment.baseOffset);
+  const interval = core.environment.indexIntervalBytes();
+  // A scan would stop at damage that is not known yet.
+  await core.damage.findHolesOf(segment);
+  for (let from = 0; from < segment.sizeBytes; ) {
+    const range = {
+      from,
+      to: segment.sizeBytes,
+      minOffset: segment.baseOffset,
+      endOffset: segment.endOffset,
+    };
+    await scanBatches(segment.file, range, { verify: false }, ({ batch, position, sizeBytes }) => {
+      const { lastOffset, maxTimestamp } = batch;
+      indexes.add({ lastOffset, maxTimestamp, position, sizeBytes }, interval);
+      applyToProducers(batch, producers, transaction => indexes.addTransaction(transaction));
+    });
+    from = range.to;
+  }
+  for (const place of core.damage.places) if (place.segment === segment) place.wasSkippedByReplay = true;
+  segment.recovered(indexes, segment.endOffset);
+  const next = core.segments.after(segment);
+  if (next !== undefined) return next;
+  producers.endOffset = core.endOffset;
+  core.producers.replaceWith(producers);
+  core.producers.replicated(core.highWatermark);
+  return undefined;
+}

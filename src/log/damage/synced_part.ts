@@ -1,0 +1,98 @@
+import { asLeaderEpoch, type LeaderEpoch, maxOffset, minOffset, type Offset } from '../../model/ids.ts';
+import { BATCH_OVERHEAD_BYTES } from '../../records/record_batch.ts';
+import { type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
+import type { EpochEntry } from '../leader_epochs.ts';
+import { baseOffsetAt, batchSizeAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
+import type { Segment } from '../segments/segment.ts';
+import type { Loss } from './damage_files.ts';
+import { findHoles } from './find_holes.ts';
+import { type SyncedPoint, syncedEpochAt } from './synced_mark.ts';
+
+interface SyncedEvidence {
+  readonly mark: SyncedPoint;
+  /** The stored recovery point, with the stored leader epochs. */
+  readonly checkpoint: SyncedPoint;
+  /** The stored high watermark; 0 if records were acknowledged before their fsync. */
+  readonly highWatermark: Offset;
+  readonly logStartOffset: Offset;
+  readonly isCompacted: boolean;
+}
+
+/** The part of a log that is known to have been on the disk, while the log is loaded. No crash can have torn it. */
+export class SyncedPart {
+  readonly endOffset: Offset;
+  readonly #evidence: SyncedEvidence;
+
+  constructor(evidence: SyncedEvidence) {
+    const { mark, checkpoint, highWatermark } = evidence;
+    this.#evidence = evidence;
+    this.endOffset = maxOffset(mark.offset, maxOffset(checkpoint.offset, highWatermark));
+  }
+
+  epochAt(offset: Offset): LeaderEpoch | undefined {
+    const { mark, checkpoint } = this.#evidence;
+    return syncedEpochAt(checkpoint, offset) ?? syncedEpochAt(mark, offset);
+  }
+
+  /** The leader epochs that start inside a hole. */
+  epochsIn({ offset, endOffset }: Hole): EpochEntry[] {
+    const { mark, checkpoint } = this.#evidence;
+    return [...checkpoint.epochs, ...mark.epochs].filter(
+      ({ leaderEpoch, startOffset }) =>
+        startOffset > offset && startOffset < endOffset && this.epochAt(startOffset) === leaderEpoch,
+    );
+  }
+
+  /**
+   * The synced records that a log lacks if it ends at `offset`. Without leftover bytes that is not certain for a
+   * compacted log, which may have been truncated in a gap.
+   */
+  lossAfter(offset: Offset, { hasBytes }: { readonly hasBytes: boolean }): Loss | undefined {
+    const { mark, checkpoint, logStartOffset, isCompacted } = this.#evidence;
+    const endOffset = hasBytes ? this.endOffset : maxOffset(mark.offset, checkpoint.offset);
+    const isLost = endOffset > maxOffset(offset, logStartOffset) && (hasBytes || !isCompacted);
+    return isLost ? { offset, endOffset } : undefined;
+  }
+
+  /** Adds a hole without bytes to a closed segment whose file ends too early, at `offset`. */
+  addMissingEnd({ file, sizeBytes, endOffset }: Segment, offset: Offset, problem: string): void {
+    const leaderEpoch = this.epochAt(offset) ?? asLeaderEpoch(0);
+    file.holes = [
+      ...file.holes,
+      { position: sizeBytes, endPosition: sizeBytes, offset, endOffset, leaderEpoch, problem },
+    ];
+  }
+
+  /**
+   * Finds the holes of a segment, unless that was done before.
+   * @returns whether there are new ones
+   * @throws {DiskError}
+   */
+  async inspect(segment: Segment, { isLast }: { readonly isLast: boolean }): Promise<boolean> {
+    if (segment.isInspected) return false;
+    const { file, sizeBytes, baseOffset, endOffset } = segment;
+    const holes = await findHoles({
+      read: (position, length) => file.readStored(position, length),
+      sizeBytes,
+      baseOffset,
+      writtenOffset: minOffset(this.endOffset, endOffset),
+      limitOffset: endOffset,
+      gaps: this.#evidence.isCompacted ? 'usual' : 'unusual',
+      epochAt: offset => this.epochAt(offset),
+    });
+    const last = holes.at(-1);
+    if (isLast && last?.endPosition === sizeBytes && (await isCutShort(segment, last))) holes.pop();
+    file.holes = holes;
+    segment.isInspected = true;
+    return holes.length > 0;
+  }
+}
+
+/** Whether the file ends in the middle of a batch. Then there is no room for a repair, and the log ends before it. */
+async function isCutShort({ file }: Segment, hole: Hole): Promise<boolean> {
+  const sizeBytes = hole.endPosition - hole.position;
+  if (sizeBytes < BATCH_OVERHEAD_BYTES) return true;
+  const bytes = await file.readStored(hole.position, Math.min(sizeBytes, MAX_REFRAMED_BYTES));
+  const isHeader = isPlausibleHeaderAt(bytes, 0) && baseOffsetAt(bytes, 0) === hole.offset;
+  return isHeader && batchSizeAt(bytes, 0) > sizeBytes && reframed(bytes, hole) === undefined;
+}

@@ -1,0 +1,81 @@
+import { asOffset, type LeaderEpoch, type Offset } from '../../model/ids.ts';
+import {
+  BATCH_OVERHEAD_BYTES,
+  CURRENT_MAGIC,
+  LOG_OVERHEAD_BYTES,
+  MAGIC_POSITION,
+  RecordBatch,
+} from '../../records/record_batch.ts';
+
+/**
+ * Damaged bytes in a segment's file. They stay on the disk, but the file reads as if one batch without records were in
+ * their place. So all code that walks from batch to batch gets past them.
+ */
+export interface Hole {
+  readonly position: number;
+  readonly endPosition: number;
+  /** The offsets between the intact batches before and after the hole. */
+  readonly offset: Offset;
+  readonly endOffset: Offset;
+  readonly leaderEpoch: LeaderEpoch;
+  readonly problem: string;
+}
+
+/** A larger hole is not read into memory to see whether it is one batch. */
+export const MAX_REFRAMED_BYTES = 128 * 1024 * 1024;
+
+const LENGTH_POSITION = 8;
+const LAST_OFFSET_DELTA_POSITION = 23;
+const RECORD_COUNT_POSITION = 57;
+
+/** A batch without records, timestamps or producer that takes readers to the end of a hole. */
+export function fillerOf({ offset, endOffset, leaderEpoch }: Hole): RecordBatch {
+  const batch = new RecordBatch(Buffer.alloc(BATCH_OVERHEAD_BYTES, 0xff));
+  setFraming(batch, offset, leaderEpoch);
+  batch.buffer.writeInt32BE(Number(endOffset - offset) - 1, LAST_OFFSET_DELTA_POSITION);
+  batch.buffer.writeInt32BE(0, RECORD_COUNT_POSITION);
+  batch.setTimestamp(-1n, 0);
+  return batch;
+}
+
+export function isFiller({ recordCount, producerId, maxTimestamp }: RecordBatch): boolean {
+  return recordCount === 0 && producerId < 0n && maxTimestamp < 0n;
+}
+
+/** Sets the fields of a batch that its checksum does not cover. */
+function setFraming(batch: RecordBatch, offset: Offset, leaderEpoch: LeaderEpoch): void {
+  batch.baseOffset = offset;
+  batch.buffer.writeInt32BE(batch.sizeBytes - LOG_OVERHEAD_BYTES, LENGTH_POSITION);
+  batch.partitionLeaderEpoch = leaderEpoch;
+  batch.buffer.writeInt8(CURRENT_MAGIC, MAGIC_POSITION);
+}
+
+/**
+ * The batch of a hole whose damage is outside the checksum: its records are intact, and its neighbours give its offset
+ * and length. Undefined for other damage.
+ * @param bytes the bytes of the hole, which are changed
+ */
+export function reframed(bytes: Buffer, hole: Hole): RecordBatch | undefined {
+  if (bytes.length < BATCH_OVERHEAD_BYTES) return undefined;
+  const batch = new RecordBatch(bytes);
+  setFraming(batch, hole.offset, hole.leaderEpoch);
+  return batch.nextOffset === hole.endOffset && batch.isCrcValid() ? batch : undefined;
+}
+
+/** Puts the header of a filler over the start of each hole, in bytes that were read at `position`. */
+export function coverHoles(bytes: Buffer, position: number, holes: readonly Hole[]): Buffer {
+  for (const hole of holes) {
+    const at = hole.position - position;
+    if (at >= bytes.length || at + BATCH_OVERHEAD_BYTES <= 0) continue;
+    const { buffer } = fillerOf(hole);
+    buffer.writeInt32BE(hole.endPosition - hole.position - LOG_OVERHEAD_BYTES, LENGTH_POSITION);
+    buffer.copy(bytes, Math.max(0, at), Math.max(0, -at));
+  }
+  return bytes;
+}
+
+/** `offset 7` or `offsets 7 to 9`. */
+export function offsetsText({ offset, endOffset }: Pick<Hole, 'offset' | 'endOffset'>): string {
+  const last = asOffset(endOffset - 1n);
+  return last > offset ? `offsets ${offset} to ${last}` : `offset ${offset}`;
+}

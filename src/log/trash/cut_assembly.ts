@@ -1,0 +1,162 @@
+import { type Failure, failed } from '../../model/failure.ts';
+import { asOffset, maxOffset, type Offset, type ProducerId } from '../../model/ids.ts';
+import type { DiskFile } from '../../model/ports.ts';
+import { crc32c } from '../../records/crc32c.ts';
+import { BATCH_OVERHEAD_BYTES, CRC_START, RecordBatch } from '../../records/record_batch.ts';
+import type { PartitionLog } from '../partition_log.ts';
+import { endMarkerOf } from '../producers/batch_effects.ts';
+import { batchSizeAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
+import { endTransactions, openDetachedLog, openTransactionsOf, type TrashServices } from './detached_log.ts';
+import type { BatchFile } from './trash_folder.ts';
+
+const CHUNK_BYTES = 1024 * 1024;
+
+interface CutSource {
+  readonly index: number;
+  readonly cutStart: bigint;
+  readonly cutEnd: bigint;
+  /** The partition's files as they are now: retention moves them during the assembly. @throws {DiskError} */
+  readonly files: () => readonly BatchFile[];
+  /** Asked before each read. @returns the reason to give up */
+  readonly obstacle: () => Failure | undefined;
+}
+
+interface Assembled {
+  readonly startOffset: Offset;
+  readonly endOffset: Offset;
+  /** Whether the log has all records of the cut. */
+  readonly isWhole: boolean;
+}
+
+/**
+ * Copies the batches of a cut into a new log. They are copied because a segment may also have live records, or those of
+ * another cut. The copy ends at the first gap, in which the marker of an aborted transaction might be. Transactions that
+ * are open at the end of the cut get the outcome that later batches tell.
+ */
+export class CutAssembly {
+  readonly #services: TrashServices;
+  readonly #path: string;
+  readonly #source: CutSource;
+  #log: PartitionLog | undefined;
+  /** All batches below this offset were read. */
+  #nextOffset = asOffset(0n);
+  #last: RecordBatch | undefined;
+  /** The transactions whose markers are wanted; undefined until the end of the cut. */
+  #undecided: Set<ProducerId> | undefined;
+  readonly #outcomes = new Map<ProducerId, 'COMMIT' | 'ABORT'>();
+  #failure: Failure | undefined;
+
+  constructor(services: TrashServices, path: string, source: CutSource) {
+    this.#services = services;
+    this.#path = path;
+    this.#source = source;
+  }
+
+  /** @returns undefined if nothing of the cut is left @throws {DiskError} */
+  async run(): Promise<Assembled | Failure | undefined> {
+    const { cutStart, cutEnd, files } = this.#source;
+    const first = files().reduce(
+      (least, file) => (file.endOffset > cutStart && file.baseOffset < least ? file.baseOffset : least),
+      cutEnd,
+    );
+    if (first === cutEnd) return undefined;
+    const startOffset = maxOffset(asOffset(first), asOffset(cutStart));
+    this.#nextOffset = startOffset;
+    try {
+      while (!this.#isDone && (await this.#readNextFile()));
+      const isWhole = startOffset === cutStart && this.#nextOffset >= cutEnd;
+      if (this.#failure !== undefined || (this.#log === undefined && !isWhole)) return this.#failure;
+      // Compaction may have left no batch in the cut.
+      const log = this.#log ?? (await this.#create(startOffset));
+      if (failed(log)) return log;
+      const endOffset = this.#writeMarkers(log) ?? (await log.close());
+      return failed(endOffset) ? endOffset : { startOffset, endOffset, isWhole };
+    } finally {
+      await this.#log?.discard();
+    }
+  }
+
+  get #isDone(): boolean {
+    if (this.#failure !== undefined) return true;
+    if (this.#nextOffset < this.#source.cutEnd) return false;
+    this.#undecided ??= new Set(this.#log && openTransactionsOf(this.#log).map(each => each.producerId));
+    return this.#undecided.size === 0;
+  }
+
+  async #create(startOffset: Offset): Promise<PartitionLog | Failure> {
+    const log = await openDetachedLog(this.#services, this.#path, {
+      index: this.#source.index,
+      startOffset,
+      recoveryPoint: 0n,
+    });
+    if (!failed(log)) this.#log = log;
+    return log;
+  }
+
+  #writeMarkers(log: PartitionLog): Failure | undefined {
+    if (this.#last === undefined) return undefined;
+    const { partitionLeaderEpoch: leaderEpoch, maxTimestamp: timestamp } = this.#last;
+    return endTransactions(log, { leaderEpoch, timestamp, outcomeOf: id => this.#outcomes.get(id) });
+  }
+
+  /** @returns false at a gap or at damage */
+  async #readNextFile(): Promise<boolean> {
+    const source = this.#source
+      .files()
+      .find(each => each.baseOffset <= this.#nextOffset && this.#nextOffset < each.endOffset);
+    if (source === undefined) return false;
+    const file = this.#services.disk.open(source.path, 'read');
+    try {
+      for (let position = 0; position < source.sizeBytes && this.#nextOffset < source.endOffset; ) {
+        this.#failure ??= this.#source.obstacle();
+        if (this.#isDone) return true;
+        const batches = await readBatches(file, position, source.sizeBytes);
+        if (batches.length === 0) return false;
+        for (const batch of batches) {
+          position += batch.sizeBytes;
+          if (batch.baseOffset < source.endOffset && batch.nextOffset > this.#nextOffset)
+            await this.#take(batch);
+        }
+      }
+      this.#nextOffset = maxOffset(this.#nextOffset, source.endOffset);
+      return true;
+    } finally {
+      file.close();
+    }
+  }
+
+  async #take(batch: RecordBatch): Promise<void> {
+    this.#nextOffset = maxOffset(this.#nextOffset, batch.baseOffset);
+    if (this.#isDone) return;
+    this.#nextOffset = batch.nextOffset;
+    if (this.#undecided !== undefined) {
+      const marker =
+        batch.isControl && this.#undecided.delete(batch.producerId) ? endMarkerOf(batch) : undefined;
+      if (marker !== undefined) this.#outcomes.set(batch.producerId, marker.type);
+      return;
+    }
+    const log = this.#log ?? (await this.#create(batch.baseOffset));
+    const appended = failed(log)
+      ? log
+      : log.appendAsFollower(batch.buffer, { leaderEpoch: batch.partitionLeaderEpoch });
+    if (failed(appended)) this.#failure = appended;
+    this.#last = batch;
+  }
+}
+
+/** Reads the intact batches at a position: about one chunk, or one larger batch. */
+async function readBatches(file: DiskFile, position: number, endPosition: number): Promise<RecordBatch[]> {
+  let chunk = await file.read(position, Math.min(CHUNK_BYTES, endPosition - position));
+  const batches: RecordBatch[] = [];
+  for (let at = 0; at + BATCH_OVERHEAD_BYTES <= chunk.length && isPlausibleHeaderAt(chunk, at); ) {
+    const sizeBytes = batchSizeAt(chunk, at);
+    if (at === 0 && sizeBytes > chunk.length && position + sizeBytes <= endPosition)
+      chunk = await file.read(position, sizeBytes);
+    if (at + sizeBytes > chunk.length) break;
+    const batch = new RecordBatch(chunk.subarray(at, at + sizeBytes));
+    if (batch.crc !== crc32c(batch.buffer.subarray(CRC_START))) break;
+    batches.push(batch);
+    at += sizeBytes;
+  }
+  return batches;
+}

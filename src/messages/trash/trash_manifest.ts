@@ -1,0 +1,26 @@
+import { bool, int32, int64, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+
+/* The content of the file `.trash`, which describes a folder in the trash. */
+
+export const TrashManifest = message(
+  { name: 'TrashManifest', versions: '0', flexible: '0+' },
+  {
+    entryId: uuid('0+'),
+    topicId: uuid('0+'),
+    index: int32('0+'),
+    /** Whether the folder has a log that can be opened. If not, it has single segments that were cut from a log. */
+    isLog: bool('0+'),
+    createdMs: int64('0+'),
+    sizeBytes: int64('0+'),
+    /** The durable offsets of a log. For segments, the offsets that a lowered retention has cut. */
+    startOffset: int64('0+'),
+    endOffset: int64('0+'),
+    highWatermark: int64('0+'),
+    recoveryPoint: int64('0+'),
+    /** The number of a log's segments that start below `endOffset`. */
+    segmentCount: int32('0+'),
+    /** Whether a log has all records that its replica has acknowledged. */
+    isWhole: bool('0+'),
+  },
+);
+export type TrashManifest = MessageOf<typeof TrashManifest>;

@@ -1,0 +1,19 @@
+import { isInternalTopic } from '../model/topic_name.ts';
+import type { BrokerSettings } from '../settings/broker_settings.ts';
+import { findIncapableNode } from './capabilities.ts';
+import type { MetadataImage } from './image/metadata_image.ts';
+
+/** A sentence that names a running broker which has no trash; undefined if all have one. */
+export function findBrokerWithoutTrash({ cluster }: MetadataImage): string | undefined {
+  return findIncapableNode(cluster, 'trash', 'unfenced brokers');
+}
+
+/** The time for which the trash keeps what is deleted now; 0 if it keeps nothing. */
+export function trashRetentionMs(image: MetadataImage, settings: BrokerSettings): number {
+  return findBrokerWithoutTrash(image) === undefined ? settings.trashRetentionMs : 0;
+}
+
+/** Whether records that are cut from a topic go to the trash. Kafka Streams cuts its repartition topics all the time. */
+export function keepsCutsOf(topic: string): boolean {
+  return !isInternalTopic(topic) && !topic.endsWith('-repartition');
+}

@@ -1,0 +1,31 @@
+import type { BrokerParts } from '../../broker/broker_parts.ts';
+import type { NodeCondition } from '../../handlers/cluster/health_reports.ts';
+import type { Finding } from '../alerts/alert.ts';
+import { findingsOf, type Rule, ruleSettings } from '../alerts/rule.ts';
+
+/** The findings of the rules that affect health. They count at once, and even if their alerts are off or silenced. */
+export function conditionsOf<View>(
+  rules: readonly Rule<View>[],
+  view: View,
+  parts: BrokerParts,
+): NodeCondition[] {
+  return rules.flatMap(({ find, health, name, setting }) => {
+    if (health === undefined) return [];
+    const { findings = [] } = findingsOf(find(view, ruleSettings(parts.node.current, setting).threshold));
+    return findings.map(finding => ({
+      name,
+      isRed: (finding.health ?? health) === 'red',
+      text: withMachine(finding, parts).summary,
+      command: finding.command,
+    }));
+  });
+}
+
+/** Names this node's machine in a finding: `broker.machine`, or else the host of its first listener. */
+export function withMachine(finding: Finding, { metadata, nodeId }: BrokerParts): Finding {
+  const { brokers, controllers } = metadata.image.cluster;
+  const broker = brokers.get(nodeId);
+  const machine = broker?.machine ?? (broker ?? controllers.get(nodeId))?.listeners[0]?.host;
+  if (!machine) return finding;
+  return { ...finding, summary: `${finding.summary.replace(/\.$/, '')}. Node ${nodeId} runs on ${machine}.` };
+}

@@ -1,0 +1,124 @@
+import type { BrokerParts } from '../../broker/broker_parts.ts';
+import type { Clock } from '../../model/ports.ts';
+import type { Partition } from '../../replica/partition.ts';
+import type { ClusterEvidence } from './cluster_evidence.ts';
+import { DirectoryProbe } from './directory_probe.ts';
+
+/** Partitions of one log directory that this broker leads, and that commit nothing. */
+interface StalledWrites {
+  /** Undefined for partitions whose logs are not open. */
+  readonly directory: string | undefined;
+  readonly partitions: readonly string[];
+}
+
+export interface ProbeView {
+  readonly nodeId: number;
+  readonly stalled: readonly StalledWrites[];
+  readonly failures: readonly { readonly directory: string; readonly problem: string }[];
+}
+
+/** A log with work to do, which has stood at this offset since that time. */
+interface Standstill {
+  readonly offset: bigint;
+  readonly sinceMs: number;
+}
+
+const WRITES_STALLED_MS = 3_000;
+const METADATA_STALLED_MS = 5_000;
+/** Idle followers fetch once in `replica.fetch.wait.max.ms`. This much later they count as silent. */
+const FOLLOWER_SILENT_MS = 10_000;
+
+/**
+ * Checks the path of a record on this node, without a topic and almost without writes of its own:
+ *
+ * - The active controller appends to the metadata log twice a second, even when idle. Every node must replicate, fsync,
+ *   read and apply these records.
+ * - Each other log directory gets a {@link DirectoryProbe}.
+ * - The high watermark of each led partition must move while records wait, and its in-sync followers must keep fetching.
+ */
+export class PathProbe {
+  readonly #clock: Clock;
+  readonly #directories = new Map<string, DirectoryProbe>();
+  #waiting: ReadonlyMap<Partition, Standstill> = new Map();
+  #metadata: Standstill | undefined;
+  #view: ProbeView;
+
+  constructor(nodeId: number, clock: Clock) {
+    this.#clock = clock;
+    this.#view = { nodeId, stalled: [], failures: [] };
+  }
+
+  /** The result of the last {@link check}. */
+  get view(): ProbeView {
+    return this.#view;
+  }
+
+  check(parts: BrokerParts, evidence: ClusterEvidence): void {
+    const failures = [...this.#metadataFailures(parts, evidence), ...this.#directoryFailures(parts)];
+    this.#view = { nodeId: parts.nodeId, stalled: this.#stalledWrites(parts), failures };
+  }
+
+  #stalledWrites({ disk, node, nodeId, replicas }: BrokerParts): StalledWrites[] {
+    const nowMs = this.#clock.monotonicMs();
+    const silenceMs = node.current.replicaFetchWaitMaxMs + FOLLOWER_SILENT_MS;
+    const waiting = new Map<Partition, Standstill>();
+    const stalled = new Map<string | undefined, string[]>();
+    for (const partition of replicas.partitions()) {
+      if (partition.leader !== nodeId || !isWaiting(partition, nowMs, silenceMs)) continue;
+      // UnderMinIsr reports these.
+      if (partition.underMinIsr() !== undefined) continue;
+      const { log, name } = partition;
+      const standstill = standingAt(log?.highWatermark ?? -1n, this.#waiting.get(partition), nowMs);
+      waiting.set(partition, standstill);
+      if (nowMs - standstill.sinceMs < WRITES_STALLED_MS) continue;
+      const directory = log?.directory.slice(0, log.directory.lastIndexOf('/'));
+      if (!stalled.has(directory)) stalled.set(directory, []);
+      stalled.get(directory)!.push(name);
+    }
+    this.#waiting = waiting;
+    return Array.from(stalled, ([path, partitions]) => ({
+      directory: path && disk.absolutePath(path),
+      partitions,
+    }));
+  }
+
+  #metadataFailures(
+    { directories, disk, metadata, quorum }: BrokerParts,
+    evidence: ClusterEvidence,
+  ): ProbeView['failures'] {
+    const nowMs = this.#clock.monotonicMs();
+    const applied = metadata.image.lastOffset + 1n;
+    // Without a controller nothing can be committed, which NoActiveController reports.
+    const isDue = evidence.controllerId !== undefined;
+    const isBehind = isDue && (evidence.isMetadataStale || applied < quorum.status.logEndOffset);
+    this.#metadata = isBehind ? standingAt(applied, this.#metadata, nowMs) : undefined;
+    const isStalled = nowMs - (this.#metadata?.sinceMs ?? nowMs) >= METADATA_STALLED_MS;
+    if (!isStalled) return [];
+    const problem = 'new records of the metadata log are not replicated, fsynced and applied in time';
+    return [{ directory: disk.absolutePath(directories.metadataDirectory), problem }];
+  }
+
+  #directoryFailures({ directories, disk }: BrokerParts): ProbeView['failures'] {
+    return directories.onlinePaths.flatMap(path => {
+      if (path === directories.metadataDirectory) return [];
+      const probe = this.#directories.get(path) ?? new DirectoryProbe(path, { clock: this.#clock, disk });
+      this.#directories.set(path, probe);
+      const problem = probe.check();
+      return problem === undefined ? [] : [{ directory: disk.absolutePath(path), problem }];
+    });
+  }
+}
+
+/** Whether a record waits in the partition, or the next one would. */
+function isWaiting(partition: Partition, nowMs: number, silenceMs: number): boolean {
+  const { leadership, log } = partition;
+  if (log === undefined || leadership === undefined || log.highWatermark < log.endOffset) return true;
+  return (
+    leadership.silentReplica(silenceMs, { log, nowMs, minIsr: partition.config.minInsyncReplicas }) !==
+      undefined || partition.isolationFailure() !== undefined
+  );
+}
+
+function standingAt(offset: bigint, before: Standstill | undefined, nowMs: number): Standstill {
+  return before?.offset === offset ? before : { offset, sinceMs: nowMs };
+}

@@ -1,0 +1,52 @@
+import { defaultMinIsr, defaultReplicationFactor } from '../controller/topics/topic_defaults.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import { counted, listed } from '../model/counted.ts';
+import { countMachines } from '../model/machines.ts';
+import { isInternalTopic } from '../model/topic_name.ts';
+import type { DynamicSettings } from '../settings/dynamic_settings.ts';
+import { minInsyncReplicas } from './cluster_tally.ts';
+import { type HealthReason, MOST_SUBJECTS } from './health.ts';
+
+/** Names the topics that are less safe than a new topic would be, as happens when a cluster has grown. */
+export function growthAdvice(image: MetadataImage, node: DynamicSettings): HealthReason[] {
+  const settings = node.current;
+  const machines = countMachines(image.cluster.brokers.values());
+  const replicas = Math.min(machines, defaultReplicationFactor({ image, node, settings }));
+  const minIsr = defaultMinIsr({ image, node }, replicas) ?? settings.minInsyncReplicas;
+  const few: string[] = [];
+  const low: string[] = [];
+  for (const { name, partitions } of image.topics.all()) {
+    // Internal topics have settings of their own.
+    if (isInternalTopic(name)) continue;
+    const least = partitions.reduce((count, each) => Math.min(count, each.replicas.length), Infinity);
+    // SingleCopy names the topics with one replica.
+    if (least > 1 && least < replicas) few.push(name);
+    // Without a spare replica, a higher minimum would stop writes at each restart.
+    if (least > minIsr && minInsyncReplicas(image, name, settings.minInsyncReplicas) < minIsr) low.push(name);
+  }
+  return [
+    advice('FewReplicas', few, {
+      lack: `fewer replicas than the ${replicas} of a new topic`,
+      remedy: `To add replicas: odradek cluster reassign -t ${few[0]} -r ${replicas}`,
+    }),
+    advice('LowMinIsr', low, {
+      lack: `a lower min.insync.replicas than the ${minIsr} of a new topic`,
+      remedy: `To raise it: odradek config set topic/${low[0]} min.insync.replicas=${minIsr}`,
+    }),
+  ].filter(({ count }) => count > 0);
+}
+
+function advice(
+  what: string,
+  topics: readonly string[],
+  { lack, remedy }: { readonly lack: string; readonly remedy: string },
+): HealthReason {
+  return {
+    status: 'green',
+    what,
+    count: topics.length,
+    text: `${counted(topics.length, 'topic has', 'topics have')} ${lack}: ${listed(topics, MOST_SUBJECTS)}. ${remedy}`,
+    subjects: topics.slice(0, MOST_SUBJECTS),
+    command: `odradek topic describe ${topics[0]}`,
+  };
+}

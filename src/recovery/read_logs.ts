@@ -1,0 +1,123 @@
+import { readSyncedMark } from '../log/damage/synced_mark.ts';
+import { METADATA_LOG } from '../log/directories/log_directory.ts';
+import { OFFSET_FORMAT, OffsetFile } from '../log/directories/offset_checkpoint.ts';
+import { parsePartitionDirectory } from '../log/directories/partition_name.ts';
+import { type CheckpointFormat, readCheckpoint } from '../log/files/checkpoint_file.ts';
+import { FileState, FileSuffix, LEADER_EPOCH_FILE, parseSegmentFileName } from '../log/files/file_names.ts';
+import { LogFile, OpenFiles } from '../log/files/open_files.ts';
+import { storedTopicId } from '../log/files/partition_metadata.ts';
+import { LEADER_EPOCH_FORMAT } from '../log/leader_epochs.ts';
+import { decodeProducerSnapshot } from '../log/producers/producer_snapshot.ts';
+import { CACHING_MARK } from '../log/recovery/caching_mark.ts';
+import { INCOMPLETE_MARK } from '../log/recovery/incomplete_mark.ts';
+import { type ScanResult, scanBatches } from '../log/segments/batch_scan.ts';
+import { failed } from '../model/failure.ts';
+import { asOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
+import type { Disk } from '../model/ports.ts';
+import { topicNameProblem } from '../model/topic_name.ts';
+import { readBytes } from '../raft/repair/install_copy.ts';
+import type { RecordBatch } from '../records/record_batch.ts';
+import type { SurvivingDirectory, SurvivingLog } from './survivor.ts';
+
+/* Reads the logs of a stopped node. Unlike opening them, it changes no file. All functions throw DiskError. */
+
+const NO_END = asOffset(2n ** 63n - 1n);
+
+interface FileAtOffset {
+  readonly path: string;
+  readonly offset: Offset;
+}
+
+/** The files of one kind in a log's folder, ascending by offset. */
+export function filesOf(disk: Disk, folder: string, suffix: FileSuffix): FileAtOffset[] {
+  return disk.list(folder).flatMap(name => {
+    const parsed = parseSegmentFileName(name);
+    const isWanted = parsed?.suffix === suffix && parsed.state === FileState.live;
+    return isWanted ? [{ path: `${folder}/${name}`, offset: parsed.offset }] : [];
+  });
+}
+
+/** Visits the batches of a segment up to the first one that is not intact. */
+export async function scanSegment(
+  disk: Disk,
+  { path, offset }: FileAtOffset,
+  visit: (batch: RecordBatch) => void,
+): Promise<ScanResult> {
+  const file = new LogFile(new OpenFiles(disk), path, () => {});
+  const range = { from: 0, to: disk.fileSizeBytes(path), minOffset: offset, endOffset: NO_END };
+  try {
+    return await scanBatches(file, range, { verify: true }, ({ batch }) => visit(batch));
+  } finally {
+    file.close();
+  }
+}
+
+export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Promise<SurvivingLog[]> {
+  const highWatermarks = new Map(entriesOf(disk, `${path}/${OffsetFile.highWatermarks}`, OFFSET_FORMAT));
+  const recoveryPoints = new Map(entriesOf(disk, `${path}/${OffsetFile.recoveryPoints}`, OFFSET_FORMAT));
+  const logs: SurvivingLog[] = [];
+  for (const name of disk.list(path)) {
+    const parsed = parsePartitionDirectory(name);
+    const folder = `${path}/${name}`;
+    if (parsed?.kind !== 'log' || name === METADATA_LOG || !disk.isDirectory(folder)) continue;
+    const segments = filesOf(disk, folder, FileSuffix.log);
+    const topicId = storedTopicId(disk, folder);
+    // A folder such as `backup-2024` only looks like a partition.
+    if (topicNameProblem(parsed.topic) !== undefined || (segments.length === 0 && topicId === undefined))
+      continue;
+    const recoveryPoint = recoveryPoints.get(name) ?? 0n;
+    const { end, producerId } = await readTail(disk, segments, recoveryPoint);
+    const lastEntry = entriesOf(disk, `${folder}/${LEADER_EPOCH_FILE}`, LEADER_EPOCH_FORMAT).at(-1);
+    const isShort =
+      end.offset <
+      highest([recoveryPoint, highWatermarks.get(name) ?? 0n, readSyncedMark(disk, folder).offset]);
+    logs.push({
+      topic: parsed.topic,
+      index: parsed.index,
+      topicId,
+      directoryId: id,
+      end,
+      highestEpoch: Math.max(end.epoch, lastEntry?.leaderEpoch ?? 0),
+      highestProducerId: highest([producerId, ...(await snapshotProducerIds(disk, folder))]),
+      modifiedMs: segments.length === 0 ? 0 : disk.modifiedMs(segments.at(-1)!.path),
+      wasCaching: disk.exists(`${folder}/${CACHING_MARK}`),
+      isIncomplete: isShort || disk.exists(`${folder}/${INCOMPLETE_MARK}`),
+    });
+  }
+  return logs;
+}
+
+/** Reads the last segment with records, and all that a crash may have damaged. */
+async function readTail(disk: Disk, segments: readonly FileAtOffset[], recoveryPoint: bigint) {
+  const first = segments.findLastIndex(
+    ({ offset, path }) => offset < recoveryPoint && disk.fileSizeBytes(path) > 0,
+  );
+  let offset = asOffset(0n);
+  let epoch = UNKNOWN_LEADER_EPOCH;
+  let producerId = -1n;
+  for (const segment of segments.slice(Math.max(0, first))) {
+    const scanned = await scanSegment(disk, segment, batch => {
+      epoch = batch.partitionLeaderEpoch;
+      if (batch.producerId > producerId) producerId = batch.producerId;
+    });
+    offset = scanned.nextOffset;
+    if (scanned.problem !== undefined) break;
+  }
+  return { end: { offset, epoch }, producerId };
+}
+
+async function snapshotProducerIds(disk: Disk, folder: string): Promise<bigint[]> {
+  const last = filesOf(disk, folder, FileSuffix.producerSnapshot).at(-1);
+  const entries = last === undefined ? [] : decodeProducerSnapshot(await readBytes(disk, last.path));
+  return typeof entries === 'string' ? [] : entries.map(entry => entry.producerId);
+}
+
+function entriesOf<Entry>(disk: Disk, path: string, format: CheckpointFormat<Entry>): Entry[] {
+  const entries = readCheckpoint(disk, path, format);
+  return entries === undefined || failed(entries) ? [] : entries;
+}
+
+/** The highest of the values, and at least 0. */
+export function highest(values: readonly bigint[]): bigint {
+  return values.reduce((most, value) => (value > most ? value : most), 0n);
+}

@@ -1,0 +1,117 @@
+import { type Hole, isFiller } from '../../log/files/holes.ts';
+import type { PartitionLog } from '../../log/partition_log.ts';
+import { Fetch } from '../../messages/01_fetch.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { failed } from '../../model/failure.ts';
+import { maxOffset, type Offset } from '../../model/ids.ts';
+import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
+import type { RecordBatch } from '../../records/record_batch.ts';
+import { splitBatches } from '../../records/split_batches.ts';
+import type { Partition } from '../partition.ts';
+
+const REQUEST_TIMEOUT_MS = 10_000;
+const FETCH_BYTES = 1024 * 1024;
+/** The first version with topic ids that followers answer too. */
+const MIN_FETCH_VERSION = 13;
+const CONSUMER = -1;
+
+interface Source {
+  readonly peers: PeerSender;
+  readonly endpoint: Endpoint;
+  readonly partition: Partition;
+  /** The search ends once the batches have this size. */
+  readonly maxBytes: number;
+  /** Whether to leave out aborted records, which this replica may have compacted away with their index entries. */
+  readonly dropsAborted: boolean;
+}
+
+/** A replica that is `behind` can't serve the offsets yet. One that `lacks` them has no intact records of their epoch. One that is `damaged` there waits for a repair itself, or is being truncated. */
+export type NoBatches = 'unreachable' | 'behind' | 'damaged' | 'lacks';
+
+/** Fetches the committed batches of a hole from another replica, leader or not. */
+export async function peerBatches(
+  source: Source,
+  hole: Hole,
+): Promise<{ readonly batches: readonly RecordBatch[]; readonly isComplete: boolean } | NoBatches> {
+  const log = source.partition.log!;
+  const batches: RecordBatch[] = [];
+  let sizeBytes = 0;
+  let previousEnd = hole.offset;
+  while (sizeBytes < source.maxBytes) {
+    const fetched = await fetchFrom(source, maxOffset(previousEnd, log.logStartOffset));
+    if (typeof fetched === 'string') return fetched;
+    for (const { batch, isAborted } of fetched) {
+      const fit = fitOf(batch, log, { offset: previousEnd, endOffset: hole.endOffset });
+      if (fit === 'wrong') return 'lacks';
+      if (fit === 'ours' && !isAborted) batches.push(batch);
+      sizeBytes += batch.sizeBytes;
+      previousEnd = batch.nextOffset;
+      if (previousEnd >= hole.endOffset) return { batches, isComplete: true };
+    }
+  }
+  return { batches, isComplete: false };
+}
+
+/** Whether a batch belongs at the start of the rest of a hole. The same offset and leader epoch mean the same records. */
+function fitOf(
+  batch: RecordBatch,
+  log: PartitionLog,
+  rest: Pick<Hole, 'offset' | 'endOffset'>,
+): 'ours' | 'unneeded' | 'wrong' {
+  const { baseOffset, nextOffset, partitionLeaderEpoch } = batch;
+  const { logStartOffset, highWatermark, config } = log;
+  if (!batch.isCrcValid() || isFiller(batch) || baseOffset < rest.offset) return 'wrong';
+  const isOurs =
+    nextOffset <= rest.endOffset &&
+    log.leaderEpochAt(maxOffset(baseOffset, logStartOffset)) === partitionLeaderEpoch;
+  if (!config.cleanupPolicy.compact)
+    return isOurs && baseOffset <= maxOffset(rest.offset, logStartOffset) ? 'ours' : 'wrong';
+  // Below the high watermark, two replicas differ only in what each has compacted away.
+  if (isOurs) return 'ours';
+  return rest.endOffset <= highWatermark ? 'unneeded' : 'wrong';
+}
+
+async function fetchFrom(
+  { peers, endpoint, partition, dropsAborted }: Source,
+  fetchOffset: Offset,
+): Promise<{ readonly batch: RecordBatch; readonly isAborted: boolean }[] | NoBatches> {
+  const wanted = {
+    partition: partition.index,
+    currentLeaderEpoch: -1,
+    fetchOffset,
+    lastFetchedEpoch: -1,
+    logStartOffset: -1n,
+    partitionMaxBytes: FETCH_BYTES,
+  };
+  const request = {
+    replicaState: { replicaId: CONSUMER, replicaEpoch: -1n },
+    maxWaitMs: 0,
+    minBytes: 0,
+    maxBytes: FETCH_BYTES,
+    isolationLevel: dropsAborted ? 1 : 0,
+    sessionId: 0,
+    sessionEpoch: -1,
+    topics: [{ topicId: partition.topicId, partitions: [wanted] }],
+    forgottenTopicsData: [],
+    rackId: '',
+  };
+  const options = { timeoutMs: REQUEST_TIMEOUT_MS, minVersion: MIN_FETCH_VERSION };
+  const response = await peers.send(endpoint, Fetch, request, options);
+  const answer = failed(response) ? undefined : response.responses[0]?.partitions[0];
+  if (answer === undefined) return 'unreachable';
+  if (answer.errorCode === Errors.OFFSET_OUT_OF_RANGE || answer.errorCode === Errors.CORRUPT_MESSAGE)
+    return 'lacks';
+  if (answer.errorCode === Errors.REPLICA_NOT_AVAILABLE) return 'damaged';
+  const { batches } = splitBatches(answer.records?.[0] ?? Buffer.alloc(0));
+  if (answer.errorCode !== Errors.NONE || batches.length === 0) return 'behind';
+  const aborted = (answer.abortedTransactions ?? []).toSorted((a, b) =>
+    Number(b.firstOffset - a.firstOffset),
+  );
+  const aborting = new Set<bigint>();
+  return batches.map(batch => {
+    while (aborted.length > 0 && aborted.at(-1)!.firstOffset <= batch.lastOffset)
+      aborting.add(aborted.pop()!.producerId);
+    if (batch.isControl) aborting.delete(batch.producerId);
+    return { batch, isAborted: batch.isTransactional && aborting.has(batch.producerId) };
+  });
+}

@@ -1,0 +1,211 @@
+import { lossPath } from '../../log/damage/damage_files.ts';
+import type { DamagedPlace } from '../../log/damage/log_damage.ts';
+import type { Hole } from '../../log/files/holes.ts';
+import type { PartitionLog } from '../../log/partition_log.ts';
+import type { Segment } from '../../log/segments/segment.ts';
+import type { NodeId } from '../../model/ids.ts';
+import type { Clock, Logger, Timer } from '../../model/ports.ts';
+import type { PeerSender } from '../../peers/peer_sender.ts';
+import type { RecordBatch } from '../../records/record_batch.ts';
+import type { BrokerSettings } from '../../settings/broker_settings.ts';
+import type { Partition } from '../partition.ts';
+import type { ReplicaCluster } from '../replica_cluster.ts';
+import { type NoBatches, peerBatches } from './peer_batches.ts';
+
+export interface ReplicaRepairOptions {
+  readonly nodeId: NodeId;
+  readonly cluster: ReplicaCluster;
+  readonly peers: PeerSender;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly settings: () => BrokerSettings;
+}
+
+/** The pause between two attempts while readers wait, and after they were let past the damage. */
+const RETRY_MS = 500;
+const LATE_RETRY_MS = 10_000;
+/** Other replicas with damage at the same offsets get this time to repair themselves. */
+const ALL_DAMAGED_MS = 5_000;
+/** Bytes that are fetched before they are written into a hole. */
+const STEP_BYTES = 16 * 1024 * 1024;
+/** The most that is fetched for a hole of a compacted log, whose batches are kept in memory until all are there. */
+const MAX_COMPACTED_BYTES = 256 * 1024 * 1024;
+
+/**
+ * Repairs the damaged replicas of this broker with the batches of any other replica. Readers wait at a damaged place
+ * until then, because they would lose records that still exist. They skip it once all other replicas lack the records too,
+ * or after `log.damage.wait.ms`; the attempts go on until the operator accepts the loss.
+ */
+export class ReplicaRepair {
+  readonly #options: ReplicaRepairOptions;
+  readonly #damaged = new Set<Partition>();
+  #state: 'new' | 'idle' | 'repairing' | 'stopped' = 'new';
+  #timer: Timer | undefined;
+  /** The brokers that did not answer in this round, so that each costs one timeout. */
+  readonly #unreachable = new Set<NodeId>();
+  /** Since when all other replicas lack the records of a place, or are damaged there too. */
+  readonly #allDamagedMs = new WeakMap<DamagedPlace, number>();
+
+  constructor(options: ReplicaRepairOptions) {
+    this.#options = options;
+  }
+
+  /** To be called when the log of a partition is open. */
+  watch(partition: Partition): void {
+    const damage = partition.log?.damage;
+    if (damage === undefined) return;
+    damage.listener = () => {
+      this.#damaged.add(partition);
+      this.#schedule(0);
+    };
+    if (damage.needsCare) damage.listener();
+  }
+
+  /** To be called when the broker knows the current replicas of its partitions. */
+  start(): void {
+    if (this.#state === 'new') this.#state = 'idle';
+    this.#schedule(0);
+  }
+
+  stop(): void {
+    this.#state = 'stopped';
+    this.#timer?.cancel();
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#state !== 'idle' || this.#damaged.size === 0) return;
+    this.#timer?.cancel();
+    this.#timer = this.#options.clock.startTimer(delayMs, () => void this.#round());
+  }
+
+  async #round(): Promise<void> {
+    this.#state = 'repairing';
+    this.#unreachable.clear();
+    for (const partition of this.#damaged) {
+      if (!partition.isOffline) await this.#repairLog(partition, partition.log!);
+      if (this.#state !== 'repairing') return;
+      if (partition.isOffline || !partition.log!.damage.needsCare) this.#damaged.delete(partition);
+    }
+    this.#state = 'idle';
+    this.#schedule([...this.#damaged].some(({ log }) => log!.damage.isWaiting) ? RETRY_MS : LATE_RETRY_MS);
+  }
+
+  async #repairLog(partition: Partition, log: PartitionLog): Promise<void> {
+    const { damage, repair } = log;
+    await repair.updateFiles();
+    const { leader } = partition;
+    const asksLeader = this.#options.cluster.isAlive(leader) && leader !== this.#options.nodeId;
+    for (const segment of new Set(damage.places.map(({ segment }) => segment))) {
+      await this.#repairSegment(partition, segment);
+    }
+    // A leader that can't give the records is no better than this replica, and may need it to commit anything.
+    if (!damage.isWaiting || (asksLeader && !this.#unreachable.has(leader))) damage.endFirstRepair();
+    for (const loss of damage.losses) {
+      if (partition.isLeader) damage.cutLosses.delete(loss);
+      const isCopied = asksLeader && partition.isr.includes(this.#options.nodeId);
+      if (damage.cutLosses.has(loss) && isCopied) await repair.forget(loss);
+    }
+    await repair.updateFiles();
+  }
+
+  async #repairSegment(partition: Partition, segment: Segment): Promise<void> {
+    const { damage, repair } = partition.log!;
+    const places = () => damage.places.filter(place => place.segment === segment);
+    const misfits = new Map<Hole, readonly RecordBatch[]>();
+    for (const place of places()) {
+      const batches = await this.#repairPlace(partition, place);
+      if (batches !== undefined) misfits.set(place.hole, batches);
+    }
+    const isAccepted = ({ hole }: DamagedPlace) =>
+      damage.losses.every(loss => loss.endOffset !== hole.endOffset);
+    const rest = places().filter(({ hole }) => !misfits.has(hole));
+    const isDue = misfits.size > 0 || (rest.length > 0 && rest.every(isAccepted));
+    if (isDue && rest.every(({ state }) => state === 'skipped') && (await repair.rewrite(segment, misfits))) {
+      const fields = { partition: partition.name, repaired: misfits.size, lost: rest.length };
+      this.#options.logger.warn('Replaced a damaged segment with an intact copy', fields);
+    }
+    for (const place of places()) {
+      const waitedMs = this.#options.clock.monotonicMs() - place.foundMs;
+      if (waitedMs >= this.#options.settings().logDamageWaitMs) await this.#skip(partition, place);
+    }
+  }
+
+  /** @returns the batches of the place if they have another size than its hole */
+  async #repairPlace(partition: Partition, place: DamagedPlace): Promise<readonly RecordBatch[] | undefined> {
+    const { nodeId, logger } = this.#options;
+    const { repair } = partition.log!;
+    const fields = fieldsOf(partition, place);
+    const answers = new Set<NoBatches>();
+    for (const source of new Set([...partition.isr, ...partition.replicas])) {
+      if (source === nodeId) continue;
+      const result = await this.#copyFrom(source, partition, place);
+      if (typeof result !== 'string') return result;
+      if (result === 'repaired') {
+        logger.warn('Repaired damaged records with those of another replica', { ...fields, source });
+        return undefined;
+      }
+      if (result === 'unreachable') this.#unreachable.add(source);
+      answers.add(result);
+    }
+    if (place.state !== 'waiting') return undefined;
+    if (await repair.overwrite(place, await repair.ownBatches(place)))
+      logger.warn('Repaired damaged records without another replica', fields);
+    else if (this.#isHopeless(place, answers)) await this.#skip(partition, place);
+    return undefined;
+  }
+
+  #isHopeless(place: DamagedPlace, answers: ReadonlySet<NoBatches>): boolean {
+    if (answers.has('unreachable') || answers.has('behind')) {
+      this.#allDamagedMs.delete(place);
+      return false;
+    }
+    const nowMs = this.#options.clock.monotonicMs();
+    const sinceMs = this.#allDamagedMs.get(place) ?? nowMs;
+    this.#allDamagedMs.set(place, sinceMs);
+    return !answers.has('damaged') || nowMs - sinceMs >= ALL_DAMAGED_MS;
+  }
+
+  async #copyFrom(
+    id: NodeId,
+    partition: Partition,
+    place: DamagedPlace,
+  ): Promise<'repaired' | NoBatches | readonly RecordBatch[]> {
+    const { cluster, peers } = this.#options;
+    const { config, repair } = partition.log!;
+    const { compact } = config.cleanupPolicy;
+    const endpoint = cluster.endpoint(id);
+    if (endpoint === undefined || !cluster.isAlive(id) || this.#unreachable.has(id)) return 'unreachable';
+    const followerEnd = partition.leadership?.follower(id)?.endOffset ?? -1n;
+    if (followerEnd >= 0n && followerEnd <= place.hole.offset) return 'lacks';
+    const maxBytes = compact ? MAX_COMPACTED_BYTES : STEP_BYTES;
+    const source = { peers, endpoint, partition, maxBytes, dropsAborted: false };
+    while (this.#state === 'repairing') {
+      const { hole } = place;
+      const found = await peerBatches(source, hole);
+      if (typeof found === 'string') return found;
+      if (!found.isComplete) {
+        if (compact || !(await repair.overwrite(place, found.batches))) return 'behind';
+        continue;
+      }
+      const end = found.batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, hole.position);
+      if (end === hole.endPosition)
+        return (await repair.overwrite(place, found.batches)) ? 'repaired' : 'behind';
+      const misfit = compact ? await peerBatches({ ...source, dropsAborted: true }, hole) : found;
+      return typeof misfit === 'string' || !misfit.isComplete ? 'behind' : misfit.batches;
+    }
+    return 'behind';
+  }
+
+  async #skip(partition: Partition, place: DamagedPlace): Promise<void> {
+    const { repair, directory } = partition.log!;
+    if (place.state !== 'waiting' || !(await repair.skip(place))) return;
+    this.#options.logger.error(
+      'Cannot repair damaged records, because no other replica gives them: readers skip them from now on',
+      { ...fieldsOf(partition, place), keptIn: lossPath(directory, place.hole) },
+    );
+  }
+}
+
+function fieldsOf({ name }: Partition, { segment, hole: { position, offset, endOffset } }: DamagedPlace) {
+  return { partition: name, path: segment.file.path, position, offset, endOffset };
+}

@@ -1,0 +1,45 @@
+import type { Mutant } from './mutant.ts';
+
+/** Bugs in the handling of damaged logs. */
+export const DAMAGE_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'damage-cut',
+    bug: 'a recovery cuts a partition at damage, as at a torn write',
+    file: 'log/recovery/recovery.ts',
+    find: 'if (mayBeDamaged && ',
+    replace: 'if (mayBeDamaged && isTrusted && ',
+    profile: 'damage',
+  },
+  {
+    name: 'damage-unrepaired',
+    bug: 'a hole counts as repaired, but its bytes are not written',
+    file: 'log/damage/log_repair.ts',
+    find: 'file.write(hole.position, [Buffer.concat(batches.map(({ buffer }) => buffer))]);',
+    replace: '',
+    profile: 'damage',
+  },
+  {
+    name: 'offsets-trusted',
+    bug: 'a recovery trusts the offsets and leader epochs of batches with a right checksum',
+    file: 'log/recovery/recovery.ts',
+    find: 'isSuspect ||= ',
+    replace: 'isSuspect &&= ',
+    profile: 'damage',
+  },
+  {
+    name: 'metadata-cut',
+    bug: 'the part of the metadata log before the damage counts as a repair',
+    file: 'raft/repair/metadata_copy.ts',
+    find: 'return end.offset > 0n && compareOffsetAndEpoch(end, remains.end) >= 0;',
+    replace: 'return end.offset > 0n;',
+    profile: 'damage',
+  },
+  {
+    name: 'snapshot-unchecked',
+    bug: 'a start does not repair a damaged snapshot',
+    file: 'raft/repair/inspect_metadata.ts',
+    find: 'if (failure === undefined) return snapshot;',
+    replace: 'if (failure !== null) return snapshot;',
+    profile: 'damage',
+  },
+];

@@ -1,0 +1,61 @@
+import type { Mutant } from './mutant.ts';
+
+/** Bugs in the recovery from a lost quorum. */
+export const RECOVERY_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'recovery-beside-quorum',
+    bug: 'a node is recovered while its quorum answers',
+    file: 'recovery/recover_cluster.ts',
+    find: 'if (running !== undefined) return running;',
+    replace: '',
+    profile: 'recovery',
+  },
+  {
+    name: 'recovery-without-journal',
+    bug: 'a repeated recovery plans from half-changed files',
+    file: 'recovery/recover_cluster.ts',
+    find: 'for (const { node } of due) await node.begin(input);',
+    replace: '',
+    profile: 'ruins',
+  },
+  {
+    name: 'recovery-keeps-min-isr',
+    bug: 'the survivor refuses acks=all',
+    file: 'recovery/plan_topics.ts',
+    find: 'this.#lowerMinIsr(topic);',
+    replace: '',
+    profile: 'recovery',
+  },
+  {
+    name: 'recovery-leaves-min-isr-low',
+    bug: 'min.insync.replicas stays 1 after the machines are back',
+    file: 'controller/healing/after_recovery.ts',
+    find: 'if (isLowered && hasEnough) {',
+    replace: 'if (false) {',
+    profile: 'recovery',
+  },
+  {
+    name: 'recovery-reuses-epochs',
+    bug: 'leader epochs continue where the survivor saw them last',
+    file: 'recovery/plan_partition.ts',
+    find: 'lastEpoch + EPOCH_MARGIN',
+    replace: 'lastEpoch',
+    profile: 'ruins',
+  },
+  {
+    name: 'recovery-reuses-producer-ids',
+    bug: 'producer ids continue where the survivor saw them last',
+    file: 'recovery/plan_recovery.ts',
+    find: '...usedIds]) + COUNTER_MARGIN',
+    replace: '...usedIds])',
+    profile: 'ruins',
+  },
+  {
+    name: 'recovery-old-nodes-run-on',
+    bug: 'lost nodes that return continue as the old cluster',
+    file: 'broker/controllers/cluster_search.ts',
+    find: 'superseded(answer, address);',
+    replace: '',
+    profile: 'recovery',
+  },
+];

@@ -1,0 +1,109 @@
+import type { TrashAnswer, TrashCall, TrashRequest, TrashResponse } from '../messages/trash/trash_calls.ts';
+import { isRestorable, type TrashEntry } from '../metadata/image/trash_image.ts';
+import { trashRetentionMs } from '../metadata/trash_rules.ts';
+import { Errors } from '../model/error_codes.ts';
+import { Failure, failed } from '../model/failure.ts';
+import { groupBy } from '../model/group_by.ts';
+import { CutReports } from './cut_reports.ts';
+import { LocalCopies } from './local_copies.ts';
+import { type TrashParts, within } from './trash_parts.ts';
+
+/** A broker counts as away if it does not answer in this time. */
+export const TRASH_CALL_MS = 5_000;
+/** The latest time that a `Date` can have. */
+const LAST_DATE_MS = 8.64e15;
+
+/**
+ * The trash of the whole cluster, as this broker serves it to clients. It keeps no state of a restore, so a client may
+ * repeat its call at any broker.
+ */
+export class ClusterTrash {
+  readonly #parts: TrashParts;
+  readonly local: LocalCopies;
+  readonly cuts: CutReports;
+
+  constructor(parts: TrashParts) {
+    this.#parts = parts;
+    this.local = new LocalCopies(parts);
+    this.cuts = new CutReports(parts);
+  }
+
+  async find(entryId: string): Promise<TrashEntry | undefined> {
+    await this.#parts.caughtUp();
+    return this.#parts.image().configs.trash.byId(entryId);
+  }
+
+  /** Lists entries, newest first, with the largest copy of each partition that a running broker has. */
+  async list(isWanted: (topic: string) => boolean): Promise<TrashAnswer> {
+    const { caughtUp, image, settings } = this.#parts;
+    await caughtUp();
+    const wanted = image().configs.trash.entries.filter(
+      entry => isRestorable(entry) && isWanted(entry.topic),
+    );
+    const answers =
+      wanted.length === 0 ? [] : await this.#askAll({ operation: 'measure' }, this.local.measure());
+    const sizes = groupBy(
+      answers.flatMap(answer => (failed(answer) ? [] : answer.sizes)),
+      size => size.entryId,
+    );
+    const entries = wanted.reverse().map(({ id, kind, topic, changedMs, partitions }) => {
+      const rising = (sizes.get(id) ?? []).toSorted((one, other) => Number(one.offsets - other.offsets));
+      const largest = [...new Map(rising.map(size => [size.index, size])).values()];
+      return {
+        id,
+        kind,
+        topic,
+        deletedMs: changedMs,
+        expiresMs: BigInt(Math.min(Number(changedMs) + settings().trashRetentionMs, LAST_DATE_MS)),
+        partitionCount: partitions.length,
+        missingPartitions: Math.max(0, partitions.length - largest.length),
+        sizeBytes: largest.reduce((sum, size) => sum + size.sizeBytes, 0n),
+        offsets: largest.reduce((sum, size) => sum + size.offsets, 0n),
+      };
+    });
+    return { entries, retentionMs: BigInt(Math.min(trashRetentionMs(image(), settings()), LAST_DATE_MS)) };
+  }
+
+  async purge(entryId: string): Promise<TrashAnswer | Failure> {
+    return await this.#parts.askController({ operation: 'remove', entryId });
+  }
+
+  /** Takes a restore as far as it gets in a few seconds. */
+  async restore({ allowsIncomplete, entryId, target }: TrashRequest): Promise<TrashAnswer | Failure> {
+    const { askController, caughtUp } = this.#parts;
+    const begun = await askController({ operation: 'begin', entryId, target });
+    if (failed(begun) || begun.restored.length > 0) return begun;
+    const attempt = { entryId, target, targetId: begun.targetId };
+    // Brokers without a replica are asked too: their group coordinators must know of the restore before consumers do.
+    const answers = await this.#askAll(
+      { operation: 'prepare', ...attempt },
+      this.local.prepare(entryId, begun.targetId),
+    );
+    if (answers.some(answer => !failed(answer) && answer.isPending)) return { isPending: true };
+    const reports = answers.flatMap(answer => (failed(answer) ? [] : answer.reports));
+    const committed = await askController({ operation: 'commit', ...attempt, allowsIncomplete, reports });
+    if (!failed(committed)) {
+      await caughtUp();
+      return committed;
+    }
+    const cancelled = await askController({ operation: 'cancel', ...attempt });
+    // Only the response to the commit was lost.
+    if (!failed(cancelled) && cancelled.restored.length > 0) return cancelled;
+    if (committed.code !== Errors.REPLICA_NOT_AVAILABLE) return committed;
+    return answers.filter(failed).find(({ code }) => code === Errors.KAFKA_STORAGE_ERROR) ?? committed;
+  }
+
+  /** Asks all running brokers. @param own the answer of this one */
+  async #askAll<Answer>(
+    call: TrashCall,
+    own: Promise<Answer | Failure>,
+  ): Promise<(Answer | TrashResponse | Failure)[]> {
+    const { askBroker, clock, image, nodeId } = this.#parts;
+    const others = [...image().cluster.brokers.values()].filter(({ id, fenced }) => !fenced && id !== nodeId);
+    const [answer, answers] = await Promise.all([
+      within(clock, TRASH_CALL_MS, own),
+      Promise.all(others.map(({ id }) => askBroker(id, call))),
+    ]);
+    return [answer ?? new Failure(Errors.REQUEST_TIMED_OUT, `Broker ${nodeId} is busy`), ...answers];
+  }
+}

@@ -1,0 +1,190 @@
+import type { LogDirectory } from '../log/directories/log_directory.ts';
+import type { PartitionLog } from '../log/partition_log.ts';
+import type { TrashFolder } from '../log/trash/trash_folder.ts';
+import type { Adoption, DiskStanding, TrashPolicy } from '../log/trash/trash_policy.ts';
+import type { Cut } from '../messages/trash/trash_calls.ts';
+import {
+  configsOf,
+  isRestorable,
+  partitionOf,
+  type TrashEntry,
+  type TrashImage,
+} from '../metadata/image/trash_image.ts';
+import { failed } from '../model/failure.ts';
+import {
+  asLeaderEpoch,
+  asPartitionIndex,
+  asUuid,
+  type Offset,
+  type PartitionIndex,
+  type Uuid,
+} from '../model/ids.ts';
+import { Pacer } from '../model/pacer.ts';
+import type { Timer } from '../model/ports.ts';
+import { ZERO_UUID } from '../model/uuid.ts';
+import { isRetentionLowered } from '../settings/retention_limits.ts';
+import { topicSettings } from '../settings/topic_settings.ts';
+import type { CutReports } from './cut_reports.ts';
+import type { TrashParts } from './trash_parts.ts';
+
+/** The changes within this time share a review. */
+const REVIEW_DELAY_MS = 100;
+
+/** Makes the trash on this broker's disks follow the catalog in the metadata. */
+export class TrashKeeper implements TrashPolicy {
+  readonly #parts: TrashParts;
+  readonly #cuts: CutReports;
+  /** Set from when a review is due until it ends. */
+  #timer: Timer | undefined;
+  #hasNews = false;
+
+  constructor(parts: TrashParts, cuts: CutReports) {
+    this.#parts = parts;
+    this.#cuts = cuts;
+  }
+
+  get #catalog(): TrashImage {
+    return this.#parts.image().configs.trash;
+  }
+
+  fateOf(topicId: Uuid, directory: LogDirectory): ReturnType<TrashPolicy['fateOf']> {
+    const entry = this.#catalog.find('topic', topicId);
+    if (entry === undefined) return this.#catalog.find('purged', topicId) && 'purged';
+    return { entryId: entry.id, standing: this.#standingOf(entry, directory) };
+  }
+
+  #standingOf(entry: TrashEntry, directory: LogDirectory): DiskStanding {
+    const { incarnationId, nodeId, settings } = this.#parts;
+    const broker = entry.brokers.find(({ id }) => id === nodeId);
+    if (broker?.incarnationId === incarnationId) return 'registered';
+    const known = broker?.directories.find(({ id }) => id === directory.id);
+    if (known === undefined || directory.lastChange < known.lastChange) return 'unknown';
+    return directory.wasCleanShutdown || !topicSettings(settings(), configsOf(entry)).writeCaching
+      ? 'unchanged'
+      : 'unknown';
+  }
+
+  adoptionOf(topicId: Uuid, index: PartitionIndex): Adoption | undefined {
+    const entry = this.#catalog.originOf(topicId);
+    const partition = entry && partitionOf(entry, index);
+    if (entry === undefined || partition === undefined) return undefined;
+    const isInSync = partition.inSync.includes(this.#parts.nodeId);
+    // Leader epochs tell where two logs of a partition diverge, but not what an assembled or incomplete log lacks.
+    if (!isInSync && (entry.kind !== 'topic' || partition.problem !== '')) return undefined;
+    return {
+      entryId: entry.id,
+      formerTopic: entry.topic,
+      formerTopicId: entry.topicId,
+      isInSync,
+      markerEpoch: asLeaderEpoch(entry.leaderEpoch - 1),
+      markerMs: entry.changedMs,
+    };
+  }
+
+  cutOf(log: PartitionLog, endOffset: Offset): ReturnType<TrashPolicy['cutOf']> {
+    const { image, nodeId, settings } = this.#parts;
+    const { partition: index, topicId } = log;
+    if (topicId === undefined) return undefined;
+    const mark = this.#catalog.find('lowered', topicId);
+    if (mark !== undefined && isRetentionLowered(topicSettings(settings(), configsOf(mark)), log.config)) {
+      // A replica that was away may still have records that ordinary retention has deleted at the others.
+      const partition = image().topics.byId(topicId)?.partitions[index];
+      const isCurrent = partition !== undefined && [...partition.isr, ...partition.elr].includes(nodeId);
+      const isNewCut = isCurrent && endOffset > log.logStartOffset;
+      // Listed even if the segments give way at once, so that a restore knows what it lacks.
+      if (isNewCut)
+        void this.#cuts.report({ topicId, index, cutStart: log.logStartOffset, cutEnd: endOffset });
+      return { entryId: mark.id, isNewCut };
+    }
+    const cut = { topicId, index, cutStart: log.segments[0]!.baseOffset, cutEnd: endOffset };
+    const entryId = this.#catalog.overlapping(cut).findLast(isRestorable)?.id;
+    if (entryId === undefined && !this.#cuts.isPending(cut)) return undefined;
+    return { entryId: entryId ?? ZERO_UUID, isNewCut: false };
+  }
+
+  filled(): void {
+    this.reviewSoon();
+  }
+
+  reviewSoon(): void {
+    const { clock, isStopped, logs } = this.#parts;
+    this.#hasNews = true;
+    if (!logs.isEmpty && !isStopped())
+      this.#timer ??= clock.startTimer(REVIEW_DELAY_MS, () => void this.#reviewNews());
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  async #reviewNews(): Promise<void> {
+    this.#hasNews = false;
+    await this.#review();
+    this.#timer = undefined;
+    if (this.#hasNews) this.reviewSoon();
+  }
+
+  async #review(): Promise<void> {
+    const { clock, image, incarnationId, isStopped, logs, nodeId, replicas, restore } = this.#parts;
+    // Metadata from before this registration may be older than what an earlier process has acted on.
+    if (image().cluster.brokers.get(nodeId)?.incarnationId !== incarnationId) return;
+    await replicas.settled();
+    const pacer = new Pacer(clock);
+    for (const folder of logs.folders) {
+      await pacer.turn();
+      if (isStopped()) return;
+      const unlisted = this.#unlistedCutIn(folder);
+      if (unlisted !== undefined) void this.#cuts.report(unlisted);
+      if (this.#actionFor(folder) === undefined) continue;
+      await logs.use(folder, () => {
+        const action = this.#actionFor(folder);
+        if (action === 'erase') logs.erase(folder);
+        if (action === 'release') restore.release(folder);
+      });
+    }
+    for (const _ of logs.shrink()) {
+      await pacer.turn();
+      if (isStopped()) return;
+    }
+  }
+
+  /** Offsets that a lowered retention has cut, and that the catalog lacks. */
+  #unlistedCutIn({ manifest }: TrashFolder): Cut | undefined {
+    const { entryId, topicId, index, startOffset, endOffset } = manifest;
+    if (this.#catalog.byId(entryId)?.kind !== 'lowered') return undefined;
+    return this.#catalog.unlisted({ topicId, index, cutStart: startOffset, cutEnd: endOffset });
+  }
+
+  #actionFor(folder: TrashFolder): 'erase' | 'release' | undefined {
+    const { entryId, index, isLog } = folder.manifest;
+    if (!isLog) return this.#areSegmentsNeeded(folder) ? undefined : 'erase';
+    const entry = this.#catalog.byId(entryId);
+    if (entry === undefined) return 'erase';
+    if (entry.state === 'restoring') return undefined;
+    if (entry.state === 'restored')
+      return this.#awaitsAdoption(entry, asPartitionIndex(index)) ? undefined : 'erase';
+    // The next attempt assembles cut records again.
+    if (entry.kind === 'records') return 'erase';
+    return folder.isHeld ? 'release' : undefined;
+  }
+
+  #awaitsAdoption({ target, targetId }: TrashEntry, index: PartitionIndex): boolean {
+    const { image, nodeId, replicas } = this.#parts;
+    if (image().topics.byId(asUuid(targetId))?.partitions[index]?.replicas.includes(nodeId) !== true)
+      return false;
+    const partition = replicas.partition(target, index);
+    return failed(partition) || partition.log?.topicId !== targetId;
+  }
+
+  #areSegmentsNeeded(folder: TrashFolder): boolean {
+    const { entryId, topicId, index } = folder.manifest;
+    if (this.#cuts.isPending(folder.manifest) || this.#unlistedCutIn(folder) !== undefined) return true;
+    const owner = this.#catalog.byId(entryId);
+    if (owner !== undefined && (isRestorable(owner) || folder.cutFiles.length === 0)) return true;
+    return folder.cutFiles.some(({ baseOffset, endOffset }) => {
+      const entries = this.#catalog.overlapping({ topicId, index, cutStart: baseOffset, cutEnd: endOffset });
+      // The report of another replica may be on its way.
+      return entries.some(isRestorable) || (entries.length === 0 && owner?.kind === 'lowered');
+    });
+  }
+}

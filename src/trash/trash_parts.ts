@@ -1,0 +1,37 @@
+import type { LogRestore } from '../log/trash/log_restore.ts';
+import type { LogTrash } from '../log/trash/log_trash.ts';
+import type { TrashCall, TrashResponse } from '../messages/trash/trash_calls.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import type { Failure } from '../model/failure.ts';
+import type { NodeId, Uuid } from '../model/ids.ts';
+import type { Clock } from '../model/ports.ts';
+import type { ReplicaManager } from '../replica/replica_manager.ts';
+import type { BrokerSettings } from '../settings/broker_settings.ts';
+
+/** The parts of a broker that its trash works with. */
+export interface TrashParts {
+  readonly nodeId: NodeId;
+  readonly incarnationId: Uuid;
+  readonly clock: Clock;
+  readonly settings: () => BrokerSettings;
+  readonly image: () => MetadataImage;
+  readonly logs: LogTrash;
+  readonly restore: LogRestore;
+  readonly replicas: Pick<ReplicaManager, 'partition' | 'settled'>;
+  readonly askController: (call: TrashCall) => Promise<TrashResponse | Failure>;
+  readonly askBroker: (id: NodeId, call: TrashCall) => Promise<TrashResponse | Failure>;
+  /** Resolves when this node has applied what the controller has decided, or after a timeout. */
+  readonly caughtUp: () => Promise<void>;
+  readonly isStopped: () => boolean;
+}
+
+/** Waits for a result, but no longer than the timeout. The work goes on after that. */
+export function within<T>(clock: Clock, timeoutMs: number, work: Promise<T>): Promise<T | undefined> {
+  return new Promise(resolve => {
+    const timer = clock.startTimer(timeoutMs, () => resolve(undefined));
+    void work.then(result => {
+      timer.cancel();
+      resolve(result);
+    });
+  });
+}

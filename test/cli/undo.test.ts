@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { run } from '../support/command_line.ts';
+import { RealBroker } from '../support/real_broker.ts';
+
+let broker: RealBroker;
+
+before(async () => {
+  broker = await RealBroker.start();
+});
+after(() => broker.stop());
+
+const odradek = (words: string, isTTY = false) => run([...words.split(' '), '-B', broker.address], { isTTY });
+const trash = async () =>
+  (JSON.parse((await odradek('topic trash -o json')).stdout) as { topic: string }[]).map(item => item.topic);
+
+test('a deleted topic is listed and restored, past an empty one of the same name', async () => {
+  await odradek('produce orders --value a --value b');
+  assert.match(
+    (await odradek('topic delete orders', true)).stderr,
+    /To undo this until .*topic restore orders/,
+  );
+  assert.match((await odradek('topic trash')).stdout, /^orders +topic +2 /m);
+  await odradek('topic create orders');
+  const refused = await odradek('topic restore orders');
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, /already exists.*--as OTHER/s);
+  assert.equal((await odradek('topic delete orders')).stderr, '');
+  assert.match(
+    (await odradek('topic restore orders')).stdout,
+    /^Restored the topic orders.* 0 +0 +2 +complete/s,
+  );
+  assert.equal((await odradek('consume orders -e')).stdout, 'a\nb\n');
+});
+
+test('a purge names what it erases', async () => {
+  await odradek('topic trash --purge --all');
+  await odradek('topic create a b c');
+  await odradek('topic delete a b');
+  await odradek('topic delete c --purge');
+  assert.equal((await odradek('topic trash --purge')).code, 2);
+  assert.equal((await odradek('topic trash c --purge')).code, 1);
+  assert.match((await odradek('topic trash a --purge --dry-run')).stdout, /would be purged/);
+  assert.deepEqual(await trash(), ['b', 'a']);
+  assert.equal((await odradek('topic trash a --purge')).code, 0);
+  assert.deepEqual(await trash(), ['b']);
+});
+
+test('changes of settings say what they delete, and ask nothing', async () => {
+  await odradek('produce kept --value a --value b');
+  assert.match(
+    (await odradek('topic alter kept -c retention.bytes=0 --dry-run')).stderr,
+    /would delete up to 2 of the 2 records of kept \(about \d+ B\)/,
+  );
+  const changed = await odradek('config set topic/kept cleanup.policy=compact');
+  assert.match(changed.stderr, /Compaction will delete all but the last of each key from the 2 records/);
+  assert.match(changed.stdout, /done/);
+});

@@ -1,0 +1,247 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { PartitionLog } from '../../src/log/partition_log.ts';
+import { failed } from '../../src/model/failure.ts';
+import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
+import { RecordBatch } from '../../src/records/record_batch.ts';
+import { splitBatches } from '../../src/records/split_batches.ts';
+import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
+import { SimulatedFile } from '../../src/simulation/simulated_file.ts';
+import { SimulatedDirectory } from '../../src/simulation/simulated_namespace.ts';
+import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
+import { batchOf, ok } from '../support/log_world.ts';
+
+const METADATA = '/data/__cluster_metadata-0';
+const SEGMENT = '00000000000000000000.log';
+const RECORDS = `/data/orders-0/${SEGMENT}`;
+const SNAPSHOTS = ['metadata.log.max.record.bytes.between.snapshots=300'];
+
+const partitionOf = ({ services }: Machine) =>
+  ok(services!.replicas.partition('orders', asPartitionIndex(0)));
+
+async function produce(world: ClusterWorld, value: string, key = value): Promise<void> {
+  const leader = world.all
+    .filter(({ isRunning, roles }) => isRunning && roles.includes('broker'))
+    .map(partitionOf)
+    .find(({ isLeader }) => isLeader)!;
+  ok(leader.append(new RecordBatch(batchOf(value, { key })), { requiredAcks: -1, origin: 'client' }));
+  await world.until(() => leader.log!.highWatermark === leader.log!.endOffset);
+}
+
+async function filled(nodes: number, settings: string[] = [], configs = {}): Promise<ClusterWorld> {
+  const world = new ClusterWorld({ combined: nodes, settings });
+  await world.start();
+  for (const name of ['early', 'orders']) await world.createTopic(1, name, { replicas: nodes, configs });
+  await world.time.advance(500);
+  for (let index = 0; index < 5; index++) await produce(world, `value-${index}`);
+  await world.time.advance(1_500);
+  return world;
+}
+
+function bytesAt({ disk }: Machine, path: string): Buffer {
+  const file = disk.namespace.find(path);
+  assert.ok(file instanceof SimulatedFile, path);
+  return file.read(0, file.sizeBytes);
+}
+
+function namesIn({ disk }: Machine, path: string): string[] {
+  const directory = disk.namespace.find(path);
+  assert.ok(directory instanceof SimulatedDirectory, path);
+  return [...directory.entries.keys()].sort();
+}
+
+/** Flips a bit of a text in a file, or at a position. @returns the file's new content */
+function flip(machine: Machine, path: string, where: string | number): Buffer {
+  machine.disk.flipBit(path, typeof where === 'number' ? where : bytesAt(machine, path).indexOf(where), 1);
+  return bytesAt(machine, path);
+}
+
+function remove(world: ClusterWorld, { disk }: Machine, path: string): void {
+  disk.mount(new SimulatedClock(world.time)).remove(path);
+}
+
+async function start(world: ClusterWorld, ...machines: Machine[]): Promise<void> {
+  await world.time.run(Promise.all(machines.map(machine => machine.start())), { limitMs: 60_000 });
+  for (const { broker } of machines)
+    assert.ok(broker!.image.topics.byName('early') && broker!.image.topics.byName('orders'));
+}
+
+/** The offsets with records that a consumer gets before it has to wait. */
+async function served(world: ClusterWorld, log: PartitionLog): Promise<number[]> {
+  const offsets: number[] = [];
+  for (let offset = asOffset(0n); offset < log.endOffset; ) {
+    const bounds = { maxBytes: 1, upTo: log.endOffset, minOneBatch: true };
+    const read = await world.time.run(Promise.resolve(log.read(offset, bounds)));
+    if (failed(read)) break;
+    const batch = splitBatches(read.chunks[0]!).batches[0]!;
+    assert.ok(batch.isCrcValid());
+    if (batch.recordCount > 0) offsets.push(Number(batch.baseOffset));
+    offset = read.nextOffset;
+  }
+  return offsets;
+}
+
+test('a single node with damaged metadata stops, names the command, and keeps the file', async () => {
+  for (const end of ['stop', 'kill', 'stop of an earlier release']) {
+    const world = await filled(1);
+    const node = world.machine(1);
+    if (end === 'kill') node.kill();
+    else await world.time.run(node.stop());
+    if (end.endsWith('release')) remove(world, node, `${METADATA}/.synced`);
+    const path = `${METADATA}/${SEGMENT}`;
+    for (const position of [bytesAt(node, path).indexOf('early'), bytesAt(node, path).length - 1]) {
+      const damaged = flip(node, path, position);
+      assert.match(
+        String(await world.time.run(node.tryToStart())),
+        /damaged.*at byte.*odradek cluster recover/,
+      );
+      assert.deepEqual(bytesAt(node, path), damaged);
+      flip(node, path, position);
+    }
+    await start(world, node);
+  }
+});
+
+test('a single node repairs a snapshot from its log, its log from a snapshot, and fields outside the checksum', async () => {
+  for (const where of ['snapshot', 'early', 7, 11, 15]) {
+    const world = await filled(1, typeof where === 'string' ? SNAPSHOTS : []);
+    const node = world.machine(1);
+    node.kill();
+    const name =
+      where === 'snapshot'
+        ? namesIn(node, METADATA).findLast(each => each.endsWith('.checkpoint'))!
+        : SEGMENT;
+    const damaged = flip(node, `${METADATA}/${name}`, where === 'snapshot' ? 'early' : where);
+    await start(world, node);
+    assert.deepEqual(bytesAt(node, `${METADATA}/damaged-1/${name}`), damaged);
+  }
+});
+
+test('with one voter away, metadata is repaired from a peer that is behind, and the later records stay', async () => {
+  const world = await filled(3);
+  const node = world.active!;
+  const [behind, away] = world.all.filter(each => each !== node) as [Machine, Machine];
+  behind.kill();
+  await world.createTopic(node.id, 'latest');
+  away.kill();
+  node.kill();
+  const path = `${METADATA}/${SEGMENT}`;
+  const position = bytesAt(node, path).indexOf('latest');
+  flip(node, path, position);
+  const waiting = behind.start();
+  assert.match(String(await world.time.run(node.tryToStart())), /lacks the damaged records/);
+  assert.equal(world.active, undefined);
+  flip(node, path, position);
+  flip(node, path, 'early');
+  await start(world, node);
+  await world.time.run(waiting);
+  assert.ok(behind.broker!.image.topics.byName('latest'));
+});
+
+test('damaged snapshots and log are repaired from a peer without a leader, whenever the power fails meanwhile', async () => {
+  const world = await filled(3, SNAPSHOTS);
+  const node = world.machine(1);
+  for (const machine of world.all) machine.kill();
+  for (const name of namesIn(node, METADATA))
+    if (/\.(log|checkpoint)$/.test(name)) flip(node, `${METADATA}/${name}`, 70);
+  const waiting = world.machine(2).start();
+  await world.time.advance(500);
+  for (
+    let ms = 1;
+    !node.logger.lines.some(({ message }) => message.startsWith('quorum started')) || ms === 1;
+    ms++
+  ) {
+    assert.ok(ms < 200);
+    void node.tryToStart();
+    await world.time.advance(ms);
+    node.kill();
+    node.disk.crash({ random: world.random });
+  }
+  await start(world, node);
+  await world.time.run(waiting);
+});
+
+test('replicas that are all damaged in different places repair each other', async () => {
+  const world = await filled(3);
+  const intact = bytesAt(world.machine(1), RECORDS);
+  for (const machine of world.all) {
+    machine.kill();
+    flip(machine, RECORDS, `value-${machine.id + 1}`);
+  }
+  await world.start();
+  await world.until(() =>
+    world.all.every(each => bytesAt(each, RECORDS).equals(intact) && partitionOf(each).isr.length === 3),
+  );
+  await produce(world, 'next');
+});
+
+test('a damaged replica leads only if no other one can', async () => {
+  for (const isAlone of [true, false]) {
+    const world = new ClusterWorld({ controllers: 1, brokers: 2, settings: ['min.insync.replicas=2'] });
+    await world.start();
+    for (const name of ['early', 'orders']) await world.createTopic(2, name, { replicas: 2 });
+    await world.time.advance(500);
+    for (const value of ['value-0', 'value-1']) await produce(world, value);
+    const node = world.machine(partitionOf(world.machine(2)).leader);
+    if (isAlone) await world.time.run(world.machine(5 - node.id).stop());
+    await world.time.advance(3_000);
+    node.kill();
+    flip(node, RECORDS, 'value-1');
+    await start(world, node);
+    await world.time.advance(2_000);
+    assert.equal(partitionOf(node).isLeader, isAlone);
+    assert.deepEqual(await served(world, partitionOf(node).log!), isAlone ? [0] : [0, 1]);
+  }
+});
+
+test('the only replica serves its intact batches and accepts writes, until the operator accepts the loss', async () => {
+  const world = await filled(1);
+  const node = world.machine(1);
+  node.kill();
+  const damaged = flip(node, RECORDS, 'value-2');
+  await world.start();
+  await produce(world, 'next');
+  await world.time.advance(20_000);
+  const log = partitionOf(node).log!;
+  assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5]);
+  assert.ok(bytesAt(node, RECORDS).includes(damaged));
+  remove(world, node, '/data/orders-0/00000000000000000002-00000000000000000003.lost');
+  await world.until(() => !log.damage.needsCare);
+  assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5]);
+});
+
+test('readers wait for a replica that is away, skip the damage in time, and get the records when it returns', async () => {
+  const world = await filled(3, ['log.damage.wait.ms=15000']);
+  const [first, second, away] = world.all as [Machine, Machine, Machine];
+  await world.time.run(away.stop());
+  for (const machine of [first, second]) {
+    machine.kill();
+    flip(machine, RECORDS, 'value-2');
+  }
+  await start(world, first, second);
+  await world.until(() => partitionOf(first).isr.length === 2 && partitionOf(second).isr.length === 2);
+  await produce(world, 'next');
+  const log = partitionOf(first).log!;
+  assert.deepEqual(await served(world, log), [0, 1]);
+  await world.time.advance(16_000);
+  assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5]);
+  await start(world, away);
+  await world.until(() => !log.damage.needsCare);
+  assert.deepEqual(await served(world, log), [0, 1, 2, 3, 4, 5]);
+});
+
+test('a damaged batch that the other replicas have compacted away is dropped without a loss', async () => {
+  const configs = { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0.01' };
+  const world = await filled(3, ['log.cleaner.backoff.ms=200', 'log.initial.task.delay.ms=0'], configs);
+  const node = world.machine(3);
+  await produce(world, 'newer', 'value-2');
+  await world.time.advance(6_000);
+  node.kill();
+  flip(node, RECORDS, 'value-2');
+  for (const id of [1, 2]) partitionOf(world.machine(id)).log!.roll();
+  await world.time.advance(3_000);
+  await start(world, node);
+  const log = partitionOf(node).log!;
+  await world.until(() => !log.damage.needsCare && partitionOf(node).isr.length === 3);
+  assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5]);
+});

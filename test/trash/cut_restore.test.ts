@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { previewDeletions } from '../../src/admin/deletion_preview.ts';
+import type { ConfigChange, ConfigResource } from '../../src/client/admin/configs.ts';
+import { numbered, ok, TrashWorld } from './trash_world.ts';
+
+const ORDERS = { type: 'topic', name: 'orders' } as const;
+const CLUSTER = { type: 'broker', name: '' } as const;
+
+async function withOrders(brokers: 1 | 3, configs?: Record<string, string>): Promise<TrashWorld> {
+  const world = await TrashWorld.start(brokers);
+  await world.create('orders', configs);
+  await world.write('orders', 0, 50);
+  return world;
+}
+
+test('trimmed records come back at their offsets, from followers too, and the topic stays as it is', async () => {
+  const world = await withOrders(3);
+  await world.trim('orders', 10n);
+  await world.trim('orders', 33n);
+  await world.applyRetention();
+  await world.cutPower();
+  await world.time.advance(2_000);
+  await world.kill(2);
+  assert.deepEqual(
+    (await world.items()).map(item => [item.kind, item.offsets]),
+    [['records', 33]],
+  );
+  ok(await world.restore('orders', { as: 'first' }));
+  await world.start();
+  assert.deepEqual(
+    [await world.read('first'), await world.read('orders')],
+    [numbered(0, 33), numbered(33, 50)],
+  );
+  await world.trim('orders', 36n);
+  ok(await world.restore('orders', { as: 'second' }));
+  assert.deepEqual(await world.read('second'), numbered(33, 36));
+  assert.deepEqual(world.leftovers, []);
+});
+
+for (const [resource, key, value] of [
+  [ORDERS, 'retention.ms', '7'],
+  [ORDERS, 'retention.bytes', '0'],
+  [CLUSTER, 'log.retention.ms', '7'],
+] as const) {
+  test(`records cut by ${key}=${value} come back, also later ones, and are not cut again`, async () => {
+    const world = await withOrders(1);
+    await world.set(resource, key, value);
+    await world.applyRetention();
+    await world.write('orders', 50, 55);
+    await world.cutPower();
+    await world.applyRetention();
+    assert.deepEqual(await world.read('orders'), []);
+    ok(await world.restore('orders', { as: 'saved' }));
+    await world.applyRetention();
+    assert.deepEqual(await world.read('saved'), numbered(0, 55));
+    assert.deepEqual([await world.items(), world.leftovers], [[], []]);
+  });
+}
+
+test('ordinary retention, a raised one, and cuts of repartition topics fill no trash', async () => {
+  const world = await withOrders(1, { 'retention.ms': '7' });
+  await world.set(ORDERS, 'retention.ms', '8');
+  await world.create('app-repartition');
+  await world.write('app-repartition', 0, 30);
+  await world.trim('app-repartition', 30n);
+  await world.applyRetention();
+  assert.deepEqual([await world.read('orders'), await world.items(), world.leftovers], [[], [], []]);
+});
+
+for (const [end, read, aborted] of [
+  ['commit', ['0=commit'], 0],
+  ['abort', [], 0],
+  ['open', [], 1],
+] as const) {
+  test(`a transaction across the end of a cut keeps its outcome: ${end}`, async () => {
+    const world = await TrashWorld.start(1);
+    await world.create('orders');
+    await world.transact('orders', end);
+    await world.trim('orders', 1n);
+    assert.equal(
+      ok(await world.restore('orders', { as: 'saved' })).partitions[0]!.abortedTransactions,
+      aborted,
+    );
+    await world.write('saved', 2, 3);
+    assert.deepEqual(await world.read('saved'), [...read, '2=2']);
+  });
+}
+
+for (const isRestored of [false, true]) {
+  test(`cut records outlast the deletion ${isRestored ? 'and the restore ' : ''}of their topic`, async () => {
+    const world = await withOrders(1);
+    await world.trim('orders', 33n);
+    await world.applyRetention();
+    const [cut] = await world.items();
+    await world.delete('orders');
+    if (isRestored) ok(await world.restore('orders', { as: 'renamed' }));
+    ok(await world.restore('orders', { id: cut!.id, as: 'saved' }));
+    assert.deepEqual(await world.read('saved'), numbered(0, 33));
+  });
+}
+
+test('a cut whose segments gave way is restored only with consent', async () => {
+  const world = await withOrders(1);
+  await world.trim('orders', 33n);
+  await world.applyRetention();
+  world.giveWay(1);
+  assert.match(
+    String(await world.restore('orders', { as: 'saved' })),
+    /of the offsets 0 to 32, only 28 to 32 are left/,
+  );
+  ok(await world.restore('orders', { as: 'saved', allowsIncomplete: true }));
+  assert.deepEqual(await world.read('saved'), numbered(28, 33));
+});
+
+test('DeleteRecords works without a controller, which lists the cut when it is back', async () => {
+  const world = await withOrders(3);
+  await world.kill(1);
+  await world.trim('orders', 33n);
+  await world.applyRetention();
+  await world.start();
+  await world.time.advance(3_000);
+  ok(await world.restore('orders', { as: 'saved' }));
+  assert.deepEqual(await world.read('saved'), numbered(0, 33));
+});
+
+test('a preview counts what a change deletes', async () => {
+  const world = await withOrders(1);
+  await world.time.advance(10_000);
+  await world.write('orders', 50, 60);
+  const preview = async (
+    resource: ConfigResource,
+    key: string,
+    value: string | null,
+    operation: ConfigChange['operation'] = 'set',
+  ) =>
+    ok(await world.use(client => previewDeletions(client, resource, [{ key, value, operation }]))).map(
+      each => [each.records, each.totalRecords, each.startsCompaction],
+    );
+  assert.deepEqual(await preview(ORDERS, 'retention.ms', '8000'), [[50, 60, false]]);
+  assert.deepEqual(await preview(ORDERS, 'retention.ms', '-1'), []);
+  assert.deepEqual(await preview(ORDERS, 'retention.ms', 'soon'), []);
+  assert.deepEqual(await preview(ORDERS, 'retention.bytes', '2100'), [[30, 60, false]]);
+  assert.deepEqual(await preview(ORDERS, 'cleanup.policy', 'compact', 'append'), [[0, 60, true]]);
+  assert.deepEqual(await preview(CLUSTER, 'log.retention.ms', '8000'), [[50, 60, false]]);
+  await world.set(ORDERS, 'retention.ms', '-1');
+  assert.deepEqual(await preview(CLUSTER, 'log.retention.ms', '8000'), []);
+  assert.deepEqual(await preview(ORDERS, 'retention.ms', null, 'unset'), [[0, 60, false]]);
+  await world.set(CLUSTER, 'log.retention.ms', '8000');
+  assert.deepEqual(await preview(ORDERS, 'retention.ms', null, 'unset'), [[50, 60, false]]);
+});
