@@ -3,6 +3,7 @@ import { type ConsumedRecord, Consumer, type PollOptions } from '../../client/co
 import { GroupConsumer } from '../../client/group/group_consumer.ts';
 import type { GroupProtocol } from '../../client/group/group_options.ts';
 import type { LogPosition } from '../../client/log_position.ts';
+import { ShareConsumer } from '../../client/share/share_consumer.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
@@ -27,6 +28,7 @@ interface Options {
   readonly format?: string;
   readonly filter: readonly string[];
   readonly group?: string;
+  readonly share?: string;
   readonly groupProtocol?: GroupProtocol;
   readonly commit: boolean;
   readonly readCommitted?: boolean;
@@ -59,16 +61,20 @@ export const consume: Action<[topics: string[]], Options> = async (context, [nam
   const client = await context.connect();
   if (failed(client)) return client;
   const decoder = await openDecoder(context, client, settings);
-  const source =
-    options.group === undefined
-      ? await openPartitions(client, topics, { settings, request })
-      : await openGroup(client, topics, { settings, request });
+  const open =
+    options.share !== undefined ? openShare : options.group !== undefined ? openGroup : openPartitions;
+  const source = await open(client, topics, { settings, request });
+  if (options.share !== undefined && !failed(source)) {
+    context.note(
+      'A new share group reads only new records, unless its setting share.auto.offset.reset is earliest.',
+    );
+  }
   if (failed(source)) return source;
   context.handleInterrupts();
   void context.interrupted.then(() => source.interrupt());
   const failure = await readAll(context, source, { ...request, decoder }).finally(() => decoder?.close());
-  await source.close();
-  return failure;
+  const closed = await source.close();
+  return failure ?? (failed(closed) ? closed : undefined);
 };
 
 async function openDecoder(
@@ -89,6 +95,12 @@ function parseOptions(
   options: Options,
 ): ConsumeRequest | Misuse {
   const { count, group, partition, to } = options;
+  const choices = [group, partition, to, options.exitAtEnd, options.readCommitted, options.filter[0]];
+  if (options.share !== undefined && (options.from !== 'start' || choices.some(each => each !== undefined))) {
+    return new Misuse(
+      '--share cannot be combined with -g, -p, -e, --from, --to, --filter or --read-committed: the group chooses the records',
+    );
+  }
   if (group !== undefined && (partition !== undefined || to !== undefined)) {
     return new Misuse('-g cannot be combined with -p or --to: a group distributes the partitions itself');
   }
@@ -123,7 +135,7 @@ interface Source {
   /** Whether the record is before the position of `--to`. */
   isWithin(record: ConsumedRecord): boolean;
   interrupt(): void;
-  close(): Promise<void>;
+  close(): Promise<unknown>;
 }
 
 interface Opening {
@@ -224,6 +236,26 @@ async function openGroup(
     interrupt: () => {
       isInterrupted = true;
       consumer.consumer.wake();
+    },
+    close: () => consumer.close(),
+  };
+}
+
+async function openShare(
+  client: ClusterClient,
+  topics: readonly string[],
+  { request }: Opening,
+): Promise<Source | Failure> {
+  const found = await findTopics(client, topics);
+  if (failed(found)) return found;
+  const consumer = new ShareConsumer(client, request.options.share!, topics);
+  let isInterrupted = false;
+  return {
+    poll: ({ maxRecords = MAX_POLL_RECORDS }) => consumer.poll(maxRecords),
+    isWithin: () => true,
+    isAtEnd: () => isInterrupted,
+    interrupt: () => {
+      isInterrupted = true;
     },
     close: () => consumer.close(),
   };

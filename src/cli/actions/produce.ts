@@ -13,6 +13,7 @@ import { splitLines, withoutMark } from '../records/input_lines.ts';
 import { jsonToRecord } from '../records/json_record.ts';
 import { parseDelimiter } from '../records/record_format.ts';
 import { type InputOptions, pieceToRecord, splitStream } from '../records/record_input.ts';
+import { arrayElements, csvRows, wholeText } from '../records/whole_input.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options {
@@ -24,6 +25,9 @@ interface Options {
   readonly header: readonly string[];
   readonly timestamp?: string;
   readonly json?: boolean;
+  readonly array?: boolean;
+  readonly csv?: boolean;
+  readonly keyColumn?: string;
   readonly keepPartitions?: boolean;
   readonly emptyAsNull?: boolean;
   readonly tombstone?: boolean;
@@ -63,6 +67,15 @@ type Input = InputOptions & { readonly delimiter: Buffer | undefined };
 
 function parseInput(topic: string, options: Options): Input | Misuse {
   const { key, tombstone = false, json = false, keepPartitions = false } = options;
+  const { array = false, csv = false } = options;
+  if (options.keyColumn !== undefined && !csv) return new Misuse('--key-column needs --csv');
+  if (csv && (json || array)) return new Misuse('--csv cannot be combined with --json or --array');
+  if (
+    (csv || array) &&
+    (tombstone || (options.value[0] ?? options.delimiter ?? options.keyDelimiter) !== undefined)
+  ) {
+    return new Misuse('--csv and --array cannot be combined with --value, --tombstone, -D or -K');
+  }
   if (keepPartitions && !json) return new Misuse('--keep-partitions needs --json');
   if (keepPartitions && options.partition !== undefined)
     return new Misuse('--keep-partitions cannot be combined with -p');
@@ -132,6 +145,16 @@ async function sendAll(
     if (record !== undefined) await ledger.add(record, producer);
     return undefined;
   }
+  if (options.csv === true || options.array === true) {
+    const records = await wholeInput(context, input, options);
+    if (failed(records)) return records;
+    let isInterrupted = false;
+    void context.interrupted.then(() => {
+      isInterrupted = true;
+    });
+    for (const record of records) if (!isInterrupted) await ledger.add(record, producer);
+    return undefined;
+  }
   const pieces =
     options.value.length > 0
       ? options.value.map(value => Buffer.from(value))
@@ -145,10 +168,36 @@ async function sendAll(
     if (failed(piece)) return piece;
     const record = options.json === true ? jsonToRecord(piece, input) : pieceToRecord(piece, input);
     if (failed(record))
-      return new Misuse(`Cannot send line ${line}, ${excerpt(piece)}: ${record.message}${hint(options)}`);
+      return new Misuse(
+        `Cannot send line ${line}, ${excerpt(piece)}: ${record.message}${options.json === true && /^\s*\[/.test(excerpt(piece)) ? '. For a JSON array, add --array' : ''}${hint(options)}`,
+      );
     if (record !== undefined) await ledger.add(record, producer);
   }
   return undefined;
+}
+
+async function wholeInput(
+  context: CommandContext,
+  input: Input,
+  { csv, json, keyColumn }: Options,
+): Promise<ProducerRecord[] | Misuse> {
+  const text = await wholeText(withoutMark(untilInterrupted(context)));
+  if (failed(text)) return text;
+  const rows = csv === true ? await csvRows(text, keyColumn) : arrayElements(text);
+  if (failed(rows)) return rows;
+  const records: ProducerRecord[] = [];
+  for (const row of rows) {
+    const { key, value } = typeof row === 'string' ? { key: undefined, value: row } : row;
+    const piece = Buffer.from(value);
+    const record =
+      json === true
+        ? jsonToRecord(piece, input)
+        : pieceToRecord(piece, key === undefined ? input : { ...input, key: Buffer.from(key) });
+    if (failed(record))
+      return new Misuse(`Cannot send element ${records.length + 1}, ${excerpt(piece)}: ${record.message}`);
+    if (record !== undefined) records.push(record);
+  }
+  return records;
 }
 
 function piecesOf(

@@ -23,6 +23,7 @@ export function declareConsume(program: Command, session: Session): void {
         'how the group assigns partitions; the default is classic, or group.protocol of the client settings',
       ).choices(['classic', 'consumer']),
     )
+    .option('--share <group>', 'read as a member of this share group, and accept the printed records')
     .option('--no-commit', 'do not commit offsets')
     .option('--read-committed', 'skip records of open and aborted transactions');
   runs(session, command, async () => (await import('../actions/consume.ts')).consume);
