@@ -3,10 +3,15 @@
  * global ones, and must not change the cluster's time.
  */
 import { performance } from 'node:perf_hooks';
+import timers from 'node:timers';
 
-const { setTimeout, clearTimeout, setImmediate, clearImmediate } = globalThis;
+const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers;
 const monotonic = performance.now.bind(performance);
-const wall = globalThis.Date.now.bind(globalThis.Date);
+/** Fake timers that were installed before this module loaded have marked their `Date`. */
+const isDateFake = 'clock' in globalThis.Date || 'isFake' in globalThis.Date;
+const wall = isDateFake
+  ? () => Math.floor(performance.timeOrigin + monotonic())
+  : globalThis.Date.now.bind(globalThis.Date);
 
 export const realTimers = { setTimeout, clearTimeout, setImmediate, clearImmediate, monotonic, wall };
 

@@ -26,13 +26,57 @@ export interface TopicOptions {
   readonly replicas?: number;
   /** Settings of the topic, such as `retention.ms`. */
   readonly settings?: TopicSettings & Readonly<Record<string, SettingValue | undefined>>;
+  /** The same options as Kafka's clients spell them. */
+  readonly numPartitions?: number;
+  readonly replicationFactor?: number;
+  readonly config?: TopicOptions['settings'];
+  readonly configs?: TopicOptions['settings'];
+  readonly configEntries?: readonly { readonly name: string; readonly value: string }[];
+}
+
+/** A record to write. Text and bytes are stored as they are, other objects as JSON. */
+export interface NewRecord {
+  readonly key?: unknown;
+  /** `null` is a tombstone. */
+  readonly value: unknown;
+  readonly headers?: Readonly<Record<string, unknown>>;
+  readonly partition?: number;
+  readonly timestamp?: number | Date;
+}
+
+export interface WaitOptions extends RecordsOptions {
+  /** The least number of records. Default: 1. */
+  readonly count?: number;
+  /** Default: 30 s. */
+  readonly timeout?: Duration;
+}
+
+export type AclOperation = 'all' | 'read' | 'write' | 'create' | 'delete' | 'alter' | 'describe';
+
+/** Allows a user operations on resources. The name `*` means all. */
+export interface AclOptions {
+  readonly user: string;
+  readonly allow: AclOperation | readonly AclOperation[];
+  readonly topic?: string;
+  readonly group?: string;
+  readonly transactionalId?: string;
 }
 
 export interface ClusterOptions {
+  /** Denies clients all that is not listed. Needs `users`. */
+  readonly acls?: readonly AclOptions[];
+  /** Serves clients over TLS, with a key and a certificate for 127.0.0.1 in PEM. */
+  readonly tls?: { readonly key: string | Uint8Array; readonly cert: string | Uint8Array };
+  /** Serves the web console at `cluster.consoleUrl`. */
+  readonly console?: boolean;
+  /** Makes advances of the clock add up. The timestamps of new records are then moved to the cluster's date. */
+  readonly clock?: 'cumulative';
   /** 1 to 9. Default: 1. */
   readonly brokers?: number;
   /** Topics to create at the start. */
-  readonly topics?: Readonly<Record<string, TopicOptions>>;
+  readonly topics?:
+    | Readonly<Record<string, TopicOptions | number>>
+    | readonly (string | (TopicOptions & ({ readonly topic: string } | { readonly name: string })))[];
   /** Settings of all brokers. */
   readonly settings?: Settings;
   /** The port of the first broker; the others use the next ones. Default: any free ports. */
@@ -50,7 +94,7 @@ export interface ClusterOptions {
    */
   readonly versions?: Readonly<Record<string, number | false>>;
   /**
-   * Makes clients log in: the users with their passwords, for PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512, without TLS.
+   * Makes clients log in: the users with their passwords, for PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512.
    * `{ alice: 'secret' }`. Default: clients need no login.
    */
   readonly users?: Readonly<Record<string, string>>;
@@ -114,6 +158,8 @@ export interface TestGroup {
   readonly id: string;
   /** The group with its members and offsets; undefined if it does not exist. */
   describe(): Promise<Group | undefined>;
+  /** Waits until the group has committed all records of the topics that it is assigned or has offsets for. */
+  caughtUp(options?: { readonly timeout?: Duration }): Promise<void>;
   /**
    * Ends the session of a member, as if its heartbeats had stopped.
    * @param member its member id or client id
@@ -134,6 +180,8 @@ export interface ClientRequest {
 
 export interface RequestFilter {
   readonly api?: string;
+  /** Only requests that name this topic. A fault affects such a request as a whole. */
+  readonly topic?: string;
   readonly broker?: number;
   readonly clientId?: string;
 }
@@ -193,6 +241,8 @@ export interface TestBroker {
   fillDisk(isFull?: boolean): void;
   /** Makes syncs of the disk fail; `false` ends that. Needs a cluster in memory. */
   failSyncs(isFailing?: boolean): void;
+  /** Delays each read and sync that the disk starts from now on; 0 ends that. Needs a cluster in memory. */
+  slowDisk(delay: Duration): void;
 }
 
 export interface ClusterClock {
@@ -201,6 +251,7 @@ export interface ClusterClock {
   /**
    * Moves the date of the brokers forward, runs retention, compaction and the expiry of offsets once, and moves the
    * date back, because clients use the real date in their records. Sessions and request timeouts are not affected.
+   * With `clock: 'cumulative'` the date stays ahead.
    */
   advance(by: Duration): Promise<void>;
 }
@@ -210,11 +261,65 @@ export interface Snapshot {
   readonly takenAt: Date;
 }
 
+export type ChaosKind = 'kill-leader' | 'drop-response' | 'rebalance' | 'fail-commit';
+
+export interface ChaosOptions {
+  /** Decides the order of faults and the pauses, but not the timing of clients. Default: random. */
+  readonly seed?: number;
+  /** The mean pause between faults. Default: 300 ms. */
+  readonly interval?: Duration;
+  /** Default: all. */
+  readonly faults?: readonly ChaosKind[];
+}
+
+export interface ChaosFault {
+  readonly kind: ChaosKind;
+  readonly description: string;
+  /** Time since the start of the chaos. */
+  readonly atMs: number;
+}
+
+export interface ProcessedRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number | bigint | string;
+}
+
+export interface ChaosFinding extends Pick<StoredRecord, 'topic' | 'partition' | 'offset' | 'value'> {
+  /** The last fault before the finding. */
+  readonly fault: ChaosFault | undefined;
+}
+
+/** `unknown` records were processed but are not stored: aborted, deleted or compacted. */
+export type ChaosReport = Readonly<
+  Record<'missed' | 'repeated' | 'reordered' | 'unknown', readonly ChaosFinding[]>
+>;
+
+export interface CheckOptions {
+  /** The topics that the application must process. Default: all. */
+  readonly topics?: readonly string[];
+  /** Acceptable findings: `['repeated']` for at-least-once processing. */
+  readonly allow?: readonly (keyof ChaosReport)[];
+}
+
+export interface Chaos {
+  readonly seed: number;
+  readonly faults: readonly ChaosFault[];
+  /** Notes that the application has processed a record. */
+  processed(record: ProcessedRecord): void;
+  /** Ends the faults. Resolves when killed brokers are back. */
+  stop(): Promise<void>;
+  /** Stops, and compares processed with committed records. Rejects with an error that has the `report`. */
+  check(options?: CheckOptions): Promise<ChaosReport>;
+}
+
 export interface Cluster extends AsyncDisposable {
   /** The addresses of the brokers, for clients that take a list. */
   readonly bootstrap: string[];
   /** The addresses as one string, for `bootstrap.servers`. */
   readonly bootstrapServers: string;
+  /** The address of the web console; undefined without the option `console`. */
+  readonly consoleUrl: string | undefined;
   readonly clock: ClusterClock;
   readonly brokers: readonly TestBroker[];
   /** @param id from 1 */
@@ -225,6 +330,10 @@ export interface Cluster extends AsyncDisposable {
   createTopic(name: string, options?: TopicOptions): Promise<void>;
   /** All records of a topic, ordered by partition and offset. */
   records(topic: string, options?: RecordsOptions): Promise<StoredRecord[]>;
+  /** Writes records to a topic. Faults of requests do not affect it. */
+  produce(topic: string, records: readonly (NewRecord | string)[]): Promise<void>;
+  /** Waits until a topic has enough records, and returns all of them. */
+  waitForRecords(topic: string, options?: WaitOptions): Promise<StoredRecord[]>;
   /** The consumer groups with their members and offsets. */
   groups(): Promise<Group[]>;
   /** A group, which does not have to exist yet. */
@@ -241,6 +350,8 @@ export interface Cluster extends AsyncDisposable {
   /** Makes another broker the leader of a partition. */
   moveLeader(topic: string, partition: number, to: number): Promise<void>;
 
+  /** Causes faults on a schedule from a seed, until it is stopped. */
+  chaos(options?: ChaosOptions): Chaos;
   /** Makes requests fail, or delays or drops their answers. */
   fault(fault: Fault): ActiveFault;
   /** Separates groups of brokers from each other: `partition([1], [2, 3])`. Clients still reach all brokers. */

@@ -1,13 +1,20 @@
+import { partitionKey } from '../client/topic_partition.ts';
 import { type ApiHandler, type Handle, NoResponse } from '../handlers/api_handler.ts';
 import type { ClientInfo, RequestContext } from '../handlers/request_context.ts';
+import type { ProduceRequest, ProduceResponse } from '../messages/00_produce.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
+import { asPartitionIndex, asUuid } from '../model/ids.ts';
 import type { Clock } from '../model/ports.ts';
 import { wait } from '../model/wait.ts';
 import { API_TABLE } from '../node/features/all_features.ts';
 import type { Api } from '../protocol/schema.ts';
 import type { ActiveFault, ClientRequest, Fault, RequestFilter } from './api.ts';
 import { milliseconds } from './duration.ts';
-import { CLIENT_LISTENER } from './node_settings.ts';
+import { warnOfUnknownKeys } from './helpers/options.ts';
+import { shiftRecords } from './helpers/shift_batch.ts';
+import { UnsettledWrites } from './helpers/unsettled_writes.ts';
+import { CLIENT_LISTENER, NODE_LISTENER } from './node_settings.ts';
 import { refusal } from './refusal.ts';
 import type { TestNode } from './test_node.ts';
 
@@ -15,9 +22,17 @@ import type { TestNode } from './test_node.ts';
 const MAX_REQUESTS = 10_000;
 /** The client id of the cluster's own client. Nodes have ids of their own. */
 export const OWN_CLIENT_ID = 'odradek-testing';
-const NODE_CLIENT_ID = /^node-\d+$/;
+/** Each restore starts a new range of producer ids, because clients keep ids that the snapshot does not know. */
+const PRODUCER_IDS_PER_RESTORE = 1_000_000_000n;
+const FILTER_KEYS = ['api', 'broker', 'clientId', 'topic'];
 /** These APIs need a complete answer, since it names nodes. Only the error codes in it are replaced. */
 const READING = /^(Metadata|FindCoordinator|Describe|List(?!Offsets))/;
+
+interface TrafficOptions {
+  /** The time to add to the timestamps of new records. */
+  readonly shiftMs: () => number;
+  readonly image: () => MetadataImage | undefined;
+}
 
 /** Records the requests of clients, and applies faults to them. */
 export class ClientTraffic {
@@ -25,6 +40,70 @@ export class ClientTraffic {
   readonly #faults = new Set<RunningFault>();
   /** The latest client id on each connection. */
   readonly #clientIds = new WeakMap<ClientInfo, string>();
+  readonly #consumers = new WeakSet<ClientInfo>();
+  readonly #options: TrafficOptions;
+  readonly unsettled = new UnsettledWrites();
+  #firstProducerId = 0n;
+
+  constructor(options: TrafficOptions) {
+    this.#options = options;
+  }
+
+  restored(): void {
+    this.#firstProducerId += PRODUCER_IDS_PER_RESTORE;
+    this.unsettled.clear();
+  }
+
+  /** The handler of an API, with what restores, the clock and the helpers need from it. */
+  #adapted({ api, handle }: ApiHandler): Handle<Api> {
+    if (api.name === 'AllocateProducerIds') {
+      return async (request, context, services) => {
+        const answer = await handle(request, context, services);
+        const { producerIdStart } = answer as { producerIdStart?: bigint };
+        if (producerIdStart === undefined || context.client.listenerKind !== 'controller') return answer;
+        return { ...answer, producerIdStart: producerIdStart + this.#firstProducerId } as Answer;
+      };
+    }
+    if (api.name === 'EndTxn') {
+      return async (request, context, services) => {
+        const answer = await handle(request, context, services);
+        this.unsettled.ended((request as unknown as { transactionalId: string }).transactionalId);
+        return answer;
+      };
+    }
+    if (api.name !== 'Produce') return handle;
+    return (request, context, services) => {
+      if (isOwn(context)) return handle(request, context, services);
+      const { acks, topicData } = request as unknown as ProduceRequest;
+      for (const { records } of topicData.flatMap(each => each.partitionData)) {
+        if (records !== null) shiftRecords(records, this.#options.shiftMs());
+      }
+      const answer = handle(request, context, services);
+      return acks === 1 ? this.#noteOffsets(answer) : answer;
+    };
+  }
+
+  async #noteOffsets(pending: Answer | Promise<Answer>): Promise<Answer> {
+    const answer = await pending;
+    for (const { name, partitionResponses, topicId } of (answer as Partial<ProduceResponse>).responses ??
+      []) {
+      const topic = name || (this.#options.image()?.topics.byId(asUuid(topicId))?.name ?? '');
+      for (const { baseOffset, errorCode, index } of partitionResponses) {
+        if (errorCode === Errors.NONE)
+          this.unsettled.appended(partitionKey({ topic, partition: asPartitionIndex(index) }), baseOffset);
+      }
+    }
+    return answer;
+  }
+
+  #matches(request: ClientRequest, filter: RequestFilter): boolean {
+    if (!matches(request, filter)) return false;
+    const { topic } = filter;
+    return (
+      topic === undefined ||
+      namesTopic(request.body, [topic, this.#options.image()?.topics.byName(topic)?.id ?? topic])
+    );
+  }
 
   /** The handlers of a broker. @param versions see ClusterOptions */
   handlers(
@@ -33,7 +112,8 @@ export class ClientTraffic {
     versions: Readonly<Record<string, number | false>> = {},
   ): readonly ApiHandler[] {
     const offered = API_TABLE.filter(({ api }) => versions[api.name] !== false);
-    return offered.map(handler => {
+    return offered.map(original => {
+      const handler = { ...original, handle: this.#adapted(original) };
       const { lowest, highest } = handler.versions;
       const limit = versions[handler.api.name];
       const isNode = handler.listeners.every(kind => kind === 'controller');
@@ -50,8 +130,11 @@ export class ClientTraffic {
       if (isOwn(context)) return handle(request, context, services);
       const { apiVersion, clientId } = context;
       this.#clientIds.set(context.client, clientId);
-      this.#keep({ broker, api: api.name, version: apiVersion, clientId, body: bodyOf(request) });
-      const fault = this.#faultFor({ broker, api: api.name, clientId });
+      if (api.name === 'Fetch' || api.name.endsWith('Heartbeat') || api.name === 'JoinGroup')
+        this.#consumers.add(context.client);
+      const seen = { broker, api: api.name, version: apiVersion, clientId, body: bodyOf(request) };
+      this.#keep(seen);
+      const fault = this.#faultFor(seen);
       return fault === undefined
         ? handle(request, context, services)
         : fault.apply(clock, { api, handle: () => handle(request, context, services), request });
@@ -64,23 +147,24 @@ export class ClientTraffic {
     if (this.#requests.length >= 2 * MAX_REQUESTS) this.#requests.splice(0, MAX_REQUESTS);
   }
 
-  #faultFor(request: Required<RequestFilter>): RunningFault | undefined {
+  #faultFor(request: ClientRequest): RunningFault | undefined {
     for (const fault of this.#faults) {
-      if (matches(request, fault.fault)) return fault;
+      if (this.#matches(request, fault.fault)) return fault;
     }
     return undefined;
   }
 
   requests(filter: RequestFilter): ClientRequest[] {
-    return this.#requests.slice(-MAX_REQUESTS).filter(request => matches(request, filter));
+    warnOfUnknownKeys('requests', filter, FILTER_KEYS);
+    return this.#requests.slice(-MAX_REQUESTS).filter(request => this.#matches(request, filter));
   }
 
   /** The names of the connected clients. */
-  connected(nodes: readonly TestNode[]): string[] {
+  connected(nodes: readonly TestNode[], only?: 'consumers'): string[] {
     const names = new Set<string>();
     for (const { broker } of nodes) {
       for (const client of broker?.clients() ?? []) {
-        if (client.listenerName === CLIENT_LISTENER)
+        if (client.listenerName === CLIENT_LISTENER && (only === undefined || this.#consumers.has(client)))
           names.add(this.#clientIds.get(client) ?? client.softwareName);
       }
     }
@@ -89,6 +173,7 @@ export class ClientTraffic {
 
   /** @throws {TypeError} if the fault is invalid */
   fault(fault: Fault): ActiveFault {
+    warnOfUnknownKeys('fault', fault, [...FILTER_KEYS, 'error', 'delay', 'drop', 'times']);
     const running = new RunningFault(fault, () => this.#faults.delete(running));
     this.#faults.add(running);
     return running;
@@ -99,10 +184,20 @@ export class ClientTraffic {
   }
 }
 
-const isOwn = ({ client, clientId }: RequestContext): boolean =>
-  client.listenerKind === 'controller' || clientId === OWN_CLIENT_ID || NODE_CLIENT_ID.test(clientId);
+const isOwn = ({ client }: RequestContext): boolean =>
+  client.listenerKind === 'controller' || client.listenerName === NODE_LISTENER;
 
-function matches(request: Required<RequestFilter>, { api, broker, clientId }: RequestFilter): boolean {
+/** Whether a request has the name or id of a topic in a field for topics. */
+function namesTopic(value: unknown, names: readonly string[], isTopic = false): boolean {
+  if (typeof value === 'string') return isTopic && names.includes(value);
+  if (Array.isArray(value)) return value.some(each => namesTopic(each, names, isTopic));
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false;
+  return Object.entries(value).some(([key, inner]) =>
+    namesTopic(inner, names, /topic/i.test(key) || (isTopic && key === 'name')),
+  );
+}
+
+function matches(request: ClientRequest, { api, broker, clientId }: RequestFilter): boolean {
   return (
     (api === undefined || api === request.api) &&
     (broker === undefined || broker === request.broker) &&

@@ -1,24 +1,38 @@
+import { createAcls } from '../client/admin/acls.ts';
 import { electLeaders } from '../client/admin/cluster.ts';
 import { describeGroup } from '../client/admin/describe_group.ts';
 import { groupPositions } from '../client/admin/group_positions.ts';
 import { listGroups } from '../client/admin/groups.ts';
 import { alterReassignments } from '../client/admin/reassignments.ts';
 import { createTopics } from '../client/admin/topics.ts';
+import { describeTransaction } from '../client/admin/transactions.ts';
 import { setPassword } from '../client/admin/users.ts';
 import { ClusterClient } from '../client/cluster_client.ts';
 import type { PartitionMetadata } from '../client/cluster_metadata.ts';
 import { Consumer } from '../client/consumer/consumer.ts';
 import { findLogBounds } from '../client/log_bounds.ts';
+import type { ProducerRecord } from '../client/producer/delivery.ts';
+import { Producer } from '../client/producer/producer.ts';
+import { Deadline } from '../client/retries.ts';
 import { partitionKey, type TopicPartition } from '../client/topic_partition.ts';
 import { Errors } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
-import { asPartitionIndex } from '../model/ids.ts';
+import { asOffset, asPartitionIndex } from '../model/ids.ts';
 import type { Clock, Logger, Network, Random } from '../model/ports.ts';
+import { wait } from '../model/wait.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
-import type { Group, StoredRecord, TopicOptions } from './api.ts';
+import type { AclOptions, Group, StoredRecord, TopicOptions } from './api.ts';
 import { OWN_CLIENT_ID } from './client_traffic.ts';
+import { aclsOf } from './helpers/acls.ts';
+import { newTopic } from './helpers/options.ts';
+import type { UnsettledWrites } from './helpers/unsettled_writes.ts';
 
 const POLL_MS = 1_000;
+const PATIENCE_MS = 20_000;
+/** Time for followers to copy a write with acks=1. It may also be lost with its leader. */
+const REPLICATION_MS = 2_000;
+/** A poll that only passes markers returns at its timeout. */
+const READ_POLL_MS = 5;
 const MANY_RECORDS = 10_000;
 
 interface ClusterReaderOptions {
@@ -28,6 +42,7 @@ interface ClusterReaderOptions {
     readonly network: Network;
     readonly logger: Logger;
   };
+  readonly unsettled: UnsettledWrites;
   readonly bootstrapServers: readonly Endpoint[];
   /** The partitions of a topic in the newest metadata of all brokers. */
   readonly partitionsOf: (topic: string) => readonly Leadership[];
@@ -65,16 +80,16 @@ export class ClusterReader {
     }
   }
 
+  async allow(rules: readonly AclOptions[]): Promise<void> {
+    for (const { failure } of orThrow(await createAcls(this.#client, rules.flatMap(aclsOf))))
+      orThrow(failure);
+  }
+
   async createTopics(topics: readonly (readonly [name: string, options: TopicOptions])[]): Promise<void> {
     const created = orThrow(
       await createTopics(
         this.#client,
-        topics.map(([name, { partitions = 1, replicas = -1, settings = {} }]) => ({
-          name,
-          partitionCount: partitions,
-          replicationFactor: replicas,
-          configs: Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, String(value)])),
-        })),
+        topics.map(([name, options]) => newTopic(name, options)),
       ),
     );
     for (const { failure } of created) if (failure !== undefined) throw new Error(failure.message);
@@ -97,25 +112,110 @@ export class ClusterReader {
     });
   }
 
+  async produce(topic: string, records: readonly ProducerRecord[]): Promise<void> {
+    const client = this.#client;
+    await this.#partitionsOf(topic, undefined);
+    const producer = new Producer(client, {
+      lingerMs: 0,
+      maxBlockMs: PATIENCE_MS,
+      deliveryTimeoutMs: PATIENCE_MS,
+    });
+    const results = await Promise.all(records.map(record => producer.send(record)));
+    await producer.close();
+    for (const result of results) orThrow(result);
+  }
+
+  /** Waits until the transactions that clients have ended have their markers. */
+  async #settleTransactions(): Promise<void> {
+    const {
+      ports: { clock },
+      unsettled: { transactions },
+    } = this.#options;
+    const deadline = new Deadline(clock, PATIENCE_MS);
+    for (const [id, end] of [...transactions]) {
+      for (;;) {
+        const found = await describeTransaction(this.#client, id);
+        if (failed(found) && found.code === Errors.TRANSACTIONAL_ID_NOT_FOUND) break;
+        const { state } = orThrow(found);
+        if (!state.startsWith('Prepare')) break;
+        if (deadline.isOver)
+          throw new Error(
+            `The transaction of "${id}" stays in ${state}: start or heal the brokers of its partitions`,
+          );
+        await wait(clock, 1);
+      }
+      if (transactions.get(id) === end) transactions.delete(id);
+    }
+  }
+
+  /** Waits until the writes with acks=1 are below the high watermark. */
+  async #settleOffsets(targets: readonly TopicPartition[]): Promise<void> {
+    const {
+      ports: { clock },
+      unsettled: { offsets },
+    } = this.#options;
+    const deadline = new Deadline(clock, REPLICATION_MS);
+    for (const target of targets) {
+      const key = partitionKey(target);
+      const offset = offsets.get(key);
+      if (offset === undefined) continue;
+      while (!deadline.isOver) {
+        const bounds = await findLogBounds(this.#client, [target], { isolationLevel: 'read_uncommitted' });
+        if (orThrow(bounds.get(key)!).latest > offset) break;
+        await wait(clock, 1);
+      }
+      if (offsets.get(key) === offset) offsets.delete(key);
+    }
+  }
+
   /** Reads a topic up to its current end. */
   async records(topic: string, partition: number | undefined): Promise<StoredRecord[]> {
-    const targets = await this.#partitionsOf(topic, partition);
+    await this.#settleTransactions();
+    return await this.#read(await this.#partitionsOf(topic, partition));
+  }
+
+  /** The partitions in which a group has records left, also those without a committed offset. */
+  async behind({ members, offsets }: Group): Promise<string[]> {
+    const lines: string[] = [];
+    for (const topic of new Set(
+      [...offsets, ...members.flatMap(each => each.partitions)].map(each => each.topic),
+    )) {
+      for (const target of await this.#partitionsOf(topic, undefined)) {
+        const found = offsets.find(each => each.topic === topic && each.partition === target.partition);
+        const lag = found?.lag ?? (await this.#read([target])).length;
+        if (lag > 0)
+          lines.push(
+            `${topic}-${target.partition} has a lag of ${lag}${found ? '' : ' and no committed offset'}`,
+          );
+      }
+    }
+    return lines;
+  }
+
+  async #read(targets: readonly TopicPartition[], from = 0n): Promise<StoredRecord[]> {
+    const client = this.#client;
+    await this.#settleOffsets(targets);
     const ends = new Map<string, bigint>();
     const isolationLevel = 'read_committed';
-    for (const [key, found] of await findLogBounds(this.#client, targets, { isolationLevel })) {
-      const { earliest, latest } = orThrow(found);
-      if (latest > earliest) ends.set(key, latest);
-    }
-    const consumer = new Consumer(this.#client, { isolationLevel });
-    consumer.assign(
-      targets
-        .filter(target => ends.has(partitionKey(target)))
-        .map(target => ({ ...target, start: 'earliest' })),
-    );
+    const bounds = await findLogBounds(client, targets, { isolationLevel });
+    const assigned = targets.flatMap(target => {
+      const { earliest, latest } = orThrow(bounds.get(partitionKey(target))!);
+      if (latest <= earliest || latest <= from) return [];
+      ends.set(partitionKey(target), latest);
+      return [{ ...target, start: from > earliest ? { offset: asOffset(from) } : ('earliest' as const) }];
+    });
+    const consumer = new Consumer(client, { isolationLevel });
+    consumer.assign(assigned);
+    let deadline = new Deadline(client.ports.clock, PATIENCE_MS);
     const records: StoredRecord[] = [];
     try {
       while (isBefore(consumer, targets, ends)) {
-        const polled = orThrow(await consumer.poll({ timeoutMs: POLL_MS, maxRecords: MANY_RECORDS }));
+        if (client.isClosed)
+          throw new Error('The cluster was stopped or restored while its records were read');
+        if (deadline.isOver)
+          throw new Error(`Cannot read the topic "${targets[0]!.topic}": start or heal its brokers`);
+        const polled = orThrow(await consumer.poll({ timeoutMs: READ_POLL_MS, maxRecords: MANY_RECORDS }));
+        if (polled.length > 0) deadline = new Deadline(client.ports.clock, PATIENCE_MS);
         for (const record of polled)
           if (record.offset < ends.get(partitionKey(record))!) records.push(stored(record));
       }
@@ -152,6 +252,7 @@ export class ClusterReader {
   }
 
   async group(id: string): Promise<Group | undefined> {
+    await this.#settleTransactions();
     const described = await describeGroup(this.#client, id);
     if (failed(described) && described.code === Errors.GROUP_ID_NOT_FOUND) return undefined;
     const { members, state, type } = orThrow(described);
@@ -162,16 +263,16 @@ export class ClusterReader {
       type,
       state,
       members: members.map(({ clientId, memberId, partitions }) => ({ id: memberId, clientId, partitions })),
-      offsets: offsets.map(({ lag, offset, partition, topic }) => {
-        const found = bounds.get(partitionKey({ topic, partition }));
-        const end = found === undefined || failed(found) ? offset : found.latest;
-        return {
-          topic,
-          partition,
-          offset: Number(offset),
-          lag: Number(lag ?? (end > offset ? end - offset : 0n)),
-        };
-      }),
+      offsets: await Promise.all(
+        offsets.map(async ({ lag, offset, partition, topic }) => {
+          const target = { topic, partition };
+          const found = bounds.get(partitionKey(target));
+          // Records are counted, because markers, aborted and compacted records take offsets too.
+          const left =
+            lag ?? (found === undefined || failed(found) ? 0 : (await this.#read([target], offset)).length);
+          return { topic, partition, offset: Number(offset), lag: Number(left) };
+        }),
+      ),
     };
   }
 }

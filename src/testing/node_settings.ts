@@ -1,8 +1,10 @@
-import type { Settings } from './api.ts';
+import type { ClusterOptions, Settings } from './api.ts';
 
 export const CLIENT_LISTENER = 'PLAINTEXT';
-export const NODE_PORT = 9092;
-const CONTROLLER_PORT = 9093;
+export const NODE_LISTENER = 'NODES';
+/** Ports in the simulated network. They must differ from those for clients, which may well be 9092 and 9093. */
+export const NODE_PORT = 92;
+const CONTROLLER_PORT = 93;
 const MOST_REPLICAS = 3;
 const TRASH_BYTES = 16 * 1024 ** 2;
 
@@ -14,21 +16,23 @@ export interface ClusterShape {
   /** Ids of the voters of the quorum. */
   readonly voters: readonly number[];
   readonly settings: Settings;
+  readonly tls: ClusterOptions['tls'];
+  readonly hasAcls: boolean;
   /** The passwords of users; undefined if clients need no login. */
   readonly users: Readonly<Record<string, string>> | undefined;
 }
 
 /** `key=value` lines. */
 function settingLines(settings: Settings): string[] {
-  return Object.entries(settings).map(
-    ([key, value]) => `${key}=${Array.isArray(value) ? value.join(',') : value}`,
-  );
+  return Object.entries(settings)
+    .filter(([, value]) => value !== undefined)
+    .map(([key, value]) => `${key}=${Array.isArray(value) ? value.join(',') : value}`);
 }
 
 /** The settings of a node as `key=value`. Those of the user come last and override the others. */
 export function nodeSettings(
   id: number,
-  { brokers, settings, users, voters }: ClusterShape,
+  { brokers, hasAcls, settings, tls, users, voters }: ClusterShape,
   { folder, port }: { readonly folder: string; readonly port: number },
 ): string[] {
   const host = hostOf(id);
@@ -45,7 +49,7 @@ export function nodeSettings(
     `node.id=${id}`,
     `controller.quorum.voters=${voters.map(voter => `${voter}@${hostOf(voter)}:${CONTROLLER_PORT}`).join(',')}`,
     `listeners=${listeners.join(',')}`,
-    `listener.security.protocol.map=${CLIENT_LISTENER}:${users === undefined ? 'PLAINTEXT' : 'SASL_PLAINTEXT'},NODES:PLAINTEXT,CONTROLLER:PLAINTEXT`,
+    `listener.security.protocol.map=${CLIENT_LISTENER}:${users === undefined ? '' : 'SASL_'}${tls ? 'SSL' : 'PLAINTEXT'},NODES:PLAINTEXT,CONTROLLER:PLAINTEXT`,
     ...(isBroker ? ['inter.broker.listener.name=NODES'] : []),
     'controller.listener.names=CONTROLLER',
     `log.dirs=${folder}`,
@@ -71,8 +75,20 @@ export function nodeSettings(
     // Tests cause faults on purpose.
     'alerts.log.enable=false',
     ...(users === undefined ? [] : loginSettings(users)),
+    ...(hasAcls ? ['authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'] : []),
+    ...(tls
+      ? [
+          'ssl.keystore.type=PEM',
+          `ssl.keystore.key=${Buffer.from(tls.key)}`,
+          `ssl.keystore.certificate.chain=${Buffer.from(tls.cert)}`,
+        ]
+      : []),
     // The disk of a node has no files of the user.
     ...settingLines(settings).filter(line => !line.startsWith('alerts.rules.file=')),
+    // Nodes and helpers do not authenticate. Clients must, so none of them is anonymous.
+    ...(users === undefined
+      ? []
+      : [`super.users=${[settings['super.users'] || [], 'User:ANONYMOUS'].flat().join(';')}`]),
   ];
 }
 

@@ -8,6 +8,9 @@ import { ClientTraffic } from './client_traffic.ts';
 import { ClusterLog } from './cluster_log.ts';
 import { ClusterReader } from './cluster_reader.ts';
 import { FolderMount } from './folder_mount.ts';
+import { ConsoleServer } from './helpers/console_server.ts';
+import { Lifetime } from './helpers/lifetime.ts';
+import { topicEntries, warnOfUnknownKeys } from './helpers/options.ts';
 import { LiveClock, type WallShift } from './live_clock.ts';
 import { LiveTime } from './live_time.ts';
 import { type ClusterShape, hostOf, NODE_PORT, nodeSettings } from './node_settings.ts';
@@ -35,9 +38,33 @@ export async function startCluster(options: api.ClusterOptions = {}): Promise<ap
   if (!Number.isInteger(port) || port < 0 || port + brokers > 65_536) {
     throw new RangeError(`port is ${port}: use a number up to 65535`);
   }
+  warnOfUnknownKeys('startCluster', options, [
+    'brokers',
+    'topics',
+    'settings',
+    'port',
+    'data',
+    'log',
+    'versions',
+    'users',
+    'clock',
+    'acls',
+    'tls',
+    'console',
+  ]);
+  if (options.clock !== undefined && options.clock !== 'cumulative') {
+    throw new TypeError(`clock is "${options.clock}": use 'cumulative', or leave it out`);
+  }
+  if (options.acls !== undefined && (options.users === undefined || !Array.isArray(options.acls))) {
+    throw new TypeError('acls must be a list, and needs the option users');
+  }
+  if (options.tls && !(options.tls.key && options.tls.cert)) {
+    throw new TypeError('tls needs { key, cert } in PEM, for the address 127.0.0.1');
+  }
+  const entries = topicEntries(topics);
   const cluster = build(brokers, options);
   try {
-    await keepingAlive(cluster.start(Object.entries(topics)));
+    await keepingAlive(cluster.start(entries));
   } catch (error) {
     await cluster.handle.stop();
     throw error;
@@ -52,15 +79,31 @@ interface Built {
 
 function build(
   brokerCount: number,
-  { data, log: printed, port: firstPort = 0, settings = {}, users, versions }: api.ClusterOptions,
+  {
+    acls,
+    tls,
+    console: hasConsole,
+    clock: clockMode,
+    data,
+    log: printed,
+    port: firstPort = 0,
+    settings = {},
+    users,
+    versions,
+  }: api.ClusterOptions,
 ): Built {
   const time = new LiveTime();
   const wallShift: WallShift = { ms: 0 };
   const random = new NodeRandom();
   const log = new ClusterLog(printed);
   const network = new SimulatedNetwork({ time, random, quality: LINK });
-  const traffic = new ClientTraffic();
-  const shape = { ...shapeOf(brokerCount), settings, users };
+  const lifetime = new Lifetime();
+  const isCumulative = clockMode === 'cumulative';
+  const traffic: ClientTraffic = new ClientTraffic({
+    shiftMs: () => (isCumulative ? wallShift.ms : 0),
+    image: () => newestImage(nodes),
+  });
+  const shape = { ...shapeOf(brokerCount), settings, users, tls, hasAcls: acls !== undefined };
   const ids = [
     ...new Set([...Array.from({ length: brokerCount }, (_, index) => index + 1), ...shape.voters]),
   ];
@@ -86,6 +129,7 @@ function build(
     node =>
       new TestBroker(node, {
         noticed,
+        lifetime,
         disk: data === undefined ? memoryDisk(() => disks.get(node.id)!) : undefined,
       }),
   );
@@ -93,15 +137,32 @@ function build(
   const reader = new ClusterReader({
     ports: { clock, random, network: network.host(TEST_HOST).open(clock), logger: log.of(0) },
     bootstrapServers: brokers.map(({ id }) => ({ host: hostOf(id), port: NODE_PORT })),
+    unsettled: traffic.unsettled,
     partitionsOf: topic => newestImage(nodes)?.topics.byName(topic)?.partitions ?? [],
   });
-  const handle = new TestCluster({ brokers, nodes, time, wallShift, network, disks, traffic, reader, log });
+  const web = new ConsoleServer();
+  const handle = new TestCluster({
+    web,
+    brokers,
+    nodes,
+    time,
+    wallShift,
+    network,
+    disks,
+    traffic,
+    reader,
+    log,
+    lifetime,
+    isCumulative,
+  });
   const start = async (topics: readonly (readonly [string, api.TopicOptions])[]) => {
     await Promise.all(nodes.map(node => node.start()));
     if (users !== undefined) {
       await reader.setPasswords(users);
+      if (acls?.length) await reader.allow(acls);
       await haveSameMetadata(nodes);
     }
+    if (hasConsole) await web.open(nodes);
     if (topics.length > 0) await reader.createTopics(topics);
   };
   return { handle, start };
@@ -115,18 +176,19 @@ function shapeOf(brokers: number): Pick<ClusterShape, 'brokers' | 'voters'> {
 
 /** @param disk the current disk; a restored snapshot replaces it */
 function memoryDisk(disk: () => SimulatedDisk): MemoryDisk {
-  const errors = new Map<string, string>();
-  const fail = (kind: 'write' | 'sync', code: string, isFailing: boolean): void => {
-    if (isFailing) errors.set(kind, code);
-    else errors.delete(kind);
-    disk().faults = operation => {
-      const code = errors.get(operation.kind);
-      return code === undefined ? undefined : { code };
+  const state = { isFull: false, isFailing: false, delayMs: 0 };
+  const change = (changed: Partial<typeof state>): void => {
+    const { delayMs, isFailing, isFull } = Object.assign(state, changed);
+    disk().faults = ({ kind }) => {
+      if (kind === 'write' && isFull) return { code: 'ENOSPC' };
+      if (kind === 'sync' && isFailing) return { code: 'EIO' };
+      return delayMs > 0 ? { delayMs } : undefined;
     };
   };
   return {
-    fill: isFull => fail('write', 'ENOSPC', isFull),
-    failSyncs: isFailing => fail('sync', 'EIO', isFailing),
+    fill: isFull => change({ isFull }),
+    failSyncs: isFailing => change({ isFailing }),
+    slow: delayMs => change({ delayMs }),
   };
 }
 

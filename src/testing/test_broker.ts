@@ -1,9 +1,11 @@
-import { keepingAlive } from '../io/real_timers.ts';
 import type * as api from './api.ts';
+import { milliseconds } from './duration.ts';
+import type { Lifetime } from './helpers/lifetime.ts';
 import type { TestNode } from './test_node.ts';
 
 /** The parts of its cluster that a broker uses. */
 interface BrokerHost {
+  readonly lifetime: Lifetime;
   /** Resolves when the other brokers have noticed that this one is gone. */
   readonly noticed: (id: number) => Promise<void>;
   /** Undefined if the data is in a folder. */
@@ -12,6 +14,7 @@ interface BrokerHost {
 
 export interface MemoryDisk {
   fill(isFull: boolean): void;
+  slow(delayMs: number): void;
   failSyncs(isFailing: boolean): void;
 }
 
@@ -38,16 +41,18 @@ export class TestBroker implements api.TestBroker {
   }
 
   async kill(): Promise<void> {
+    if (this.#host.lifetime.isOver) return;
     this.node.kill();
-    await keepingAlive(this.#host.noticed(this.id));
+    await this.#host.lifetime.run(() => this.#host.noticed(this.id));
   }
 
   async stop(): Promise<void> {
-    await keepingAlive(this.node.stop());
+    if (this.#host.lifetime.isOver) return;
+    await this.#host.lifetime.run(() => this.node.stop());
   }
 
   async start(): Promise<void> {
-    await keepingAlive(this.node.start());
+    await this.#host.lifetime.run(() => this.node.start());
   }
 
   async restart(): Promise<void> {
@@ -71,10 +76,15 @@ export class TestBroker implements api.TestBroker {
     this.#memoryDisk('failSyncs').failSyncs(isFailing);
   }
 
+  slowDisk(delay: api.Duration): void {
+    this.#memoryDisk('slowDisk').slow(milliseconds(delay));
+  }
+
   /** Ends pauses and disk faults. */
   heal(): void {
     this.resume();
     this.#host.disk?.fill(false);
+    this.#host.disk?.slow(0);
     this.#host.disk?.failSyncs(false);
   }
 

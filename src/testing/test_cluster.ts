@@ -4,10 +4,15 @@ import { asNodeId, asPartitionIndex } from '../model/ids.ts';
 import type { SimulatedDisk } from '../simulation/simulated_disk.ts';
 import type { SimulatedNetwork } from '../simulation/simulated_network.ts';
 import type * as api from './api.ts';
+import { RunningChaos } from './chaos/running_chaos.ts';
 import type { ClientTraffic } from './client_traffic.ts';
 import type { ClusterLog } from './cluster_log.ts';
 import type { ClusterReader } from './cluster_reader.ts';
 import { milliseconds } from './duration.ts';
+import type { ConsoleServer } from './helpers/console_server.ts';
+import { Lifetime } from './helpers/lifetime.ts';
+import { producerRecord } from './helpers/new_record.ts';
+import { warnOfUnknownKeys } from './helpers/options.ts';
 import type { WallShift } from './live_clock.ts';
 import type { LiveTime } from './live_time.ts';
 import { hostOf } from './node_settings.ts';
@@ -20,8 +25,13 @@ const UNTIL_INTERVAL_MS = 10;
 const PATIENCE_MS = 20_000;
 /** Time for closing connections to end, so that the warning does not name their clients. */
 const CLOSING_MS = 100;
+const SHOWN_RECORDS = 5;
+const SHOWN_CHARACTERS = 80;
 
 interface ClusterParts {
+  readonly web: ConsoleServer;
+  readonly lifetime: Lifetime;
+  readonly isCumulative: boolean;
   readonly brokers: readonly TestBroker[];
   /** The brokers, and in a cluster of two a separate controller. */
   readonly nodes: readonly TestNode[];
@@ -39,19 +49,26 @@ interface ClusterParts {
 export class TestCluster implements api.Cluster {
   readonly #parts: ClusterParts;
   readonly clock: api.ClusterClock;
-  readonly #snapshots = new WeakMap<api.Snapshot, ReadonlyMap<number, SimulatedDisk>>();
+  readonly #snapshots = new WeakMap<
+    api.Snapshot,
+    { disks: ReadonlyMap<number, SimulatedDisk>; shiftMs: number }
+  >();
   #stopped: Promise<void> | undefined;
 
   constructor(parts: ClusterParts) {
     this.#parts = parts;
     this.clock = {
       now: () => new Date(realTimers.wall() + parts.wallShift.ms),
-      advance: by => keepingAlive(this.#advance(milliseconds(by))),
+      advance: by => this.#parts.lifetime.run(() => this.#advance(Math.round(milliseconds(by)))),
     };
   }
 
   get brokers(): readonly TestBroker[] {
     return this.#parts.brokers;
+  }
+
+  get consoleUrl(): string | undefined {
+    return this.#parts.web.url;
   }
 
   get bootstrap(): string[] {
@@ -78,9 +95,11 @@ export class TestCluster implements api.Cluster {
   }
 
   async #stop(): Promise<void> {
+    this.#parts.lifetime.end();
     const connected = await this.#connectedClients();
     const { network, nodes, reader, time } = this.#parts;
     reader.close();
+    this.#parts.web.close();
     network.heal();
     // The data is not needed, so a clean shutdown would only take time.
     for (const node of nodes) node.kill();
@@ -93,30 +112,83 @@ export class TestCluster implements api.Cluster {
     );
   }
 
-  async #connectedClients(): Promise<string[]> {
+  async #connectedClients(only?: 'consumers'): Promise<string[]> {
     const deadlineMs = realTimers.monotonic() + CLOSING_MS;
     for (;;) {
-      const connected = this.#parts.traffic.connected(this.#parts.nodes);
+      const connected = this.#parts.traffic.connected(this.#parts.nodes, only);
       if (connected.length === 0 || realTimers.monotonic() > deadlineMs) return connected;
       await realSleep(UNTIL_INTERVAL_MS);
     }
   }
 
   async createTopic(name: string, options: api.TopicOptions = {}): Promise<void> {
-    await keepingAlive(this.#parts.reader.createTopics([[name, options]]));
+    await this.#parts.lifetime.run(() => this.#parts.reader.createTopics([[name, options]]));
   }
 
   records(topic: string, { partition }: api.RecordsOptions = {}): Promise<api.StoredRecord[]> {
-    return keepingAlive(this.#parts.reader.records(topic, partition));
+    return this.#parts.lifetime.run(() => this.#parts.reader.records(topic, partition));
+  }
+
+  produce(topic: string, records: readonly (api.NewRecord | string)[]): Promise<void> {
+    const { lifetime, reader } = this.#parts;
+    return lifetime.run(() =>
+      reader.produce(
+        topic,
+        [records].flat().map(each => producerRecord(topic, each)),
+      ),
+    );
+  }
+
+  async waitForRecords(topic: string, options: api.WaitOptions = {}): Promise<api.StoredRecord[]> {
+    if (typeof options !== 'object')
+      throw new TypeError(`waitForRecords takes options: use { count: ${options} }`);
+    warnOfUnknownKeys('waitForRecords', options, ['count', 'partition', 'timeout']);
+    const { count = 1, partition, timeout } = options;
+    if (!Number.isInteger(count) || count < 0)
+      throw new RangeError(`count is ${count}: use a whole number from 0`);
+    let found: api.StoredRecord[] = [];
+    const hasEnough = async () => {
+      found = await this.#parts.reader.records(topic, partition);
+      return found.length >= count;
+    };
+    await this.#wait(hasEnough, timeout, ms => {
+      const last = found.slice(-SHOWN_RECORDS).map(({ value }) => value?.slice(0, SHOWN_CHARACTERS));
+      return `The topic "${topic}" has ${found.length} of ${count} records after ${ms} ms. The last values: ${JSON.stringify(last)}`;
+    });
+    return found;
+  }
+
+  async #caughtUp(id: string, options: { readonly timeout?: api.Duration } = {}): Promise<void> {
+    warnOfUnknownKeys('caughtUp', options, ['timeout']);
+    const { reader } = this.#parts;
+    let reasons = ['its coordinator does not answer'];
+    const isCaughtUp = async () => {
+      const group = await reader.group(id);
+      if (group === undefined) reasons = ['it does not exist'];
+      else if (group.offsets.length === 0 && group.members.every(each => each.partitions.length === 0))
+        reasons = ['it has no partitions and no offsets'];
+      else reasons = await reader.behind(group);
+      return reasons.length === 0;
+    };
+    await this.#wait(
+      isCaughtUp,
+      options.timeout,
+      ms => `The group "${id}" has not caught up after ${ms} ms: ${reasons.join(', ')}`,
+    );
   }
 
   groups(): Promise<api.Group[]> {
-    return keepingAlive(this.#parts.reader.groups());
+    return this.#parts.lifetime.run(() => this.#parts.reader.groups());
   }
 
   group(id: string): api.TestGroup {
-    const describe = () => keepingAlive(this.#parts.reader.group(id));
-    return { id, describe, expire: member => keepingAlive(this.#expire(id, member, describe)) };
+    const describe = () => this.#parts.lifetime.run(() => this.#parts.reader.group(id));
+    return {
+      id,
+      describe,
+      caughtUp: options => this.#caughtUp(id, options),
+      expire: member => this.#parts.lifetime.run(() => this.#expire(id, member, describe)),
+    };
   }
 
   async #expire(id: string, member: string, describe: () => Promise<api.Group | undefined>): Promise<void> {
@@ -139,18 +211,27 @@ export class TestCluster implements api.Cluster {
     return this.#parts.log.lines;
   }
 
-  async until(
+  async until(condition: () => unknown, options: api.UntilOptions = {}): Promise<void> {
+    warnOfUnknownKeys('until', options, ['timeout', 'what']);
+    const { timeout, what = 'The condition' } = options;
+    // A test may also wait for something after the stop.
+    const lifetime = this.#parts.lifetime.isOver ? new Lifetime() : this.#parts.lifetime;
+    const timeoutMs = milliseconds(timeout ?? UNTIL_TIMEOUT_MS);
+    await lifetime.until(
+      condition,
+      timeoutMs,
+      () => `${what} did not hold within ${timeoutMs} ms${this.#parts.log.troubles}`,
+    );
+  }
+
+  #wait(
     condition: () => unknown,
-    { timeout = UNTIL_TIMEOUT_MS, what = 'The condition' }: api.UntilOptions = {},
+    timeout: api.Duration | undefined,
+    message: (ms: number) => string,
   ): Promise<void> {
-    const timeoutMs = milliseconds(timeout);
-    const deadlineMs = realTimers.monotonic() + timeoutMs;
-    while (!(await condition())) {
-      if (realTimers.monotonic() > deadlineMs) {
-        throw new Error(`${what} did not hold within ${timeoutMs} ms${this.#parts.log.troubles}`);
-      }
-      await realSleep(UNTIL_INTERVAL_MS);
-    }
+    const { lifetime, log } = this.#parts;
+    const timeoutMs = milliseconds(timeout ?? UNTIL_TIMEOUT_MS);
+    return lifetime.until(condition, timeoutMs, () => message(timeoutMs) + log.troubles);
   }
 
   leader(topic: string, partition = 0): TestBroker | undefined {
@@ -164,7 +245,7 @@ export class TestCluster implements api.Cluster {
   }
 
   async moveLeader(topic: string, partition: number, to: number): Promise<void> {
-    await keepingAlive(this.#moveLeader(topic, partition, this.broker(to).id));
+    await this.#parts.lifetime.run(() => this.#moveLeader(topic, partition, this.broker(to).id));
   }
 
   async #moveLeader(topic: string, partition: number, to: number): Promise<void> {
@@ -183,6 +264,14 @@ export class TestCluster implements api.Cluster {
       },
       { what, timeout: PATIENCE_MS },
     );
+  }
+
+  chaos(options: api.ChaosOptions = {}): api.Chaos {
+    const topics = () =>
+      [...(this.#image?.topics.all() ?? [])]
+        .filter(({ name }) => !name.startsWith('__'))
+        .map(({ name, partitions }) => ({ name, leaders: partitions.map(({ leader }) => leader) }));
+    return new RunningChaos({ cluster: this, lifetime: this.#parts.lifetime, topics }, options);
   }
 
   fault(fault: api.Fault): api.ActiveFault {
@@ -214,32 +303,49 @@ export class TestCluster implements api.Cluster {
       throw new Error('snapshot needs a cluster in memory: start the cluster without the option data');
     const snapshot = { takenAt: new Date(realTimers.wall()) };
     // The copies are consistent, because no node runs between them.
-    this.#snapshots.set(snapshot, new Map(Array.from(disks, ([id, disk]) => [id, disk.copy()])));
+    this.#snapshots.set(snapshot, {
+      disks: new Map(Array.from(disks, ([id, disk]) => [id, disk.copy()])),
+      shiftMs: this.#parts.wallShift.ms,
+    });
     return snapshot;
   }
 
   restore(snapshot: api.Snapshot): Promise<void> {
-    return keepingAlive(this.#restore(snapshot));
+    return this.#parts.lifetime.run(() => this.#restore(snapshot));
   }
 
   async #restore(snapshot: api.Snapshot): Promise<void> {
     const kept = this.#snapshots.get(snapshot);
     if (kept === undefined) throw new Error('The snapshot belongs to another cluster');
-    const { disks, nodes, reader } = this.#parts;
+    const { disks, isCumulative, lifetime, nodes, reader, traffic, wallShift } = this.#parts;
+    const consumers = await this.#connectedClients('consumers');
+    if (lifetime.isOver) return;
+    if (consumers.length > 0) {
+      process.emitWarning(
+        `A test restored a snapshot while consumers were connected: ${consumers.join(', ')}. ` +
+          'They keep their positions and may skip new records: disconnect them before cluster.restore()',
+        { code: 'ODRADEK_CONSUMERS_CONNECTED' },
+      );
+    }
+    traffic.restored();
+    if (isCumulative) wallShift.ms = kept.shiftMs;
     this.heal();
     for (const node of nodes) node.kill();
-    for (const [id, disk] of kept) disks.set(id, disk.copy());
+    for (const [id, disk] of kept.disks) disks.set(id, disk.copy());
     reader.reset();
     await Promise.all(nodes.map(node => node.start()));
   }
 
   async #advance(byMs: number): Promise<void> {
-    const { nodes, wallShift } = this.#parts;
+    const { isCumulative, nodes, wallShift } = this.#parts;
+    const runTasks = () => Promise.all(nodes.map(node => node.runDatedTasks(isCumulative)));
+    // The age of a tombstone counts from its first compaction.
+    if (isCumulative) await runTasks();
     wallShift.ms += byMs;
     try {
-      await Promise.all(nodes.map(node => node.broker?.runDatedTasks()));
+      await runTasks();
     } finally {
-      wallShift.ms -= byMs;
+      if (!isCumulative) wallShift.ms -= byMs;
     }
   }
 }

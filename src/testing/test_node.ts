@@ -43,6 +43,9 @@ interface NodeProcess {
   readonly mount: NodeMount;
   readonly network: LiveNetwork;
   readonly node: OdradekNode;
+  isStarted?: true;
+  /** Callbacks for a kill, after which a pending start or stop of the node never settles. */
+  readonly onKill: (() => void)[];
 }
 
 /**
@@ -78,6 +81,23 @@ export class TestNode {
     return this.#process?.node.broker;
   }
 
+  httpApp(): ReturnType<OdradekNode['httpApp']> | undefined {
+    return this.#process?.node.httpApp();
+  }
+
+  /**
+   * Runs retention, compaction and expiry.
+   * @param isThorough also ends all segments, so that later records do not keep earlier ones, and compacts clean logs
+   *   again, which removes their expired tombstones
+   */
+  async runDatedTasks(isThorough: boolean): Promise<void> {
+    const process = this.#process;
+    if (process === undefined || !process.isStarted || process.clock.state !== 'running') return;
+    const { broker } = process.node;
+    if (isThorough) broker.parts.directories.revisitLogs();
+    await Promise.race([broker.runDatedTasks(), killed(process)]);
+  }
+
   /** Starts the node. Resolves when it serves clients. @throws if it cannot start */
   async start(): Promise<void> {
     if (this.#process !== undefined) throw new Error(`Broker ${this.id} is already running`);
@@ -89,6 +109,7 @@ export class TestNode {
     const sockets = nodes.host(hostOf(this.id)).open(clock);
     const isNode = (host: string) => nodes.find(host) !== undefined;
     const network = new LiveNetwork({ clock, logger, sockets, isNode });
+    let cause = 'it was killed';
     const node = new OdradekNode({
       configuration,
       ports: {
@@ -104,17 +125,19 @@ export class TestNode {
       },
       handlers: handlers(clock),
       fatal: failure => {
+        cause = failure.message;
         logger.error('This node cannot continue', { error: failure.message });
         if (this.#process?.node === node) this.kill();
       },
     });
-    const process = { clock, mount, network, node };
+    const process: NodeProcess = { clock, mount, network, node, onKill: [] };
     this.#process = process;
-    const failure = await node.start();
+    const failure = await Promise.race([node.start(), killed(process).then(() => ({ message: cause }))]);
     if (failure !== undefined) {
       if (this.#process === process) this.kill();
       throw new Error(`Broker ${this.id} cannot start: ${failure.message}`);
     }
+    process.isStarted = true;
     this.#port = node.broker.listeners.find(({ name }) => name === CLIENT_LISTENER)?.port ?? 0;
   }
 
@@ -125,6 +148,7 @@ export class TestNode {
     process?.clock.stop();
     process?.mount.kill();
     process?.network.kill();
+    for (const callback of process?.onKill ?? []) callback();
   }
 
   /** Shuts the node down cleanly, as SIGTERM does. */
@@ -132,7 +156,7 @@ export class TestNode {
     const process = this.#process;
     if (process === undefined) return;
     process.clock.resume();
-    await process.node.stop();
+    await Promise.race([process.node.stop(), killed(process)]);
     if (this.#process === process) this.kill();
   }
 
@@ -144,6 +168,8 @@ export class TestNode {
     this.#process?.clock.resume();
   }
 }
+
+const killed = ({ onKill }: NodeProcess) => new Promise<void>(resolve => onKill.push(resolve));
 
 function configurationOf(settings: readonly string[]): Configuration {
   const configuration = loadConfiguration({

@@ -10,7 +10,10 @@ async function audit(producer, event) {
 let cluster;
 let producer;
 beforeAll(async () => {
-  cluster = await startCluster({ topics: { audit: { settings: { 'retention.ms': 7 * 86_400_000 } } } });
+  cluster = await startCluster({
+    clock: 'cumulative',
+    topics: { audit: { settings: { 'retention.ms': 7 * 86_400_000 } } },
+  });
   const retry = { initialRetryTime: 10 };
   producer = new Kafka({ brokers: cluster.bootstrap, logLevel: logLevel.NOTHING, retry }).producer();
   await producer.connect();
@@ -28,7 +31,7 @@ test('events are kept for a week', async () => {
   await audit(producer, 'logout');
   await cluster.clock.advance('6d');
   expect(await cluster.records('audit')).not.toEqual([]);
-  await cluster.clock.advance('8d');
+  await cluster.clock.advance('2d');
   expect(await cluster.records('audit')).toEqual([]);
 });
 

@@ -206,6 +206,17 @@ export class LogDirectories {
     await this.#cleaner.runNow();
   }
 
+  /** Ends the segments of users' logs, and makes the next compaction read them whole. For a test's clock. */
+  revisitLogs(): void {
+    for (const { logs, offsets } of this.#directories) {
+      for (const [name, log] of logs) {
+        if (name.startsWith('__')) continue;
+        log.roll();
+        if (log.config.cleanupPolicy.compact) offsets.setCleanedUpTo(name, log.logStartOffset);
+      }
+    }
+  }
+
   #failed(directory: LogDirectory, failure: Failure): void {
     for (const logs of [directory.logs, directory.futureLogs]) {
       for (const log of logs.values()) log.directoryFailed(failure);

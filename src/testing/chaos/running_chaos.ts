@@ -1,0 +1,160 @@
+import { randomInt } from 'node:crypto';
+import { realTimers } from '../../io/real_timers.ts';
+import { SeededRandom } from '../../simulation/seeded_random.ts';
+import type * as api from '../api.ts';
+import { milliseconds } from '../duration.ts';
+import type { Lifetime } from '../helpers/lifetime.ts';
+import { warnOfUnknownKeys } from '../helpers/options.ts';
+import { compare, type Processed, placeOf } from './compare.ts';
+
+const KINDS: readonly api.ChaosKind[] = ['kill-leader', 'drop-response', 'rebalance', 'fail-commit'];
+const MAX_FAULTS = 100_000;
+const MAX_PROCESSED = 5_000_000;
+const SHOWN_FINDINGS = 10;
+
+interface ChaosHost {
+  readonly cluster: api.Cluster;
+  readonly lifetime: Lifetime;
+  /** The names of the user's topics, with their leaders. */
+  readonly topics: () => readonly { readonly name: string; readonly leaders: readonly number[] }[];
+}
+
+/** Faults from a seed, one at a time. Each step draws the same amount of numbers, whatever the cluster's state is. */
+export class RunningChaos implements api.Chaos {
+  readonly seed: number;
+  readonly faults: api.ChaosFault[] = [];
+  readonly #host: ChaosHost;
+  readonly #processed: Processed[] = [];
+  readonly #startMs = realTimers.monotonic();
+  readonly #ended: Promise<void>;
+  #isStopped = false;
+  #wake: (() => void) | undefined;
+
+  constructor(host: ChaosHost, options: api.ChaosOptions) {
+    warnOfUnknownKeys('chaos', options, ['seed', 'interval', 'faults']);
+    const { faults = KINDS, interval = 300, seed = randomInt(2 ** 31) } = options;
+    if (!Number.isSafeInteger(seed))
+      throw new TypeError(`seed is ${JSON.stringify(seed)}: use a whole number`);
+    if (!Array.isArray(faults) || faults.length === 0 || faults.some(kind => !KINDS.includes(kind))) {
+      throw new TypeError(`faults is ${JSON.stringify(faults)}: use a list of ${KINDS.join(', ')}`);
+    }
+    this.seed = seed;
+    this.#host = host;
+    this.#ended = this.#run(faults, milliseconds(interval));
+    // An error of the schedule is reported by stop().
+    this.#ended.catch(() => {});
+  }
+
+  async #run(kinds: readonly api.ChaosKind[], intervalMs: number): Promise<void> {
+    const random = new SeededRandom(this.seed);
+    while (this.faults.length < MAX_FAULTS) {
+      const pauseMs = intervalMs * (0.5 + random.fraction());
+      await this.#pause(pauseMs);
+      if (this.#isStopped || this.#host.lifetime.isOver) return;
+      await this.#inflict(pick(kinds, random.fraction())!, random.fraction(), pauseMs);
+    }
+  }
+
+  async #pause(ms: number): Promise<void> {
+    if (this.#isStopped) return;
+    await new Promise<void>(resolve => {
+      this.#wake = resolve;
+      realTimers.setTimeout(resolve, ms).unref();
+    });
+  }
+
+  async #inflict(kind: api.ChaosKind, choice: number, forMs: number): Promise<void> {
+    const { cluster, topics } = this.#host;
+    const note = (description: string) =>
+      this.faults.push({ kind, description, atMs: Math.round(realTimers.monotonic() - this.#startMs) });
+    if (kind === 'kill-leader') {
+      const leaders = new Set(topics().flatMap(each => each.leaders));
+      const broker = pick(
+        cluster.brokers.filter(({ id, isRunning }) => isRunning && leaders.has(id)),
+        choice,
+      );
+      if (broker === undefined) return;
+      note(`broker ${broker.id} was killed`);
+      await broker.kill();
+      if (!broker.isRunning) await broker.start();
+    } else if (kind === 'rebalance') {
+      // Groups may be unreadable after a kill, and members may leave meanwhile. The step then has no effect.
+      const groups = await cluster.groups().catch(() => []);
+      const member = pick(
+        groups.flatMap(({ id, members }) => members.map(each => ({ ...each, group: id }))),
+        choice,
+      );
+      if (member === undefined) return;
+      await cluster
+        .group(member.group)
+        .expire(member.id)
+        .then(
+          () => note(`the session of ${member.clientId} in the group "${member.group}" expired`),
+          () => {},
+        );
+    } else {
+      const dropped = pick(['Produce', 'Fetch', 'OffsetCommit'], choice)!;
+      const active =
+        kind === 'drop-response'
+          ? [cluster.fault({ api: dropped, drop: true, times: 1 })]
+          : ['OffsetCommit', 'TxnOffsetCommit'].map(name =>
+              cluster.fault({ api: name, error: 'COORDINATOR_NOT_AVAILABLE', times: 1 }),
+            );
+      note(
+        kind === 'drop-response'
+          ? `the next ${dropped} response was set to be dropped`
+          : 'the next commit was set to fail',
+      );
+      await this.#pause(forMs);
+      for (const fault of active) fault.remove();
+    }
+  }
+
+  stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#wake?.();
+    const { lifetime } = this.#host;
+    return lifetime.isOver ? Promise.resolve() : lifetime.run(() => this.#ended);
+  }
+
+  processed({ offset, partition, topic }: api.ProcessedRecord): void {
+    if (typeof topic !== 'string' || !Number.isInteger(partition) || !/^\d+$/.test(String(offset))) {
+      throw new TypeError('processed needs the { topic, partition, offset } of a record');
+    }
+    if (this.#processed.length >= MAX_PROCESSED)
+      throw new RangeError(`chaos keeps at most ${MAX_PROCESSED} processed records: shorten the test`);
+    this.#processed.push({ topic, partition, offset: Number(offset), fault: this.faults.at(-1) });
+  }
+
+  async check(options: api.CheckOptions = {}): Promise<api.ChaosReport> {
+    warnOfUnknownKeys('check', options, ['topics', 'allow']);
+    await this.stop();
+    const { allow = [], topics = this.#host.topics().map(({ name }) => name) } = options;
+    const stored = await Promise.all(topics.map(topic => this.#host.cluster.records(topic)));
+    const report = compare(
+      stored.flat(),
+      this.#processed.filter(({ topic }) => topics.includes(topic)),
+      this.faults.at(-1),
+    );
+    const lines = (['missed', 'repeated', 'reordered', 'unknown'] as const)
+      .filter(kind => !allow.includes(kind) && report[kind].length > 0)
+      .flatMap(kind => [
+        `${report[kind].length} ${kind}:`,
+        ...report[kind].slice(0, SHOWN_FINDINGS).map(lineOf),
+      ]);
+    if (lines.length === 0) return report;
+    throw Object.assign(
+      new Error(`The processed records differ from the stored ones (seed ${this.seed})\n${lines.join('\n')}`),
+      { report },
+    );
+  }
+}
+
+const pick = <T>(list: readonly T[], fraction: number): T | undefined =>
+  list[Math.floor(fraction * list.length)];
+
+function lineOf(finding: api.ChaosFinding): string {
+  const { fault, value } = finding;
+  const when = fault === undefined ? 'before any fault' : `after ${fault.description} at ${fault.atMs} ms`;
+  return `  ${placeOf(finding)} ${JSON.stringify(value?.slice(0, 40) ?? null)}, ${when}`;
+}

@@ -1,0 +1,26 @@
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import type { TestNode } from '../test_node.ts';
+
+/** The console of a cluster on loopback. Any running node answers, so the address outlives kills and restores. */
+export class ConsoleServer {
+  url: string | undefined;
+  close = (): void => {};
+
+  async open(nodes: readonly TestNode[]): Promise<void> {
+    const { createServer } = await import('node:http');
+    const { getRequestListener } = await import('@hono/node-server');
+    const server = createServer(
+      getRequestListener(
+        async (request, bindings) => {
+          const app = await nodes.find(node => node.isRunning)?.httpApp();
+          return app?.fetch(request, bindings) ?? new Response('No broker is running', { status: 503 });
+        },
+        { overrideGlobalObjects: false },
+      ),
+    );
+    await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+    this.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    this.close = () => server.close().closeAllConnections();
+  }
+}
