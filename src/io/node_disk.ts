@@ -18,7 +18,7 @@ import { DirectorySpaces } from './directory_space.ts';
 import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
 import { makeFolder } from './make_folder.ts';
 import { NodeFile } from './node_file.ts';
-import { directoryThreads, type FileThreads } from './thread_pool.ts';
+import { directoryShare, directoryThreads, type FileThreads } from './thread_pool.ts';
 
 const { O_CREAT, O_EXCL, O_RDONLY, O_RDWR } = fs.constants;
 
@@ -50,6 +50,10 @@ export class NodeDisk implements Disk {
   /** A quarter of the budget is left for files that are open only for a moment. */
   get maxKeptFiles(): number {
     return Math.ceil(0.75 * this.#table.budget);
+  }
+
+  get parallelSyncs(): number {
+    return directoryShare('syncs', this.#threads.size > 1);
   }
 
   open(path: string, mode: OpenMode): NodeFile {

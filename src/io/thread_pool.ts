@@ -70,15 +70,17 @@ export const PROCESS_THREADS: FileThreads = {
   background: new TaskSlots(() => shares.background),
 };
 
-/**
- * The queues of one log directory. A hung call keeps its thread, so a directory that has neighbours takes at most half
- * of each share.
- */
+/** A hung call keeps its thread, so a log directory that has neighbours takes at most half of each share. */
+export function directoryShare(kind: keyof ThreadShares, hasNeighbours: boolean): number {
+  return hasNeighbours ? Math.max(1, Math.floor(shares[kind] / 2)) : shares[kind];
+}
+
+/** The queues of one log directory. */
 export function directoryThreads(watcher: DiskCallWatcher, hasNeighbours: () => boolean): FileThreads {
-  const limit = (share: number) => () => (hasNeighbours() ? Math.max(1, Math.floor(share / 2)) : share);
-  const reads = readQueues(limit(shares.reads));
-  const syncs = through(new TaskSlots(limit(shares.syncs)), allSyncs);
-  const background = new TaskSlots(limit(shares.background));
+  const limit = (kind: keyof ThreadShares) => () => directoryShare(kind, hasNeighbours());
+  const reads = readQueues(limit('reads'));
+  const syncs = through(new TaskSlots(limit('syncs')), allSyncs);
+  const background = new TaskSlots(limit('background'));
   const watched = (threads: Threads, ...call: Parameters<DiskCallWatcher>): Threads => ({
     run: task => threads.run(() => task().finally(watcher(...call))),
   });

@@ -299,6 +299,8 @@ export interface Disk {
   readonly minRangeBytes: number;
   /** The number of files that logs may keep open between uses; undefined without a limit. */
   readonly maxKeptFiles?: number | undefined;
+  /** The number of fsyncs that can run at a time in one log directory; undefined if it is unknown. */
+  readonly parallelSyncs?: number | undefined;
   open(path: string, mode: OpenMode): DiskFile;
   /**
    * Takes back a buffer that {@link DiskFile.read} has returned: a later read may write into the same memory. Nothing may

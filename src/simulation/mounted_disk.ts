@@ -11,6 +11,7 @@ export interface MountedDisk {
   readonly syncMs: number;
   readonly readMs: number;
   readonly minRangeBytes: number;
+  readonly parallelSyncs: number | undefined;
   readonly namespace: SimulatedNamespace;
   readonly locks: Map<SimulatedDirectory, Disk>;
   readonly capacityBytes: number;

@@ -18,6 +18,8 @@ export interface SimulatedDiskOptions {
   readonly readMs?: number;
   /** As {@link Disk.minRangeBytes}. */
   readonly minRangeBytes?: number;
+  /** As {@link Disk.parallelSyncs}. */
+  readonly parallelSyncs?: number | undefined;
   /** Whether names that differ only in letter case are the same file, as on macOS and Windows. */
   readonly ignoresCase?: boolean;
 }
@@ -34,6 +36,7 @@ export class SimulatedDisk {
   readonly syncMs: number;
   readonly readMs: number;
   readonly minRangeBytes: number;
+  readonly parallelSyncs: number | undefined;
   readonly namespace: SimulatedNamespace;
   /** Locked directories. */
   readonly locks = new Map<SimulatedDirectory, SimulatedMount>();
@@ -57,6 +60,7 @@ export class SimulatedDisk {
     syncMs = 0,
     readMs = 0,
     minRangeBytes = 64 * 1024,
+    parallelSyncs,
     ignoresCase = false,
   }: SimulatedDiskOptions) {
     this.time = time;
@@ -64,6 +68,7 @@ export class SimulatedDisk {
     this.syncMs = syncMs;
     this.readMs = readMs;
     this.minRangeBytes = minRangeBytes;
+    this.parallelSyncs = parallelSyncs;
     this.namespace = new SimulatedNamespace(0, { ignoresCase });
     this.capacityBytes = capacityBytes;
     this.initialCapacityBytes = capacityBytes;

@@ -33,6 +33,10 @@ export class SimulatedMount implements Disk {
     return this.disk.minRangeBytes;
   }
 
+  get parallelSyncs(): number | undefined {
+    return this.disk.parallelSyncs;
+  }
+
   /** The process dies (kill -9): its handles and locks are gone. What it wrote stays in the system's cache. */
   kill(): void {
     if (this.#isDead) return;

@@ -3,6 +3,7 @@ import { testProfile } from './run_profile.ts';
 testProfile('single', [2], 40);
 testProfile('calm', [2], 10);
 testProfile('mixed', [1, 7], 40);
+testProfile('parallel', [1], 40);
 testProfile('crashes', [1], 40);
 testProfile('network', [1], 40);
 testProfile('sick', [2, 5], 25);

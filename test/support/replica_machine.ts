@@ -99,7 +99,13 @@ export class ReplicaMachine {
   /** Inserts a new, empty disk. No process may run. */
   replaceDisk(): void {
     const { time, random, options } = this.#world;
-    this.disk = new SimulatedDisk({ time, random: random.fork(), syncMs: options.syncMs ?? 1, readMs: 0.2 });
+    this.disk = new SimulatedDisk({
+      time,
+      random: random.fork(),
+      syncMs: options.syncMs ?? 1,
+      readMs: 0.2,
+      parallelSyncs: options.parallelSyncs,
+    });
   }
 
   get clock(): SimulatedClock {

@@ -73,6 +73,7 @@ export interface ReplicaWorldOptions {
   readonly topic?: Readonly<Record<string, string>>;
   readonly racks?: Readonly<Record<number, string>>;
   readonly syncMs?: number;
+  readonly parallelSyncs?: number;
 }
 
 /**

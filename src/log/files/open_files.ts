@@ -6,8 +6,10 @@ import { coverHoles, type Hole } from './holes.ts';
 
 /** Default for the number of files that the logs of a broker keep open. */
 const DEFAULT_MAX_OPEN_FILES = 2_000;
-/** Maximum number of logs of a log directory that sync at a time. The others wait, where later appends still join their sync. */
-const SYNCS_AT_ONCE = 4;
+/** The number of logs of a log directory that may sync at a time, however few threads and files there are. */
+const MIN_SYNCING_LOGS = 4;
+/** A log keeps its file open while it syncs. Such files take at most this share of the open ones. */
+const SYNCING_FILES_SHARE = 0.25;
 
 /**
  * The open files of all logs. A file is opened when it is used. Above a limit, the least recently used ones are closed.
@@ -34,9 +36,21 @@ export class OpenFiles {
     // The metadata log has its own: behind thousands of partitions, its disk would seem to have stalled.
     const isMetadata = folder.endsWith(`/${CLUSTER_METADATA_TOPIC}-0`);
     const directory = isMetadata ? folder : folder.slice(0, folder.lastIndexOf('/'));
-    const slots = this.#syncSlots.get(directory) ?? new TaskSlots(() => SYNCS_AT_ONCE);
+    const slots = this.#syncSlots.get(directory) ?? new TaskSlots(() => this.#maxSyncingLogs);
     this.#syncSlots.set(directory, slots);
     return slots;
+  }
+
+  /**
+   * Logs use all of the disk's parallel fsyncs but one, which is left for the metadata log and for checkpoints. Further
+   * logs wait here and not for a thread, because here later appends still join their sync.
+   */
+  get #maxSyncingLogs(): number {
+    const { parallelSyncs = 0 } = this.#disk;
+    return Math.max(
+      MIN_SYNCING_LOGS,
+      Math.min(parallelSyncs - 1, Math.floor(SYNCING_FILES_SHARE * this.#maxOpen)),
+    );
   }
 
   get openCount(): number {

@@ -31,6 +31,9 @@ export function withReserveFiles(disk: Disk, directories: readonly string[]): Di
     get maxKeptFiles() {
       return disk.maxKeptFiles;
     },
+    get parallelSyncs() {
+      return disk.parallelSyncs;
+    },
     open: (path, mode) =>
       new RetryingFile(
         retrying(path, () => disk.open(path, mode)),

@@ -91,6 +91,7 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
       diskSyncMs: pick([0.2, 1, 5]),
       diskReadMs: pick([0.1, 0.5]),
       diskCapacityBytes: GIGABYTE,
+      parallelSyncs: profile.parallelSyncs,
     },
     defaultMinIsr,
     rollingProperties,

@@ -71,6 +71,8 @@ export interface Profile {
   readonly writeEveryMs: number;
   readonly adminEveryMs: number;
   readonly scenario?: Scenario;
+  /** The number of fsyncs that a disk runs at a time. Without it, four logs sync at a time. */
+  readonly parallelSyncs?: number;
   /** Whether there is a topic whose records are deleted, up to any offset, while producers write to it. */
   readonly deletesRecords?: boolean;
   /** Whether one long outage hits the healthy cluster, and minutes of calm follow its repair. */
@@ -150,6 +152,15 @@ export function isOfAnyShape({ shapes }: Profile): boolean {
 export const PROFILES: Readonly<Record<string, Profile>> = {
   /** All faults, in clusters of every shape. Every second cluster has flipped bits. */
   mixed: { ...BASE, shapes: CLUSTERS, weights: [ALL, ALL, ALL_WITH_FLIPS, ALL_WITH_FLIPS] },
+  /** Frequent writes on nodes that sync many logs at a time, with all faults. */
+  parallel: {
+    ...BASE,
+    shapes: CLUSTERS,
+    weights: [ALL],
+    chaosMs: 40_000,
+    writeEveryMs: 500,
+    parallelSyncs: 10,
+  },
   /** No faults. */
   calm: { ...BASE, shapes: CLUSTERS, weights: [{}] },
   /** One fault that stops all writes, which health must show. */

@@ -25,6 +25,7 @@ export interface WorldOptions {
   readonly latencyMs: number;
   readonly diskSyncMs: number;
   readonly diskReadMs: number;
+  readonly parallelSyncs?: number | undefined;
   readonly diskCapacityBytes: number;
 }
 
@@ -71,6 +72,7 @@ export class World {
         properties: () => this.propertiesOf(id),
         diskSyncMs: options.diskSyncMs,
         diskReadMs: options.diskReadMs,
+        parallelSyncs: options.parallelSyncs,
         diskCapacityBytes: options.diskCapacityBytes,
         watch: (node, process) => watcher.processOpened(node, process),
         ended: (node, failure) => watcher.processEnded(node, failure),

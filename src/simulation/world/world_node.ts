@@ -20,6 +20,7 @@ interface WorldNodeOptions {
   readonly properties: () => readonly string[];
   readonly diskSyncMs: number;
   readonly diskReadMs: number;
+  readonly parallelSyncs?: number | undefined;
   readonly diskCapacityBytes: number;
   /** The services of a new process exist, and have done nothing yet. */
   readonly watch: (node: WorldNode, process: BrokerProcess) => void;
@@ -74,6 +75,7 @@ export class WorldNode {
       capacityBytes: diskCapacityBytes,
       syncMs: diskSyncMs,
       readMs: diskReadMs,
+      parallelSyncs: this.#options.parallelSyncs,
       // Half of the nodes send all that they read from the disk as parts of files.
       ...(this.id % 2 === 0 ? { minRangeBytes: 1 } : {}),
     });
