@@ -1,7 +1,9 @@
 import { asLeaderEpoch, asOffset, type LeaderEpoch, minOffset, type Offset } from '../../model/ids.ts';
 import { type Clock, type Disk, DiskError, type Timer } from '../../model/ports.ts';
 import { crc32c } from '../../records/crc32c.ts';
-import type { EpochEntry } from '../leader_epochs.ts';
+import { readCheckpoint } from '../files/checkpoint_file.ts';
+import { LEADER_EPOCH_FILE } from '../files/file_names.ts';
+import { type EpochEntry, LEADER_EPOCH_FORMAT } from '../leader_epochs.ts';
 
 /*
  * `.synced`, in a log's directory: the offset up to which the log was synced, and its last leader epochs. Invalid bytes
@@ -35,8 +37,22 @@ export function syncedEpochAt(point: SyncedPoint, offset: Offset): LeaderEpoch |
   return point.epochs.findLast(({ startOffset }) => startOffset <= offset)?.leaderEpoch;
 }
 
-/** Reads the mark. One that is missing or damaged says nothing. @throws {DiskError} */
+/**
+ * Reads the mark. One that is missing or damaged says nothing. Kafka and earlier releases truncate a log without lowering
+ * the mark, so it counts only up to the first stored leader epoch that is newer than its own for that offset.
+ * @throws {DiskError}
+ */
 export function readSyncedMark(disk: Disk, directory: string): SyncedPoint {
+  const mark = readStoredMark(disk, directory);
+  if (mark.offset === 0n) return mark;
+  const stored = readCheckpoint(disk, `${directory}/${LEADER_EPOCH_FILE}`, LEADER_EPOCH_FORMAT);
+  const newer = (Array.isArray(stored) ? stored : []).find(
+    ({ leaderEpoch, startOffset }) => leaderEpoch > (syncedEpochAt(mark, startOffset) ?? leaderEpoch),
+  );
+  return newer === undefined ? mark : { offset: newer.startOffset, epochs: mark.epochs };
+}
+
+function readStoredMark(disk: Disk, directory: string): SyncedPoint {
   const path = `${directory}/${SYNCED_MARK}`;
   if (!disk.exists(path)) return NOTHING_SYNCED;
   const file = disk.open(path, 'read');

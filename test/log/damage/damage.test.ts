@@ -242,3 +242,16 @@ test('a log remembers write caching until its records are synced without it', as
     assert.equal(log.wasCaching, expected);
   }
 });
+
+test('records that an earlier release wrote after a truncation are no damage, also after its crash', async () => {
+  const { world } = await stopped(true);
+  const mark = world.content('.synced');
+  const log = await world.open({ config, isClean: true });
+  ok(await world.run(log.truncateTo(asOffset(20n))));
+  append(log, batchOf('newer'), asLeaderEpoch(3));
+  ok(await world.run(log.close()));
+  world.kill();
+  world.put('.synced', mark);
+  const { damage, endOffset, latestLeaderEpoch } = await world.open({ config });
+  assert.deepEqual([damage.needsCare, endOffset, latestLeaderEpoch], [false, 21n, 3]);
+});
