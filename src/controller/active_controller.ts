@@ -24,6 +24,7 @@ import { Demotions } from './demotion/demotions.ts';
 import { type DescribeDisks, DiskReports } from './healing/disk_reports.ts';
 import { BrokerLiveness } from './nodes/broker_liveness.ts';
 import { ParkedResponses } from './parked_responses.ts';
+import { DamagedReplicas } from './partitions/damaged_replicas.ts';
 import { LogSurvey } from './partitions/log_survey.ts';
 import { PartitionHandover } from './partitions/partition_handover.ts';
 import { firstAdminNote } from './security/first_admin.ts';
@@ -79,6 +80,7 @@ export class ActiveController implements ControllerContext {
   readonly image: MetadataImage;
   readonly liveness: BrokerLiveness;
   readonly survey: LogSurvey;
+  readonly damaged = new DamagedReplicas();
   readonly demotions: Demotions;
   readonly handover: PartitionHandover;
   readonly disks: DiskReports;

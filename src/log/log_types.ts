@@ -27,6 +27,8 @@ export interface LogServices {
 /** The log directory that a log belongs to, as the log sees it. */
 export interface LogOwner {
   readonly room?: DirectoryRoom;
+  /** Whether a copy of this size fits now. If not, the trash may give way for a later attempt. */
+  makeRoom?(sizeBytes: number): boolean;
   /**
    * Called once, when the disk fails under the log, or the log can't be opened. The log answers KAFKA_STORAGE_ERROR
    * from then on.

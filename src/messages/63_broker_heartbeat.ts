@@ -20,6 +20,9 @@ const LOG_ENDS_TAG = 10_002;
 const KNOWS_TRANSACTIONS_TAG = 10_030;
 const MACHINE_TAG = 10_070;
 const CONDITION_TAG = 10_120;
+const DAMAGED_LOGS_TAG = 10_160;
+
+export const MAX_REPORTED_DAMAGED_LOGS = 1_000;
 
 export const BrokerHeartbeatRequest = message(
   { name: 'BrokerHeartbeatRequest', key: 63, versions: '0-2', flexible: '0+' },
@@ -55,6 +58,8 @@ export const BrokerHeartbeatRequest = message(
      */
     machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
     release: NODE_RELEASE,
+    /** Odradek's own field: the replicas that wait for a repair, and lead only if no other one can. */
+    damagedLogs: array('0+', { topicId: uuid('0+'), partitionIndex: int32('0+') }, { tag: DAMAGED_LOGS_TAG }),
     /** Odradek's own field: the evidence from which the controller decides about demotions. */
     condition: struct(
       '0+',

@@ -32,6 +32,8 @@ export interface ReplicaManagerOptions {
   readonly brokerEpoch: () => BrokerEpoch;
   /** Whether the controller has not answered for a session timeout. */
   readonly isControllerSilent: () => boolean;
+  /** The silence after which this broker may be replaced; by default `broker.session.timeout.ms`. */
+  readonly sessionTimeoutMs?: () => number;
   readonly alterPartition: AlterPartitionPort;
   /** Called when the log of a replica is open. */
   readonly opened: (partition: Partition) => void;
@@ -91,7 +93,7 @@ export class ReplicaManager {
       cluster,
       batchThread: options.batchThread,
       maxLagMs: () => settings().replicaLagTimeMaxMs,
-      sessionTimeoutMs: () => settings().brokerSessionTimeoutMs,
+      sessionTimeoutMs: options.sessionTimeoutMs ?? (() => settings().brokerSessionTimeoutMs),
       isControllerSilent: options.isControllerSilent,
       roleChanged: (partition, before) => this.#roleChanged(partition, before),
       storeLogStart: log => options.logs.storeLogStart(log),

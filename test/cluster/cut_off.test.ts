@@ -67,33 +67,37 @@ test('a leader that is isolated from the other brokers does not send clients to 
   assert.ok(others.some(({ id }) => id === next.leaderId));
 });
 
-test('a leader that hung and was replaced does not answer with old offsets', async () => {
-  const world = new ClusterWorld({ combined: 3 });
-  await world.start();
-  // The broker of a hung controller is replaced before its session ends: see the known weaknesses in the manual.
-  const brokerIds = [0, 1, 2].map(step => 1 + ((world.active!.id + step) % 3));
-  const assignments = [{ partitionIndex: 0, brokerIds }];
-  const topics = [{ name: 'led', numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
-  await world.ask(1, CreateTopics, { topics, timeoutMs: 5_000 });
-  const { leaderId } = (await world.metadata(1, 'led')).topics[0]!.partitions[0]!;
-  const hung = world.machine(leaderId);
-  await world.until(() => hung.broker!.image.topics.byName('led')!.partitions[0]!.isr.length === 3);
-  const [witness] = world.all.filter(machine => machine !== hung) as [Machine];
-  const leader = () => witness.broker!.image.topics.byName('led')!.partitions[0]!.leader;
-  hung.pause();
-  await world.until(() => leader() !== leaderId);
-  assert.equal((await produce(world, world.machine(leader()))).errorCode, Errors.NONE);
+for (const [who, distance] of [
+  ['a leader', 1],
+  ['a leader and active controller', 0],
+] as const) {
+  test(`${who} that hung and was replaced does not answer with old offsets`, async () => {
+    const world = new ClusterWorld({ combined: 3 });
+    await world.start();
+    const brokerIds = [0, 1, 2].map(step => 1 + ((world.active!.id - 1 + distance + step) % 3));
+    const assignments = [{ partitionIndex: 0, brokerIds }];
+    const topics = [{ name: 'led', numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
+    await world.ask(1, CreateTopics, { topics, timeoutMs: 5_000 });
+    const { leaderId } = (await world.metadata(1, 'led')).topics[0]!.partitions[0]!;
+    const hung = world.machine(leaderId);
+    await world.until(() => hung.broker!.image.topics.byName('led')!.partitions[0]!.isr.length === 3);
+    const [witness] = world.all.filter(machine => machine !== hung) as [Machine];
+    const leader = () => witness.broker!.image.topics.byName('led')!.partitions[0]!.leader;
+    hung.pause();
+    await world.until(() => leader() !== leaderId);
+    assert.equal((await produce(world, world.machine(leader()))).errorCode, Errors.NONE);
 
-  hung.resume();
-  const told: [errorCode: number, offset: bigint][] = [];
-  while (hung.broker!.image.topics.byName('led')!.partitions[0]!.leader === leaderId) {
-    told.push(await endOffset(world, hung));
-  }
-  for (const [errorCode, offset] of told) {
-    assert.deepEqual([errorCode, offset], [Errors.NOT_LEADER_OR_FOLLOWER, -1n]);
-  }
-  assert.ok(told.length > 0);
-});
+    hung.resume();
+    const told: [errorCode: number, offset: bigint][] = [];
+    while (hung.broker!.image.topics.byName('led')!.partitions[0]!.leader === leaderId) {
+      told.push(await endOffset(world, hung));
+    }
+    for (const [errorCode, offset] of told) {
+      assert.deepEqual([errorCode, offset], [Errors.NOT_LEADER_OR_FOLLOWER, -1n]);
+    }
+    assert.ok(told.length > 0);
+  });
+}
 
 test('a coordinator that is isolated from the other brokers does not send clients to itself', async () => {
   const world = new ClusterWorld({

@@ -2,7 +2,12 @@ import type { ControllerChannel } from '../../handlers/controller_channel.ts';
 import type { DirectoryChange } from '../../log/directories/log_directories.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import { BrokerRegistration } from '../../messages/62_broker_registration.ts';
-import { type BrokerCondition, BrokerHeartbeat } from '../../messages/63_broker_heartbeat.ts';
+import {
+  type BrokerCondition,
+  BrokerHeartbeat,
+  type BrokerHeartbeatRequest,
+  MAX_REPORTED_DAMAGED_LOGS,
+} from '../../messages/63_broker_heartbeat.ts';
 import { FEATURES } from '../../metadata/features.ts';
 import type { ListenerEndpoint } from '../../metadata/image/broker_registration.ts';
 import type { NodeRelease } from '../../metadata/image/node_release.ts';
@@ -19,6 +24,7 @@ import {
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
 import type { logEndsOf, TopicPartitions } from './log_ends.ts';
 import type { Registered, RivalWatch } from './rival_watch.ts';
+import type { SessionLease } from './session_lease.ts';
 
 interface BrokerMembershipOptions {
   readonly nodeId: NodeId;
@@ -53,6 +59,8 @@ interface BrokerMembershipOptions {
   readonly registered: () => Registered | undefined;
   /** The evidence from which the controller decides about demotions. */
   readonly condition: () => BrokerCondition;
+  readonly damagedLogs: () => BrokerHeartbeatRequest['damagedLogs'];
+  readonly lease: SessionLease;
   readonly rivals: RivalWatch;
   /** Called when the broker cannot continue. */
   readonly fatal: (failure: Failure) => void;
@@ -257,6 +265,7 @@ export class BrokerMembership {
     const { controller, nodeId, metadataOffset, offlineDirectories, lastChanges, logEnds, clock } =
       this.#options;
     const sentMs = clock.monotonicMs();
+    this.#options.lease.review();
     const cordoned = this.#options.cordonedDirectories();
     this.#hasCordoned ||= cordoned.length > 0;
     this.#heardMs ??= sentMs;
@@ -275,6 +284,7 @@ export class BrokerMembership {
         release: this.#options.release,
         machine: this.#options.machine,
         condition: this.#options.condition(),
+        damagedLogs: this.#options.damagedLogs().slice(0, MAX_REPORTED_DAMAGED_LOGS),
         logEnds: logEnds(this.#wantedLogEnds),
       },
       REQUEST_TIMEOUT_MS,

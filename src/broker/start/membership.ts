@@ -25,9 +25,11 @@ export function makeMembership(
     channel,
     directories,
     diskWatch,
+    lease,
     metadata,
     replicas,
     brokerRivals: rivals,
+    scrub,
     served,
   }: NodeNetwork & NodeStorage & NodeMetadata & NodeReplication,
 ): NodeMembership {
@@ -67,6 +69,8 @@ export function makeMembership(
     rivals,
     fatal,
     condition: () => conditionOf({ impairments, node }, { diskWatch, replicas }),
+    lease,
+    damagedLogs: () => scrub.repair.waiting.map(({ topicId, index }) => ({ topicId, partitionIndex: index })),
     cordonedDirectories: () => directories.cordonedDirectoryIds,
   });
   shutdown.at('begin', () => lostData.stop());

@@ -7,6 +7,7 @@ import { ReplicaScrub } from '../../replica/replica_scrub.ts';
 import { NO_BROKER_EPOCH } from '../membership/broker_membership.ts';
 import { DirectoryReports } from '../membership/directory_reports.ts';
 import { NeighbourWatch } from '../membership/neighbour_watch.ts';
+import { SessionLease } from '../membership/session_lease.ts';
 import { MetadataCluster } from '../metadata_cluster.ts';
 import type { NodeMetadata } from './metadata.ts';
 import type { NodeNetwork } from './network.ts';
@@ -16,6 +17,7 @@ import type { NodeStorage } from './storage.ts';
 /** The partitions of a broker, and the other brokers that replicate them. */
 export interface NodeReplication {
   readonly cluster: MetadataCluster;
+  readonly lease: SessionLease;
   readonly replicas: ReplicaManager;
   readonly reports: DirectoryReports;
   readonly scrub: ReplicaScrub;
@@ -27,7 +29,15 @@ const ALTER_PARTITION_TIMEOUT_MS = 5_000;
 
 export function makeReplication(
   { late, loggers, node, ports, shutdown }: StartContext,
-  { channel, directories, metadata, peers, toBrokers }: NodeNetwork & NodeStorage & NodeMetadata,
+  {
+    channel,
+    directories,
+    diskWatch,
+    metadata,
+    peers,
+    quorum,
+    toBrokers,
+  }: NodeNetwork & NodeStorage & NodeMetadata,
 ): NodeReplication {
   const { batchThread, clock } = ports;
   const { nodeId } = node.current;
@@ -52,6 +62,14 @@ export function makeReplication(
     clock,
     logger: loggers.of('broker'),
   });
+  const lease = new SessionLease({
+    settings,
+    clock,
+    runningMs: diskWatch.runningMs,
+    silentMs: () => late.broker.ifSet?.membership.silentMs ?? 0,
+    hasOtherVoters: () => quorum.status.voters.voters.length > 1,
+    leadsQuorum: () => late.controller.ifSet?.controller.isActive === true,
+  });
   const replicas = new ReplicaManager({
     nodeId,
     logs: directories,
@@ -62,8 +80,8 @@ export function makeReplication(
     settings,
     cluster,
     brokerEpoch,
-    isControllerSilent: () =>
-      (late.broker.ifSet?.membership.silentMs ?? 0) > node.current.brokerSessionTimeoutMs,
+    isControllerSilent: () => lease.isExpired(),
+    sessionTimeoutMs: () => lease.timeoutMs(),
     alterPartition: request => channel.send(AlterPartition, request, ALTER_PARTITION_TIMEOUT_MS),
     opened: partition => {
       reports.opened(partition);
@@ -78,6 +96,7 @@ export function makeReplication(
   const scrub = new ReplicaScrub({
     nodeId,
     partitions: () => replicas.partitions(),
+    leaderDamaged: () => late.broker.ifSet?.membership.sendHeartbeat(),
     cluster,
     peers,
     clock,
@@ -95,5 +114,5 @@ export function makeReplication(
     scrub.stop();
     neighbours.close();
   });
-  return { cluster, replicas, reports, scrub, neighbours };
+  return { cluster, lease, replicas, reports, scrub, neighbours };
 }

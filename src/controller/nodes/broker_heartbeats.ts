@@ -8,10 +8,11 @@ import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { hasCordonedDirectories, hasDirectories } from '../../metadata/metadata_version.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { asOffset, type Offset, type Uuid } from '../../model/ids.ts';
+import { asOffset, asPartitionIndex, type Offset, type Uuid } from '../../model/ids.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { type ControllerContext, registeredBroker } from '../controller_context.ts';
 import { type Decision, separately } from '../decision.ts';
+import { PartitionChanger } from '../partitions/partition_changer.ts';
 import { loseDirectories, registrationChange } from './broker_transitions.ts';
 import { checkRelease, learnRelease } from './node_releases.ts';
 import { isTooOld, TOO_OLD } from './older_brokers.ts';
@@ -77,6 +78,7 @@ export function heartbeat(
     // The error makes the broker register again. The answer to that names the reason.
     return new Failure(Errors.STALE_BROKER_EPOCH, `Broker ${broker.id} runs ${TOO_OLD}`);
   }
+  context.damaged.report(broker.id, request.damagedLogs);
   const records = [
     ...stateChange(broker, before, after),
     // Every heartbeat lists the directories. When this one changes the state, lost ones are handled at the next.
@@ -85,6 +87,9 @@ export function heartbeat(
     ...newMachine(broker, request),
     ...learnRelease(broker, request.release),
   ];
+  // Two changes of one partition in a decision would conflict.
+  if (before === after && records.every(({ type }) => type !== 'PartitionChangeRecord'))
+    records.push(...replaceDamagedLeader(context, broker));
   context.liveness.heartbeat(broker, metadataOffset);
   if (after === 'shutdown now') context.liveness.end(broker.id);
   context.demotions.report(broker, request.condition);
@@ -105,6 +110,17 @@ export function heartbeat(
     if (context.handover.isReturning(broker)) response.isFenced = true;
   };
   return { ...separately(response, records), proposed };
+}
+
+function replaceDamagedLeader(context: ControllerContext, { id }: BrokerRegistration): MetadataRecord[] {
+  if (context.damaged.isEmpty) return [];
+  const changer = new PartitionChanger(context);
+  return context.damaged.of(id).flatMap(({ topicId, partitionIndex }) => {
+    const topic = context.image.topics.byId(topicId as Uuid);
+    const partition = topic?.partitions[partitionIndex];
+    if (topic === undefined || partition?.leader !== id) return [];
+    return changer.demote({ topic, index: asPartitionIndex(partitionIndex), partition }) ?? [];
+  });
 }
 
 function brokerState({ handover, liveness }: ControllerContext, broker: BrokerRegistration): BrokerState {

@@ -82,9 +82,9 @@ export class PartitionChanger {
       election: election ?? (policies.uncleanElection ? 'unclean' : 'online'),
       canLead: replica => this.#canLead(partition, replica, target),
       severity:
-        this.#impairments.length === 0
+        this.#impairments.length === 0 && this.#context.damaged.isEmpty
           ? undefined
-          : replica => severityOf(this.#impairments, partition, replica),
+          : replica => this.#severityOf(place, replica),
       defaultDirectory: replica => defaultDirectory(cluster.brokers.get(replica), metadataVersion),
       minIsr: policies.minIsr,
       elrEnabled: this.#elrEnabled,
@@ -133,13 +133,20 @@ export class PartitionChanger {
   /** Takes the leadership, and the place among the in-sync replicas, from impaired replicas that others can replace. */
   demote(place: PartitionPlace): MetadataRecord | undefined {
     const { partition } = place;
-    const severity = (replica: NodeId) => severityOf(this.#impairments, partition, replica);
+    const severity = (replica: NodeId) => this.#severityOf(place, replica);
     const isr = partition.isr.filter(replica => !this.isKeptOut(place, replica));
     const isDue =
       isr.length < partition.isr.length || isr.some(each => severity(each) < severity(partition.leader));
     // Brokers that shut down are still in sync for a moment, but replace nobody.
     if (!isDue || !isr.every(replica => this.#canLead(partition, replica, {}))) return undefined;
     return this.change(place, { isr }, 'online');
+  }
+
+  #severityOf({ topic, index, partition }: PartitionPlace, replica: NodeId): number {
+    return Math.max(
+      severityOf(this.#impairments, partition, replica),
+      this.#context.damaged.severityOf(topic.id, index, replica),
+    );
   }
 
   isKeptOut({ partition, topic }: PartitionPlace, replica: NodeId): boolean {

@@ -2,6 +2,7 @@ import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../../model/ids.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
+import type { RecordBatch } from '../../records/record_batch.ts';
 import { fillerOf, type Hole, offsetsText } from '../files/holes.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
 import type { LogConfig } from '../log_config.ts';
@@ -31,6 +32,9 @@ interface WatchedLog {
   exclusively(task: () => Promise<void>): Promise<unknown>;
 }
 
+/** The batches that replace a lost hole. It is `undecidable` if it has fewer offsets than transactions to abort. */
+export type Substitutes = readonly RecordBatch[] | 'no markers' | 'undecidable';
+
 /**
  * A hole of an open log.
  *
@@ -46,6 +50,8 @@ export interface DamagedPlace {
   readonly foundMs: number;
   /** Whether the producer state and the aborted transactions may have been rebuilt without these records. */
   wasSkippedByReplay: boolean;
+  /** Cached, because finding them reads the segment. A repair outdates them. */
+  substitutes?: Substitutes | undefined;
 }
 
 /**

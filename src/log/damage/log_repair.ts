@@ -11,7 +11,8 @@ import { isMissingFile } from '../log_reader.ts';
 import { Segment } from '../segments/segment.ts';
 import { SegmentReplacement } from '../segments/segment_replacement.ts';
 import { keepLostBytes, type Loss, lossPath, writeDamagedSegments } from './damage_files.ts';
-import type { DamagedPlace } from './log_damage.ts';
+import type { DamagedPlace, Substitutes } from './log_damage.ts';
+import { correctedMarker, substitutesFor } from './lost_markers.ts';
 import { replayFrom } from './replay.ts';
 
 const COPY_BYTES = 1024 * 1024;
@@ -41,7 +42,7 @@ export class LogRepair {
     damage.markedSegments = bases;
   }
 
-  /** The batches of a hole without another replica: from memory, or from the disk if only their framing is damaged. */
+  /** The batches of a hole without another replica: from memory, or from the disk if their checksum confirms a correction. */
   async ownBatches({ segment, hole }: DamagedPlace): Promise<readonly RecordBatch[]> {
     const maxBytes = hole.endPosition - hole.position;
     const cached = this.#core.tail.read(hole.offset, { maxBytes, upTo: hole.endOffset, minOneBatch: true });
@@ -49,7 +50,7 @@ export class LogRepair {
     if (!failed(batches) && batches.at(-1)?.nextOffset === hole.endOffset) return batches;
     if (maxBytes > MAX_REFRAMED_BYTES) return [];
     const bytes = await this.#attempt(() => segment.file.readStored(hole.position, maxBytes));
-    const batch = bytes && reframed(bytes, hole);
+    const batch = bytes && (reframed(bytes, hole) ?? correctedMarker(bytes, hole));
     return batch === undefined ? [] : [batch];
   }
 
@@ -74,6 +75,7 @@ export class LogRepair {
       if (!isWhole) {
         const leaderEpoch = this.#core.epochs.epochAt(offset) ?? hole.leaderEpoch;
         place.hole = { ...hole, position, offset, leaderEpoch };
+        place.substitutes = undefined;
       }
       file.holes = file.holes.flatMap(each => (each !== hole ? [each] : isWhole ? [] : [place.hole]));
       if (isWhole && place.wasSkippedByReplay)
@@ -94,9 +96,12 @@ export class LogRepair {
     const { truncationCount: truncations, damage, environment, services } = core;
     const { holes } = segment.file;
     const places = damage.places.filter(place => place.segment === segment);
+    const repaired = places.filter(
+      ({ hole, substitutes }) => repairs.has(hole) && repairs.get(hole) !== substitutes,
+    );
     if (damage.isCompacting || !(await this.#close(segment))) return false;
     const isDone = await this.#attempt(async () => {
-      if (services.disk.space(core.directory).usableBytes < 2 * segment.sizeBytes) return false;
+      if (core.options.owner.makeRoom?.(segment.sizeBytes) === false) return false;
       const options = { createdMs: services.clock.nowMs(), state: FileState.cleaned };
       const copy = Segment.create(environment, segment.baseOffset, options);
       const isCopied = await this.#attempt(() => copySegment(segment, copy, repairs));
@@ -110,11 +115,20 @@ export class LogRepair {
           return false;
         if (places.some(({ hole, wasSkippedByReplay }) => wasSkippedByReplay && repairs.has(hole)))
           await core.exclusively(() => replayFrom(core, copy.baseOffset));
-        this.#forgetLosses(loss => [...repairs.keys()].some(hole => hole.endOffset === loss.endOffset));
+        this.#forgetLosses(loss => repaired.some(({ hole }) => hole.endOffset === loss.endOffset));
         return true;
       });
     });
     return isDone === true;
+  }
+
+  /** The batches to {@link rewrite} a place with if its records are lost. Only one with `no markers` may be skipped. */
+  async substitutes(place: DamagedPlace): Promise<Substitutes> {
+    await this.#exclusively(async () => {
+      if (this.#core.damage.places.includes(place))
+        place.substitutes ??= await substitutesFor(this.#core, place);
+    });
+    return place.substitutes ?? 'undecidable';
   }
 
   /** Closes the segment if it is the active one. @returns whether it is closed and stored */
@@ -131,16 +145,23 @@ export class LogRepair {
 
   /** Lets readers skip a place, once its bytes are kept in a file. @returns whether they do */
   async skip(place: DamagedPlace): Promise<boolean> {
+    if ((await this.substitutes(place)) === 'no markers' && (await this.keepLoss(place)))
+      place.state = 'skipped';
+    return place.state === 'skipped';
+  }
+
+  /** Copies the bytes of a place to a file, and reports them as lost. @returns whether that was possible now */
+  async keepLoss(place: DamagedPlace): Promise<boolean> {
     const { damage, environment } = this.#core;
     const { offset, endOffset } = place.hole;
-    await this.#exclusively(async () => {
-      if (!damage.places.includes(place)) return;
+    const isKept = await this.#exclusively(async () => {
+      if (!damage.places.includes(place)) return false;
       await keepLostBytes(environment, place.segment.file, place.hole);
       const others = damage.losses.filter(loss => loss.offset !== offset || loss.endOffset !== endOffset);
       damage.losses = [...others, { offset, endOffset }];
-      place.state = 'skipped';
+      return true;
     });
-    return place.state === 'skipped';
+    return isKept === true;
   }
 
   /** Removes the file of a loss whose records are back in the log. */

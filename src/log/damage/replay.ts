@@ -15,6 +15,7 @@ import type { Segment } from '../segments/segment.ts';
  * failed, and the next start does the work.
  */
 export async function replayFrom(core: LogCore, offset: Offset): Promise<void> {
+  for (const place of core.damage.places) place.substitutes = undefined;
   try {
     await core.persistence.storeClosed();
     await replay(core, core.segments.floor(offset) ?? core.segments.first);

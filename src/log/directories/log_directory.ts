@@ -76,6 +76,8 @@ export class LogDirectory {
   readonly deletedLogs = new Set<string>();
   /** The size of the trash, which counts as free {@link space} because it gives way. */
   trashBytes = (): number => 0;
+  /** Erases the oldest folder of the trash. */
+  shrinkTrash = (): void => {};
   /** If the disk ignores letter case: the names of the logs that are here or on their way here, by their lower case. */
   #spellings: Map<string, string> | undefined;
   /** Whether a log of the directory could not be opened or closed, so that the next start has to check the logs. */
@@ -330,6 +332,14 @@ export class LogDirectory {
       this.fail(error);
       return undefined;
     }
+  }
+
+  /** Whether a needed write fits. If it would without the trash, a part of that gives way for the next attempt. */
+  makeRoom(sizeBytes: number): boolean {
+    this.room.measure();
+    const missingBytes = sizeBytes - this.room.roomFor('needed');
+    if (missingBytes > 0 && missingBytes <= this.trashBytes()) this.shrinkTrash();
+    return missingBytes <= 0;
   }
 
   /** Path of the partition directory with this name. */

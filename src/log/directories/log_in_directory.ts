@@ -38,6 +38,10 @@ export class OwnerOfLog implements LogOwner {
     return this.#directory.room;
   }
 
+  makeRoom(sizeBytes: number): boolean {
+    return this.#directory.makeRoom(sizeBytes);
+  }
+
   diskFailed(error: DiskError): void {
     if (this.#isOpening) this.#problem = error;
     else this.#directory.fail(error);

@@ -58,7 +58,10 @@ export class LogTrash {
   constructor(services: TrashServices, options: LogTrashOptions) {
     this.#services = services;
     this.#options = options;
-    for (const directory of options.directories) directory.trashBytes = () => this.#sizeBytesIn(directory);
+    for (const directory of options.directories) {
+      directory.trashBytes = () => this.#sizeBytesIn(directory);
+      directory.shrinkTrash = () => void this.giveWay(directory);
+    }
     const found = options.directories.flatMap(directory =>
       [...directory.deletedLogs].flatMap(name => this.#load(directory, name) ?? []),
     );

@@ -19,6 +19,8 @@ export interface ReplicaRepairOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly settings: () => BrokerSettings;
+  /** Called when a leader has found damage, so that the controller can elect another. */
+  readonly leaderDamaged: () => void;
 }
 
 /** The pause between two attempts while readers wait, and after they were let past the damage. */
@@ -34,7 +36,8 @@ const MAX_COMPACTED_BYTES = 256 * 1024 * 1024;
 /**
  * Repairs the damaged replicas of this broker with the batches of any other replica. Readers wait at a damaged place
  * until then, because they would lose records that still exist. They skip it once all other replicas lack the records too,
- * or after `log.damage.wait.ms`; the attempts go on until the operator accepts the loss.
+ * or after `log.damage.wait.ms`; the attempts go on until the operator accepts the loss. A place that may hide the end of
+ * a transaction is never skipped (`log/damage/lost_markers.ts`).
  */
 export class ReplicaRepair {
   readonly #options: ReplicaRepairOptions;
@@ -45,6 +48,7 @@ export class ReplicaRepair {
   readonly #unreachable = new Set<NodeId>();
   /** Since when all other replicas lack the records of a place, or are damaged there too. */
   readonly #allDamagedMs = new WeakMap<DamagedPlace, number>();
+  readonly #givenUp = new WeakSet<DamagedPlace>();
 
   constructor(options: ReplicaRepairOptions) {
     this.#options = options;
@@ -56,9 +60,17 @@ export class ReplicaRepair {
     if (damage === undefined) return;
     damage.listener = () => {
       this.#damaged.add(partition);
+      if (partition.isLeader) this.#options.leaderDamaged();
       this.#schedule(0);
     };
     if (damage.needsCare) damage.listener();
+  }
+
+  /** The partitions whose readers wait for a repair, those that this broker leads first. */
+  get waiting(): Partition[] {
+    return [...this.#damaged]
+      .filter(({ isOffline, log }) => !isOffline && log!.damage.isWaiting)
+      .sort((one, other) => Number(other.isLeader) - Number(one.isLeader));
   }
 
   /** To be called when the broker knows the current replicas of its partitions. */
@@ -121,7 +133,7 @@ export class ReplicaRepair {
     const rest = places().filter(({ hole }) => !misfits.has(hole));
     const isDue = misfits.size > 0 || (rest.length > 0 && rest.every(isAccepted));
     if (isDue && rest.every(({ state }) => state === 'skipped') && (await repair.rewrite(segment, misfits))) {
-      const fields = { partition: partition.name, repaired: misfits.size, lost: rest.length };
+      const fields = { partition: partition.name, replaced: misfits.size, lost: rest.length };
       this.#options.logger.warn('Replaced a damaged segment with an intact copy', fields);
     }
     for (const place of places()) {
@@ -150,8 +162,30 @@ export class ReplicaRepair {
     if (place.state !== 'waiting') return undefined;
     if (await repair.overwrite(place, await repair.ownBatches(place)))
       logger.warn('Repaired damaged records without another replica', fields);
-    else if (this.#isHopeless(place, answers)) await this.#skip(partition, place);
+    else if (this.#isHopeless(place, answers)) return await this.#giveUp(partition, place);
     return undefined;
+  }
+
+  /** @returns the batches that replace the place, if it may have had transaction markers */
+  async #giveUp(partition: Partition, place: DamagedPlace): Promise<readonly RecordBatch[] | undefined> {
+    const { repair, directory } = partition.log!;
+    const substitutes = await repair.substitutes(place);
+    if (typeof substitutes === 'string') {
+      await this.#skip(partition, place);
+      return undefined;
+    }
+    if (this.#givenUp.has(place)) return substitutes;
+    if (!(await repair.keepLoss(place))) return undefined;
+    this.#givenUp.add(place);
+    this.#options.logger.error(
+      'Cannot repair damaged records that may include transaction markers: transactions without a known result are aborted',
+      {
+        ...fieldsOf(partition, place),
+        abortedProducers: substitutes.flatMap(batch => (batch.isControl ? batch.producerId : [])).join(),
+        keptIn: lossPath(directory, place.hole),
+      },
+    );
+    return substitutes;
   }
 
   #isHopeless(place: DamagedPlace, answers: ReadonlySet<NoBatches>): boolean {
