@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
+import { DeleteTopics } from '../../src/messages/20_delete_topics.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
@@ -9,7 +10,7 @@ import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedFile } from '../../src/simulation/simulated_file.ts';
 import { SimulatedDirectory } from '../../src/simulation/simulated_namespace.ts';
 import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
-import { batchOf, ok } from '../support/log_world.ts';
+import { batchOf, from, markerOf, ok } from '../support/log_world.ts';
 
 const METADATA = '/data/__cluster_metadata-0';
 const SEGMENT = '00000000000000000000.log';
@@ -244,4 +245,107 @@ test('a damaged batch that the other replicas have compacted away is dropped wit
   const log = partitionOf(node).log!;
   await world.until(() => !log.damage.needsCare && partitionOf(node).isr.length === 3);
   assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5]);
+});
+
+test('a leader that finds damage hands the partition to an intact replica', async () => {
+  const world = await filled(3);
+  const node = world.machine(partitionOf(world.machine(1)).leader);
+  const log = partitionOf(node).log!;
+  flip(node, RECORDS, 'value-2');
+  await world.time.run(log.damage.inspect(log.segments[0]!));
+  await world.time.advance(200);
+  assert.equal(partitionOf(node).isLeader, false);
+  await produce(world, 'next');
+  assert.deepEqual(await served(world, log), [0, 1, 2, 3, 4, 5]);
+});
+
+for (const [type, bytes, isRunning, expected] of [
+  ['ABORT', [66], false, [[5n, 6n]]],
+  ['COMMIT', [66], false, []],
+  ['ABORT', [66, 69], false, [[5n, 6n]]],
+  ['ABORT', [11, 22, 50, 69], false, [[5n, 6n]]],
+  ['ABORT', [66, 69], true, [[5n, 6n]]],
+  ['COMMIT', [66, 69], true, []],
+] as const) {
+  test(`the only copy of a marker decides one transaction: ${type}, bytes ${bytes}, found by ${isRunning ? 'the scrub' : 'a recovery'}`, async () => {
+    const world = await filled(1);
+    const node = world.machine(1);
+    const markers = [markerOf(type, 1n), markerOf('COMMIT', 1n)].map(bytes => new RecordBatch(bytes));
+    for (const [sequence, marker] of markers.entries()) {
+      const records = new RecordBatch(batchOf('t', { isTransactional: true, ...from(1n, sequence) }));
+      for (const batch of [records, marker])
+        ok(partitionOf(node).append(batch, { requiredAcks: -1, origin: 'coordinator' }));
+    }
+    await world.time.advance(500);
+    if (isRunning) {
+      await world.time.run(node.stop());
+      await start(world, node);
+    } else node.kill();
+    const position = bytesAt(node, RECORDS).indexOf(markers[0]!.buffer.subarray(17)) - 17;
+    for (const byte of bytes) flip(node, RECORDS, position + byte);
+    if (isRunning) {
+      const { damage, segments } = partitionOf(node).log!;
+      await world.time.run(damage.inspect(segments[0]!));
+    } else await start(world, node);
+    await world.time.advance(2_000);
+    const log = partitionOf(node).log!;
+    const aborted = ok(await world.time.run(log.abortedTransactions(asOffset(0n), log.endOffset)));
+    assert.deepEqual(
+      aborted.map(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]),
+      expected,
+    );
+    assert.equal((await served(world, log)).includes(6), type === 'ABORT' || bytes.length === 1);
+    assert.deepEqual([log.damage.places.length, log.damage.losses.length], [0, bytes.length > 1 ? 1 : 0]);
+  });
+}
+
+/** Three stopped controllers. The first two are damaged at these topics. */
+async function damagedControllers(settings: string[], ...topics: string[][]) {
+  const world = await filled(3, settings);
+  await world.createTopic(1, 'latest');
+  await world.time.advance(500);
+  for (const machine of world.all) machine.kill();
+  const pair = world.all.slice(0, 2);
+  for (const [index, machine] of pair.entries())
+    for (const name of topics[index]!) flip(machine, `${METADATA}/${SEGMENT}`, name);
+  return { world, pair };
+}
+
+test('two controllers that are damaged at different offsets repair each other', async () => {
+  const { world, pair } = await damagedControllers([], ['early', 'latest'], ['orders']);
+  await start(world, ...pair);
+  for (const { broker } of pair) assert.ok(broker!.image.topics.byName('latest'));
+});
+
+test('two controllers that are damaged at the same offset stop', async () => {
+  const { world, pair } = await damagedControllers([], ['orders'], ['orders']);
+  const failures = await world.time.run(Promise.all(pair.map(machine => machine.tryToStart())));
+  for (const failure of failures) assert.match(String(failure), /No other controller could repair it/);
+});
+
+test('the trash gives way to the copy of a damaged segment', async () => {
+  const world = await filled(1, ['log.dir.reserve.bytes=1048576']);
+  const node = world.machine(1);
+  for (const topic of ['early', 'orders']) {
+    const partition = ok(node.services!.replicas.partition(topic, asPartitionIndex(0)));
+    for (let count = 0; count < 4; count++) {
+      const batch = new RecordBatch(batchOf('large', { valueBytes: 1_000_000 }));
+      ok(partition.append(batch, { requiredAcks: -1, origin: 'client' }));
+    }
+  }
+  await world.time.advance(500);
+  await world.ask(
+    1,
+    DeleteTopics,
+    { topics: [], topicNames: ['early'], timeoutMs: 5_000 },
+    { maxVersion: 5 },
+  );
+  await world.time.advance(2_000);
+  node.kill();
+  flip(node, RECORDS, 'value-2');
+  await world.start();
+  await world.time.advance(2_000);
+  node.disk.capacityBytes = node.disk.usedBytes + 3_000_000;
+  remove(world, node, '/data/orders-0/00000000000000000002-00000000000000000003.lost');
+  await world.until(() => !partitionOf(node).log!.damage.needsCare);
 });

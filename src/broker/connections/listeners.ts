@@ -62,7 +62,7 @@ interface ListenerPlace {
 interface AcceptOptions {
   readonly place: ListenerPlace;
   readonly traffic: ListenerTraffic;
-  readonly dispatcher: RequestDispatcher;
+  readonly dispatcher: Pick<RequestDispatcher, 'accept'>;
 }
 
 interface ServedConnection extends LimitedConnection {
@@ -132,7 +132,7 @@ export class Listeners {
   }
 
   /** @returns the port, or a failure if the node can't listen at the address */
-  async open(place: ListenerPlace, dispatcher: RequestDispatcher): Promise<number | Failure> {
+  async open(place: ListenerPlace, dispatcher: Pick<RequestDispatcher, 'accept'>): Promise<number | Failure> {
     const { host, port, name } = place;
     const traffic = this.#traffic.get(name) ?? new ListenerTraffic(name);
     this.#traffic.set(name, traffic);
@@ -172,6 +172,11 @@ export class Listeners {
   serve(kind: ListenerKind): void {
     this.#serving.add(kind);
     for (const connection of this.#connections) this.#release(connection);
+  }
+
+  /** Lets new connections wait again until {@link serve}. */
+  hold(kind: ListenerKind): void {
+    this.#serving.delete(kind);
   }
 
   #accept(connection: Connection, { place, traffic, dispatcher }: AcceptOptions): ConnectionHandler {

@@ -28,7 +28,7 @@ interface OpenListener extends ServedListener {
 
 interface ServedListenersOptions {
   readonly listeners: Listeners;
-  readonly dispatcher: RequestDispatcher;
+  readonly dispatcher: Pick<RequestDispatcher, 'accept'>;
   readonly logger: Logger;
 }
 

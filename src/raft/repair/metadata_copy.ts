@@ -43,15 +43,17 @@ export function endOf({ snapshot, batches }: MetadataCopy): OffsetAndEpoch {
 
 /** The whole metadata, if a snapshot stands in for the damaged part of the log, or the log for a damaged snapshot. */
 export function repairedAlone(remains: MetadataRemains): MetadataCopy | undefined {
+  const copy = intactStart(remains);
+  return isWhole(copy, remains) ? copy : undefined;
+}
+
+/** The metadata before the first damage. */
+export function intactStart(remains: MetadataRemains): MetadataCopy {
   return continued({ snapshot: remains.snapshot, batches: [] }, remains);
 }
 
-/**
- * The whole metadata, with the help of a peer's copy. The result is at least as up to date as the damaged log was, in the
- * order that elections use. So it has every committed record that this node has acknowledged, and the node gives no vote
- * that it would have refused. Undefined if the peer lacks some of the damaged records.
- */
-export function repairedWith(peer: MetadataCopy, remains: MetadataRemains): MetadataCopy | undefined {
+/** The metadata up to the first damaged record that a peer's copy lacks too. */
+export function mergedWith(peer: MetadataCopy, remains: MetadataRemains): MetadataCopy {
   if (isWhole(peer, remains)) return peer;
   // Two logs with the same offset and epoch are the same up to there.
   const shared = peer.batches.findLastIndex(
@@ -62,10 +64,10 @@ export function repairedWith(peer: MetadataCopy, remains: MetadataRemains): Meta
   const start = { snapshot: peer.snapshot, batches: peer.batches.slice(0, shared + 1) };
   const { offset, epoch } = endOf(start);
   const isShared = shared >= 0 || syncedEpochAt(remains.synced, asOffset(offset - 1n)) === epoch;
-  return isShared ? continued(start, remains) : undefined;
+  return isShared ? continued(start, remains) : intactStart(remains);
 }
 
-function continued(start: MetadataCopy, remains: MetadataRemains): MetadataCopy | undefined {
+function continued(start: MetadataCopy, remains: MetadataRemains): MetadataCopy {
   const copy = { snapshot: start.snapshot, batches: [...start.batches] };
   for (;;) {
     const { offset, epoch } = endOf(copy);
@@ -73,10 +75,14 @@ function continued(start: MetadataCopy, remains: MetadataRemains): MetadataCopy 
     if (next === undefined || next.partitionLeaderEpoch < epoch) break;
     copy.batches.push(next);
   }
-  return isWhole(copy, remains) ? copy : undefined;
+  return copy;
 }
 
-function isWhole(copy: MetadataCopy, remains: MetadataRemains): boolean {
+/**
+ * Whether a copy is at least as up to date as the damaged log was, in the order that elections use. Then it has every
+ * committed record that this node has acknowledged, and the node gives no vote that it would have refused.
+ */
+export function isWhole(copy: MetadataCopy, remains: MetadataRemains): boolean {
   const end = endOf(copy);
   return end.offset > 0n && compareOffsetAndEpoch(end, remains.end) >= 0;
 }

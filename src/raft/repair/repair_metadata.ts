@@ -12,7 +12,15 @@ import { VoterHistory } from '../voter_history.ts';
 import { VoterSet } from '../voter_set.ts';
 import { inspectMetadata, type MetadataDamage } from './inspect_metadata.ts';
 import { finishInstall, installCopy } from './install_copy.ts';
-import { fileOf, type MetadataCopy, repairedAlone, repairedWith } from './metadata_copy.ts';
+import {
+  fileOf,
+  intactStart,
+  isWhole,
+  type MetadataCopy,
+  mergedWith,
+  repairedAlone,
+} from './metadata_copy.ts';
+import { OfferedCopy } from './offered_copy.ts';
 import { PeerCopy } from './peer_copy.ts';
 
 /** The node stops if no peer has given it the damaged records within this time. */
@@ -31,6 +39,8 @@ interface RepairOptions {
   /** The other controllers that the settings name. */
   readonly configured: readonly Endpoint[];
   readonly isStopped: () => boolean;
+  /** Serves a copy to other damaged nodes until the repair ends. Called at most once. */
+  readonly offer: (copy: OfferedCopy) => Promise<void>;
 }
 
 interface Repair {
@@ -76,16 +86,19 @@ async function askPeers(options: RepairOptions, damage: MetadataDamage): Promise
   const endpoints = await peersOf(options, damage);
   const problems = new Map<string, string>();
   const deadlineMs = clock.monotonicMs() + PEER_WAIT_MS;
-  while (endpoints.size > 0 && clock.monotonicMs() < deadlineMs) {
+  const offered = new OfferedCopy(intactStart(damage), clusterId);
+  for (let round = 0; endpoints.size > 0 && clock.monotonicMs() < deadlineMs; round++) {
     for (const [source, endpoint] of endpoints) {
       if (isStopped()) return new Failure(Errors.BROKER_NOT_AVAILABLE, 'The node was stopped');
       const theirs = await new PeerCopy({ peers, endpoint, clusterId }).fetch(
         end => compareOffsetAndEpoch(end, damage.end) >= 0,
       );
-      const copy = failed(theirs) ? undefined : repairedWith(theirs, damage);
-      if (copy !== undefined) return { copy, source };
+      const copy = failed(theirs) ? undefined : mergedWith(theirs, damage);
+      if (copy !== undefined && isWhole(copy, damage)) return { copy, source };
+      if (copy !== undefined) offered.extend(copy);
       problems.set(source, failed(theirs) ? theirs.toString() : 'it lacks the damaged records');
     }
+    if (round === 0) await options.offer(offered);
     await wait(clock, RETRY_MS);
   }
   // A wrong guess of an epoch matters only when logs are compared.
