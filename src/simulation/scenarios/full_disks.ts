@@ -11,6 +11,7 @@ import { ClientMachine } from '../workload/client_machine.ts';
 import { ensureTopic, type Scenario, type ScenarioContext } from './scenario.ts';
 
 const MIN_DISK_BYTES = 12_000_000;
+const SMALL_DISK_BYTES = 10_000_000;
 const VALUE = Buffer.alloc(50_000);
 const PARTITIONS = [0, 1, 2].map(asPartitionIndex);
 const CONFIGS = { 'internal.segment.bytes': '1000000', 'file.delete.delay.ms': '3600000' };
@@ -39,6 +40,8 @@ export const FULL_DISKS: Scenario = {
     const spread = random.chance(0.3) ? 0 : 0.5;
     for (const { disk } of world.nodes)
       disk.capacityBytes = Math.round(MIN_DISK_BYTES * (1 + spread * random.fraction()));
+    // The other disks must go on for more than the reserve of the smallest, or nothing tempts its follower to use it.
+    if (spread > 0) world.nodes[random.below(world.nodes.length)]!.disk.capacityBytes = SMALL_DISK_BYTES;
     const machine = new ClientMachine(world, 'flooder');
     const flood = async () => {
       for (let round = 0; !isOver(); round++) await new Flood(context, machine, `flood-${round}`).run();

@@ -13,6 +13,7 @@ const YEAR_MS = 365 * 86_400_000;
 const MAX_WRONG_MS = 20_000;
 /** Nodes compare their clocks in less time, so two wrong ones never form a majority. */
 const CALM_MS = 5_000;
+const MAX_STOP_MS = 10_000;
 const TOPIC = 'kept';
 const PARTITION = asPartitionIndex(0);
 const CONFIGS = { 'cleanup.policy': 'compact,delete', 'segment.ms': '500', 'min.cleanable.dirty.ratio': '0' };
@@ -61,11 +62,17 @@ class WrongClocks {
       const byMs = random.chance(0.6) ? YEAR_MS : -YEAR_MS;
       const isAtStart = node.isServing && random.chance(0.4);
       world.trace.note('world', 'wrong clock', { node: node.id, byMs, isAtStart });
+      const known = this.#keptAt(node);
+      // After a clean stop the producers come from a snapshot, and after a kill mostly from the records.
+      if (isAtStart && random.chance(0.7)) await Promise.race([node.stop(), wait(clock, MAX_STOP_MS)]);
       if (isAtStart) node.kill();
       node.jumpWall(byMs);
       if (isAtStart) node.start();
       await wait(clock, MAX_WRONG_MS * random.fraction());
       this.#checkLog(node);
+      const left = this.#keptAt(node);
+      const gone = known?.find(id => left?.includes(id) === false);
+      if (gone !== undefined) world.fail(`At ${node.name}, producer ${gone} expired early`);
       node.jumpWall(-byMs);
       world.trace.note('world', 'clock fixed', { node: node.id });
     }
@@ -108,6 +115,13 @@ class WrongClocks {
   #logOf({ services }: WorldNode) {
     const partition = services?.replicas.partition(TOPIC, PARTITION);
     return failed(partition) ? undefined : partition?.log;
+  }
+
+  /** The producers of committed transactions that the node remembers; undefined while its log is not open. */
+  #keptAt(node: WorldNode): bigint[] | undefined {
+    const producers = this.#logOf(node)?.producers;
+    const isKept = (id: bigint) => this.#kept.some(({ producerId }) => producerId === id);
+    return producers && Array.from(producers, ({ producerId }) => producerId).filter(isKept);
   }
 
   #checkLog(node: WorldNode): void {
