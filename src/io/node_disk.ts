@@ -79,7 +79,7 @@ export class NodeDisk implements Disk {
   watchDirectory(path: string, watcher: DiskCallWatcher): () => void {
     return this.#threads.add(
       this.absolutePath(path),
-      directoryThreads(watcher, () => this.#threads.size > 1),
+      directoryThreads(watcher, () => this.#threads.size),
     );
   }
 

@@ -42,8 +42,7 @@ export type Threads = Pick<TaskSlots, 'run'>;
  * Only one ordinary read per thread enters the common queue at a time. So an urgent read waits for one round of them,
  * however many there are, and neither kind starves the other.
  */
-function readQueues(limit: () => number): (isUrgent: boolean) => Threads {
-  const all = new TaskSlots(limit);
+function readQueues(all: TaskSlots, limit: () => number): (isUrgent: boolean) => Threads {
   const ordinary = through(new TaskSlots(limit), all);
   return isUrgent => (isUrgent ? all : ordinary);
 }
@@ -63,24 +62,31 @@ export interface FileThreads {
 }
 
 const allSyncs = new TaskSlots(() => shares.syncs);
+const allReads = new TaskSlots(() => shares.reads);
 
 export const PROCESS_THREADS: FileThreads = {
-  reads: readQueues(() => shares.reads),
+  reads: readQueues(allReads, () => shares.reads),
   syncs: () => allSyncs,
   background: new TaskSlots(() => shares.background),
 };
 
 /** A hung call keeps its thread, so a log directory that has neighbours takes at most half of each share. */
-export function directoryShare(kind: keyof ThreadShares, hasNeighbours: boolean): number {
-  return hasNeighbours ? Math.max(1, Math.floor(shares[kind] / 2)) : shares[kind];
+export function directoryShare(kind: keyof ThreadShares, hasNeighbours: boolean, taken = 0): number {
+  return hasNeighbours ? Math.max(1, Math.floor((shares[kind] - taken) / 2)) : shares[kind];
 }
 
-/** The queues of one log directory. */
-export function directoryThreads(watcher: DiskCallWatcher, hasNeighbours: () => boolean): FileThreads {
-  const limit = (kind: keyof ThreadShares) => () => directoryShare(kind, hasNeighbours());
-  const reads = readQueues(limit('reads'));
-  const syncs = through(new TaskSlots(limit('syncs')), allSyncs);
-  const background = new TaskSlots(limit('background'));
+/** The queues of one log directory. With several neighbours it takes half of what they leave, since they may hang too. */
+export function directoryThreads(watcher: DiskCallWatcher, directoryCount: () => number): FileThreads {
+  const limit = (kind: keyof ThreadShares, taken: number): number =>
+    directoryShare(kind, directoryCount() > 1, directoryCount() > 2 ? Math.max(0, taken) : 0);
+  const readLimit = (): number => limit('reads', allReads.runningCount - ownReads.runningCount);
+  const ownReads = new TaskSlots(readLimit);
+  const ownSyncs: TaskSlots = new TaskSlots(() =>
+    limit('syncs', allSyncs.runningCount - ownSyncs.runningCount),
+  );
+  const reads = readQueues(ownReads, readLimit);
+  const syncs = through(ownSyncs, allSyncs);
+  const background = new TaskSlots(() => limit('background', 0));
   const watched = (threads: Threads, ...call: Parameters<DiskCallWatcher>): Threads => ({
     run: task => threads.run(() => task().finally(watcher(...call))),
   });

@@ -17,6 +17,10 @@ export class TaskSlots {
     this.#limit = limit;
   }
 
+  get runningCount(): number {
+    return this.#running;
+  }
+
   get waitingCount(): number {
     return this.#later.length + this.#next.length;
   }

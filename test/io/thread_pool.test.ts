@@ -8,7 +8,7 @@ import { bindFunctions, callInThread, loadKoffi } from '../../src/io/foreign_fun
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import type { NodeFileRange } from '../../src/io/node_file_range.ts';
 import { canSendFiles, sendFile } from '../../src/io/system_calls.ts';
-import { PROCESS_THREADS, threadShares } from '../../src/io/thread_pool.ts';
+import { directoryThreads, PROCESS_THREADS, threadShares } from '../../src/io/thread_pool.ts';
 
 const withKoffi = { skip: !canSendFiles() && 'this system has no sendfile' };
 const FILE_BYTES = 100_000;
@@ -142,4 +142,28 @@ test('a missing function is logged, and the others work', withKoffi, async () =>
   });
   assert.deepEqual(logged, [['absent', 'it is slower']]);
   assert.deepEqual([await callInThread(calls.abs, [-7]), await callInThread(calls.absent, [-7])], [7, -1]);
+});
+
+test('two directories whose fsyncs hang leave a thread to a third', async () => {
+  const [first, second, healthy] = [1, 2, 3].map(() =>
+    directoryThreads(
+      () => () => {},
+      () => 3,
+    ).syncs(0),
+  );
+  let resume = () => {};
+  const hang = new Promise<void>(resolve => {
+    resume = resolve;
+  });
+  const calls = [first!, second!].flatMap(syncs => Array.from({ length: 50 }, () => syncs.run(() => hang)));
+  let hasRun = false;
+  calls.push(
+    healthy!.run(async () => {
+      hasRun = true;
+    }),
+  );
+  const hasRunAtOnce = hasRun;
+  resume();
+  await Promise.all(calls);
+  assert.ok(hasRunAtOnce);
 });
