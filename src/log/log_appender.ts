@@ -75,6 +75,7 @@ export class LogAppender {
     }
     const timestamp = isAppendTime ? BigInt(nowMs) : NO_TIMESTAMP;
     const { chunk, batches } = checked;
+    producers.setLive(true);
     const appended = this.#append(chunk, batches, timestamp, writeKind);
     if (failed(appended)) return appended;
     if (chunk.length < FULL_BATCH_BYTES) core.persistence.deferSync();
@@ -84,11 +85,12 @@ export class LogAppender {
 
   appendAsFollower(
     records: Buffer,
-    { isLent, leaderEpoch, writeKind }: FollowerAppendOptions,
+    { isInSync = false, isLent, leaderEpoch, writeKind }: FollowerAppendOptions,
   ): Appended | Failure | undefined {
     const core = this.#core;
     this.#assertNotTruncating();
     if (core.failure !== undefined) return core.failure;
+    core.producers.setLive(isInSync);
     const accepted =
       this.#admit(records, writeKind) ?? acceptFollowerBatches(records, core.endOffset, leaderEpoch);
     return failed(accepted) ? accepted : this.appendAccepted(accepted, isLent, writeKind);

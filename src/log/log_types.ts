@@ -78,6 +78,8 @@ interface RoomOptions {
 }
 
 export interface FollowerAppendOptions extends RoomOptions {
+  /** Whether the replica is in sync, so that producers have only just sent the batches. */
+  readonly isInSync?: boolean;
   /** The epoch of the leader that sent the batches. */
   readonly leaderEpoch: LeaderEpoch;
   /** Whether the memory of the batches is overwritten after the call. */

@@ -424,9 +424,9 @@ export class Partition {
   ): Appended | Failure {
     const log = this.isolationFailure() ?? this.leaderLog();
     if (failed(log)) return log;
-    const writeKind = origin === 'client' && !isInternalTopic(this.topic) ? 'new' : undefined;
+    const writeKind = isInternalTopic(this.topic) ? 'internal' : origin === 'client' ? 'new' : undefined;
     // The error of this broker's own disk comes first, because it names the directory.
-    const refusal = writeKind === undefined || log.isDiskFull ? undefined : this.fullFollowerFailure();
+    const refusal = writeKind !== 'new' || log.isDiskFull ? undefined : this.fullFollowerFailure();
     if (refusal !== undefined) return refusal;
     const missing = requiredAcks === -1 ? this.underMinIsr() : undefined;
     if (missing !== undefined) {
@@ -641,11 +641,17 @@ export class Partition {
     { records, isLent, highWatermark, logStartOffset }: FetchedRecords,
   ): Failure | undefined | Promise<Failure | undefined> {
     if (records.length > 0) {
-      const isAwaited = this.isr.includes(this.#environment.nodeId) || this.isr.length < this.#minIsr();
+      const isInSync = this.isr.includes(this.#environment.nodeId);
+      const isAwaited = isInSync || this.isr.length < this.#minIsr();
       const writeKind = isInternalTopic(this.topic)
-        ? undefined
+        ? 'internal'
         : fetchedWriteKind(records, { isAwaited, isFull: log.isDiskFull });
-      const appended = log.appendAsFollower(records, { leaderEpoch: this.leaderEpoch, isLent, writeKind });
+      const appended = log.appendAsFollower(records, {
+        leaderEpoch: this.leaderEpoch,
+        isInSync,
+        isLent,
+        writeKind,
+      });
       if (failed(appended)) {
         const isRefused = appended.code === Errors.KAFKA_STORAGE_ERROR && log.failure === undefined;
         return isRefused

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Health } from '../../src/console/api/cluster.ts';
 import { Produce } from '../../src/messages/00_produce.ts';
+import { OffsetCommit } from '../../src/messages/08_offset_commit.ts';
+import { FindCoordinator } from '../../src/messages/10_find_coordinator.ts';
 import { DeleteTopics } from '../../src/messages/20_delete_topics.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { ZERO_UUID } from '../../src/model/uuid.ts';
@@ -188,3 +190,53 @@ for (const shape of [{ combined: 3 }, { controllers: 3 }]) {
     await world.until(() => world.active !== undefined && world.active !== wrong, 6_000);
   });
 }
+
+for (const combined of [1, 3]) {
+  test(`offset commits leave the end of the reserve to the metadata of ${combined} nodes`, async () => {
+    const { fill, machines, world } = await start(combined);
+    const commit = async () => {
+      const found = await world.ask(1, FindCoordinator, { key: 'g', keyType: 0 }, { maxVersion: 3 });
+      if (found.errorCode !== Errors.NONE) return false;
+      const partitions = [{ partitionIndex: 0, committedOffset: 1n, committedMetadata: 'm'.repeat(4_000) }];
+      const request = { groupId: 'g', memberId: '', topics: [{ name: 't', partitions }] };
+      const { topics } = await world.ask(found.nodeId, OffsetCommit, request, { maxVersion: 8 });
+      return topics[0]!.partitions[0]!.errorCode === Errors.NONE;
+    };
+    await commit();
+    await world.time.advance(2_000);
+    for (const { disk } of machines) disk.capacityBytes = 4 * MB;
+    await fill();
+    let commits = 0;
+    while (await commit()) commits++;
+    assert.ok(commits > 50, `${commits} commits`);
+    await world.time.advance(20_000);
+    assert.deepEqual(
+      machines.flatMap(({ failures }) => failures),
+      [],
+    );
+    await world.ask(1, DeleteTopics, {
+      topics: [{ name: 't', topicId: ZERO_UUID }],
+      topicNames: [],
+      timeoutMs: 5_000,
+    });
+    await world.time.advance(5_000);
+    await world.createTopic(1, 't');
+    await world.time.advance(1_000);
+    assert.ok(await commit());
+  });
+}
+
+test('new logs avoid a directory whose disk hangs', async () => {
+  const world = new ClusterWorld({ combined: 1, settings: ['log.dirs=/data,/hung'] });
+  await world.start();
+  const machine = world.machine(1);
+  machine.disk.faults = ({ kind, path }) =>
+    kind.startsWith('sync') && path.startsWith('/hung') ? { delayMs: 600_000 } : undefined;
+  await world.time.advance(15_000);
+  await world.createTopic(1, 't', { partitions: 2 });
+  await world.time.advance(1_000);
+  assert.deepEqual(Array.from(machine.services!.directories.logs(), ({ directory }) => directory).sort(), [
+    '/data/t-0',
+    '/data/t-1',
+  ]);
+});

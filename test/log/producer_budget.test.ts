@@ -132,3 +132,26 @@ test('a follower that copies the producers of hours keeps twice the budget, and 
   await world.time.advance(1_000);
   assert.deepEqual(ids(log), [0, 1, 6, 7, 8, 9]);
 });
+
+test('the copy of a long log evicts no producer that has just written old timestamps', async () => {
+  const { log, world } = await open(2);
+  const inSync = await world.open({ directory: '/data/synced-0', topic: 'synced' });
+  const behind = await world.open({ directory: '/data/behind-0', topic: 'behind' });
+  const copy = (to: PartitionLog, id: bigint) => {
+    const options = { ...from(id, 0), timestamp: NOW - 3_600_000n, leaderEpoch: EPOCH };
+    const batch = batchOf('a', { ...options, baseOffset: to.endOffset });
+    ok(to.appendAsFollower(batch, { leaderEpoch: EPOCH, isInSync: to === inSync }));
+  };
+  fill(log, 1, 2);
+  for (const id of [3n, 4n]) copy(inSync, id);
+  for (let id = 10n; id < 30n; id++) copy(behind, id);
+  await world.time.advance(1_000);
+  assert.equal(ok(send(log, 1)).isDuplicate, true);
+  assert.deepEqual(
+    [ids(inSync), ids(behind)],
+    [
+      [3, 4],
+      [26, 27, 28, 29],
+    ],
+  );
+});

@@ -1,6 +1,6 @@
 import type { Uuid } from '../../model/ids.ts';
 import type { Clock, Disk, Timer } from '../../model/ports.ts';
-import { WAIT_TICK_MS, WaitGauge, type Waits } from '../../model/waits.ts';
+import { verdictOf, WAIT_TICK_MS, WaitGauge, type Waits } from '../../model/waits.ts';
 
 /** A large fsync is slow only if the disk writes less than this: 10 MB/s. */
 const MIN_BYTES_PER_MS = 10_000;
@@ -10,9 +10,10 @@ const READ_ALLOWANCE_MS = 2_000;
 interface WatchedDirectory {
   readonly path: string;
   readonly id: Uuid | undefined;
+  isSlow: boolean;
 }
 
-export interface DirectoryWaits extends WatchedDirectory {
+export interface DirectoryWaits extends Pick<WatchedDirectory, 'id' | 'path'> {
   readonly waits: Waits;
 }
 
@@ -63,7 +64,10 @@ export class DiskWatch {
       this.#ticks++;
       this.#tickedMs = this.#clock.monotonicMs();
       this.start(ticked);
-      for (const { gauge } of this.#watched) gauge.tick();
+      for (const { directory, gauge } of this.#watched) {
+        gauge.tick();
+        directory.isSlow = verdictOf(gauge.waits) !== undefined;
+      }
       ticked();
     });
   }

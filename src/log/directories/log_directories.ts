@@ -302,7 +302,7 @@ export class LogDirectories {
   }
 
   /** All directories, including that of the metadata log. */
-  get places(): readonly Pick<LogDirectory, 'id' | 'path'>[] {
+  get places(): readonly Pick<LogDirectory, 'id' | 'isSlow' | 'path'>[] {
     return this.#all;
   }
 

@@ -80,6 +80,8 @@ export class LogDirectory {
   shrinkTrash = (): void => {};
   /** If the disk ignores letter case: the names of the logs that are here or on their way here, by their lower case. */
   #spellings: Map<string, string> | undefined;
+  /** Whether the disk is stalled or slow. The node's disk watch sets it. */
+  isSlow = false;
   /** Whether a log of the directory could not be opened or closed, so that the next start has to check the logs. */
   hasUncheckedLogs = false;
   /** Whether a log has lost records since its broker closed it, because the disk did not keep them. */

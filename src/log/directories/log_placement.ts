@@ -21,7 +21,7 @@ export interface LogIdentity {
 
 /**
  * Chooses the directory for a log that was not found: the one that the metadata assigns, else the one with the fewest
- * logs that is not full.
+ * logs that is neither full nor slow.
  *
  * An empty log must not take the place of one that has records. So while a directory is offline, the log is created
  * only if it can't be there. If the assigned directory is missing in `log.dirs`, and no other replica has the records,
@@ -54,11 +54,17 @@ export function placeLog(
       `The log of ${identity.topic}-${identity.index} is in the log directory with the id ${identity.directoryId}, which is missing in log.dirs, and no other replica has its records. Add the directory to log.dirs and restart the broker. If the directory is lost, an unclean election for this partition creates an empty log.`,
     );
   }
-  const open = online.filter(({ path }) => !cordoned.has(path));
-  const allowed = open.length > 0 ? open : online;
-  const withRoom = allowed.filter(({ room }) => !room.isFull);
-  const candidates = withRoom.length > 0 ? withRoom : allowed;
+  const allowed = preferring(online, ({ path }) => !cordoned.has(path));
+  const withRoom = preferring(allowed, ({ room }) => !room.isFull);
+  const candidates = preferring(withRoom, ({ isSlow }) => !isSlow);
   return candidates.reduce((least, each) => (countOf(each) < countOf(least) ? each : least));
+}
+
+function preferring(
+  directories: LogDirectory[],
+  isGood: (directory: LogDirectory) => boolean,
+): LogDirectory[] {
+  return directories.some(isGood) ? directories.filter(isGood) : directories;
 }
 
 function countOf({ logs, unopenedLogs, creating }: LogDirectory): number {

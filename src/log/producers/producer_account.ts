@@ -35,6 +35,8 @@ export class ProducerAccount {
   /** The stored producers have this time until they are dated. All later writes have a higher one. */
   readonly #openedSeconds: number;
   #modifiedMs: number | undefined;
+  /** All writes from this time on were new records, not copies of old ones. */
+  #liveSeconds = Infinity;
   /** Whether the newest snapshot may have producers that were evicted. */
   hasEvicted = false;
 
@@ -62,8 +64,18 @@ export class ProducerAccount {
     return this.#budget.admit(this, batch);
   }
 
+  /** @param isLive whether the next writes are new records, as on a leader or an in-sync follower */
+  setLive(isLive: boolean): void {
+    if (!isLive) this.#liveSeconds = Infinity;
+    else if (this.#liveSeconds === Infinity) this.#liveSeconds = this.#writeSeconds;
+  }
+
+  get #writeSeconds(): number {
+    return Math.max(this.#budget.nowSeconds(), this.#openedSeconds + 1);
+  }
+
   written(producerId: ProducerId): void {
-    const seconds = Math.max(this.#budget.nowSeconds(), this.#openedSeconds + 1);
+    const seconds = this.#writeSeconds;
     if (this.#writtenSeconds.get(producerId) === seconds) return;
     const isNew = !this.#writtenSeconds.delete(producerId);
     this.#writtenSeconds.set(producerId, seconds);
@@ -101,12 +113,12 @@ export class ProducerAccount {
     this.#budget.counted(this, this.count - before);
   }
 
-  /** Forgets those of the `count` first producers that pass the test. */
+  /** Forgets those of the `count` first producers that pass the test, and are known only from old records. */
   shed(count: number, isIdle: (entry: ProducerEntry) => boolean): void {
     const before = this.count;
     let left = count;
-    for (const producerId of this.#writtenSeconds.keys()) {
-      if (left-- <= 0) break;
+    for (const [producerId, seconds] of this.#writtenSeconds) {
+      if (left-- <= 0 || seconds >= this.#liveSeconds) break;
       if (isIdle(this.#producers.get(producerId)!)) this.#forget(producerId);
     }
     this.#budget.counted(this, this.count - before);

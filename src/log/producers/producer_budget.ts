@@ -90,7 +90,8 @@ export class ProducerBudget {
 
   /**
    * A replica that copies or recovers a long log meets the producers of days within seconds, and they all seem recent. Above
-   * twice the limit, the earliest producers of each log therefore go if their timestamps are old too.
+   * twice the limit, the earliest producers of each log therefore go if their timestamps are old too. Those that
+   * wrote while the replica led or was in sync stay.
    */
   shedOverflow(): void {
     const { clock, idleMs, limit } = this.#options;

@@ -85,6 +85,11 @@ export class ProducerState {
     this.#account = new ProducerAccount(this.#producers, options);
   }
 
+  /** See {@link ProducerAccount.setLive}. */
+  setLive(isLive: boolean): void {
+    this.#account?.setLive(isLive);
+  }
+
   leave(): void {
     this.#account?.close();
     this.#account = undefined;

@@ -6,10 +6,11 @@ import { growReserveFile, reserveFileBytes } from './reserve_file.ts';
 /**
  * - `new`: records that can wait or go elsewhere. They never use the reserve.
  * - `needed`: copies of records that wait for their commit, and the output of compactions. They may use half of it.
+ * - `internal`: records of internal topics. They leave half of the reserve file, so that topics can still be deleted.
  *
- * Everything else is written without asking: metadata, internal topics, transaction markers, indexes and checkpoints.
+ * Everything else is written without asking: metadata, transaction markers, indexes and checkpoints.
  */
-export type WriteKind = 'new' | 'needed';
+export type WriteKind = 'new' | 'needed' | 'internal';
 
 interface DirectoryRoomOptions {
   readonly disk: Disk;
@@ -24,7 +25,7 @@ const MAX_RESERVE_SHARE = 0.1;
 /** Multiples of the reserve. */
 const LOW = 2;
 const RESUMES = 1.25;
-const FLOORS: Readonly<Record<WriteKind, number>> = { new: 1, needed: 0.5 };
+const FLOORS = { new: 1, needed: 0.5 };
 const IN_FILE = 0.25;
 const BETWEEN_MEASUREMENTS = 1 / 64;
 const MAX_UNMEASURED_BYTES = 1024 ** 2;
@@ -42,6 +43,8 @@ export class DirectoryRoom {
   /** Includes the reserve file. Infinite while the size of the disk is unknown. */
   #freeBytes = Infinity;
   #fileBytes = 0;
+  /** The largest size that the reserve file has had in this process. */
+  #fullFileBytes = 0;
   #unmeasuredBytes = Infinity;
   #refusedBytes = 0;
   /** Set exactly while the directory is full. */
@@ -69,6 +72,8 @@ export class DirectoryRoom {
 
   /** The most that writes of this kind could take, at the last measurement. */
   roomFor(kind: WriteKind): number {
+    if (kind === 'internal')
+      return this.#freeBytes - Math.min(this.#fullFileBytes, IN_FILE * this.reserveBytes) / 2;
     return this.#freeBytes - FLOORS[kind] * this.reserveBytes;
   }
 
@@ -103,6 +108,8 @@ export class DirectoryRoom {
     ignoringDiskErrors(() => {
       const { totalBytes, usableBytes } = disk.space(path);
       this.#totalBytes = totalBytes;
+      if (this.isFull) this.#fileBytes = reserveFileBytes(disk, path);
+      this.#fullFileBytes = Math.max(this.#fullFileBytes, this.#fileBytes);
       // The file is larger than its share after the reserve or the file system has shrunk.
       const heldBytes = Math.min(this.#fileBytes, IN_FILE * this.reserveBytes);
       // Some network and user-space file systems report no size.
