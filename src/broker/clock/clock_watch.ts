@@ -3,6 +3,7 @@ import { failed } from '../../model/failure.ts';
 import type { Logger, Timer } from '../../model/ports.ts';
 import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
 import type { ClockReading, GuardedClock } from './guarded_clock.ts';
+import type { TrustedTime } from './trusted_time_file.ts';
 
 /** Another node whose clock is compared with this one's. */
 export interface Witness {
@@ -20,7 +21,7 @@ interface ClockWatchOptions {
   readonly suspicionChanged: (isSuspect: boolean) => void;
   /** Called after each comparison in which a majority has agreed on another time. */
   readonly outvoted: () => void;
-  readonly storeTime: (trustedMs: number) => Promise<void>;
+  readonly storeTime: (time: TrustedTime) => Promise<void>;
 }
 
 const TICK_MS = 1_000;
@@ -41,8 +42,7 @@ export class ClockWatch {
   #isDoubtLogged = false;
   readonly #startedMs: number;
   #comparedMs = -Infinity;
-  /** The wall-clock time that was stored last. */
-  #storedMs = -Infinity;
+  #stored: TrustedTime | undefined;
   #storing: Promise<void> | undefined;
 
   constructor(options: ClockWatchOptions) {
@@ -111,11 +111,14 @@ export class ClockWatch {
   }
 
   #store(): void {
-    const trustedMs = this.#options.clock.trustedNowMs();
-    if (trustedMs === undefined || this.#storing !== undefined) return;
-    if (trustedMs >= this.#storedMs && trustedMs - this.#storedMs < STORE_INTERVAL_MS) return;
-    this.#storedMs = trustedMs;
-    this.#storing = this.#options.storeTime(trustedMs).then(() => {
+    const stored = this.#stored;
+    const timeMs = this.#options.clock.trustedNowMs() ?? stored?.timeMs;
+    if (timeMs === undefined || this.#storing !== undefined) return;
+    const isRecent =
+      stored !== undefined && timeMs >= stored.timeMs && timeMs - stored.timeMs < STORE_INTERVAL_MS;
+    if (isRecent && stored.isDoubted === this.#isSuspect) return;
+    this.#stored = { timeMs, isDoubted: this.#isSuspect };
+    this.#storing = this.#options.storeTime(this.#stored).then(() => {
       this.#storing = undefined;
     });
   }

@@ -52,6 +52,8 @@ export class GuardedClock implements Clock {
   #earliestBaseMs: number | undefined;
   /** The uptime minus the monotonic time at the last step. It grows when the machine sleeps. */
   #sleptMs: number;
+  /** Whether the last process ended with evidence against the clock. */
+  #wasSuspect = false;
   #hasPeers = false;
   /** The monotonic time from which `clock.doubt.ms` counts. */
   #aloneSinceMs: number;
@@ -118,7 +120,8 @@ export class GuardedClock implements Clock {
   }
 
   /** Notes the last time that an earlier process trusted. To be called before the first comparison. */
-  startedAfter(trustedMs: number): void {
+  startedAfter(trustedMs: number, wasSuspect = false): void {
+    this.#wasSuspect = wasSuspect;
     this.#earliestBaseMs = trustedMs - this.monotonicMs();
   }
 
@@ -154,6 +157,7 @@ export class GuardedClock implements Clock {
     const downtimeMs = this.#aheadMs;
     if (downtimeMs < 0 && !this.#isSmall(downtimeMs)) this.#state = 'jumped';
     else if (downtimeMs <= MAX_PLAUSIBLE_DOWNTIME_MS) this.#trust();
+    else if (this.#wasSuspect) this.#state = 'jumped';
   }
 
   /** Reads the machine's wall clock, and notices a step before anybody can act on it. */

@@ -5,6 +5,7 @@ import type { LogServices } from '../../log/log_types.ts';
 import { withReserveFiles } from '../../log/space/reserve_disk.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { recoveryObstacle } from '../../recovery/marks.ts';
+import { readTrustedTime } from '../clock/trusted_time_file.ts';
 import { DiskWatch } from '../impairments/disk_watch.ts';
 import { NO_BROKER_EPOCH } from '../membership/broker_membership.ts';
 import { logMemory } from './log_memory.ts';
@@ -48,6 +49,9 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
     fatal,
   });
   if (failed(directories)) return directories;
+  // The recovery of the metadata log may change the time of its file.
+  const trusted = readTrustedTime(disk, directories.metadataDirectory, clock.nowMs());
+  if (trusted !== undefined) context.guardedClock?.startedAfter(trusted.timeMs, trusted.isDoubted);
   const diskWatch = new DiskWatch(ports, directories.places);
   shutdown.at('stop tasks', () => diskWatch.stop());
   let brokerEpoch = NO_BROKER_EPOCH;

@@ -76,6 +76,7 @@ const UNITS = [
 ] as const;
 
 function describeClock({ aheadMs, hasJumped }: NonNullable<MachineView['clock']>): string {
+  if (aheadMs === undefined && hasJumped) return 'has been in doubt since before the node restarted';
   if (aheadMs === undefined) return 'differs from those of other nodes, and no majority agrees on the time';
   const [unit, unitMs] = UNITS.find(([, ms]) => Math.abs(aheadMs) >= 2 * ms) ?? ['second', 1000];
   const amount = counted(Math.round(Math.abs(aheadMs) / unitMs), unit);

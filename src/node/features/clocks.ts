@@ -1,6 +1,6 @@
 import { ClockWatch, type Witness } from '../../broker/clock/clock_watch.ts';
 import type { GuardedClock } from '../../broker/clock/guarded_clock.ts';
-import { readTrustedTime, writeTrustedTime } from '../../broker/clock/trusted_time_file.ts';
+import { writeTrustedTime } from '../../broker/clock/trusted_time_file.ts';
 import type { CoreParts } from '../../broker/start/services.ts';
 import { gauge, type MetricFamily } from '../../monitor/metric.ts';
 import { PeerClient } from '../../peers/peer_client.ts';
@@ -16,8 +16,6 @@ export const CLOCKS: Feature = {
   start: ({ guardedClock: clock, impairments, loggers, node, ports: { disk }, shutdown }, parts) => {
     if (clock === undefined) return { services: {} };
     const directory = parts.directories.metadataDirectory;
-    const trustedMs = readTrustedTime(disk, directory);
-    if (trustedMs !== undefined) clock.startedAfter(trustedMs);
     // A request that times out closes its connection, which must not be one that elections use.
     const clients = {
       controllerPeers: new PeerClient(parts.toControllers),
@@ -32,7 +30,7 @@ export const CLOCKS: Feature = {
         // A broker gives up the quorum's lead with its demotion.
         if (!node.current.roles.includes('broker')) parts.quorum.stepDown();
       },
-      storeTime: timeMs => writeTrustedTime(disk, directory, timeMs),
+      storeTime: time => writeTrustedTime(disk, directory, time),
     });
     shutdown.at('stop tasks', () => watch.stop());
     shutdown.at('close connections', () => {
