@@ -11,7 +11,7 @@ export function alertView(alert: ReportedAlert): Alert {
     severity: labels['severity'] as Alert['severity'],
     state,
     muted: muted ?? null,
-    ...(muted === 'inhibited' && { causes: alert.causes }),
+    ...((muted === 'inhibited' || alert.causes.length > 0) && { causes: alert.causes }),
     scope,
     labels,
     annotations,

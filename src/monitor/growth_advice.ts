@@ -30,7 +30,7 @@ export function growthAdvice(image: MetadataImage, node: DynamicSettings): Healt
       remedy: `To add replicas: odradek cluster reassign -t ${few[0]} -r ${replicas}`,
     }),
     advice('LowMinIsr', low, {
-      lack: `a lower min.insync.replicas than the ${minIsr} of a new topic`,
+      lack: `a lower min.insync.replicas than the ${minIsr} of a new topic with the default replication factor`,
       remedy: `To raise it: odradek config set topic/${low[0]} min.insync.replicas=${minIsr}`,
     }),
   ].filter(({ count }) => count > 0);

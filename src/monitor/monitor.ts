@@ -5,6 +5,7 @@ import { isOpenToAll } from '../settings/open_access.ts';
 import type { AlertTransport } from './alerts/alert_transport.ts';
 import { Alerting } from './alerts/alerting.ts';
 import type { SecuredListener } from './alerts/certificate_views.ts';
+import { StartAlerts } from './alerts/start_alerts.ts';
 import type { UserRulesFile } from './alerts/user_rules_file.ts';
 import { ClusterChanges } from './cluster_changes.ts';
 import { ClusterOffsets } from './cluster_offsets.ts';
@@ -42,6 +43,7 @@ interface MonitorOptions {
   readonly rulesFile: UserRulesFile;
   /** Says why the start of the node takes long, if the node knows. */
   readonly waitsFor: () => string | undefined;
+  readonly startingParts: () => BrokerParts | undefined;
   readonly featureMetrics: (source: NodeSource) => Iterable<MetricFamily>;
 }
 
@@ -57,6 +59,7 @@ export class Monitor {
   readonly #offsets = new ClusterOffsets();
   readonly #changes: ClusterChanges;
   readonly #history: History;
+  readonly #startAlerts: StartAlerts;
   #parts: (() => BrokerParts) | undefined;
   #watch: MetadataWatch | undefined;
   #evidence: ClusterEvidence | undefined;
@@ -68,12 +71,14 @@ export class Monitor {
 
   constructor(options: MonitorOptions) {
     this.#options = options;
+    this.#startAlerts = new StartAlerts(options);
     this.#changes = new ClusterChanges(options.clock);
     this.#history = new History(options.clock, () => this.#historySource());
     this.#sampler = new Sampler({ ...options, quorum: () => this.#parts?.().quorum });
   }
 
   start(): void {
+    this.#startAlerts.start();
     this.#sampler.start();
     this.#history.start();
   }
@@ -119,6 +124,7 @@ export class Monitor {
       transport,
       rulesFile,
       isNewNode,
+      startMemory: this.#startAlerts.stop(),
       offsets: this.#offsets,
       source: () => this.#source()!,
       http: () => this.#http,
@@ -133,6 +139,7 @@ export class Monitor {
 
   stop(): void {
     this.#isStopped = true;
+    this.#startAlerts.stop();
     this.#alerting?.stop();
     this.#evidence?.stop();
     this.#sampler.stop();

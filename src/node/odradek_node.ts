@@ -86,6 +86,7 @@ export class OdradekNode {
       transport: alertTransport,
       rulesFile: this.#rulesFile,
       waitsFor: () => this.broker.waitsFor,
+      startingParts: () => (this.broker.clusterId === '' ? undefined : this.broker.parts),
       featureMetrics: source => this.#featureMetrics(source),
     });
   }

@@ -26,3 +26,11 @@ test('BrokersDown takes all inhibited alerts', () => {
 test('an alert stays if its cause is not listed', () => {
   assert.deepEqual(folded(down(3), effect(2)), ['BrokerDown', 'UnderMinIsr']);
 });
+
+test('pending alerts about the replicas of a demoted broker are counted at its demotion', () => {
+  const behind = (...causes: number[]) => alert('UnderReplicatedPartitions', { state: 'pending', causes });
+  assert.deepEqual(
+    folded(alert('BrokerDemoted', { labels: { broker: '3' } }), behind(3), behind(3), behind(2, 3)),
+    ['BrokerDemoted It causes 2 UnderReplicatedPartitions.', 'UnderReplicatedPartitions'],
+  );
+});

@@ -1,16 +1,30 @@
 import type { Alert } from '../../console/api/alerts.ts';
 
+/** Alerts about a broker that leaves the in-sync replicas on purpose. */
+const DEMOTIONS: ReadonlySet<string> = new Set(['BrokerDemoted', 'DiskFull']);
+
 interface FoldedAlert extends Alert {
-  /** A sentence that counts the alerts which this one inhibits; empty if there are none. */
+  /** A sentence that counts the alerts which this one inhibits or causes; empty if there are none. */
   readonly effects: string;
 }
 
-/** Replaces inhibited alerts by counts at their causes. An alert whose cause is not listed stays. */
+/**
+ * Replaces inhibited alerts, and pending ones that a demotion explains, by counts at their causes. An alert whose cause
+ * is not listed stays.
+ */
 export function foldInhibited(alerts: readonly Alert[]): FoldedAlert[] {
   const firing = (name: string) => alerts.filter(each => each.state === 'firing' && each.name === name);
   const [allDown, down] = [firing('BrokersDown'), firing('BrokerDown')];
-  const causesOf = ({ causes, muted }: Alert): readonly Alert[] => {
-    if (muted !== 'inhibited') return [];
+  const demotions = alerts.filter(({ name, state }) => DEMOTIONS.has(name) && state !== 'resolved');
+  const demotionsOf = (brokers: readonly number[]): Alert[] => {
+    const found = brokers.flatMap(
+      id => demotions.find(({ labels }) => labels['broker'] === String(id)) ?? [],
+    );
+    return found.length === brokers.length ? found : [];
+  };
+  const causesOf = ({ causes, muted, name, state }: Alert): readonly Alert[] => {
+    if (muted !== 'inhibited')
+      return name === 'UnderReplicatedPartitions' && state === 'pending' ? demotionsOf(causes ?? []) : [];
     // Older releases do not name the causes.
     return allDown.length > 0
       ? allDown
@@ -28,6 +42,7 @@ export function foldInhibited(alerts: readonly Alert[]): FoldedAlert[] {
     .filter(alert => causesOf(alert).length === 0)
     .map(alert => {
       const effects = Array.from(counts.get(alert) ?? [], ([name, count]) => `${count} ${name}`).join(', ');
-      return { ...alert, effects: effects && `It inhibits ${effects}.` };
+      const verb = DEMOTIONS.has(alert.name) ? 'causes' : 'inhibits';
+      return { ...alert, effects: effects && `It ${verb} ${effects}.` };
     });
 }

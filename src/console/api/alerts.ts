@@ -18,7 +18,7 @@ export interface Alert {
   readonly state: 'pending' | 'firing' | 'resolved';
   /** Why no notifications are sent; null if they are. */
   readonly muted: 'silenced' | 'inhibited' | null;
-  /** For an inhibited alert: the brokers that cause it by being down. Empty if the cause is BrokersDown. */
+  /** The brokers that cause the alert by being down or out of sync. May be empty if BrokersDown inhibits it. */
   readonly causes?: readonly number[];
   /** Whether the rule concerns the cluster or a single node. */
   readonly scope: 'cluster' | 'node';

@@ -28,7 +28,7 @@ import { HangingTransactions } from './hanging_transactions.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { MemoryKeeper } from './memory_keeper.ts';
 import { NODE_RULES, type NodeAlertView } from './node_rules.ts';
-import { type Muted, mutedAlerts, type Notification } from './notifier.ts';
+import { type Muted, mutedAlerts, type Notification, notifierSettings } from './notifier.ts';
 import { oldIncidents } from './old_incidents.ts';
 import { PROBE_RULES } from './probe_rules.ts';
 import { RecordSearch } from './record_search.ts';
@@ -38,6 +38,7 @@ import { parseSilence, type Silence } from './silences.ts';
 import type { SinkStatus } from './sink.ts';
 import { Sinks } from './sinks.ts';
 import { SpaceHistory } from './space_history.ts';
+import { type AlertMemory, joinMemories } from './stored_state.ts';
 import { UserAlerts } from './user_alerts.ts';
 import type { UserRule } from './user_rules.ts';
 import type { UserRulesFile } from './user_rules_file.ts';
@@ -58,6 +59,8 @@ interface AlertingOptions {
   readonly allFamilies: () => Iterable<MetricFamily>;
   /** Whether this process is the node's first: no earlier release has sent alerts for it. */
   readonly isNewNode: boolean;
+  /** The alerts that this process raised while it started. */
+  readonly startMemory: AlertMemory | undefined;
   /** The HTTP listener, if it has TLS. */
   readonly http: () => SecuredListener | undefined;
 }
@@ -232,21 +235,19 @@ export class Alerting {
     if (source.evidence.controllerId !== undefined) this.#heartbeat.sendIfDue();
   }
 
-  /** Continues with the alerts of this node's last process. */
+  /** Continues with the alerts of this node's last process, and of its start. */
   #restoreNode(evaluations: readonly Evaluation[]): void {
-    const { clock, isNewNode } = this.#options;
+    const { clock, isNewNode, startMemory } = this.#options;
     this.#hasEvaluated = true;
     const { memory } = this.#nodeKeeper;
-    if (memory !== undefined) this.#node.restore(memory);
-    else if (!isNewNode) this.#sinks.closeOldIncidents(oldIncidents(evaluations, clock.nowMs()));
+    const joined = joinMemories(memory, startMemory);
+    if (joined !== undefined) this.#node.restore(joined);
+    if (memory === undefined && !isNewNode)
+      this.#sinks.closeOldIncidents(oldIncidents(evaluations, clock.nowMs()));
   }
 
   #step(pipeline: AlertPipeline, evaluations: readonly Evaluation[]): void {
-    const settings = {
-      groupWaitMs: this.#settings.alertsGroupWaitMs,
-      groupIntervalMs: this.#settings.alertsGroupIntervalMs,
-      repeatIntervalMs: this.#settings.alertsRepeatIntervalMs,
-    };
+    const settings = notifierSettings(this.#settings);
     const { silences } = this.#store;
     pipeline.step(this.#options.clock.nowMs(), evaluations, { silences, settings });
   }

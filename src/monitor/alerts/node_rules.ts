@@ -71,24 +71,26 @@ export interface NodeAlertView extends MemoryView, SicknessView {
   readonly archivedRecords: readonly ArchivedInTopic[];
 }
 
+export const NO_ACTIVE_CONTROLLER: Rule<Pick<NodeAlertView, 'leaderId' | 'nodeId'>> = {
+  name: 'NoActiveController',
+  setting: 'no.active.controller',
+  find: ({ leaderId, nodeId }) =>
+    leaderId !== undefined
+      ? []
+      : [
+          {
+            labels: { broker: String(nodeId) },
+            value: 1,
+            summary:
+              'The quorum has no leader: nothing in the cluster can change, and partitions get no new leaders. Start voters until a majority runs.',
+            command: 'odradek cluster quorum',
+          },
+        ],
+};
+
 /** The rules about one node. */
 export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
-  {
-    name: 'NoActiveController',
-    setting: 'no.active.controller',
-    find: ({ leaderId, nodeId }) =>
-      leaderId !== undefined
-        ? []
-        : [
-            {
-              labels: { broker: String(nodeId) },
-              value: 1,
-              summary:
-                'The quorum has no leader: nothing in the cluster can change, and partitions get no new leaders. Start voters until a majority runs.',
-              command: 'odradek cluster quorum',
-            },
-          ],
-  },
+  NO_ACTIVE_CONTROLLER,
   {
     name: 'OfflineLogDirectory',
     setting: 'offline.log.directory',

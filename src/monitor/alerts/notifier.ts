@@ -1,3 +1,4 @@
+import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { Labels } from '../metric.ts';
 import { type Alert, alertName } from './alert.ts';
 import { type Silence, silenceOf } from './silences.ts';
@@ -40,6 +41,14 @@ export interface NotifierSettings {
   readonly groupWaitMs: number;
   readonly groupIntervalMs: number;
   readonly repeatIntervalMs: number;
+}
+
+export function notifierSettings(settings: BrokerSettings): NotifierSettings {
+  return {
+    groupWaitMs: settings.alertsGroupWaitMs,
+    groupIntervalMs: settings.alertsGroupIntervalMs,
+    repeatIntervalMs: settings.alertsRepeatIntervalMs,
+  };
 }
 
 interface Group {

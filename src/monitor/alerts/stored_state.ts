@@ -10,6 +10,20 @@ export interface AlertMemory extends ToldGroups {
   readonly sinks?: readonly string[];
 }
 
+/** Joins the states of two pipelines of one node. */
+export function joinMemories(
+  earlier: AlertMemory | undefined,
+  later: AlertMemory | undefined,
+): AlertMemory | undefined {
+  if (earlier === undefined || later === undefined) return earlier ?? later;
+  return {
+    ...earlier,
+    alerts: [...earlier.alerts, ...later.alerts],
+    told: [...earlier.told, ...later.told],
+    telling: [...earlier.telling, ...later.telling],
+  };
+}
+
 /** The longest value of a setting. */
 const MAX_CHARACTERS = 32_000;
 /** The state that fits into 32,000 characters never inflates to more. */
