@@ -195,7 +195,7 @@ for (const combined of [1, 3]) {
   test(`offset commits leave the end of the reserve to the metadata of ${combined} nodes`, async () => {
     const { fill, machines, world } = await start(combined);
     const commit = async () => {
-      const found = await world.ask(1, FindCoordinator, { key: 'g', keyType: 0 }, { maxVersion: 3 });
+      const found = await world.ask(1, FindCoordinator, { key: 'g', coordinatorKeys: [] }, { maxVersion: 3 });
       if (found.errorCode !== Errors.NONE) return false;
       const partitions = [{ partitionIndex: 0, committedOffset: 1n, committedMetadata: 'm'.repeat(4_000) }];
       const request = { groupId: 'g', memberId: '', topics: [{ name: 't', partitions }] };
