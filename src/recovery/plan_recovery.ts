@@ -14,7 +14,13 @@ import { randomUuid, ZERO_UUID } from '../model/uuid.ts';
 import { compareOffsetAndEpoch } from '../raft/offset_and_epoch.ts';
 import { SUPPORTED_KRAFT_VERSIONS } from '../raft/quorum_settings.ts';
 import { VoterSet } from '../raft/voter_set.ts';
-import { ALL_OPERATIONS, PATTERN_TYPES, PERMISSION_TYPES, WILDCARD } from '../security/acl/acl.ts';
+import {
+  ALL_OPERATIONS,
+  PATTERN_TYPES,
+  PERMISSION_TYPES,
+  type StoredAcl,
+  WILDCARD,
+} from '../security/acl/acl.ts';
 import { CLUSTER_NAME, RESOURCE_TYPES, type ResourceType } from '../security/operations.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
 import { WHOLE_CLUSTER } from '../settings/storage.ts';
@@ -41,6 +47,8 @@ export interface RecoveryReport {
   readonly partitionsAtRisk: TopicPlan['atRisk'];
   readonly rebuiltTopics: readonly string[];
   readonly loweredTopics: readonly string[];
+  /** The principal of the ACLs that close resources whose own may be lost; null if there are none. */
+  readonly closingPrincipal: string | null;
   readonly keptLogs: readonly { readonly nodeId: NodeId; readonly name: string }[];
 }
 
@@ -113,9 +121,11 @@ export function planRecovery(input: RecoveryInput): RecoveryPlan | Failure {
     isMetadataOld,
     emptiesLost: input.emptiesLost,
   });
-  if (survivors.some(each => each.defaults.allowsUncovered === true)) {
-    apply(placeholderAcls(copy === undefined ? 'all' : topics.rebuilt, idFor));
-  }
+  const isOpen = survivors.some(each => each.defaults.allowsUncovered === true);
+  const mayLackAnyAcl = copy === undefined || copy.damage !== undefined;
+  const closing = isOpen ? placeholderAcls(mayLackAnyAcl ? 'all' : topics.rebuilt, idFor) : [];
+  for (const acl of closing) if (!image.acls.has(acl)) image.acls.add(acl);
+  const kept = [...topics.unused, ...unlistedTrash(brokers, image)];
   const usedIds = survivors.flatMap(({ logs }) => logs.map(log => log.highestProducerId));
   image.nextProducerId = asProducerId(highest([image.nextProducerId, ...usedIds]) + COUNTER_MARGIN);
   const formerVoters = copy?.voters.map(({ key }) => key.id) ?? [];
@@ -138,7 +148,7 @@ export function planRecovery(input: RecoveryInput): RecoveryPlan | Failure {
   return {
     clusterId: idFor(Buffer.concat(values)),
     snapshot: { id, voters, values },
-    kept: new Set(topics.unused.map(({ log }) => log)),
+    kept: new Set(kept.map(({ log }) => log)),
     report: {
       formerClusterId: clusterIdOf(survivors) ?? null,
       copies: describeCopies(survivors),
@@ -148,12 +158,20 @@ export function planRecovery(input: RecoveryInput): RecoveryPlan | Failure {
       partitionsAtRisk: topics.atRisk,
       rebuiltTopics: topics.rebuilt,
       loweredTopics: topics.lowered,
-      keptLogs: topics.unused.map(({ log, node }) => ({
+      closingPrincipal: closing[0]?.principal ?? null,
+      keptLogs: kept.map(({ log, node }) => ({
         nodeId: node.nodeId,
         name: partitionName(log.topic, log.index),
       })),
     },
   };
+}
+
+/** The logs in the trash whose deletion the metadata does not know. */
+function unlistedTrash(brokers: readonly Survivor[], { configs }: MetadataImage) {
+  return brokers.flatMap(node =>
+    node.trashed.filter(log => !configs.trash.hasDeletionOf(log.topicId)).map(log => ({ node, log })),
+  );
 }
 
 function checkSurvivors(survivors: readonly Survivor[]): Failure | undefined {
@@ -227,10 +245,7 @@ function firstRecords({ allowsUncovered, minInsyncReplicas }: Survivor['defaults
 }
 
 /** ACLs that close these topics, or all resources, to everyone whom no other ACL allows. */
-function placeholderAcls(
-  topics: readonly string[] | 'all',
-  idFor: (purpose: string) => Uuid,
-): MetadataRecord[] {
+function placeholderAcls(topics: readonly string[] | 'all', idFor: (purpose: string) => Uuid): StoredAcl[] {
   const resources: (readonly [ResourceType, string])[] =
     topics === 'all'
       ? (Object.keys(RESOURCE_TYPES) as ResourceType[]).map(type => [
@@ -238,18 +253,16 @@ function placeholderAcls(
           type === 'Cluster' ? CLUSTER_NAME : WILDCARD,
         ])
       : topics.map(name => ['Topic', name]);
-  return resources.map(([type, resourceName]) =>
-    metadataRecord('AccessControlEntryRecord', 0, {
-      id: idFor(`acl ${type} ${resourceName}`),
-      resourceType: RESOURCE_TYPES[type],
-      resourceName,
-      patternType: PATTERN_TYPES.LITERAL,
-      principal: PLACEHOLDER,
-      host: WILDCARD,
-      operation: ALL_OPERATIONS,
-      permissionType: PERMISSION_TYPES.DENY,
-    }),
-  );
+  return resources.map(([type, resourceName]) => ({
+    id: idFor(`acl ${type} ${resourceName}`),
+    resourceType: RESOURCE_TYPES[type],
+    resourceName,
+    patternType: PATTERN_TYPES.LITERAL,
+    principal: PLACEHOLDER,
+    host: WILDCARD,
+    operation: ALL_OPERATIONS,
+    permissionType: PERMISSION_TYPES.DENY,
+  }));
 }
 
 function hashedId(survivors: readonly Survivor[], purpose: string | Buffer): Uuid {

@@ -37,7 +37,10 @@ export class TopicPlan {
   constructor(facts: ClusterFacts) {
     this.#facts = facts;
     const { brokers, image } = facts;
-    const replicas = brokers.flatMap(node => node.logs.map(log => ({ node, log })));
+    const replicas = brokers
+      .flatMap(node => node.logs.map(log => ({ node, log })))
+      // A broker that has missed a deletion follows the catalog of the trash when it starts.
+      .filter(({ log }) => !image.configs.trash.hasDeletionOf(log.topicId ?? ''));
     const byTopic = groupBy(replicas, ({ log }) => log.topic);
     const names = new Set([...Array.from(image.topics.all(), ({ name }) => name), ...byTopic.keys()]);
     for (const name of [...names].sort()) {

@@ -11,13 +11,14 @@ import { decodeProducerSnapshot } from '../log/producers/producer_snapshot.ts';
 import { CACHING_MARK } from '../log/recovery/caching_mark.ts';
 import { INCOMPLETE_MARK } from '../log/recovery/incomplete_mark.ts';
 import { type ScanResult, scanBatches } from '../log/segments/batch_scan.ts';
+import { readManifest } from '../log/trash/trash_folder.ts';
 import { failed } from '../model/failure.ts';
 import { asOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
 import type { Disk } from '../model/ports.ts';
 import { topicNameProblem } from '../model/topic_name.ts';
 import { readBytes } from '../raft/repair/install_copy.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
-import type { SurvivingDirectory, SurvivingLog } from './survivor.ts';
+import type { SurvivingDirectory, SurvivingLog, TrashedLog } from './survivor.ts';
 
 /* Reads the logs of a stopped node. Unlike opening them, it changes no file. All functions throw DiskError. */
 
@@ -85,6 +86,18 @@ export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Pr
     });
   }
   return logs;
+}
+
+export function readTrashedLogs(disk: Disk, directory: string): TrashedLog[] {
+  return disk.list(directory).flatMap(name => {
+    const parsed = parsePartitionDirectory(name);
+    const path = `${directory}/${name}`;
+    if (parsed?.kind !== 'delete' || !disk.isDirectory(path)) return [];
+    const manifest = readManifest(disk, path);
+    // Only the entry of a deleted topic has that topic's id.
+    if (manifest === undefined || manifest.entryId !== manifest.topicId) return [];
+    return [{ topic: parsed.topic, index: parsed.index, topicId: manifest.topicId, path }];
+  });
 }
 
 /** Reads the last segment with records, and all that a crash may have damaged. */

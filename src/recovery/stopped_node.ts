@@ -15,6 +15,7 @@ import { partitionName } from '../log/directories/partition_name.ts';
 import { KEEP_MARK } from '../log/directories/stray_logs.ts';
 import { readText, writeFileDurably } from '../log/files/durable_file.ts';
 import { TEMPORARY_SUFFIX } from '../log/files/file_names.ts';
+import { removeTrashMarks } from '../log/trash/trash_folder.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { DirectoryLock, Disk, Random } from '../model/ports.ts';
@@ -31,7 +32,7 @@ import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { Configuration } from '../settings/configuration.ts';
 import { topicSettings } from '../settings/topic_settings.ts';
 import { BACKUP_PREFIX, backupPath, journalPath, supersededPath } from './marks.ts';
-import { readLogs } from './read_logs.ts';
+import { readLogs, readTrashedLogs } from './read_logs.ts';
 import { readMetadata } from './read_metadata.ts';
 import {
   decodeInput,
@@ -40,6 +41,7 @@ import {
   refusal,
   type SurvivingLog,
   type Survivor,
+  type TrashedLog,
 } from './survivor.ts';
 
 /** The state in which a recovery leaves a node. */
@@ -52,7 +54,7 @@ export interface NewStart {
     readonly values: readonly Buffer[];
   };
   /** Logs that must never be deleted just because the metadata lacks their topic. */
-  readonly kept: ReadonlySet<SurvivingLog>;
+  readonly kept: ReadonlySet<SurvivingLog | TrashedLog>;
   readonly report: object;
 }
 
@@ -153,6 +155,7 @@ export class StoppedNode {
       directories,
       metadata,
       logs: logs.flat(),
+      trashed: this.#paths.flatMap(path => readTrashedLogs(disk, path)),
       defaults: defaultsOf(this.#configuration),
     };
   }
@@ -199,6 +202,12 @@ export class StoppedNode {
     for (const log of own.logs.filter(each => kept.has(each))) {
       const { path } = own.directories.find(({ id }) => id === log.directoryId)!;
       await writeFileDurably(disk, `${path}/${partitionName(log.topic, log.index)}/${KEEP_MARK}`, '');
+    }
+    // The node would erase these from its trash. The new meta.properties makes the renames durable.
+    for (const { path } of own.trashed.filter(each => kept.has(each) && disk.exists(each.path))) {
+      removeTrashMarks(disk, path);
+      await writeFileDurably(disk, `${path}/${KEEP_MARK}`, '');
+      disk.rename(path, path.replace(/delete$/, 'stray'));
     }
     await this.#setMetadataAside(backupPath(this.directory, clusterId), report);
     const timestamp = BigInt(nowMs);

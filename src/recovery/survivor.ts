@@ -21,6 +21,7 @@ export interface Survivor {
   readonly directories: readonly SurvivingDirectory[];
   readonly metadata: MetadataCopy | undefined;
   readonly logs: readonly SurvivingLog[];
+  readonly trashed: readonly TrashedLog[];
   readonly defaults: SurvivorDefaults;
 }
 
@@ -61,6 +62,12 @@ export interface SurvivingLog {
   readonly isIncomplete: boolean;
   /** Whether records may have been acknowledged before their fsync, whatever the setting is now. */
   readonly wasCaching: boolean;
+}
+
+/** The log of a deleted topic in the trash. */
+export interface TrashedLog extends Pick<SurvivingLog, 'topic' | 'index'> {
+  readonly topicId: string;
+  readonly path: string;
 }
 
 /** The settings of a node that a plan depends on. */

@@ -9,6 +9,11 @@ import { seedCount } from '../support/sweep.ts';
 import { METADATA, ok, Ruins } from './ruins.ts';
 
 const STRICT = { 'min.insync.replicas': '2' };
+const OPEN_WITHOUT_ACLS = [
+  'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'allow.everyone.if.no.acl.found=true',
+  'super.users=User:ANONYMOUS',
+];
 const SEGMENT = '00000000000000000000.log';
 
 async function withOrders(ruins = new Ruins()): Promise<Ruins> {
@@ -178,10 +183,12 @@ test('logs that older metadata does not know become topics, or are kept', async 
   });
   const { keptLogs, rebuiltTopics } = await ruins.recover();
   assert.deepEqual(rebuiltTopics, ['newer']);
-  assert.deepEqual(keptLogs, [{ nodeId: 1, name: 'reused-0' }]);
+  // The second log is the first topic's, from the trash.
+  assert.deepEqual(keptLogs, Array(2).fill({ nodeId: 1, name: 'reused-0' }));
   await ruins.start(1);
   await ruins.world.time.advance(40_000);
   assert.deepEqual(await ruins.read('newer'), ['newer']);
+  assert.deepEqual(await ruins.read('reused'), ['reused']);
   ruins.kill(1);
   assert.match((await ruins.onDisk(1, disk => disk.list('/data'))).join(), /reused-0\.\w+-stray/);
 });
@@ -190,9 +197,7 @@ test('without metadata, topics keep all records, and missing ACLs deny', async (
   const ruins = new Ruins(1, [
     'log.retention.ms=1000',
     'log.retention.check.interval.ms=1000',
-    'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-    'allow.everyone.if.no.acl.found=true',
-    'super.users=User:ANONYMOUS',
+    ...OPEN_WITHOUT_ACLS,
   ]);
   await ruins.start(1);
   await ruins.create('orders', [1], { 'retention.ms': '-1' });
@@ -220,7 +225,7 @@ test('without metadata, topics keep all records, and missing ACLs deny', async (
 });
 
 test('a single node with damaged metadata names the command, which brings its records back', async () => {
-  const ruins = new Ruins(1);
+  const ruins = new Ruins(1, OPEN_WITHOUT_ACLS);
   await ruins.start(1);
   await ruins.create('known', [1], { 'retention.ms': '123456789' });
   ruins.kill(1);
@@ -236,6 +241,12 @@ test('a single node with damaged metadata names the command, which brings its re
   await ruins.start(1);
   assert.deepEqual(ruins.configs('known'), { 'retention.ms': '123456789' });
   assert.deepEqual([await ruins.read('known'), await ruins.read('later')], [['known'], ['later']]);
+  const eve = { principal: 'User:eve', host: 'h', listener: 'PLAINTEXT', request: 'Fetch' };
+  assert.equal(
+    ruins.services().authorizer!.allows(eve, 'READ', 'Topic', 'known'),
+    false,
+    'its ACLs may be lost',
+  );
 });
 
 test('a topic in the trash stays deleted, and can be restored from the survivor', async () => {
@@ -244,8 +255,47 @@ test('a topic in the trash stays deleted, and can be restored from the survivor'
   await ruins.world.time.advance(1_000);
   ruins.kill(1, 2, 3);
   assert.deepEqual((await ruins.recover()).rebuiltTopics, []);
-  for (const id of [2, 3]) ruins.world.node(id).wipe();
-  await ruins.start(1, 2, 3);
+  await ruins.start(1);
   ok(await ruins.world.time.run(restoreTopic(ruins.connect(), { topic: 'orders' })));
-  assert.deepEqual(await ruins.read('orders'), ['orders']);
+  await ruins.write('orders', 'alone');
+  assert.deepEqual(await ruins.read('orders'), ['orders', 'alone']);
+  for (const id of [2, 3]) ruins.world.node(id).wipe();
+  await ruins.start(2, 3);
+  await ruins.until(() => ruins.isr('orders').length === 3);
+  await ruins.until(() => !('recovery.replicas' in ruins.configs('orders')));
+  assert.deepEqual(ruins.configs('orders'), STRICT);
+});
+
+for (const purge of [false, true]) {
+  test(`a ${purge ? 'purged' : 'deleted'} topic is not rebuilt from a log that the survivor had yet to remove`, async () => {
+    const ruins = await withOrders();
+    ruins.services().directories.trash.logs.takeLog = () => new Promise(() => {});
+    const client = ruins.connect();
+    void deleteTopics(client, ['orders'], { purge });
+    await ruins.world.time.advance(1_000);
+    client.close();
+    ruins.kill(1, 2, 3);
+    assert.ok(await ruins.onDisk(1, disk => disk.exists('/data/orders-0')));
+    assert.deepEqual((await ruins.recover()).rebuiltTopics, []);
+    await ruins.start(1);
+    const restored = await ruins.world.time.run(restoreTopic(ruins.connect(), { topic: 'orders' }));
+    if (purge) assert.match(String(restored), /has nothing of this topic/);
+    else assert.deepEqual(await ruins.read(ok(restored).topic), ['orders']);
+  });
+}
+
+test('logs in the trash are kept and named if the catalog is lost', async () => {
+  const ruins = new Ruins(1, ['log.stray.retention.ms=0', 'log.retention.check.interval.ms=1000']);
+  await ruins.start(1);
+  for (const name of ['gone', 'orders']) await ruins.create(name, [1]);
+  ok(await ruins.world.time.run(deleteTopics(ruins.connect(), ['gone'])));
+  await ruins.world.time.advance(1_000);
+  ruins.kill(1);
+  await ruins.onDisk(1, disk => disk.removeDirectory(METADATA));
+  const { keptLogs, rebuiltTopics } = await ruins.recover();
+  assert.deepEqual([keptLogs, rebuiltTopics], [[{ nodeId: 1, name: 'gone-0' }], ['orders']]);
+  await ruins.start(1);
+  await ruins.world.time.advance(40_000);
+  ruins.kill(1);
+  assert.match((await ruins.onDisk(1, disk => disk.list('/data'))).join(), /gone-0\.\w+-stray/);
 });

@@ -93,6 +93,7 @@ function reportBlocks(report: RecoveryReport): Block[] {
 }
 
 function notesOf({
+  closingPrincipal,
   copies,
   keptLogs,
   loweredTopics,
@@ -111,13 +112,18 @@ function notesOf({
       rebuiltTopics,
     ),
     ...naming(
-      'Kept as -stray directories, since another topic has their name or id',
+      'Kept as -stray directories, since they were in the trash, or another topic has their name or id',
       keptLogs.map(({ name, nodeId }) => `${name} on node ${nodeId}`),
     ),
+    ...(closingPrincipal === null
+      ? []
+      : [
+          `ACLs may be lost, so those of ${closingPrincipal} close resources that have no others. Remove them as one of super.users when yours are back.`,
+        ]),
     ...naming('min.insync.replicas is 1 until enough machines have joined', loweredTopics),
     ...(partitionsAtRisk.some(({ risk }) => risk === 'offline')
       ? [
-          'Offline partitions wait for a lost node to return. A recovery with --empty-lost starts them empty instead.',
+          'Offline partitions wait for a lost node to return. To start them empty, add --empty-lost to the first run with --execute. After it, start an empty machine with the lost node.id, and run "odradek cluster elect --unclean -t TOPIC:PARTITION".',
         ]
       : []),
   ];

@@ -47,6 +47,11 @@ export function segmentFiles(disk: Disk, folder: string, endOffset: bigint): Bat
   }));
 }
 
+/** @returns undefined if the folder has no valid manifest @throws {DiskError} */
+export function readManifest(disk: Disk, folder: string): TrashManifest | undefined {
+  return decodeChecked(TrashManifest, readText(disk, `${folder}/${MANIFEST_FILE}`) ?? '');
+}
+
 /** @throws {DiskError} */
 export function writeManifest(disk: Disk, folder: string, manifest: TrashManifest): Promise<void> {
   return writeFileDurably(disk, `${folder}/${MANIFEST_FILE}`, encodeChecked(TrashManifest, manifest));
@@ -81,7 +86,7 @@ export class TrashFolder {
   /** @returns undefined if the folder has no valid manifest @throws {DiskError} */
   static load(disk: Disk, directory: LogDirectory, name: string): TrashFolder | undefined {
     const path = directory.pathOf(name);
-    const manifest = decodeChecked(TrashManifest, readText(disk, `${path}/${MANIFEST_FILE}`) ?? '');
+    const manifest = readManifest(disk, path);
     if (manifest === undefined) return undefined;
     const folder = new TrashFolder(directory, name, manifest);
     folder.isHeld = disk.exists(`${path}/${HOLD_MARK}`);

@@ -88,6 +88,11 @@ export class TrashImage {
     return this.ofTopic(topicId).findLast(entry => entry.kind === kind);
   }
 
+  /** Whether the catalog knows of the topic's deletion, and so decides what becomes of its logs. */
+  hasDeletionOf(topicId: string): boolean {
+    return this.ofTopic(topicId).some(({ kind }) => kind === 'topic' || kind === 'purged');
+  }
+
   /** The entry from which a topic was restored. */
   originOf(topicId: string): TrashEntry | undefined {
     const entry = this.#byTargetId.get(topicId);
