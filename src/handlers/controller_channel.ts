@@ -57,6 +57,6 @@ export interface ControllerChannel {
     request: MessageInput<A['request']>,
     timeoutMs: number,
   ): Promise<MessageOf<A['response']> | Failure>;
-  /** Resolves when this node has read everything that the active controller has decided by now, or after a timeout. */
-  caughtUp(): Promise<void>;
+  /** Waits briefly until this node has read all that the active controller has decided by now. @returns whether it has */
+  caughtUp(): Promise<boolean>;
 }

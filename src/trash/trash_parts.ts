@@ -21,7 +21,7 @@ export interface TrashParts {
   readonly askController: (call: TrashCall) => Promise<TrashResponse | Failure>;
   readonly askBroker: (id: NodeId, call: TrashCall) => Promise<TrashResponse | Failure>;
   /** Resolves when this node has applied what the controller has decided, or after a timeout. */
-  readonly caughtUp: () => Promise<void>;
+  readonly caughtUp: () => Promise<unknown>;
   readonly isStopped: () => boolean;
 }
 

@@ -149,3 +149,13 @@ test('a preview counts what a change deletes', async () => {
   await world.set(CLUSTER, 'log.retention.ms', '8000');
   assert.deepEqual(await preview(ORDERS, 'retention.ms', null, 'unset'), [[50, 60, false]]);
 });
+
+test('records that retention deletes from a restored topic go to the trash', async () => {
+  const world = await withOrders(1, { 'retention.ms': '7' });
+  await world.delete('orders');
+  ok(await world.restore('orders'));
+  await world.applyRetention();
+  assert.deepEqual(await world.read('orders'), []);
+  ok(await world.restore('orders', { as: 'saved' }));
+  assert.deepEqual(await world.read('saved'), numbered(0, 50));
+});

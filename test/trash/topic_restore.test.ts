@@ -2,9 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { describeTopics } from '../../src/client/admin/configs.ts';
 import { purgeItem } from '../../src/client/admin/trash.ts';
+import { fetchOffsets } from '../../src/client/group/group_offsets.ts';
+import { OffsetFetch } from '../../src/messages/09_offset_fetch.ts';
 import { DeleteTopics } from '../../src/messages/20_delete_topics.ts';
+import { Errors } from '../../src/model/error_codes.ts';
+import { asPartitionIndex } from '../../src/model/ids.ts';
 import { trashAnswerIn, trashRequest } from '../../src/peers/trash_call.ts';
 import { CONTROLLER_PORT } from '../support/cluster_world.ts';
+import { openClient } from '../support/secured_world.ts';
 import { numbered, ok, TrashWorld } from './trash_world.ts';
 
 async function withOrders(brokers: 1 | 3, settings?: readonly string[]): Promise<TrashWorld> {
@@ -207,4 +212,31 @@ test('offsets that could not be written at the restore move when a consumer asks
   ok(await world.restore('orders'));
   await world.start();
   assert.deepEqual(await world.offsets(), { orders: 17n });
+});
+
+test('a coordinator that may have missed a restore does not report that there are no offsets', async () => {
+  const world = await withOrders(3);
+  await world.commit('orders', 17n);
+  await world.delete('orders');
+  const { leader } = world.machine(1).services!.metadata.image.topics.byName('__consumer_offsets')!
+    .partitions[0]!;
+  const groups = [{ groupId: 'group', topics: [{ name: 'orders', partitionIndexes: [0] }] }];
+  const ask = async () =>
+    (await world.ask(leader, OffsetFetch, { groupId: '', topics: [], groups }, { maxVersion: 8 })).groups[0]!
+      .errorCode;
+  assert.equal(await ask(), Errors.NONE);
+  world.network.partition([world.machine(leader).host], [world.machine(1).host]);
+  assert.equal(await ask(), Errors.NOT_COORDINATOR);
+});
+
+test('a client that knows the topic by its former id gets the restored offsets', async () => {
+  const world = await withOrders(1);
+  await world.commit('orders', 17n);
+  const client = openClient(world, 'user', undefined);
+  ok(await world.time.run(client.waitForTopic('orders')));
+  await world.delete('orders');
+  ok(await world.restore('orders'));
+  const fetching = fetchOffsets(client, 'group', [{ topic: 'orders', partition: asPartitionIndex(0) }]);
+  assert.equal(ok(await world.time.run(fetching)).get('orders-0')?.offset, 17n);
+  client.close();
 });

@@ -137,16 +137,18 @@ export class ActiveControllerChannel implements ControllerChannel {
     return decode(api.response, apiVersion, encodeToBuffer(api.response, apiVersion, answer as never));
   }
 
-  async caughtUp(): Promise<void> {
+  async caughtUp(): Promise<boolean> {
     const { remote, metadataOffset, clock } = this.#options;
     const endpoint = this.#options.quorum().leaderEndpoint;
-    if (this.#here !== undefined || endpoint === undefined) return;
+    if (this.#here !== undefined) return true;
+    if (endpoint === undefined) return false;
     const deadlineMs = clock.monotonicMs() + CATCH_UP_MS;
     const offset = await remote.committedOffset(endpoint, CATCH_UP_MS);
-    if (failed(offset)) return;
+    if (failed(offset)) return false;
     while (metadataOffset() < offset && clock.monotonicMs() < deadlineMs && !this.#isClosed) {
       await this.#news(Math.max(1, deadlineMs - clock.monotonicMs()));
     }
+    return metadataOffset() >= offset;
   }
 
   /** Sends nothing from now on. Waiting requests fail. */

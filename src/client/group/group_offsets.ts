@@ -122,7 +122,6 @@ export async function fetchOffsets(
   const topics = partitions === 'all' ? undefined : groupByTopic(partitions);
   // The response for all topics must name them, because the ids of some are not known here.
   const ids = topics === undefined ? new Map<string, string>() : topicIds(client, topics.keys());
-  const isById = topics !== undefined && ids.size === topics.size;
   const asked = (byVersion: boolean) =>
     topics === undefined
       ? null
@@ -131,32 +130,40 @@ export async function fetchOffsets(
           ...(byVersion && { topicId: ids.get(name) ?? ZERO_UUID }),
           partitionIndexes: group.map(({ partition }) => partition),
         }));
-  const response = await client.request(
-    { coordinatorOf: { type: 'group', key: groupId } },
-    OffsetFetch,
-    version =>
-      version >= FIRST_FETCH_OF_GROUPS
-        ? { groupId: '', topics: [], groups: [{ groupId, topics: asked(true) }], requireStable: isStable }
-        : {
-            groupId,
-            topics: asked(false),
-            groups: [],
-            requireStable: isStable && version >= FIRST_FETCH_OF_STABLE,
-          },
-    {
-      ...(timeoutMs !== undefined && { timeoutMs }),
-      ...(!isById && { maxVersion: FIRST_FETCH_BY_ID - 1 }),
-      errorOf: answer => {
-        const { errorCode, topics: answered } = groupAnswer(answer);
-        const codes = answered.flatMap(topic => topic.partitions.map(each => each.errorCode));
-        const code = [errorCode, ...codes].find(each => each !== Errors.NONE) as ErrorCode | undefined;
-        if (code === undefined || isOfOnePartition(code)) return undefined;
-        return new Failure(code, `Cannot read the offsets of the group "${groupId}": ${errorText(code)}`);
+  const request = (isById: boolean) =>
+    client.request(
+      { coordinatorOf: { type: 'group', key: groupId } },
+      OffsetFetch,
+      version =>
+        version >= FIRST_FETCH_OF_GROUPS
+          ? { groupId: '', topics: [], groups: [{ groupId, topics: asked(true) }], requireStable: isStable }
+          : {
+              groupId,
+              topics: asked(false),
+              groups: [],
+              requireStable: isStable && version >= FIRST_FETCH_OF_STABLE,
+            },
+      {
+        ...(timeoutMs !== undefined && { timeoutMs }),
+        ...(!isById && { maxVersion: FIRST_FETCH_BY_ID - 1 }),
+        errorOf: answer => {
+          const code = codesIn(answer).find(each => each !== Errors.NONE && !isOfOnePartition(each));
+          if (code === undefined) return undefined;
+          return new Failure(code, `Cannot read the offsets of the group "${groupId}": ${errorText(code)}`);
+        },
       },
-    },
-  );
+    );
+  let response = await request(ids.size === topics?.size);
+  // A restored topic has its offsets under a new id, which this client or the coordinator may not know yet.
+  if (!failed(response) && codesIn(response).includes(Errors.UNKNOWN_TOPIC_ID))
+    response = await request(false);
   if (failed(response)) return response;
   return offsetsIn(response, new Map(Array.from(ids, ([name, id]) => [id, name])));
+}
+
+function codesIn(response: OffsetFetchResponse): ErrorCode[] {
+  const { errorCode, topics } = groupAnswer(response);
+  return [errorCode, ...topics.flatMap(topic => topic.partitions.map(each => each.errorCode))] as ErrorCode[];
 }
 
 function isOfOnePartition(code: ErrorCode): boolean {

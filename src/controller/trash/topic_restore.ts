@@ -5,6 +5,7 @@ import { PartitionRegistration } from '../../metadata/image/partition_registrati
 import { configsOf, partitionOf, type TrashEntry } from '../../metadata/image/trash_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { hasDirectories } from '../../metadata/metadata_version.ts';
+import { RECOVERY_STATE, WANTED_REPLICAS } from '../../metadata/recovery_state.ts';
 import { findBrokerWithoutTrash } from '../../metadata/trash_rules.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
@@ -18,7 +19,7 @@ import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
 import { checkNewName, configRecords } from '../topics/topic_creation.ts';
 import { type Choice, chooseCut, chooseLog, type HeldCopy } from './choose_copies.ts';
-import { NO_OFFSETS } from './trash_changes.ts';
+import { NO_OFFSETS, TrashChanges } from './trash_changes.ts';
 
 /*
  * The controller's part of a restore, which has two phases. After `beginRestore` the brokers check their copies and
@@ -112,16 +113,22 @@ export function commitRestore(
   if (stored === undefined) return tooLarge();
   const topicId = asUuid(entry.targetId);
   const configs = new Map([...configsOf(entry), ...(entry.kind === 'records' ? KEEP_EVERYTHING : [])]);
+  const registrations = plan.map(planned => registrationOf(context, planned, { active, leaderEpoch }));
+  const wanted = partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity);
+  const isRecovered = RECOVERY_STATE.read(image.configs).formerIds.length > 0;
+  if (
+    isRecovered &&
+    !configs.has(WANTED_REPLICAS) &&
+    registrations.some(({ replicas }) => replicas.length < wanted)
+  )
+    configs.set(WANTED_REPLICAS, String(wanted));
   return atomically({ restored: [{ partitions }] }, [
     ...stored,
+    ...new TrashChanges(context).markRestored({ id: topicId, name: entry.target }, configs),
     metadataRecord('TopicRecord', 0, { name: entry.target, topicId }),
     ...configRecords(entry.target, configs),
-    ...plan.map((planned, index) =>
-      registrationOf(context, planned, { active, leaderEpoch }).toRecord(
-        topicId,
-        asPartitionIndex(index),
-        context.metadataVersion,
-      ),
+    ...registrations.map((each, index) =>
+      each.toRecord(topicId, asPartitionIndex(index), context.metadataVersion),
     ),
   ]);
 }

@@ -123,7 +123,18 @@ export class TrashChanges {
     return records;
   }
 
-  #markLowered(topic: TopicImage, before: Retention, after: Retention): MetadataRecord[] {
+  /** Marks a restored topic: nothing expired while it was in the trash, so its retention may delete all of it at once. */
+  markRestored(topic: Pick<TopicImage, 'id' | 'name'>, configs: Properties): MetadataRecord[] {
+    const after = topicSettings(this.#context.settings, configs);
+    const unlimited = { cleanupPolicy: after.cleanupPolicy, retentionBytes: -1, retentionMs: -1 };
+    return this.#isOn ? this.#markLowered(topic, unlimited, after) : [];
+  }
+
+  #markLowered(
+    topic: Pick<TopicImage, 'id' | 'name'>,
+    before: Retention,
+    after: Retention,
+  ): MetadataRecord[] {
     if (!keepsCutsOf(topic.name) || !isRetentionLowered(before, after)) return [];
     const { nowMs, settings } = this.#context;
     const mark = this.#trash.find('lowered', topic.id);

@@ -9,7 +9,7 @@ import { type Access, accessOf, sortOut } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
 import type { RequestContext } from '../request_context.ts';
 
-type Uses = Services<'authorizer' | 'groups' | 'metadata'>;
+type Uses = Services<'authorizer' | 'controller' | 'groups' | 'metadata'>;
 
 type Response = MessageInput<(typeof OffsetFetch)['response']>;
 type RequestGroup = OffsetFetchRequest['groups'][number];
@@ -63,7 +63,7 @@ interface FetchOptions {
 /** Fetches the offsets of the topics that the client may describe, and refuses those that it may not. */
 async function fetchByName(
   { groupId, memberEpoch, memberId, topics }: RequestedOffsets,
-  { access, requireStable, services: { groups } }: FetchOptions,
+  { access, requireStable, services: { controller, groups, metadata } }: FetchOptions,
 ): Promise<FetchedGroup> {
   const denied = access.check('DESCRIBE Group', groupId);
   if (denied !== undefined) return { groupId, topics: [], errorCode: denied.code };
@@ -80,6 +80,10 @@ async function fetchByName(
     const unseen = access.check('DESCRIBE Topic', topic.name);
     return unseen === undefined ? undefined : refuse(topic, unseen.code);
   });
+  // An unknown topic may have been restored with its offsets. A consumer that got none would skip or repeat records.
+  const hasUnknown = allowed.some(({ name }) => metadata.image.topics.byName(name) === undefined);
+  if (hasUnknown && !(await controller.caughtUp()))
+    return { groupId, topics: [], errorCode: Errors.NOT_COORDINATOR };
   const fetched = await groups.fetchOffsets({ client, groupId, topics: allowed, requireStable });
   if (fetched.errorCode !== Errors.NONE) return fetched;
   return { ...fetched, topics: [...fetched.topics, ...refused] };
