@@ -37,7 +37,8 @@ test('a purge names what it erases', async () => {
   await odradek('topic trash --purge --all');
   await odradek('topic create a b c');
   await odradek('topic delete a b');
-  await odradek('topic delete c --purge');
+  assert.equal((await odradek('topic delete c --purge')).stderr, '');
+  assert.match((await odradek('topic delete a --purge --if-exists')).stderr, /still has an earlier a/);
   assert.equal((await odradek('topic trash --purge')).code, 2);
   assert.equal((await odradek('topic trash c --purge')).code, 1);
   assert.match((await odradek('topic trash a --purge --dry-run')).stdout, /would be purged/);
@@ -55,4 +56,14 @@ test('changes of settings say what they delete, and ask nothing', async () => {
   const changed = await odradek('config set topic/kept cleanup.policy=compact');
   assert.match(changed.stderr, /Compaction will delete all but the last of each key from the 2 records/);
   assert.match(changed.stdout, /done/);
+});
+
+test('turning the trash off says what it erases, and later deletions warn that they are final', async () => {
+  await odradek('topic create first second');
+  await odradek('topic delete first');
+  const off = 'config set broker trash.retention.ms=0';
+  assert.match((await odradek(`${off} --dry-run`)).stderr, /would erase \d items? of the trash/);
+  await odradek(off);
+  assert.match((await odradek('topic delete second --dry-run')).stderr, /Deletions are final/);
+  assert.match((await odradek('topic delete second')).stderr, /Deletions are final/);
 });

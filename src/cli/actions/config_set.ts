@@ -1,9 +1,10 @@
 import { previewDeletions } from '../../admin/deletion_preview.ts';
 import { alterConfigs, type ConfigChange } from '../../client/admin/configs.ts';
+import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { CommandContext } from '../command_context.ts';
 import { parseEntity } from '../config_entity.ts';
-import { noteDeletions } from '../deletion_notes.ts';
+import { countExpiring, noteDeletions } from '../deletion_notes.ts';
 import { Misuse } from '../exit_codes.ts';
 import { table } from '../output/blocks.ts';
 import { parsePairs } from '../parse.ts';
@@ -52,9 +53,14 @@ async function alter(
   const client = await context.connect();
   if (failed(client)) return client;
   const planned = await previewDeletions(client, resource, changes);
+  const expiring = await countExpiring(client, changes);
   const failure = await alterConfigs(client, resource, changes, { validateOnly: dryRun });
   if (failure !== undefined) return failure;
   noteDeletions(context, planned, { dryRun });
+  if (expiring > 0)
+    context.note(
+      `This ${dryRun ? 'would erase' : 'erases'} ${counted(expiring, 'item')} of the trash for good.`,
+    );
   const rows = changes.map(change => ({ entity, ...change, isDone: !dryRun }));
   const block = table(
     [

@@ -3,7 +3,7 @@ import { deleteTopics } from '../../client/admin/topics.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { noteUndo } from '../deletion_notes.ts';
+import { noteIfFinal, noteUndo, noteUnpurged } from '../deletion_notes.ts';
 import { findNames } from '../find_names.ts';
 import { allTopics } from '../find_topics.ts';
 import type { Action } from '../run_action.ts';
@@ -22,6 +22,7 @@ export const topicDelete: Action<[names: string[]], Options> = async (
 ) => {
   const client = await context.connect();
   if (failed(client)) return client;
+  if (!purge) await noteIfFinal(context, client, names[0]!);
   const deleted = await (execute ? deleteTopics(client, names, { purge }) : findAll(client, names));
   if (failed(deleted)) return deleted;
   const isMissing = ({ failure }: Outcome) => failure?.code === Errors.UNKNOWN_TOPIC_OR_PARTITION;
@@ -37,7 +38,8 @@ export const topicDelete: Action<[names: string[]], Options> = async (
     noun: 'topic',
     done: ifExists ? 'is gone' : 'deleted',
   });
-  if (!purge)
+  if (purge) await noteUnpurged(context, client, names);
+  else
     await noteUndo(
       context,
       client,

@@ -3,6 +3,7 @@ import { listTrash, purgeItem, type TrashItem } from '../../client/admin/trash.t
 import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { FINAL_DELETIONS } from '../deletion_notes.ts';
 import { Misuse } from '../exit_codes.ts';
 import { table } from '../output/blocks.ts';
 import { formatCount, formatSize, formatTime } from '../output/units.ts';
@@ -29,8 +30,7 @@ export const topicTrash: Action<[names: string[]], Options> = async (context, [n
   );
   if (!purge) {
     await context.output.show(items, itemTable(items, names.length === 0 && id === undefined));
-    if (trash.retentionMs === 0)
-      context.note('Deletions are final: trash.retention.ms is 0, or a broker runs an older release.');
+    if (trash.retentionMs === 0) context.note(FINAL_DELETIONS);
     return undefined;
   }
   const unknown = [...names, ...(id === undefined ? [] : [id])].filter(
