@@ -24,6 +24,7 @@ interface DisasterOptions {
   readonly heal: (nodes: readonly WorldNode[]) => void;
 }
 
+const BEHIND_MS = 10_000;
 const WITHIN_MS = 180_000;
 
 /**
@@ -32,7 +33,6 @@ const WITHIN_MS = 180_000;
  */
 export class Disaster {
   readonly witness: Witness;
-  /** From here on the invariants of a single quorum don't apply. */
   hasStruck = false;
   readonly #options: DisasterOptions;
   readonly #operator: Operator;
@@ -54,6 +54,11 @@ export class Disaster {
       if (node.isServing) this.#images.set(node, node.services!.metadata.image);
   }
 
+  /** Whether the node belongs to the recovered cluster. */
+  isMember(node: WorldNode): boolean {
+    return this.#members.has(node);
+  }
+
   /** Called when a node ends by itself after the disaster. */
   ended(node: WorldNode, { code, message }: Failure): void {
     const isTold = code === Errors.INCONSISTENT_CLUSTER_ID && message.includes('cluster recover');
@@ -61,10 +66,11 @@ export class Disaster {
   }
 
   async run(): Promise<void> {
-    const { kind, world } = this.#options;
+    const { kind, random, world } = this.#options;
     const lost = this.#drawLost();
     const survivors = world.nodes.filter(node => !lost.includes(node));
     if (kind === 'clean') await this.#tryTooEarly(survivors);
+    else if (random.chance(0.4)) await this.#leaveBehind(lost, survivors);
     await this.#strike(lost, survivors);
     const before = this.witness.receipts.splice(0);
     const report = await this.#recover(survivors);
@@ -108,6 +114,21 @@ export class Disaster {
     if (!failed(outcome)) throw new Error(`${node.name} was recovered while the quorum answers`);
     node.start();
     await this.#demand('the cluster is whole again', () => this.#isWhole());
+  }
+
+  /** Lets the survivors miss records. Ends when one has the metadata that says so, and before it has caught up. */
+  async #leaveBehind(lost: readonly WorldNode[], survivors: readonly WorldNode[]): Promise<void> {
+    const { heal, world } = this.#options;
+    heal(lost);
+    for (const node of survivors) node.powerOff();
+    await world.runUntil(() => false, BEHIND_MS);
+    const offset = this.witness.receipts.at(-1)?.metadataOffset ?? 0n;
+    heal(world.nodes);
+    await this.#demand('a survivor has the latest metadata', () =>
+      survivors.some(
+        ({ services }) => services !== undefined && services.quorum.status.logEndOffset > offset,
+      ),
+    );
   }
 
   async #strike(lost: readonly WorldNode[], survivors: readonly WorldNode[]): Promise<void> {

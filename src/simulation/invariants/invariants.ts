@@ -92,6 +92,10 @@ export class Invariants {
     }
   }
 
+  isCommitted(topicId: string, partition: number, offset: bigint): boolean {
+    return offset < (this.#ledgers.find(topicId, partition)?.committedEnd ?? 0n);
+  }
+
   acknowledged(topicId: string, partition: number, offset: bigint): void {
     this.#partitions.acknowledged(topicId, partition, offset);
   }

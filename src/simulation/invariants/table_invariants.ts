@@ -44,8 +44,9 @@ export class TableInvariants {
     const { config, log, name } = partition;
     const isTable = config.cleanupPolicy.compact || config.retentionBytes >= 0;
     if (!isTable || isInternalTopic(partition.topic) || log === undefined || log.isTruncating) return;
-    const history = this.#histories.get(name) ?? { entries: [], end: 0n };
-    this.#histories.set(name, history);
+    const id = `${partition.topicId} ${partition.index}`;
+    const history = this.#histories.get(id) ?? { entries: [], end: 0n };
+    this.#histories.set(id, history);
     if (partition.isLeader && log.highWatermark > history.end) {
       history.entries.push(...storedEntries(node, partition, history.end)!);
       history.end = log.highWatermark;

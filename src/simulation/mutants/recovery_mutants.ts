@@ -51,6 +51,14 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     profile: 'ruins',
   },
   {
+    name: 'recovery-hides-loss',
+    bug: 'the report names no partition',
+    file: 'recovery/plan_topics.ts',
+    find: 'if (risk !== undefined) this.atRisk',
+    replace: 'if (false) this.atRisk',
+    profile: 'ruins',
+  },
+  {
     name: 'recovery-old-nodes-run-on',
     bug: 'lost nodes that return continue as the old cluster',
     file: 'broker/controllers/cluster_search.ts',

@@ -101,6 +101,8 @@ export class Simulation {
   readonly #options: SimulationOptions;
   readonly #random: SeededRandom;
   readonly #invariants: Invariants;
+  /** The invariants of the cluster that a recovery makes, which has a quorum and a history of its own. */
+  readonly #recovered: Invariants | undefined;
   readonly #faults: FaultInjector;
   readonly #workload: Workload;
   readonly #truth: TruthInvariant;
@@ -127,9 +129,12 @@ export class Simulation {
     );
     const { world } = this;
     this.#invariants = new Invariants(world, { defaultMinIsr: cluster.defaultMinIsr });
+    this.#recovered =
+      options.profile.disaster && new Invariants(world, { defaultMinIsr: cluster.defaultMinIsr });
     world.time.afterEvent = () => {
       this.#disaster?.observe();
       this.#invariants.check();
+      this.#recovered?.check();
     };
     this.#truth = new TruthInvariant(world);
     const { onHistory } = options;
@@ -137,7 +142,11 @@ export class Simulation {
       world,
       random: this.#random.fork(),
       profile: options.profile,
-      acknowledged: (topicId, partition, offset) => this.#inForce?.acknowledged(topicId, partition, offset),
+      acknowledged: (topicId, partition, offset) => {
+        // After a recovery the answer may be from either cluster.
+        if (this.#recovered?.isCommitted(topicId, partition, offset) !== true)
+          this.#invariants.acknowledged(topicId, partition, offset);
+      },
       ...(onHistory !== undefined && { onHistory }),
     });
     this.#faults = new FaultInjector({
@@ -179,13 +188,9 @@ export class Simulation {
     }
   }
 
-  /** The invariants describe one quorum, so they don't cover processes that start after its loss. */
-  get #inForce(): Invariants | undefined {
-    return this.#disaster?.hasStruck === true ? undefined : this.#invariants;
-  }
-
   #opened(node: WorldNode, process: BrokerProcess): void {
-    this.#inForce?.opened(node, process);
+    const invariants = this.#disaster?.isMember(node) === true ? this.#recovered! : this.#invariants;
+    invariants.opened(node, process);
   }
 
   #ended(node: WorldNode, failure: Failure): void {
@@ -351,7 +356,7 @@ export class Simulation {
       if (!report.isValid) throw new Error(`${topic}: ${describeReport(report)}`);
       reports.push(report);
     }
-    this.#invariants.checkTables();
+    (this.#recovered ?? this.#invariants).checkTables();
     if (world.violation !== undefined) throw world.violation;
     const difference = compareReplicas(world);
     if (difference !== undefined) throw new Error(difference);

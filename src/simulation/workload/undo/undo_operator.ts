@@ -18,7 +18,17 @@ import type { World } from '../../world/world.ts';
 import type { ClientMachine } from '../client_machine.ts';
 import { PARTITIONS, UndoRecords } from './undo_records.ts';
 
-const CONFIGS = { 'min.insync.replicas': '2', 'internal.segment.bytes': '1024', 'retention.ms': '86400000' };
+const CONFIGS = {
+  'min.insync.replicas': '2',
+  'internal.segment.bytes': '1024',
+  'retention.ms': '86400000',
+  // A size limit makes the table invariant follow the topic from its first record on.
+  'retention.bytes': '1000000000',
+};
+const LOWERED = [
+  { key: 'retention.ms', operation: 'set', value: '7' },
+  { key: 'retention.bytes', operation: 'set', value: '0' },
+] as const;
 const RETRY_MS = 200;
 const RETENTION_CHECK_MS = 1_000;
 /** The time for which a topic is written, and for which it stays in the trash, at most. */
@@ -189,7 +199,7 @@ export class UndoOperator {
         return ![...(await deleteRecords(client, [{ ...firstOf(name), offset }])).values()].some(failed);
       return (
         (await alterConfigs(client, { type: 'topic', name }, [
-          { key: 'retention.ms', operation: 'set', value: '7' },
+          LOWERED[this.#random.below(LOWERED.length)]!,
         ])) === undefined
       );
     });
