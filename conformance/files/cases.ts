@@ -7,9 +7,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { kafkaEngine, odradekEngine } from '../engines.ts';
-import { type Engine, Node } from '../runner/node.ts';
+import { type Engine, freePlaces, Node, type Ports } from '../runner/node.ts';
 import type { Case, Scenario } from '../support/program.ts';
 import { dumpEverything } from './dump.ts';
+import { fillTrash, recover } from './mishaps.ts';
 import { loseCoordinatorLog, TransactionsOnDisk } from './transactions.ts';
 import { checkWork, doWork, type Work } from './work.ts';
 
@@ -43,6 +44,8 @@ class Place {
   readonly works: Work[] = [];
   readonly transactions: TransactionsOnDisk | undefined;
   #nodes = 0;
+  /** The ports of all later nodes, if they must not change. */
+  ports: readonly Ports[] | undefined;
 
   constructor(scenario: Scenario, { transactions }: PlaceOptions) {
     this.#scenario = scenario;
@@ -52,7 +55,7 @@ class Place {
   /** Runs a node: what the nodes before it left must be there, then work is added. */
   async live(engine: Engine, more: (node: Node, scenario: Scenario) => Promise<void> = async () => {}) {
     this.#nodes++;
-    const node = await Node.start(engine, this.folder);
+    const node = await Node.start(engine, this.folder, this.ports && { place: { id: 1, nodes: this.ports } });
     try {
       const scenario = { ...this.#scenario, bootstrap: node.bootstrap };
       const name = (suffix: string) => this.#scenario.name(`${this.#nodes}-${suffix}`);
@@ -82,7 +85,26 @@ const inPlace =
 
 const WITHOUT_TRANSACTIONS: PlaceOptions = { transactions: false };
 
+/** Another program takes over a filled trash, and then the directories of a recovery. */
+const afterMishaps = (other: () => Engine): Case =>
+  inPlace(async place => {
+    // A recovered quorum is dynamic: its log has the controller's address.
+    place.ports = await freePlaces(1);
+    const fill = async (_: Node, scenario: Scenario) =>
+      void place.works.push(await fillTrash(scenario, place.data));
+    await place.live(odradekEngine(), fill);
+    await place.live(other());
+    await place.live(odradekEngine(), fill);
+    await recover(place.folder);
+    await place.live(other());
+    await place.live(odradekEngine());
+  }, WITHOUT_TRANSACTIONS);
+
 export const cases: Readonly<Record<string, Case>> = {
+  'kafka-opens-trash-and-recovery': afterMishaps(kafkaAsItIs),
+
+  'last-release-opens-trash-and-recovery': afterMishaps(lastRelease),
+
   'dump-every-file': inPlace(async place => {
     await place.live(odradekEngine(), async (node, scenario) => {
       await node.killAndRestart();

@@ -1,0 +1,44 @@
+/* Mistakes and disasters that leave files and metadata which only Odradek knows. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { withAdmin } from '../kafkajs/client.ts';
+import type { Scenario } from '../support/program.ts';
+import { until } from '../support/wait.ts';
+import { doWork, type Work } from './work.ts';
+
+const odradek = (...args: string[]) =>
+  promisify(execFile)(join(import.meta.dirname, '../../bin/odradek'), args);
+
+/** Leaves a deleted topic and cut records in the trash. @returns the work of a topic that was deleted and restored */
+export async function fillTrash(scenario: Scenario, data: string): Promise<Work> {
+  const work = (name: string) => doWork({ ...scenario, name: suffix => scenario.name(`${name}-${suffix}`) });
+  const [deleted, restored] = await Promise.all([work('deleted'), work('restored')]);
+  await withAdmin(scenario, async admin => {
+    await admin.fetchTopicOffsets(deleted.topic);
+    await admin.deleteTopicRecords({ topic: deleted.topic, partitions: [{ partition: 0, offset: '9' }] });
+    await admin.deleteTopics({ topics: [deleted.topic, restored.topic] });
+  });
+  await odradek('topic', 'restore', restored.topic, '--bootstrap-server', scenario.bootstrap);
+  for (const name of ['.trash', '.synced', '.reserve']) {
+    await until(`a file ${name} exists`, () =>
+      readdirSync(data, { recursive: true, encoding: 'utf8' }).some(path => path.endsWith(name)),
+    );
+  }
+  return restored;
+}
+
+/** Recovers the stopped node in a folder, which is no voter without its identity. */
+export async function recover(folder: string): Promise<void> {
+  rmSync(join(folder, 'data/meta.properties'));
+  const { stdout } = await odradek(
+    'cluster',
+    'recover',
+    '-c',
+    join(folder, 'server.properties'),
+    '--execute',
+  );
+  assert.match(stdout, /Recovered\./);
+}
