@@ -157,6 +157,8 @@ export class Controller implements MetadataSubscriber {
 
   metadataChanged(delta: MetadataDelta, image: MetadataImage): void {
     this.#active?.committed(image.lastOffset);
+    if (delta.brokers.size > 0) this.#active?.survey.begin();
+    for (const { after } of delta.partitions()) if (after?.hasLeader === false) this.#active?.survey.begin();
     for (const { before, after } of delta.configs) {
       if (before.get(UNCLEAN_ELECTION_CONFIG) === after.get(UNCLEAN_ELECTION_CONFIG)) continue;
       this.#tasks?.electUncleanSoon();

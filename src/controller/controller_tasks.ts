@@ -121,6 +121,7 @@ export class ControllerTasks {
   }
 
   #electUnclean(): void {
+    this.#active.survey.begin();
     const hasMore = this.#elect('unclean elections: records may be lost', electUncleanLeaders);
     if (hasMore) this.#schedule('unclean elections', ELECTION_PAUSE_MS, () => this.#electUnclean());
     else this.#scheduleUncleanElections();

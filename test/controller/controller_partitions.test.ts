@@ -353,6 +353,28 @@ test('a topic that allows unclean elections gets a leader automatically', async 
   assert.deepEqual([leader, isr, leaderRecoveryState], [2, [2], 1]);
 });
 
+for (const [what, ends, leader] of [
+  ['the longest log', [0n, 20n], 3],
+  ['the first replica if brokers report no log ends', [], 2],
+] as const) {
+  test(`an automatic unclean election chooses ${what}`, async () => {
+    const harness = await clusterOf(3);
+    await harness.createAssigned('a', [[1, 2, 3]], {
+      'unclean.leader.election.enable': 'true',
+      'min.insync.replicas': '1',
+    });
+    await changeIsr(harness, { isr: [1] });
+    harness.kill(1);
+    await harness.pass(3200);
+    for (const [at, endOffset] of ends.entries()) {
+      const partitions = [{ partitionIndex: 0, leaderEpoch: 0, endOffset }];
+      await harness.heartbeat(2 + at, { logEnds: [{ topicId: harness.topic('a').id, partitions }] });
+    }
+    await harness.pass(ends.length > 0 ? 800 : 5600);
+    assert.equal(harness.partition('a').leader, leader);
+  });
+}
+
 test('partitions return to their preferred leaders automatically, some at a time', async () => {
   const settings = ['leader.imbalance.check.interval.seconds=10'];
   const harness = await clusterOf(2, settings);

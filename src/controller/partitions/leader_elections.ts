@@ -142,12 +142,12 @@ export function balanceLeaders(context: ControllerContext): ElectionRound {
   return electionRound(context, 'preferred', (_, { partition }) => !partition.hasPreferredLeader);
 }
 
-/** Elects any available replica for partitions without a leader, if their topic allows unclean elections. */
+/** Elects the only available replica for partitions without a leader, if their topic allows unclean elections. */
 export function electUncleanLeaders(context: ControllerContext): ElectionRound {
   return electionRound(
     context,
     'unclean',
-    (changer, { topic, partition }) => !partition.hasLeader && changer.policiesOf(topic).uncleanElection,
+    (changer, place) => !place.partition.hasLeader && changer.uncleanCandidates(place).length === 1,
   );
 }
 

@@ -17,7 +17,7 @@ import { PartitionChanger, type PartitionPlace } from './partition_changer.ts';
 
 /** After this time without a leader, the partition is led by the longest log among the available replicas. */
 const WAIT_FOR_ABSENT_MS = 30_000;
-/** A requested unclean election waits this long for log ends: two heartbeats at Kafka's interval, and a margin. */
+/** An unclean election waits this long for log ends: two heartbeats at Kafka's interval, and a margin. */
 const WAIT_FOR_REPORTS_MS = 5_000;
 const CHECK_REPORTS_MS = 100;
 /** The log ends for a requested election are kept this long, since a large one is decided in steps. */
@@ -50,6 +50,7 @@ function needsSurvey({ hasLeader, isr, elr, lastKnownElr }: PartitionRegistratio
  * had left the in-sync replicas before may have more records than it has now. So the controller asks the brokers, in
  * its responses to their heartbeats, where their logs end. It elects the replica with the latest leader epoch, and
  * among equal ones the longest log. Only the active controller has this state, in memory: a new one asks again.
+ * Unclean elections with several candidates use the same comparison.
  */
 export class LogSurvey {
   readonly #clock: Clock;
@@ -66,7 +67,7 @@ export class LogSurvey {
     return this.#isDue;
   }
 
-  /** A broker came back with a disk from an earlier state. */
+  /** Called when a partition may need an election by log length. */
   begin(): void {
     this.#isDue = true;
   }
@@ -105,12 +106,18 @@ export class LogSurvey {
       if (partition.hasLeader) return;
       const key = keyOf(topic.id, index);
       if (nowMs < this.#comparesUntilMs) left.add(key);
-      if (!needsSurvey(partition)) return;
       const place = { topic, index, partition };
-      const hasWaited = nowMs - this.#survey(place).sinceMs >= WAIT_FOR_ABSENT_MS;
+      const candidates = changer.uncleanCandidates(place);
+      if (candidates.length === 0 && !needsSurvey(partition)) return;
+      const waitedMs = nowMs - this.#survey(place).sinceMs;
       const ranked = this.rank(context, place);
-      const leader = hasWaited || ranked.length === partition.replicas.length ? ranked[0] : undefined;
-      const record = leader === undefined ? undefined : changer.change(place, { leader });
+      let record: MetadataRecord | undefined;
+      if (candidates.length > 0) {
+        if (waitedMs >= WAIT_FOR_REPORTS_MS || candidates.every(id => ranked.includes(id)))
+          record = changer.change(place, { uncleanOrder: ranked });
+      } else if (ranked.length >= (waitedMs >= WAIT_FOR_ABSENT_MS ? 1 : partition.replicas.length)) {
+        record = changer.change(place, { leader: ranked[0]! });
+      }
       if (record === undefined) left.add(key);
       else records.push(record);
     });

@@ -127,7 +127,14 @@ export class PartitionChanger {
   /** Changes a partition as {@link changeWhere} does. */
   leave(place: PartitionPlace): MetadataRecord | undefined {
     const isStaying = (replica: NodeId) => !this.#removed.has(replica) && !this.#unclean.includes(replica);
-    return this.change(place, { isr: place.partition.isr.filter(isStaying) });
+    const election = this.uncleanCandidates(place).length > 1 ? 'online' : undefined;
+    return this.change(place, { isr: place.partition.isr.filter(isStaying) }, election);
+  }
+
+  /** The replicas that an automatic unclean election may choose. `log_survey.ts` chooses among several. */
+  uncleanCandidates({ partition, topic }: PartitionPlace): NodeId[] {
+    if (!this.policiesOf(topic).uncleanElection) return [];
+    return partition.replicas.filter(replica => this.#canLead(partition, replica, {}));
   }
 
   /** Takes the leadership, and the place among the in-sync replicas, from impaired replicas that others can replace. */
