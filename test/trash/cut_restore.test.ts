@@ -153,6 +153,7 @@ test('a preview counts what a change deletes', async () => {
 test('records that retention deletes from a restored topic go to the trash', async () => {
   const world = await withOrders(1, { 'retention.ms': '7' });
   await world.delete('orders');
+  await world.time.advance(2_000);
   ok(await world.restore('orders'));
   await world.applyRetention();
   assert.deepEqual(await world.read('orders'), []);
