@@ -8,6 +8,7 @@ import {
   registrationChange,
 } from '../../src/controller/nodes/broker_transitions.ts';
 import { alterPartition } from '../../src/controller/partitions/alter_partition.ts';
+import { DamagedReplicas } from '../../src/controller/partitions/damaged_replicas.ts';
 import { PartitionChanger } from '../../src/controller/partitions/partition_changer.ts';
 import {
   type AlterPartitionRequest,
@@ -193,6 +194,7 @@ export class ReplicaWorld {
       ownIncarnationId: undefined,
       voterIds: [],
       kraftVersion: 1,
+      damaged: new DamagedReplicas(),
     } as unknown as ControllerContext;
   }
 
