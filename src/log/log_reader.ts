@@ -37,6 +37,8 @@ export async function readSegments(
 ): Promise<BatchChunks | Failure> {
   let segment = segments.floor(startOffset) ?? segments.first;
   for (;;) {
+    // The active segment could grow during a rebuild. Until it is closed, searches skip its damaged pages.
+    if (segment.hasDamagedIndex && segment !== segments.active) await segment.rebuildIndexes();
     const range = await findRange(segment, startOffset, bounds);
     if (range !== undefined) return range;
     const found = await findInSegment(segment, startOffset, bounds);

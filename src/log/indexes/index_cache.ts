@@ -1,4 +1,4 @@
-/** Default memory limit for the indexes of closed segments. */
+/** Default memory limit for cached indexes and their pages. */
 export const DEFAULT_INDEX_CACHE_BYTES = 16 * 1024 * 1024;
 
 /** The place of one index in the {@link IndexCache}. It is empty if the index is not cached. */
@@ -8,7 +8,7 @@ export class IndexSlot<Index> {
 }
 
 /**
- * Caches the indexes of closed segments, for all logs of a broker. When the memory limit is reached, the least recently
+ * Caches pages and ends of index files, for all logs of a broker. When the memory limit is reached, the least recently
  * used ones go.
  */
 export class IndexCache {

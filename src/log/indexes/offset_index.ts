@@ -1,6 +1,6 @@
 import { assert } from '../../model/assert.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
-import { EntryBuffer } from './entry_buffer.ts';
+import { type Entry, EntryBuffer } from './entry_buffer.ts';
 
 /*
  * `.index`: the positions of offsets in the segment's file. Entries have 8 bytes: int32 offset relative to the
@@ -14,11 +14,11 @@ export const MAX_RELATIVE_OFFSET = 0x7fffffff;
 
 export class OffsetIndex {
   readonly baseOffset: Offset;
-  readonly #entries: EntryBuffer;
+  readonly entries: EntryBuffer;
 
   constructor(baseOffset: Offset, entries = new EntryBuffer(OFFSET_INDEX_ENTRY_BYTES)) {
     this.baseOffset = baseOffset;
-    this.#entries = entries;
+    this.entries = entries;
   }
 
   /**
@@ -44,47 +44,45 @@ export class OffsetIndex {
       relative = nextRelative;
       position = nextPosition;
     }
-    return new OffsetIndex(baseOffset, EntryBuffer.over(OFFSET_INDEX_ENTRY_BYTES, content.subarray(0, at)));
+    return new OffsetIndex(baseOffset, new EntryBuffer(OFFSET_INDEX_ENTRY_BYTES, content.subarray(0, at)));
   }
 
   get count(): number {
-    return this.#entries.count;
+    return this.entries.count;
   }
 
   get memoryBytes(): number {
-    return this.#entries.capacityBytes;
+    return this.entries.memoryBytes;
   }
 
   /** Offset of the last entry; the base offset if there is none. */
   get lastOffset(): Offset {
-    return this.count === 0 ? this.baseOffset : this.#offset(this.count - 1);
+    return this.#offset(this.entries.last);
   }
 
   /** Position of the last entry; 0 if there is none. */
   get lastPosition(): number {
-    return this.count === 0 ? 0 : this.#position(this.count - 1);
+    return this.#position(this.entries.last);
   }
 
-  #offset(entry: number): Offset {
-    return asOffset(
-      this.baseOffset + BigInt(this.#entries.bytes.readInt32BE(entry * OFFSET_INDEX_ENTRY_BYTES)),
-    );
+  #offset(entry: Entry | undefined): Offset {
+    return asOffset(this.baseOffset + BigInt(entry?.bytes.readInt32BE(entry.at) ?? 0));
   }
 
-  #position(entry: number): number {
-    return this.#entries.bytes.readInt32BE(entry * OFFSET_INDEX_ENTRY_BYTES + 4);
+  #position(entry: Entry | undefined): number {
+    return entry?.bytes.readInt32BE(entry.at + 4) ?? 0;
   }
 
   /** The position from which to search for `offset`: all batches before it end below `offset`. */
   lookup(offset: Offset): number {
-    const entry = this.#floor(offset);
-    return entry < 0 ? 0 : this.#position(entry);
+    return this.#position(this.#floor(offset));
   }
 
-  /** The position of the first indexed batch that ends at `offset` or later; undefined if there is none. */
+  /** The position of the first indexed batch that ends at `offset` or later; undefined if none is known. */
   nextPosition(offset: Offset): number | undefined {
-    const entry = this.#floor(asOffset(offset - 1n)) + 1;
-    return entry < this.count ? this.#position(entry) : undefined;
+    const before = this.#floor(asOffset(offset - 1n));
+    const entry = this.entries.get((before?.number ?? -1) + 1);
+    return entry && this.#position(entry);
   }
 
   /**
@@ -95,19 +93,18 @@ export class OffsetIndex {
     maxPosition: number,
     upTo: Offset,
   ): { readonly position: number; readonly lastOffset: Offset } | undefined {
-    const entry = this.#entries.floor(
-      index => this.#position(index) <= maxPosition && this.#offset(index) < upTo,
+    const relative = Number(upTo - this.baseOffset);
+    const entry = this.entries.floor(
+      (bytes, at) => bytes.readInt32BE(at + 4) <= maxPosition && bytes.readInt32BE(at) < relative,
     );
-    return entry < 0 ? undefined : { position: this.#position(entry), lastOffset: this.#offset(entry) };
+    return entry && { position: this.#position(entry), lastOffset: this.#offset(entry) };
   }
 
-  /** Index of the last entry whose offset is not above `offset`; -1 if there is none. */
-  #floor(offset: Offset): number {
-    if (offset < this.baseOffset) return -1;
+  /** The last entry whose offset is not above `offset`. */
+  #floor(offset: Offset): Entry | undefined {
+    if (offset < this.baseOffset) return undefined;
     const relative = Number(offset - this.baseOffset);
-    return this.#entries.floor(
-      entry => this.#entries.bytes.readInt32BE(entry * OFFSET_INDEX_ENTRY_BYTES) <= relative,
-    );
+    return this.entries.floor((bytes, at) => bytes.readInt32BE(at) <= relative);
   }
 
   /** Adds an entry. Its offset and position must be above those of the last one. */
@@ -118,18 +115,18 @@ export class OffsetIndex {
     if (this.count > 0 && offset <= this.lastOffset) {
       assert(false, `offset ${offset} is indexed after ${this.lastOffset}`);
     }
-    const { bytes, at } = this.#entries.extend();
+    const { bytes, at } = this.entries.extend();
     bytes.writeInt32BE(relative, at);
     bytes.writeInt32BE(position, at + 4);
   }
 
   /** Removes the entries for `offset` and above. */
   truncateTo(offset: Offset): void {
-    this.#entries.truncate(this.#floor(asOffset(offset - 1n)) + 1);
+    this.entries.truncateAfter(this.#floor(asOffset(offset - 1n)));
   }
 
   /** The content of the file, from the entry `from` on. */
   content(from = 0): Buffer {
-    return this.#entries.content(from);
+    return this.entries.content(from);
   }
 }

@@ -2,6 +2,8 @@ import type { Offset } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
 import { NO_TIMESTAMP } from '../../records/record.ts';
 import { FileSuffix } from '../files/file_names.ts';
+import type { EntryBuffer } from './entry_buffer.ts';
+import type { IndexPages } from './index_pages.ts';
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES, OffsetIndex } from './offset_index.ts';
 import { TIME_INDEX_ENTRY_BYTES, TimeIndex, type TimestampOffset } from './time_index.ts';
 import {
@@ -23,7 +25,7 @@ export interface IndexedBatch {
 interface IndexFile {
   readonly suffix: FileSuffix;
   readonly entryBytes: number;
-  readonly index: { readonly count: number; content(from?: number): Buffer };
+  readonly index: { readonly count: number; readonly entries?: EntryBuffer; content(from?: number): Buffer };
   /** Number of entries that are stored in the file. Bytes after them are invalid. */
   persisted: number;
   /**
@@ -33,7 +35,7 @@ interface IndexFile {
 }
 
 /**
- * The three indexes of a growing segment, in memory. An append does not write to their files; {@link persist} does.
+ * The three indexes of a growing segment. An append does not write to their files; {@link persist} does.
  * After a crash, the missing entries are rebuilt from the log.
  */
 export class SegmentIndexes {
@@ -130,6 +132,8 @@ export class SegmentIndexes {
   ): void {
     this.offsets.truncateTo(offset);
     this.times.truncateTo(offset);
+    // Damage may have cost earlier entries, too. Recovery relies on the time index to cover each indexed batch.
+    if (this.times.entries.isDamaged) this.offsets.truncateTo(this.times.last.offset);
     this.transactions.truncateTo(offset);
     this.#largest = largestFrom(this.offsets.lookup(this.times.last.offset), this.times.last);
     this.#bytesSinceEntry = 0;
@@ -138,6 +142,18 @@ export class SegmentIndexes {
       file.persisted = file.index.count;
       file.isStale = true;
     }
+  }
+
+  /** Frees the memory of the offset and time entries that are in the files, except for their ends. */
+  release(offsetPages: IndexPages, timePages: IndexPages): void {
+    for (const { index, persisted } of this.#files) {
+      index.entries?.release(persisted, index === this.offsets ? offsetPages : timePages);
+    }
+  }
+
+  /** Removes the pages of the files from the cache. */
+  dropPages(): void {
+    for (const { index } of this.#files) index.entries?.dropPages();
   }
 
   /**
@@ -163,8 +179,10 @@ async function writeEntries(disk: Disk, path: string, file: IndexFile): Promise<
   const { count } = file.index;
   const handle = disk.open(path, 'create');
   try {
-    // The stored entries are kept, unless the file has become shorter.
-    const kept = handle.sizeBytes >= file.persisted * file.entryBytes ? file.persisted : 0;
+    // The stored entries are kept, unless the file has become shorter. Lost entries that are not in memory become
+    // zeros, which a search takes for damage.
+    const pagedCount = file.index.entries?.pagedCount ?? 0;
+    const kept = handle.sizeBytes >= file.persisted * file.entryBytes ? file.persisted : pagedCount;
     const position = kept * file.entryBytes;
     if (handle.sizeBytes > position) handle.truncate(position);
     if (count > kept) handle.write(position, [file.index.content(kept)]);

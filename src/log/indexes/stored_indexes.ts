@@ -3,9 +3,10 @@ import { NO_TIMESTAMP } from '../../records/record.ts';
 import { FileSuffix } from '../files/file_names.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
 import { IndexSlot } from './index_cache.ts';
-import { OffsetIndex } from './offset_index.ts';
+import { IndexPages, PAGE_ENTRIES } from './index_pages.ts';
+import { OFFSET_INDEX_ENTRY_BYTES, OffsetIndex } from './offset_index.ts';
 import { SegmentIndexes } from './segment_indexes.ts';
-import { TimeIndex } from './time_index.ts';
+import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from './time_index.ts';
 import { TransactionIndex } from './transaction_index.ts';
 
 /** The offset index of a segment up to this size may have no entries. */
@@ -19,6 +20,16 @@ interface CachedIndex {
   readonly memoryBytes: number;
 }
 
+type PagedIndex = OffsetIndex | TimeIndex;
+
+/** An index file that is searched by page. */
+interface PagedFormat<Index extends PagedIndex> {
+  readonly suffix: FileSuffix;
+  readonly entryBytes: number;
+  /** Checks consecutive entries against the segment as it was when the format was made, also during a truncation. */
+  parse(content: Buffer): Index | string;
+}
+
 /** The facts of a segment that its indexes are checked against. */
 interface IndexedSegment {
   readonly baseOffset: Offset;
@@ -28,7 +39,10 @@ interface IndexedSegment {
   path(suffix: FileSuffix): string;
 }
 
-/** The index files of a segment. Indexes that were read recently are in the {@link IndexCache}. */
+/**
+ * The index files of a segment. A large offset or time index is opened by reading its end, and searched by page. It is
+ * read whole only by recovery, or if its end is invalid or unused. Recent reads are in the {@link IndexCache}.
+ */
 export class StoredIndexes {
   readonly #environment: SegmentEnvironment;
   readonly #segment: IndexedSegment;
@@ -42,10 +56,65 @@ export class StoredIndexes {
   }
 
   /** To be called when the indexes were written to the files. Puts them into the cache. */
-  keep({ offsets, times, transactions }: SegmentIndexes): void {
+  keep(indexes: SegmentIndexes): void {
+    const { offsets, times, transactions } = indexes;
+    this.release(indexes);
     this.#put(this.#offsets, offsets);
     this.#put(this.#times, times);
     this.#put(this.#transactions, transactions);
+  }
+
+  /** Frees the memory of the entries that were written to the files. */
+  release(indexes: SegmentIndexes): void {
+    indexes.release(this.#pages(this.#offsetFormat), this.#pages(this.#timeFormat));
+  }
+
+  /** Whether a search has met a damaged page. */
+  get isDamaged(): boolean {
+    return this.#offsets.value?.entries.isDamaged === true || this.#times.value?.entries.isDamaged === true;
+  }
+
+  get #offsetFormat(): PagedFormat<OffsetIndex> {
+    const { baseOffset, sizeBytes } = this.#segment;
+    const parse = (content: Buffer) => OffsetIndex.parse(baseOffset, content, sizeBytes);
+    return { suffix: FileSuffix.offsetIndex, entryBytes: OFFSET_INDEX_ENTRY_BYTES, parse };
+  }
+
+  get #timeFormat(): PagedFormat<TimeIndex> {
+    const { baseOffset, endOffset } = this.#segment;
+    const parse = (content: Buffer) => TimeIndex.parse(baseOffset, content, endOffset);
+    return { suffix: FileSuffix.timeIndex, entryBytes: TIME_INDEX_ENTRY_BYTES, parse };
+  }
+
+  #pages({ suffix, entryBytes, parse }: PagedFormat<PagedIndex>): IndexPages {
+    const { indexCache, logger } = this.#environment;
+    let isReported = false;
+    return new IndexPages(indexCache, entryBytes, (from, to) => {
+      const content = this.#contentNow(suffix, from * entryBytes, (to - from) * entryBytes);
+      const index = parse(content);
+      if (typeof index !== 'string' && index.count === to - from) return content;
+      const problem = typeof index === 'string' ? index : 'entries are missing';
+      const path = this.#segment.path(suffix);
+      if (!isReported) logger.warn('cannot use a page of an index', { path, firstEntry: from, problem });
+      isReported = true;
+      return undefined;
+    });
+  }
+
+  /** Opens a large index by its last entries. Undefined if the file has to be read whole. */
+  #openEnd<Index extends PagedIndex>(format: PagedFormat<Index>): Index | undefined {
+    const { disk } = this.#environment;
+    const { suffix, entryBytes } = format;
+    const path = this.#segment.path(suffix);
+    const pagedCount = disk.exists(path) ? disk.fileSizeBytes(path) / entryBytes - PAGE_ENTRIES : 0;
+    if (pagedCount <= 0 || !Number.isInteger(pagedCount)) return undefined;
+    // The entry before the end is read only to validate the next one.
+    const index = format.parse(this.#contentNow(suffix, (pagedCount - 1) * entryBytes));
+    if (typeof index === 'string' || index.count !== PAGE_ENTRIES + 1) return undefined;
+    const pages = this.#pages(format);
+    index.entries.prepend(pagedCount - 1, pages);
+    index.entries.release(index.count, pages);
+    return index;
   }
 
   #put<Index extends CachedIndex>(slot: IndexSlot<Index>, index: Index): void {
@@ -54,6 +123,8 @@ export class StoredIndexes {
 
   /** Removes the indexes from the cache. */
   drop(): void {
+    this.#offsets.value?.entries.dropPages();
+    this.#times.value?.entries.dropPages();
     for (const slot of [this.#offsets, this.#times, this.#transactions]) {
       this.#environment.indexCache.drop(slot);
     }
@@ -65,11 +136,9 @@ export class StoredIndexes {
 
   /** Undefined if the file is missing or corrupt. @throws {DiskError} */
   offsetIndex(): OffsetIndex | Promise<OffsetIndex | undefined> {
-    const { baseOffset, sizeBytes } = this.#segment;
-    return this.#get(this.#offsets, FileSuffix.offsetIndex, content => {
-      const index = OffsetIndex.parse(baseOffset, content, sizeBytes);
-      return typeof index !== 'string' && index.count === 0 && this.#needsOffsetIndex ? 'it is empty' : index;
-    });
+    return (
+      this.cachedOffsetIndex ?? this.#open(this.#offsets, this.#offsetFormat, () => this.#needsOffsetIndex)
+    );
   }
 
   /** Whether the segment is so large that its offset index must have entries. */
@@ -80,11 +149,8 @@ export class StoredIndexes {
 
   /** Undefined if the file is missing or corrupt. @throws {DiskError} */
   timeIndex(): TimeIndex | Promise<TimeIndex | undefined> {
-    const { baseOffset, endOffset } = this.#segment;
-    return this.#get(this.#times, FileSuffix.timeIndex, content => {
-      const index = TimeIndex.parse(baseOffset, content, endOffset);
-      return typeof index !== 'string' && index.count === 0 && this.#hasTimestamps ? 'it is empty' : index;
-    });
+    const cached = this.#environment.indexCache.get(this.#times);
+    return cached ?? this.#open(this.#times, this.#timeFormat, () => this.#hasTimestamps);
   }
 
   get #hasTimestamps(): boolean {
@@ -106,12 +172,22 @@ export class StoredIndexes {
     );
   }
 
-  #get<Index extends CachedIndex>(
+  #open<Index extends PagedIndex>(
     slot: IndexSlot<Index>,
-    suffix: FileSuffix,
-    parse: (content: Buffer) => Index | string,
+    format: PagedFormat<Index>,
+    needsEntries: () => boolean,
   ): Index | Promise<Index | undefined> {
-    return this.#environment.indexCache.get(slot) ?? this.#load(slot, suffix, parse);
+    const paged = this.#openEnd(format);
+    if (paged !== undefined) {
+      this.#put(slot, paged);
+      return paged;
+    }
+    return this.#load(slot, format.suffix, content => {
+      const index = format.parse(content);
+      if (typeof index === 'string') return index;
+      index.entries.release(index.count, this.#pages(format));
+      return index.count === 0 && needsEntries() ? 'it is empty' : index;
+    });
   }
 
   /** Reads an index file. If it is missing or corrupt, logs a warning and returns undefined. */
@@ -153,13 +229,16 @@ export class StoredIndexes {
 
   /**
    * Reads all indexes synchronously, without the cache.
+   * @param onlyEnds whether to leave the earlier pages of large indexes unread and unchecked
    * @returns what is wrong if one is corrupt
    * @throws {DiskError}
    */
-  readNow(): SegmentIndexes | string {
-    const { baseOffset, endOffset, sizeBytes } = this.#segment;
-    const offsets = OffsetIndex.parse(baseOffset, this.#contentNow(FileSuffix.offsetIndex), sizeBytes);
-    const times = TimeIndex.parse(baseOffset, this.#contentNow(FileSuffix.timeIndex), endOffset);
+  readNow({ onlyEnds = false } = {}): SegmentIndexes | string {
+    const { sizeBytes } = this.#segment;
+    const read = <Index extends PagedIndex>(format: PagedFormat<Index>): Index | string =>
+      (onlyEnds ? this.#openEnd(format) : undefined) ?? format.parse(this.#contentNow(format.suffix));
+    const offsets = read(this.#offsetFormat);
+    const times = read(this.#timeFormat);
     const transactions = this.#readTransactionsNow();
     if (typeof offsets === 'string' || typeof times === 'string' || typeof transactions === 'string') {
       return [offsets, times, transactions].filter(each => typeof each === 'string').join('; ');
@@ -180,13 +259,13 @@ export class StoredIndexes {
     return typeof index === 'string' ? index : undefined;
   }
 
-  #contentNow(suffix: FileSuffix): Buffer {
+  #contentNow(suffix: FileSuffix, position = 0, length?: number): Buffer {
     const { disk } = this.#environment;
     const path = this.#segment.path(suffix);
     if (!disk.exists(path)) return Buffer.alloc(0);
     const file = disk.open(path, 'read');
     try {
-      return file.readNow(0, file.sizeBytes);
+      return file.readNow(position, length ?? file.sizeBytes - position);
     } finally {
       file.close();
     }

@@ -1,7 +1,7 @@
 import { asOffset, type Offset } from '../../model/ids.ts';
 import { int64At, setInt64At } from '../../records/header_fields.ts';
 import { NO_TIMESTAMP } from '../../records/record.ts';
-import { EntryBuffer } from './entry_buffer.ts';
+import { type Entry, EntryBuffer } from './entry_buffer.ts';
 
 /*
  * `.timeindex`: entries of 12 bytes: int64 timestamp, int32 offset relative to the segment's base offset. An entry (t,
@@ -18,11 +18,11 @@ export interface TimestampOffset {
 
 export class TimeIndex {
   readonly baseOffset: Offset;
-  readonly #entries: EntryBuffer;
+  readonly entries: EntryBuffer;
 
   constructor(baseOffset: Offset, entries = new EntryBuffer(TIME_INDEX_ENTRY_BYTES)) {
     this.baseOffset = baseOffset;
-    this.#entries = entries;
+    this.entries = entries;
   }
 
   /**
@@ -34,61 +34,54 @@ export class TimeIndex {
     if (content.length % TIME_INDEX_ENTRY_BYTES !== 0) {
       return `its size of ${content.length} bytes is not a multiple of ${TIME_INDEX_ENTRY_BYTES}`;
     }
+    const relativeEnd = Number(nextOffset - baseOffset);
     let timestamp = NO_TIMESTAMP;
     let relative = 0;
     let at = 0;
     for (; at < content.length; at += TIME_INDEX_ENTRY_BYTES) {
-      const nextTimestamp = content.readBigInt64BE(at);
+      const nextTimestamp = int64At(content, at);
       const nextRelative = content.readInt32BE(at + 8);
       if (nextTimestamp === 0n && nextRelative === 0 && isZero(content, at)) break;
-      if (
-        nextTimestamp <= timestamp ||
-        nextRelative < relative ||
-        baseOffset + BigInt(nextRelative) >= nextOffset
-      ) {
+      if (nextTimestamp <= timestamp || nextRelative < relative || nextRelative >= relativeEnd) {
         return `entry ${at / TIME_INDEX_ENTRY_BYTES} (${nextTimestamp} at ${nextRelative}) does not follow (${timestamp} at ${relative}) in a segment of the offsets ${baseOffset} to ${nextOffset}`;
       }
       timestamp = nextTimestamp;
       relative = nextRelative;
     }
-    return new TimeIndex(baseOffset, EntryBuffer.over(TIME_INDEX_ENTRY_BYTES, content.subarray(0, at)));
+    return new TimeIndex(baseOffset, new EntryBuffer(TIME_INDEX_ENTRY_BYTES, content.subarray(0, at)));
   }
 
   get count(): number {
-    return this.#entries.count;
+    return this.entries.count;
   }
 
   get memoryBytes(): number {
-    return this.#entries.capacityBytes;
+    return this.entries.memoryBytes;
   }
 
   /** The last entry, which has the largest timestamp. Without entries it is {@link NO_TIMESTAMP} at the base offset. */
   get last(): TimestampOffset {
-    if (this.count === 0) return { timestamp: NO_TIMESTAMP, offset: this.baseOffset };
-    return this.#entry(this.count - 1);
+    return this.#decode(this.entries.last);
   }
 
-  #entry(entry: number): TimestampOffset {
-    const at = entry * TIME_INDEX_ENTRY_BYTES;
+  #decode(entry: Entry | undefined): TimestampOffset {
+    if (entry === undefined) return { timestamp: NO_TIMESTAMP, offset: this.baseOffset };
+    const { bytes, at } = entry;
     return {
-      timestamp: int64At(this.#entries.bytes, at),
-      offset: asOffset(this.baseOffset + BigInt(this.#entries.bytes.readInt32BE(at + 8))),
+      timestamp: int64At(bytes, at),
+      offset: asOffset(this.baseOffset + BigInt(bytes.readInt32BE(at + 8))),
     };
   }
 
   /** The offset from which to search for `timestamp`: all records before it are earlier. */
   lookup(timestamp: bigint): Offset {
-    const bytes = this.#entries.bytes;
-    const entry = this.#entries.floor(
-      each => bytes.readBigInt64BE(each * TIME_INDEX_ENTRY_BYTES) < timestamp,
-    );
-    return entry < 0 ? this.baseOffset : this.#entry(entry).offset;
+    return this.#decode(this.entries.floor((bytes, at) => int64At(bytes, at) < timestamp)).offset;
   }
 
   /** Adds an entry if its timestamp is above that of the last one. */
   append({ timestamp, offset }: TimestampOffset): void {
     if (timestamp <= this.last.timestamp) return;
-    const { bytes, at } = this.#entries.extend();
+    const { bytes, at } = this.entries.extend();
     setInt64At(bytes, at, timestamp);
     bytes.writeInt32BE(Number(offset - this.baseOffset), at + 8);
   }
@@ -96,16 +89,12 @@ export class TimeIndex {
   /** Removes the entries for `offset` and above. */
   truncateTo(offset: Offset): void {
     const relative = Number(offset - this.baseOffset);
-    const bytes = this.#entries.bytes;
-    const entry = this.#entries.floor(
-      each => bytes.readInt32BE(each * TIME_INDEX_ENTRY_BYTES + 8) < relative,
-    );
-    this.#entries.truncate(entry + 1);
+    this.entries.truncateAfter(this.entries.floor((bytes, at) => bytes.readInt32BE(at + 8) < relative));
   }
 
   /** The content of the file, from the entry `from` on. */
   content(from = 0): Buffer {
-    return this.#entries.content(from);
+    return this.entries.content(from);
   }
 }
 

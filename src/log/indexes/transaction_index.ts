@@ -78,12 +78,24 @@ export class TransactionIndex {
    * @returns whether later segments have no more of them
    */
   collect(startOffset: Offset, endOffset: Offset, found: AbortedTransaction[]): boolean {
-    for (const transaction of this.#transactions) {
-      if (transaction.lastOffset >= startOffset && transaction.firstOffset < endOffset)
-        found.push(transaction);
+    for (let entry = this.#countBefore(startOffset); entry < this.count; entry++) {
+      const transaction = this.#transactions[entry]!;
+      if (transaction.firstOffset < endOffset) found.push(transaction);
       if (transaction.lastStableOffset >= endOffset) return true;
     }
     return false;
+  }
+
+  /** The number of transactions whose marker is below `offset`. */
+  #countBefore(offset: Offset): number {
+    let low = 0;
+    let high = this.count;
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (this.#transactions[middle]!.lastOffset < offset) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 
   /** The content of the file, from the entry `from` on. */

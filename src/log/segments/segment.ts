@@ -25,9 +25,9 @@ const UNCACHE_STEP_BYTES = 4 * 1024 * 1024;
 const SUFFIXES = Object.values(FileSuffix);
 
 /**
- * A part of a log: a file of batches, with its indexes. The last segment of a log is active: it grows, and its indexes
- * are in memory. The indexes of the others are read when they are needed, and rebuilt from the batches if they are
- * missing or corrupt.
+ * A part of a log: a file of batches, with its indexes. The last segment of a log is active: it grows, and the ends of
+ * its indexes are in memory. The indexes of the others are read when they are needed, and rebuilt from the batches if
+ * they are missing or corrupt.
  */
 export class Segment {
   readonly #environment: SegmentEnvironment;
@@ -133,8 +133,8 @@ export class Segment {
   }
 
   /**
-   * The indexes of a growing segment. If they are not in memory, they are read synchronously. They were checked when
-   * the log was opened.
+   * The indexes of a growing segment. If they are not in memory, their ends are read synchronously. Those were
+   * checked when the log was opened.
    * @throws {DiskError}
    */
   get growing(): SegmentIndexes {
@@ -144,7 +144,7 @@ export class Segment {
   }
 
   #readIndexesNow(): SegmentIndexes {
-    const indexes = this.stored.readNow();
+    const indexes = this.stored.readNow({ onlyEnds: true });
     if (typeof indexes === 'string') throw corruptIndex(this.path(FileSuffix.log), indexes);
     return indexes;
   }
@@ -202,6 +202,7 @@ export class Segment {
   /** Writes the index files and syncs them, but not their names in the directory. @throws {DiskError} */
   async persistIndexes(): Promise<void> {
     await this.#indexes?.persist(this.#environment.disk, suffix => this.path(suffix));
+    if (this.#indexes !== undefined) this.stored.release(this.#indexes);
   }
 
   /** Releases the memory of the indexes, which must be stored. The cache may keep them. */
@@ -248,6 +249,11 @@ export class Segment {
         throw corruptIndex(this.path(FileSuffix.transactionIndex), 'an aborted transaction');
       return index;
     });
+  }
+
+  /** Whether a search has met a damaged page in index files that are not being written. */
+  get hasDamagedIndex(): boolean {
+    return !this.isGrowing && !this.isDeleted && this.#stored?.isDamaged === true;
   }
 
   /** Rebuilds the offset index and the time index from the batches. @throws {DiskError} */
@@ -406,6 +412,7 @@ export class Segment {
   /** Closes the file once no operation is running on it, and releases the memory of the indexes. */
   close(): void {
     this.file.abandon();
+    this.#indexes?.dropPages();
     this.#stored?.drop();
     this.#indexes = undefined;
   }
