@@ -480,6 +480,7 @@ export class PartitionLog {
       if (transactionsRefusal !== undefined) return transactionsRefusal;
       const found: AbortedTransaction[] = [];
       for (const segment of this.#core.segments.from(startOffset)) {
+        if (!segment.mayHaveAborts) continue;
         const index = await segment.transactionIndex();
         if (index.collect(startOffset, endOffset, found)) break;
       }

@@ -33,7 +33,8 @@ export async function findTimestamp(
   range: SearchRange,
 ): Promise<FoundTimestamp | undefined | Failure> {
   for (const segment of segments.from(range.startOffset)) {
-    if ((await segment.largestTimestamp()).timestamp < timestamp) continue;
+    const largest = segment.knownLargestTimestamp ?? (await segment.largestTimestamp());
+    if (largest.timestamp < timestamp) continue;
     const index = await segment.timeIndex();
     const startOffset = maxOffset(index.lookup(timestamp), range.startOffset);
     const endOffset = minOffset(segment.endOffset, range.endOffset);
@@ -59,7 +60,7 @@ export async function findMaxTimestamp(
   let largest = NO_TIMESTAMP;
   let offset: Offset | undefined;
   for (const segment of segments.from(range.startOffset)) {
-    const last = await segment.largestTimestamp();
+    const last = segment.knownLargestTimestamp ?? (await segment.largestTimestamp());
     if (last.timestamp <= largest) continue;
     largest = last.timestamp;
     offset = last.offset;

@@ -48,6 +48,8 @@ export class Segment {
   #rebuilding: Promise<SegmentIndexes> | undefined;
   /** The last entry of the time index, if it was needed before. */
   #largestTimestamp: TimestampOffset | undefined;
+  /** Whether the stored transaction index is known to be empty. */
+  #hasNoAborts = false;
   /** The largest timestamp of the first batch, if it was needed before. */
   #firstTimestamp: bigint | undefined;
   /** The system was told to drop the bytes before this position from its cache. */
@@ -210,6 +212,7 @@ export class Segment {
     const indexes = this.#indexes;
     if (indexes === undefined) return;
     this.#indexes = undefined;
+    this.#hasNoAborts = indexes.transactions.count === 0;
     this.stored.keep(indexes);
   }
 
@@ -242,13 +245,26 @@ export class Segment {
   transactionIndex(): MaybePromise<TransactionIndex> {
     if (this.#indexes !== undefined) return this.#indexes.transactions;
     const stored = this.stored.transactionIndex();
-    if (!(stored instanceof Promise)) return stored;
+    if (!(stored instanceof Promise)) {
+      this.#hasNoAborts = stored.count === 0;
+      return stored;
+    }
     return stored.then(index => {
       // The index was valid when the log was opened, and only recovery can rebuild it.
       if (index === undefined)
         throw corruptIndex(this.path(FileSuffix.transactionIndex), 'an aborted transaction');
       return index;
     });
+  }
+
+  /** False if the {@link transactionIndex} is known to be empty. */
+  get mayHaveAborts(): boolean {
+    return this.isGrowing || !this.#hasNoAborts;
+  }
+
+  /** The {@link largestTimestamp}, if it is in memory. */
+  get knownLargestTimestamp(): TimestampOffset | undefined {
+    return this.#indexes?.largestTimestamp ?? this.#largestTimestamp;
   }
 
   /** Whether a search has met a damaged page in index files that are not being written. */
@@ -303,8 +319,8 @@ export class Segment {
    * one.
    */
   largestTimestamp(): MaybePromise<TimestampOffset> {
-    if (this.#indexes !== undefined) return this.#indexes.largestTimestamp;
-    if (this.#largestTimestamp !== undefined) return this.#largestTimestamp;
+    const known = this.knownLargestTimestamp;
+    if (known !== undefined) return known;
     const index = this.timeIndex();
     const keep = ({ last }: TimeIndex): TimestampOffset => {
       this.#largestTimestamp = last;
@@ -412,6 +428,7 @@ export class Segment {
   /** Closes the file once no operation is running on it, and releases the memory of the indexes. */
   close(): void {
     this.file.abandon();
+    this.#hasNoAborts = false;
     this.#indexes?.dropPages();
     this.#stored?.drop();
     this.#indexes = undefined;
