@@ -142,6 +142,16 @@ export class SimulatedFile {
     return result;
   }
 
+  /** The bytes on the disk itself. */
+  readStable(): Buffer {
+    const result = Buffer.alloc(this.#stableSizeBytes);
+    for (const [index, { stable }] of this.#pages) {
+      const at = index * PAGE_BYTES;
+      if (stable !== undefined && at < result.length) result.set(stable.subarray(0, result.length - at), at);
+    }
+    return result;
+  }
+
   truncate(sizeBytes: number): void {
     this.#version++;
     if (sizeBytes < this.#sizeBytes) {

@@ -57,7 +57,7 @@ export function findDamage(
   return undefined;
 }
 
-function* batchesIn(bytes: Buffer): Iterable<StoredBatch> {
+export function* batchesIn(bytes: Buffer): Iterable<StoredBatch> {
   for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
     const end = at + OVERHEAD_BYTES + bytes.readInt32BE(at + LENGTH_AT);
     if (end > bytes.length || end < at + HEADER_BYTES) return;

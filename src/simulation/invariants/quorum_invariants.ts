@@ -9,8 +9,8 @@ import { crc32c } from '../../records/crc32c.ts';
 import type { BrokerProcess } from '../broker_process.ts';
 import { logFilesOf } from '../simulated_log_files.ts';
 import type { WorldNode } from '../world/world_node.ts';
-
-const METADATA_DIRECTORY = '/data/__cluster_metadata-0';
+import { METADATA_DIRECTORY } from './damage_invariants.ts';
+import { ReadAheadInvariant } from './read_ahead_invariant.ts';
 
 interface Committed {
   readonly lastOffset: Offset;
@@ -27,7 +27,7 @@ interface Seen {
 /**
  * The invariants of the quorum, checked without its own code: all nodes receive the same batch at an offset, an epoch
  * has one leader, the epoch and the high watermark of a node never go back, and what a node receives is on its disk
- * unless it reads ahead.
+ * or, if it reads ahead, on those of a majority.
  */
 export class QuorumInvariants {
   readonly #fail: (text: string) => void;
@@ -39,10 +39,12 @@ export class QuorumInvariants {
   readonly #seen = new Map<number, Seen>();
   /** By end offset: a checksum of the snapshot. */
   readonly #snapshots = new Map<bigint, number>();
+  readonly #readAhead: ReadAheadInvariant;
   #committedEnd = 0n;
 
   constructor(fail: (text: string) => void) {
     this.#fail = fail;
+    this.#readAhead = new ReadAheadInvariant(fail);
   }
 
   /** The offset after the last metadata batch that any node received. */
@@ -53,6 +55,7 @@ export class QuorumInvariants {
   opened(node: WorldNode, process: BrokerProcess): void {
     this.#seen.set(node.id, { process, epoch: -1, highWatermark: -1n });
     process.services!.quorum.register(this.#listener(node, process));
+    this.#readAhead.opened(node, process);
     // The node's own publisher reads ahead of a slow disk. It must still get committed batches only.
     process.services!.quorum.register({
       ...this.#listener(node, process),

@@ -42,4 +42,12 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     replace: 'if (failure !== null) return snapshot;',
     profile: 'damage',
   },
+  {
+    name: 'ahead-uncommitted',
+    bug: 'a node with a slow disk acts on metadata that is not committed',
+    file: 'raft/read_ahead.ts',
+    find: 'feed.deliverAhead(batches, asOffset(partition.highWatermark))',
+    replace: 'feed.deliverAhead(batches, asOffset(partition.highWatermark + 1_000n))',
+    profile: 'sick',
+  },
 ];
