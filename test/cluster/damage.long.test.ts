@@ -323,6 +323,27 @@ test('two controllers that are damaged at the same offset stop', async () => {
   for (const failure of failures) assert.match(String(failure), /No other controller could repair it/);
 });
 
+test('a damaged controller gives its snapshot to another, also with an authorizer', async () => {
+  const settings = [
+    ...SNAPSHOTS,
+    'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users=User:ANONYMOUS',
+  ];
+  const world = await filled(3, settings);
+  for (const machine of world.all) machine.kill();
+  const [first, second] = world.all as [Machine, Machine];
+  // The first batch is left only in the older snapshots of the second node.
+  const snapshots = (machine: Machine) =>
+    namesIn(machine, METADATA)
+      .filter(name => name.endsWith('.checkpoint'))
+      .map(name => `${METADATA}/${name}`);
+  for (const path of snapshots(first)) flip(first, path, 70);
+  flip(first, `${METADATA}/${SEGMENT}`, 70);
+  for (const path of snapshots(second)) if (bytesAt(second, path).includes('orders')) flip(second, path, 70);
+  for (const where of [70, 'orders']) flip(second, `${METADATA}/${SEGMENT}`, where);
+  await start(world, first, second);
+});
+
 test('the trash gives way to the copy of a damaged segment', async () => {
   const world = await filled(1, ['log.dir.reserve.bytes=1048576']);
   const node = world.machine(1);
