@@ -140,7 +140,7 @@ export class NodeProcess {
     this.#ready = new Promise(resolve => {
       createInterface({ input: child.stdout! }).on('line', line => {
         this.stdout += `${line}\n`;
-        if (line.startsWith('{')) resolve(JSON.parse(line) as Ready);
+        if (line.startsWith('{"')) resolve(JSON.parse(line) as Ready);
       });
       void this.#ended.then(() => resolve(undefined));
     });
@@ -198,8 +198,8 @@ export class NodeProcess {
   }
 
   /** The exit code, or the signal that ended the process. */
-  async ended(): Promise<number | string> {
-    const ended = await this.#within(this.#ended, 'end');
+  async ended(patienceMs = PATIENCE_MS): Promise<number | string> {
+    const ended = await this.#within(this.#ended, 'end', patienceMs);
     for (const client of this.#clients.splice(0)) client.close();
     return ended;
   }
@@ -227,12 +227,12 @@ export class NodeProcess {
     };
   }
 
-  async #within<T>(promise: Promise<T>, what: string): Promise<T> {
+  async #within<T>(promise: Promise<T>, what: string, patienceMs = PATIENCE_MS): Promise<T> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
       const fail = () =>
-        reject(new Error(`The process did not ${what} in ${PATIENCE_MS} ms:\n${this.stderr}`));
-      timer = setTimeout(fail, PATIENCE_MS);
+        reject(new Error(`The process did not ${what} in ${patienceMs} ms:\n${this.stderr}`));
+      timer = setTimeout(fail, patienceMs);
     });
     try {
       return await Promise.race([promise, late]);

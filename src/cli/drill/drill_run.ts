@@ -8,7 +8,7 @@ import { asPartitionIndex } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import type { HealthStatus } from '../../monitor/judge_cluster.ts';
 import { findTopics } from '../find_topics.ts';
-import { judgeHealth } from '../health_verdict.ts';
+import { type Health, judgeHealth } from '../health_verdict.ts';
 import { readHealthFacts } from '../read_health.ts';
 import { type Audit, PATIENCE_MS, Workload } from './workload.ts';
 
@@ -89,12 +89,12 @@ export class DrillRun {
   }
 
   /** The verdict of `odradek cluster health`; undefined if no broker answered. */
-  async askHealth(): Promise<HealthStatus | undefined> {
+  async askHealth(): Promise<Health | undefined> {
     const facts = await readHealthFacts(this.client);
     if (failed(facts)) return undefined;
-    const { verdict } = judgeHealth(facts);
-    if (this.#health.at(-1) !== verdict) this.#health.push(verdict);
-    return verdict;
+    const health = judgeHealth(facts);
+    if (this.#health.at(-1) !== health.verdict) this.#health.push(health.verdict);
+    return health;
   }
 
   /** @param otherwise the sentence of the failure, such as "Health did not turn green" */

@@ -1,6 +1,6 @@
 /* The steps of a drill on a throwaway cluster. */
 import process from 'node:process';
-import { describeQuorum } from '../../client/admin/cluster.ts';
+import { describeQuorum, electLeaders } from '../../client/admin/cluster.ts';
 import { deleteTopics } from '../../client/admin/topics.ts';
 import { restoreTopic } from '../../client/admin/trash.ts';
 import { commitOffsets, fetchOffsets } from '../../client/group/group_offsets.ts';
@@ -65,7 +65,7 @@ async function endure(run: DrillRun, workload: Workload, fault: Fault): Promise<
   await workload.settle();
   const unnoticed = await run.until(
     `Health did not show the loss of broker ${id}`,
-    async () => ((await run.askHealth()) ?? 'green') !== 'green',
+    async () => ((await run.askHealth())?.verdict ?? 'green') !== 'green',
   );
   const stayedDown = await Promise.race([fault.end(id), untilGreen(run)]);
   return unnoticed ?? stayedDown ?? (await untilGreen(run));
@@ -83,8 +83,17 @@ async function findVictim(run: DrillRun, { victim }: Fault): Promise<number | Fa
   );
 }
 
-function untilGreen(run: DrillRun): Promise<Failure | undefined> {
-  return run.until('Health did not turn green', async () => (await run.askHealth()) === 'green');
+async function untilGreen(run: DrillRun): Promise<Failure | undefined> {
+  let cause = '';
+  const overdue = await run.until('Health did not turn green', async () => {
+    const problems = (await run.askHealth())?.reasons.filter(({ verdict }) => verdict !== 'green');
+    cause = problems?.map(({ text }) => text).join(' ') ?? 'No broker answers.';
+    // The controller would give a broker its leaderships back only after minutes.
+    if (problems?.length === 1 && problems[0]!.what === 'PreferredReplicaImbalance')
+      await electLeaders(run.client, undefined, { isUnclean: false });
+    return problems?.length === 0;
+  });
+  return overdue && new Failure(overdue.code, `${overdue.message}. ${cause}`);
 }
 
 async function deleteAndRestore(run: DrillRun, workload: Workload): Promise<Failure | undefined> {
