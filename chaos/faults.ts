@@ -3,6 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { SeededRandom } from '../src/simulation/seeded_random.ts';
 import { type ChaosCluster, hostOf } from './chaos_cluster.ts';
 import type { NodeProcess } from './node_process.ts';
+import { FOREVER_MS, type Symptoms, YEAR_SECONDS } from './sickness.ts';
+import { until } from './until.ts';
 
 export interface FaultWorld {
   readonly cluster: ChaosCluster;
@@ -144,22 +146,22 @@ const delay = network('delay', 1, async ({ cluster: { lab }, random }, host) => 
 const fullDisk: Fault = {
   name: 'full-disk',
   weight: 1,
-  kills: 1,
-  async run(world) {
-    const { cluster, random } = world;
+  kills: 0,
+  async run({ cluster, random }) {
     const node = cluster.nodeOnSmallDisk;
     if (node === undefined || !node.isRunning) return undefined;
-    const surprises = node.surprises.length;
     cluster.fillDisk();
     await sleep(between(random, 1000, 4000));
     cluster.emptyDisk();
-    // A node whose only disk has failed ends: nobody else's fault.
-    await node.end('SIGKILL');
-    node.surprises.splice(surprises);
-    startAgain([node], world);
     return `the disk of node ${node.id} was full`;
   },
 };
+
+async function startAndCatchUp(node: NodeProcess, world: FaultWorld, cause: string): Promise<void> {
+  await node.start().catch((error: Error) => world.problem(error.message));
+  if (!(await until(world.isInSync, 30_000)))
+    world.problem(`node ${node.id} did not come back into sync after ${cause}`);
+}
 
 /** Only while all others have everything, and then none of them may be away: what is cut was acknowledged. */
 const tornTail: Fault = {
@@ -172,14 +174,43 @@ const tornTail: Fault = {
     const [node] = chosen(random, cluster.nodes, 1);
     await node!.end('SIGKILL');
     const torn = cluster.tearTails(node!.id, { topic, choose: limit => below(random, limit) });
-    await node!.start().catch((error: Error) => world.problem(error.message));
-    const deadline = performance.now() + 30_000;
-    while (!world.isInSync() && performance.now() < deadline) await sleep(100);
-    if (!world.isInSync())
-      world.problem(`node ${node!.id} did not come back into sync after its logs were cut`);
+    await startAndCatchUp(node!, world, 'its logs were cut');
     return `node ${node!.id} killed, and its logs cut: ${torn.join(', ') || 'none'}`;
   },
 };
+
+/** The other nodes stay up meanwhile, since a node with damaged metadata and no peer stops. */
+const flippedBit: Fault = {
+  name: 'flip-metadata',
+  weight: 1,
+  kills: 1,
+  async run(world) {
+    const { cluster, random } = world;
+    if (!world.isInSync()) return undefined;
+    const [node] = chosen(random, cluster.nodes, 1);
+    await node!.end('SIGKILL');
+    cluster.damageMetadata(node!.id, random.fraction());
+    await startAndCatchUp(node!, world, 'a bit of its metadata log flipped');
+    return `node ${node!.id} killed, and a bit of its metadata log flipped`;
+  },
+};
+
+/** Makes one machine sick, often for long enough to be demoted. */
+function sickness(name: string, what: string, symptoms: Symptoms): Fault {
+  return {
+    name,
+    weight: 0.5,
+    kills: 0,
+    async run({ cluster, random }) {
+      const [node] = chosen(random, cluster.nodes, 1);
+      const forMs = between(random, 2000, 10_000);
+      cluster.sicken(node!.id, symptoms);
+      await sleep(forMs);
+      cluster.sicken(node!.id, {});
+      return `node ${node!.id} had ${what} for ${Math.round(forMs)} ms`;
+    },
+  };
+}
 
 export const FAULTS: readonly Fault[] = [
   killing('kill', 7, () => 1, 1),
@@ -194,6 +225,11 @@ export const FAULTS: readonly Fault[] = [
   delay,
   fullDisk,
   tornTail,
+  flippedBit,
+  sickness('hung-fsync', 'fsyncs that hang', { fsyncMs: FOREVER_MS }),
+  sickness('slow-fsync', 'fsyncs of 0.8 s', { fsyncMs: 800 }),
+  sickness('frozen', 'a frozen file system', { isFrozen: true }),
+  sickness('clock', 'a clock that was a year ahead', { clockAheadSeconds: YEAR_SECONDS }),
 ];
 
 /** One of the faults, by their weights. */

@@ -21,7 +21,7 @@ export class NodeProcess {
   #child: ChildProcess | undefined;
   #isHung = false;
   #endIsWanted = false;
-  /** How the process ended when nobody had asked it to; for a full disk that is right. */
+  /** The exits that nobody had asked for. */
   readonly surprises: string[] = [];
 
   constructor(options: NodeProcessOptions) {
