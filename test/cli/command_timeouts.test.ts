@@ -7,7 +7,6 @@ import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
-import type { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SingleNode } from '../support/single_node.ts';
 
 type Settings = ReturnType<typeof defaultClientSettings>;
@@ -25,7 +24,7 @@ async function whilePaused(pauseMs: number, step: Step, option?: string): Promis
   await node.send(CreateTopics, 7, { topics: [topic], timeoutMs: 10_000 });
   const client = node.openClient({ timeouts: commandTimeouts(settings.timeouts) });
   if (step !== connect) await node.time.run(client.waitForTopic('t'));
-  const clock = node.services.clock as SimulatedClock;
+  const { clock } = node;
   clock.pause();
   node.time.schedule(pauseMs, () => clock.resume());
   const result = await node.time.run(step(client, settings), { limitMs: 1_000_000 });

@@ -275,6 +275,7 @@ test('a static consumer member leaves for a while, and its successor gets the sa
   const other = new Reader(node.openClient(), member('two')).start();
   await node.time.runUntil(() => isEven([first, other]));
   const { partitions } = first;
+  const history = [...other.history];
   const intruder = new Reader(node.openClient(), member('one')).start();
   await node.time.runUntil(() => intruder.failure !== undefined);
   assert.match(intruder.failure!, /UNRELEASED_INSTANCE_ID/);
@@ -282,6 +283,6 @@ test('a static consumer member leaves for a while, and its successor gets the sa
   const successor = new Reader(node.openClient(), member('one')).start();
   await node.time.runUntil(() => isEven([successor, other]));
   assert.deepEqual(successor.partitions, partitions);
-  assert.equal(other.history.length, 2, 'the other member kept its partitions');
+  assert.deepEqual(other.history, history, 'the other member kept its partitions');
   await node.time.run(Promise.all([successor.stop(), other.stop()]));
 });

@@ -155,9 +155,11 @@ describe('logins and roles', () => {
       ({ method, role }) => method !== 'GET' && (role === 'viewer' || role === 'nobody'),
     );
     assert.deepEqual(sent.map(({ method, path }) => `${method} ${path}`).sort(), [
+      'POST /api/v1/brokers/:id/configs/preview',
       'POST /api/v1/groups/:id/reset',
       'POST /api/v1/login',
       'POST /api/v1/logout',
+      'POST /api/v1/topics/:name/configs/preview',
       'POST /api/v1/topics/:name/export',
       'POST /api/v1/topics/:name/messages',
       'POST /api/v1/topics/:name/messages/:partition{[0-9]+}/:offset{[0-9]+}',

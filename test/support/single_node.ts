@@ -72,6 +72,10 @@ export class SingleNode {
     return this.#process!.services!;
   }
 
+  get clock(): SimulatedClock {
+    return this.#process!.clock;
+  }
+
   get logger(): SimulatedLogger {
     return this.#logger!;
   }

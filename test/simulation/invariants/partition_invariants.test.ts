@@ -10,6 +10,7 @@ import type { WorldNode } from '../../../src/simulation/world/world_node.ts';
 import { append, batchOf, LOG_DIRECTORY, LogWorld, ok } from '../../support/log_world.ts';
 
 const TOPIC_ID = 'events';
+const SEGMENT = `${LOG_DIRECTORY}/00000000000000000000.log`;
 const OLD_EPOCH = asLeaderEpoch(1);
 /** The epoch of the leader whose log the follower adopts. */
 const NEW_EPOCH = asLeaderEpoch(2);
@@ -74,8 +75,10 @@ class Follower {
 
   /** Starts a truncation. When this resolves the bytes are gone, but the log does not report it yet. */
   async beginTruncation(offset: bigint): Promise<void> {
+    const sizeBytes = () => this.world.disk.fileSizeBytes(SEGMENT);
+    const before = sizeBytes();
     void this.log.truncateTo(asOffset(offset));
-    await this.world.time.advance(0);
+    await this.world.time.runUntil(() => sizeBytes() < before);
     assert.equal(this.log.endOffset, 5n);
     this.check();
   }
@@ -88,7 +91,7 @@ class Follower {
 
   /** Deletes the records of the log without a truncation. */
   async lose(): Promise<void> {
-    const file = this.world.disk.open(`${LOG_DIRECTORY}/00000000000000000000.log`, 'create');
+    const file = this.world.disk.open(SEGMENT, 'create');
     file.truncate(0);
     await this.world.run(file.sync());
     file.close();
