@@ -48,8 +48,6 @@ const EXPIRY = 'expiry';
 const SWEEP = 'sweep';
 /** A sweep checks this number of groups and offsets before it yields the event loop. */
 const SWEPT_AT_ONCE = 10_000;
-/** A sweep also yields after this number of records. All shards of a broker may take a step in the same turn. */
-const DELETED_AT_ONCE = 250;
 const SESSIONS = 'sessions';
 /** After this number of sessions, other requests have their turn. */
 const STARTED_AT_ONCE = 5_000;
@@ -283,7 +281,7 @@ export class GroupShard implements CoordinatorShard {
 
   #sweep(groups: Iterator<Group>, what: Sweep): GroupResult {
     const records: CoordinatorRecord[] = [];
-    for (let looked = 0; looked < SWEPT_AT_ONCE && records.length < DELETED_AT_ONCE; looked++) {
+    for (let looked = 0; looked < SWEPT_AT_ONCE; looked++) {
       const next = groups.next();
       if (next.done === true) return { records, response: undefined, isDivisible: true };
       const group = next.value;
@@ -301,9 +299,7 @@ export class GroupShard implements CoordinatorShard {
 
   /** Deletes the offsets of topics that were deleted. */
   deleteTopics(topics: readonly string[]): GroupResult {
-    const first = this.offsets.deleteTopics(topics, DELETED_AT_ONCE);
-    if (first.hasMore) this.#scheduleSweep(0, { expires: false });
-    const records = [...first.records, ...this.shares.sweep(this.groups)];
+    const records = [...this.offsets.deleteTopics(topics), ...this.shares.sweep(this.groups)];
     return { records, response: undefined, isDivisible: true };
   }
 

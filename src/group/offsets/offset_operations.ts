@@ -196,21 +196,9 @@ export class OffsetOperations {
     return tombstones(Array.from(this.#offsets.allOf(groupId), ([key]) => key));
   }
 
-  /**
-   * Deletes the offsets of deleted topics in all groups, or moves them to the trash. Offsets beyond `limit` are left to
-   * {@link sweep}, except those without a topic id: a new topic with the same name would inherit them.
-   */
-  deleteTopics(
-    topics: readonly string[],
-    limit: number,
-  ): { readonly records: CoordinatorRecord[]; readonly hasMore: boolean } {
-    let count = 0;
-    const keys = this.#offsets.keysOfTopics(
-      topics,
-      ({ topicId }) => topicId === ZERO_UUID || ++count <= limit,
-    );
-    const { records } = this.#trashed.dispose(keys);
-    return { records, hasMore: count > limit };
+  /** Deletes the offsets of deleted topics in all groups, or moves them to the trash. */
+  deleteTopics(topics: readonly string[]): CoordinatorRecord[] {
+    return this.#trashed.dispose(this.#offsets.keysOfTopics(topics)).records;
   }
 
   /**

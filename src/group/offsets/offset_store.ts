@@ -137,14 +137,12 @@ export class OffsetStore {
     }
   }
 
-  /** The keys of the wanted committed and pending offsets of some topics. A key may occur several times. */
-  *keysOfTopics(topics: readonly string[], isWanted: (stored: StoredOffset) => boolean): Iterable<OffsetKey> {
+  /** The keys of all committed and pending offsets of some topics. A key may occur several times. */
+  *keysOfTopics(topics: readonly string[]): Iterable<OffsetKey> {
     for (const { groups } of [this.#committed, ...this.#pending.values()]) {
       for (const [group, offsets] of groups) {
         for (const topic of topics) {
-          for (const [partition, stored] of offsets.get(topic) ?? []) {
-            if (isWanted(stored)) yield { group, topic, partition };
-          }
+          for (const partition of offsets.get(topic)?.keys() ?? []) yield { group, topic, partition };
         }
       }
     }

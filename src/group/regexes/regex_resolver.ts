@@ -29,13 +29,11 @@ interface Search {
 interface Progress {
   readonly groupId: string;
   readonly mayDescribe: ConsumerClient['mayDescribe'];
-  /** The expressions that are not done. Only the first is compiled, since each may take megabytes. */
-  readonly regexes: string[];
-  pattern: TopicPattern | undefined;
+  readonly patterns: ReadonlyMap<string, TopicPattern>;
   readonly found: ReadonlyMap<string, Set<string>>;
   /** The names of all topics. */
   readonly topics: readonly string[];
-  /** Topics before it are done for the first expression. */
+  /** Topics before it are done. */
   next: number;
 }
 
@@ -92,15 +90,20 @@ export class RegexResolver {
   #start(key: string, groupId: string, mayDescribe: ConsumerClient['mayDescribe']): GroupResult {
     const group = consumerGroup(this.#context, groupId);
     if (group === undefined) return NO_RECORDS;
-    const { clock, topics, topicsLayout } = this.#context;
+    const { clock, logger, topics, topicsLayout } = this.#context;
     this.#searches.set(group, { startedMs: clock.monotonicMs(), layout: topicsLayout() });
-    const regexes = [...group.subscribedRegexes];
+    const patterns = new Map<string, TopicPattern>();
+    for (const regex of group.subscribedRegexes) {
+      const pattern = compileTopicPattern(regex);
+      // Another release or Apache Kafka accepted it.
+      if (failed(pattern)) logger.error(pattern.message, { group: groupId });
+      patterns.set(regex, failed(pattern) ? () => false : pattern);
+    }
     return this.#continue(key, {
       groupId,
       mayDescribe,
-      regexes,
-      pattern: undefined,
-      found: new Map(Array.from(regexes, regex => [regex, new Set()])),
+      patterns,
+      found: new Map(Array.from(patterns.keys(), regex => [regex, new Set()])),
       topics: Array.from(topics().all(), ({ name }) => name),
       next: 0,
     });
@@ -109,30 +112,17 @@ export class RegexResolver {
   #continue(key: string, progress: Progress): GroupResult {
     const { clock, timers } = this.#context;
     const pacer = new Pacer(clock);
-    const { found, groupId, mayDescribe, regexes, topics } = progress;
-    while (regexes.length > 0 && topics.length > 0) {
-      const regex = regexes[0]!;
+    const { found, mayDescribe, patterns, topics } = progress;
+    while (progress.next < topics.length) {
       const topic = topics[progress.next++]!;
-      progress.pattern ??= this.#compile(groupId, regex);
-      if (progress.pattern(topic) && mayDescribe(topic)) found.get(regex)!.add(topic);
-      if (progress.next === topics.length) {
-        regexes.shift();
-        progress.pattern = undefined;
-        progress.next = 0;
+      for (const [regex, matches] of patterns) {
+        if (matches(topic) && mayDescribe(topic)) found.get(regex)!.add(topic);
       }
       if (!pacer.step()) continue;
       timers.schedule(key, REST_MS, () => this.#continue(key, progress));
       return NO_RECORDS;
     }
     return { records: this.#results(progress), response: undefined };
-  }
-
-  #compile(groupId: string, regex: string): TopicPattern {
-    const pattern = compileTopicPattern(regex);
-    if (!failed(pattern)) return pattern;
-    // Another release or Apache Kafka accepted it.
-    this.#context.logger.error(pattern.message, { group: groupId });
-    return () => false;
   }
 
   #results({ found, groupId }: Progress): CoordinatorRecord[] {

@@ -2,7 +2,6 @@ import { RE2JS } from 're2js';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import { MAX_SUBSCRIPTION_PATTERN_CHARACTERS } from '../../model/limits.ts';
-import { isPatternTooLarge, MAX_EXPANDED_PATTERN_SIZE } from '../../model/pattern_size.ts';
 
 /** Whether the name of a topic matches as a whole. */
 export type TopicPattern = (topic: string) => boolean;
@@ -12,11 +11,6 @@ export function compileTopicPattern(regex: string): TopicPattern | Failure {
   if (regex.length > MAX_SUBSCRIPTION_PATTERN_CHARACTERS) {
     return invalid(
       `it has ${regex.length} characters, and ${MAX_SUBSCRIPTION_PATTERN_CHARACTERS} are allowed`,
-    );
-  }
-  if (isPatternTooLarge(regex)) {
-    return invalid(
-      `its repetitions expand to more than ${MAX_EXPANDED_PATTERN_SIZE} characters: use * or + instead of large counts`,
     );
   }
   try {

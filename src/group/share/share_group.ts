@@ -29,8 +29,8 @@ export class ShareGroup implements Group {
   /** Each member's part of the target assignment. May have members whose other records are not replayed yet. */
   readonly #targets = new Map<string, Assignment>();
   #states = NO_STATE_TOPICS;
-  /** The number of members that subscribe to each topic; never 0. */
-  readonly #subscribers = new Map<string, number>();
+  /** Undefined after a change, until somebody asks. */
+  #subscribedTopics: ReadonlySet<string> | undefined;
   /**
    * The layout of the cluster's topics for which all partitions of the group were found to be initialized and assigned.
    * Not stored.
@@ -98,21 +98,10 @@ export class ShareGroup implements Group {
     return this.#targets.get(memberId) ?? NOTHING_ASSIGNED;
   }
 
-  /** The names of the topics that members subscribe to, once this member subscribes to `topics`. */
-  topicsAfter(memberId: string, topics: Iterable<string>): ReadonlySet<string> {
-    const before = this.#members.get(memberId)?.facts.topics;
-    const names = new Set<string>();
-    for (const [name, count] of this.#subscribers) if (count > 1 || !before?.has(name)) names.add(name);
-    for (const name of topics) names.add(name);
-    return names;
-  }
-
-  #countSubscriber(facts: MemberFacts | undefined, change: 1 | -1): void {
-    for (const name of facts?.topics ?? []) {
-      const count = (this.#subscribers.get(name) ?? 0) + change;
-      if (count === 0) this.#subscribers.delete(name);
-      else this.#subscribers.set(name, count);
-    }
+  /** The names of the topics that members subscribe to. */
+  get subscribedTopics(): ReadonlySet<string> {
+    this.#subscribedTopics ??= topicsOf(this.facts());
+    return this.#subscribedTopics;
   }
 
   /** The facts of all members. @param changed replaces the facts of the same member, or adds a member */
@@ -122,7 +111,7 @@ export class ShareGroup implements Group {
   }
 
   isSubscribedTo(topic: string): boolean {
-    return this.#subscribers.has(topic);
+    return this.subscribedTopics.has(topic);
   }
 
   /** Applies a record of the group. Must accept any order, since compaction removes records. */
@@ -140,8 +129,7 @@ export class ShareGroup implements Group {
         else this.#targets.set(record.memberId, record.value);
         break;
       case 'member': {
-        this.#countSubscriber(record.value, 1);
-        this.#countSubscriber(this.#members.get(record.memberId)?.facts, -1);
+        this.#subscribedTopics = undefined;
         if (record.value === undefined) this.#members.delete(record.memberId);
         else {
           const { current = NEW_MEMBER } = this.#members.get(record.memberId) ?? {};
@@ -189,4 +177,11 @@ export function findShareGroup({ groups }: GroupContext, id: string): ShareGroup
   const group = groups.get(id);
   if (group === undefined) return groupNotFound(id);
   return group instanceof ShareGroup ? group : otherType(group, 'share');
+}
+
+/** The names of all topics to which members subscribe. */
+export function topicsOf(members: Iterable<MemberFacts>): ReadonlySet<string> {
+  const names = new Set<string>();
+  for (const { topics } of members) for (const topic of topics) names.add(topic);
+  return names;
 }

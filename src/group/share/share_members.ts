@@ -6,7 +6,7 @@ import { assignSimply } from '../assignors/simple.ts';
 import { type GroupContext, type GroupResult, NO_RECORDS } from '../group_context.ts';
 import { type GroupTopic, topicsHash } from '../group_topics.ts';
 import { isSameSet } from '../same_set.ts';
-import { ShareGroup } from './share_group.ts';
+import { ShareGroup, topicsOf } from './share_group.ts';
 import { type CurrentAssignment, type MemberFacts, NEW_MEMBER } from './share_member.ts';
 import {
   currentRecord,
@@ -103,7 +103,7 @@ export class ShareMembers {
   }
 
   #needs(group: ShareGroup, changed: MemberFacts): Needs {
-    const names = group.topicsAfter(changed.id, changed.topics);
+    const names = topicsOf(group.facts(changed));
     const topics = this.#context.topics();
     const counts = new Map<string, number>();
     const uninitialized = new Map<string, { name: string; partitions: Set<number> }>();
@@ -184,7 +184,8 @@ export class ShareMembers {
 
   /** Removes a member that has left or that sent no heartbeat. The others get its partitions. */
   remove(group: ShareGroup, memberId: string): CoordinatorRecord[] {
-    const hash = topicsHash(group.topicsAfter(memberId, []), this.#context.topics());
+    const rest = [...group.facts()].filter(({ id }) => id !== memberId);
+    const hash = topicsHash(topicsOf(rest), this.#context.topics());
     return [
       ...memberTombstones(group.id, memberId),
       groupEpochRecord(group.id, { epoch: group.epoch + 1, topicsHash: hash }),

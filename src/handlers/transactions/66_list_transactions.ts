@@ -1,7 +1,6 @@
 import type { ListTransactions, ListTransactionsRequest } from '../../messages/66_list_transactions.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
-import { isPatternTooLarge } from '../../model/pattern_size.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { TRANSACTION_STATES, type Transaction } from '../../transaction/transaction.ts';
 import { accessOf } from '../authorization/access.ts';
@@ -32,14 +31,12 @@ export async function handleListTransactions(
   let matches = (_id: string) => true;
   if (transactionalIdPattern !== null && transactionalIdPattern !== '') {
     const { RE2JS } = await import('re2js');
-    const errorCode = Errors.INVALID_REGULAR_EXPRESSION;
-    const invalid = { throttleTimeMs: 0, errorCode, unknownStateFilters: [], transactionStates: [] };
-    if (isPatternTooLarge(transactionalIdPattern)) return invalid;
     try {
       const pattern = RE2JS.compile(transactionalIdPattern);
       matches = id => pattern.matches(id);
     } catch {
-      return invalid;
+      const errorCode = Errors.INVALID_REGULAR_EXPRESSION;
+      return { throttleTimeMs: 0, errorCode, unknownStateFilters: [], transactionStates: [] };
     }
   }
   const access = accessOf(context, services);
