@@ -17,6 +17,7 @@ import { processMetrics } from './collect/process_metrics.ts';
 import { requestMetrics } from './collect/request_metrics.ts';
 import { brokerState, serverMetrics } from './collect/server_metrics.ts';
 import { ClusterEvidence } from './evidence/cluster_evidence.ts';
+import { voterConditions } from './evidence/node_conditions.ts';
 import { nodeReasons } from './evidence/node_reasons.ts';
 import { PathProbe } from './evidence/path_probe.ts';
 import { growthAdvice } from './growth_advice.ts';
@@ -112,7 +113,7 @@ export class Monitor {
       parts,
       examine: () => {
         probe.check(parts(), this.#evidence!);
-        return this.#alerting!.conditions();
+        return [...this.#alerting!.conditions(), ...voterConditions(parts())];
       },
     });
     this.#alerting = new Alerting({

@@ -21,6 +21,13 @@ export function conditionsOf<View>(
   });
 }
 
+/** The leader of the quorum still counts a lost directory as a voter for some seconds, so only its node can tell. */
+export function voterConditions({ nodeId, quorum }: BrokerParts): NodeCondition[] {
+  if (!quorum.isReplacing) return [];
+  const text = `Controller ${nodeId} has a new directory and is not a voter yet. Stop no other controller until it is.`;
+  return [{ name: 'VoterReplacing', isRed: false, text, command: 'odradek cluster quorum' }];
+}
+
 /** Names this node's machine in a finding: `broker.machine`, or else the host of its first listener. */
 export function withMachine(finding: Finding, { metadata, nodeId }: BrokerParts): Finding {
   const { brokers, controllers } = metadata.image.cluster;

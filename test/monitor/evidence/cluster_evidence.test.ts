@@ -168,3 +168,16 @@ for (const fault of ['kill', 'pause'] as const) {
     assert.ok(reasons.every(({ text }) => !text.includes('--unclean')));
   });
 }
+
+test('a voter with a new disk is not green until it votes again', async () => {
+  const world = await started({ combined: 3 });
+  const wiped = world.all.find(each => each !== world.active)!;
+  wiped.kill();
+  wiped.loseDisk();
+  await world.start();
+  assert.equal(reasonOf(wiped, 'VoterReplacing')?.status, 'yellow');
+  await world.until(() => isGreen(world));
+  const controller = world.active!;
+  controller.kill();
+  await world.until(() => world.active !== undefined && world.active !== controller);
+});
