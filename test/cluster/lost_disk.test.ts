@@ -97,28 +97,26 @@ test('after a crash of all brokers the last leader does not lead if it lost its 
   await world.until(() => partitionAt(world, 1).isr.length === 3);
 });
 
-for (const [setting, folder] of [
-  ['trash.retention.ms=0', /^t-0\.[0-9a-f]{32}-stray$/],
-  ['trash.retention.ms=3600000', /^t-0\.[0-9a-f]{32}-delete$/],
-] as const) {
-  test(`a broker sets the logs of topics aside that were deleted while it was stopped, ${setting}`, async () => {
-    const world = new ClusterWorld({ combined: 3, settings: [setting] });
-    await world.start();
-    await createLedBy(world, 1);
-    await world.time.run(world.machine(3).stop());
-    const { id } = world.machine(1).broker!.image.topics.byName('t')!;
-    const answer = await world.ask(1, DeleteTopics, {
-      topics: [{ name: null, topicId: id }],
-      timeoutMs: 10_000,
-    });
-    assert.equal(answer.responses[0]!.errorCode, 0);
-    const namesAt3 = () => {
-      const data = world.machine(3).disk.namespace.find('/data');
-      return data instanceof SimulatedDirectory ? [...data.entries.keys()] : [];
-    };
-    assert.ok(namesAt3().includes('t-0'));
-    await world.start();
-    await world.until(() => namesAt3().some(name => folder.test(name)));
-    assert.ok(!namesAt3().includes('t-0'));
+test('a broker moves the logs of a topic that was deleted while it was stopped to the trash', async () => {
+  const world = new ClusterWorld({ combined: 3 });
+  await world.start();
+  await createLedBy(world, 1);
+  await world.time.run(world.machine(3).stop());
+  const { id } = world.machine(1).broker!.image.topics.byName('t')!;
+  const answer = await world.ask(1, DeleteTopics, {
+    topics: [{ name: null, topicId: id }],
+    timeoutMs: 10_000,
   });
-}
+  assert.equal(answer.responses[0]!.errorCode, 0);
+  const namesAt3 = () => {
+    const data = world.machine(3).disk.namespace.find('/data');
+    return data instanceof SimulatedDirectory ? [...data.entries.keys()] : [];
+  };
+  assert.ok(namesAt3().includes('t-0'));
+  await world.start();
+  const isKept = () => namesAt3().some(name => /^t-0\.[0-9a-f]{32}-delete$/.test(name));
+  await world.until(isKept);
+  await world.time.advance(70_000);
+  assert.ok(isKept(), 'the log outlasts log.segment.delete.delay.ms');
+  assert.ok(!namesAt3().includes('t-0'));
+});
