@@ -5,7 +5,7 @@ import { type Failure, failed } from '../model/failure.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { LargeBatchFailure, type ValidationBudget } from '../records/validate_records.ts';
-import { RefusedBatches } from './refused_batches.ts';
+import { TemporaryRefusals } from './temporary_refusals.ts';
 
 export interface ProduceOptions extends TransactionAppend {
   /** -1 when all in-sync replicas must have the batch. */
@@ -35,7 +35,7 @@ export class ProduceQueue {
   #last: Promise<unknown> | undefined;
 
   constructor(append: Append, thread: BatchThread) {
-    const refused = new RefusedBatches();
+    const refused = new TemporaryRefusals();
     this.#append = (batch, options) => refused.answer(batch, append(batch, options));
     this.#thread = thread;
   }

@@ -18,7 +18,7 @@ const TEMPORARY: ReadonlySet<ErrorCode> = new Set([
  * flight find a gap in the sequence. These get a retriable error instead of OUT_OF_ORDER_SEQUENCE_NUMBER, after which
  * librdkafka would start a new epoch and write its unacknowledged batches of all partitions a second time.
  */
-export class RefusedBatches {
+export class TemporaryRefusals {
   /** By producer id, the number of batches that may still be in flight. The oldest refusal comes first. */
   #behind: Map<bigint, number> | undefined;
 
