@@ -1,4 +1,5 @@
 import type { Offset } from '../../model/ids.ts';
+import { type Disk, DiskError } from '../../model/ports.ts';
 import { NO_TIMESTAMP } from '../../records/record.ts';
 import { FileSuffix } from '../files/file_names.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
@@ -162,7 +163,7 @@ export class StoredIndexes {
     const { disk, indexCache } = this.#environment;
     const cached = indexCache.get(this.#transactions);
     if (cached !== undefined) return cached;
-    if (!disk.exists(this.#segment.path(FileSuffix.transactionIndex))) {
+    if (isMissing(disk, this.#segment.path(FileSuffix.transactionIndex))) {
       const none = new TransactionIndex();
       this.#put(this.#transactions, none);
       return none;
@@ -269,5 +270,16 @@ export class StoredIndexes {
     } finally {
       file.close();
     }
+  }
+}
+
+/** Unlike `exists`, this does not take a failing disk for a missing file. @throws {DiskError} */
+function isMissing(disk: Disk, path: string): boolean {
+  try {
+    disk.fileSizeBytes(path);
+    return false;
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'ENOENT') return true;
+    throw error;
   }
 }

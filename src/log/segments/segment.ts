@@ -307,6 +307,8 @@ export class Segment {
         problem,
       });
     }
+    // After a truncation the segment has indexes of its own, which read from the same files.
+    if (this.isGrowing || this.sizeBytes !== sizeBytes) return indexes;
     if (!this.isDeleted) await indexes.persist(disk, suffix => this.path(suffix));
     this.stored.keep(indexes);
     this.#largestTimestamp = indexes.largestTimestamp;
