@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import process from 'node:process';
 import { deleteTopics } from '../../client/admin/topics.ts';
 import { ClusterClient } from '../../client/cluster_client.ts';
 import { LOCAL_HOST } from '../../cluster/local_layout.ts';
@@ -26,6 +27,7 @@ interface Options extends ConnectionOptions {
   readonly override: readonly string[];
 }
 
+const INTERRUPTED = new Failure(Errors.UNKNOWN_SERVER_ERROR, 'The drill was interrupted');
 /** Only these timeouts tell a client that a broker is paused. */
 const TIMEOUTS = { requestTimeoutMs: 3_000, connectTimeoutMs: 1_000, apiTimeoutMs: PATIENCE_MS } as const;
 /** These settings would point the faults at other data or other nodes than the drill's own. */
@@ -50,7 +52,7 @@ async function drillThrowaway(
   if (failed(settings)) return settings;
   const own = Object.keys(settings).find(key => OWN_SETTINGS.test(key.trim()));
   if (own !== undefined) return new Misuse(`--override cannot change ${own}, which the drill chooses itself`);
-  context.handleInterrupts();
+  cleanUpOnSignals(context);
   const cluster = await ThrowawayCluster.prepare(overrides);
   if (failed(cluster)) return cluster;
   context.note(`Three throwaway brokers start in ${cluster.folder}. The drill takes up to a minute.`);
@@ -68,12 +70,11 @@ async function drillThrowaway(
   const failure = await untilInterrupted(context, work());
   run.stop();
   client.close();
-  await cluster.remove({ keepsFiles: !run.hasPassed });
-  if (failure !== undefined) return failure;
-  await showVerdict(context.output, run);
-  if (run.hasPassed) return ExitCode.ok;
-  context.note(`The logs and the data of the brokers are kept in ${cluster.folder}.`);
-  return ExitCode.failed;
+  const keepsFiles = !run.hasPassed || (failure !== undefined && failure !== INTERRUPTED);
+  await cluster.remove({ keepsFiles });
+  if (failure === undefined) await showVerdict(context.output, run);
+  if (keepsFiles) context.note(`The logs and the data of the brokers are kept in ${cluster.folder}.`);
+  return failure ?? (run.hasPassed ? ExitCode.ok : ExitCode.failed);
 }
 
 async function drillRunning(context: CommandContext): Promise<number | Failure> {
@@ -81,14 +82,15 @@ async function drillRunning(context: CommandContext): Promise<number | Failure> 
   if (failed(client)) return client;
   const layout = await readLayout(client);
   if (failed(layout)) return layout;
-  context.handleInterrupts();
+  cleanUpOnSignals(context);
   const topic = `odradek-drill-${randomUUID().slice(0, 8)}`;
   const run = new DrillRun(client, stepPrinter(context.output));
   const failure = await untilInterrupted(context, moveLeaders(run, topic, layout.machinesInService));
   run.stop();
   const deleted = await deleteTopics(client, [topic], { purge: true });
   const kept = failed(deleted) ? deleted : deleted[0]?.failure;
-  if (kept !== undefined && !failed(await run.partitionsOf(topic))) context.note(`odradek: ${kept.message}`);
+  if (kept !== undefined && kept.code !== Errors.UNKNOWN_TOPIC_OR_PARTITION)
+    context.note(`odradek: The topic ${topic} may be left, and can be deleted: ${kept.message}`);
   if (failure !== undefined) return failure;
   await showVerdict(context.output, run, {
     singleLosses: judgeSingleLosses(layout),
@@ -97,12 +99,15 @@ async function drillRunning(context: CommandContext): Promise<number | Failure> 
   return run.hasPassed ? ExitCode.ok : ExitCode.failed;
 }
 
+/** A closed terminal must not leave a paused broker or the drill's topic behind. */
+function cleanUpOnSignals(context: CommandContext): void {
+  context.handleInterrupts();
+  process.once('SIGHUP', () => process.emit('SIGTERM'));
+}
+
 function untilInterrupted(
   { interrupted }: CommandContext,
   work: Promise<Failure | undefined>,
 ): Promise<Failure | undefined> {
-  return Promise.race([
-    work,
-    interrupted.then(() => new Failure(Errors.UNKNOWN_SERVER_ERROR, 'The drill was interrupted')),
-  ]);
+  return Promise.race([work, interrupted.then(() => INTERRUPTED)]);
 }

@@ -43,8 +43,13 @@ export async function readLayout(client: ClusterClient): Promise<FoundLayout | F
   return {
     brokers,
     voters: facts.voters.map(({ id }) => ({ id, isUp: !down.has(id) })),
-    partitions: facts.topics.flatMap(({ name, minInsyncReplicas: minIsr, partitions }) =>
-      partitions.map(({ isr, replicas }, index) => ({ name: `${name}-${index}`, isr, replicas, minIsr })),
+    partitions: facts.topics.flatMap(({ name, minInsyncReplicas, partitions }) =>
+      partitions.map(({ isr, replicas }, index) => ({
+        name: `${name}-${index}`,
+        isr,
+        replicas,
+        minIsr: minimums.get(name) ?? minInsyncReplicas,
+      })),
     ),
     machinesInService: countMachines(brokers.filter(({ isFenced }) => !isFenced)),
     caveats: [

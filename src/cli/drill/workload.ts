@@ -59,7 +59,9 @@ export class Workload {
   async audit(): Promise<Audit> {
     const acknowledged = await this.settle();
     const stored = await this.#readAll();
-    const tallies = [this.#read, failed(stored) ? [] : stored].map(read => tallyRecords(acknowledged, read));
+    const tallies = (failed(stored) ? [this.#read] : [this.#read, stored]).map(read =>
+      tallyRecords(acknowledged, read),
+    );
     const audit = {
       acknowledged: acknowledged.length - this.#audited,
       waitedMs: Math.round(this.#waitedMs),

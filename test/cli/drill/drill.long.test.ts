@@ -33,18 +33,15 @@ test('a drill passes with the default settings, and fails without a trash', { sk
   assert.deepEqual(good.leftovers(), []);
 
   assert.equal(await bad.drill.ended(DRILL_MS), 1);
-  assert.match(
-    bad.drill.stdout,
-    /Failed at "delete and restore a topic": [\d,]+ acknowledged records could not/,
-  );
+  assert.match(bad.drill.stdout, /Failed at "delete and restore a topic": /);
   assert.equal(bad.leftovers().length, 1, 'the logs are kept');
 });
 
-test('Ctrl-C ends a drill and removes its cluster', { skip }, async () => {
+test('a closed terminal ends a drill and removes its cluster', { skip }, async () => {
   const { drill, leftovers } = startDrill();
   await drill.prints(/no fault/);
   assert.equal(leftovers().length, 1);
-  drill.signal('SIGINT');
+  drill.signal('SIGHUP');
   assert.notEqual(await drill.ended(), 0);
   assert.deepEqual(leftovers(), []);
 });
