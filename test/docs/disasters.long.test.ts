@@ -118,10 +118,12 @@ class Load {
   }
 }
 
+// The folder is removed after the test has stopped its nodes.
+const place = await Workplace.make();
+
 test(`the procedures of ${DOCUMENT}`, {
   skip: process.platform !== 'linux' && 'they are for Linux',
 }, async context => {
-  const place = await Workplace.make();
   const machines = await securedMachines(place);
   const profile = place.path('secured/admin.properties');
   const admin = (...args: string[]) => run([...args, '--profile', profile]);

@@ -28,7 +28,6 @@ const markdown = fs.readFileSync(DOCUMENT, 'utf8');
 describe('the procedures of docs/operating.md', {
   skip: process.platform !== 'linux' && 'they are for Linux',
 }, async () => {
-  const place = await Workplace.make();
   const machines = new Map<string, PlayMachine>();
   let hasFailed = false;
 
@@ -78,6 +77,9 @@ describe('the procedures of docs/operating.md', {
     }
   });
 });
+
+// The folder is removed after the test has stopped its nodes.
+const place = await Workplace.make();
 
 test('every alert has its part in docs/operating.md', () => {
   const headings = new Set([...markdown.matchAll(/^### (.+)$/gm)].flatMap(([, text]) => text!.split(', ')));
