@@ -25,6 +25,9 @@ const NAMES = ['log1', 'log2', 'log3', 'log4'];
 
 const markdown = fs.readFileSync(DOCUMENT, 'utf8');
 
+// The folder is removed after the test has stopped its nodes.
+const place = await Workplace.make();
+
 describe('the procedures of docs/operating.md', {
   skip: process.platform !== 'linux' && 'they are for Linux',
 }, async () => {
@@ -77,9 +80,6 @@ describe('the procedures of docs/operating.md', {
     }
   });
 });
-
-// The folder is removed after the test has stopped its nodes.
-const place = await Workplace.make();
 
 test('every alert has its part in docs/operating.md', () => {
   const headings = new Set([...markdown.matchAll(/^### (.+)$/gm)].flatMap(([, text]) => text!.split(', ')));
