@@ -11,6 +11,12 @@ test('CSV gives the same rows however it was saved', async () => {
     assert.ok(failed(await csvRows(text)), text);
 });
 
+test('commas in the header of a file with semicolons are text', async () => {
+  assert.deepEqual(await csvRows('Name, first;Sum, EUR\nDoe, J;1,5'), [
+    { key: undefined, value: '{"Name, first":"Doe, J","Sum, EUR":"1,5"}' },
+  ]);
+});
+
 test('elements of an array keep their digits and texts', () => {
   assert.deepEqual(arrayElements('[ {"a": [1, 12345678901234567890]},\n"x, \\"]" ]'), [
     '{"a":[1,12345678901234567890]}',

@@ -20,7 +20,7 @@ import { findBounds, type PartitionBounds, resolvePosition } from '../resolve_po
 import type { Action } from '../run_action.ts';
 
 interface Options {
-  readonly from: string;
+  readonly from?: string;
   readonly to?: string;
   readonly partition?: string;
   readonly count?: string;
@@ -96,9 +96,14 @@ function parseOptions(
 ): ConsumeRequest | Misuse {
   const { count, group, partition, to } = options;
   const choices = [group, partition, to, options.exitAtEnd, options.readCommitted, options.filter[0]];
-  if (options.share !== undefined && (options.from !== 'start' || choices.some(each => each !== undefined))) {
+  if (options.share !== undefined && [options.from, ...choices].some(each => each !== undefined)) {
     return new Misuse(
       '--share cannot be combined with -g, -p, -e, --from, --to, --filter or --read-committed: the group chooses the records',
+    );
+  }
+  if (options.share !== undefined && !options.commit) {
+    return new Misuse(
+      '--share accepts the records that it prints: to only look, leave out --share and --no-commit',
     );
   }
   if (group !== undefined && (partition !== undefined || to !== undefined)) {
@@ -110,7 +115,7 @@ function parseOptions(
   }
   if (partition !== undefined && topics.length > 1) return new Misuse('-p can only be used with one topic');
   const nowMs = Date.now();
-  const from = parsePosition(options.from, nowMs);
+  const from = parsePosition(options.from ?? 'start', nowMs);
   if (failed(from)) return from;
   const end = to === undefined ? undefined : parsePosition(to, nowMs);
   if (failed(end)) return end;

@@ -146,12 +146,12 @@ async function sendAll(
     return undefined;
   }
   if (options.csv === true || options.array === true) {
-    const records = await wholeInput(context, input, options);
-    if (failed(records)) return records;
     let isInterrupted = false;
     void context.interrupted.then(() => {
       isInterrupted = true;
     });
+    const records = await wholeInput(context, input, options);
+    if (failed(records)) return records;
     for (const record of records) if (!isInterrupted) await ledger.add(record, producer);
     return undefined;
   }

@@ -4,7 +4,7 @@ import { collect, runs, type Session, withConnection } from '../run_action.ts';
 export function declareConsume(program: Command, session: Session): void {
   const command = withConnection(program.command('consume <topic...>'))
     .description('read records, and continue with new ones until Ctrl-C')
-    .option('--from <position>', 'where to start: start, end, an offset, +10, -10 or @time', 'start')
+    .option('--from <position>', 'where to start: start, end, an offset, +10, -10 or @time (default: start)')
     .option('--to <position>', 'where to end: end, an offset, +10, -10 or @time')
     .option('-p, --partition <numbers>', 'only these partitions, such as 0,2-4')
     .option('-n, --count <count>', 'end after this number of records')

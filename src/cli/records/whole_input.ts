@@ -93,8 +93,16 @@ async function readTable(text: string): Promise<{ cells: string[]; line: number 
   return rows;
 }
 
-/** The most frequent separator outside quotes, in the first line that has one. */
+/**
+ * The first separator that all lines have equally often outside quotes: files with semicolons do not quote commas.
+ * Otherwise the most frequent one in the first line that has any.
+ */
 function separatorOf(text: string): string {
-  const line = /[\t;,|].*/.exec(text.replace(/"[^"]*"/g, ''))?.[0] ?? ',';
-  return SEPARATORS.toSorted((one, other) => line.split(other).length - line.split(one).length)[0]!;
+  const lines = text.replace(/"[^"]*"/g, '').match(/[\t;,|].*/g) ?? [','];
+  const width = (separator: string, line = lines[0]!) => line.split(separator).length;
+  const used = SEPARATORS.filter(each => width(each) > 1);
+  return (
+    used.find(each => lines.every(line => width(each, line) === width(each))) ??
+    used.toSorted((one, other) => width(other) - width(one))[0]!
+  );
 }
