@@ -73,7 +73,7 @@ export interface ClusterOptions {
   readonly clock?: 'cumulative';
   /** 1 to 9. Default: 1. */
   readonly brokers?: number;
-  /** Topics to create at the start. */
+  /** Topics to create at the start. Those that the `data` folder already has stay as they are. */
   readonly topics?:
     | Readonly<Record<string, TopicOptions | number>>
     | readonly (string | (TopicOptions & ({ readonly topic: string } | { readonly name: string })))[];
@@ -290,7 +290,7 @@ export interface ChaosFinding extends Pick<StoredRecord, 'topic' | 'partition' |
   readonly fault: ChaosFault | undefined;
 }
 
-/** `unknown` records were processed but are not stored: aborted, deleted or compacted. */
+/** `unknown` records were processed but not found: aborted, or removed other than by `clock.advance`. */
 export type ChaosReport = Readonly<
   Record<'missed' | 'repeated' | 'reordered' | 'unknown', readonly ChaosFinding[]>
 >;
@@ -331,7 +331,7 @@ export interface Cluster extends AsyncDisposable {
   /** All records of a topic, ordered by partition and offset. */
   records(topic: string, options?: RecordsOptions): Promise<StoredRecord[]>;
   /** Writes records to a topic. Faults of requests do not affect it. */
-  produce(topic: string, records: readonly (NewRecord | string)[]): Promise<void>;
+  produce(topic: string, records: readonly (NewRecord | string | Uint8Array)[]): Promise<void>;
   /** Waits until a topic has enough records, and returns all of them. */
   waitForRecords(topic: string, options?: WaitOptions): Promise<StoredRecord[]>;
   /** The consumer groups with their members and offsets. */
@@ -358,7 +358,7 @@ export interface Cluster extends AsyncDisposable {
   partition(...groups: readonly (readonly number[])[]): void;
   /** Slows down the link between two brokers. */
   slowLink(one: number, other: number, options: LinkOptions): void;
-  /** Ends network partitions, slow links, faults, full disks, failing syncs and pauses. */
+  /** Ends network partitions, slow links, faults, full disks, failing syncs and pauses. Starts no broker. */
   heal(): void;
 
   /** Saves topics, records and offsets. Needs a cluster in memory. */

@@ -13,6 +13,7 @@ import type { ActiveFault, ClientRequest, Fault, RequestFilter } from './api.ts'
 import { milliseconds } from './duration.ts';
 import { warnOfUnknownKeys } from './helpers/options.ts';
 import { shiftRecords } from './helpers/shift_batch.ts';
+import { isConsuming, StaleConsumers } from './helpers/stale_consumers.ts';
 import { UnsettledWrites } from './helpers/unsettled_writes.ts';
 import { CLIENT_LISTENER, NODE_LISTENER } from './node_settings.ts';
 import { refusal } from './refusal.ts';
@@ -43,7 +44,9 @@ export class ClientTraffic {
   readonly #consumers = new WeakSet<ClientInfo>();
   readonly #options: TrafficOptions;
   readonly unsettled = new UnsettledWrites();
+  readonly stale = new StaleConsumers();
   #firstProducerId = 0n;
+  #commitsHeld: Promise<unknown> | undefined;
 
   constructor(options: TrafficOptions) {
     this.#options = options;
@@ -52,6 +55,16 @@ export class ClientTraffic {
   restored(): void {
     this.#firstProducerId += PRODUCER_IDS_PER_RESTORE;
     this.unsettled.clear();
+  }
+
+  /** Delays commits of offsets until the work has ended. */
+  async holdCommits(work: Promise<void>): Promise<void> {
+    this.#commitsHeld = work.catch(() => {});
+    try {
+      await work;
+    } finally {
+      this.#commitsHeld = undefined;
+    }
   }
 
   /** The handler of an API, with what restores, the clock and the helpers need from it. */
@@ -71,10 +84,14 @@ export class ClientTraffic {
         return answer;
       };
     }
+    if (api.name.endsWith('OffsetCommit')) {
+      return (...call) => this.#commitsHeld?.then(() => handle(...call)) ?? handle(...call);
+    }
     if (api.name !== 'Produce') return handle;
     return (request, context, services) => {
-      if (isOwn(context)) return handle(request, context, services);
       const { acks, topicData } = request as unknown as ProduceRequest;
+      for (const { name, topicId } of topicData) this.stale.written(this.#topicName(name, topicId));
+      if (isOwn(context)) return handle(request, context, services);
       for (const { records } of topicData.flatMap(each => each.partitionData)) {
         if (records !== null) shiftRecords(records, this.#options.shiftMs());
       }
@@ -83,11 +100,15 @@ export class ClientTraffic {
     };
   }
 
+  #topicName(name: string, id: string): string {
+    return name || (this.#options.image()?.topics.byId(asUuid(id))?.name ?? '');
+  }
+
   async #noteOffsets(pending: Answer | Promise<Answer>): Promise<Answer> {
     const answer = await pending;
     for (const { name, partitionResponses, topicId } of (answer as Partial<ProduceResponse>).responses ??
       []) {
-      const topic = name || (this.#options.image()?.topics.byId(asUuid(topicId))?.name ?? '');
+      const topic = this.#topicName(name, topicId);
       for (const { baseOffset, errorCode, index } of partitionResponses) {
         if (errorCode === Errors.NONE)
           this.unsettled.appended(partitionKey({ topic, partition: asPartitionIndex(index) }), baseOffset);
@@ -130,10 +151,10 @@ export class ClientTraffic {
       if (isOwn(context)) return handle(request, context, services);
       const { apiVersion, clientId } = context;
       this.#clientIds.set(context.client, clientId);
-      if (api.name === 'Fetch' || api.name.endsWith('Heartbeat') || api.name === 'JoinGroup')
-        this.#consumers.add(context.client);
+      if (isConsuming(api.name)) this.#consumers.add(context.client);
       const seen = { broker, api: api.name, version: apiVersion, clientId, body: bodyOf(request) };
       this.#keep(seen);
+      this.stale.observe(seen);
       const fault = this.#faultFor(seen);
       return fault === undefined
         ? handle(request, context, services)

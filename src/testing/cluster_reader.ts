@@ -1,6 +1,6 @@
 import { createAcls } from '../client/admin/acls.ts';
 import { electLeaders } from '../client/admin/cluster.ts';
-import { describeGroup } from '../client/admin/describe_group.ts';
+import { type DescribedGroup, describeGroup } from '../client/admin/describe_group.ts';
 import { groupPositions } from '../client/admin/group_positions.ts';
 import { listGroups } from '../client/admin/groups.ts';
 import { alterReassignments } from '../client/admin/reassignments.ts';
@@ -174,15 +174,30 @@ export class ClusterReader {
     return await this.#read(await this.#partitionsOf(topic, partition));
   }
 
+  /** A sentence for each partition in which an open transaction hides records. */
+  async hidden(topic: string, partition?: number): Promise<string[]> {
+    await this.#settleTransactions();
+    const targets = await this.#partitionsOf(topic, partition);
+    const all = await findLogBounds(this.#client, targets, { isolationLevel: 'read_uncommitted' });
+    const stable = await findLogBounds(this.#client, targets, { isolationLevel: 'read_committed' });
+    return targets.flatMap(target => {
+      const { latest } = orThrow(stable.get(partitionKey(target))!);
+      if (latest >= orThrow(all.get(partitionKey(target))!).latest) return [];
+      return `An open transaction hides ${topic}-${target.partition} from offset ${latest} on: commit or abort it`;
+    });
+  }
+
   /** The partitions in which a group has records left, also those without a committed offset. */
-  async behind({ members, offsets }: Group): Promise<string[]> {
+  async behind({ members, offsets, type }: Group): Promise<string[]> {
     const lines: string[] = [];
     for (const topic of new Set(
       [...offsets, ...members.flatMap(each => each.partitions)].map(each => each.topic),
     )) {
       for (const target of await this.#partitionsOf(topic, undefined)) {
         const found = offsets.find(each => each.topic === topic && each.partition === target.partition);
-        const lag = found?.lag ?? (await this.#read([target])).length;
+        // A description also has a lag of 0 for a partition that it could not read.
+        const isKnown = found !== undefined && (found.lag > 0 || type === 'share');
+        const lag = isKnown ? found.lag : (await this.#read([target], BigInt(found?.offset ?? 0))).length;
         if (lag > 0)
           lines.push(
             `${topic}-${target.partition} has a lag of ${lag}${found ? '' : ' and no committed offset'}`,
@@ -249,6 +264,13 @@ export class ClusterReader {
     const listed = orThrow(await listGroups(this.#client));
     const groups = await Promise.all(listed.map(({ groupId }) => this.group(groupId)));
     return groups.filter(group => group !== undefined);
+  }
+
+  async members(id: string): Promise<DescribedGroup['members']> {
+    const described = await describeGroup(this.#client, id);
+    return failed(described) && described.code === Errors.GROUP_ID_NOT_FOUND
+      ? []
+      : orThrow(described).members;
   }
 
   async group(id: string): Promise<Group | undefined> {

@@ -122,6 +122,7 @@ function build(
       logger: log.of(id),
       settings: port => nodeSettings(id, shape, { folder: folder.replaceAll('\\', '/'), port }),
       handlers: clock => traffic.handlers(id, clock, versions),
+      beforeEnd: node => traffic.stale.cutOff(traffic.connected([node], 'consumers')),
     });
   });
   const noticed = (id: number) => othersNoticed(nodes, shape, id);
@@ -163,7 +164,9 @@ function build(
       await haveSameMetadata(nodes);
     }
     if (hasConsole) await web.open(nodes);
-    if (topics.length > 0) await reader.createTopics(topics);
+    // A data folder may have the topics from an earlier run.
+    const missing = topics.filter(([name]) => newestImage(nodes)?.topics.byName(name) === undefined);
+    if (missing.length > 0) await reader.createTopics(missing);
   };
   return { handle, start };
 }
@@ -198,7 +201,7 @@ async function haveSameMetadata(nodes: readonly TestNode[]): Promise<void> {
   while (nodes.some(({ broker }) => broker!.image.lastOffset < newest)) await realSleep(1);
 }
 
-/** Waits until the broker is fenced. Returns at once if the running nodes have no majority to decide that. */
+/** Waits until the broker is fenced or runs again. Returns at once if the running nodes have no majority. */
 async function othersNoticed(
   nodes: readonly TestNode[],
   { voters }: ClusterShape,
@@ -206,6 +209,7 @@ async function othersNoticed(
 ): Promise<void> {
   for (let waitedMs = 0; waitedMs < NOTICE_MS; waitedMs += NOTICE_INTERVAL_MS) {
     const running = nodes.filter(({ isRunning }) => isRunning);
+    if (running.some(node => node.id === id)) return;
     if (2 * running.filter(node => voters.includes(node.id)).length <= voters.length) return;
     const known = [...(newestImage(running)?.cluster.brokers.values() ?? [])];
     if (known.some(broker => broker.id === id && broker.fenced)) return;

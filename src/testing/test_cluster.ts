@@ -13,6 +13,7 @@ import type { ConsoleServer } from './helpers/console_server.ts';
 import { Lifetime } from './helpers/lifetime.ts';
 import { producerRecord } from './helpers/new_record.ts';
 import { warnOfUnknownKeys } from './helpers/options.ts';
+import type { ConsumerHistory } from './helpers/stale_consumers.ts';
 import type { WallShift } from './live_clock.ts';
 import type { LiveTime } from './live_time.ts';
 import { hostOf } from './node_settings.ts';
@@ -51,8 +52,11 @@ export class TestCluster implements api.Cluster {
   readonly clock: api.ClusterClock;
   readonly #snapshots = new WeakMap<
     api.Snapshot,
-    { disks: ReadonlyMap<number, SimulatedDisk>; shiftMs: number }
+    { disks: ReadonlyMap<number, SimulatedDisk>; shiftMs: number; consumers: ConsumerHistory }
   >();
+  #lastRestore: Promise<void> = Promise.resolve();
+  /** The latest chaos since the last restore. */
+  #chaos: RunningChaos | undefined;
   #stopped: Promise<void> | undefined;
 
   constructor(parts: ClusterParts) {
@@ -125,11 +129,13 @@ export class TestCluster implements api.Cluster {
     await this.#parts.lifetime.run(() => this.#parts.reader.createTopics([[name, options]]));
   }
 
-  records(topic: string, { partition }: api.RecordsOptions = {}): Promise<api.StoredRecord[]> {
+  records(topic: string, options: api.RecordsOptions = {}): Promise<api.StoredRecord[]> {
+    warnOfUnknownKeys('records', options, ['partition']);
+    const { partition } = options;
     return this.#parts.lifetime.run(() => this.#parts.reader.records(topic, partition));
   }
 
-  produce(topic: string, records: readonly (api.NewRecord | string)[]): Promise<void> {
+  produce(topic: string, records: readonly (api.NewRecord | string | Uint8Array)[]): Promise<void> {
     const { lifetime, reader } = this.#parts;
     return lifetime.run(() =>
       reader.produce(
@@ -146,16 +152,21 @@ export class TestCluster implements api.Cluster {
     const { count = 1, partition, timeout } = options;
     if (!Number.isInteger(count) || count < 0)
       throw new RangeError(`count is ${count}: use a whole number from 0`);
-    let found: api.StoredRecord[] = [];
+    let found: api.StoredRecord[] | undefined;
+    let hidden: string[] = [];
     const hasEnough = async () => {
       found = await this.#parts.reader.records(topic, partition);
-      return found.length >= count;
+      if (found.length >= count) return true;
+      hidden = await this.#parts.reader.hidden(topic, partition);
+      return false;
     };
     await this.#wait(hasEnough, timeout, ms => {
+      if (found === undefined) return `The topic "${topic}" could not be read within ${ms} ms`;
       const last = found.slice(-SHOWN_RECORDS).map(({ value }) => value?.slice(0, SHOWN_CHARACTERS));
-      return `The topic "${topic}" has ${found.length} of ${count} records after ${ms} ms. The last values: ${JSON.stringify(last)}`;
+      const counts = `The topic "${topic}" has ${found.length} of ${count} records after ${ms} ms. The last values: ${JSON.stringify(last)}`;
+      return [counts, ...hidden].join('\n');
     });
-    return found;
+    return found!;
   }
 
   async #caughtUp(id: string, options: { readonly timeout?: api.Duration } = {}): Promise<void> {
@@ -198,9 +209,12 @@ export class TestCluster implements api.Cluster {
       const known = members.map(each => `${each.clientId} (${each.id})`).join(', ');
       throw new Error(`The group "${id}" has no member "${member}". Its members: ${known || 'none'}`);
     }
-    for (const each of found) {
-      for (const { broker } of this.#parts.nodes) if (await broker?.endSession(id, each.id)) break;
-    }
+    for (const each of found) await this.#endSession(id, each.id);
+  }
+
+  async #endSession(group: string, member: string): Promise<void> {
+    this.#parts.traffic.stale.ended(member);
+    for (const node of this.#parts.nodes) if (await node.endSession(group, member)) return;
   }
 
   requests(filter: api.RequestFilter = {}): api.ClientRequest[] {
@@ -271,7 +285,10 @@ export class TestCluster implements api.Cluster {
       [...(this.#image?.topics.all() ?? [])]
         .filter(({ name }) => !name.startsWith('__'))
         .map(({ name, partitions }) => ({ name, leaders: partitions.map(({ leader }) => leader) }));
-    return new RunningChaos({ cluster: this, lifetime: this.#parts.lifetime, topics }, options);
+    const { lifetime, reader } = this.#parts;
+    const hidden = (topic: string) => lifetime.run(() => reader.hidden(topic));
+    this.#chaos = new RunningChaos({ cluster: this, lifetime, topics, hidden }, options);
+    return this.#chaos;
   }
 
   fault(fault: api.Fault): api.ActiveFault {
@@ -306,12 +323,17 @@ export class TestCluster implements api.Cluster {
     this.#snapshots.set(snapshot, {
       disks: new Map(Array.from(disks, ([id, disk]) => [id, disk.copy()])),
       shiftMs: this.#parts.wallShift.ms,
+      consumers: this.#parts.traffic.stale.history,
     });
     return snapshot;
   }
 
   restore(snapshot: api.Snapshot): Promise<void> {
-    return this.#parts.lifetime.run(() => this.#restore(snapshot));
+    return this.#parts.lifetime.run(() => {
+      const restore = () => this.#restore(snapshot);
+      this.#lastRestore = this.#lastRestore.then(restore, restore);
+      return this.#lastRestore;
+    });
   }
 
   async #restore(snapshot: api.Snapshot): Promise<void> {
@@ -320,24 +342,35 @@ export class TestCluster implements api.Cluster {
     const { disks, isCumulative, lifetime, nodes, reader, traffic, wallShift } = this.#parts;
     const consumers = await this.#connectedClients('consumers');
     if (lifetime.isOver) return;
-    if (consumers.length > 0) {
-      process.emitWarning(
-        `A test restored a snapshot while consumers were connected: ${consumers.join(', ')}. ` +
-          'They keep their positions and may skip new records: disconnect them before cluster.restore()',
-        { code: 'ODRADEK_CONSUMERS_CONNECTED' },
-      );
-    }
+    const changed = traffic.stale.restored(kept.consumers, consumers);
     traffic.restored();
+    this.#chaos = undefined;
     if (isCumulative) wallShift.ms = kept.shiftMs;
     this.heal();
     for (const node of nodes) node.kill();
     for (const [id, disk] of kept.disks) disks.set(id, disk.copy());
     reader.reset();
-    await Promise.all(nodes.map(node => node.start()));
+    const started = Promise.all(nodes.map(node => node.start()));
+    // A member of the snapshot must not commit its old position before its session ends.
+    await traffic.holdCommits(started.then(() => this.#expireReaders(kept.consumers.groups, changed)));
+  }
+
+  /** Ends the sessions in the groups that read one of the topics, and those that had been ended before. */
+  async #expireReaders(groups: readonly string[], topics: ReadonlySet<string>): Promise<void> {
+    for (const id of groups) {
+      const members = await this.#parts.reader.members(id);
+      const assigned = members.flatMap(each => each.partitions);
+      // A group shows no partitions during a rebalance.
+      const isStale = assigned.length === 0 || assigned.some(({ topic }) => topics.has(topic));
+      for (const { memberId } of members) {
+        if (isStale || this.#parts.traffic.stale.hasEnded(memberId)) await this.#endSession(id, memberId);
+      }
+    }
   }
 
   async #advance(byMs: number): Promise<void> {
     const { isCumulative, nodes, wallShift } = this.#parts;
+    await this.#chaos?.keepRecords();
     const runTasks = () => Promise.all(nodes.map(node => node.runDatedTasks(isCumulative)));
     // The age of a tombstone counts from its first compaction.
     if (isCumulative) await runTasks();

@@ -36,6 +36,8 @@ interface TestNodeOptions {
   /** The settings as `key=value`. @param port the port for clients; 0 for any free one */
   readonly settings: (port: number) => readonly string[];
   readonly handlers: (clock: LiveClock) => readonly ApiHandler[];
+  /** Called before a kill or a stop closes the connections. */
+  readonly beforeEnd: (node: TestNode) => void;
 }
 
 interface NodeProcess {
@@ -98,6 +100,13 @@ export class TestNode {
     await Promise.race([broker.runDatedTasks(), killed(process)]);
   }
 
+  /** Ends the session of a group member. @returns false if this node does not coordinate it, or is killed meanwhile */
+  async endSession(group: string, member: string): Promise<boolean> {
+    const process = this.#process;
+    if (process === undefined || !process.isStarted || process.clock.state !== 'running') return false;
+    return (await Promise.race([process.node.broker.endSession(group, member), killed(process)])) === true;
+  }
+
   /** Starts the node. Resolves when it serves clients. @throws if it cannot start */
   async start(): Promise<void> {
     if (this.#process !== undefined) throw new Error(`Broker ${this.id} is already running`);
@@ -144,6 +153,7 @@ export class TestNode {
   /** Kills the node, as SIGKILL does. */
   kill(): void {
     const process = this.#process;
+    if (process?.isStarted) this.#options.beforeEnd(this);
     this.#process = undefined;
     process?.clock.stop();
     process?.mount.kill();
@@ -155,6 +165,7 @@ export class TestNode {
   async stop(): Promise<void> {
     const process = this.#process;
     if (process === undefined) return;
+    if (process.isStarted) this.#options.beforeEnd(this);
     process.clock.resume();
     await Promise.race([process.node.stop(), killed(process)]);
     if (this.#process === process) this.kill();

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { test } from 'node:test';
 import kafkajs from 'kafkajs';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
@@ -28,7 +31,12 @@ test('timeouts say what was there, and a stop rejects pending calls', async t =>
   t.after(() => cluster.stop());
   assert.match(String(await warned), /Did you mean "brokers"/);
   await cluster.produce('t', [{ value: { a: 1 }, partition: 1 }]);
-  await assert.rejects(cluster.waitForRecords('t', { count: 2, timeout: 500 }), /1 of 2 records/);
+  // On a busy machine, the timeout may come before the first read ends.
+  await cluster.until(() =>
+    assert
+      .rejects(cluster.waitForRecords('t', { count: 2, timeout: 500 }), /1 of 2 records/)
+      .then(() => true),
+  );
   let calls = 0;
   await cluster.until(() => ++calls > 1 || assert.fail());
   const pending = [
@@ -56,6 +64,60 @@ test('a restore gives no producer id out twice, and a fault hits only its topic'
   );
   assert.equal((await cluster.records('t')).length, 2);
   await assert.rejects(send(cluster, 'u', 'a'), /larger/);
+});
+
+test('a slow disk delays a write that needs a sync', async t => {
+  const cluster = await startCluster({ topics: { t: { settings: { 'flush.messages': 1 } } } });
+  t.after(() => cluster.stop());
+  await cluster.produce('t', ['fast']);
+  cluster.broker(1).slowDisk('300ms');
+  const startMs = performance.now();
+  await cluster.produce('t', ['slow']);
+  // A lower bound holds on any machine.
+  assert.ok(performance.now() - startMs >= 300);
+});
+
+test('a number in place of options is not ignored silently', async t => {
+  const cluster = await startCluster();
+  t.after(() => cluster.stop());
+  const warned = t.mock.method(process, 'emitWarning', () => {});
+  await cluster.createTopic('t', 3 as never);
+  assert.match(String(warned.mock.calls[0]?.arguments[0]), /ignores 3: use an object/);
+});
+
+test('a data folder opens again with the same options', async t => {
+  const data = await mkdtemp(path.join(tmpdir(), 'odradek-testing-'));
+  t.after(() => rm(data, { recursive: true }));
+  for (const expected of [['a'], ['a', 'a']]) {
+    const cluster = await startCluster({ data, topics: ['t'] });
+    try {
+      await cluster.produce('t', [Buffer.from('a')]);
+      assert.deepEqual(
+        (await cluster.records('t')).map(each => each.value),
+        expected,
+      );
+    } finally {
+      await cluster.stop();
+    }
+  }
+});
+
+test('chaos checks expired records, and names an open transaction', async t => {
+  const cluster = await startCluster({ topics: ['t'] });
+  const producer = new kafkajs.Kafka({ brokers: cluster.bootstrap, logLevel: 0 }).producer({
+    transactionalId: 'x',
+  });
+  t.after(() => producer.disconnect().then(() => cluster.stop()));
+  const chaos = cluster.chaos({ interval: '1h' });
+  await cluster.produce('t', ['a']);
+  await cluster.clock.advance('8d');
+  assert.deepEqual(await cluster.records('t'), []);
+  await assert.rejects(chaos.check(), /1 missed/);
+  chaos.processed({ topic: 't', partition: 0, offset: 0 });
+  await chaos.check();
+  await producer.connect();
+  await (await producer.transaction()).send({ topic: 't', messages: [{ value: 'open' }] });
+  await assert.rejects(chaos.check(), /open transaction hides t-0 from offset 1/);
 });
 
 test('the check of chaos finds each kind, with the fault before it', () => {

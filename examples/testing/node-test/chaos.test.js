@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setTimeout as work } from 'node:timers/promises';
 import { Kafka, logLevel } from 'kafkajs';
 import { startCluster } from 'odradek/testing';
 
@@ -18,8 +17,22 @@ async function shipOrders({ commitsFirst }) {
   });
   const consumer = kafka.consumer({ groupId: 'shipping', heartbeatInterval: 20, maxWaitTimeInMs: 100 });
   await consumer.subscribe({ topic: 'orders', fromBeginning: true });
-  const chaos = cluster.chaos({ seed: 1, interval: '100ms' });
-  const rebalances = () => chaos.faults.filter(({ kind }) => kind === 'rebalance').length;
+  let chaos;
+  let hasLostPartition = false;
+
+  /** Starts the faults, and works until they cost the consumer its partition, however fast the machine is. */
+  async function shipSlowly(heartbeat) {
+    chaos = cluster.chaos({ seed: 1, interval: '100ms' });
+    let error;
+    await cluster.until(async () => {
+      error = await heartbeat().catch(thrown => thrown);
+      return error?.type === 'UNKNOWN_MEMBER_ID';
+    });
+    await chaos.stop();
+    hasLostPartition = true;
+    throw error;
+  }
+
   try {
     const run = () =>
       consumer.run({
@@ -31,9 +44,7 @@ async function shipOrders({ commitsFirst }) {
             ]);
           if (commitsFirst) await commit();
           for (const { offset } of messages) {
-            // The work is slow until the consumer has lost its partition twice.
-            if (rebalances() < 2) await work(200);
-            await heartbeat();
+            if (!hasLostPartition) await shipSlowly(heartbeat);
             chaos.processed({ topic, partition, offset });
           }
           if (!commitsFirst) await commit();
@@ -42,8 +53,7 @@ async function shipOrders({ commitsFirst }) {
     // kafkajs gives up after some errors, such as a coordinator that it cannot find.
     consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || run());
     await run();
-    await cluster.until(() => rebalances() >= 2);
-    await chaos.stop();
+    await cluster.until(() => hasLostPartition);
     await cluster.group('shipping').caughtUp();
     await chaos.check({ allow: ['repeated'] });
   } finally {

@@ -15,6 +15,7 @@ const SHOWN_FINDINGS = 10;
 interface ChaosHost {
   readonly cluster: api.Cluster;
   readonly lifetime: Lifetime;
+  readonly hidden: (topic: string) => Promise<string[]>;
   /** The names of the user's topics, with their leaders. */
   readonly topics: () => readonly { readonly name: string; readonly leaders: readonly number[] }[];
 }
@@ -25,6 +26,8 @@ export class RunningChaos implements api.Chaos {
   readonly faults: api.ChaosFault[] = [];
   readonly #host: ChaosHost;
   readonly #processed: Processed[] = [];
+  /** The records that were stored before advances of the clock, by place. */
+  readonly #kept = new Map<string, api.StoredRecord>();
   readonly #startMs = realTimers.monotonic();
   readonly #ended: Promise<void>;
   #isStopped = false;
@@ -126,13 +129,26 @@ export class RunningChaos implements api.Chaos {
     this.#processed.push({ topic, partition, offset: Number(offset), fault: this.faults.at(-1) });
   }
 
+  /** Keeps the stored records for the check, before retention or compaction removes them. */
+  async keepRecords(): Promise<void> {
+    for (const { name } of this.#host.topics()) {
+      for (const record of await this.#host.cluster.records(name)) this.#kept.set(placeOf(record), record);
+      if (this.#kept.size > MAX_PROCESSED)
+        throw new RangeError(`chaos keeps at most ${MAX_PROCESSED} stored records: shorten the test`);
+    }
+  }
+
   async check(options: api.CheckOptions = {}): Promise<api.ChaosReport> {
     warnOfUnknownKeys('check', options, ['topics', 'allow']);
     await this.stop();
     const { allow = [], topics = this.#host.topics().map(({ name }) => name) } = options;
+    const hidden = (await Promise.all(topics.map(topic => this.#host.hidden(topic)))).flat();
+    if (hidden.length > 0) throw new Error(`Cannot check all acknowledged records\n${hidden.join('\n')}`);
     const stored = await Promise.all(topics.map(topic => this.#host.cluster.records(topic)));
+    const all = new Map([...this.#kept].filter(([, { topic }]) => topics.includes(topic)));
+    for (const record of stored.flat()) all.set(placeOf(record), record);
     const report = compare(
-      stored.flat(),
+      [...all.values()].sort((one, other) => one.offset - other.offset),
       this.#processed.filter(({ topic }) => topics.includes(topic)),
       this.faults.at(-1),
     );

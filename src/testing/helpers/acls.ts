@@ -1,4 +1,5 @@
 import type { AclOptions } from '../api.ts';
+import { warnOfUnknownKeys } from './options.ts';
 
 /** Kafka's codes. */
 const OPERATIONS: Readonly<Record<string, number>> = {
@@ -18,6 +19,7 @@ const RESOURCES = [
 const [LITERAL, ALLOW] = [3, 3];
 
 export function aclsOf(rule: AclOptions) {
+  warnOfUnknownKeys('An ACL', rule, ['user', 'allow', ...RESOURCES.map(([key]) => key)]);
   const resources = RESOURCES.filter(([key]) => rule[key] !== undefined);
   const operations = [rule.allow].flat().map(name => OPERATIONS[String(name).toLowerCase()] ?? 0);
   if (typeof rule.user !== 'string' || resources.length === 0 || operations.includes(0)) {

@@ -3,8 +3,8 @@ import { asPartitionIndex } from '../../model/ids.ts';
 import type { NewRecord } from '../api.ts';
 import { warnOfUnknownKeys } from './options.ts';
 
-export function producerRecord(topic: string, given: NewRecord | string): ProducerRecord {
-  const record: NewRecord = typeof given === 'string' ? { value: given } : given;
+export function producerRecord(topic: string, given: NewRecord | string | Uint8Array): ProducerRecord {
+  const record: NewRecord = typeof given === 'string' || ArrayBuffer.isView(given) ? { value: given } : given;
   if (record?.value === undefined) {
     throw new TypeError(
       `A record for "${topic}" has no value: use a string or { value }, with null for a tombstone`,

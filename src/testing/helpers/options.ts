@@ -13,6 +13,15 @@ const TOPIC_KEYS = [
 ];
 
 export function warnOfUnknownKeys(what: string, options: object, known: readonly string[]): void {
+  if (typeof options !== 'object') {
+    process.emitWarning(
+      `${what} ignores ${String(options)}: use an object with the options ${known.join(', ')}`,
+      {
+        code: 'ODRADEK_UNKNOWN_OPTION',
+      },
+    );
+    return;
+  }
   for (const [key, value] of Object.entries(options)) {
     if (value === undefined || known.includes(key)) continue;
     const nearest = nearestName(key, known);

@@ -1,5 +1,4 @@
-/** The limit of each map. The oldest entries go first: their writes became readable long ago. */
-const MAX_ENTRIES = 1_000;
+import { keepLatest } from './keep_latest.ts';
 
 /** Writes that brokers acknowledge before consumers can read them. */
 export class UnsettledWrites {
@@ -10,21 +9,15 @@ export class UnsettledWrites {
   #ends = 0;
 
   ended(transactionalId: string): void {
-    keep(this.transactions, transactionalId, this.#ends++);
+    keepLatest(this.transactions, transactionalId, this.#ends++);
   }
 
   appended(key: string, offset: bigint): void {
-    keep(this.offsets, key, offset);
+    keepLatest(this.offsets, key, offset);
   }
 
   clear(): void {
     this.transactions.clear();
     this.offsets.clear();
   }
-}
-
-function keep<T>(map: Map<string, T>, key: string, value: T): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size > MAX_ENTRIES) map.delete(map.keys().next().value!);
 }

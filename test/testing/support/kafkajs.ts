@@ -43,16 +43,18 @@ interface Reading {
   readonly topic: string;
   readonly groupId: string;
   readonly clientId?: string;
+  readonly sessionTimeout?: number;
 }
 
 /** Starts a member of a group, which reads from the beginning. */
 export async function startConsumer(
   cluster: Cluster,
-  { clientId, groupId, topic }: Reading,
+  { clientId, groupId, sessionTimeout = 30_000, topic }: Reading,
   eachMessage: EachMessageHandler,
 ): Promise<Consumer> {
   const consumer = clientOf(cluster, clientId ?? groupId).consumer({
     groupId,
+    sessionTimeout,
     heartbeatInterval: 100,
     // kafkajs sleeps so long for each broker that leads nothing of its, before it retries or ends.
     maxWaitTimeInMs: 100,
