@@ -4,7 +4,7 @@
 
 Prints one JSON object a line, each event when it happens:
 
-    {"history": ["assign"], "event": {…}}       an event (docs/history.md) and which histories it belongs to: `assign`,
+    {"history": ["assign"], "event": {…}}       an event (docs/reference/history-format.md) and which histories it belongs to: `assign`,
                                                  of readers that choose their partitions, or `group`, of a group's
     {"problem": "…"}                             something that must not be, and that the histories don't show
     {"count": {…}}                               once a second: what was done so far

@@ -1,6 +1,6 @@
 /*
  * npm run check-history -- [--subscribes] [--single-sends] [--retries-blindly] [--json] FILE…: looks for anomalies in histories
- * (docs/history.md). Ends with 0 when there are none, 1 when there are, 2 when a file is no history.
+ * (docs/reference/history-format.md). Ends with 0 when there are none, 1 when there are, 2 when a file is no history.
  */
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';

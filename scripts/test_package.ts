@@ -22,7 +22,7 @@ async function tryInstalled(source: string, node: string): Promise<void> {
   const place = { cwd: fs.mkdtempSync(path.join(work, 'empty-')), node };
   await run('npm', ['install', '--no-audit', '--no-fund', source], place);
   const program = path.join(place.cwd, 'node_modules/.bin/odradek');
-  // docs/operating.md has people copy it from there.
+  // docs/deployment/systemd.md has people copy it from there.
   fs.accessSync(path.join(place.cwd, 'node_modules/odradek/systemd/odradek.service'));
   const engine = {
     ...odradekEngine(program),

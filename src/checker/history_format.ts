@@ -6,7 +6,7 @@
  *     {"type":"invoke","process":"c1","action":"poll"}
  *     {"type":"ok","process":"c1","polls":[{"key":"orders-0","records":[[42,17]]}],"rebalanced":[]}
  *
- * docs/history.md describes the format. Unknown members are ignored, so that writers can add times and errors for
+ * docs/reference/history-format.md describes the format. Unknown members are ignored, so that writers can add times and errors for
  * people.
  */
 import type { Action, HistoryEvent, Outcome, Poll, Value } from './history.ts';

@@ -59,7 +59,7 @@ A filter (\`--filter\`) compares a field with a text (\`key=42\`, \`key!=42\`), 
 numbers, with all of their digits: \`value.total=1000\` also finds \`1e3\` and \`1000.0\`.
 `;
 
-/** Generates docs/cli.md from the declarations of the commands. */
+/** Generates docs/reference/cli.md from the declarations of the commands. */
 export function cliDocument(program: Command): string {
   const sections = leavesOf(program, []).map(({ command, path }) => section(command, path));
   return `${HEAD}\n${sections.join('\n')}`;

@@ -39,7 +39,7 @@ const HINTS: ReadonlyMap<ErrorCode, string> = new Map([
   [Errors.GROUP_SUBSCRIBED_TO_TOPIC, 'stop the members that read the topic first'],
   [
     Errors.SECURITY_DISABLED,
-    'set authorizer.class.name in server.properties and restart the nodes; docs/security.md describes it',
+    'set authorizer.class.name in server.properties and restart the nodes; docs/deployment/security.md describes it',
   ],
   [Errors.OFFSET_OUT_OF_RANGE, '"odradek topic offsets NAME" shows the valid offsets'],
   [Errors.UNSUPPORTED_VERSION, '"odradek api-versions" shows the versions that the broker supports'],

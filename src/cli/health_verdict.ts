@@ -118,7 +118,7 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
       );
     case 'OpenToAll':
       return [
-        `Everyone who reaches ${listed(problem.subjects, MAX_NAMED)} may read and change everything. docs/security.md tells how to change that.`,
+        `Everyone who reaches ${listed(problem.subjects, MAX_NAMED)} may read and change everything. docs/deployment/security.md tells how to change that.`,
       ];
     case 'SingleCopy':
       return [

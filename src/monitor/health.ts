@@ -147,7 +147,7 @@ function described(problem: Problem<PartitionState>): Pick<HealthReason, 'text' 
     case 'OpenToAll': {
       const { subjects } = problem;
       return {
-        text: `Everyone who reaches ${listed(subjects, MOST_SUBJECTS, count)} may read and change everything. docs/security.md tells how to change that.`,
+        text: `Everyone who reaches ${listed(subjects, MOST_SUBJECTS, count)} may read and change everything. docs/deployment/security.md tells how to change that.`,
         subjects: subjects.slice(0, MOST_SUBJECTS),
         command: 'odradek broker list',
       };

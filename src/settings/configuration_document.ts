@@ -107,7 +107,7 @@ function alertsText(): string {
       threshold === undefined ? '' : `${shownDefault(threshold)}. ${threshold.doc}`,
     ];
   });
-  return `[monitoring.md](monitoring.md) explains the alerts. Kafka has none of these settings.
+  return `[Alerts](../operations/alerts.md) explains rules and receivers. Kafka has none of these settings.
 
 ${brokerTable(Object.fromEntries(general))}
 

@@ -35,7 +35,7 @@ export function* openAccess(
     if (isLoopback(listener.host)) continue;
     if (sasl === undefined && tls?.clientAuth !== 'required') {
       if (isOpenToAll(settings)) {
-        yield `${where}: everyone who reaches this port may read and change everything. docs/security.md tells how to change that`;
+        yield `${where}: everyone who reaches this port may read and change everything. docs/deployment/security.md tells how to change that`;
       }
     } else if (authorizerClassName === '') {
       yield `${where}: everyone who logs in may read and change everything, because authorizer.class.name is not set`;

@@ -31,7 +31,7 @@ interface Facts {
   readonly ours?: true;
   /** Described only if it is set, as Kafka does with internal settings and some that are set at run time. */
   readonly hidden?: true;
-  /** Full sentences, for DescribeConfigs and docs/configuration.md. */
+  /** Full sentences, for DescribeConfigs and docs/reference/configuration.md. */
   readonly doc: string;
 }
 

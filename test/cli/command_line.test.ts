@@ -11,8 +11,8 @@ import { run } from '../support/command_line.ts';
 
 const program = buildProgram({ terminal: processTerminal(), exitCode: 0 });
 
-test('docs/cli.md is up to date', () => {
-  const written = fs.readFileSync('docs/cli.md', 'utf8').replaceAll('\r\n', '\n');
+test('docs/reference/cli.md is up to date', () => {
+  const written = fs.readFileSync('docs/reference/cli.md', 'utf8').replaceAll('\r\n', '\n');
   assert.equal(written, cliDocument(program), 'run npm run docs:cli');
 });
 

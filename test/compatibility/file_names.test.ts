@@ -183,7 +183,9 @@ test('the other names are unchanged in the sources', () => {
 });
 
 test('the manual explains each name', () => {
-  const pages = fs.readdirSync('docs').filter(file => file.endsWith('.md'));
+  const pages = fs
+    .readdirSync('docs', { recursive: true, encoding: 'utf8' })
+    .filter(file => file.endsWith('.md'));
   const manual = pages.map(file => fs.readFileSync(`docs/${file}`, 'utf8')).join('');
   assert.deepEqual(
     NAMES.filter(name => !manual.includes(`\`${name}\``)),

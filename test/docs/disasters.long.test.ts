@@ -1,4 +1,4 @@
-/* Runs the commands of docs/disasters.md on a secured cluster that loses two of its three machines under load. */
+/* Runs the commands of docs/operations/disaster-recovery.md on a secured cluster that loses two of its three machines under load. */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -20,7 +20,7 @@ import { until } from '../support/until.ts';
 import { PlayMachine } from './play_machine.ts';
 import { readSteps } from './steps_of_document.ts';
 
-const DOCUMENT = 'docs/disasters.md';
+const DOCUMENT = 'docs/operations/disaster-recovery.md';
 const NEW_PORTS_ABOVE = 3 * CONTROLLERS_ABOVE;
 const PARTITIONS = [0, 1, 2].map(asPartitionIndex);
 const NEW_PASSWORD = 'the-new-password';

@@ -2,15 +2,16 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { globSync } from '../../scripts/files.ts';
 
-const FOLDERS = ['.', 'docs', 'chaos', 'conformance'];
+const FOLDERS = ['.', 'chaos', 'conformance'];
 
 const documents = FOLDERS.flatMap(folder =>
   fs
     .readdirSync(folder)
     .filter(name => name.endsWith('.md'))
     .map(name => path.join(folder, name)),
-);
+).concat(globSync('docs', '.md'), globSync('src', '.md'));
 
 /** The text of a document without its blocks of code. */
 function proseOf(document: string): string {

@@ -1,5 +1,5 @@
 /*
- * Does what docs/operating.md says, in its order, on machines that are played (play_machine.ts).
+ * Runs the procedures of the manual, page after page, on emulated machines (play_machine.ts).
  *
  *   ```sh on log1, log2          commands that end with success, on each of the machines
  *   ```sh on log1 again          commands that a reader repeats until they succeed and show what is below them
@@ -12,23 +12,27 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { CONTROLLERS_ABOVE, HTTP_BELOW } from '../../src/cluster/local_layout.ts';
-import { CLUSTER_RULES } from '../../src/monitor/alerts/cluster_rules.ts';
-import { NODE_RULES } from '../../src/monitor/alerts/node_rules.ts';
-import { PROBE_RULES } from '../../src/monitor/alerts/probe_rules.ts';
 import { clusterPort } from '../support/cluster_port.ts';
 import { Workplace } from '../support/node_process.ts';
 import { PlayMachine } from './play_machine.ts';
 import { readSteps } from './steps_of_document.ts';
 
-const DOCUMENT = 'docs/operating.md';
+const PAGES = [
+  'deployment/systemd',
+  'operations/upgrade',
+  'operations/disks',
+  'operations/replace',
+  'operations/scaling',
+  'operations/export-and-snapshots',
+].map(name => `docs/${name}.md`);
 const NAMES = ['log1', 'log2', 'log3', 'log4'];
 
-const markdown = fs.readFileSync(DOCUMENT, 'utf8');
+const steps = PAGES.flatMap(page => readSteps(fs.readFileSync(page, 'utf8')).map(step => ({ page, step })));
 
 // The folder is removed after the test has stopped its nodes.
 const place = await Workplace.make();
 
-describe('the procedures of docs/operating.md', {
+describe('the procedures of the manual', {
   skip: process.platform !== 'linux' && 'they are for Linux',
 }, async () => {
   const machines = new Map<string, PlayMachine>();
@@ -52,20 +56,21 @@ describe('the procedures of docs/operating.md', {
     await Promise.all([...machines.values()].map(machine => machine.stop()));
   });
 
-  for (const step of readSteps(markdown)) {
-    const { block, heading } = step;
-    test(`${heading}, line ${block.line}: ${block.text.split('\n')[0]}`, async context => {
+  for (const { page, step } of steps) {
+    const { block } = step;
+    test(`${page}, line ${block.line}: ${block.text.split('\n')[0]}`, async context => {
       if (hasFailed) return context.skip('a step before it failed');
       hasFailed = true;
       const [, kind, , names] = /^(sh|properties (\S+)) on (log\d(?:, log\d)*)(?: again)?$/.exec(block.info)!;
       const chosen = names!.split(', ').map(name => machines.get(name)!);
-      if (kind === 'sh') await Promise.all(chosen.map(machine => machine.follow(step, DOCUMENT)));
+      if (kind === 'sh') await Promise.all(chosen.map(machine => machine.follow(step, page)));
       else for (const machine of chosen) machine.writeFile(kind!.split(' ')[1]!, block.text);
       hasFailed = false;
     });
   }
 
-  test('the page names every file in the log directories', () => {
+  test('the manual names every file in the log directories', () => {
+    const markdown = fs.readFileSync('docs/reference/files.md', 'utf8');
     const rows = [...markdown.matchAll(/^\| (`[^|]+`) \|/gm)].flatMap(([, cell]) =>
       [...cell!.matchAll(/`([^`]+)`/g)].map(([, name]) => name!.replace(/\/$/, '')),
     );
@@ -79,17 +84,4 @@ describe('the procedures of docs/operating.md', {
       assert.ok(isPartition || known.some(pattern => pattern.test(file.name)), file.name);
     }
   });
-});
-
-test('every alert has its part in docs/operating.md', () => {
-  const headings = new Set([...markdown.matchAll(/^### (.+)$/gm)].flatMap(([, text]) => text!.split(', ')));
-  const names = [...CLUSTER_RULES, ...NODE_RULES, ...PROBE_RULES].map(({ name }) => name);
-  assert.deepEqual(
-    names.filter(name => !headings.has(name)),
-    [],
-  );
-  assert.deepEqual(
-    [...headings].filter(name => !names.includes(name)),
-    [],
-  );
 });

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { until } from '../support/until.ts';
 import { patternOf, type Step } from './steps_of_document.ts';
 
-/** The folders that each machine of docs/operating.md has of its own: everything else is this machine's. */
+/** The folders that each machine of docs/deployment/systemd.md has of its own: everything else is this machine's. */
 const OWN_FOLDERS = /(?<![\w./-])\/(etc|opt|srv|usr\/local|var)\//g;
 const PATIENCE_MS = 60_000;
 const UNIT = 'etc/systemd/system/odradek.service';
@@ -18,7 +18,7 @@ interface Printed {
 }
 
 /**
- * Plays one of the machines of docs/operating.md: its folders are in a folder of the test, and its ports are free ones of
+ * Plays one of the machines of docs/deployment/systemd.md: its folders are in a folder of the test, and its ports are free ones of
  * loopback. Programs that would change this machine are played: systemctl starts and stops the command of the unit.
  */
 export class PlayMachine {

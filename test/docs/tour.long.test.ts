@@ -1,5 +1,5 @@
 /*
- * Does what docs/tour.md says, in its order, and checks what it promises.
+ * Does what docs/getting-started/tour.md says, in its order, and checks what it promises.
  *
  *   ```sh install        not run: the tests have what it installs
  *   ```sh start          a program that goes on in a terminal of its own
@@ -21,7 +21,7 @@ import { Workplace } from '../support/node_process.ts';
 import { until } from '../support/until.ts';
 import { type Block, patternOf, readSteps, type Step } from './steps_of_document.ts';
 
-const DOCUMENT = 'docs/tour.md';
+const DOCUMENT = 'docs/getting-started/tour.md';
 const PATIENCE_MS = 60_000;
 
 const place = await Workplace.make();
@@ -179,7 +179,9 @@ describe('the tour of the documentation', { skip: process.platform === 'win32' }
       assert.equal(page.status, 200, link);
       assert.match(page.headers.get('content-type') ?? '', /^text\/html/);
     }
-    const files = [...document.matchAll(/\]\(([^)#:]+)\)/g)].map(([, file]) => `docs/${file}`);
+    const files = [...document.matchAll(/\]\(([^)#:]+)\)/g)].map(
+      ([, file]) => `docs/getting-started/${file}`,
+    );
     for (const file of files) assert.ok(fs.existsSync(file), file);
   });
 });

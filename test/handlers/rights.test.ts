@@ -135,7 +135,7 @@ test('every API that this node serves declares the rights that Kafka checks', ()
   assert.deepEqual(Object.fromEntries(declared), KAFKA_CHECKS);
 });
 
-test('docs/rights.md is up to date', () => {
-  const written = fs.readFileSync('docs/rights.md', 'utf8');
+test('docs/reference/acls.md is up to date', () => {
+  const written = fs.readFileSync('docs/reference/acls.md', 'utf8');
   assert.equal(written, rightsDocument(API_TABLE), 'write it anew with npm run docs:rights');
 });

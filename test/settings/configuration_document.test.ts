@@ -9,8 +9,8 @@ import {
   TOPIC_SETTINGS,
 } from '../../src/settings/tables.ts';
 
-test('docs/configuration.md is up to date', () => {
-  const kept = fs.readFileSync('docs/configuration.md', 'utf8');
+test('docs/reference/configuration.md is up to date', () => {
+  const kept = fs.readFileSync('docs/reference/configuration.md', 'utf8');
   assert.ok(kept === configurationDocument(), 'it is not: run npm run docs:configuration');
 });
 

@@ -9,7 +9,10 @@ export function declareConsume(program: Command, session: Session): void {
     .option('-p, --partition <numbers>', 'only these partitions, such as 0,2-4')
     .option('-n, --count <count>', 'end after this number of records')
     .option('-e, --exit-at-end', 'end after the last record that exists now')
-    .option('-f, --format <format>', 'how to print a record, such as "%p %o %k %v\\n" (see docs/cli.md)')
+    .option(
+      '-f, --format <format>',
+      'how to print a record, such as "%p %o %k %v\\n" (see docs/reference/cli.md)',
+    )
     .option(
       '--filter <condition>',
       'only matching records, such as key=TEXT, value~REGEX or value.path>5; may be repeated, and all must match',

@@ -118,7 +118,7 @@ function serverProperties(
         `advertised.listeners=${listeners(host)}`,
         `http.listeners=https://:${port - HTTP_BELOW}`,
       ];
-  return `# Node ${id} of a cluster with TLS, logins and rights. docs/security.md explains the settings.
+  return `# Node ${id} of a cluster with TLS, logins and rights. docs/deployment/security.md explains the settings.
 process.roles=broker,controller
 node.id=${id}
 controller.quorum.bootstrap.servers=${controllers.join(',')}

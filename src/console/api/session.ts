@@ -1,4 +1,4 @@
-/** Each role includes the rights of those before it. docs/console.md has the table. */
+/** Each role includes the rights of those before it. docs/operations/console.md has the table. */
 export type Role = 'viewer' | 'operator' | 'admin';
 
 /**

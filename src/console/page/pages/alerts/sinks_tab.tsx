@@ -51,8 +51,8 @@ export function SinksTab({ sinks }: { sinks: readonly Sink[] }) {
       {sinks.length === 0 ? (
         <Empty title="No receivers">
           <p>
-            Set <code>alerts.webhook.urls</code> to send alerts to a webhook. docs/monitoring.md lists the
-            other receivers.
+            Set <code>alerts.webhook.urls</code> to send alerts to a webhook. docs/operations/alerts.md lists
+            the other receivers.
           </p>
         </Empty>
       ) : (
