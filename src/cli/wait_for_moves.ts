@@ -33,6 +33,8 @@ export async function waitForMoves(
   }
   context.progress.end();
   if (!isInterrupted) return ExitCode.ok;
-  context.note('The moves go on without this command: "odradek cluster reassign --list" shows them.');
+  context.note(
+    'The reassignments continue without this command: "odradek cluster reassign --list" shows them.',
+  );
   return ExitCode.failed;
 }

@@ -29,7 +29,7 @@ const SUBJECTS: readonly (readonly [title: string, table: Table])[] = [
   ['Share groups', SHARE_SETTINGS],
   ['Transactions and idempotent producers', TRANSACTION_SETTINGS],
   ['Quotas', QUOTA_SETTINGS],
-  ['TLS, logins and rights', { ...TLS_SETTINGS, ...SASL_SETTINGS, ...SECURITY_SETTINGS }],
+  ['TLS, authentication and ACLs', { ...TLS_SETTINGS, ...SASL_SETTINGS, ...SECURITY_SETTINGS }],
   ['HTTP, metrics and the console', { ...MONITORING_SETTINGS, ...CONSOLE_SETTINGS }],
 ];
 

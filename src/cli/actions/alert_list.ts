@@ -50,7 +50,7 @@ export const alertList: Action<[], HttpOptions> = async (context, _args, options
       },
     ],
     sinks,
-    { empty: 'Alerts are not sent anywhere: no sink is configured (alerts.webhook.urls and others).' },
+    { empty: 'Alerts are not sent anywhere: no receiver is configured (alerts.webhook.urls and others).' },
   );
   await context.output.show({ alerts, sinks }, shownAlerts, titled('Sinks', shownSinks));
   return undefined;

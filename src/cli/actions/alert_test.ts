@@ -25,7 +25,7 @@ export const alertTest: Action<[], HttpOptions> = async (context, _args, options
     return sink.sent === (old?.sent ?? 0) && sink.failed === (old?.failed ?? 0);
   };
   while (sinks.some(isOpen) && performance.now() - startedMs < PATIENCE_MS) {
-    context.progress.show('waiting for the sinks');
+    context.progress.show('waiting for the receivers');
     await sleep(LOOK_MS);
     const now = await askNode<{ sinks: Sink[] }>(node, '/api/v1/alerts');
     if (failed(now)) return now;
@@ -47,7 +47,7 @@ export const alertTest: Action<[], HttpOptions> = async (context, _args, options
       { header: 'WHY', value: row => row.failure, isOptional: true },
     ],
     rows,
-    { empty: 'Alerts are not sent anywhere: no sink is configured (alerts.webhook.urls and others).' },
+    { empty: 'Alerts are not sent anywhere: no receiver is configured (alerts.webhook.urls and others).' },
   );
   await context.output.show(rows, block);
   return rows.every(({ result }) => result === 'sent') ? ExitCode.ok : ExitCode.failed;

@@ -4,7 +4,7 @@ import { collect, runs, type Session, withConnection } from '../run_action.ts';
 import { noun } from './noun.ts';
 
 export function declareAcl(program: Command, session: Session): void {
-  const acl = noun(program, 'acl', 'show and change the rights of users');
+  const acl = noun(program, 'acl', 'list, add, remove and check ACLs (authorization)');
   runs(
     session,
     withResources(withConnection(acl.command('list')))
@@ -15,7 +15,7 @@ export function declareAcl(program: Command, session: Session): void {
   runs(
     session,
     withRights(withResources(withConnection(acl.command('add')))).description(
-      'allow or deny users something, by operations or by role',
+      'add ACLs that allow or deny operations, or those of a producer or consumer',
     ),
     async () => (await import('../actions/acl_add.ts')).aclAdd,
   );
@@ -48,19 +48,14 @@ function withResources(command: Command): Command {
     .option('--cluster', 'the cluster itself')
     .option(
       '--resource-pattern-type <type>',
-      'literal, or prefixed for all names that begin so; to find ACLs also any, or match for all that apply to a name',
+      'literal, or prefixed for all names with this prefix; filters also accept any, and match for all ACLs that apply to a name',
     );
 }
 
 function withRights(command: Command): Command {
   return command
-    .option(
-      '--allow-principal <user>',
-      'a user who is allowed it, or * for all; may be repeated',
-      collect,
-      [],
-    )
-    .option('--deny-principal <user>', 'a user who is denied it; may be repeated', collect, [])
+    .option('--allow-principal <user>', 'a user to allow, or * for all; may be repeated', collect, [])
+    .option('--deny-principal <user>', 'a user to deny; may be repeated', collect, [])
     .option('--allow-host <ip>', 'the address of allowed users (default: any); may be repeated', collect, [])
     .option('--deny-host <ip>', 'the address of denied users (default: any); may be repeated', collect, [])
     .option('--operation <name>', 'such as Read or Write (default: All); may be repeated', collect, [])

@@ -14,7 +14,7 @@ export function declareAlert(program: Command, session: Session): void {
   const alert = noun(program, 'alert', 'alerts, their rules and silences (not for Apache Kafka)');
   runs(
     session,
-    withHttp(alert.command('list')).description('show the alerts, and whether the sinks receive them'),
+    withHttp(alert.command('list')).description('show the alerts, and whether the receivers get them'),
     async () => (await import('../actions/alert_list.ts')).alertList,
   );
   runs(
@@ -41,7 +41,7 @@ export function declareAlert(program: Command, session: Session): void {
   runs(
     session,
     withHttp(alert.command('test')).description(
-      'send a test alert to every sink, and show whether it arrived',
+      'send a test alert to every receiver, and show whether it arrived',
     ),
     async () => (await import('../actions/alert_test.ts')).alertTest,
   );

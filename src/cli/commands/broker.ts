@@ -4,7 +4,7 @@ import { collect, runs, type Session, withConnection } from '../run_action.ts';
 import { noun } from './noun.ts';
 
 export function declareBroker(program: Command, session: Session): void {
-  const broker = noun(program, 'broker', 'show brokers, and take them out of service');
+  const broker = noun(program, 'broker', 'show, drain and decommission brokers');
   runs(
     session,
     withConnection(broker.command('list')).description(
@@ -23,10 +23,10 @@ export function declareBroker(program: Command, session: Session): void {
     session,
     withConsent(withConnection(broker.command('drain <id>')))
       .description('move the leadership of partitions to other brokers, before you stop a broker')
-      .option('--replicas', 'also move the replicas to other brokers, before you remove the broker for good')
+      .option('--replicas', 'also reassign its replicas, to decommission the broker')
       .option(
         '--throttle <rate>',
-        'with --replicas: copy at most so many bytes a second at each broker, such as 10MB',
+        'with --replicas: throttle replication to this many bytes per second on each broker, such as 10MB',
       ),
     async () =>
       asksFirst((await import('../actions/broker_drain.ts')).brokerDrain, {
@@ -36,7 +36,7 @@ export function declareBroker(program: Command, session: Session): void {
   runs(
     session,
     withConsent(withConnection(broker.command('move-logs <id>')))
-      .description('move replicas of a broker to another of its log directories')
+      .description('move replicas of a broker to another of its log directories (JBOD)')
       .requiredOption('--to <path>', 'the new log directory')
       .option('--from <path>', 'only replicas in this log directory')
       .option('-t, --topic <topic[:partitions]>', 'only these partitions; may be repeated', collect, []),

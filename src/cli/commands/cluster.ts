@@ -21,13 +21,13 @@ export function declareCluster(program: Command, session: Session): void {
         'show whether the cluster is healthy, and what is wrong; the exit code is 10 if it is not healthy',
       )
       .option('-w, --watch', 'continue, and show each change')
-      .option('-e, --exit-when-healthy', 'with --watch: end as soon as the cluster is healthy'),
+      .option('-e, --exit-when-healthy', 'with --watch: exit as soon as the cluster is healthy'),
     async () => (await import('../actions/cluster_health.ts')).clusterHealth,
   );
   runs(
     session,
     withConnection(cluster.command('quorum')).description(
-      'show the controllers: which is the leader, and how far the others lag',
+      'show the KRaft quorum: its leader, and the lag of voters and observers',
     ),
     async () => (await import('../actions/cluster_quorum.ts')).clusterQuorum,
   );
@@ -45,7 +45,7 @@ export function declareCluster(program: Command, session: Session): void {
   runs(
     session,
     withConsent(withConnection(cluster.command('elect')))
-      .description('make the preferred replicas leaders')
+      .description('run a preferred or unclean leader election')
       .option('-t, --topic <topic[:partitions]>', 'only these partitions; may be repeated', collect, [])
       .option(
         '--unclean',
@@ -61,17 +61,17 @@ export function declareCluster(program: Command, session: Session): void {
   runs(
     session,
     withConsent(withConnection(cluster.command('reassign')))
-      .description('move replicas to other brokers')
+      .description('reassign partitions to other brokers, or change the replication factor')
       .option('-t, --topic <topic[:partitions]>', 'the partitions; may be repeated', collect, [])
       .option('--brokers <ids>', 'the new brokers, such as 1,2,3')
       .option('-r, --replicas <count>', 'the new number of replicas of each partition (default: unchanged)')
       .option('--plan <file>', "a plan in the JSON format of Kafka's kafka-reassign-partitions instead")
-      .option('--list', 'show the current moves')
-      .option('--cancel', 'cancel the moves of these partitions, or of all')
-      .option('--wait', 'wait until the moves are done')
+      .option('--list', 'show the reassignments in progress')
+      .option('--cancel', 'cancel the reassignments of these partitions, or of all')
+      .option('--wait', 'wait until the reassignments are complete')
       .option(
         '--throttle <rate>',
-        'copy at most so many bytes a second at each broker, such as 10MB, and wait until the moves are done; none lifts a limit that was left',
+        'throttle replication to this many bytes per second on each broker, such as 10MB, and wait; none removes a leftover throttle',
       ),
     async () =>
       asksFirst((await import('../actions/cluster_reassign.ts')).clusterReassign, {

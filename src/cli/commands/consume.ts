@@ -7,8 +7,8 @@ export function declareConsume(program: Command, session: Session): void {
     .option('--from <position>', 'where to start: start, end, an offset, +10, -10 or @time (default: start)')
     .option('--to <position>', 'where to end: end, an offset, +10, -10 or @time')
     .option('-p, --partition <numbers>', 'only these partitions, such as 0,2-4')
-    .option('-n, --count <count>', 'end after this number of records')
-    .option('-e, --exit-at-end', 'end after the last record that exists now')
+    .option('-n, --count <count>', 'exit after this number of records')
+    .option('-e, --exit-at-end', 'exit after the last record that exists now')
     .option(
       '-f, --format <format>',
       'how to print a record, such as "%p %o %k %v\\n" (see docs/reference/cli.md)',

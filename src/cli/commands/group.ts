@@ -4,7 +4,11 @@ import { collect, runs, type Session, withConnection } from '../run_action.ts';
 import { noun } from './noun.ts';
 
 export function declareGroup(program: Command, session: Session): void {
-  const group = noun(program, 'group', 'show, move and delete groups of all kinds');
+  const group = noun(
+    program,
+    'group',
+    'show and delete consumer, share and streams groups, and reset their offsets',
+  );
   runs(
     session,
     withConnection(group.command('list'))
@@ -23,7 +27,7 @@ export function declareGroup(program: Command, session: Session): void {
   runs(
     session,
     withConsent(withConnection(group.command('seek <name>')))
-      .description('move a group without members to other offsets')
+      .description('reset the offsets of a group that has no members')
       .option('--to <position>', 'start, end, an offset, +10, -10 or @time')
       .option('--by <count>', 'this number of records forward (10) or back (-10)')
       .option('--to-group <name>', 'the committed offsets of this group')

@@ -3,12 +3,12 @@ import { runs, type Session, withOutput } from '../run_action.ts';
 import { noun } from './noun.ts';
 
 export function declareSecure(program: Command, session: Session): void {
-  const secure = noun(program, 'secure', 'clusters with TLS, logins and rights');
+  const secure = noun(program, 'secure', 'set up TLS encryption, authentication and ACLs');
   runs(
     session,
     withOutput(secure.command('init <folder>'))
       .description(
-        'write the files of a new cluster with TLS, logins and rights: certificates, the settings of each broker, and those of clients',
+        'write the files of a new cluster with TLS, authentication and ACLs: certificates, the settings of each broker, and those of clients',
       )
       .option(
         '--brokers <hosts>',
@@ -28,7 +28,7 @@ export function declareSecure(program: Command, session: Session): void {
     secure
       .command('certificate <folder> <name> <host...>')
       .description(
-        'write a new certificate for a node into FOLDER/NAME.pem, signed by the authority that "secure init" has made there: for a new node, or before the old certificate ends. The hosts are those at which clients and nodes find the node',
+        'write a new certificate for a node into FOLDER/NAME.pem, signed by the CA that "secure init" created there: for a new node, or before the old certificate expires. The hosts are those at which clients and nodes find the node',
       ),
     async () => (await import('../actions/secure_certificate.ts')).secureCertificate,
   );

@@ -4,7 +4,7 @@ import { runs, type Session, withConnection } from '../run_action.ts';
 import { noun } from './noun.ts';
 
 export function declareUser(program: Command, session: Session): void {
-  const user = noun(program, 'user', 'show and change the users who log in with SCRAM');
+  const user = noun(program, 'user', 'manage SASL/SCRAM users (authentication)');
   runs(
     session,
     withConnection(user.command('list')).description('list the users'),
@@ -13,7 +13,7 @@ export function declareUser(program: Command, session: Session): void {
   runs(
     session,
     withPassword(withConnection(user.command('add <name>'))).description(
-      'add a user. The password is typed, or the first line of standard input. "acl add" gives rights to the user',
+      'add a user. The password is typed, or the first line of standard input. "acl add" grants permissions to the user',
     ),
     async () => (await import('../actions/user_password.ts')).userAdd,
   );

@@ -13,8 +13,8 @@ import { certificatePemOf, type Identity, keyPemOf, makeIdentity, pemOf } from '
 import { AUTHORITY_FILE, CLIENT_FILE_ENDINGS } from './secured_folder.ts';
 
 /*
- * The files of a new cluster with TLS, logins and rights. Clients log in with SCRAM. Nodes show each other certificates:
- * logins with SCRAM would need the metadata that the nodes have yet to agree on.
+ * The files of a new cluster with TLS, authentication and ACLs. Clients authenticate with SCRAM. Nodes use mTLS:
+ * SCRAM would need the metadata that the nodes have yet to agree on.
  */
 
 interface SecuredClusterOptions {
@@ -118,13 +118,13 @@ function serverProperties(
         `advertised.listeners=${listeners(host)}`,
         `http.listeners=https://:${port - HTTP_BELOW}`,
       ];
-  return `# Node ${id} of a cluster with TLS, logins and rights. docs/deployment/security.md explains the settings.
+  return `# Node ${id} of a cluster with TLS, authentication and ACLs. docs/deployment/security.md explains the settings.
 process.roles=broker,controller
 node.id=${id}
 controller.quorum.bootstrap.servers=${controllers.join(',')}
 log.dirs=${shownPath(dataOf(folder, id))}
 
-# Clients log in at CLIENTS with a password. Nodes show each other certificates.
+# Clients authenticate at CLIENTS with a password. Nodes use mTLS.
 ${addresses.join('\n')}
 listener.security.protocol.map=CLIENTS:SASL_SSL,BROKERS:SSL,CONTROLLER:SSL
 inter.broker.listener.name=BROKERS

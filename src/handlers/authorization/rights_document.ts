@@ -2,19 +2,19 @@ import { ERROR_NAMES } from '../../model/error_codes.ts';
 import type { ApiHandler } from '../api_handler.ts';
 import { denialOf, partsOf, RESOURCE_NAMES, type RequiredRight, type Right } from './rights.ts';
 
-const HEAD = `# Rights
+const HEAD = `# ACLs for each API
 
-The rights that Kafka's clients need. Nodes check them if \`authorizer.class.name\` is set; otherwise every client can
+The permissions that Kafka's clients need. Nodes check them if \`authorizer.class.name\` is set; otherwise every client can
 send every request. The table lists the APIs that Odradek serves. \`npm run docs:rights\` makes it from
 \`src/node/features/all_features.ts\`.
 
-A right is an operation on a resource, as in Kafka's ACLs. \`READ\`, \`WRITE\`, \`DELETE\` and \`ALTER\` include
+A permission is an operation on a resource, as in Kafka's ACLs. \`READ\`, \`WRITE\`, \`DELETE\` and \`ALTER\` include
 \`DESCRIBE\`, and \`ALTER_CONFIGS\` includes \`DESCRIBE_CONFIGS\`. If a request names several topics, groups or
-transactional ids, each is checked by itself: only those without the right get the error.
+transactional ids, each is checked by itself: only those without the permission get the error.
 
-Nodes need rights for the requests that they send to each other, too. Put their users into \`super.users\`.
+Nodes need permissions for the requests that they send to each other, too. Put their users into \`super.users\`.
 
-| API | right | for | without it |
+| API | permission | for | without it |
 |---|---|---|---|
 `;
 

@@ -99,7 +99,7 @@ export const NETWORK_SETTINGS = table({
   'connection.failed.authentication.delay.ms': int(100, {
     atLeast: 0,
     importance: 'low',
-    doc: 'Delay before a refused login is answered and its connection closed. It slows down guessing.',
+    doc: 'Delay before a failed authentication is answered and its connection closed. It slows down guessing.',
   }),
   'queued.max.requests': int(500, {
     atLeast: 1,

@@ -18,7 +18,7 @@ export const REPLICATION_SETTINGS = table({
   'default.replication.factor': int(1, {
     atLeast: 1,
     importance: 'medium',
-    doc: 'Replication factor of a new topic, if the request does not name one. If this is not set, a topic gets as many replicas as there are machines with brokers, at most 3; topics with 3 replicas get min.insync.replicas=2. In clusters that the first release created, it gets 1.',
+    doc: 'Replication factor of a new topic, if the request does not name one. If this is not set, a topic gets as many replicas as there are machines with brokers, at most 3; topics with 3 replicas get min.insync.replicas=2. In clusters that the early build 932f649 created, it gets 1.',
   }),
   'topic.defaults.by.size': list('', {
     importance: 'low',
@@ -176,7 +176,7 @@ export const REPLICATION_SETTINGS = table({
     update: 'cluster-wide',
     ours: true,
     hidden: true,
-    doc: 'Written by commands that limit the rate of moves: what was set before.',
+    doc: 'Written by commands that throttle a reassignment: the previous throttles.',
   }),
   'replica.alter.log.dirs.io.max.bytes.per.second': long(MAX_LONG, {
     atLeast: 0,

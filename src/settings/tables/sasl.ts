@@ -18,25 +18,25 @@ import { NO_ASSERTIONS, NO_KERBEROS, NO_LOGIN_TIMES, NO_PLUGINS, NO_SCOPES } fro
 export const SASL_SETTINGS = table({
   'sasl.mechanism.controller.protocol': string('GSSAPI', {
     importance: 'high',
-    doc: 'Mechanism with which nodes log in to controllers. SCRAM works only with a single controller, because the controllers store its users.',
+    doc: 'Mechanism with which nodes authenticate to controllers. SCRAM works only with a single controller, because the controllers store its users.',
   }),
   'sasl.mechanism.inter.broker.protocol': string('GSSAPI', {
     importance: 'medium',
     update: 'per-broker',
-    doc: 'Mechanism with which brokers log in to each other.',
+    doc: 'Mechanism with which brokers authenticate to each other.',
   }),
   'sasl.enabled.mechanisms': list('GSSAPI', {
     importance: 'medium',
     update: 'per-broker',
-    doc: 'Mechanisms with which clients may log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER. Kerberos (GSSAPI) is not supported, so a listener with SASL needs one of the others.',
+    doc: 'SASL mechanisms with which clients may authenticate: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER. Kerberos (GSSAPI) is not supported, so a listener with SASL needs one of the others.',
   }),
   'sasl.server.max.receive.size': int(524_288, {
     importance: 'medium',
-    doc: 'Maximum size of a message from a client that has not logged in yet.',
+    doc: 'Maximum size of a message from a client that has not authenticated yet.',
   }),
   'sasl.server.callback.handler.class': className(null, {
     importance: 'medium',
-    doc: 'Class that checks logins. Java classes can not be loaded, so only those of Kafka for OAUTHBEARER are allowed.',
+    doc: 'Class that validates credentials. Java classes can not be loaded, so only those of Kafka for OAUTHBEARER are allowed.',
   }),
   'sasl.client.callback.handler.class': className(null, {
     importance: 'medium',
@@ -56,7 +56,7 @@ export const SASL_SETTINGS = table({
   'sasl.jaas.config': password({
     importance: 'medium',
     update: 'per-broker',
-    doc: 'Login module with its options. At a listener, user_NAME="PASSWORD" are the users of PLAIN; username and password are the login of this node at others. The JAAS file in KAFKA_OPTS is read too.',
+    doc: 'Login module with its options. At a listener, user_NAME="PASSWORD" are the users of PLAIN; username and password authenticate this node to others. The JAAS file in KAFKA_OPTS is read too.',
   }),
   'sasl.kerberos.service.name': string(null, {
     importance: 'medium',

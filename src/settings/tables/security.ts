@@ -9,7 +9,7 @@ export const SECURITY_SETTINGS = table({
   'first.admin': custom('password', null, firstAdmin, {
     importance: 'high',
     ours: true,
-    doc: 'First administrator of the cluster, as name:password. The controller creates this user for SCRAM, with all rights, unless the cluster has had a user before. So a later start neither changes the password nor brings a removed user back. In a cluster that has had no authorizer yet, everyone else keeps all rights too, until their ACLs are removed.',
+    doc: 'First administrator of the cluster, as name:password. The controller creates this user for SCRAM, with all permissions, unless the cluster has had a user before. So a later start neither changes the password nor brings a removed user back. In a cluster that has had no authorizer yet, everyone else keeps all permissions too, until their ACLs are removed.',
   }),
   'first.admin.file': string(null, {
     importance: 'medium',
@@ -37,7 +37,7 @@ export const SECURITY_SETTINGS = table({
   'super.users': custom('string', '', principals, {
     importance: 'medium',
     hidden: true,
-    doc: 'Users who may do everything whatever the ACLs say, as User:alice;User:bob. With an authorizer, the users with which nodes log in to each other must be here. Nodes that do not log in are User:ANONYMOUS.',
+    doc: 'Users who may do everything whatever the ACLs say, as User:alice;User:bob. With an authorizer, the users with which nodes authenticate to each other must be here. Nodes that do not authenticate are User:ANONYMOUS.',
   }),
   'allow.everyone.if.no.acl.found': boolean(false, {
     importance: 'low',
@@ -47,7 +47,7 @@ export const SECURITY_SETTINGS = table({
   'audit.log.file': string(null, {
     importance: 'medium',
     ours: true,
-    doc: 'File for the audit log: a line of JSON for each login, denied request, and change of ACLs, users or settings. Without it, the lines are in the log of the node. The logger is called audit. The file may be renamed at any time.',
+    doc: 'File for the audit log: a line of JSON for each authentication, denied request, and change of ACLs, users or settings. Without it, the lines are in the log of the node. The logger is called audit. The file may be renamed at any time.',
   }),
   'principal.builder.class': className(
     'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder',
@@ -65,7 +65,7 @@ export const SECURITY_SETTINGS = table({
   }),
   'connections.max.reauth.ms': long(0, {
     importance: 'medium',
-    doc: 'Time after which a client must log in again with SASL on the same connection; 0 for never.',
+    doc: 'Time after which a client must reauthenticate with SASL on the same connection; 0 for never.',
   }),
   'config.providers': list('', {
     importance: 'low',

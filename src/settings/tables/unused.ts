@@ -2,7 +2,7 @@
 
 export const FIXED_FOR_METADATA = 'the metadata log uses a fixed value';
 export const NO_APPEND_LINGER =
-  'records are written at once, and those that arrive during a sync share the next sync';
+  'records are written at once, and those that arrive during an fsync share the next one';
 export const NO_ASSERTIONS = 'a node gets its tokens with a client id and a secret';
 export const NO_BUFFERS = 'the operating system sizes the socket buffers';
 export const NO_BUFFER_CACHE = 'buffers are not kept between writes';
@@ -15,7 +15,7 @@ export const NO_FAILURE_TIMEOUT =
   'a broker that can not reach the controller is fenced, and other brokers lead its partitions';
 export const NO_JAVA_TLS = 'TLS is that of OpenSSL, and not of Java';
 export const NO_KERBEROS = 'Kerberos is not supported';
-export const NO_LOGIN_TIMES = 'logins of a node to others have fixed time limits';
+export const NO_LOGIN_TIMES = 'authentication between nodes has fixed timeouts';
 export const NO_LZ4_LEVELS = 'lz4 has one compression level';
 export const NO_MOVE_SAMPLES = 'the rate of moves between log directories is not computed from samples';
 export const NO_OFFLOAD =
@@ -28,7 +28,7 @@ export const NO_REGISTRATION_TIMEOUT =
 export const NO_REQUEST_QUEUE = 'requests start as soon as they are read, without a queue';
 export const NO_SAMPLES = 'metrics are not computed from samples';
 export const NO_SAMPLING = 'the controller does not log slow events';
-export const NO_SCOPES = 'the rights of clients do not depend on the scopes of their tokens';
+export const NO_SCOPES = 'the permissions of clients do not depend on the scopes of their tokens';
 export const NO_START_LIMIT = 'the start has no time limit';
 export const NO_TELEMETRY = 'client metrics are not collected';
 export const NO_THREADS = 'a broker runs in one event loop, without thread pools';

@@ -73,7 +73,7 @@ describe('the page Access', { skip: withoutBrowser }, () => {
       // Names that users wrote are shown as text.
       await acls.getByText('topic <b>bold</b>').waitFor();
 
-      await page.getByRole('tab', { name: 'Check a right' }).click();
+      await page.getByRole('tab', { name: 'Check a permission' }).click();
       await page.getByRole('textbox', { name: 'User' }).fill('alice');
       await page.getByRole('textbox', { name: 'Resource' }).fill('payments');
       await button('Check').click();

@@ -34,7 +34,7 @@ const SIGHTS: readonly Sight[] = [
     what: 'the dialog to move replicas',
     place: '#/topics/orders',
     has: 'the number of chosen brokers',
-    act: press('Move replicas'),
+    act: press('Reassign partitions'),
   },
   { what: 'the settings of a topic', place: '#/topics/orders?tab=settings', has: 'retention.ms' },
   { what: 'records', place: '#/topics/orders?tab=messages', has: 'customer-43' },

@@ -257,8 +257,8 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
 
   test('replicas are moved after a preview, with their progress and a way back', async () => {
     await open('#/topics/orders');
-    await button('Move replicas').click();
-    const dialog = page.getByRole('dialog', { name: 'Move replicas of orders' });
+    await button('Reassign partitions').click();
+    const dialog = page.getByRole('dialog', { name: 'Reassign partitions of orders' });
     await dialog.getByText('copies 1.14 MiB between brokers').waitFor();
     await dialog.getByLabel('broker 2').uncheck();
     await dialog.getByText('Write a number from 1 to 2').waitFor();
@@ -270,9 +270,9 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
     await button('Move the replicas').click();
     await page.getByText('586 KiB of 1.14 MiB copied').waitFor();
     assert.deepEqual((await lastChange('topics/orders/moves')).body, { ...request, execute: true });
-    await button('Cancel the moves').click();
-    await page.getByRole('dialog').getByRole('button', { name: 'Cancel the moves' }).click();
-    await toast('Cancelled the moves of orders.').waitFor();
+    await button('Cancel the reassignment').click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Cancel the reassignment' }).click();
+    await toast('Cancelled the reassignment of orders.').waitFor();
     assert.equal((await lastChange('topics/orders/moves')).method, 'DELETE');
   });
 

@@ -14,7 +14,7 @@ import { UsersTab } from './users_tab.tsx';
 const TABS = [
   ['users', 'Users'],
   ['acls', 'ACLs'],
-  ['check', 'Check a right'],
+  ['check', 'Check a permission'],
 ] as const;
 
 /** The users of the cluster and what they may do. */

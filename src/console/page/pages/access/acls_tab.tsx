@@ -106,7 +106,9 @@ export function AclsTab({ user, changes }: AclsTabProps) {
           acls.problem === undefined && <p class="loading">Loading the ACLs…</p>
         ) : acls.total === 0 ? (
           <Empty title="No ACLs">
-            <p>With an authorizer, users without an ACL may do nothing. The tab “Check a right” tells why.</p>
+            <p>
+              With an authorizer, users without an ACL may do nothing. The tab “Check a permission” tells why.
+            </p>
           </Empty>
         ) : (
           <Table label="ACLs" columns={columns} count={acls.total} row={acls.row} onSeen={acls.seen} />

@@ -95,7 +95,7 @@ export function UsersTab({ changes, onOpen }: UsersTabProps) {
           users.problem === undefined && <p class="loading">Loading the users…</p>
         ) : users.total === 0 ? (
           <Empty title={choice.settledFilter === undefined ? 'There are no users yet' : 'No user matches'}>
-            <p>Users log in to listeners with SASL, and to this console.</p>
+            <p>These users can authenticate with SASL/SCRAM, and log in to this console.</p>
           </Empty>
         ) : (
           <Table

@@ -51,7 +51,7 @@ export function MoveDialog({ topic, onDone, onClose }: MoveDialogProps) {
   };
   return (
     <FormDialog
-      title={`Move replicas of ${topic.name}`}
+      title={`Reassign partitions of ${topic.name}`}
       verb="Move the replicas"
       isWide
       isReady={preview !== undefined && preview.partitions.length > 0}

@@ -23,7 +23,7 @@ export function MoveActions({ topic, onDone }: TopicMovesProps) {
     <>
       <ElectLeaders topic={topic.name} count={others} onDone={onDone} />
       <Action needs="admin" isSmall onClick={() => setMoving(true)}>
-        Move replicas
+        Reassign partitions
       </Action>
       {isMoving && <MoveDialog topic={topic} onDone={onDone} onClose={() => setMoving(false)} />}
     </>
@@ -40,7 +40,7 @@ export function MoveProgress({ topic, onDone }: TopicMovesProps) {
     const { outcomes } = await send<Outcomes>('DELETE', path);
     const failures = outcomes.flatMap(({ error }) => error ?? []);
     if (failures.length > 0) throw new Error(failures.join(' '));
-    toast('good', `Cancelled the moves of ${topic.name}.`);
+    toast('good', `Cancelled the reassignment of ${topic.name}.`);
     onDone();
   };
   return (
@@ -48,10 +48,10 @@ export function MoveProgress({ topic, onDone }: TopicMovesProps) {
       title={`Replicas of ${counted(moving.length, 'partition')} are moving`}
       actions={
         <ConfirmedAction
-          label="Cancel the moves"
+          label="Cancel the reassignment"
           needs="admin"
-          title={`Cancel the moves of ${topic.name}`}
-          verb="Cancel the moves"
+          title={`Cancel the reassignment of ${topic.name}`}
+          verb="Cancel the reassignment"
           onConfirm={cancel}
         >
           <p>
