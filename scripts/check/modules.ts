@@ -29,6 +29,7 @@ export const MODULES: readonly Module[] = [
   },
   { name: 'peers', kind: 'pure' },
   { name: 'client', kind: 'pure' },
+  { name: 'store', kind: 'pure' },
   { name: 'log', kind: 'pure' },
   { name: 'raft', kind: 'pure' },
   { name: 'replica', kind: 'pure' },

@@ -3,6 +3,7 @@ import type { BrokerServices } from '../handlers/broker_services.ts';
 import type { Failure } from '../model/failure.ts';
 import type { Loggers } from '../model/loggers.ts';
 import type { MemoryLimits } from '../model/memory_budgets.ts';
+import type { ObjectStores } from '../model/object_store.ts';
 import type { Clock, Disk, Network, Random, Web } from '../model/ports.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { TokenProvider } from '../security/login/token_provider.ts';
@@ -22,6 +23,8 @@ export interface BrokerPorts {
   readonly tokens?: TokenProvider;
   /** For the keys of identity providers. Without it, clients can't log in with signed tokens of OAUTHBEARER. */
   readonly web?: Web;
+  /** For backups and tiered storage. */
+  readonly stores?: ObjectStores | undefined;
   /** The host's watch over its event loop. */
   readonly loop?: LoopWatch;
   /** The limits of a node that has a process to itself. */

@@ -12,6 +12,7 @@ import { NodeNetwork } from '../io/node_network.ts';
 import { NodeProcess } from '../io/node_process.ts';
 import { NodeRandom } from '../io/node_random.ts';
 import { NodeWeb } from '../io/node_web.ts';
+import { NODE_STORES } from '../io/stores/node_stores.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { Loggers } from '../model/loggers.ts';
 import type { Logger } from '../model/ports.ts';
@@ -45,6 +46,7 @@ export function processPorts(configuration: Configuration, loggers: Loggers): No
     disk,
     syncTimes: disk.syncTimes,
     web: new NodeWeb(),
+    stores: NODE_STORES,
     batchThread: new NodeBatchThread(),
     alertTransport: new NodeAlertTransport(),
     listenHttp: httpPort(configuration, loggers.of('console').with({ part: 'console' })),

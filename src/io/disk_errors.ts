@@ -29,3 +29,11 @@ export function withDiskErrors<T>(what: string, path: string, action: () => T): 
     throw asDiskError(error, what, path);
   }
 }
+
+/** The errors of systems that can't sync a directory: Windows, and some network file systems. */
+export const CANNOT_SYNC: ReadonlySet<string | undefined> = new Set([
+  'EINVAL',
+  'ENOTSUP',
+  'EOPNOTSUPP',
+  'EISDIR',
+]);

@@ -15,7 +15,7 @@ import { Descriptor, LARGE_FILE_BYTES } from './descriptor.ts';
 import { type DescriptorTable, processDescriptors } from './descriptor_table.ts';
 import { lockDirectory } from './directory_lock.ts';
 import { DirectorySpaces } from './directory_space.ts';
-import { asDiskError, errorCode, withDiskErrors } from './disk_errors.ts';
+import { asDiskError, CANNOT_SYNC, errorCode, withDiskErrors } from './disk_errors.ts';
 import { makeFolder } from './make_folder.ts';
 import { NodeFile } from './node_file.ts';
 import { directoryShare, directoryThreads, type FileThreads } from './thread_pool.ts';
@@ -28,9 +28,6 @@ const FLAGS: Readonly<Record<OpenMode, number>> = {
   create: O_RDWR | O_CREAT,
   'create-new': O_RDWR | O_CREAT | O_EXCL,
 };
-
-/** The errors of systems that can't sync a directory: Windows, and some network file systems. */
-const CANNOT_SYNC: ReadonlySet<string | undefined> = new Set(['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'EISDIR']);
 
 /** The files of this machine. */
 export class NodeDisk implements Disk {

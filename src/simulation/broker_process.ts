@@ -12,6 +12,7 @@ import { SimulatedBatchThread } from './simulated_batch_thread.ts';
 import type { SimulatedDisk } from './simulated_disk.ts';
 import type { SimulatedHost } from './simulated_host.ts';
 import { SimulatedProcess } from './simulated_process.ts';
+import type { SimulatedStore } from './store/simulated_store.ts';
 
 interface BrokerProcessOptions {
   readonly host: SimulatedHost;
@@ -20,6 +21,7 @@ interface BrokerProcessOptions {
   readonly properties: readonly string[];
   readonly random: Random;
   readonly logger: (process: BrokerProcess) => Logger;
+  readonly store?: SimulatedStore | undefined;
   readonly wallStartMs?: number;
   /** The node can't continue. */
   readonly fatal: (failure: Failure) => void;
@@ -47,6 +49,7 @@ export class BrokerProcess extends SimulatedProcess {
         network: this.sockets,
         disk: this.mount,
         loggers: new Loggers(logger(this), 'TRACE'),
+        stores: options.store?.portFor(this.clock),
         facts: IDLE_PROCESS,
         alertTransport: NO_ALERT_RECEIVERS,
         batchThread: new SimulatedBatchThread(this.clock),

@@ -14,6 +14,7 @@ import { SimulatedBatchThread } from '../simulation/simulated_batch_thread.ts';
 import type { SimulatedNetwork } from '../simulation/simulated_network.ts';
 import { LiveClock, type WallShift } from './live_clock.ts';
 import { LiveNetwork } from './live_network.ts';
+import { liveStores } from './live_stores.ts';
 import type { LiveTime } from './live_time.ts';
 import { CLIENT_LISTENER, hostOf } from './node_settings.ts';
 
@@ -118,6 +119,7 @@ export class TestNode {
     const sockets = nodes.host(hostOf(this.id)).open(clock);
     const isNode = (host: string) => nodes.find(host) !== undefined;
     const network = new LiveNetwork({ clock, logger, sockets, isNode });
+    const onKill: (() => void)[] = [];
     let cause = 'it was killed';
     const node = new OdradekNode({
       configuration,
@@ -128,6 +130,7 @@ export class TestNode {
         network,
         disk: mount,
         loggers: new Loggers(logger, 'TRACE'),
+        stores: liveStores(clock, onKill),
         facts: IDLE_PROCESS,
         alertTransport: NO_ALERT_RECEIVERS,
         batchThread: new SimulatedBatchThread(clock),
@@ -139,7 +142,7 @@ export class TestNode {
         if (this.#process?.node === node) this.kill();
       },
     });
-    const process: NodeProcess = { clock, mount, network, node, onKill: [] };
+    const process: NodeProcess = { clock, mount, network, node, onKill };
     this.#process = process;
     const failure = await Promise.race([node.start(), killed(process).then(() => ({ message: cause }))]);
     if (failure !== undefined) {

@@ -11,6 +11,7 @@ import { NodeNetwork } from '../../src/io/node_network.ts';
 import { NodeProcess } from '../../src/io/node_process.ts';
 import { NodeRandom } from '../../src/io/node_random.ts';
 import { NodeWeb } from '../../src/io/node_web.ts';
+import { NODE_STORES } from '../../src/io/stores/node_stores.ts';
 import { Loggers } from '../../src/model/loggers.ts';
 import type { Logger } from '../../src/model/ports.ts';
 import { OdradekNode } from '../../src/node/odradek_node.ts';
@@ -30,6 +31,7 @@ export const realPorts = {
   network: new NodeNetwork(QUIET),
   disk: new NodeDisk(),
   web: new NodeWeb(),
+  stores: NODE_STORES,
   logger: QUIET,
   batchThread: realBatchThread(),
 };

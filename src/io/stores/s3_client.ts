@@ -1,0 +1,75 @@
+/* The parts of AWS's SDK that the S3 store uses. This file is loaded at the first request. */
+import { createHash, webcrypto } from 'node:crypto';
+import process from 'node:process';
+import { S3Client } from '@aws-sdk/client-s3';
+import type { S3Location } from '../../model/object_store.ts';
+
+export {
+  AbortMultipartUploadCommand,
+  CompleteMultipartUploadCommand,
+  CreateMultipartUploadCommand,
+  DeleteObjectCommand,
+  DeleteObjectsCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  PutObjectCommand,
+  UploadPartCommand,
+} from '@aws-sdk/client-s3';
+
+/** The region where none is configured. AWS redirects from it to the bucket's, and most other stores accept it. */
+const DEFAULT_REGION = 'us-east-1';
+const CONNECT_TIMEOUT_MS = 10_000;
+/** The time without a byte after which a connection counts as dead. */
+const SILENCE_TIMEOUT_MS = 30_000;
+
+interface HttpRequest {
+  readonly headers: Record<string, string>;
+  readonly body?: unknown;
+}
+
+export async function createClient({
+  credentials,
+  endpoint,
+  isPathStyle,
+  region,
+}: S3Location): Promise<S3Client> {
+  // The SDK is bundled, so its notice about the Node versions of its future releases means nothing to an operator.
+  process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
+  const { AWS_DEFAULT_REGION, AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_S3, AWS_REGION } = process.env;
+  const isOtherStore = Boolean(endpoint || AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL);
+  // The SDK's search ends with the region of the EC2 instance, which says nothing about another store.
+  const searchRegion = async () =>
+    isOtherStore ? DEFAULT_REGION : new S3Client().config.region().catch(() => DEFAULT_REGION);
+  const client = new S3Client({
+    region: region || AWS_REGION || AWS_DEFAULT_REGION || (await searchRegion()),
+    ...(endpoint !== undefined && { endpoint }),
+    ...(credentials !== undefined && { credentials: { ...credentials } }),
+    forcePathStyle: isPathStyle ?? isOtherStore,
+    followRegionRedirects: true,
+    // Many other stores refuse AWS's newer checksums. The signature's SHA-256 covers each upload.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    // With this header, the SDK opens a new connection for each large upload.
+    expectContinueHeader: false,
+    requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: SILENCE_TIMEOUT_MS },
+  });
+  client.middlewareStack.add(
+    (next, { commandName }) =>
+      async call => {
+        const { body, headers } = call.request as HttpRequest;
+        if (commandName === 'DeleteObjectsCommand') {
+          // Older stores require this checksum.
+          headers['content-md5'] = createHash('md5')
+            .update(body as string)
+            .digest('base64');
+        } else if (ArrayBuffer.isView(body)) {
+          // The SDK would compute the hash on the event loop.
+          const hash = await webcrypto.subtle.digest('SHA-256', body as Uint8Array<ArrayBuffer>);
+          headers['x-amz-content-sha256'] = Buffer.from(hash).toString('hex');
+        }
+        return next(call);
+      },
+    { step: 'build' },
+  );
+  return client;
+}
