@@ -8,6 +8,7 @@ import {
   type PartitionIndex,
   type Uuid,
 } from '../model/ids.ts';
+import { Pacer } from '../model/pacer.ts';
 import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { acceptFollowerBatches } from './append_checks.ts';
@@ -47,7 +48,7 @@ import { Segment } from './segments/segment.ts';
 import type { SegmentEnvironment } from './segments/segment_environment.ts';
 import { type ReplacementOptions, SegmentReplacement } from './segments/segment_replacement.ts';
 import type { BatchChunks, ReadBounds } from './segments/tail_cache.ts';
-import { type FoundTimestamp, findMaxTimestamp, findTimestamp } from './timestamp_lookup.ts';
+import { type FoundTimestamp, findMaxTimestamp, findTimestamp, type Lookup } from './timestamp_lookup.ts';
 
 /**
  * The log of one partition, in Kafka's files. Appends, and reads of recent records, are synchronous. Methods that wait
@@ -455,14 +456,13 @@ export class PartitionLog {
     return this.#find(range => findMaxTimestamp(this.#core.segments, range));
   }
 
-  async #find<T>(
-    find: (range: { readonly startOffset: Offset; readonly endOffset: Offset }) => Promise<T | Failure>,
-  ): Promise<T | Failure> {
+  async #find<T>(find: (lookup: Lookup) => Promise<T | Failure>): Promise<T | Failure> {
     for (;;) {
       const refused = this.#readRefusal();
       if (refused !== undefined) return refused;
       const { logStartOffset: startOffset, endOffset } = this.#core;
-      const found = await this.#stable(() => find({ startOffset, endOffset }));
+      const pacer = new Pacer(this.#core.services.clock);
+      const found = await this.#stable(() => find({ startOffset, endOffset, pacer }));
       if (found !== 'changed') return found;
     }
   }
@@ -475,14 +475,13 @@ export class PartitionLog {
     startOffset: Offset,
     endOffset: Offset,
   ): Promise<readonly AbortedTransaction[] | Failure> {
-    return this.#find(async () => {
+    return this.#find(async ({ pacer }) => {
       const { transactionsRefusal } = this.#core.damage;
       if (transactionsRefusal !== undefined) return transactionsRefusal;
       const found: AbortedTransaction[] = [];
-      for (const segment of this.#core.segments.from(startOffset)) {
-        if (!segment.mayHaveAborts) continue;
-        const index = await segment.transactionIndex();
-        if (index.collect(startOffset, endOffset, found)) break;
+      for (const segment of this.#core.segments.withAbortsFrom(startOffset)) {
+        if (segment.transactionIndex().collect(startOffset, endOffset, found)) break;
+        if (pacer.step()) await pacer.rest();
       }
       return found;
     });

@@ -1,6 +1,7 @@
 import { Failure } from '../model/failure.ts';
 import { type LeaderEpoch, maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { MAX_RECORD_BYTES } from '../model/limits.ts';
+import type { Pacer } from '../model/pacer.ts';
 import { eachRecord } from '../records/read_records.ts';
 import { NO_TIMESTAMP } from '../records/record.ts';
 import { RecordBatch } from '../records/record_batch.ts';
@@ -23,6 +24,11 @@ interface SearchRange {
   readonly endOffset: Offset;
 }
 
+/** The offsets of the log, and the pacer for reading many indexes. */
+export interface Lookup extends SearchRange {
+  readonly pacer: Pacer;
+}
+
 /**
  * The first record from `startOffset` on whose timestamp is `timestamp` or later; undefined if there is none.
  * @throws {DiskError}
@@ -30,9 +36,9 @@ interface SearchRange {
 export async function findTimestamp(
   segments: SegmentList,
   timestamp: bigint,
-  range: SearchRange,
+  range: Lookup,
 ): Promise<FoundTimestamp | undefined | Failure> {
-  for (const segment of segments.from(range.startOffset)) {
+  for await (const segment of segments.timesFrom(range.startOffset).reaching(timestamp, range.pacer)) {
     const largest = segment.knownLargestTimestamp ?? (await segment.largestTimestamp());
     if (largest.timestamp < timestamp) continue;
     const index = await segment.timeIndex();
@@ -55,11 +61,11 @@ export async function findTimestamp(
  */
 export async function findMaxTimestamp(
   segments: SegmentList,
-  range: SearchRange,
+  range: Lookup,
 ): Promise<FoundTimestamp | undefined | Failure> {
   let largest = NO_TIMESTAMP;
   let offset: Offset | undefined;
-  for (const segment of segments.from(range.startOffset)) {
+  for (const segment of await segments.timesFrom(range.startOffset).latest(range.pacer)) {
     const last = segment.knownLargestTimestamp ?? (await segment.largestTimestamp());
     if (last.timestamp <= largest) continue;
     largest = last.timestamp;

@@ -173,7 +173,8 @@ test('the aborted transactions with records in a range are found', () => {
     lastStableOffset: asOffset(stable),
   });
   const all = [entry(1n, 10n, 20n, 5n), entry(2n, 5n, 30n, 31n), entry(3n, 40n, 50n, 51n)];
-  const index = new TransactionIndex([...all]);
+  const index = new TransactionIndex();
+  for (const each of all) index.append(each);
   const collect = (start: bigint, end: bigint) => {
     const found: typeof all = [];
     const isComplete = index.collect(asOffset(start), asOffset(end), found);

@@ -224,7 +224,7 @@ async function copySegment(
     for (const batch of repairs.get(hole) ?? [fillerOf(hole)]) writer.add(batch);
     from = hole.endPosition;
   }
-  for (const aborted of (await segment.transactionIndex()).transactions) writer.keepAborted(aborted);
+  for (const aborted of segment.transactionIndex().transactions) writer.keepAborted(aborted);
   writer.flush();
   copy.endOffset = segment.endOffset;
   return true;

@@ -36,7 +36,7 @@ export async function substitutesFor(core: LogCore, place: DamagedPlace): Promis
   if (producers.length === 0) return 'no markers';
   const aborts = wasSkippedByReplay
     ? producers.map((producer, index) => ({ producer, offset: offsetAfter(hole.offset, index) }))
-    : (await segment.transactionIndex()).transactions.flatMap(({ producerId, lastOffset: offset }) => {
+    : segment.transactionIndex().transactions.flatMap(({ producerId, lastOffset: offset }) => {
         const producer = producers.find(each => each.producerId === producerId);
         return producer && offset >= hole.offset && offset < hole.endOffset ? { producer, offset } : [];
       });

@@ -99,7 +99,7 @@ export class EntryBuffer {
   extend(): Entry {
     const at = this.#at(this.#count);
     if (at + this.#entryBytes > this.#bytes.length) {
-      const grown = Buffer.alloc(Math.max(INITIAL_ENTRIES * this.#entryBytes, this.#bytes.length * 2));
+      const grown = Buffer.alloc(at + Math.max(INITIAL_ENTRIES * this.#entryBytes, at >>> 2));
       this.#bytes.copy(grown, 0, 0, at);
       this.#bytes = grown;
     }

@@ -25,7 +25,7 @@ export interface IndexedBatch {
 interface IndexFile {
   readonly suffix: FileSuffix;
   readonly entryBytes: number;
-  readonly index: { readonly count: number; readonly entries?: EntryBuffer; content(from?: number): Buffer };
+  readonly index: { readonly count: number; readonly entries: EntryBuffer; content(from?: number): Buffer };
   /** Number of entries that are stored in the file. Bytes after them are invalid. */
   persisted: number;
   /**
@@ -48,25 +48,25 @@ export class SegmentIndexes {
   #bytesSinceEntry: number;
   readonly #files: readonly IndexFile[];
 
-  /** @param persisted whether the indexes were read from their files, and have all their entries */
+  /** @param persisted the indexes that were read from their files, and have all their entries */
   constructor(
     offsets: OffsetIndex,
     times: TimeIndex,
     transactions: TransactionIndex,
-    { bytesSinceEntry = 0, persisted = false } = {},
+    {
+      bytesSinceEntry = 0,
+      persisted = 'none',
+    }: { bytesSinceEntry?: number; persisted?: 'all' | 'transactions' | 'none' } = {},
   ) {
     this.offsets = offsets;
     this.times = times;
     this.transactions = transactions;
     this.#largest = times.last;
     this.#bytesSinceEntry = bytesSinceEntry;
-    const file = (suffix: FileSuffix, entryBytes: number, index: IndexFile['index']): IndexFile => ({
-      suffix,
-      entryBytes,
-      index,
-      persisted: persisted ? index.count : 0,
-      isStale: !persisted,
-    });
+    const file = (suffix: FileSuffix, entryBytes: number, index: IndexFile['index']): IndexFile => {
+      const isStored = persisted === 'all' || (persisted === 'transactions' && index === transactions);
+      return { suffix, entryBytes, index, persisted: isStored ? index.count : 0, isStale: !isStored };
+    };
     this.#files = [
       file(FileSuffix.offsetIndex, OFFSET_INDEX_ENTRY_BYTES, offsets),
       file(FileSuffix.timeIndex, TIME_INDEX_ENTRY_BYTES, times),
@@ -144,16 +144,28 @@ export class SegmentIndexes {
     }
   }
 
-  /** Frees the memory of the offset and time entries that are in the files, except for their ends. */
-  release(offsetPages: IndexPages, timePages: IndexPages): void {
-    for (const { index, persisted } of this.#files) {
-      index.entries?.release(persisted, index === this.offsets ? offsetPages : timePages);
+  /**
+   * To be called when entries were removed from the indexes directly. The next {@link persist} cuts the files, but does
+   * not rewrite the remaining entries, which a crash could lose.
+   */
+  markTruncated(): void {
+    for (const file of this.#files) {
+      file.persisted = Math.min(file.persisted, file.index.count);
+      file.isStale = true;
+    }
+  }
+
+  /** Frees the memory of the entries that are in the files, except for their ends. */
+  release(offsetPages: IndexPages, timePages: IndexPages, transactionPages: IndexPages): void {
+    for (const [number, pages] of [offsetPages, timePages, transactionPages].entries()) {
+      const { index, persisted } = this.#files[number]!;
+      index.entries.release(persisted, pages);
     }
   }
 
   /** Removes the pages of the files from the cache. */
   dropPages(): void {
-    for (const { index } of this.#files) index.entries?.dropPages();
+    for (const { index } of this.#files) index.entries.dropPages();
   }
 
   /**
@@ -181,7 +193,7 @@ async function writeEntries(disk: Disk, path: string, file: IndexFile): Promise<
   try {
     // The stored entries are kept, unless the file has become shorter. Lost entries that are not in memory become
     // zeros, which a search takes for damage.
-    const pagedCount = file.index.entries?.pagedCount ?? 0;
+    const { pagedCount } = file.index.entries;
     const kept = handle.sizeBytes >= file.persisted * file.entryBytes ? file.persisted : pagedCount;
     const position = kept * file.entryBytes;
     if (handle.sizeBytes > position) handle.truncate(position);

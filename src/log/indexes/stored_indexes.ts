@@ -8,7 +8,7 @@ import { IndexPages, PAGE_ENTRIES } from './index_pages.ts';
 import { OFFSET_INDEX_ENTRY_BYTES, OffsetIndex } from './offset_index.ts';
 import { SegmentIndexes } from './segment_indexes.ts';
 import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from './time_index.ts';
-import { TransactionIndex } from './transaction_index.ts';
+import { TRANSACTION_INDEX_ENTRY_BYTES, TransactionIndex } from './transaction_index.ts';
 
 /** The offset index of a segment up to this size may have no entries. */
 const MAX_UNINDEXED_BYTES = 16 * 1024 * 1024;
@@ -16,12 +16,14 @@ const MAX_UNINDEXED_BYTES = 16 * 1024 * 1024;
 const READ_NOW_BYTES = 64 * 1024;
 /** The approximate memory of an index besides its entries. */
 const INDEX_OVERHEAD_BYTES = 64;
+/** Entries per read when a whole transaction index is checked. */
+const CHECKED_AT_ONCE = 4096;
 
 interface CachedIndex {
   readonly memoryBytes: number;
 }
 
-type PagedIndex = OffsetIndex | TimeIndex;
+type PagedIndex = OffsetIndex | TimeIndex | TransactionIndex;
 
 /** An index file that is searched by page. */
 interface PagedFormat<Index extends PagedIndex> {
@@ -41,7 +43,7 @@ interface IndexedSegment {
 }
 
 /**
- * The index files of a segment. A large offset or time index is opened by reading its end, and searched by page. It is
+ * The index files of a segment. A large index is opened by reading its end, and searched by page. It is
  * read whole only by recovery, or if its end is invalid or unused. Recent reads are in the {@link IndexCache}.
  */
 export class StoredIndexes {
@@ -67,7 +69,11 @@ export class StoredIndexes {
 
   /** Frees the memory of the entries that were written to the files. */
   release(indexes: SegmentIndexes): void {
-    indexes.release(this.#pages(this.#offsetFormat), this.#pages(this.#timeFormat));
+    indexes.release(
+      this.#pages(this.#offsetFormat),
+      this.#pages(this.#timeFormat),
+      this.#pages(this.#transactionFormat),
+    );
   }
 
   /** Whether a search has met a damaged page. */
@@ -87,6 +93,11 @@ export class StoredIndexes {
     return { suffix: FileSuffix.timeIndex, entryBytes: TIME_INDEX_ENTRY_BYTES, parse };
   }
 
+  get #transactionFormat(): PagedFormat<TransactionIndex> {
+    const parse = (content: Buffer) => TransactionIndex.parse(this.#segment.baseOffset, content);
+    return { suffix: FileSuffix.transactionIndex, entryBytes: TRANSACTION_INDEX_ENTRY_BYTES, parse };
+  }
+
   #pages({ suffix, entryBytes, parse }: PagedFormat<PagedIndex>): IndexPages {
     const { indexCache, logger } = this.#environment;
     let isReported = false;
@@ -96,6 +107,7 @@ export class StoredIndexes {
       if (typeof index !== 'string' && index.count === to - from) return content;
       const problem = typeof index === 'string' ? index : 'entries are missing';
       const path = this.#segment.path(suffix);
+      if (suffix === FileSuffix.transactionIndex) throw corruptIndex(path, problem);
       if (!isReported) logger.warn('cannot use a page of an index', { path, firstEntry: from, problem });
       isReported = true;
       return undefined;
@@ -124,9 +136,8 @@ export class StoredIndexes {
 
   /** Removes the indexes from the cache. */
   drop(): void {
-    this.#offsets.value?.entries.dropPages();
-    this.#times.value?.entries.dropPages();
     for (const slot of [this.#offsets, this.#times, this.#transactions]) {
+      slot.value?.entries.dropPages();
       this.#environment.indexCache.drop(slot);
     }
   }
@@ -158,19 +169,18 @@ export class StoredIndexes {
     return (this.#segment.firstTimestamp ?? NO_TIMESTAMP) > NO_TIMESTAMP;
   }
 
-  /** Undefined if the file is corrupt. Without a file, the index is empty. @throws {DiskError} */
-  transactionIndex(): TransactionIndex | Promise<TransactionIndex | undefined> {
-    const { disk, indexCache } = this.#environment;
-    const cached = indexCache.get(this.#transactions);
+  /**
+   * Without a file, the index is empty.
+   * @throws {DiskError} also if it is corrupt: it was valid when the log was opened, and only recovery can rebuild it
+   */
+  transactionIndex(): TransactionIndex {
+    const cached = this.#environment.indexCache.get(this.#transactions);
     if (cached !== undefined) return cached;
-    if (isMissing(disk, this.#segment.path(FileSuffix.transactionIndex))) {
-      const none = new TransactionIndex();
-      this.#put(this.#transactions, none);
-      return none;
-    }
-    return this.#load(this.#transactions, FileSuffix.transactionIndex, content =>
-      TransactionIndex.parse(this.#segment.baseOffset, content),
-    );
+    const format = this.#transactionFormat;
+    const index = this.#openEnd(format) ?? format.parse(this.#contentNow(format.suffix));
+    if (typeof index === 'string') throw corruptIndex(this.#segment.path(format.suffix), index);
+    this.#put(this.#transactions, index);
+    return index;
   }
 
   #open<Index extends PagedIndex>(
@@ -240,33 +250,47 @@ export class StoredIndexes {
       (onlyEnds ? this.#openEnd(format) : undefined) ?? format.parse(this.#contentNow(format.suffix));
     const offsets = read(this.#offsetFormat);
     const times = read(this.#timeFormat);
-    const transactions = this.#readTransactionsNow();
+    const transactions = read(this.#transactionFormat);
     if (typeof offsets === 'string' || typeof times === 'string' || typeof transactions === 'string') {
       return [offsets, times, transactions].filter(each => typeof each === 'string').join('; ');
     }
     return new SegmentIndexes(offsets, times, transactions, {
       bytesSinceEntry: sizeBytes - offsets.lastPosition,
-      persisted: true,
+      persisted: 'all',
     });
-  }
-
-  #readTransactionsNow(): TransactionIndex | string {
-    return TransactionIndex.parse(this.#segment.baseOffset, this.#contentNow(FileSuffix.transactionIndex));
   }
 
   /** The problem with the transaction index; undefined if it is valid or does not exist. @throws {DiskError} */
   get transactionIndexProblem(): string | undefined {
-    const index = this.#readTransactionsNow();
-    return typeof index === 'string' ? index : undefined;
+    const { suffix, entryBytes, parse } = this.#transactionFormat;
+    const length = CHECKED_AT_ONCE * entryBytes;
+    // Reads overlap by one entry, so that each is compared with the one before it.
+    for (let position = 0; ; position += length - entryBytes) {
+      const content = this.#contentNow(suffix, position, length);
+      const index = parse(content);
+      if (typeof index === 'string') return index;
+      if (content.length < length) return undefined;
+    }
   }
 
-  #contentNow(suffix: FileSuffix, position = 0, length?: number): Buffer {
+  /** Whether the segment has no such file. @throws {DiskError} */
+  #lacks(suffix: FileSuffix): boolean {
     const { disk } = this.#environment;
     const path = this.#segment.path(suffix);
-    if (!disk.exists(path)) return Buffer.alloc(0);
+    if (suffix !== FileSuffix.transactionIndex) return !disk.exists(path);
+    if (!isMissing(disk, path)) return false;
+    // This throws if the whole segment was removed, which does not mean that it had no aborts.
+    if (this.#segment.sizeBytes > 0) disk.fileSizeBytes(this.#segment.path(FileSuffix.log));
+    return true;
+  }
+
+  #contentNow(suffix: FileSuffix, position = 0, length = Infinity): Buffer {
+    const { disk } = this.#environment;
+    const path = this.#segment.path(suffix);
+    if (this.#lacks(suffix)) return Buffer.alloc(0);
     const file = disk.open(path, 'read');
     try {
-      return file.readNow(position, length ?? file.sizeBytes - position);
+      return file.readNow(position, Math.max(0, Math.min(length, file.sizeBytes - position)));
     } finally {
       file.close();
     }
@@ -282,4 +306,9 @@ function isMissing(disk: Disk, path: string): boolean {
     if (error instanceof DiskError && error.code === 'ENOENT') return true;
     throw error;
   }
+}
+
+/** The error for an index that was valid when the log was opened and is corrupt now. The disk can't be trusted. */
+export function corruptIndex(path: string, problem: string): DiskError {
+  return new DiskError('EIO', path, `An index of ${path} became corrupt while the log was open: ${problem}`);
 }

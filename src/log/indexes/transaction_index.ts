@@ -1,4 +1,6 @@
 import { asOffset, asProducerId, type Offset, type ProducerId } from '../../model/ids.ts';
+import { int64At, setInt64At } from '../../records/header_fields.ts';
+import { type Entry, EntryBuffer } from './entry_buffer.ts';
 
 /*
  * `.txnindex`: the aborted transactions whose marker is in the segment, in the order of the markers. Entries of 34
@@ -8,6 +10,10 @@ import { asOffset, asProducerId, type Offset, type ProducerId } from '../../mode
 
 export const TRANSACTION_INDEX_ENTRY_BYTES = 34;
 const VERSION = 0;
+const PRODUCER_ID_AT = 2;
+const FIRST_OFFSET_AT = 10;
+const LAST_OFFSET_AT = 18;
+const LAST_STABLE_OFFSET_AT = 26;
 
 export interface AbortedTransaction {
   readonly producerId: ProducerId;
@@ -18,59 +24,68 @@ export interface AbortedTransaction {
   readonly lastStableOffset: Offset;
 }
 
+/** No entry may be skipped, so methods throw a `DiskError` if they need a page that is damaged. */
 export class TransactionIndex {
-  readonly #transactions: AbortedTransaction[];
+  readonly entries: EntryBuffer;
 
-  constructor(transactions: AbortedTransaction[] = []) {
-    this.#transactions = transactions;
+  constructor(entries = new EntryBuffer(TRANSACTION_INDEX_ENTRY_BYTES)) {
+    this.entries = entries;
   }
 
-  /** @returns what is wrong if the content is corrupt */
+  /** The content is not copied. @returns what is wrong if it is corrupt */
   static parse(baseOffset: Offset, content: Buffer): TransactionIndex | string {
     if (content.length % TRANSACTION_INDEX_ENTRY_BYTES !== 0) {
       return `its size of ${content.length} bytes is not a multiple of ${TRANSACTION_INDEX_ENTRY_BYTES}`;
     }
-    const transactions: AbortedTransaction[] = [];
     let last = baseOffset - 1n;
     for (let at = 0; at < content.length; at += TRANSACTION_INDEX_ENTRY_BYTES) {
       const version = content.readInt16BE(at);
       if (version !== VERSION) return `an entry has version ${version}`;
-      const entry: AbortedTransaction = {
-        producerId: asProducerId(content.readBigInt64BE(at + 2)),
-        firstOffset: asOffset(content.readBigInt64BE(at + 10)),
-        lastOffset: asOffset(content.readBigInt64BE(at + 18)),
-        lastStableOffset: asOffset(content.readBigInt64BE(at + 26)),
-      };
-      if (entry.lastOffset <= last || entry.firstOffset > entry.lastOffset) {
-        return `the transaction ${entry.firstOffset} to ${entry.lastOffset} does not follow offset ${last}`;
+      const firstOffset = int64At(content, at + FIRST_OFFSET_AT);
+      const lastOffset = int64At(content, at + LAST_OFFSET_AT);
+      if (lastOffset <= last || firstOffset > lastOffset) {
+        return `the transaction ${firstOffset} to ${lastOffset} does not follow offset ${last}`;
       }
-      last = entry.lastOffset;
-      transactions.push(entry);
+      last = lastOffset;
     }
-    return new TransactionIndex(transactions);
+    return new TransactionIndex(new EntryBuffer(TRANSACTION_INDEX_ENTRY_BYTES, content));
   }
 
+  /** Reads all entries. */
   get transactions(): readonly AbortedTransaction[] {
-    return this.#transactions;
+    return Array.from({ length: this.count }, (_, number) => this.#read(number));
   }
 
   get count(): number {
-    return this.#transactions.length;
+    return this.entries.count;
   }
 
   get memoryBytes(): number {
-    return this.#transactions.length * 128;
+    return this.entries.memoryBytes;
   }
 
-  append(transaction: AbortedTransaction): void {
-    this.#transactions.push(transaction);
+  #read(number: number): AbortedTransaction {
+    const { bytes, at } = this.entries.get(number)!;
+    return {
+      producerId: asProducerId(int64At(bytes, at + PRODUCER_ID_AT)),
+      firstOffset: asOffset(int64At(bytes, at + FIRST_OFFSET_AT)),
+      lastOffset: asOffset(int64At(bytes, at + LAST_OFFSET_AT)),
+      lastStableOffset: asOffset(int64At(bytes, at + LAST_STABLE_OFFSET_AT)),
+    };
+  }
+
+  append({ producerId, firstOffset, lastOffset, lastStableOffset }: AbortedTransaction): void {
+    const { bytes, at } = this.entries.extend();
+    bytes.writeInt16BE(VERSION, at);
+    setInt64At(bytes, at + PRODUCER_ID_AT, producerId);
+    setInt64At(bytes, at + FIRST_OFFSET_AT, firstOffset);
+    setInt64At(bytes, at + LAST_OFFSET_AT, lastOffset);
+    setInt64At(bytes, at + LAST_STABLE_OFFSET_AT, lastStableOffset);
   }
 
   /** Removes the transactions whose marker is at `offset` or later. */
   truncateTo(offset: Offset): void {
-    while (this.#transactions.length > 0 && this.#transactions.at(-1)!.lastOffset >= offset) {
-      this.#transactions.pop();
-    }
+    this.entries.truncateAfter(this.#lastBefore(offset));
   }
 
   /**
@@ -78,38 +93,21 @@ export class TransactionIndex {
    * @returns whether later segments have no more of them
    */
   collect(startOffset: Offset, endOffset: Offset, found: AbortedTransaction[]): boolean {
-    for (let entry = this.#countBefore(startOffset); entry < this.count; entry++) {
-      const transaction = this.#transactions[entry]!;
+    for (let entry = (this.#lastBefore(startOffset)?.number ?? -1) + 1; entry < this.count; entry++) {
+      const transaction = this.#read(entry);
       if (transaction.firstOffset < endOffset) found.push(transaction);
       if (transaction.lastStableOffset >= endOffset) return true;
     }
     return false;
   }
 
-  /** The number of transactions whose marker is below `offset`. */
-  #countBefore(offset: Offset): number {
-    let low = 0;
-    let high = this.count;
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (this.#transactions[middle]!.lastOffset < offset) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+  /** The last transaction whose marker is below `offset`. */
+  #lastBefore(offset: Offset): Entry | undefined {
+    return this.entries.floor((bytes, at) => int64At(bytes, at + LAST_OFFSET_AT) < offset);
   }
 
   /** The content of the file, from the entry `from` on. */
   content(from = 0): Buffer {
-    const content = Buffer.alloc((this.#transactions.length - from) * TRANSACTION_INDEX_ENTRY_BYTES);
-    let at = 0;
-    for (const { producerId, firstOffset, lastOffset, lastStableOffset } of this.#transactions.slice(from)) {
-      content.writeInt16BE(VERSION, at);
-      content.writeBigInt64BE(producerId, at + 2);
-      content.writeBigInt64BE(firstOffset, at + 10);
-      content.writeBigInt64BE(lastOffset, at + 18);
-      content.writeBigInt64BE(lastStableOffset, at + 26);
-      at += TRANSACTION_INDEX_ENTRY_BYTES;
-    }
-    return content;
+    return this.entries.content(from);
   }
 }

@@ -256,7 +256,10 @@ function loadEpochs(
  */
 function firstCorruptSegment({ logger }: SegmentEnvironment, files: LogFiles): Segment | undefined {
   return files.segments.find(segment => {
-    if (!hasFile(files, segment, FileSuffix.transactionIndex)) return false;
+    if (!hasFile(files, segment, FileSuffix.transactionIndex)) {
+      segment.markWithoutAborts();
+      return false;
+    }
     const problem = segment.stored.transactionIndexProblem;
     if (problem === undefined) return false;
     logger.warn('cannot use an index', { path: segment.path(FileSuffix.transactionIndex), problem });

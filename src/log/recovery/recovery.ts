@@ -169,8 +169,7 @@ export class Recovery {
     if (offsets.count === 0) return undefined;
     const { lastOffset: indexedOffset, lastPosition: from } = offsets;
     times.truncateTo(asOffset(indexedOffset + 1n));
-    // The files have entries after that, so they must be written again.
-    const indexes = new SegmentIndexes(offsets, times, transactions);
+    const indexes = new SegmentIndexes(offsets, times, transactions, { persisted: 'all' });
     const interval = this.#environment.indexIntervalBytes();
     const range = { from, to: sizeBytes, minOffset: baseOffset, endOffset };
     const { endPosition, nextOffset } = scanHeadersNow(segment.file, range, (chunk, at, position) => {
@@ -182,6 +181,7 @@ export class Recovery {
     });
     if (endPosition === from) return undefined;
     transactions.truncateTo(nextOffset);
+    indexes.markTruncated();
     return { position: endPosition, offset: nextOffset, indexes };
   }
 

@@ -1,12 +1,12 @@
 import { minOffset, type Offset, offsetAfter } from '../../model/ids.ts';
-import { DiskError, type FileRange } from '../../model/ports.ts';
+import type { FileRange } from '../../model/ports.ts';
 import { NO_TIMESTAMP } from '../../records/record.ts';
 import { BATCH_OVERHEAD_BYTES } from '../../records/record_batch.ts';
 import { FileState, FileSuffix, segmentFileName } from '../files/file_names.ts';
 import { LogFile } from '../files/open_files.ts';
 import { OffsetIndex } from '../indexes/offset_index.ts';
 import { type IndexedBatch, SegmentIndexes } from '../indexes/segment_indexes.ts';
-import { StoredIndexes } from '../indexes/stored_indexes.ts';
+import { corruptIndex, StoredIndexes } from '../indexes/stored_indexes.ts';
 import { TimeIndex, type TimestampOffset } from '../indexes/time_index.ts';
 import type { TransactionIndex } from '../indexes/transaction_index.ts';
 import { baseOffsetAt, lastOffsetAt, maxTimestampAt } from './batch_headers.ts';
@@ -45,6 +45,8 @@ export class Segment {
   /** The indexes in memory, while the segment grows and until they are stored. */
   #indexes: SegmentIndexes | undefined;
   #stored: StoredIndexes | undefined;
+  /** Rises when indexes in memory have replaced the stored ones. */
+  #generation = 0;
   #rebuilding: Promise<SegmentIndexes> | undefined;
   /** The last entry of the time index, if it was needed before. */
   #largestTimestamp: TimestampOffset | undefined;
@@ -58,6 +60,8 @@ export class Segment {
   isInspected = false;
   /** Reads have found the batches below this offset intact. */
   checkedOffset: Offset;
+  /** Called when the indexes were rebuilt, which may change the largest timestamp and the aborts. */
+  onReindexed: (() => void) | undefined;
 
   constructor(
     environment: SegmentEnvironment,
@@ -148,6 +152,7 @@ export class Segment {
   #readIndexesNow(): SegmentIndexes {
     const indexes = this.stored.readNow({ onlyEnds: true });
     if (typeof indexes === 'string') throw corruptIndex(this.path(FileSuffix.log), indexes);
+    this.stored.drop();
     return indexes;
   }
 
@@ -160,7 +165,9 @@ export class Segment {
     this.#largestTimestamp = undefined;
     this.endOffset = endOffset;
     this.#stored?.drop();
+    this.#stored?.release(indexes);
     this.file.markUnsynced();
+    this.onReindexed?.();
   }
 
   /** Removes invalid bytes from the end of the file. Not durable yet. @throws {DiskError} */
@@ -212,6 +219,7 @@ export class Segment {
     const indexes = this.#indexes;
     if (indexes === undefined) return;
     this.#indexes = undefined;
+    this.#generation++;
     this.#hasNoAborts = indexes.transactions.count === 0;
     this.stored.keep(indexes);
   }
@@ -242,24 +250,21 @@ export class Segment {
   }
 
   /** @throws {DiskError} */
-  transactionIndex(): MaybePromise<TransactionIndex> {
+  transactionIndex(): TransactionIndex {
     if (this.#indexes !== undefined) return this.#indexes.transactions;
     const stored = this.stored.transactionIndex();
-    if (!(stored instanceof Promise)) {
-      this.#hasNoAborts = stored.count === 0;
-      return stored;
-    }
-    return stored.then(index => {
-      // The index was valid when the log was opened, and only recovery can rebuild it.
-      if (index === undefined)
-        throw corruptIndex(this.path(FileSuffix.transactionIndex), 'an aborted transaction');
-      return index;
-    });
+    this.#hasNoAborts = stored.count === 0;
+    return stored;
+  }
+
+  /** To be called when the log is opened, if the segment has no transaction index. */
+  markWithoutAborts(): void {
+    this.#hasNoAborts = true;
   }
 
   /** False if the {@link transactionIndex} is known to be empty. */
   get mayHaveAborts(): boolean {
-    return this.isGrowing || !this.#hasNoAborts;
+    return this.#indexes === undefined ? !this.#hasNoAborts : this.#indexes.transactions.count > 0;
   }
 
   /** The {@link largestTimestamp}, if it is in memory. */
@@ -282,14 +287,15 @@ export class Segment {
 
   async #rebuild(): Promise<SegmentIndexes> {
     const { disk, logger } = this.#environment;
-    const transactions = await this.transactionIndex();
     const indexes = new SegmentIndexes(
       new OffsetIndex(this.baseOffset),
       new TimeIndex(this.baseOffset),
-      transactions,
+      this.transactionIndex(),
+      { persisted: 'transactions' },
     );
     const interval = this.#environment.indexIntervalBytes();
     const sizeBytes = this.#sizeBytes;
+    const generation = this.#generation;
     const { problem, endPosition } = await scanBatches(
       this.file,
       { from: 0, to: sizeBytes, minOffset: this.baseOffset, endOffset: this.endOffset },
@@ -307,11 +313,15 @@ export class Segment {
         problem,
       });
     }
-    // After a truncation the segment has indexes of its own, which read from the same files.
-    if (this.isGrowing || this.sizeBytes !== sizeBytes) return indexes;
+    // After a truncation or replay the segment has indexes of its own, which read from the same files.
+    const isOutdated = () =>
+      this.isGrowing || this.#generation !== generation || this.#sizeBytes !== sizeBytes;
+    if (isOutdated()) return indexes;
     if (!this.isDeleted) await indexes.persist(disk, suffix => this.path(suffix));
+    if (isOutdated()) return indexes;
     this.stored.keep(indexes);
     this.#largestTimestamp = indexes.largestTimestamp;
+    this.onReindexed?.();
     logger.info('indexes were rebuilt', { path: this.file.path, bytes: sizeBytes });
     return indexes;
   }
@@ -396,12 +406,9 @@ export class Segment {
   }
 
   async #loadAll(): Promise<SegmentIndexes> {
-    return new SegmentIndexes(
-      await this.offsetIndex(),
-      await this.timeIndex(),
-      await this.transactionIndex(),
-      { persisted: true },
-    );
+    return new SegmentIndexes(await this.offsetIndex(), await this.timeIndex(), this.transactionIndex(), {
+      persisted: 'all',
+    });
   }
 
   #largestFrom(from: number, before: TimestampOffset): TimestampOffset {
@@ -458,9 +465,4 @@ interface SegmentFacts {
   readonly createdMs: number;
   /** Live by default. */
   readonly state?: FileState;
-}
-
-/** The error for an index that was valid when the log was opened and is corrupt now. The disk can't be trusted. */
-function corruptIndex(path: string, problem: string): DiskError {
-  return new DiskError('EIO', path, `An index of ${path} became corrupt while the log was open: ${problem}`);
 }

@@ -1,17 +1,41 @@
 import { assert } from '../../model/assert.ts';
 import type { Offset } from '../../model/ids.ts';
 import type { Segment } from './segment.ts';
+import { AbortSummary, TimeSummary } from './segment_summary.ts';
 
 /**
  * The segments of a log, ordered by base offset. There is at least one once the log is open. The last one is active.
  */
 export class SegmentList {
-  #segments: Segment[];
+  #segments: Segment[] = [];
   #removalCount = 0;
+  /** The size of all segments but the active one, which alone can grow or shrink. */
+  #closedBytes = 0;
+  #aborts: AbortSummary | undefined;
+  #times: TimeSummary | undefined;
 
   constructor(segments: readonly Segment[]) {
-    this.#segments = [...segments];
+    this.#set(segments);
   }
+
+  /** Starts a new array: lookups that are under way keep the old one. */
+  #set(segments: readonly Segment[]): void {
+    this.#segments = [];
+    this.#closedBytes = 0;
+    this.#dropSummaries();
+    for (const segment of segments) this.#add(segment);
+  }
+
+  #add(segment: Segment): void {
+    this.#closedBytes += this.#segments.at(-1)?.sizeBytes ?? 0;
+    segment.onReindexed = this.#dropSummaries;
+    this.#segments.push(segment);
+  }
+
+  readonly #dropSummaries = (): void => {
+    this.#aborts = undefined;
+    this.#times = undefined;
+  };
 
   get all(): readonly Segment[] {
     return this.#segments;
@@ -35,9 +59,7 @@ export class SegmentList {
   }
 
   get sizeBytes(): number {
-    let sum = 0;
-    for (const segment of this.#segments) sum += segment.sizeBytes;
-    return sum;
+    return this.#closedBytes + (this.#segments.at(-1)?.sizeBytes ?? 0);
   }
 
   /** The segment that contains `offset`, if any does: the last one whose base offset is not above it. */
@@ -51,9 +73,17 @@ export class SegmentList {
     return this.#segments[index] === segment ? this.#segments[index + 1] : undefined;
   }
 
-  /** The segments that may contain `offset` or later ones. */
-  from(offset: Offset): readonly Segment[] {
-    return this.#segments.slice(Math.max(0, this.#floorIndex(offset)));
+  /** The segments that may have an abort marker at `offset` or later. */
+  withAbortsFrom(offset: Offset): Iterable<Segment> {
+    this.#aborts ??= new AbortSummary(this.#segments);
+    return this.#aborts.from(offset);
+  }
+
+  /** The summary for lookups by time in a log that starts at `startOffset`. */
+  timesFrom(startOffset: Offset): TimeSummary {
+    const first = Math.max(0, this.#floorIndex(startOffset));
+    if (this.#times?.first !== first) this.#times = new TimeSummary(this.#segments, first);
+    return this.#times;
   }
 
   #floorIndex(offset: Offset): number {
@@ -73,18 +103,18 @@ export class SegmentList {
       this.#segments.length === 0 || segment.baseOffset > this.active.baseOffset,
       `segment ${segment.baseOffset} does not follow the others`,
     );
-    this.#segments.push(segment);
+    this.#add(segment);
   }
 
   remove(segments: ReadonlySet<Segment>): void {
     this.#removalCount++;
-    this.#segments = this.#segments.filter(segment => !segments.has(segment));
+    this.#set(this.#segments.filter(segment => !segments.has(segment)));
   }
 
   /** Replaces segments with others. */
   replace(old: ReadonlySet<Segment>, cleaned: readonly Segment[]): void {
     this.#removalCount++;
     const left = this.#segments.filter(segment => !old.has(segment));
-    this.#segments = [...left, ...cleaned].sort((a, b) => (a.baseOffset < b.baseOffset ? -1 : 1));
+    this.#set([...left, ...cleaned].sort((a, b) => (a.baseOffset < b.baseOffset ? -1 : 1)));
   }
 }
