@@ -1,0 +1,145 @@
+import {
+  array,
+  bool,
+  bytes,
+  float64,
+  int8,
+  int32,
+  int64,
+  type MessageOf,
+  message,
+  string,
+  uint32,
+  uuid,
+} from '../../protocol/schema.ts';
+
+/* The frames of a backup's manifests: see docs/reference/backup-format.md. Numbers in a float64 are whole. */
+
+const VERSIONS = { versions: '0', flexible: '0+' } as const;
+
+/** Records that the cluster deleted before the backup had them. */
+export const GAP_FIELDS = {
+  timeMs: float64('0+'),
+  topic: string('0+'),
+  partition: int32('0+'),
+  startOffset: int64('0+'),
+  endOffset: int64('0+'),
+} as const;
+
+export const ManifestHeader = message(
+  { name: 'ManifestHeader', ...VERSIONS },
+  {
+    /** Counts the manifests of a backup from 1, without holes. */
+    sequence: float64('0+'),
+    id: uuid('0+'),
+    previousId: uuid('0+'),
+    /** The newest full manifest up to this one. The others have only changes. */
+    baseSequence: float64('0+'),
+    /** The newest restore point up to this manifest; 0 if there is none. Other manifests only store progress. */
+    pointSequence: float64('0+'),
+    /** The oldest manifest that is kept. It is a full one. */
+    oldestSequence: float64('0+'),
+    /** Never below that of the previous manifest. */
+    timeMs: float64('0+'),
+    clusterId: string('0+'),
+    /** Log directories of the cluster. They tell clusters with the same id apart. */
+    directoryIds: array('0+', 'uuid'),
+    metadataOffset: int64('0+'),
+    topicCount: int32('0+'),
+    /** The size of the batches that a restore reads. */
+    sizeBytes: float64('0+'),
+    gaps: array('0+', GAP_FIELDS),
+    hasMetadata: bool('0+'),
+    chainFrameCount: int32('0+'),
+  },
+);
+export type ManifestHeader = MessageOf<typeof ManifestHeader>;
+export type Gap = ManifestHeader['gaps'][number];
+
+const SETTINGS = array('0+', { name: string('0+'), value: string('0+') });
+
+export const BackupMetadata = message(
+  { name: 'BackupMetadata', ...VERSIONS },
+  {
+    topics: array('0+', {
+      id: uuid('0+'),
+      name: string('0+'),
+      partitionCount: int32('0+'),
+      replicationFactor: int32('0+'),
+      /** The topic's own settings, without hidden ones. */
+      settings: SETTINGS,
+    }),
+    /** The settings that topics inherited from the brokers, where they differ from the built-in defaults. */
+    topicDefaults: SETTINGS,
+    /** The dynamic settings of all brokers, without passwords and hidden ones. */
+    clusterSettings: SETTINGS,
+    groupSettings: array('0+', { group: string('0+'), settings: SETTINGS }),
+    users: array('0+', {
+      name: string('0+'),
+      mechanism: int8('0+'),
+      salt: bytes('0+'),
+      storedKey: bytes('0+'),
+      serverKey: bytes('0+'),
+      iterations: int32('0+'),
+    }),
+    acls: array('0+', {
+      resourceType: int8('0+'),
+      resourceName: string('0+'),
+      patternType: int8('0+'),
+      principal: string('0+'),
+      host: string('0+'),
+      operation: int8('0+'),
+      permissionType: int8('0+'),
+    }),
+    quotas: array('0+', {
+      entity: array('0+', { entityType: string('0+'), entityName: string('0+', { nullable: '0+' }) }),
+      values: array('0+', { key: string('0+'), value: float64('0+') }),
+    }),
+    /** Above the ids that the cluster gave to producers. */
+    nextProducerId: int64('0+'),
+  },
+);
+export type BackupMetadata = MessageOf<typeof BackupMetadata>;
+
+/** The state of a chain, which is the copy of one partition's log. */
+export const CHAIN_FIELDS = {
+  topicId: uuid('0+'),
+  index: int32('0+'),
+  /** Whether this is a second, unfinished copy of a compacted log, which will replace the first. */
+  isReplacement: bool('0+'),
+  startOffset: int64('0+'),
+  endOffset: int64('0+'),
+  /** The partition's leader epoch at the last change. */
+  leaderEpoch: int32('0+'),
+  /** The high watermark at the last change, and the leader epoch of the record below it. */
+  seenOffset: int64('0+'),
+  seenEpoch: int32('0+'),
+  /** The checksum of the last batch. */
+  lastCrc: uint32('0+'),
+  /** Identifies the leader's log. It changes with the leader, and when tombstones or markers expire. */
+  source: uint32('0+'),
+} as const;
+
+export const CHAIN_CHANGE_FIELDS = {
+  ...CHAIN_FIELDS,
+  /** Earlier extents stay if they end above `startOffset`, and not above this offset. */
+  keptEndOffset: int64('0+'),
+  /** The new extents: ranges of packs with all batches from `startOffset` to below `endOffset`. */
+  extents: array('0+', {
+    pack: string('0+'),
+    position: int32('0+'),
+    sizeBytes: int32('0+'),
+    crc: uint32('0+'),
+    startOffset: int64('0+'),
+    endOffset: int64('0+'),
+  }),
+} as const;
+
+export const ChainFrame = message(
+  { name: 'ChainFrame', ...VERSIONS },
+  { removed: array('0+', 'string'), changes: array('0+', CHAIN_CHANGE_FIELDS) },
+);
+export type ChainFrame = MessageOf<typeof ChainFrame>;
+export type ChainChange = ChainFrame['changes'][number];
+export type Extent = ChainChange['extents'][number];
+export type ChainState = Omit<ChainChange, 'keptEndOffset' | 'extents'>;
