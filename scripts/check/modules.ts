@@ -41,6 +41,7 @@ export const MODULES: readonly Module[] = [
   { name: 'metadata', kind: 'pure' },
   { name: 'controller', kind: 'pure' },
   { name: 'trash', kind: 'pure' },
+  { name: 'imports', kind: 'pure' },
   // Checksums of files, and ids that all survivors compute alike.
   { name: 'recovery', kind: 'pure', packages: ['node:crypto'] },
   // Clients filter transactions by regular expressions.

@@ -61,6 +61,7 @@ import type {
   UnregisterControllerRequest,
   UnregisterControllerResponse,
 } from '../messages/94_unregister_controller.ts';
+import type { ImportRequest, ImportResponse } from '../messages/imports/import_calls.ts';
 import type { TrashRequest, TrashResponse } from '../messages/trash/trash_calls.ts';
 import type { MetadataDelta } from '../metadata/image/metadata_delta.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
@@ -80,6 +81,7 @@ import { updateFeatures } from './configs/feature_updates.ts';
 import type { ControllerContext } from './controller_context.ts';
 import { ControllerTasks } from './controller_tasks.ts';
 import type { Decision } from './decision.ts';
+import { changeImport } from './imports/import_changes.ts';
 import { heartbeat } from './nodes/broker_heartbeats.ts';
 import { registerBroker, unregisterBroker } from './nodes/broker_registrations.ts';
 import { registerController, unregisterController } from './nodes/controller_registrations.ts';
@@ -255,6 +257,10 @@ export class Controller implements MetadataSubscriber {
     return this.#decideInSteps(inOneList(request), DELETED_TOPICS, (context, step) =>
       deleteTopics(context, step, options),
     );
+  }
+
+  changeImport(request: ImportRequest): Answer<typeof ImportResponse> {
+    return this.#decide(context => changeImport(context, request));
   }
 
   changeTrash(request: TrashRequest): Answer<typeof TrashResponse> {

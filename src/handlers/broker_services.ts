@@ -1,4 +1,5 @@
 import type { GroupCoordinator } from '../group/group_coordinator.ts';
+import type { TopicImports } from '../imports/topic_imports.ts';
 import type { LogDirectories } from '../log/directories/log_directories.ts';
 import type { MetadataPublisher } from '../metadata/metadata_publisher.ts';
 import type { Failure } from '../model/failure.ts';
@@ -57,6 +58,7 @@ export interface FeatureServices {
   readonly fetchSessions: FetchSessions;
   readonly fetchMemory: FetchMemory;
   readonly autoTopics: AutoTopics;
+  readonly imports: TopicImports;
   readonly trash: ClusterTrash;
   readonly streamsTopics: StreamsTopics;
   readonly producerIds: ProducerIdPool;

@@ -2,6 +2,7 @@ import {
   api,
   array,
   bool,
+  bytes,
   int8,
   int16,
   int32,
@@ -12,6 +13,8 @@ import {
 } from '../protocol/schema.ts';
 
 /* Creates topics. */
+
+const IMPORT_CALL_TAG = 10_280;
 
 export const CreateTopicsRequest = message(
   { name: 'CreateTopicsRequest', key: 19, versions: '2-7', flexible: '5+' },
@@ -31,6 +34,8 @@ export const CreateTopicsRequest = message(
     }),
     timeoutMs: int32('0+', { default: 60000 }),
     validateOnly: bool('1+', { default: false }),
+    /** Odradek's own: see imports/import_calls.ts. */
+    importCall: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: IMPORT_CALL_TAG }),
   },
 );
 export type CreateTopicsRequest = MessageOf<typeof CreateTopicsRequest>;
@@ -59,6 +64,7 @@ export const CreateTopicsResponse = message(
         { nullable: '5+', ignorable: true },
       ),
     }),
+    importAnswer: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: IMPORT_CALL_TAG }),
   },
 );
 export type CreateTopicsResponse = MessageOf<typeof CreateTopicsResponse>;

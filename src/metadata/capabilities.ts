@@ -34,6 +34,7 @@ const CAPABILITIES = {
   },
   'case.sensitive.disks': { title: 'topics that differ only in letter case', isImplied: () => true },
   demotion: { title: 'demotion of impaired brokers', isImplied: () => false },
+  imports: { title: 'restores and mirrors', isImplied: () => false },
   trash: { title: 'a trash', isImplied: () => false },
 } satisfies Record<string, CapabilityFacts>;
 

@@ -22,6 +22,7 @@ import type { Clock } from '../model/ports.ts';
 import { isInternalTopic } from '../model/topic_name.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
+import { whyReadOnly } from '../settings/import_mark.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
 import { AcknowledgedEnd } from './acknowledged_end.ts';
 import { CommitWaiters } from './commit_waiters.ts';
@@ -388,7 +389,7 @@ export class Partition {
 
   /** Admits the first batch of a producer's transaction, as the leader: see {@link PartitionLog.beginTransaction}. */
   beginTransaction(batch: FirstBatch, protocol: TransactionProtocol): TransactionGuard | 'open' | Failure {
-    const log = this.leaderLog();
+    const log = this.readOnlyFailure() ?? this.leaderLog();
     return failed(log) ? log : log.beginTransaction(batch, protocol);
   }
 
@@ -422,7 +423,7 @@ export class Partition {
       transaction,
     }: ProduceOptions & { readonly origin: 'client' | 'coordinator' },
   ): Appended | Failure {
-    const log = this.isolationFailure() ?? this.leaderLog();
+    const log = this.isolationFailure() ?? this.readOnlyFailure() ?? this.leaderLog();
     if (failed(log)) return log;
     const writeKind = isInternalTopic(this.topic) ? 'internal' : origin === 'client' ? 'new' : undefined;
     // The error of this broker's own disk comes first, because it names the directory.
@@ -446,11 +447,41 @@ export class Partition {
       this.#acknowledged ??= new AcknowledgedEnd(log, this.#environment.clock);
       this.#acknowledged.advance();
     }
+    this.#announceAppend(log);
+    return appended;
+  }
+
+  #announceAppend(log: PartitionLog): void {
     // With write.caching and without followers, the append already commits the batch.
     if (log.durableOffset === log.endOffset) this.#advanceHighWatermark();
     this.#leadership!.reviewIdle(log);
     this.#notify('appended');
-    return appended;
+  }
+
+  /** Says why the leader refuses writes while the topic is restored or mirrored. */
+  readOnlyFailure(): Failure | undefined {
+    const { importMark } = this.#config;
+    if (importMark === undefined || !this.isLeader) return undefined;
+    // Clients retry the first error, and give up at the second.
+    const code = importMark.state === 'sealing' ? Errors.NOT_ENOUGH_REPLICAS : Errors.POLICY_VIOLATION;
+    return new Failure(code, whyReadOnly(this.topic, importMark));
+  }
+
+  /** Appends batches that have their offsets and the current leader epoch already, as the leader. */
+  appendImported(records: Buffer): Failure | undefined {
+    const log = this.isolationFailure() ?? this.fullFollowerFailure() ?? this.leaderLog();
+    if (failed(log)) return log;
+    const missing = this.underMinIsr();
+    if (missing !== undefined) return new Failure(Errors.NOT_ENOUGH_REPLICAS, missing);
+    const appended = log.appendAsFollower(records, { leaderEpoch: this.leaderEpoch, writeKind: 'new' });
+    this.#announceAppend(log);
+    return failed(appended) ? appended : undefined;
+  }
+
+  /** Deletes the committed records below `offset` durably, as the leader. */
+  async startAt(offset: Offset): Promise<Failure | undefined> {
+    const log = this.leaderLog();
+    return failed(log) ? log : (log.incrementLogStartOffset(offset) ?? (await this.#storeLogStart(log)));
   }
 
   /** Says that too few replicas have room on their disks for new records; undefined if enough have. */

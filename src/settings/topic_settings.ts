@@ -1,4 +1,5 @@
 import type { BrokerSettings } from './broker_settings.ts';
+import { type ImportMark, importMarkIn } from './import_mark.ts';
 import { resourceSettings } from './resource_settings.ts';
 import { TOPIC_DEFAULTS } from './synonyms.ts';
 import { TOPIC_SETTINGS, type Typed } from './tables.ts';
@@ -10,6 +11,8 @@ export interface TopicSettings
   readonly segmentBytes: number;
   /** If both are false, everything is kept. */
   readonly cleanupPolicy: { readonly compact: boolean; readonly delete: boolean };
+  /** Set while the topic is restored or mirrored, and therefore read-only. */
+  readonly importMark?: ImportMark;
 }
 
 const read = resourceSettings(TOPIC_SETTINGS, TOPIC_DEFAULTS);
@@ -36,5 +39,6 @@ export function topicSettings(broker: BrokerSettings, own: Properties): TopicSet
     settings = Object.freeze(Object.fromEntries(fields)) as unknown as TopicSettings;
     TYPED.set(values, settings);
   }
-  return settings;
+  const importMark = importMarkIn(own);
+  return importMark === undefined || importMark.state === 'sealed' ? settings : { ...settings, importMark };
 }

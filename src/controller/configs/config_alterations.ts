@@ -21,6 +21,7 @@ import {
   replacingChanges,
 } from '../../settings/config_changes.ts';
 import { type ConfigResource, ConfigResourceType, checkResource } from '../../settings/config_resource.ts';
+import { IMPORT_MARK_KEY } from '../../settings/import_mark.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
@@ -105,8 +106,10 @@ function alterOne(
   const refused = checkResource(resource) ?? checkExists(context, resource);
   if (refused !== undefined) return refused;
   const current = context.image.configs.of(resource);
-  const changes = changesOf(current);
-  if (failed(changes)) return changes;
+  const asked = changesOf(current);
+  if (failed(asked)) return asked;
+  // AlterConfigs removes all settings that it does not name.
+  const changes = asked.filter(({ name, value }) => name !== IMPORT_MARK_KEY || value !== null);
   const broker = context.node.resolved;
   const wrong =
     checkChanges({ resource, changes, current, broker }) ?? checkCluster(context, resource, changes);

@@ -46,7 +46,7 @@ export const NEW_TOPICS: StepRules<CreateTopicsRequest, 'topics', 'topics'> = {
 /** Creates topics. A topic that is refused does not affect the others. */
 export function createTopics(
   context: ControllerContext,
-  request: CreateTopicsRequest,
+  request: Pick<CreateTopicsRequest, 'topics' | 'validateOnly'>,
   charge: ChargeMutations,
 ): Decision<MessageInput<typeof CreateTopicsResponse>> {
   const records: MetadataRecord[] = [];

@@ -15,6 +15,7 @@ import { asLeaderEpoch, asNodeId, asPartitionIndex, asUuid, type NodeId } from '
 import { machineOf } from '../../model/machines.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
+import { encodeImportMark, IMPORT_MARK_KEY, importMarkIn } from '../../settings/import_mark.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
 import { checkNewName, configRecords } from '../topics/topic_creation.ts';
@@ -113,6 +114,10 @@ export function commitRestore(
   if (stored === undefined) return tooLarge();
   const topicId = asUuid(entry.targetId);
   const configs = new Map([...configsOf(entry), ...(entry.kind === 'records' ? KEEP_EVERYTHING : [])]);
+  const mark = importMarkIn(configs);
+  // The markers that abort open transactions take the source's offsets, so an import can't go on.
+  if (mark !== undefined && (mark.state !== 'sealed' || entry.kind === 'records'))
+    configs.set(IMPORT_MARK_KEY, encodeImportMark({ state: 'sealing', epoch: mark.epoch, owner: 'trash' }));
   const registrations = plan.map(planned => registrationOf(context, planned, { active, leaderEpoch }));
   const wanted = partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity);
   const isRecovered = RECOVERY_STATE.read(image.configs).formerIds.length > 0;

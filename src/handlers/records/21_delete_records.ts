@@ -66,7 +66,7 @@ async function deleteBefore(
     );
   }
   await partition.awaitAcknowledged();
-  const log = partition.leaderLog();
+  const log = partition.readOnlyFailure() ?? partition.leaderLog();
   if (failed(log)) return log;
   const { cleanupPolicy } = partition.config;
   if (cleanupPolicy.compact && !cleanupPolicy.delete) {

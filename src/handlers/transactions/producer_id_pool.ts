@@ -43,6 +43,11 @@ export class ProducerIdPool {
     return id;
   }
 
+  /** Gives up the rest of the current block, whose ids another cluster may have used. */
+  dropBlock(): void {
+    this.#next = this.#end;
+  }
+
   async #allocate(): Promise<Failure | undefined> {
     const { nodeId, brokerEpoch, controller } = this.#options;
     const request = { brokerId: nodeId, brokerEpoch: brokerEpoch() };

@@ -1,5 +1,6 @@
 import { failed } from '../../model/failure.ts';
 import { type EndTransactionMarker, readControlRecord } from '../../records/control_records.ts';
+import { isImportSeal } from '../../records/import_seal.ts';
 import { readRecords } from '../../records/read_records.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import type { AbortedTransaction } from '../indexes/transaction_index.ts';
@@ -43,6 +44,8 @@ export function applyToProducers(
         if (completed.isAborted) aborted({ producerId, firstOffset, lastOffset, lastStableOffset });
       }
     }
+  } else if (isImportSeal(batch)) {
+    producers.forgetIdle();
   }
   producers.endOffset = batch.nextOffset;
 }

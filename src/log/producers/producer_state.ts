@@ -312,6 +312,13 @@ export class ProducerState {
     return before - this.#producers.size;
   }
 
+  /** Forgets all producers without an open transaction. */
+  forgetIdle(): void {
+    for (const [producerId, entry] of this.#producers)
+      if (entry.transactionFirstOffset === undefined) this.#producers.delete(producerId);
+    this.#account?.recount();
+  }
+
   /** Takes over everything from another state, which must not be used afterwards. */
   replaceWith(other: ProducerState): void {
     this.#clear(other.endOffset);

@@ -3,6 +3,7 @@ import { CLOCKS } from './clocks.ts';
 import { CLUSTER } from './cluster.ts';
 import { FeatureList } from './feature.ts';
 import { GROUPS } from './groups.ts';
+import { IMPORTS } from './imports.ts';
 import { QUOTAS } from './quotas.ts';
 import { RECORDS } from './records.ts';
 import { SECURITY } from './security.ts';
@@ -23,6 +24,7 @@ export const FEATURES = FeatureList.EMPTY.with(SECURITY)
   .with(GROUPS)
   .with(TRASH)
   .with(TRANSACTIONS)
+  .with(IMPORTS)
   .with(CLUSTER);
 
 /**

@@ -1,0 +1,164 @@
+import type { ImportAnswer, ImportRequest } from '../../messages/imports/import_calls.ts';
+import { findIncapableNode } from '../../metadata/capabilities.ts';
+import { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
+import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
+import { topicConfigRecord } from '../../metadata/stored_record.ts';
+import { importOf, lastImportOf } from '../../metadata/topic_import.ts';
+import { type ErrorCode, Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import { asLeaderEpoch, asPartitionIndex } from '../../model/ids.ts';
+import { MAX_METADATA_BATCH_RECORDS } from '../../model/limits.ts';
+import { isInternalTopic } from '../../model/topic_name.ts';
+import {
+  encodeImportMark,
+  IMPORT_MARK_KEY,
+  type ImportMark,
+  whyReadOnly,
+} from '../../settings/import_mark.ts';
+import type { ControllerContext } from '../controller_context.ts';
+import { atomically, type Decision, separately } from '../decision.ts';
+import { createTopics } from '../topics/topic_creation.ts';
+
+/* The controller's part of an import: the changes of a topic's mark. Each of them can be repeated. */
+
+const MAX_OWNER_LENGTH = 300;
+/** The source's counters are followed up to half of their range, so that this cluster's never overflow. */
+const MAX_SOURCE_EPOCH = 2 ** 30;
+const MAX_SOURCE_PRODUCER_ID = 2n ** 62n;
+
+type Records = MetadataRecord[] | Failure;
+type Fields<Name extends keyof ImportRequest = never> = Pick<ImportRequest, 'owner' | 'topic' | Name>;
+
+export function changeImport(
+  context: ControllerContext,
+  request: ImportRequest,
+): Decision<ImportAnswer> | Failure {
+  const decided = (records: Records) =>
+    failed(records)
+      ? records
+      : atomically({}, [...skipProducerIds(context, request.sourceProducerId), ...records]);
+  switch (request.operation) {
+    case 'create':
+      return decided(createImported(context, request));
+    case 'adopt':
+      return decided(adoptTopic(context, request));
+    case 'seal':
+      return decided(beginSeal(context, request));
+    case 'open':
+      return separately({}, openSealed(context, request));
+    default:
+      // Only a broker that does not know these calls forwards the others.
+      return new Failure(
+        Errors.UNSUPPORTED_VERSION,
+        'A broker runs a release without restores and mirrors: upgrade it first',
+      );
+  }
+}
+
+function markRecord(topic: string, mark: ImportMark): MetadataRecord {
+  return topicConfigRecord(topic, IMPORT_MARK_KEY, encodeImportMark(mark));
+}
+
+function checkNewImport(
+  { image, voterIds }: ControllerContext,
+  { owner, topic }: Fields,
+): Failure | undefined {
+  if (owner === '' || owner.length > MAX_OWNER_LENGTH)
+    return new Failure(
+      Errors.INVALID_REQUEST,
+      `The name of an import must have 1 to ${MAX_OWNER_LENGTH} characters`,
+    );
+  if (isInternalTopic(topic))
+    return new Failure(Errors.INVALID_TOPIC_EXCEPTION, `${topic} is the name of an internal topic`);
+  // A voter that has not registered yet runs the release of its broker, if it is one.
+  const scope = { voterIds: voterIds.filter(id => !image.cluster.brokers.has(id)) };
+  const tooOld = findIncapableNode(image.cluster, 'imports', scope);
+  return tooOld === undefined ? undefined : new Failure(Errors.UNSUPPORTED_VERSION, tooOld);
+}
+
+/** Creates a topic with its mark. It gets no more replicas than the cluster has brokers. */
+function createImported(
+  context: ControllerContext,
+  request: Fields<'configs' | 'partitionCount' | 'replicationFactor'>,
+): Records {
+  const { image } = context;
+  const { owner, topic, partitionCount } = request;
+  if (importOf(image.configs, topic)?.owner === owner) return [];
+  const refused = checkNewImport(context, request);
+  if (refused !== undefined) return refused;
+  const asked = {
+    name: topic,
+    numPartitions: partitionCount,
+    replicationFactor: Math.min(request.replicationFactor, image.cluster.brokers.size),
+    assignments: [],
+    configs: request.configs.filter(({ name }) => name !== IMPORT_MARK_KEY),
+  };
+  if (partitionCount > MAX_METADATA_BATCH_RECORDS)
+    return new Failure(
+      Errors.POLICY_VIOLATION,
+      `Cannot create topic ${topic} with more than ${MAX_METADATA_BATCH_RECORDS} partitions`,
+    );
+  const { response, records } = createTopics(
+    context,
+    { topics: [asked], validateOnly: false },
+    () => undefined,
+  );
+  const { errorCode, errorMessage } = response.topics[0]!;
+  if (errorCode !== Errors.NONE) return new Failure(errorCode as ErrorCode, errorMessage ?? '');
+  return [...records, markRecord(topic, { state: 'importing', epoch: -1, owner })];
+}
+
+/** Marks an existing topic. Its records stay. */
+function adoptTopic(context: ControllerContext, { owner, topic }: Fields): Records {
+  const { configs, topics } = context.image;
+  if (topics.byName(topic) === undefined)
+    return new Failure(Errors.UNKNOWN_TOPIC_OR_PARTITION, `There is no topic ${topic}`);
+  const mark = lastImportOf(configs, topic);
+  if (mark?.state === 'importing' && mark.owner === owner) return [];
+  if (mark !== undefined && mark.state !== 'sealed')
+    return new Failure(Errors.POLICY_VIOLATION, whyReadOnly(topic, mark));
+  return (
+    checkNewImport(context, { owner, topic }) ?? [
+      markRecord(topic, { state: 'importing', epoch: mark?.epoch ?? -1, owner }),
+    ]
+  );
+}
+
+/** Ends the appends. The brokers then seal the logs. */
+function beginSeal(
+  { image }: ControllerContext,
+  { owner, topic, sourceEpoch }: Fields<'sourceEpoch'>,
+): Records {
+  const mark = lastImportOf(image.configs, topic);
+  if (mark?.owner !== owner)
+    return new Failure(Errors.POLICY_VIOLATION, `Topic ${topic} is not imported by ${owner}`);
+  if (mark.state !== 'importing') return [];
+  // Each seal of a topic has a higher epoch, so that a late call of an earlier one can't open it.
+  const epoch = Math.max(mark.epoch + 1, Math.min(sourceEpoch, MAX_SOURCE_EPOCH));
+  return [markRecord(topic, { state: 'sealing', epoch, owner })];
+}
+
+/** Keeps new producers from getting the ids of the source's producers, which may connect without a restart. */
+function skipProducerIds({ image }: ControllerContext, highest: bigint): MetadataRecord[] {
+  if (highest < image.nextProducerId || highest > MAX_SOURCE_PRODUCER_ID) return [];
+  return [
+    metadataRecord('ProducerIdsRecord', 0, { brokerId: -1, brokerEpoch: -1n, nextProducerId: highest + 1n }),
+  ];
+}
+
+/** Raises the leader epochs above the source's, and then allows writes. */
+function openSealed({ image, metadataVersion }: ControllerContext, request: ImportRequest): MetadataRecord[] {
+  const topic = image.topics.byName(request.topic);
+  const mark = importOf(image.configs, request.topic);
+  if (topic?.id !== request.topicId || mark?.state !== 'sealing' || mark.epoch !== request.sourceEpoch)
+    return [];
+  const epoch = topic.partitions.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch), mark.epoch);
+  const partitions = topic.partitions.map((partition, index) =>
+    new PartitionRegistration({
+      ...partition,
+      leaderEpoch: asLeaderEpoch(epoch + 1),
+      partitionEpoch: partition.partitionEpoch + 1,
+    }).toRecord(topic.id, asPartitionIndex(index), metadataVersion),
+  );
+  return [...partitions, markRecord(topic.name, { state: 'sealed', epoch, owner: mark.owner })];
+}

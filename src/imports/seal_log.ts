@@ -1,0 +1,74 @@
+import { endMarker } from '../coordinator/end_marker.ts';
+import type { PartitionLog } from '../log/partition_log.ts';
+import { Errors } from '../model/error_codes.ts';
+import { Failure, failed } from '../model/failure.ts';
+import { offsetAfter } from '../model/ids.ts';
+import type { Clock } from '../model/ports.ts';
+import { buildImportSeal, isImportSeal } from '../records/import_seal.ts';
+import { RecordBatch } from '../records/record_batch.ts';
+import type { Partition } from '../replica/partition.ts';
+import { committed } from './import_batches.ts';
+
+/**
+ * Aborts the open transactions of an imported partition and appends the seal, as the leader. Resolves when both are
+ * committed. After a failure it can be repeated, on any leader.
+ */
+export async function sealLog(partition: Partition, clock: Clock): Promise<Failure | undefined> {
+  const log = sealingLog(partition);
+  if (failed(log)) return log;
+  if (log.endOffset === 0n) return undefined;
+  // The markers are committed first: a truncation does not reload a producer state that the seal has emptied.
+  const failure = abortOpen(partition, log, clock.nowMs()) ?? (await committed(partition, log.endOffset));
+  if (failure !== undefined) return failure;
+  const { endOffset } = log;
+  const last = await lastBatchOf(log);
+  if (failed(last)) return last;
+  if (last !== undefined && isImportSeal(last)) return await committed(partition, endOffset);
+  if (sealingLog(partition) !== log || log.endOffset !== endOffset)
+    return new Failure(Errors.OPERATION_NOT_ATTEMPTED, `${partition.name} changed while it was sealed`);
+  // With the time of the last batch, the seal changes neither retention nor searches by time.
+  const seal = buildImportSeal(last?.maxTimestamp ?? -1n);
+  return appendAtEnd(partition, log, seal) ?? (await committed(partition, log.endOffset));
+}
+
+function sealingLog(partition: Partition): PartitionLog | Failure {
+  if (partition.config.importMark?.state === 'sealing') return partition.leaderLog();
+  return new Failure(
+    Errors.OPERATION_NOT_ATTEMPTED,
+    `The leader of ${partition.name} does not know that it is being sealed`,
+  );
+}
+
+function abortOpen(partition: Partition, log: PartitionLog, nowMs: number): Failure | undefined {
+  const open = [...log.producers].filter(each => each.transactionFirstOffset !== undefined);
+  for (const { producerId, epoch, coordinatorEpoch } of open) {
+    const end = {
+      producerId,
+      producerEpoch: epoch,
+      coordinatorEpoch: Math.max(0, coordinatorEpoch),
+      isCommit: false,
+      protocol: 'v1',
+    } as const;
+    const failure = appendAtEnd(partition, log, endMarker(end, nowMs, partition.leaderEpoch));
+    if (failure !== undefined) return failure;
+  }
+  return undefined;
+}
+
+function appendAtEnd(partition: Partition, log: PartitionLog, batch: RecordBatch): Failure | undefined {
+  batch.baseOffset = log.endOffset;
+  batch.partitionLeaderEpoch = partition.leaderEpoch;
+  return partition.appendImported(batch.buffer);
+}
+
+async function lastBatchOf(log: PartitionLog): Promise<RecordBatch | Failure | undefined> {
+  const { endOffset, logStartOffset } = log;
+  if (logStartOffset === endOffset) return undefined;
+  const read = await log.read(offsetAfter(endOffset, -1), {
+    upTo: endOffset,
+    maxBytes: 1,
+    minOneBatch: true,
+  });
+  if (failed(read)) return read;
+  return read.sizeBytes === 0 ? undefined : new RecordBatch(Buffer.concat(read.chunks));
+}

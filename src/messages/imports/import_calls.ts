@@ -1,0 +1,73 @@
+import {
+  array,
+  bytes,
+  int16,
+  int32,
+  int64,
+  type MessageInput,
+  type MessageOf,
+  message,
+  string,
+  uuid,
+} from '../../protocol/schema.ts';
+
+/*
+ * Calls about imported topics. They travel in a tagged field of a CreateTopics request without topics, which Kafka and
+ * older releases answer without doing anything.
+ */
+
+type Operation =
+  // From a client to a broker.
+  | 'list'
+  | 'append'
+  // From a client to a broker, and from there to the controller.
+  | 'create'
+  | 'seal'
+  // From a broker to the leaders of a topic.
+  | 'sealLogs'
+  // From a broker to the controller.
+  | 'adopt'
+  | 'open';
+
+export const ImportRequest = message(
+  { name: 'ImportRequest', versions: '0', flexible: '0+' },
+  {
+    operation: string('0+'),
+    owner: string('0+'),
+    parts: array('0+', {
+      topic: string('0+'),
+      index: int32('0+'),
+      fromOffset: int64('0+'),
+      endOffset: int64('0+'),
+      logStartOffset: int64('0+'),
+      records: bytes('0+'),
+    }),
+    topic: string('0+', { tag: 0 }),
+    topicId: uuid('0+', { tag: 1 }),
+    partitionCount: int32('0+', { tag: 2 }),
+    replicationFactor: int16('0+', { tag: 3 }),
+    configs: array('0+', { name: string('0+'), value: string('0+') }, { tag: 4 }),
+    sourceEpoch: int32('0+', { tag: 5, default: -1 }),
+    sourceProducerId: int64('0+', { tag: 6, default: -1n }),
+    indexes: array('0+', 'int32', { tag: 7 }),
+  },
+);
+export type ImportRequest = MessageOf<typeof ImportRequest>;
+export type ImportCall = Partial<MessageInput<typeof ImportRequest>> & { readonly operation: Operation };
+
+export const ImportResponse = message(
+  { name: 'ImportResponse', versions: '0', flexible: '0+' },
+  {
+    errorCode: int16('0+', { tag: 0 }),
+    errorMessage: string('0+', { tag: 1 }),
+    /** One result for each part of the request, with the offset below which its log is committed. */
+    parts: array(
+      '0+',
+      { errorCode: int16('0+'), errorMessage: string('0+'), endOffset: int64('0+') },
+      { tag: 2 },
+    ),
+    marks: array('0+', { topic: string('0+'), owner: string('0+'), state: string('0+') }, { tag: 3 }),
+  },
+);
+export type ImportResponse = MessageOf<typeof ImportResponse>;
+export type ImportAnswer = MessageInput<typeof ImportResponse>;

@@ -1,0 +1,35 @@
+import type { Properties } from './values.ts';
+
+/** The hidden topic setting with the mark. It is in no table, so clients can neither see nor set it. */
+export const IMPORT_MARK_KEY = 'import.state';
+
+/** The mark of a topic that gets, or once got, the batches of another cluster: see imports/README.md. */
+export interface ImportMark {
+  readonly state: 'importing' | 'sealing' | 'sealed';
+  /** Leader epochs up to this one may be the source's. Once the topic is sealed, its own are higher. */
+  readonly epoch: number;
+  /** `mirror:NAME` or `restore:ID`. */
+  readonly owner: string;
+}
+
+export function encodeImportMark({ state, epoch, owner }: ImportMark): string {
+  return `${state} ${epoch} ${owner}`;
+}
+
+/** The mark among a topic's own settings. */
+export function importMarkIn(own: Properties): ImportMark | undefined {
+  const match = own.get(IMPORT_MARK_KEY)?.match(/^(importing|sealing|sealed) (-?\d+) (.*)$/s);
+  return match
+    ? { state: match[1] as ImportMark['state'], epoch: Number(match[2]), owner: match[3]! }
+    : undefined;
+}
+
+/** The reason why clients can't change a topic with this mark. */
+export function whyReadOnly(topic: string, { owner, state }: ImportMark): string {
+  if (state === 'sealing')
+    return `Topic ${topic} is read-only until all of its partitions have finished their import: try again soon`;
+  const mirror = /^mirror:(.*)/s.exec(owner)?.[1];
+  return mirror === undefined
+    ? `Topic ${topic} is read-only while it is restored from a backup. If "odradek backup restore" was interrupted, run it again.`
+    : `Topic ${topic} is read-only, because mirror ${mirror} copies it from another cluster. Write to the source, or run "odradek mirror promote".`;
+}
