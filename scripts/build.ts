@@ -7,7 +7,7 @@
  */
 import fs from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { type BuildOptions, build, type Metafile } from 'esbuild';
+import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { licensesOf } from './build_licenses.ts';
 import { bundlePage } from './build_page.ts';
 import { testingTypes } from './testing_types.ts';
@@ -44,6 +44,14 @@ const WORKERS = {
   'chunks/watchdog_worker': 'src/io/watchdog/watchdog_worker.ts',
 };
 
+/** AWS's SDK would add a quarter to the file that a node reads at each start. All bundles share one file with it. */
+function s3ClientAt(path: string): Plugin {
+  return {
+    name: 's3-client',
+    setup: plugin => plugin.onResolve({ filter: /^\.\/s3_client\.ts$/ }, () => ({ path, external: true })),
+  };
+}
+
 /** Commands are split into chunks, so that each loads only its own code. */
 const COMMANDS = {
   entryPoints: { odradek: 'src/cli/main.ts', ...WORKERS },
@@ -51,15 +59,16 @@ const COMMANDS = {
   splitting: true,
   format: 'esm',
   banner: { js: REQUIRE },
+  plugins: [s3ClientAt('./s3_client.cjs')],
 } satisfies BuildOptions;
 
-/** A node is one CommonJS file, because V8 can cache its code; `odradek/testing` is one, because Jest requires it. */
+/** A node is one CommonJS file, because V8 can cache its code. */
 const SINGLE_FILES = {
   entryPoints: {
     start_node: 'src/cli/start_node.ts',
     'chunks/node_main': 'src/cli/node_main.ts',
-    testing: 'src/testing/index.ts',
   },
+  plugins: COMMANDS.plugins,
   outExtension: { '.js': '.cjs' },
   format: 'cjs',
   // Neither cached code nor Jest's sandbox can call `import()`.
@@ -72,11 +81,25 @@ const SINGLE_FILES = {
   banner: { js: "'use strict';const bundleUrl=require('node:url').pathToFileURL(__filename).href;" },
 } satisfies BuildOptions;
 
+/** `odradek/testing` is one too, because Jest requires it. */
+const TESTING = {
+  ...SINGLE_FILES,
+  entryPoints: { testing: 'src/testing/index.ts' },
+  plugins: [s3ClientAt('./chunks/s3_client.cjs')],
+} satisfies BuildOptions;
+
+/** The SDK's ES modules let the bundler leave out the calls that nothing uses. */
+const S3_CLIENT = {
+  ...SINGLE_FILES,
+  entryPoints: { 'chunks/s3_client': 'src/io/stores/s3_client.ts' },
+  mainFields: ['module', 'main'],
+} satisfies BuildOptions;
+
 /** Builds the commands, the node, `odradek/testing` and the console's page. @returns what went into which file */
 export async function bundle(folder: string): Promise<Metafile> {
   fs.rmSync(folder, { recursive: true, force: true });
   const parts = await Promise.all([
-    ...[SINGLE_FILES, COMMANDS].map(
+    ...[SINGLE_FILES, TESTING, S3_CLIENT, COMMANDS].map(
       async part => (await build({ ...SHARED, ...part, outdir: folder })).metafile,
     ),
     bundlePage(`${folder}/console`),

@@ -82,6 +82,7 @@ const child = spawn(process.execPath, [...args, ...writeJobs(jobs, folder)], {
   stdio: 'inherit',
   env: {
     ...process.env,
+    AWS_EC2_METADATA_DISABLED: 'true',
     [BUILD]: built,
     [SWEEP]: isFull ? 'full' : 'short',
     ODRADEK_TEST_JOBS: String(jobs.length),

@@ -38,8 +38,10 @@ export async function produceOnceEach(client: ClusterClient, topic: string, coun
   const leader = { node: asNodeId(partitions[0]!.leader) };
   let begun = 0;
   let accepted = 0;
+  // A broker that is out of memory can go on answering, very slowly.
+  const deadlineMs = performance.now() + 120_000;
   const work = async () => {
-    while (begun++ < count) {
+    while (begun++ < count && performance.now() < deadlineMs) {
       const id = await client.request(leader, InitProducerId, {
         transactionalId: null,
         transactionTimeoutMs: 60_000,

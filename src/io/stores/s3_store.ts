@@ -103,13 +103,18 @@ export class S3Store implements ObjectStore {
   list(prefix: string, after = ''): Promise<ObjectPage | StoreFailure> {
     const { bucket: Bucket, prefix: root } = this.#location;
     const StartAfter = after === '' ? undefined : root + after;
-    const input = { Bucket, Prefix: root + prefix, StartAfter, MaxKeys: MAX_KEYS_PER_CALL };
+    // SeaweedFS omits keys if the prefix ends inside a name and `after` lies in a folder of that name.
+    const wanted = root + prefix;
+    const Prefix = after.includes('/', prefix.length) ? wanted.slice(0, wanted.lastIndexOf('/') + 1) : wanted;
+    const input = { Bucket, Prefix, StartAfter, MaxKeys: MAX_KEYS_PER_CALL };
     return this.#run('list', prefix, async ({ client, options, s3 }) => {
       // A page can be empty although more follow, when a versioned bucket has many deleted objects.
       for (let ContinuationToken: string | undefined; ; ) {
         const page = await client.send(new s3.ListObjectsV2Command({ ...input, ContinuationToken }), options);
         if (page.IsTruncated === undefined) throw notS3();
-        const objects = (page.Contents ?? [])
+        const { Contents = [] } = page;
+        const isPast = Contents.some(({ Key = '' }) => Key > wanted && !Key.startsWith(wanted));
+        const objects = Contents.filter(({ Key }) => Key?.startsWith(wanted))
           .map(({ Key = '', LastModified, Size = 0 }) => ({
             key: Key.slice(root.length),
             sizeBytes: Size,
@@ -117,7 +122,7 @@ export class S3Store implements ObjectStore {
           }))
           // Consoles create an empty object for a folder.
           .filter(({ key }) => key !== '' && key !== after && !key.endsWith('/'));
-        if (!page.IsTruncated) return { objects, next: undefined };
+        if (!page.IsTruncated || isPast) return { objects, next: undefined };
         if (objects.length > 0) return { objects, next: objects.at(-1)?.key };
         ContinuationToken = page.NextContinuationToken;
         if (ContinuationToken === undefined) throw notS3();
