@@ -22,6 +22,8 @@ export interface LogConfig {
   readonly retentionMs: number;
   /** `retention.bytes`: the oldest segments are deleted while the others have at least this size; -1 for no limit. */
   readonly retentionBytes: number;
+  /** `remote.storage.enable`: tiered storage applies retention, since only it knows the whole log. */
+  readonly remoteStorageEnable?: boolean;
   readonly cleanupPolicy: { readonly delete: boolean; readonly compact: boolean };
   /** `min.cleanable.dirty.ratio`: a log is compacted if a larger part of it was never compacted, 0 to 1. */
   readonly minCleanableDirtyRatio: number;

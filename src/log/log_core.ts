@@ -22,6 +22,7 @@ import type { SegmentEnvironment } from './segments/segment_environment.ts';
 import { SegmentList } from './segments/segment_list.ts';
 import { LogTail } from './segments/tail_cache.ts';
 import type { TaskSlots } from './task_slots.ts';
+import { type RemotePart, TIERED_MARK } from './tiering/remote_part.ts';
 
 /**
  * The state of one log. The classes that append to it, truncate it and delete from it share this object. Other modules
@@ -65,6 +66,9 @@ export class LogCore {
   failure: Failure | undefined;
   durableListener: ((offset: Offset) => void) | undefined;
   startListener: (() => void) | undefined;
+  remote: RemotePart | undefined;
+  /** Whether the directory has the {@link TIERED_MARK}. */
+  isMarkedTiered: boolean;
   /** The active segment is closed this much earlier than `segment.ms` says. */
   rollJitterMs = 0;
 
@@ -86,7 +90,8 @@ export class LogCore {
     this.tail = new LogTail(services.tailCache);
     this.endOffset = this.segments.active.endOffset;
     this.logStartOffset = loaded.logStartOffset;
-    this.highWatermark = loaded.logStartOffset;
+    this.highWatermark = this.localLogStartOffset;
+    this.isMarkedTiered = loaded.isMarkedTiered;
     this.durability = new Durability(this, services.clock, loaded.recoveryPoint);
     this.persistence = new LogPersistence(this, loaded);
     this.deletion = new SegmentDeletion(services.clock, error => this.fail(error));
@@ -99,6 +104,26 @@ export class LogCore {
 
   get syncSlots(): TaskSlots {
     return this.services.files.syncSlotsOf(this.environment.directory);
+  }
+
+  /** See {@link PartitionLog.localLogStartOffset}. */
+  get localLogStartOffset(): Offset {
+    return maxOffset(this.logStartOffset, this.segments.first.baseOffset);
+  }
+
+  get hasRemoteRecords(): boolean {
+    return this.logStartOffset < this.segments.first.baseOffset;
+  }
+
+  /** Creates or removes the {@link TIERED_MARK} durably. @throws {DiskError} */
+  async markTiered(isTiered: boolean): Promise<void> {
+    if (this.isMarkedTiered === isTiered) return;
+    const { disk } = this.services;
+    const path = `${this.directory}/${TIERED_MARK}`;
+    if (isTiered) disk.open(path, 'create').close();
+    else disk.remove(path);
+    await disk.syncDirectory(this.directory);
+    this.isMarkedTiered = isTiered;
   }
 
   /** See {@link PartitionLog.lastStableOffset}. */

@@ -10,6 +10,7 @@ export function copyState(log: LogCore, copy: LogCore): boolean {
   const isSame = log.endOffset === copy.endOffset && log.logStartOffset === copy.logStartOffset;
   if (!isReady || !isSame) return false;
   copy.config = log.config;
+  copy.remote = log.remote;
   // The copy does not know the newest epoch if that has no records.
   copy.epochs.clear();
   for (const { leaderEpoch, startOffset } of log.epochs.entries) copy.epochs.assign(leaderEpoch, startOffset);

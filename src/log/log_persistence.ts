@@ -230,6 +230,15 @@ export class LogPersistence {
     return undefined;
   }
 
+  /** Stores the leader epochs, and the producer state at `offset`, before a first segment starts there. @throws {DiskError} */
+  async storeStart(offset: Offset, producers: Buffer): Promise<void> {
+    await this.#storeProducers(offset, producers);
+    await this.#storeEpochs();
+    if (this.#unsyncedPath !== undefined) await syncFile(this.#parts.environment.disk, this.#unsyncedPath);
+    await this.#syncDirectory();
+    await this.#nameDirectory();
+  }
+
   async #storeProducers(offset: Offset, content: Buffer): Promise<void> {
     const { environment, snapshots } = this.#parts;
     if (snapshots.at(-1) === offset) return;

@@ -6,6 +6,7 @@ import type { LogCore } from './log_core.ts';
 import { assertOffsetOrder } from './offset_order.ts';
 import { loadProducers } from './producers/producer_loader.ts';
 import { Segment } from './segments/segment.ts';
+import type { LocalStart } from './tiering/remote_part.ts';
 
 /**
  * Truncates a log: see {@link PartitionLog}. Segments are deleted one after the other, the last one first. So a crash
@@ -25,7 +26,9 @@ export class LogTruncation {
         core.epochs.truncateFromEnd(core.endOffset);
         return;
       }
-      if (offset < core.segments.first.baseOffset) return this.#deleteAll(offset);
+      // The producer state inside the tier is unknown, so such a log is copied again from its start.
+      if (offset < core.segments.first.baseOffset)
+        return this.#deleteAll(minOffset(offset, core.logStartOffset));
       const last = core.segments.floor(offset)!;
       // A damaged header would make the search for the offset end too early.
       if (!(await last.isIntactBefore(offset))) await core.damage.findHolesOf(last);
@@ -46,6 +49,23 @@ export class LogTruncation {
   /** @param refill runs before anyone can see the empty log */
   truncateFullyAndStartAt(offset: Offset, refill?: () => Failure | undefined): Promise<Failure | undefined> {
     return this.#truncating(() => this.#deleteAll(offset), refill);
+  }
+
+  /** A crash leaves a part of the old log, an empty one at its old start, or the whole new state. */
+  startAfterTier(start: LocalStart, logStartOffset: Offset): Promise<Failure | undefined> {
+    const core = this.#core;
+    return this.#truncating(async () => {
+      const { offset } = start;
+      const old = await this.#deleteFiles(offset);
+      await core.markTiered(true);
+      core.epochs.clear();
+      for (const { leaderEpoch, startOffset } of start.epochs) core.epochs.assign(leaderEpoch, startOffset);
+      core.epochs.truncateFromStart(logStartOffset);
+      await core.persistence.storeStart(offset, start.producerSnapshot);
+      this.#replaceSegments(old, offset);
+      core.logStartOffset = logStartOffset;
+      await this.#end(offset, { hasSnapshot: true });
+    });
   }
 
   async #truncating(
@@ -69,25 +89,35 @@ export class LogTruncation {
   }
 
   async #deleteAll(offset: Offset): Promise<void> {
-    const { segments, services, environment, epochs, producers } = this.#core;
+    this.#replaceSegments(await this.#deleteFiles(offset), offset);
+    this.#core.epochs.clear();
+    this.#core.logStartOffset = offset;
+    await this.#end(offset);
+  }
+
+  async #deleteFiles(offset: Offset): Promise<readonly Segment[]> {
+    const { segments, services } = this.#core;
     await this.#prepare(minOffset(offset, segments.first.baseOffset));
     const old = [...segments.all];
     for (const segment of old.reverse()) {
       this.#core.deleteFiles(segment);
       await services.disk.syncDirectory(this.#core.directory);
     }
+    this.#core.persistence.forgetSnapshots(new Set(old.map(({ baseOffset }) => baseOffset)));
+    return old;
+  }
+
+  #replaceSegments(old: readonly Segment[], offset: Offset): void {
+    const { segments, services, environment, producers } = this.#core;
     segments.replace(new Set(old), [
       Segment.create(environment, offset, { createdMs: services.clock.nowMs() }),
     ]);
-    epochs.clear();
     producers.clear(offset);
-    this.#core.logStartOffset = offset;
     this.#core.highWatermark = offset;
-    await this.#end(offset);
   }
 
   /** Updates everything that depends on the segments, which now end at `offset`. */
-  async #end(offset: Offset): Promise<void> {
+  async #end(offset: Offset, { hasSnapshot = false } = {}): Promise<void> {
     const core = this.#core;
     const { segments, producers, snapshots, services, options, environment } = core;
     core.endOffset = offset;
@@ -95,7 +125,7 @@ export class LogTruncation {
     core.tail.truncateTo(offset);
     core.epochs.truncateFromEnd(offset);
     await core.persistence.truncated(offset);
-    if (producers.isEmpty) {
+    if (producers.isEmpty && !hasSnapshot) {
       producers.clear(offset);
     } else {
       const loaded = await loadProducers(environment, {

@@ -35,6 +35,7 @@ import {
   type LogServices,
   type OpenLogOptions,
 } from './log_types.ts';
+import { deleteOldSegments } from './old_segments.ts';
 import { PartitionLogger } from './partition_logger.ts';
 import type { ProducerEntry } from './producers/producer_entry.ts';
 import type { OpenTransaction } from './producers/producer_state.ts';
@@ -42,12 +43,14 @@ import type { FirstBatch, TransactionGuard, TransactionProtocol } from './produc
 import { clearFailedSync, markFailedSync } from './recovery/failed_sync_mark.ts';
 import { type LoadedLog, loadLog } from './recovery/log_loader.ts';
 import type { RecoveryReport } from './recovery/recovery.ts';
-import { type KeeperOfSegments, segmentsToDelete } from './retention.ts';
+import type { KeeperOfSegments } from './retention.ts';
 import { baseOffsetAt, lastOffsetAt } from './segments/batch_headers.ts';
 import { Segment } from './segments/segment.ts';
 import type { SegmentEnvironment } from './segments/segment_environment.ts';
 import { type ReplacementOptions, SegmentReplacement } from './segments/segment_replacement.ts';
 import type { BatchChunks, ReadBounds } from './segments/tail_cache.ts';
+import { abortedTransactions, offsetForTimestamp, readRemote } from './tiering/both_parts.ts';
+import { LogTiering } from './tiering/log_tiering.ts';
 import { type FoundTimestamp, findMaxTimestamp, findTimestamp, type Lookup } from './timestamp_lookup.ts';
 
 /**
@@ -125,6 +128,7 @@ export class PartitionLog {
       });
       core = new LogCore(services, options, environment, loaded);
       if (!isNew) core.expiry.load();
+      if (core.hasRemoteRecords) await core.markTiered(true);
       if (topicId.isToBeWritten)
         core.persistence.writtenAt(writePartitionMetadata(disk, directory, topicId.id));
       else if (topicId.id !== undefined && (!loaded.isStored || core.endOffset === 0n)) {
@@ -177,6 +181,15 @@ export class PartitionLog {
   /** Records below are deleted. Never above the high watermark. */
   get logStartOffset(): Offset {
     return this.#core.logStartOffset;
+  }
+
+  /** Records from the log start offset up to here are only in tiered storage. Reads of them may take seconds. */
+  get localLogStartOffset(): Offset {
+    return this.#core.localLogStartOffset;
+  }
+
+  get tiering(): LogTiering {
+    return new LogTiering(this.#core);
   }
 
   /** Records below are on all in-sync replicas, as far as this broker knows. */
@@ -368,6 +381,7 @@ export class PartitionLog {
     if (startOffset >= upTo) return emptyRead(startOffset);
     const { maxBytes, minOneBatch, maxRangeBytes, isUrgent } = bounds;
     const bounded = { maxBytes, upTo, minOneBatch, maxRangeBytes, isUrgent };
+    if (startOffset < this.localLogStartOffset) return readRemote(this.#core, startOffset, bounded);
     const cached = tail.read(startOffset, bounded);
     if (cached !== undefined) return withMore(cached, bounded);
     const place = damage.placeFrom(startOffset);
@@ -445,7 +459,8 @@ export class PartitionLog {
    * @returns INVALID_RECORD, CORRUPT_MESSAGE or MESSAGE_TOO_LARGE if a batch can't be read; KAFKA_STORAGE_ERROR
    */
   async offsetForTimestamp(timestamp: bigint): Promise<FoundTimestamp | undefined | Failure> {
-    return this.#find(range => findTimestamp(this.#core.segments, timestamp, range));
+    const findLocal = () => this.#find(range => findTimestamp(this.#core.segments, timestamp, range));
+    return offsetForTimestamp(this.#core, timestamp, findLocal);
   }
 
   /**
@@ -460,7 +475,7 @@ export class PartitionLog {
     for (;;) {
       const refused = this.#readRefusal();
       if (refused !== undefined) return refused;
-      const { logStartOffset: startOffset, endOffset } = this.#core;
+      const { localLogStartOffset: startOffset, endOffset } = this.#core;
       const pacer = new Pacer(this.#core.services.clock);
       const found = await this.#stable(() => find({ startOffset, endOffset, pacer }));
       if (found !== 'changed') return found;
@@ -475,6 +490,13 @@ export class PartitionLog {
     startOffset: Offset,
     endOffset: Offset,
   ): Promise<readonly AbortedTransaction[] | Failure> {
+    return abortedTransactions(this.#core, startOffset, endOffset, () =>
+      this.localAborts(startOffset, endOffset),
+    );
+  }
+
+  /** The {@link abortedTransactions} whose markers are in local segments. */
+  localAborts(startOffset: Offset, endOffset: Offset): Promise<readonly AbortedTransaction[] | Failure> {
     return this.#find(async ({ pacer }) => {
       const { transactionsRefusal } = this.#core.damage;
       if (transactionsRefusal !== undefined) return transactionsRefusal;
@@ -567,38 +589,7 @@ export class PartitionLog {
    */
   deleteOldSegments(keeperFor?: KeeperOfSegments): Promise<number | Failure> {
     const core = this.#core;
-    return core.exclusively(async () => {
-      const { clock, disk } = core.services;
-      const { segments, highWatermark, logStartOffset, endOffset } = core;
-      const modifiedMs = (segment: Segment): number => disk.modifiedMs(segment.file.path);
-      const state = {
-        // A copy, because the log may roll while retention reads an index.
-        segments: [...segments.all],
-        highWatermark,
-        logStartOffset,
-        nowMs: clock.trustedNowMs(),
-        isFollower: this.isFollower,
-        modifiedMs,
-      };
-      const oldSegments = await segmentsToDelete(state, core.config);
-      // Retention did not look at records that were appended to the active segment meanwhile.
-      if (oldSegments.at(-1) === state.segments.at(-1) && core.endOffset > endOffset) oldSegments.pop();
-      if (this.isFollower && !state.isFollower) return 0;
-      if (oldSegments.length === 0 || core.failure !== undefined) return 0;
-      if (oldSegments.at(-1) === segments.active) core.roll(core.endOffset);
-      const { baseOffset } = segments.after(oldSegments.at(-1)!)!;
-      const keep = await keeperFor?.(baseOffset);
-      if (core.failure !== undefined) return 0;
-      if (baseOffset > core.logStartOffset) core.startAt(baseOffset);
-      for (const segment of oldSegments) {
-        core.removeSegments([segment]);
-        await keep?.(segment);
-        // Each deletion is made durable before the next one, from the oldest segment on: a crash must not leave a gap
-        // in the log.
-        await disk.syncDirectory(core.directory);
-      }
-      return oldSegments.length;
-    });
+    return core.exclusively(() => deleteOldSegments(core, this, keeperFor));
   }
 
   /**

@@ -28,9 +28,11 @@ interface RetentionState {
  * `retention.ms`. Segments that end above the high watermark stay, and so does an active segment that is empty.
  *
  * A follower deletes only what its leader has deleted, so that neither its clock nor its settings cost records.
+ * Tiered storage raises the start of its logs itself.
  */
 export async function segmentsToDelete(state: RetentionState, config: LogConfig): Promise<Segment[]> {
-  const byPolicy = state.isFollower ? [deletedByLeader] : [aboveSize, beforeTime];
+  const byPolicy =
+    state.isFollower || config.remoteStorageEnable === true ? [deletedByLeader] : [aboveSize, beforeTime];
   const reasons = config.cleanupPolicy.delete ? [beforeStart, ...byPolicy] : [beforeStart];
   let left = state.segments;
   for (const reason of reasons) {

@@ -57,7 +57,7 @@ const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
   cli: ['.http-port', 'brokers', 'ca.pem', 'ca.key'],
   cluster: ['broker-', 'dev.pid'],
   io: ['.lock', '.lock-'],
-  log: ['.damaged', '.write-caching', '.set-aside', '.checked', '.keep'],
+  log: ['.damaged', '.write-caching', '.set-aside', '.checked', '.keep', '.tiered'],
   monitor: ['.probe'],
   recovery: ['.recovery', '.superseded', 'before-recovery-'],
   raft: ['repair.part', 'repair.ready', 'bootstrap.checkpoint'],

@@ -155,6 +155,7 @@ export class LogMove {
     if (copy.endOffset < log.logStartOffset) {
       return (await copy.truncateFullyAndStartAt(log.logStartOffset)) ?? 0;
     }
+    if (copy.endOffset < log.localLogStartOffset) return (await this.#startAfterTier()) ?? 0;
     copy.setHighWatermark(log.highWatermark);
     if (copy.logStartOffset < log.logStartOffset) return (await this.#raiseStart()) ?? 0;
     if (copy.endOffset < log.endOffset) return this.#copyPiece();
@@ -165,6 +166,14 @@ export class LogMove {
 
   #pause(): Promise<void> {
     return wait(this.#options.clock, RETRY_PAUSE_MS);
+  }
+
+  async #startAfterTier(): Promise<Failure | undefined> {
+    const { localLogStartOffset, logStartOffset, tiering } = this.#options.log;
+    const start = await tiering.stateAt(localLogStartOffset);
+    return start === undefined || failed(start)
+      ? start
+      : this.#copy.tiering.startAfter(start, logStartOffset);
   }
 
   async #raiseStart(): Promise<Failure | undefined> {

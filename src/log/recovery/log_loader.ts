@@ -20,6 +20,7 @@ import { ProducerState } from '../producers/producer_state.ts';
 import { scanHeadersNow } from '../segments/batch_scan.ts';
 import { Segment } from '../segments/segment.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
+import { TIERED_MARK } from '../tiering/remote_part.ts';
 import { CACHING_MARK } from './caching_mark.ts';
 import { FAILED_SYNC_MARK } from './failed_sync_mark.ts';
 import { INCOMPLETE_MARK } from './incomplete_mark.ts';
@@ -62,6 +63,7 @@ export interface LoadedLog {
   readonly hadFailedSync: boolean;
   /** Whether the log has the mark of a log that may lack acknowledged records. */
   readonly isMarkedIncomplete: boolean;
+  readonly isMarkedTiered: boolean;
   readonly wasCaching: boolean;
   /** The losses that earlier processes have found, and the segments in which they knew of holes. */
   readonly losses: readonly Loss[];
@@ -120,7 +122,10 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     hasStaleSnapshots: repaired !== undefined,
   });
   let producers = isClean ? undefined : await recovery.run();
-  const logStartOffset = maxOffset(options.logStartOffset, segments[0]?.baseOffset ?? options.logStartOffset);
+  const localStart = maxOffset(options.logStartOffset, segments[0]?.baseOffset ?? options.logStartOffset);
+  // Kafka leaves no mark.
+  const isTiered = files.names.has(TIERED_MARK) || options.config.remoteStorageEnable === true;
+  const logStartOffset = isTiered ? options.logStartOffset : localStart;
   if (segments.length > 0 && segments.at(-1)!.endOffset < logStartOffset) {
     producers = await recovery.deleteAll(logStartOffset);
   }
@@ -144,10 +149,11 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     producers,
     snapshots,
     logStartOffset,
-    recoveryPoint: isClean ? endOffset : maxOffset(minOffset(recoveryPoint, endOffset), logStartOffset),
+    recoveryPoint: isClean ? endOffset : maxOffset(minOffset(recoveryPoint, endOffset), localStart),
     isStored: isClean && !isNew && endOffset > 0n,
     hadFailedSync,
     isMarkedIncomplete: files.names.has(INCOMPLETE_MARK),
+    isMarkedTiered: files.names.has(TIERED_MARK),
     wasCaching,
     losses: lossesIn(files.names),
     markedSegments,
@@ -183,6 +189,7 @@ function newLog(environment: SegmentEnvironment, { clock, logStartOffset }: Load
     isStored: false,
     hadFailedSync: false,
     isMarkedIncomplete: false,
+    isMarkedTiered: false,
     wasCaching: false,
     losses: [],
     markedSegments: [],
