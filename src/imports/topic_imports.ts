@@ -1,4 +1,4 @@
-import type { ImportCall, ImportResponse } from '../messages/imports/import_calls.ts';
+import type { ImportCall, ImportRequest, ImportResponse } from '../messages/imports/import_calls.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { TopicImage } from '../metadata/image/topics_image.ts';
 import { importOf } from '../metadata/topic_import.ts';
@@ -69,6 +69,11 @@ export class TopicImports {
   /** Ends an import. The topic becomes writable a moment later, whichever broker fails meanwhile. */
   seal(topic: Imported & { readonly sourceEpoch: number }): Outcome {
     return this.#decide({ ...topic, operation: 'seal' });
+  }
+
+  /** Adds the users of another cluster that this one lacks. */
+  addUsers(users: ImportRequest['users']): Outcome {
+    return this.#decide({ operation: 'addUsers', users });
   }
 
   /** To be called when the mark of a topic has changed. */

@@ -8,10 +8,10 @@ import { decodeVersioned, encodeVersioned } from '../protocol/stored.ts';
 /** The request that carries a call about imported topics. */
 export function importRequest({
   owner = '',
-  parts = [],
+  records = Buffer.alloc(0),
   ...call
 }: ImportCall): MessageInput<typeof CreateTopics.request> {
-  return { topics: [], importCall: encodeVersioned(ImportRequest, 0, { ...call, owner, parts }) };
+  return { topics: [], importCall: encodeVersioned(ImportRequest, 0, { ...call, owner, records }) };
 }
 
 /** The answer to a call about imported topics. @returns UNSUPPORTED_VERSION if the node does not know such calls */

@@ -17,6 +17,7 @@ import {
 } from '../../settings/import_mark.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision, separately } from '../decision.ts';
+import { addStoredUsers } from '../security/scram_alterations.ts';
 import { createTopics } from '../topics/topic_creation.ts';
 
 /* The controller's part of an import: the changes of a topic's mark. Each of them can be repeated. */
@@ -44,6 +45,8 @@ export function changeImport(
       return decided(adoptTopic(context, request));
     case 'seal':
       return decided(beginSeal(context, request));
+    case 'addUsers':
+      return decided(addStoredUsers(context, request.users));
     case 'open':
       return separately({}, openSealed(context, request));
     default:

@@ -2,6 +2,7 @@ import type {
   AlterUserScramCredentialsRequest,
   AlterUserScramCredentialsResponse,
 } from '../../messages/51_alter_user_scram_credentials.ts';
+import type { ImportRequest } from '../../messages/imports/import_calls.ts';
 import { scramRecord } from '../../metadata/image/scram_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { hasScramCredentials } from '../../metadata/metadata_version.ts';
@@ -32,6 +33,9 @@ interface ScramChanges {
   readonly timeoutMs?: number;
 }
 
+/** The credentials of one call are added in one batch. */
+const MAX_STORED_CREDENTIALS = 1_000;
+
 export const CHANGED_CREDENTIALS: StepRules<ScramChanges, 'changes', 'results'> = {
   entriesIn: 'changes',
   resultsIn: 'results',
@@ -56,6 +60,28 @@ export function alterScramCredentials(
   );
   const hasUser = records.some(({ type }) => type === 'UserScramCredentialRecord');
   return separately({ throttleTimeMs: 0, results }, [...records, ...(hasUser ? userWasAdded(context) : [])]);
+}
+
+/** Adds users with the credentials that another cluster has stored. Existing users stay as they are. */
+export function addStoredUsers(
+  context: ControllerContext,
+  users: ImportRequest['users'],
+): MetadataRecord[] | Failure {
+  if (users.length > MAX_STORED_CREDENTIALS)
+    return refuse(Errors.INVALID_REQUEST, `the request has more than ${MAX_STORED_CREDENTIALS}`);
+  const records: MetadataRecord[] = [];
+  for (const { name, mechanism, ...credential } of users) {
+    const { iterations, salt, serverKey, storedKey } = credential;
+    // A credential for any password shows whether the other fields are valid, and how long keys are.
+    const sample = recordOfOne(context, { name, mechanism, iterations, salt, saltedPassword: storedKey });
+    if (failed(sample)) return sample;
+    const keyBytes = sample.type === 'UserScramCredentialRecord' ? sample.value.storedKey.length : 0;
+    if (storedKey.length !== keyBytes || serverKey.length !== keyBytes)
+      return refuse(Errors.UNACCEPTABLE_CREDENTIAL, `the keys of ${name} must have ${keyBytes} bytes`);
+    if (!context.image.scramCredentials.users.has(name))
+      records.push(scramRecord(name, mechanism, credential));
+  }
+  return records.length === 0 ? [] : [...records, ...userWasAdded(context)];
 }
 
 const refuse = (code: ErrorCode, why: string) =>

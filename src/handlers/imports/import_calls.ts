@@ -5,10 +5,8 @@ import { type ImportAnswer, ImportRequest, ImportResponse } from '../../messages
 import { lastImportOf } from '../../metadata/topic_import.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { Pacer } from '../../model/pacer.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { decodeVersioned, encodeVersioned } from '../../protocol/stored.ts';
-import type { Partition } from '../../replica/partition.ts';
 import { auditChanges } from '../audit_changes.ts';
 import { accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
@@ -18,6 +16,9 @@ import type { RequestContext } from '../request_context.ts';
 export type ImportUses = Services<
   'audit' | 'authorizer' | 'clock' | 'controller' | 'imports' | 'metadata' | 'replicas'
 >;
+
+/** Each seal reads a batch, and keeps a file open until its fsync. */
+const SEALS_AT_ONCE = 32;
 
 type Answer = Promise<ImportAnswer | Failure>;
 
@@ -49,6 +50,8 @@ async function answerTo(request: ImportRequest, context: RequestContext, service
       return await append(request, services);
     case 'seal':
       return (await services.imports.seal(request)) ?? {};
+    case 'addUsers':
+      return await addUsers(request, context, services);
     case 'sealLogs':
       return await sealLogs(request, services);
     default:
@@ -84,47 +87,36 @@ async function create(
   return {};
 }
 
-async function append({ owner, parts }: ImportRequest, services: ImportUses): Answer {
-  const ends = await writeEach(parts, services, async (partition, part) => {
-    // The log caches what it appends, and must not keep the whole request in memory.
-    const records = parts.length === 1 ? part.records : Buffer.from(part.records);
-    const isLast = part.endOffset > 0n;
-    return (
-      (await importBatches(partition, { ...part, records, owner, isLast })) ?? partition.log!.highWatermark
-    );
-  });
-  return {
-    parts: ends.map(end =>
-      failed(end)
-        ? { errorCode: end.code, errorMessage: end.message, endOffset: -1n }
-        : { errorCode: Errors.NONE, errorMessage: '', endOffset: end },
-    ),
-  };
+async function addUsers(
+  { users }: ImportRequest,
+  context: RequestContext,
+  { audit, imports }: ImportUses,
+): Answer {
+  const failure = await imports.addUsers(users);
+  if (failure !== undefined) return failure;
+  const resources = [...new Set(users.map(({ name }) => `User:${name}`))];
+  auditChanges(audit, { context, subject: 'users', operation: 'RESTORE', resources });
+  return {};
+}
+
+async function append(request: ImportRequest, services: ImportUses): Answer {
+  const partition = findPartition(request.topic, request.index, services);
+  if (failed(partition)) return partition;
+  const failure = await importBatches(partition, { ...request, isLast: request.endOffset > 0n });
+  return failure ?? { endOffset: partition.log!.highWatermark };
 }
 
 async function sealLogs({ indexes, topic, topicId }: ImportRequest, services: ImportUses): Answer {
-  const parts = indexes.map(index => ({ topic, index }));
-  const results = await writeEach(parts, services, async partition =>
-    partition.topicId === topicId
-      ? await sealLog(partition, services.clock)
-      : new Failure(Errors.INCONSISTENT_TOPIC_ID, `Topic ${topic} was deleted and created again`),
-  );
-  return results.find(failed) ?? {};
-}
-
-/** Starts a write to each partition in turn, and waits for all of them. */
-async function writeEach<Part extends { readonly topic: string; readonly index: number }, Result>(
-  parts: readonly Part[],
-  services: ImportUses,
-  write: (partition: Partition, part: Part) => Promise<Result | Failure>,
-): Promise<(Result | Failure)[]> {
-  const pacer = new Pacer(services.clock);
-  const results: (Promise<Result | Failure> | Failure)[] = [];
-  for (const part of parts) {
-    const partition = findPartition(part.topic, part.index, services);
-    if (!failed(partition)) await partition.log?.awaitFileBudget();
-    results.push(failed(partition) ? partition : write(partition, part));
-    if (pacer.step()) await pacer.rest();
+  for (let at = 0; at < indexes.length; at += SEALS_AT_ONCE) {
+    const seals = indexes.slice(at, at + SEALS_AT_ONCE).map(async index => {
+      const partition = findPartition(topic, index, services);
+      if (failed(partition)) return partition;
+      return partition.topicId === topicId
+        ? await sealLog(partition, services.clock)
+        : new Failure(Errors.INCONSISTENT_TOPIC_ID, `Topic ${topic} was deleted and created again`);
+    });
+    const failure = (await Promise.all(seals)).find(failed);
+    if (failure !== undefined) return failure;
   }
-  return await Promise.all(results);
+  return {};
 }

@@ -1,6 +1,7 @@
 import {
   array,
   bytes,
+  int8,
   int16,
   int32,
   int64,
@@ -23,6 +24,7 @@ type Operation =
   // From a client to a broker, and from there to the controller.
   | 'create'
   | 'seal'
+  | 'addUsers'
   // From a broker to the leaders of a topic.
   | 'sealLogs'
   // From a broker to the controller.
@@ -34,14 +36,7 @@ export const ImportRequest = message(
   {
     operation: string('0+'),
     owner: string('0+'),
-    parts: array('0+', {
-      topic: string('0+'),
-      index: int32('0+'),
-      fromOffset: int64('0+'),
-      endOffset: int64('0+'),
-      logStartOffset: int64('0+'),
-      records: bytes('0+'),
-    }),
+    records: bytes('0+'),
     topic: string('0+', { tag: 0 }),
     topicId: uuid('0+', { tag: 1 }),
     partitionCount: int32('0+', { tag: 2 }),
@@ -50,6 +45,24 @@ export const ImportRequest = message(
     sourceEpoch: int32('0+', { tag: 5, default: -1 }),
     sourceProducerId: int64('0+', { tag: 6, default: -1n }),
     indexes: array('0+', 'int32', { tag: 7 }),
+    index: int32('0+', { tag: 8 }),
+    fromOffset: int64('0+', { tag: 9 }),
+    /** Set in the last append to a partition. */
+    endOffset: int64('0+', { tag: 10 }),
+    logStartOffset: int64('0+', { tag: 11 }),
+    /** Stored SCRAM credentials. AlterUserScramCredentials takes only salted passwords, which no cluster keeps. */
+    users: array(
+      '0+',
+      {
+        name: string('0+'),
+        mechanism: int8('0+'),
+        salt: bytes('0+'),
+        storedKey: bytes('0+'),
+        serverKey: bytes('0+'),
+        iterations: int32('0+'),
+      },
+      { tag: 12 },
+    ),
   },
 );
 export type ImportRequest = MessageOf<typeof ImportRequest>;
@@ -60,12 +73,8 @@ export const ImportResponse = message(
   {
     errorCode: int16('0+', { tag: 0 }),
     errorMessage: string('0+', { tag: 1 }),
-    /** One result for each part of the request, with the offset below which its log is committed. */
-    parts: array(
-      '0+',
-      { errorCode: int16('0+'), errorMessage: string('0+'), endOffset: int64('0+') },
-      { tag: 2 },
-    ),
+    /** The offset below which the log is committed after an append. */
+    endOffset: int64('0+', { tag: 2 }),
     marks: array('0+', { topic: string('0+'), owner: string('0+'), state: string('0+') }, { tag: 3 }),
   },
 );

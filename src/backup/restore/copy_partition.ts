@@ -1,0 +1,75 @@
+import { callImports } from '../../client/admin/imports.ts';
+import type { ClusterClient } from '../../client/cluster_client.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import { asPartitionIndex } from '../../model/ids.ts';
+import type { PeerClient } from '../../peers/peer_client.ts';
+import type { BackupStore } from '../format/backup_store.ts';
+import { type PointPartition, readPartition } from '../read/restore_point.ts';
+import type { PlannedTopic } from './plan_restore.ts';
+
+/** Downloads are collected up to this size, since each request waits for an fsync on all replicas. */
+const REQUEST_BYTES = 2 * 1024 ** 2;
+
+interface CopyOptions {
+  readonly client: ClusterClient;
+  readonly lane: PeerClient;
+  readonly store: BackupStore;
+  /** Called with the size of batches that the cluster has committed. */
+  readonly copied: (sizeBytes: number) => void;
+  /** The reason to give up, if another partition has failed. */
+  readonly obstacle: () => Failure | undefined;
+}
+
+/** Copies a partition from the backup to its leader, from the end of the leader's log on. */
+export async function copyPartition(
+  { name: topic, owner, state }: PlannedTopic,
+  partition: PointPartition,
+  { client, copied, lane, obstacle, store }: CopyOptions,
+): Promise<Failure | undefined> {
+  const { index, startOffset, endOffset, extents } = partition;
+  const target = { leaderOf: { topic, partition: asPartitionIndex(index) } };
+  const cannot = ({ code, message }: Failure) =>
+    new Failure(code, `Cannot restore ${topic}-${index}: ${message}`);
+  let fromOffset = 0n;
+  let chunks: Buffer[] = [];
+  let sizeBytes = 0;
+  const send = async (upTo = 0n): Promise<Failure | undefined> => {
+    const records = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
+    chunks = [];
+    sizeBytes = 0;
+    const call = {
+      operation: 'append',
+      owner,
+      topic,
+      index,
+      records,
+      fromOffset,
+      endOffset: upTo,
+      logStartOffset: startOffset,
+    } as const;
+    const answer = await callImports(client, call, { target, lane });
+    if (failed(answer)) return cannot(answer);
+    fromOffset = answer.endOffset;
+    copied(records.length);
+    return obstacle();
+  };
+  const unknown = state === 'unfinished' ? await send() : undefined;
+  if (unknown !== undefined) return unknown;
+  copied(extents.reduce((sum, each) => sum + (each.endOffset <= fromOffset ? each.sizeBytes : 0), 0));
+  for await (const records of readPartition(store, partition, fromOffset)) {
+    if (failed(records)) return cannot(records);
+    chunks.push(records);
+    sizeBytes += records.length;
+    const failure = sizeBytes >= REQUEST_BYTES ? await send() : undefined;
+    if (failure !== undefined) return failure;
+  }
+  const failure = await send(endOffset);
+  if (failure !== undefined || fromOffset === endOffset) return failure;
+  return cannot(
+    new Failure(
+      Errors.OFFSET_OUT_OF_RANGE,
+      `it ends at ${fromOffset} instead of ${endOffset}. Delete the topic first.`,
+    ),
+  );
+}

@@ -1,0 +1,229 @@
+import { callImports } from '../../client/admin/imports.ts';
+import type { ClusterClient } from '../../client/cluster_client.ts';
+import { commitOffsets, fetchOffsets } from '../../client/group/group_offsets.ts';
+import { Deadline } from '../../client/retries.ts';
+import { partitionKey } from '../../client/topic_partition.ts';
+import { CreateTopics } from '../../messages/19_create_topics.ts';
+import { listed } from '../../model/counted.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import { groupBy } from '../../model/group_by.ts';
+import { wait } from '../../model/wait.ts';
+import type { PeerClient } from '../../peers/peer_client.ts';
+import type { Properties } from '../../settings/values.ts';
+import type { BackupStore } from '../format/backup_store.ts';
+import { addAccess, addSettings } from './cluster_state.ts';
+import { copyPartition } from './copy_partition.ts';
+import { isToCopy, type PlannedTopic, type RestorePlan } from './plan_restore.ts';
+
+/** The number of partitions, topics or groups in work at a time. Each partition holds up to about 50 MB. */
+const WORKERS = 6;
+/** The source went on after the restore point, and its clients may remember later epochs and producer ids. */
+const LATER_EPOCHS = 1_000;
+const LATER_PRODUCER_IDS = 1_000_000n;
+/** The time without progress after which a wait for the cluster ends. */
+const PATIENCE_MS = 60_000;
+const POLL_MS = 100;
+const MAX_NAMED = 5;
+const TIERING = 'remote.storage.enable';
+
+export interface RestoreWatcher {
+  /** `records` counts bytes; the other steps count topics or groups. */
+  progress(step: 'topics' | 'records' | 'offsets' | 'seals', done: number, total: number): void;
+  warn(text: string): void;
+}
+
+type Outcome = Promise<Failure | undefined>;
+
+/**
+ * Carries out a plan. No topic becomes writable before all records and offsets are there, so an application that starts
+ * too early can't write results of half of its input. After a failure, a new plan has the rest of the work.
+ */
+export class RestoreRun {
+  readonly #client: ClusterClient;
+  readonly #store: BackupStore;
+  readonly #plan: RestorePlan;
+  readonly #watcher: RestoreWatcher;
+  readonly #topics: readonly PlannedTopic[];
+  #failure: Failure | undefined;
+
+  constructor(
+    plan: RestorePlan,
+    parts: { readonly client: ClusterClient; readonly store: BackupStore; readonly watcher: RestoreWatcher },
+  ) {
+    this.#client = parts.client;
+    this.#store = parts.store;
+    this.#watcher = parts.watcher;
+    this.#plan = plan;
+    this.#topics = plan.topics.filter(isToCopy);
+  }
+
+  async run(): Outcome {
+    const { missing } = this.#plan;
+    return (
+      (await addSettings(this.#client, missing.settings, text => this.#watcher.warn(text))) ??
+      (await this.#createTopics()) ??
+      (await this.#copyRecords()) ??
+      (await this.#commitOffsets()) ??
+      (await this.#seal()) ??
+      (await this.#untilWritable()) ??
+      (await addAccess(this.#client, missing))
+    );
+  }
+
+  /** Works on several items at a time, each worker with connections of its own, up to the first failure. */
+  async #each<Item>(items: readonly Item[], work: (item: Item, lane: PeerClient) => Outcome): Outcome {
+    let next = 0;
+    const worker = async () => {
+      const lane = this.#client.openLane();
+      while (next < items.length && this.#failure === undefined) {
+        const failure = await work(items[next++]!, lane);
+        this.#failure ??= failure;
+      }
+      this.#client.closeLane(lane);
+    };
+    await Promise.all(Array.from({ length: WORKERS }, worker));
+    return this.#failure;
+  }
+
+  async #createTopics(): Outcome {
+    const topics = this.#topics.filter(({ state }) => state === 'new');
+    const inherited = topics.length === 0 ? [] : await this.#differingDefaults(topics[0]!.name);
+    let done = 0;
+    const failure = await this.#each(topics, (topic, lane) => {
+      this.#watcher.progress('topics', done++, topics.length);
+      return this.#create(topic, new Map([...inherited, ...topic.configs]), lane);
+    });
+    return (
+      failure ?? [...(await this.#client.waitForTopics(this.#topics.map(({ name }) => name))).values()][0]
+    );
+  }
+
+  /** The settings that topics inherited from the source's brokers, and would not inherit here. */
+  async #differingDefaults(name: string): Promise<Properties> {
+    const topics = [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
+    const response = await this.#client.request('controller', CreateTopics, { topics, validateOnly: true });
+    const here = (failed(response) ? undefined : response.topics[0]?.configs) ?? [];
+    const defaults = new Map(this.#plan.point.metadata.topicDefaults.map(each => [each.name, each.value]));
+    for (const each of here) if (defaults.get(each.name) === each.value) defaults.delete(each.name);
+    return defaults;
+  }
+
+  async #create(planned: PlannedTopic, configs: Map<string, string>, lane: PeerClient): Outcome {
+    const { name: topic, owner, replicationFactor, source } = planned;
+    const answer = await callImports(
+      this.#client,
+      {
+        operation: 'create',
+        topic,
+        owner,
+        partitionCount: source.partitionCount,
+        replicationFactor,
+        configs: Array.from(configs, ([name, value]) => ({ name, value })),
+        sourceProducerId: this.#plan.point.metadata.nextProducerId + LATER_PRODUCER_IDS,
+      },
+      { lane },
+    );
+    if (!failed(answer)) return undefined;
+    if (answer.code !== Errors.INVALID_CONFIG || !configs.delete(TIERING))
+      return new Failure(answer.code, `Cannot restore ${topic}: ${answer.message}`);
+    const failure = await this.#create(planned, configs, lane);
+    if (failure === undefined)
+      this.#watcher.warn(`${topic} is restored without tiered storage: ${answer.message}`);
+    return failure;
+  }
+
+  #copyRecords(): Outcome {
+    const total = this.#topics.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    let done = 0;
+    const copied = (sizeBytes: number) => {
+      done += sizeBytes;
+      this.#watcher.progress('records', done, total);
+    };
+    // The largest partition comes first, so that it does not end alone.
+    const partitions = this.#topics
+      .flatMap(topic => topic.source.partitions.map(partition => ({ topic, partition })))
+      .filter(({ partition }) => partition.endOffset > 0n)
+      .sort((one, other) => other.partition.sizeBytes - one.partition.sizeBytes);
+    return this.#each(partitions, ({ topic, partition }, lane) =>
+      copyPartition(topic, partition, {
+        client: this.#client,
+        store: this.#store,
+        lane,
+        copied,
+        obstacle: () => this.#failure,
+      }),
+    );
+  }
+
+  async #commitOffsets(): Outcome {
+    const groups = [...groupBy(this.#plan.offsets, ({ group }) => group)];
+    const active: string[] = [];
+    let done = 0;
+    const failure = await this.#each(groups, async ([group, offsets]) => {
+      this.#watcher.progress('offsets', done++, groups.length);
+      const refused = await this.#commit(group, offsets);
+      if (refused?.code !== Errors.UNKNOWN_MEMBER_ID && refused?.code !== Errors.GROUP_ID_NOT_FOUND)
+        return refused;
+      active.push(group);
+      return undefined;
+    });
+    if (failure !== undefined || active.length === 0) return failure;
+    const text = `Groups that are in use did not get their offsets: ${listed(active, MAX_NAMED)}.`;
+    if (!this.#plan.skipsActiveGroups)
+      return new Failure(Errors.NON_EMPTY_GROUP, `${text} Stop their consumers, or add --skip-existing.`);
+    this.#watcher.warn(text);
+    return undefined;
+  }
+
+  async #commit(groupId: string, offsets: RestorePlan['offsets']): Outcome {
+    const options = { timeoutMs: PATIENCE_MS };
+    const own = await fetchOffsets(this.#client, groupId, offsets, options);
+    if (failed(own)) return own;
+    const kept = offsets.filter(each => (own.get(partitionKey(each)) ?? each).offset !== each.offset);
+    if (kept.length > 0) {
+      const places = kept.map(each => `${partitionKey(each)} at ${each.offset}`);
+      this.#watcher.warn(
+        `Group ${groupId} keeps the offsets that it committed during the restore. The backup has ${listed(places, MAX_NAMED)}.`,
+      );
+    }
+    const lacking = offsets.filter(each => !own.has(partitionKey(each)));
+    if (lacking.length === 0) return undefined;
+    const failures = await commitOffsets(this.#client, { groupId }, lacking, options);
+    return failed(failures) ? failures : [...failures.values()][0];
+  }
+
+  #seal(): Outcome {
+    return this.#each(this.#topics, async ({ name: topic, owner, source }, lane) => {
+      const sourceEpoch =
+        source.partitions.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch), 0) + LATER_EPOCHS;
+      const answer = await callImports(
+        this.#client,
+        { operation: 'seal', topic, owner, sourceEpoch },
+        { lane },
+      );
+      return failed(answer) ? answer : undefined;
+    });
+  }
+
+  async #untilWritable(): Outcome {
+    const { clock } = this.#client.ports;
+    const names = new Set(
+      this.#plan.topics.filter(({ state }) => state !== 'exists').map(({ name }) => name),
+    );
+    let left = [...names];
+    for (let deadline = new Deadline(clock, PATIENCE_MS); !deadline.isOver; await wait(clock, POLL_MS)) {
+      const answer = await callImports(this.#client, { operation: 'list' });
+      if (failed(answer)) return answer;
+      const unsealed = answer.marks.filter(({ state, topic }) => state !== 'sealed' && names.has(topic));
+      if (unsealed.length === 0) return undefined;
+      if (unsealed.length < left.length) deadline = new Deadline(clock, PATIENCE_MS);
+      left = unsealed.map(({ topic }) => topic);
+      this.#watcher.progress('seals', names.size - left.length, names.size);
+    }
+    return new Failure(
+      Errors.REQUEST_TIMED_OUT,
+      `All records are restored, but partitions of ${listed(left, MAX_NAMED)} lack a leader or in-sync replicas`,
+    );
+  }
+}

@@ -1,0 +1,203 @@
+import { BackupStore } from '../../backup/format/backup_store.ts';
+import {
+  isToCopy,
+  planRestore,
+  type RestorePlan,
+  type RestoreRequest,
+} from '../../backup/restore/plan_restore.ts';
+import { RestoreRun, type RestoreWatcher } from '../../backup/restore/run_restore.ts';
+import type { ClusterClient } from '../../client/cluster_client.ts';
+import { NODE_STORES } from '../../io/stores/node_stores.ts';
+import { counted } from '../../model/counted.ts';
+import { type Failure, failed } from '../../model/failure.ts';
+import { parseStoreUrl } from '../../model/store_location.ts';
+import { topicNameProblem } from '../../model/topic_name.ts';
+import type { CommandContext } from '../command_context.ts';
+import { HintedFailure } from '../error_hints.ts';
+import { Misuse } from '../exit_codes.ts';
+import { facts, table, text } from '../output/blocks.ts';
+import { formatRate, formatSize, formatTime } from '../output/units.ts';
+import { parseCount, parsePairs, parseTime } from '../parse.ts';
+import type { Action } from '../run_action.ts';
+
+interface Options {
+  readonly at?: string;
+  readonly point?: string;
+  readonly topic: readonly string[];
+  readonly as?: string;
+  readonly config: readonly string[];
+  readonly replicationFactor?: string;
+  readonly skipExisting?: boolean;
+  readonly execute?: boolean;
+}
+
+/** Without a terminal, a line of progress is printed this often. */
+const NOTE_MS = 5_000;
+const MAX_REPLICAS = 0x7fff;
+const STEPS = {
+  topics: 'Creating topics',
+  records: 'Copying records',
+  offsets: "Committing groups' offsets",
+  seals: 'Making topics writable',
+} as const;
+
+export const backupRestore: Action<[url: string], Options> = async (context, [url], options) => {
+  const location = parseStoreUrl(url);
+  if (failed(location)) return new Misuse(location.message);
+  const request = requestOf(options);
+  if (failed(request)) return request;
+  const client = await context.connect();
+  if (failed(client)) return client;
+  const store = new BackupStore(NODE_STORES.open(location), client.ports.clock);
+  try {
+    context.progress.show('Reading the backup');
+    const plan = await planRestore(client, store, request);
+    context.progress.end();
+    if (failed(plan)) return plan;
+    const warnings: string[] = [];
+    const watcher = watcherOf(context, warnings);
+    for (const warning of plan.warnings) watcher.warn(warning);
+    const isExecuted = options.execute === true;
+    const failure = isExecuted ? await new RestoreRun(plan, { client, store, watcher }).run() : undefined;
+    context.progress.end();
+    if (failure !== undefined)
+      return new HintedFailure(
+        failure,
+        'the restore is unfinished: fix the cause, and run the command again to continue',
+      );
+    await show(context, plan, { client, isExecuted, warnings });
+    return undefined;
+  } finally {
+    store.objects.close();
+  }
+};
+
+function requestOf({
+  as,
+  at,
+  config,
+  point,
+  replicationFactor,
+  skipExisting,
+  topic,
+}: Options): RestoreRequest | Failure {
+  if (at !== undefined && point !== undefined) return new Misuse('Use either --at or --point');
+  if (as !== undefined && topic.length !== 1) return new Misuse('--as needs exactly one --topic');
+  const problem = as === undefined ? undefined : topicNameProblem(as);
+  if (problem !== undefined) return new Misuse(problem);
+  const atMs = at === undefined ? undefined : parseTime(at, Date.now());
+  if (failed(atMs)) return atMs;
+  const sequence = point === undefined ? undefined : parseCount(point, '--point');
+  if (failed(sequence)) return sequence;
+  const replicas =
+    replicationFactor === undefined ? undefined : parseCount(replicationFactor, '--replication-factor');
+  if (failed(replicas)) return replicas;
+  const configs = parsePairs(config, '--config');
+  if (failed(configs)) return configs;
+  return {
+    atMs: atMs === undefined ? undefined : Math.max(0, Math.min(Number(atMs), 8.64e15)),
+    sequence,
+    topics: topic.length === 0 ? undefined : new Map(topic.map(name => [name, as ?? name])),
+    configs: new Map(Object.entries(configs)),
+    replicationFactor: replicas && Math.min(replicas, MAX_REPLICAS),
+    skipsExisting: skipExisting,
+  };
+}
+
+function watcherOf(context: CommandContext, warnings: string[]): RestoreWatcher {
+  let notedMs = performance.now();
+  let noted = 0;
+  let rate = '';
+  return {
+    progress(step, done, total) {
+      const passedMs = performance.now() - notedMs;
+      const isDue = passedMs >= NOTE_MS;
+      if (isDue) notedMs += passedMs;
+      if (isDue && step === 'records') {
+        rate = `, ${formatRate((1_000 * (done - noted)) / passedMs)}`;
+        noted = done;
+      }
+      const line = `${STEPS[step]}: ${step === 'records' ? `${formatSize(done)} of ${formatSize(total)}${rate}` : `${done} of ${total}`}`;
+      if (isDue && context.terminal.stderr.isTTY !== true) context.note(line);
+      else context.progress.show(line);
+    },
+    warn(warning) {
+      warnings.push(warning);
+      context.progress.end();
+      context.note(warning);
+    },
+  };
+}
+
+async function show(
+  context: CommandContext,
+  plan: RestorePlan,
+  {
+    client,
+    isExecuted,
+    warnings,
+  }: { readonly client: ClusterClient; readonly isExecuted: boolean; readonly warnings: readonly string[] },
+): Promise<void> {
+  const { missing, offsets } = plan;
+  const { clusterId, sequence, timeMs } = plan.point.header;
+  const topics = plan.topics.map(topic => ({
+    name: topic.name,
+    from: topic.source.name,
+    partitions: topic.source.partitionCount,
+    replicas:
+      client.metadata.topic(topic.name)?.partitions[0]?.replicas.length ??
+      Math.min(topic.replicationFactor, client.metadata.brokers.size),
+    sizeBytes: topic.sizeBytes,
+    state: isExecuted && isToCopy(topic) ? 'restored' : topic.state,
+  }));
+  const counts = {
+    topic: plan.topics.filter(isToCopy).length,
+    group: new Set(offsets.map(({ group }) => group)).size,
+    setting: missing.settings.reduce((sum, { settings }) => sum + settings.length, 0),
+    user: new Set(missing.users.map(({ name }) => name)).size,
+    ACL: missing.acls.length,
+    quota: missing.quotas.length,
+  };
+  const parts = Object.entries(counts)
+    .filter(([, count]) => count > 0)
+    .map(([noun, count]) => counted(count, noun))
+    .join(', ');
+  let summary = ['There is nothing left to restore.'];
+  if (parts !== '')
+    summary = isExecuted
+      ? [`Restored ${parts}.`]
+      : [`This would restore ${parts}.`, ...context.proposes('Nothing was restored yet')];
+  const { group: groups, setting: settings, user: users, ACL: acls, quota: quotas } = counts;
+  await context.output.show(
+    {
+      executed: isExecuted,
+      point: { sequence, timeMs, clusterId },
+      topics,
+      groups,
+      settings,
+      users,
+      acls,
+      quotas,
+      warnings,
+    },
+    facts([
+      ['Restore point', `${formatTime(timeMs)} (number ${sequence})`],
+      ['From cluster', clusterId],
+    ]),
+    table(
+      [
+        {
+          header: 'TOPIC',
+          value: row => (row.from === row.name ? row.name : `${row.name} (from ${row.from})`),
+        },
+        { header: 'PARTITIONS', value: row => row.partitions, isRight: true },
+        { header: 'REPLICAS', value: row => row.replicas, isRight: true },
+        { header: 'SIZE', value: row => formatSize(row.sizeBytes), isRight: true },
+        { header: 'STATE', value: row => row.state },
+      ],
+      topics,
+      { empty: 'The restore point has no topics.' },
+    ),
+    text(summary.join('\n')),
+  );
+}
