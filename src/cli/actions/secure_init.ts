@@ -25,6 +25,8 @@ interface Options {
   readonly brokers: string;
   readonly port: string;
   readonly admin: string;
+  readonly installDir?: string;
+  readonly logDirs?: string;
 }
 
 const MOST_BROKERS = 9;
@@ -46,10 +48,22 @@ export const secureInit: Action<[folder: string], Options> = async (context, [fo
   if (!/^[A-Za-z0-9][A-Za-z0-9._@-]*$/.test(name)) {
     return new Misuse('--admin must be a name of letters, digits, ".", "_", "@" and "-"');
   }
+  const misuse = checkPaths(options, hosts);
+  if (misuse !== undefined) return misuse;
   const folder = path.resolve(folderName);
+  const { installDir = folder, logDirs } = options;
   const [password, sessionSecret] = [newSecret(), newSecret()];
   const admin = { name, password };
-  const files = securedFiles({ folder, hosts, port, admin, sessionSecret, nowMs: Date.now() });
+  const files = securedFiles({
+    folder,
+    installDir,
+    logDirs,
+    hosts,
+    port,
+    admin,
+    sessionSecret,
+    nowMs: Date.now(),
+  });
   const failure = write(folder, files);
   if (failure !== undefined) return failure;
   const nodes = placeNodes({ hosts, port });
@@ -70,10 +84,29 @@ export const secureInit: Action<[folder: string], Options> = async (context, [fo
       rows,
       { empty: '' },
     ),
-    text(nextSteps({ folder, name, nodes })),
+    text(nextSteps({ folder, installDir, name, nodes })),
   );
   return undefined;
 };
+
+function checkPaths({ installDir, logDirs }: Options, hosts: readonly string[]): Misuse | undefined {
+  const isUnfit = (each: string) => !path.isAbsolute(each) || /[\r\n]/.test(each);
+  if (installDir !== undefined && isUnfit(installDir))
+    return new Misuse('--install-dir must be an absolute path');
+  if (logDirs === undefined) {
+    return installDir === undefined
+      ? undefined
+      : new Misuse('--install-dir needs --log-dirs: the place for the data on each node');
+  }
+  if (logDirs.split(',').some(each => isUnfit(each.trim())))
+    return new Misuse('--log-dirs must be absolute paths');
+  if (new Set(hosts).size < hosts.length) {
+    return new Misuse(
+      '--log-dirs needs a different host for each of --brokers, since brokers cannot share a directory',
+    );
+  }
+  return undefined;
+}
 
 /** Has no character that shells or command lines treat in their own way. */
 const newSecret = () => randomBytes(SECRET_BYTES).toString('hex');
@@ -96,6 +129,7 @@ function write(folder: string, files: ReadonlyMap<string, string>): Failure | un
 
 interface Steps {
   readonly folder: string;
+  readonly installDir: string;
   readonly name: string;
   readonly nodes: readonly SecuredNode[];
 }
@@ -106,16 +140,19 @@ const CLIENTS: readonly (readonly [kind: keyof typeof CLIENT_FILE_ENDINGS, clien
   ['kafkajs', 'kafkajs'],
 ];
 
-function nextSteps({ folder, name, nodes }: Steps): string {
+function nextSteps({ folder, installDir, name, nodes }: Steps): string {
   const shown = (file: string) => shownPath(path.join(folder, file));
   const profile = `--profile ${shown(`${name}${CLIENT_FILE_ENDINGS.java}`)}`;
-  const start = nodes.every(({ host }) => isLoopback(host))
-    ? `Start the cluster:
+  const start =
+    installDir === folder && nodes.every(({ host }) => isLoopback(host))
+      ? `Start the cluster:
 
   odradek dev --data ${shownPath(folder)}`
-    : `Copy ${AUTHORITY_FILE} and the files of each broker, such as ${path.basename(dataOf(folder, 1))}.*, to the folder ${folder} of its host. Start it there:
+      : `Copy ${AUTHORITY_FILE} and the files of each broker, such as ${path.basename(dataOf(folder, 1))}.*, to the folder ${installDir} of its host, and make the user that runs the node their owner. Start it there:
 
-  odradek serve -c ${configFileOf(folder, 1)}`;
+  odradek serve -c ${configFileOf(installDir, 1)}
+
+The systemd unit can't write to /etc, so it needs --log-dirs. docs/deployment/security.md has the steps.`;
   const files = CLIENTS.map(([kind, clients]) => [shown(`${name}${CLIENT_FILE_ENDINGS[kind]}`), clients]);
   const width = Math.max(...files.map(([file]) => widthOf(file!)));
   return `${start}

@@ -20,6 +20,8 @@ export function declareSecure(program: Command, session: Session): void {
         'port of the first broker on a host; others have the following ports',
         '9092',
       )
+      .option('--install-dir <path>', 'where the certificates will be on the nodes (default: FOLDER)')
+      .option('--log-dirs <paths>', 'log.dirs of each node, separated by commas (default: FOLDER/broker-ID)')
       .option('--admin <name>', 'the name of the administrator', 'admin'),
     async () => (await import('../actions/secure_init.ts')).secureInit,
   );

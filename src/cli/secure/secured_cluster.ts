@@ -18,8 +18,12 @@ import { AUTHORITY_FILE, CLIENT_FILE_ENDINGS } from './secured_folder.ts';
  */
 
 interface SecuredClusterOptions {
-  /** The folder for all files. Settings have its path, so it is the same on each machine. */
+  /** The folder to which all files are written. */
   readonly folder: string;
+  /** The folder with the certificates on each node. */
+  readonly installDir: string;
+  /** The `log.dirs` of each node. By default each has a directory in {@link folder}. */
+  readonly logDirs: string | undefined;
   /** The host of each broker. */
   readonly hosts: readonly string[];
   /** The port of the first broker on a host. */
@@ -95,7 +99,7 @@ const shownPath = (file: string) => file.replaceAll('\\', '/');
 function serverProperties(
   node: SecuredNode,
   nodes: readonly SecuredNode[],
-  { admin, folder, sessionSecret }: SecuredClusterOptions,
+  { admin, folder, installDir, logDirs, sessionSecret }: SecuredClusterOptions,
 ): string {
   const { host, id, port } = node;
   const ports = {
@@ -112,7 +116,10 @@ function serverProperties(
   );
   // Other machines may reach this one at an address that it does not have itself.
   const addresses = isLoopback(host)
-    ? [`listeners=${listeners(host)}`, `http.listeners=http://${LOCAL_HOST}:${port - HTTP_BELOW}`]
+    ? [
+        `listeners=${listeners(host)}`,
+        `http.listeners=http://${isIP(host) === 4 ? host : LOCAL_HOST}:${port - HTTP_BELOW}`,
+      ]
     : [
         `listeners=${listeners('')}`,
         `advertised.listeners=${listeners(host)}`,
@@ -122,7 +129,7 @@ function serverProperties(
 process.roles=broker,controller
 node.id=${id}
 controller.quorum.bootstrap.servers=${controllers.join(',')}
-log.dirs=${shownPath(dataOf(folder, id))}
+log.dirs=${shownPath(logDirs ?? dataOf(folder, id))}
 
 # Clients authenticate at CLIENTS with a password. Nodes use mTLS.
 ${addresses.join('\n')}
@@ -132,9 +139,9 @@ controller.listener.names=CONTROLLER
 sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512
 ssl.client.auth=required
 ssl.keystore.type=PEM
-ssl.keystore.location=${shownPath(keystoreOf(folder, id))}
+ssl.keystore.location=${shownPath(keystoreOf(installDir, id))}
 ssl.truststore.type=PEM
-ssl.truststore.location=${shownPath(path.join(folder, AUTHORITY_FILE))}
+ssl.truststore.location=${shownPath(path.join(installDir, AUTHORITY_FILE))}
 
 # Users may do what ACLs allow. Nodes may do everything.
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer

@@ -132,8 +132,9 @@ export class RenewedCredentials {
 async function versionOf(settings: TlsSettings): Promise<string> {
   const versions = filesOf(settings).map(async file => {
     try {
-      const { ino, mtimeMs, size } = await fs.stat(file);
-      return `${ino} ${mtimeMs} ${size}`;
+      // A corrected owner or mode changes only the ctime.
+      const { ctimeMs, ino, mtimeMs, size } = await fs.stat(file);
+      return `${ino} ${mtimeMs} ${ctimeMs} ${size}`;
     } catch {
       return 'missing';
     }

@@ -128,7 +128,7 @@ test('the authority makes certificates for other nodes later', async () => {
   assert.equal(certificate.subjectAltName, 'DNS:log4, IP Address:10.0.0.4');
   assert.match(
     (await run(['secure', 'certificate', folder, 'ca', 'log4'])).stderr,
-    /belongs to the authority/,
+    /is the certificate of the CA/,
   );
   assert.match(
     (await run(['secure', 'certificate', place, 'a', 'log4'])).stderr,
@@ -136,10 +136,27 @@ test('the authority makes certificates for other nodes later', async () => {
   );
 });
 
+test('a certificate that root renews keeps its owner and group', {
+  skip: process.getuid?.() !== 0 && 'it needs root',
+}, async () => {
+  const folder = path.join(place, 'owned');
+  await run(['secure', 'init', folder, '--brokers', 'log1']);
+  const file = path.join(folder, 'broker-1.pem');
+  fs.chownSync(file, 1234, 2345);
+  fs.chmodSync(file, 0o640);
+  assert.equal((await run(['secure', 'certificate', folder, 'broker-1', 'log1'])).code, 0);
+  const { uid, gid, mode } = fs.statSync(file);
+  assert.deepEqual([uid, gid, mode & 0o777], [1234, 2345, 0o640]);
+});
+
 test('options that name no host, port or user are refused', async () => {
   const cases: readonly [options: string, text: RegExp][] = [
     ['--brokers a,b/c', /"b\/c" is not the name or address of a host/],
     ['--brokers a,', /"" is not the name/],
+    ['--install-dir etc', /--install-dir must be an absolute path/],
+    ['--install-dir /etc/odradek', /needs --log-dirs/],
+    ['--brokers a --log-dirs /srv/a,b', /--log-dirs must be absolute/],
+    ['--brokers a,a --log-dirs /srv/a', /a different host for each/],
     ['--port x', /--port is "x"/],
     ['--admin a:b', /--admin must be a name/],
   ];

@@ -87,6 +87,25 @@ test('new files are used for new connections, and open ones stay', async () => {
   await listener.close();
 });
 
+test('a refused file is read again when only its ctime changes, as after chown', async context => {
+  const file = path.join(fs.mkdtempSync(path.join(FOLDER, 'owner')), 'tls.pem');
+  const write = (content: string) => {
+    fs.writeFileSync(file, content);
+    fs.utimesSync(file, 1000, 1000);
+  };
+  fs.writeFileSync(file, pemOf(identity('server')));
+  const listener = await network.listen('127.0.0.1', 0, echo, settingsOf(file));
+  context.after(() => listener.close());
+  const first = await shown(listener);
+  const renewed = pemOf(identity('server'));
+  // Root can read any file, so invalid content of the same size stands in for a wrong owner.
+  write('x'.repeat(renewed.length));
+  await until(() => listener.tls!.problem !== undefined);
+  write(renewed);
+  await until(() => listener.tls!.problem === undefined);
+  assert.notEqual(await shown(listener), first);
+});
+
 test('settings can change while the listener is open', async () => {
   const file = (name: string, owner: Identity) => {
     const place = path.join(FOLDER, name);
