@@ -31,6 +31,45 @@ function anchorsOf(document: string): Set<string> {
   );
 }
 
+/** The files that a document links to, as paths from the project's root. */
+function linksOf(document: string, text = proseOf(document)): string[] {
+  return Array.from(text.matchAll(/\]\(([^)#]+)/g), ([, file]) => path.join(path.dirname(document), file!));
+}
+
+/** The paths in health reasons, help texts, the console and the systemd unit of 0.1.0. */
+const OLD_PAGES = ['cli', 'monitoring', 'operating', 'security'].map(name => path.join('docs', `${name}.md`));
+const OLD_ALERTS = `OfflinePartitions NoActiveController UnderMinIsr UnderReplicatedPartitions
+  UncleanLeaderElection ReplicasNotRebuilt BrokerDown BrokersDown OfflineLogDirectory
+  RunningOutOfSpace OutOfSpace OutOfSpaceSoon IsrChurn PreferredReplicaImbalance
+  RequestHandlerIdle RequestLatency CertificateExpiration CertificateExpirationImminent
+  CertificateRefused ConsumerGroupStopped ConsumerGroupStalled ConsumerGroupRewound
+  ConsumerGroupLagging GroupUnread GroupRebalancing ShareRecordsArchived QuorumVoterLagging
+  ControllerElectionsTooMany TransactionHanging AlertSinkFailing`.split(/\s+/);
+
+test('the pages that 0.1.0 names forward to their successors', () => {
+  for (const page of OLD_PAGES) assert.ok(linksOf(page).length > 0, page);
+  const page = 'docs/operating.md';
+  const lines = proseOf(page).split('\n');
+  for (const anchor of OLD_ALERTS.map(name => name.toLowerCase())) {
+    const [target] = linksOf(page, lines.find(line => line.includes(`id="${anchor}"`)) ?? '');
+    assert.ok(target !== undefined && anchorsOf(target).has(anchor), anchor);
+  }
+});
+
+test('every page of the manual is in an index', () => {
+  const listed = new Set([
+    ...OLD_PAGES,
+    ...['docs/README.md', 'docs/runbook/README.md'].flatMap(index => [
+      path.normalize(index),
+      ...linksOf(index),
+    ]),
+  ]);
+  assert.deepEqual(
+    globSync('docs', '.md').filter(page => !listed.has(path.normalize(page))),
+    [],
+  );
+});
+
 test('links between documents lead to files and headings that exist', () => {
   const broken: string[] = [];
   let count = 0;

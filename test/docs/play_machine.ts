@@ -187,7 +187,13 @@ played() { echo "$*" >&3; read -r _ <&4; }
 sudo() { if [ "$1" = -u ]; then shift 2; fi; "$@"; }
 useradd() { :; }
 umount() { :; }
-install() { mkdir -p "\${@: -1}"; }
+install() { if [ "$1" = -d ]; then mkdir -p "\${@: -1}"; else command install "\${@:3}"; fi; }
+# Paths in the copied files become those of the target machine.
+scp() {
+  local own=\${PWD%/home} host=\${@: -1} file
+  local target=\${own%/*}/\${host%:}
+  for file in "\${@:1:$#-1}"; do sed "s|$own/|$target/|g" "$file" > "$target/home/\${file##*/}"; done
+}
 npm() { played npm "$@"; }
 mkfs.ext4() { played mkfs.ext4 "$@"; }
 mount() { played mount "$@"; }
