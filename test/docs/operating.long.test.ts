@@ -27,7 +27,13 @@ const PAGES = [
 ].map(name => `docs/${name}.md`);
 const NAMES = ['log1', 'log2', 'log3', 'log4'];
 
-const steps = PAGES.flatMap(page => readSteps(fs.readFileSync(page, 'utf8')).map(step => ({ page, step })));
+/** The cluster starts in the previous release's folder, to which the upgrade page rolls back. */
+function textOf(page: string): string {
+  const text = fs.readFileSync(page, 'utf8');
+  return page === PAGES[0] ? text.replaceAll('0.2.0', '0.1.0') : text;
+}
+
+const steps = PAGES.flatMap(page => readSteps(textOf(page)).map(step => ({ page, step })));
 
 // The folder is removed after the test has stopped its nodes.
 const place = await Workplace.make();

@@ -25,15 +25,12 @@ export function UnregisterBroker({ broker }: { broker: BrokerFacts }) {
       verb="Unregister"
       onConfirm={unregister}
     >
-      <p>
-        Removes the broker from the cluster, for one that will not come back. If it is started again, it
-        registers again.
-      </p>
+      <p>Removes a decommissioned broker from the cluster. If it is started again, it registers again.</p>
       {replicas > 0 && (
         <p>
           It still has {counted(replicas, 'replica')}, which must go to other brokers first:{' '}
-          <code>odradek broker drain {id} --replicas --execute</code>, or Move replicas on the pages of the
-          topics.
+          <code>odradek broker drain {id} --replicas --execute</code>, or Reassign partitions on the pages of
+          the topics.
         </p>
       )}
     </ConfirmedAction>
@@ -74,7 +71,7 @@ function RemoveVoter({ voter, voters }: { voter: QuorumReplica; voters: number }
       onConfirm={remove}
     >
       <p>
-        Removes controller {id} from the quorum, for one that will not come back.{' '}
+        Removes controller {id} from the quorum. Do this only if it will not return.{' '}
         {lastFetchMs === null
           ? 'It has not been seen since the leader was elected.'
           : `It was last seen ${formatAgo(lastFetchMs, Date.now())}.`}{' '}

@@ -114,7 +114,7 @@ function Preview({ moves }: { moves: readonly PartitionMove[] }) {
     <section aria-label="Preview">
       <p>
         Moves replicas of {counted(moves.length, 'partition')} and copies {formatBytes(bytes)} between
-        brokers. Clients go on meanwhile. The old replicas are deleted when the new ones are in sync.
+        brokers. Clients keep working. The old replicas are deleted when the new ones are in sync.
       </p>
       <Table label="Preview" columns={COLUMNS} count={moves.length} row={at => moves[at]} />
     </section>
