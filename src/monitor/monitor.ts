@@ -7,6 +7,7 @@ import { Alerting } from './alerts/alerting.ts';
 import type { SecuredListener } from './alerts/certificate_views.ts';
 import { StartAlerts } from './alerts/start_alerts.ts';
 import type { UserRulesFile } from './alerts/user_rules_file.ts';
+import { CatchUp } from './catch_up.ts';
 import { ClusterChanges } from './cluster_changes.ts';
 import { ClusterOffsets } from './cluster_offsets.ts';
 import { ClusterPoll } from './cluster_poll.ts';
@@ -61,6 +62,7 @@ export class Monitor {
   readonly #changes: ClusterChanges;
   readonly #history: History;
   readonly #startAlerts: StartAlerts;
+  readonly #catchUp = new CatchUp();
   #parts: (() => BrokerParts) | undefined;
   #watch: MetadataWatch | undefined;
   #evidence: ClusterEvidence | undefined;
@@ -215,6 +217,20 @@ export class Monitor {
 
   readiness(): Readiness {
     return readiness(this.#parts?.() ?? { waitsFor: this.#options.waitsFor() });
+  }
+
+  /** The reasons why a rolling restart must still wait for this node. */
+  whyNotCaughtUp(): readonly string[] {
+    const { isReady, reasons } = this.readiness();
+    if (!isReady) return reasons;
+    const { membership, metadata, nodeId, quorum } = this.#parts!();
+    const reason = this.#catchUp.check({
+      nodeId,
+      image: metadata.image,
+      isBroker: membership !== undefined,
+      followsQuorum: quorum.hasLiveLeader && quorum.status.highWatermark !== undefined,
+    });
+    return reason === undefined ? [] : [reason];
   }
 
   /** Undefined before the node has started. */
