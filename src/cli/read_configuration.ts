@@ -11,9 +11,12 @@ import {
   type ConfigurationSources,
   loadConfiguration,
 } from '../settings/configuration.ts';
+import { mountedFile } from '../settings/container/image_paths.ts';
+import { imageOnlyWarnings } from '../settings/container/image_settings.ts';
 import { firstAdmin } from '../settings/first_admin.ts';
 import { jaasFileIn } from '../settings/jaas_file.ts';
 import { javaProperties } from '../settings/java_properties.ts';
+import { imageFiles, isInImage } from './in_image.ts';
 
 interface ConfigurationOptions {
   /** The path of server.properties. */
@@ -24,9 +27,12 @@ interface ConfigurationOptions {
 
 /** Reads the configuration of a node from its files, the environment and the command line. */
 export function readConfiguration(
-  { config, override }: ConfigurationOptions,
+  { config: named, override }: ConfigurationOptions,
   environment: NodeJS.ProcessEnv,
 ): Configuration | readonly Failure[] {
+  const files = isInImage(environment) ? imageFiles() : undefined;
+  const mounted = (name: string) => files && mountedFile(name, environment, files);
+  const config = named ?? mounted('server.properties');
   let file: ConfigurationSources['file'];
   if (config !== undefined) {
     try {
@@ -35,20 +41,24 @@ export function readConfiguration(
       return [invalid(`Cannot read the settings in ${config}: ${(error as Error).message}`)];
     }
   }
-  const jaas = readJaasFile(environment);
+  const jaas = readJaasFile(environment, mounted('kafka_jaas.conf'));
   if (failed(jaas)) return [jaas];
   const sources = {
     ...(file && { file }),
     ...(jaas && { jaasFile: jaas }),
+    ...(files && { imageFiles: files }),
     environment,
     providerHost: providerHost(environment),
     overrides: override,
     hostname: os.hostname(),
     platform: process.platform,
   };
-  const configuration = loadConfiguration(sources);
-  if (!('settings' in configuration)) return configuration;
-  return withFirstAdmin(configuration, sources);
+  const loaded = loadConfiguration(sources);
+  const read = 'settings' in loaded ? withFirstAdmin(loaded, sources) : loaded;
+  // An ignored variable may be the cause of a failure.
+  const ignored = files === undefined ? imageOnlyWarnings(environment) : [];
+  if (!('settings' in read)) return [...read, ...ignored.map(invalid)];
+  return { ...read, warnings: [...read.warnings, ...ignored] };
 }
 
 /** Like {@link readConfiguration}, with all problems in one failure: for commands that act for a node. */
@@ -63,13 +73,17 @@ export function readNodeConfiguration(
 }
 
 /** Kafka's users often have the users of SASL in a file that is named in `KAFKA_OPTS`. */
-function readJaasFile(environment: NodeJS.ProcessEnv): ConfigurationSources['jaasFile'] | Failure {
-  const name = jaasFileIn(environment['KAFKA_OPTS'] ?? '');
+function readJaasFile(
+  environment: NodeJS.ProcessEnv,
+  mounted: string | undefined,
+): ConfigurationSources['jaasFile'] | Failure {
+  const name = jaasFileIn(environment['KAFKA_OPTS'] ?? '') ?? mounted;
   if (name === undefined) return undefined;
   try {
     return { name, text: fileText(fs.readFileSync(name)), properties: systemProperties(environment) };
   } catch (error) {
-    return invalid(`Cannot read the JAAS file that KAFKA_OPTS names: ${(error as Error).message}`);
+    const which = name === mounted ? name : 'that KAFKA_OPTS names';
+    return invalid(`Cannot read the JAAS file ${which}: ${(error as Error).message}`);
   }
 }
 

@@ -18,6 +18,7 @@ import { openAccess } from '../settings/open_access.ts';
 import { DataNote, stateFolder } from './data_note.ts';
 import { firstSteps } from './first_steps.ts';
 import { notedHttpPort, noteHttpPort } from './http_port_note.ts';
+import { announceInImage, isInImage } from './in_image.ts';
 import { processPorts } from './process_ports.ts';
 import { asCalled } from './program_name.ts';
 import { readConfiguration } from './read_configuration.ts';
@@ -110,6 +111,7 @@ async function run(configuration: Configuration, options: ServeOptions, level: L
     return failed(started) ? await refuse(started) : started;
   }
   announce(node);
+  if (isInImage(process.env)) announceInImage(node, logger);
   watchForBlocks(node, settings, logger);
   dataNote?.write();
   rememberHttpPort(node, configuration);

@@ -18,7 +18,7 @@ export async function createCluster(
   identity: QuorumIdentity,
   voters: VoterSet,
 ): Promise<string | Failure> {
-  const clusterId = randomUuid(core.random);
+  const clusterId = identity.initialClusterId ?? randomUuid(core.random);
   const failure =
     (await writeBootstrap(core, voters)) ??
     (await core.log.loadBootstrap()) ??

@@ -10,6 +10,8 @@ export interface QuorumIdentity {
   readonly incarnationId: Uuid;
   /** Undefined as long as the directory belongs to no cluster. */
   readonly clusterId: string | undefined;
+  /** The id for a cluster that this node creates; random if undefined. */
+  readonly initialClusterId?: string | undefined;
   /** Stores the id of the cluster that the directory belongs to from now on; resolves when it is durable. */
   adoptClusterId(clusterId: string): Promise<Failure | undefined>;
 }

@@ -13,6 +13,8 @@ import {
   type ProviderHost,
   type Resolution,
 } from './config_providers.ts';
+import type { ImageFiles } from './container/image_context.ts';
+import { imageSettings } from './container/image_settings.ts';
 import { readEnvironment } from './environment.ts';
 import { ALLOWED_URLS, allowedUrlsIn } from './identity_address.ts';
 import { type JaasFile, settingsInJaasFile } from './jaas_file.ts';
@@ -33,6 +35,8 @@ export interface ConfigurationSources {
   readonly providerHost?: ProviderHost;
   /** All environment variables; those that are not settings are ignored. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
+  /** The container's files, if the node runs in Odradek's image. */
+  readonly imageFiles?: ImageFiles;
   /** `key=value`; the last one of a key takes precedence. */
   readonly overrides?: readonly string[];
   /** The name of this machine for other machines: advertised for listeners on every interface. */
@@ -70,6 +74,15 @@ export function loadConfiguration(sources: ConfigurationSources): Configuration 
   const providers = new ConfigProviders(valuesOf(given), sources.providerHost);
   const unresolved = resolvePlaceholders(given, providers);
   if (unresolved.length > 0) return [...failures, ...unresolved];
+  const image = imageSettings(valuesOf(given), {
+    environment: sources.environment ?? {},
+    files: sources.imageFiles,
+    hasJaasFile: sources.jaasFile !== undefined,
+  });
+  if (image.problems.length > 0)
+    return [...failures, ...image.problems.map(text => new Failure(Errors.INVALID_CONFIG, text))];
+  for (const [key, entry] of image.added) given.set(key, entry);
+  warnings.push(...image.warnings);
   if (sources.jaasFile !== undefined) addJaasFile(given, sources.jaasFile, failures);
   const keys = [...given.keys()].filter(key => !providers.uses(key));
   const known = new Map(keys.map(key => [key, lookUpKey(key)] as const));
@@ -110,7 +123,11 @@ function collect(
   }
   for (const [key, { line: _, ...entry }] of fromFile) given.set(key, entry);
 
-  const listeners = environment['KAFKA_LISTENERS'] ?? given.get('listeners')?.value;
+  const listeners =
+    environment['KAFKA_LISTENERS'] ??
+    environment['KAFKA_CFG_LISTENERS'] ??
+    given.get('listeners')?.value ??
+    environment['KAFKA_ADVERTISED_LISTENERS'];
   const fromEnvironment = readEnvironment(environment, listenerNamesIn(listeners));
   warnings.push(...fromEnvironment.warnings);
   const fromVariables = new Map<string, Given>();

@@ -50,6 +50,10 @@ export function readEnvironment(
   return { settings, warnings };
 }
 
+export function isSettingVariable(variable: string): boolean {
+  return PREFIX.test(variable) && keyOf(variable.replace(PREFIX, '').toLowerCase(), new Set()) !== undefined;
+}
+
 function keyOf(name: string, listenerNames: ReadonlySet<string>): string | undefined {
   const apache = decode(name, '_', '-');
   const confluent = decode(name, '-', '_');

@@ -67,6 +67,13 @@ test('a new cluster gets its administrator, with both mechanisms and all rights'
   );
 });
 
+test('first.users get no rights, and are created only in a cluster that has had no user', async () => {
+  const setting = 'first.users=bob:one\r\nalice:two\n';
+  const harness = await started([ADMIN, setting]);
+  assert.deepEqual([users(harness).toSorted(), rights(harness)], [['alice', 'bob'], { 'User:alice': 6 }]);
+  assert.deepEqual(users(await started([setting], logOf(await started([ADMIN])))), ['alice']);
+});
+
 test('without the setting nothing is written', async () => {
   const harness = await started([]);
   assert.deepEqual([users(harness), rights(harness), history(harness)], [[], {}, undefined]);

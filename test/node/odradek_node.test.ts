@@ -16,7 +16,7 @@ function machine(...properties: string[]) {
   const random = new SeededRandom(1);
   const host = new SimulatedNetwork({ time, random }).host('node');
   const disk = new SimulatedDisk({ time, random, syncMs: 1 });
-  const newNode = () =>
+  const newNode = (...own: string[]) =>
     new BrokerProcess({
       host,
       disk,
@@ -27,6 +27,7 @@ function machine(...properties: string[]) {
         'node.id=1',
         'log.dirs=/data',
         ...properties,
+        ...own,
       ],
       logger: ({ clock }) => new SimulatedLogger(clock),
       fatal: failure => assert.fail(failure.message),
@@ -46,6 +47,21 @@ test('the HTTP routes of a simulated node follow its start and its shutdown', as
   const stopped = node.stop();
   assert.match(await readiness(), /the node is shutting down/);
   await time.run(stopped);
+});
+
+test('a cluster keeps its initial id, and its node is caught up only while it runs', async () => {
+  const { time, newNode } = machine();
+  for (const id of ['shop', 'other']) {
+    const node = newNode(`initial.cluster.id=${id}`);
+    const app = await node.httpApp();
+    const status = async () => (await app.request('/health/caught-up')).status;
+    assert.equal(await status(), 503);
+    assert.equal(await time.run(node.start()), undefined);
+    assert.deepEqual([node.broker.clusterId, await status()], ['shop', 200]);
+    const stopped = node.stop();
+    assert.equal(await status(), 503);
+    await time.run(stopped);
+  }
 });
 
 test('a node that is stopped at any event of its start frees its ports and directories', async () => {

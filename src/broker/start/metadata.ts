@@ -2,7 +2,6 @@ import type { LogDirectories } from '../../log/directories/log_directories.ts';
 import { MetadataPublisher } from '../../metadata/metadata_publisher.ts';
 import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import type { Uuid } from '../../model/ids.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
 import { KraftNode } from '../../raft/kraft_node.ts';
 import type { QuorumIdentity } from '../../raft/quorum_identity.ts';
@@ -40,9 +39,9 @@ export async function openMetadata(
     toControllers,
   }: NodeNetwork & NodeStorage,
 ): Promise<NodeMetadata | Failure> {
-  const { fatal, incarnationId, handlers, late, loggers, missingData, node, ports, shutdown } = context;
+  const { fatal, handlers, late, loggers, missingData, node, ports, shutdown } = context;
   const settings = node.current;
-  const { identity, joinedCluster } = identityOf(directories, incarnationId);
+  const { identity, joinedCluster } = identityOf(directories, context);
   const { metadataDirectory } = directories;
   const options = await quorumOptions({
     settings,
@@ -114,10 +113,17 @@ async function handOver(
 }
 
 /** The node's identity for the quorum, which assigns a new node to a cluster. */
-function identityOf({ identity }: LogDirectories, incarnationId: Uuid) {
+function identityOf({ identity }: LogDirectories, { incarnationId, loggers, node }: StartContext) {
+  const { initialClusterId } = node.current;
   let joined = (_clusterId: string) => {};
   const joinedCluster = new Promise<string>(resolve => {
-    joined = resolve;
+    joined = clusterId => {
+      if (initialClusterId !== undefined && initialClusterId !== clusterId) {
+        const text = `This node belongs to the cluster ${clusterId}, which keeps its id. CLUSTER_ID (initial.cluster.id) is ${initialClusterId}, but only names a new cluster: correct or remove it, or check that this is the right volume`;
+        loggers.of('broker').warn(text);
+      }
+      resolve(clusterId);
+    };
   });
   if (identity.clusterId !== undefined) joined(identity.clusterId);
   const nodeIdentity: QuorumIdentity = {
@@ -125,6 +131,7 @@ function identityOf({ identity }: LogDirectories, incarnationId: Uuid) {
     directoryId: identity.directoryId,
     incarnationId,
     clusterId: identity.clusterId,
+    initialClusterId,
     adoptClusterId: async clusterId => {
       const failure = await identity.adoptClusterId(clusterId);
       if (failure === undefined) joined(clusterId);

@@ -19,12 +19,13 @@ import {
   saltPassword,
   scramCredential,
 } from '../../security/scram_credential.ts';
-import type { FirstAdmin } from '../../settings/first_admin.ts';
+import type { FirstUser } from '../../settings/first_admin.ts';
 import { STORAGE_KEYS, storedMarkers } from '../../settings/storage.ts';
 import type { ControllerContext } from '../controller_context.ts';
 
 /*
- * The user of `first.admin`. A controller creates it when it becomes active, unless the cluster has had a user before.
+ * The users of `first.admin` and `first.users`. A controller creates them when it becomes active, unless the cluster has
+ * had a user before.
  * A hidden setting of the cluster remembers that, and whether the cluster has had an authorizer. Until then everyone
  * could do everything, and ACLs keep it so.
  */
@@ -52,13 +53,14 @@ export function firstAdminRecords(activation: Activation): MetadataRecord[] {
     founding.some(({ type }) => type === 'UserScramCredentialRecord');
   if (hasUsers) history.add(USERS);
   const records: MetadataRecord[] = [];
-  const { firstAdmin } = node.current;
-  if (
-    firstAdmin !== undefined &&
-    !history.has(USERS) &&
-    metadataVersion !== undefined &&
-    hasScramCredentials(metadataVersion)
-  ) {
+  const { firstAdmin, firstUsers = [] } = node.current;
+  const isFirst =
+    !history.has(USERS) && metadataVersion !== undefined && hasScramCredentials(metadataVersion);
+  for (const user of isFirst ? firstUsers : []) {
+    if (user.name !== firstAdmin?.name) records.push(...credentials(activation, user));
+    history.add(USERS);
+  }
+  if (firstAdmin !== undefined && isFirst) {
     const wasOpen = activation.founding === undefined && !history.has(RIGHTS) && image.acls.size === 0;
     records.push(
       ...credentials(activation, firstAdmin),
@@ -97,7 +99,7 @@ export function hadAuthorizer(): MetadataRecord {
   return storedRecord(HISTORY, [RIGHTS]);
 }
 
-function credentials({ random }: Context, { name, password }: FirstAdmin): MetadataRecord[] {
+function credentials({ random }: Context, { name, password }: FirstUser): MetadataRecord[] {
   return SCRAM_MECHANISMS.map(mechanism => {
     const salting = { salt: random.bytes(SALT_BYTES), iterations: MIN_SCRAM_ITERATIONS };
     const salted = saltPassword(mechanism, password, salting);

@@ -1,5 +1,6 @@
 /* Roles of nodes, the quorum of controllers, and the metadata log. */
 
+import { clusterId } from '../container/cluster_id.ts';
 import { hostPorts, listenerNames, quorumVoters } from '../parsers.ts';
 import { boolean, custom, int, list, long, MAX_LONG, string, table } from '../setting.ts';
 import {
@@ -22,6 +23,11 @@ export const QUORUM_SETTINGS = table({
     atLeast: 0,
     importance: 'high',
     doc: 'Id of this node in the cluster.',
+  }),
+  'initial.cluster.id': custom('string', null, clusterId, {
+    importance: 'low',
+    ours: true,
+    doc: 'Id of a new cluster; random if this is not set. The environment variables CLUSTER_ID, KAFKA_CLUSTER_ID and KAFKA_KRAFT_CLUSTER_ID also set it. An existing cluster keeps its id, with a warning. Never use an id twice: nodes tell clusters apart by it.',
   }),
   'num.brokers': int(1, {
     atLeast: 1,

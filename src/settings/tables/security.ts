@@ -1,6 +1,6 @@
 /* Authorization, delegation tokens and config providers. */
 
-import { firstAdmin } from '../first_admin.ts';
+import { firstAdmin, firstUsers } from '../first_admin.ts';
 import { authorizerClass, principals } from '../parsers.ts';
 import { boolean, className, custom, list, long, password, string, table } from '../setting.ts';
 import { NO_PLUGINS } from './unused.ts';
@@ -15,6 +15,11 @@ export const SECURITY_SETTINGS = table({
     importance: 'medium',
     ours: true,
     doc: 'File whose first line is the value of first.admin, such as a secret of a container.',
+  }),
+  'first.users': custom('password', null, firstUsers, {
+    importance: 'low',
+    ours: true,
+    doc: 'SCRAM users of a new cluster, as with kafka-storage format --add-scram. They get no ACLs. Like first.admin, this has no effect in a cluster that has had a user.',
   }),
   'recovery.state': string('', {
     importance: 'low',
