@@ -37,7 +37,7 @@ export class BitFlips {
   /**
    * Flips a bit in a replica of the node whose other replicas are in sync and undamaged; undefined if there is none.
    */
-  flip(node: WorldNode): Flip | undefined {
+  flip(node: WorldNode, { inLastHeader = false } = {}): Flip | undefined {
     const candidates = [...(node.services?.replicas.partitions() ?? [])].filter(
       partition =>
         partition.log !== undefined &&
@@ -53,13 +53,17 @@ export class BitFlips {
     const synced = this.#withCrashes ? writeBackSyncedMark(node, partition.log!.directory) : committed;
     const endOffset = synced < committed ? synced : committed;
     const segments = partition.log!.segments.filter(segment => segment.baseOffset < endOffset);
-    const segment = segments[this.#random.below(Math.max(1, segments.length))];
+    const segment = inLastHeader
+      ? segments.at(-1)
+      : segments[this.#random.below(Math.max(1, segments.length))];
     if (segment === undefined || segment.sizeBytes === 0) return undefined;
     const file = fileAt(node, segment.file.path);
     if (file === undefined) return undefined;
     const batches = [...batchesBelow(file, endOffset)];
     if (batches.length === 0) return undefined;
-    const position = drawPosition(batches, this.#random, { withOffsetAndEpoch: true });
+    const position = inLastHeader
+      ? batches.at(-1)!.start + this.#random.below(MAGIC_AT)
+      : drawPosition(batches, this.#random, { withOffsetAndEpoch: true });
     const flip: Flip = {
       node,
       diskCount: node.diskCount,

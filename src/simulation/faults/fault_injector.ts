@@ -187,6 +187,8 @@ export class FaultInjector {
         return this.#restoreDisk(node);
       case 'metadata flips':
         return this.#flipMetadata(node);
+      case 'header flips':
+        return this.#flipBits(node, { inLastHeader: true }) && this.#inflict('kill', node);
       case 'bit flips':
         return this.#flipBits(node);
     }
@@ -366,8 +368,8 @@ export class FaultInjector {
     if (isAtFault) this.#diskFaults.set(node.id, this.#options.world.time.nowMs + DISK_AFTERMATH_MS);
   }
 
-  #flipBits(node: WorldNode): boolean {
-    const flipped = this.#bitFlips.flip(node);
+  #flipBits(node: WorldNode, options = { inLastHeader: false }): boolean {
+    const flipped = this.#bitFlips.flip(node, options);
     if (flipped === undefined) return false;
     this.#options.diskDamaged(node, flipped.topicId, flipped.index);
     return this.#note('bit flips', { node: node.id, path: flipped.path, position: flipped.position });

@@ -175,9 +175,18 @@ export class PartitionInvariants {
     const durable =
       known === undefined || truncation === undefined ? known : synced(known, truncation, ledger);
     ledger.truncations.delete(node.id);
-    if (!ledger.damaged.has(node.id)) this.#checkWhole(node, partition);
+    if (ledger.damaged.has(node.id)) this.#checkEpochExists(node, partition, ledger);
+    else this.#checkWhole(node, partition);
     if (durable === undefined || config.writeCaching || log!.endOffset >= durable) return;
     this.#options.fail(`${name} at ${node.name} ends at ${log!.endOffset}, but was synced up to ${durable}`);
+  }
+
+  /** A flipped bit must not become a leader epoch of the log. */
+  #checkEpochExists(node: WorldNode, { name, log, leaderEpoch }: Partition, { epochsLearned }: Ledger): void {
+    const highest = Math.max(leaderEpoch, epochsLearned.at(-1)?.leaderEpoch ?? Infinity);
+    const latest = log!.latestLeaderEpoch ?? -1;
+    if (latest > highest)
+      this.#options.fail(`${name} at ${node.name} has the leader epoch ${latest}, which never existed`);
   }
 
   /**

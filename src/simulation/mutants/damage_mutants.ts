@@ -24,7 +24,7 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     file: 'log/recovery/recovery.ts',
     find: 'isSuspect ||= ',
     replace: 'isSuspect &&= ',
-    profile: 'damage',
+    profile: 'headers',
   },
   {
     name: 'metadata-cut',

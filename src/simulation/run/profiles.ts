@@ -50,6 +50,8 @@ const FAULT_KINDS = [
   /** Bits of stored records flip on one disk. */
   'bit flips',
   'metadata flips',
+  /** The offset or leader epoch of a recent batch flips, and the process dies before anything reads it. */
+  'header flips',
 ] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
@@ -374,6 +376,14 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     faultEveryMs: [700, 1_500],
     weights: [{ 'bit flips': 16, 'metadata flips': 5, kill: 1, 'power cut': 1, partition: 1, blackout: 0.3 }],
     hasTransactions: true,
+  },
+  /** Flipped bits that no checksum covers, which a recovery has to find. */
+  headers: {
+    ...BASE,
+    shapes: CLUSTERS,
+    chaosMs: 60_000,
+    faultEveryMs: [1_500],
+    weights: [{ 'header flips': 8, kill: 1 }],
   },
   /** Transactions of producers and groups, with all faults. */
   transactions: {
