@@ -42,6 +42,8 @@ export const MODULES: readonly Module[] = [
   { name: 'controller', kind: 'pure' },
   { name: 'trash', kind: 'pure' },
   { name: 'imports', kind: 'pure' },
+  // Operators choose topics and groups by regular expressions.
+  { name: 'mirror', kind: 'pure', packages: ['re2js'] },
   // Checksums of files, and ids that all survivors compute alike.
   { name: 'recovery', kind: 'pure', packages: ['node:crypto'] },
   // Clients filter transactions by regular expressions.

@@ -129,6 +129,7 @@ export class Broker {
       toControllers: this.#network.toControllers,
       disk: this.#context.ports.disk,
       healthReports: this.#services.healthReports,
+      mirrors: this.#services.mirrors,
       membership: late.broker.ifSet?.membership,
       replicas,
       sharePartitions,

@@ -22,6 +22,7 @@ export interface BrokerParts
     | 'directories'
     | 'healthReports'
     | 'metadata'
+    | 'mirrors'
     | 'node'
     | 'nodeId'
     | 'quorum'

@@ -14,6 +14,7 @@ import { declareDrill } from './commands/drill.ts';
 import { declareDumpLog } from './commands/dump_log.ts';
 import { declareGroup } from './commands/group.ts';
 import { declareLogDirs } from './commands/log_dirs.ts';
+import { declareMirror } from './commands/mirror.ts';
 import { declareProduce } from './commands/produce.ts';
 import { declareQuota } from './commands/quota.ts';
 import { declareSecure } from './commands/secure.ts';
@@ -43,6 +44,7 @@ export function buildProgram(session: Session): Command {
   declareTransaction(program, session);
   declareCluster(program, session);
   declareBroker(program, session);
+  declareMirror(program, session);
   declareConfig(program, session);
   declareUser(program, session);
   declareAcl(program, session);

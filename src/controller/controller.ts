@@ -62,6 +62,7 @@ import type {
   UnregisterControllerResponse,
 } from '../messages/94_unregister_controller.ts';
 import type { ImportRequest, ImportResponse } from '../messages/imports/import_calls.ts';
+import type { MirrorRequest, MirrorResponse } from '../messages/mirror/mirror_calls.ts';
 import type { TrashRequest, TrashResponse } from '../messages/trash/trash_calls.ts';
 import type { MetadataDelta } from '../metadata/image/metadata_delta.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
@@ -82,6 +83,7 @@ import type { ControllerContext } from './controller_context.ts';
 import { ControllerTasks } from './controller_tasks.ts';
 import type { Decision } from './decision.ts';
 import { changeImport } from './imports/import_changes.ts';
+import { changeMirror } from './mirror/mirror_control.ts';
 import { heartbeat } from './nodes/broker_heartbeats.ts';
 import { registerBroker, unregisterBroker } from './nodes/broker_registrations.ts';
 import { registerController, unregisterController } from './nodes/controller_registrations.ts';
@@ -261,6 +263,10 @@ export class Controller implements MetadataSubscriber {
 
   changeImport(request: ImportRequest): Answer<typeof ImportResponse> {
     return this.#decide(context => changeImport(context, request));
+  }
+
+  changeMirror(request: MirrorRequest): Answer<typeof MirrorResponse> {
+    return this.#decide(context => changeMirror(context, request));
   }
 
   changeTrash(request: TrashRequest): Answer<typeof TrashResponse> {

@@ -2,6 +2,7 @@ import type { GroupCoordinator } from '../group/group_coordinator.ts';
 import type { TopicImports } from '../imports/topic_imports.ts';
 import type { LogDirectories } from '../log/directories/log_directories.ts';
 import type { MetadataPublisher } from '../metadata/metadata_publisher.ts';
+import type { ClusterMirrors } from '../mirror/cluster_mirrors.ts';
 import type { Failure } from '../model/failure.ts';
 import type { NodeId, Uuid } from '../model/ids.ts';
 import type { Loggers } from '../model/loggers.ts';
@@ -59,6 +60,7 @@ export interface FeatureServices {
   readonly fetchMemory: FetchMemory;
   readonly autoTopics: AutoTopics;
   readonly imports: TopicImports;
+  readonly mirrors: ClusterMirrors;
   readonly trash: ClusterTrash;
   readonly streamsTopics: StreamsTopics;
   readonly producerIds: ProducerIdPool;

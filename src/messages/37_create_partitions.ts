@@ -1,6 +1,18 @@
-import { api, array, bool, int16, int32, type MessageOf, message, string } from '../protocol/schema.ts';
+import {
+  api,
+  array,
+  bool,
+  bytes,
+  int16,
+  int32,
+  type MessageOf,
+  message,
+  string,
+} from '../protocol/schema.ts';
 
 /* Adds partitions to topics. */
+
+const MIRROR_CALL_TAG = 10_320;
 
 export const CreatePartitionsRequest = message(
   { name: 'CreatePartitionsRequest', key: 37, versions: '0-3', flexible: '2+' },
@@ -18,6 +30,8 @@ export const CreatePartitionsRequest = message(
     }),
     timeoutMs: int32('0+'),
     validateOnly: bool('0+'),
+    /** Odradek's own: see mirror/mirror_calls.ts. */
+    mirrorCall: bytes('2+', { nullable: '2+', default: null, ignorable: true, tag: MIRROR_CALL_TAG }),
   },
 );
 export type CreatePartitionsRequest = MessageOf<typeof CreatePartitionsRequest>;
@@ -31,6 +45,7 @@ export const CreatePartitionsResponse = message(
       errorCode: int16('0+'),
       errorMessage: string('0+', { nullable: '0+', default: null }),
     }),
+    mirrorAnswer: bytes('2+', { nullable: '2+', default: null, ignorable: true, tag: MIRROR_CALL_TAG }),
   },
 );
 export type CreatePartitionsResponse = MessageOf<typeof CreatePartitionsResponse>;

@@ -31,5 +31,5 @@ export function whyReadOnly(topic: string, { owner, state }: ImportMark): string
   const mirror = /^mirror:(.*)/s.exec(owner)?.[1];
   return mirror === undefined
     ? `Topic ${topic} is read-only while it is restored from a backup. If "odradek backup restore" was interrupted, run it again.`
-    : `Topic ${topic} is read-only, because mirror ${mirror} copies it from another cluster. Write to the source, or run "odradek mirror promote".`;
+    : `Topic ${topic} is read-only, because mirror ${mirror} copies it from another cluster. Write to the source, or run "odradek mirror promote ${mirror}".`;
 }

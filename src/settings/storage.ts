@@ -17,6 +17,8 @@ export const STORAGE_KEYS = {
   alertSilences: 'alerts.silences',
   alertState: 'alerts.state',
   impairments: 'broker.impairments',
+  mirrorDefinition: 'mirror.definition',
+  mirrorTopic: 'mirror.topic',
   recoveryState: 'recovery.state',
   securityHistory: 'security.history',
   throttlesBefore: 'replication.throttled.before',

@@ -80,7 +80,7 @@ function checkNewImport(
 }
 
 /** Creates a topic with its mark. It gets no more replicas than the cluster has brokers. */
-function createImported(
+export function createImported(
   context: ControllerContext,
   request: Fields<'configs' | 'partitionCount' | 'replicationFactor'>,
 ): Records {
@@ -112,7 +112,7 @@ function createImported(
 }
 
 /** Marks an existing topic. Its records stay. */
-function adoptTopic(context: ControllerContext, { owner, topic }: Fields): Records {
+export function adoptTopic(context: ControllerContext, { owner, topic }: Fields): Records {
   const { configs, topics } = context.image;
   if (topics.byName(topic) === undefined)
     return new Failure(Errors.UNKNOWN_TOPIC_OR_PARTITION, `There is no topic ${topic}`);
@@ -128,7 +128,7 @@ function adoptTopic(context: ControllerContext, { owner, topic }: Fields): Recor
 }
 
 /** Ends the appends. The brokers then seal the logs. */
-function beginSeal(
+export function beginSeal(
   { image }: ControllerContext,
   { owner, topic, sourceEpoch }: Fields<'sourceEpoch'>,
 ): Records {
@@ -142,7 +142,7 @@ function beginSeal(
 }
 
 /** Keeps new producers from getting the ids of the source's producers, which may connect without a restart. */
-function skipProducerIds({ image }: ControllerContext, highest: bigint): MetadataRecord[] {
+export function skipProducerIds({ image }: ControllerContext, highest: bigint): MetadataRecord[] {
   if (highest < image.nextProducerId || highest > MAX_SOURCE_PRODUCER_ID) return [];
   return [
     metadataRecord('ProducerIdsRecord', 0, { brokerId: -1, brokerEpoch: -1n, nextProducerId: highest + 1n }),

@@ -4,6 +4,7 @@ import type {
 } from '../../messages/37_create_partitions.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
+import { isMirrored } from '../../metadata/mirror_rules.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
@@ -44,7 +45,7 @@ export function createPartitions(
     const created =
       asked.length > 1
         ? new Failure(Errors.INVALID_REQUEST, `The topic ${name} is in the request ${asked.length} times`)
-        : createFor(context, asked[0]!, charge);
+        : (checkNotMirrored(context, name) ?? addPartitions(context, asked[0]!, charge));
     if (failed(created)) return { name, errorCode: created.code, errorMessage: created.message };
     for (const record of created) records.push(record);
     return { name, errorCode: Errors.NONE, errorMessage: null };
@@ -52,7 +53,16 @@ export function createPartitions(
   return atomically({ throttleTimeMs: 0, results }, request.validateOnly ? [] : records);
 }
 
-function createFor(
+function checkNotMirrored({ image }: ControllerContext, name: string): Failure | undefined {
+  const entry = image.configs.mirrors.topics.get(name);
+  if (entry === undefined || !isMirrored(image, entry)) return undefined;
+  return new Failure(
+    Errors.POLICY_VIOLATION,
+    `Topic ${name} belongs to the mirror ${entry.mirror}: add the partitions at the source`,
+  );
+}
+
+export function addPartitions(
   context: ControllerContext,
   request: TopicRequest,
   charge: ChargeMutations,

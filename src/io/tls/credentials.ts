@@ -31,9 +31,30 @@ const SESSION_CONTEXT = 'odradek';
  * Reads the files of the settings.
  * @throws {NetworkError} that names the setting and the file that can't be used
  */
-export async function loadCredentials(settings: TlsSettings, side: Side): Promise<Credentials> {
+export function loadCredentials(settings: TlsSettings, side: Side): Promise<Credentials> {
+  return withTlsErrors(load(settings, side));
+}
+
+/**
+ * Reads the files of the settings as PEM, for a machine that does not have them. The key is not encrypted.
+ * @throws {NetworkError} that names the setting and the file that can't be used
+ */
+export async function exportCredentials(
+  settings: TlsSettings,
+): Promise<Record<'key' | 'chain' | 'trusted', string | undefined>> {
+  const [entry, trusted] = await withTlsErrors(
+    Promise.all([ownEntry(settings), trustedCertificates(settings)]),
+  );
+  return {
+    key: entry?.key.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    chain: entry?.chain.join(''),
+    trusted: trusted?.join(''),
+  };
+}
+
+async function withTlsErrors<Result>(reading: Promise<Result>): Promise<Result> {
   try {
-    return await load(settings, side);
+    return await reading;
   } catch (error) {
     if (error instanceof NetworkError) throw error;
     // OpenSSL and the readers of stores throw many kinds of errors for damaged files.

@@ -2,6 +2,7 @@ import { type ConfigResource, ConfigResourceType } from '../../settings/config_r
 import type { Properties } from '../../settings/values.ts';
 import { type MetadataRecord, type MetadataRecordValue, metadataRecord } from '../metadata_record.ts';
 import type { MetadataDelta } from './metadata_delta.ts';
+import { MirrorImage } from './mirror_image.ts';
 import { TrashImage } from './trash_image.ts';
 
 const NO_CONFIGS: Properties = new Map();
@@ -12,6 +13,7 @@ export class ConfigsImage {
   readonly #resources = new Map<number, Map<string, Properties>>();
   /** The entries of the trash, which are stored as settings. */
   readonly trash = new TrashImage();
+  readonly mirrors = new MirrorImage();
 
   /** The resource's own settings, without defaults. */
   of({ type, name }: ConfigResource): Properties {
@@ -33,6 +35,7 @@ export class ConfigsImage {
     const clone = new ConfigsImage();
     for (const [type, byName] of this.#resources) clone.#resources.set(type, new Map(byName));
     clone.trash.copyFrom(this.trash);
+    clone.mirrors.copyFrom(this.mirrors);
     return clone;
   }
 
@@ -74,6 +77,8 @@ export class ConfigsImage {
     else byName.delete(resource.name);
     if (byName.size > 0) this.#resources.set(resource.type, byName);
     else this.#resources.delete(resource.type);
-    if (resource.type === ConfigResourceType.BROKER) this.trash.settingsChanged(resource.name, this);
+    if (resource.type !== ConfigResourceType.BROKER) return;
+    this.trash.settingsChanged(resource.name, this);
+    this.mirrors.settingsChanged(resource.name, this);
   }
 }

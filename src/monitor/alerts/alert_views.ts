@@ -86,6 +86,7 @@ export function nodeAlertView(
     producers: parts.directories.producerUsage,
     memory: facts.memoryUse?.(),
     damagedReplicas: damagedReplicas(parts.replicas.partitions()),
+    mirrors: parts.mirrors.running.map(mirror => mirror.report()),
     idleFraction: sampler.idleFraction,
     latencies: latenciesOf(parts.requests.kinds, nowMs),
     certificates: certificateViews(secured, clock.nowMs()),

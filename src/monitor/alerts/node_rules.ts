@@ -1,3 +1,4 @@
+import type { MirrorReport } from '../../messages/mirror/mirror_calls.ts';
 import { counted } from '../../model/counted.ts';
 import type { FirstOfMany } from '../first_of_many.ts';
 import type { Finding } from './alert.ts';
@@ -5,6 +6,7 @@ import type { ArchivedInTopic } from './archived_records.ts';
 import { DAMAGE_RULES, type DamagedReplica } from './damage_rules.ts';
 import { MACHINE_RULES, type MachineView } from './machine_rules.ts';
 import { MEMORY_RULES, type MemoryView } from './memory_rules.ts';
+import { MIRROR_RULES } from './mirror_rules.ts';
 import type { Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
 import { SICKNESS_RULES, type SicknessView } from './sickness_rules.ts';
@@ -61,6 +63,7 @@ export interface NodeAlertView extends MemoryView, SicknessView {
   readonly directories: readonly DirectoryView[];
   readonly machine?: MachineView;
   readonly damagedReplicas: readonly DamagedReplica[];
+  readonly mirrors: readonly MirrorReport[];
   readonly idleFraction: number;
   /** The 95th percentile of each API, without the time that fetches wait for records. */
   readonly latencies: readonly { readonly request: string; readonly p95Ms: number }[];
@@ -103,6 +106,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
   ...MACHINE_RULES,
   ...SICKNESS_RULES,
   ...DAMAGE_RULES,
+  ...MIRROR_RULES,
   {
     name: 'RunningOutOfSpace',
     setting: 'running.out.of.space',

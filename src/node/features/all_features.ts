@@ -4,6 +4,7 @@ import { CLUSTER } from './cluster.ts';
 import { FeatureList } from './feature.ts';
 import { GROUPS } from './groups.ts';
 import { IMPORTS } from './imports.ts';
+import { MIRRORS } from './mirrors.ts';
 import { QUOTAS } from './quotas.ts';
 import { RECORDS } from './records.ts';
 import { SECURITY } from './security.ts';
@@ -25,6 +26,7 @@ export const FEATURES = FeatureList.EMPTY.with(SECURITY)
   .with(TRASH)
   .with(TRANSACTIONS)
   .with(IMPORTS)
+  .with(MIRRORS)
   .with(CLUSTER);
 
 /**

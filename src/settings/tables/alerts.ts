@@ -99,6 +99,23 @@ export const ALERT_RULES = {
     forMs: 2 * SECOND_MS,
     when: 'a replica has damaged records that are not repaired',
   },
+  'mirror.stopped': {
+    severity: 'critical',
+    forMs: 10 * SECOND_MS,
+    when: 'the source of a mirror no longer continues a copied partition',
+  },
+  'mirror.lag': {
+    severity: 'warning',
+    forMs: MINUTE_MS,
+    when: 'a mirror is behind its source',
+    threshold: 60,
+    thresholdDoc: 'Seconds of lag above which the alert fires.',
+  },
+  'mirror.sync.failing': {
+    severity: 'warning',
+    forMs: MINUTE_MS,
+    when: 'a mirror cannot copy topics, settings, offsets or ACLs',
+  },
   'offline.log.directory': {
     severity: 'critical',
     forMs: 0,

@@ -1,13 +1,25 @@
 /* Replication, leader elections and self-healing. */
 
 import { replicaSelector } from '../parsers.ts';
-import { boolean, custom, double, int, list, long, MAX_LONG, string, table } from '../setting.ts';
+import { boolean, custom, double, int, list, long, MAX_LONG, password, string, table } from '../setting.ts';
 import { NO_BUFFERS, NO_PURGATORY, NO_TIERING } from './unused.ts';
 
 export const REPLICATION_SETTINGS = table({
   'broker.rack': string(null, {
     importance: 'medium',
     doc: 'Rack or zone of this broker. Replicas are spread over racks, and consumers may read from a replica in their own rack.',
+  }),
+  'mirror.definition': password({
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'Written by the controller: a mirror, with the credentials for its source.',
+  }),
+  'mirror.topic': string('', {
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'Written by the controller: a topic of a mirror.',
   }),
   'broker.machine': string(null, {
     nonEmpty: true,

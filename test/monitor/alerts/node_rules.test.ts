@@ -30,6 +30,7 @@ const HEALTHY: NodeAlertView = {
   hangingTransactions: { first: [], more: 0 },
   archivedRecords: [],
   damagedReplicas: [],
+  mirrors: [],
 };
 const withTransaction = (transaction: Partial<HangingTransaction>): Partial<NodeAlertView> => ({
   hangingTransactions: {

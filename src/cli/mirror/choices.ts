@@ -1,0 +1,75 @@
+import { exportCredentials } from '../../io/tls/credentials.ts';
+import type { MirrorRequest } from '../../messages/mirror/mirror_calls.ts';
+import { SOURCE_SECURITY_KEYS } from '../../mirror/source/source_security.ts';
+import { failed } from '../../model/failure.ts';
+import { NetworkError } from '../../model/ports.ts';
+import { formatHostPort } from '../../settings/address.ts';
+import { parseServers } from '../client_settings.ts';
+import type { CommandContext } from '../command_context.ts';
+import { Misuse } from '../exit_codes.ts';
+import { parseRate } from '../parse.ts';
+import { readClientSettings } from '../read_client_settings.ts';
+
+export interface ChoiceOptions {
+  readonly from?: string;
+  readonly fromConfig?: string;
+  readonly topics?: string;
+  readonly groups?: string;
+  readonly acls?: boolean;
+  readonly throttle?: string;
+}
+
+type Choices = Pick<
+  MirrorRequest,
+  'copiesAcls' | 'groupPattern' | 'security' | 'servers' | 'throttle' | 'topicPattern'
+>;
+
+/** Reads the options that define a mirror. */
+export async function readChoices(
+  context: CommandContext,
+  { acls, from, fromConfig, groups, throttle, topics }: ChoiceOptions,
+): Promise<Choices | Misuse> {
+  const servers = from === undefined ? undefined : parseServers(from);
+  if (failed(servers)) return new Misuse(`--from takes ${servers.message}`);
+  const rate = throttle === undefined ? -1 : throttle === 'off' ? 0 : parseRate(throttle, '--throttle');
+  if (failed(rate)) return rate;
+  const security = fromConfig === undefined ? null : await readSecurity(context, fromConfig);
+  if (failed(security)) return security;
+  return {
+    servers: servers?.map(formatHostPort).join(',') ?? null,
+    security,
+    topicPattern: topics ?? null,
+    groupPattern: groups ?? null,
+    copiesAcls: acls === undefined ? -1 : Number(acls),
+    throttle: BigInt(rate),
+  };
+}
+
+/** Reads a client properties file. Its key store and trust store become PEM, since the brokers don't have the files. */
+async function readSecurity(context: CommandContext, file: string): Promise<Choices['security'] | Misuse> {
+  // These variables have the credentials for this cluster, which the source must not get.
+  const environment = Object.fromEntries(
+    Object.entries(context.terminal.environment).filter(([name]) => !name.startsWith('ODRADEK_')),
+  );
+  const settings = await readClientSettings({ X: [], commandConfig: file }, environment, text =>
+    context.note(`odradek: ${text}`),
+  );
+  if (failed(settings)) return settings;
+  const { sasl, tls } = settings.security;
+  try {
+    const pem = tls && (await exportCredentials(tls));
+    const texts = {
+      ...Object.fromEntries(settings.securityTexts),
+      'sasl.mechanism': sasl?.mechanism,
+      'ssl.keystore.key': pem?.key,
+      'ssl.keystore.certificate.chain': pem?.chain,
+      'ssl.truststore.certificates': pem?.trusted,
+    };
+    return Object.entries(texts).flatMap(([name, value]) =>
+      value !== undefined && SOURCE_SECURITY_KEYS.has(name) ? { name, value } : [],
+    );
+  } catch (error) {
+    if (!(error instanceof NetworkError)) throw error;
+    return new Misuse(`${file}: ${error.message}`);
+  }
+}

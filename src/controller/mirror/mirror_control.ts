@@ -1,0 +1,125 @@
+import { ALL_ACLS } from '../../client/admin/acls.ts';
+import type { MirrorAnswer, MirrorRequest } from '../../messages/mirror/mirror_calls.ts';
+import { findIncapableNode } from '../../metadata/capabilities.ts';
+import type { Mirror } from '../../metadata/image/mirror_image.ts';
+import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
+import { aclIdPrefix, mirroredTopics, unchangedMirror } from '../../metadata/mirror_rules.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import type { ControllerContext } from '../controller_context.ts';
+import { atomically, type Decision, separately } from '../decision.ts';
+import { createAcls } from '../security/acl_changes.ts';
+import { changeMirroredTopic } from './mirrored_topics.ts';
+
+/* The controller's part of mirrors. Brokers look at the source, and the controller stores what they have found. */
+
+const MAX_MIRRORS = 100;
+
+export function changeMirror(
+  context: ControllerContext,
+  call: MirrorRequest,
+): Decision<MirrorAnswer> | Failure {
+  if (call.operation === 'store') {
+    const records = storeMirror(context, call);
+    return failed(records) ? records : separately({}, call.isDryRun ? [] : records);
+  }
+  const { image } = context;
+  if (call.operation === 'remove' && image.configs.mirrors.definitions.get(call.mirror) === undefined)
+    return atomically({});
+  const mirror = unchangedMirror(image, call);
+  if (failed(mirror)) return mirror;
+  if (call.operation === 'remove') {
+    return (
+      checkNoTopics(context, mirror) ??
+      separately({}, [
+        ...forgetTopics(context, mirror),
+        image.configs.mirrors.definitions.recordToRemove(mirror.name),
+      ])
+    );
+  }
+  const records =
+    call.operation === 'acls' ? changeAcls(context, mirror, call) : changeMirroredTopic(context, call);
+  return failed(records) ? records : atomically({}, records);
+}
+
+function storeMirror(context: ControllerContext, call: MirrorRequest): MetadataRecord[] | Failure {
+  const { definitions } = context.image.configs.mirrors;
+  const mirror = call.definitions[0] as Mirror | undefined;
+  if (mirror?.name !== call.mirror)
+    return new Failure(Errors.INVALID_REQUEST, 'The call has no mirror to store');
+  const record = definitions.recordToStore(mirror);
+  if (record === undefined) {
+    return new Failure(
+      Errors.POLICY_VIOLATION,
+      "The mirror's settings are larger than 24 KB: use a trust store with only the source's certificate authority",
+    );
+  }
+  const known = definitions.get(mirror.name);
+  // The broker repeats a call whose answer was lost.
+  if (known !== undefined && JSON.stringify(definitions.recordToStore(known)) === JSON.stringify(record))
+    return [];
+  if (call.revision === 0) return checkNewMirror(context, mirror) ?? [record];
+  const before = unchangedMirror(context.image, call);
+  if (failed(before)) return before;
+  if (mirror.state === 'switched') return checkNoTopics(context, mirror) ?? [record];
+  return before.state === 'switched' ? [...forgetTopics(context, mirror), record] : [record];
+}
+
+function checkNewMirror({ image, voterIds }: ControllerContext, { name }: Mirror): Failure | undefined {
+  const { definitions } = image.configs.mirrors;
+  if (definitions.get(name) !== undefined)
+    return new Failure(Errors.DUPLICATE_RESOURCE, `The mirror "${name}" exists already`);
+  if (definitions.size >= MAX_MIRRORS)
+    return new Failure(
+      Errors.POLICY_VIOLATION,
+      `A cluster can have ${MAX_MIRRORS} mirrors: delete one first`,
+    );
+  const tooOld = findIncapableNode(image.cluster, 'imports', {
+    voterIds: voterIds.filter(id => !image.cluster.brokers.has(id)),
+  });
+  return tooOld === undefined ? undefined : new Failure(Errors.UNSUPPORTED_VERSION, tooOld);
+}
+
+/** A topic that was added in the last moment would stay read-only for ever. */
+function checkNoTopics({ image }: ControllerContext, { name }: Mirror): Failure | undefined {
+  const [topic] = mirroredTopics(image, name);
+  return (
+    topic &&
+    new Failure(
+      Errors.INVALID_UPDATE_VERSION,
+      `The mirror "${name}" has got the topic ${topic.name} meanwhile: try again`,
+    )
+  );
+}
+
+function forgetTopics({ image }: ControllerContext, mirror: Mirror): MetadataRecord[] {
+  const { mirrors } = image.configs;
+  return mirrors.topicsOf(mirror.name).map(({ name }) => mirrors.topics.recordToRemove(name));
+}
+
+function changeAcls(
+  context: ControllerContext,
+  mirror: Mirror,
+  { addedAcls, removedAcls }: MirrorRequest,
+): MetadataRecord[] | Failure {
+  const prefix = aclIdPrefix(mirror);
+  const creations = addedAcls.map(({ patternType, ...acl }) => ({
+    ...acl,
+    resourcePatternType: patternType,
+  }));
+  const { records, response } = createAcls(context, { creations });
+  const refused = response.results.find(({ errorCode }) => errorCode !== Errors.NONE);
+  if (refused !== undefined)
+    return new Failure(Errors.INVALID_REQUEST, `The source's ACLs are not copied. ${refused.errorMessage}`);
+  const removed = new Set(removedAcls.filter(id => id.startsWith(prefix)));
+  return [
+    ...records.flatMap(({ type, value }) =>
+      type === 'AccessControlEntryRecord'
+        ? metadataRecord(type, 0, { ...value, id: prefix + value.id.slice(prefix.length) })
+        : [],
+    ),
+    ...(removed.size === 0 ? [] : context.image.acls.matching(ALL_ACLS))
+      .filter(({ id }) => removed.has(id))
+      .map(({ id }) => metadataRecord('RemoveAccessControlEntryRecord', 0, { id })),
+  ];
+}

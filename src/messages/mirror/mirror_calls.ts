@@ -1,0 +1,186 @@
+import {
+  array,
+  bool,
+  int8,
+  int16,
+  int32,
+  int64,
+  type MessageInput,
+  type MessageOf,
+  message,
+  string,
+  uuid,
+} from '../../protocol/schema.ts';
+import { MIRROR_FIELDS, PROPERTY } from './mirror_entries.ts';
+
+/*
+ * Calls about mirrors. They travel in a tagged field of a CreatePartitions request without topics, which Kafka and older
+ * releases answer without doing anything.
+ */
+
+export const CLIENT_OPERATIONS = [
+  'status',
+  'create',
+  'reverse',
+  'alter',
+  'pause',
+  'resume',
+  'promote',
+  'failover',
+  'delete',
+] as const;
+
+type Operation =
+  | (typeof CLIENT_OPERATIONS)[number]
+  // Between brokers.
+  | 'report'
+  | 'commit'
+  // From a broker to the controller.
+  | 'store'
+  | 'remove'
+  | 'acls'
+  | TopicOperation;
+
+/** The changes of one mirrored topic: see `controller/mirror/mirrored_topics.ts`. */
+type TopicOperation = 'follow' | 'adopt' | 'keep' | 'discard' | 'stop' | 'seal';
+
+const OPTIONAL = { nullable: '0+', default: null } as const;
+
+const ACL = {
+  resourceType: int8('0+'),
+  resourceName: string('0+'),
+  patternType: int8('0+'),
+  principal: string('0+'),
+  host: string('0+'),
+  operation: int8('0+'),
+  permissionType: int8('0+'),
+} as const;
+
+export const MirrorRequest = message(
+  { name: 'MirrorRequest', versions: '0', flexible: '0+' },
+  {
+    operation: string('0+'),
+    /** Empty in a `status` or `report` of all mirrors. */
+    mirror: string('0+'),
+    isDryRun: bool('0+', { tag: 0 }),
+
+    // A client's choices. Null and -1 keep the present value or the default.
+    servers: string('0+', { ...OPTIONAL, tag: 1 }),
+    security: array('0+', PROPERTY, { ...OPTIONAL, tag: 2 }),
+    topicPattern: string('0+', { ...OPTIONAL, tag: 3 }),
+    groupPattern: string('0+', { ...OPTIONAL, tag: 4 }),
+    copiesAcls: int8('0+', { default: -1, tag: 5 }),
+    throttle: int64('0+', { default: -1n, tag: 6 }),
+    deletesTopics: bool('0+', { tag: 7 }),
+
+    // The version of the mirror that a broker's call is based on.
+    mirrorId: uuid('0+', { tag: 8 }),
+    revision: int32('0+', { tag: 9 }),
+    /** The one mirror to store. */
+    definitions: array('0+', MIRROR_FIELDS, { tag: 10 }),
+
+    topic: string('0+', { tag: 11 }),
+    topicId: uuid('0+', { tag: 12 }),
+    sourceTopicId: uuid('0+', { tag: 13 }),
+    sourceEpoch: int32('0+', { tag: 14 }),
+    sourceProducerId: int64('0+', { default: -1n, tag: 15 }),
+    partitionCount: int32('0+', { tag: 16 }),
+    /** The settings that change. */
+    configs: array('0+', PROPERTY, { tag: 17 }),
+    switchOffsets: array('0+', 'int64', { tag: 18 }),
+    stops: array('0+', { index: int32('0+'), reason: string('0+') }, { tag: 19 }),
+    isPlanned: bool('0+', { tag: 20 }),
+
+    addedAcls: array('0+', ACL, { tag: 21 }),
+    removedAcls: array('0+', 'uuid', { tag: 22 }),
+
+    groups: array(
+      '0+',
+      {
+        groupId: string('0+'),
+        offsets: array('0+', {
+          topic: string('0+'),
+          partition: int32('0+'),
+          offset: int64('0+'),
+          metadata: string('0+'),
+          /** Whether the group was seen to go back at the source. */
+          isRewound: bool('0+'),
+        }),
+      },
+      { tag: 23 },
+    ),
+    /** Commits unchanged offsets too, so that they don't expire. */
+    renewsOffsets: bool('0+', { tag: 24 }),
+    /** Asks for `highestProducerId` in a report. */
+    withProducers: bool('0+', { tag: 25 }),
+  },
+);
+export type MirrorRequest = MessageOf<typeof MirrorRequest>;
+export type MirrorCall = MessageInput<typeof MirrorRequest> & { readonly operation: Operation };
+
+/** A leader's knowledge of a mirrored partition. Unknown numbers are -1. */
+const PARTITION_REPORT = {
+  index: int32('0+'),
+  leaderEpoch: int32('0+'),
+  endOffset: int64('0+'),
+  highWatermark: int64('0+'),
+  /** The source's high watermark when it last answered. */
+  sourceOffset: int64('0+'),
+  /** The time since the partition last had everything that the source had. */
+  lagMs: int64('0+'),
+  /** Whether the source has just answered, and its log continues this one. */
+  isConnected: bool('0+'),
+  hasOpenTransaction: bool('0+'),
+  highestProducerId: int64('0+'),
+  /** Empty unless the partition is stopped. */
+  stopReason: string('0+'),
+  problem: string('0+'),
+} as const;
+
+export const MirrorResponse = message(
+  { name: 'MirrorResponse', versions: '0', flexible: '0+' },
+  {
+    errorCode: int16('0+', { tag: 0 }),
+    errorMessage: string('0+', { tag: 1 }),
+    mirrors: array(
+      '0+',
+      {
+        name: string('0+'),
+        revision: int32('0+'),
+        state: string('0+'),
+        servers: string('0+'),
+        sourceClusterId: string('0+'),
+        topicPattern: string('0+'),
+        groupPattern: string('0+'),
+        copiesAcls: bool('0+'),
+        throttle: int64('0+'),
+        /** The time since the offsets of all groups were copied; -1 if unknown. */
+        offsetsAgeMs: int64('0+'),
+        problems: array('0+', 'string'),
+        topics: array('0+', {
+          name: string('0+'),
+          topicId: uuid('0+'),
+          sourceTopicId: uuid('0+'),
+          state: string('0+'),
+          partitionCount: int32('0+'),
+          switchOffsets: array('0+', 'int64'),
+          /** Those whose leaders have answered. */
+          partitions: array('0+', PARTITION_REPORT),
+        }),
+      },
+      { tag: 2 },
+    ),
+    /** The topics that the call concerns. */
+    topics: array('0+', 'string', { tag: 3 }),
+    groups: array('0+', 'string', { tag: 4 }),
+    warnings: array('0+', 'string', { tag: 5 }),
+    /** The reasons why a promotion has to be asked for again. */
+    waitsFor: array('0+', 'string', { tag: 6 }),
+    isSourceWritten: bool('0+', { tag: 7 }),
+  },
+);
+export type MirrorResponse = MessageOf<typeof MirrorResponse>;
+export type MirrorAnswer = MessageInput<typeof MirrorResponse>;
+export type MirrorReport = MirrorResponse['mirrors'][number];
+export type TopicReport = MirrorReport['topics'][number];
+export type PartitionReport = TopicReport['partitions'][number];

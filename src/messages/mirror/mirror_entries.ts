@@ -1,0 +1,46 @@
+import { array, bool, int32, int64, type MessageOf, message, string, uuid } from '../../protocol/schema.ts';
+
+/* Mirrors and their topics, as the metadata stores them (`metadata/image/mirror_image.ts`). */
+
+export const PROPERTY = { name: string('0+'), value: string('0+') } as const;
+
+export const MIRROR_FIELDS = {
+  name: string('0+'),
+  id: uuid('0+'),
+  /** Rises with each change. Work that began under an earlier revision is refused. */
+  revision: int32('0+'),
+  state: string('0+'),
+  /** `host:port,host:port` */
+  servers: string('0+'),
+  sourceClusterId: string('0+'),
+  /** The client settings for TLS and SASL, with their secrets. No client ever gets them back. */
+  security: array('0+', PROPERTY),
+  topicPattern: string('0+'),
+  groupPattern: string('0+'),
+  copiesAcls: bool('0+'),
+  /** Bytes a second for each broker; 0 for no limit. */
+  throttle: int64('0+'),
+} as const;
+
+export const MirrorValue = message({ name: 'MirrorValue', versions: '0', flexible: '0+' }, MIRROR_FIELDS);
+export type MirrorValue = MessageOf<typeof MirrorValue>;
+
+export const MirroredTopicValue = message(
+  { name: 'MirroredTopicValue', versions: '0', flexible: '0+' },
+  {
+    mirror: string('0+'),
+    name: string('0+'),
+    topicId: uuid('0+'),
+    /** Zero if the source has no topic ids. */
+    sourceTopicId: uuid('0+'),
+    /** The highest leader epoch that was seen at the source. */
+    sourceEpoch: int32('0+'),
+    state: string('0+'),
+    sinceMs: int64('0+'),
+    /** By partition: both clusters had the same records below this offset at the last switch. Empty if unknown. */
+    switchOffsets: array('0+', 'int64'),
+    /** The partitions that are stopped for good, because the evidence against them can expire at the source. */
+    stops: array('0+', { index: int32('0+'), reason: string('0+') }),
+  },
+);
+export type MirroredTopicValue = MessageOf<typeof MirroredTopicValue>;

@@ -1,0 +1,96 @@
+import type { MirrorAnswer, MirrorRequest } from '../messages/mirror/mirror_calls.ts';
+import { findMirror } from '../metadata/mirror_rules.ts';
+import { Errors } from '../model/error_codes.ts';
+import { Failure, failed } from '../model/failure.ts';
+import { alterMirror, createMirror, deleteMirror, setState } from './definitions.ts';
+import type { MirrorParts } from './mirror_parts.ts';
+import { gatherReport } from './reports.ts';
+import { RunningMirror } from './running_mirror.ts';
+import { failOver } from './switch/failover.ts';
+import { promote } from './switch/promote.ts';
+import { reverse } from './switch/reverse.ts';
+import { commitCopiedOffsets } from './sync/commit_offsets.ts';
+
+/** A broker's mirrors: it runs those of the metadata, and answers the calls of clients and other brokers. */
+export class ClusterMirrors {
+  readonly #parts: MirrorParts;
+  /** By the id of the mirror. */
+  readonly #running = new Map<string, RunningMirror>();
+  #isStopped = false;
+
+  constructor(parts: MirrorParts) {
+    this.#parts = parts;
+  }
+
+  get running(): RunningMirror[] {
+    return [...this.#running.values()];
+  }
+
+  metadataChanged(): void {
+    const { cluster, configs } = this.#parts.image();
+    if (configs.mirrors.definitions.size + this.#running.size === 0) return;
+    const isServing = !this.#isStopped && cluster.brokers.has(this.#parts.nodeId);
+    const wanted = configs.mirrors.definitions.all().filter(({ state }) => isServing && state !== 'switched');
+    for (const [id, running] of this.#running) {
+      if (wanted.some(mirror => mirror.id === id)) continue;
+      running.stop();
+      this.#running.delete(id);
+    }
+    for (const mirror of wanted) {
+      if (this.#running.has(mirror.id)) this.#running.get(mirror.id)!.update(mirror);
+      else this.#running.set(mirror.id, new RunningMirror(this.#parts, mirror));
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.metadataChanged();
+  }
+
+  async answerBroker(call: MirrorRequest): Promise<MirrorAnswer | Failure> {
+    if (call.operation === 'commit') return await commitCopiedOffsets(this.#parts, call);
+    if (call.operation !== 'report') return unknownCall();
+    return {
+      mirrors: this.running
+        .filter(({ mirror }) => mirror.name === call.mirror)
+        .map(each => each.report(call.withProducers)),
+    };
+  }
+
+  async answerClient(call: MirrorRequest): Promise<MirrorAnswer | Failure> {
+    const parts = this.#parts;
+    await parts.caughtUp();
+    if (call.operation === 'create') return await createMirror(parts, call);
+    if (call.operation === 'reverse') return await reverse(parts, call);
+    if (call.operation === 'status' && call.mirror === '') {
+      const all = parts
+        .image()
+        .configs.mirrors.definitions.all()
+        .sort((one, other) => (one.name < other.name ? -1 : 1));
+      return { mirrors: await Promise.all(all.map(mirror => gatherReport(parts, mirror))) };
+    }
+    const mirror = findMirror(parts.image(), call.mirror);
+    if (failed(mirror)) return mirror;
+    switch (call.operation) {
+      case 'status':
+        return { mirrors: [await gatherReport(parts, mirror)] };
+      case 'alter':
+        return await alterMirror(parts, mirror, call);
+      case 'pause':
+        return await setState(parts, mirror, 'paused');
+      case 'resume':
+        return await setState(parts, mirror, 'running');
+      case 'promote':
+        return await promote(parts, mirror, call);
+      case 'failover':
+        return await failOver(parts, mirror, call);
+      case 'delete':
+        return await deleteMirror(parts, mirror, call);
+      default:
+        return unknownCall();
+    }
+  }
+}
+
+const unknownCall = () =>
+  new Failure(Errors.INVALID_REQUEST, 'A broker does not answer this call about mirrors');

@@ -1,0 +1,47 @@
+import type { PartitionLog } from '../../log/partition_log.ts';
+import { type Failure, failed } from '../../model/failure.ts';
+import { asOffset } from '../../model/ids.ts';
+import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
+
+/*
+ * Copied batches get this cluster's leader epochs, so epochs can't tell whether the source still has them. After each
+ * interruption a mirror therefore fetches its last batch again, and compares the two.
+ */
+
+/** The header of the batch at the end of a log; undefined if that was deleted. */
+export async function lastBatchOf(log: PartitionLog): Promise<RecordBatch | undefined | Failure> {
+  const { endOffset, logStartOffset } = log;
+  if (endOffset === logStartOffset) return undefined;
+  const read = await log.read(asOffset(endOffset - 1n), { maxBytes: 1, upTo: endOffset, minOneBatch: true });
+  if (failed(read)) return read;
+  return read.chunks[0] && headerOf(read.chunks[0]);
+}
+
+export const headerOf = (batch: Buffer): RecordBatch =>
+  new RecordBatch(Buffer.from(batch.subarray(0, BATCH_OVERHEAD_BYTES)));
+
+const lacksRecords = (batch: RecordBatch): boolean => batch.recordCount <= batch.lastOffsetDelta;
+
+/** Whether the source's first batch from the last copied offset on fits the copy. Both may have been compacted. */
+export function continues(copied: RecordBatch, atSource: RecordBatch): boolean {
+  if (atSource.baseOffset > copied.lastOffset) return true;
+  if (atSource.lastOffset !== copied.lastOffset) return false;
+  if (atSource.crc === copied.crc || atSource.recordCount === 0 || copied.recordCount === 0) return true;
+  return (
+    [copied, atSource].some(batch => lacksRecords(batch) || batch.hasDeleteHorizon) &&
+    atSource.producerId === copied.producerId &&
+    atSource.producerEpoch === copied.producerEpoch &&
+    atSource.lastSequence === copied.lastSequence
+  );
+}
+
+/** Whether compaction has removed any record from this offset on. */
+export function hasGaps(batches: readonly RecordBatch[], fromOffset: bigint): boolean {
+  let next = fromOffset;
+  for (const batch of batches) {
+    if (batch.nextOffset <= fromOffset) continue;
+    if (batch.baseOffset > next || lacksRecords(batch)) return true;
+    next = batch.nextOffset;
+  }
+  return false;
+}

@@ -1,0 +1,274 @@
+import type { FetchedAnswer } from '../../client/consumer/fetch_request.ts';
+import type { LogBounds } from '../../client/log_bounds.ts';
+import { importBatches } from '../../imports/import_batches.ts';
+import type { PartitionLog } from '../../log/partition_log.ts';
+import type { PartitionReport } from '../../messages/mirror/mirror_calls.ts';
+import { importOwner, type MirroredTopic } from '../../metadata/image/mirror_image.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { type Failure, failed } from '../../model/failure.ts';
+import type { PartitionIndex } from '../../model/ids.ts';
+import type { Clock, Logger } from '../../model/ports.ts';
+import type { RecordBatch } from '../../records/record_batch.ts';
+import { splitBatches } from '../../records/split_batches.ts';
+import type { Partition, Role } from '../../replica/partition.ts';
+import { continues, hasGaps, headerOf, lastBatchOf } from './continuity.ts';
+import { LagClock } from './lag_clock.ts';
+import { type StopReason, stopText } from './stop_reasons.ts';
+
+/** A partition waits for its followers and its disk while it is this far ahead of them. */
+const MAX_UNCOMMITTED_BYTES = 8 * 1024 ** 2;
+const RETRY_MS = 200;
+/** The pause before a stopped partition, or one that this cluster can't write, is tried again. */
+const SLOW_RETRY_MS = 2_000;
+/** A source that has not answered for this time counts as disconnected. */
+const SILENCE_MS = 5_000;
+/** The shortest lag that counts as longer than delete.retention.ms. */
+const MIN_RISKY_LAG_MS = 60_000;
+const NO_RECORDS = Buffer.alloc(0);
+
+/** One partition in a fetch from the source. */
+export interface FetchPosition {
+  readonly copy: PartitionCopy;
+  readonly fetchOffset: bigint;
+  /** The end of the log when the fetch was sent. */
+  readonly endOffset: bigint;
+  readonly sourceEpoch: number;
+  /** The batch that the response must begin with. */
+  readonly expected: RecordBatch | undefined;
+}
+
+/**
+ * The copy of one partition, during one leader epoch of this broker.
+ *
+ *     unchecked → checked   the source has the last copied batch, or has deleted it
+ *     checked → unchecked   any error, or another leader epoch at the source
+ *     any → stopped         see {@link StopReason}
+ *     stopped → checked     the reason is gone: a broker with old metadata may have reported it. Never after a final stop
+ */
+export class PartitionCopy {
+  readonly topic: string;
+  readonly partition: PartitionIndex;
+  entry: MirroredTopic;
+  /** Set when the source's first and last offset have to explain a response. */
+  needsBounds = false;
+  /** A stop that has to be stored in the metadata, because its evidence can expire at the source. */
+  finalStop: StopReason | undefined;
+  readonly #replica: Partition;
+  readonly #role: Role;
+  readonly #log: PartitionLog;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #lag: LagClock;
+  #lastBatch: RecordBatch | undefined | 'unread' = 'unread';
+  /** The source's leader epoch in which its log was found to continue this one. */
+  #checkedEpoch: number | undefined;
+  /** The source's log start, once it was found to be above the offset to fetch. */
+  #sourceStart = 0n;
+  #sourceEnd = -1n;
+  #heardMs = -Infinity;
+  #notBeforeMs = 0;
+  #uncommittedBytes = 0;
+  #imports = 0;
+  #stop: StopReason | undefined;
+  #problem = '';
+
+  constructor(
+    replica: Partition,
+    entry: MirroredTopic,
+    { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  ) {
+    this.topic = replica.topic;
+    this.partition = replica.index;
+    this.entry = entry;
+    this.#replica = replica;
+    this.#role = replica.role;
+    this.#log = replica.log!;
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#lag = new LagClock(this.#monotonicOf(entry.sinceMs));
+  }
+
+  #monotonicOf(timestamp: bigint): number {
+    return this.#clock.monotonicMs() - Math.max(0, this.#clock.nowMs() - Number(timestamp));
+  }
+
+  /** Whether this broker still leads in the same epoch, and the topic takes the mirror's batches. */
+  get isCurrent(): boolean {
+    return this.#replica.role === this.#role && this.#replica.config.importMark?.state === 'importing';
+  }
+
+  get endOffset(): bigint {
+    return this.#log.endOffset;
+  }
+
+  get storedStop(): string | undefined {
+    return this.entry.stops.find(({ index }) => index === this.partition)?.reason;
+  }
+
+  get isActive(): boolean {
+    return (
+      this.isCurrent && this.entry.state === 'mirroring' && (this.finalStop ?? this.storedStop) === undefined
+    );
+  }
+
+  get isUnread(): boolean {
+    return this.#lastBatch === 'unread';
+  }
+
+  /** Whether only the commit of earlier batches keeps it from fetching. */
+  get isAhead(): boolean {
+    return this.#uncommittedBytes >= MAX_UNCOMMITTED_BYTES;
+  }
+
+  async readLastBatch(): Promise<void> {
+    const batch = await lastBatchOf(this.#log);
+    if (failed(batch)) return this.interrupt(batch.message);
+    this.#lastBatch = batch;
+    // The best guess at the progress of the previous leader.
+    if (batch !== undefined && this.#sourceEnd < 0n)
+      this.#lag.wasCompleteAt(this.#monotonicOf(batch.maxTimestamp));
+  }
+
+  /** @returns undefined if the partition has to sit out this fetch */
+  position(sourceEpoch: number, nowMs: number): FetchPosition | undefined {
+    if (
+      this.#lastBatch === 'unread' ||
+      !this.isActive ||
+      this.isAhead ||
+      this.needsBounds ||
+      nowMs < this.#notBeforeMs
+    )
+      return undefined;
+    const { endOffset } = this.#log;
+    const isChecked = this.#checkedEpoch === sourceEpoch || this.#sourceStart >= endOffset;
+    const expected = isChecked ? undefined : this.#lastBatch;
+    const fetchOffset = endOffset === 0n ? this.#sourceStart : (expected?.lastOffset ?? endOffset);
+    return { copy: this, fetchOffset, endOffset, sourceEpoch, expected };
+  }
+
+  /** Takes the source's answer without an error. */
+  fetched(position: FetchPosition, answer: FetchedAnswer): void {
+    if (!this.isActive || this.isUnread || position.endOffset !== this.#log.endOffset) return;
+    const records = answer.records?.[0] ?? NO_RECORDS;
+    const { batches, failure } = splitBatches(records);
+    const reason = failure === undefined ? this.#findBreak(position, batches) : 'unreadable';
+    if (reason !== undefined) this.stop(reason);
+    else if (answer.highWatermark < position.endOffset) this.outOfRange();
+    else if (position.expected === undefined || batches.length > 0)
+      this.#accept(position, answer, { records, batches });
+  }
+
+  #findBreak(
+    { endOffset, expected }: FetchPosition,
+    batches: readonly RecordBatch[],
+  ): StopReason | undefined {
+    const [first] = batches;
+    if (expected !== undefined && first !== undefined && !continues(expected, first))
+      return first.isCrcValid() ? 'diverged' : 'unreadable';
+    const lagMs = this.#lag.lagMs(this.#log.highWatermark, this.#clock.monotonicMs());
+    const isLate =
+      endOffset > 0n && lagMs > Math.max(this.#replica.config.deleteRetentionMs, MIN_RISKY_LAG_MS);
+    return isLate && hasGaps(batches, endOffset) ? 'compacted' : undefined;
+  }
+
+  #accept(
+    { endOffset, fetchOffset, sourceEpoch }: FetchPosition,
+    { highWatermark, logStartOffset }: FetchedAnswer,
+    { batches, records }: { readonly records: Buffer; readonly batches: readonly RecordBatch[] },
+  ): void {
+    const nowMs = this.#clock.monotonicMs();
+    // The lag of a first copy counts from its start.
+    if (endOffset === 0n) this.#lag.wasCompleteAt(nowMs);
+    this.#checkedEpoch = sourceEpoch;
+    this.#stop = undefined;
+    this.#problem = '';
+    this.#heardMs = nowMs;
+    this.#sourceEnd = highWatermark;
+    this.#lag.sourceEndedAt(highWatermark, nowMs);
+    if (batches.length === 0 && (logStartOffset <= this.#log.logStartOffset || this.#imports > 0)) return;
+    // A new log can skip to the source's start only if that is its end too. Otherwise the start may lie inside a batch.
+    const isEmpty = fetchOffset === highWatermark;
+    void this.#import({
+      records,
+      fromOffset: endOffset,
+      logStartOffset,
+      endOffset: isEmpty ? fetchOffset : undefined,
+    });
+    if (this.#log.endOffset === endOffset) return;
+    const last = batches.at(-1);
+    this.#lastBatch = last?.nextOffset === this.#log.endOffset ? headerOf(last.buffer) : 'unread';
+  }
+
+  async #import(foreign: Omit<Parameters<typeof importBatches>[1], 'owner'>): Promise<void> {
+    const { length } = foreign.records;
+    this.#imports++;
+    this.#uncommittedBytes += length;
+    const failure = await importBatches(this.#replica, { owner: importOwner(this.entry.mirror), ...foreign });
+    this.#imports--;
+    this.#uncommittedBytes -= length;
+    if (failure?.code === Errors.CORRUPT_MESSAGE) this.stop('unreadable');
+    else if (failure !== undefined)
+      this.interrupt(`Cannot write the copy: ${failure.message}`, SLOW_RETRY_MS);
+  }
+
+  outOfRange(): void {
+    this.#checkedEpoch = undefined;
+    this.needsBounds = true;
+  }
+
+  /** @param endOffset the end of the log when the source was asked */
+  boundsFound(bounds: LogBounds | Failure, endOffset: bigint): void {
+    this.needsBounds = false;
+    if (endOffset !== this.#log.endOffset) return;
+    if (failed(bounds)) this.interrupt(bounds.message);
+    else if (bounds.latest < endOffset) this.stop('truncated');
+    else if (bounds.earliest > endOffset && endOffset > 0n) this.stop('overtaken');
+    else this.#sourceStart = bounds.earliest;
+    if (!failed(bounds)) this.#sourceEnd = bounds.latest;
+  }
+
+  interrupt(problem: string, pauseMs = RETRY_MS): void {
+    this.#checkedEpoch = undefined;
+    this.#problem = problem;
+    this.#notBeforeMs = this.#clock.monotonicMs() + pauseMs;
+  }
+
+  stop(reason: StopReason): void {
+    if (reason !== this.#stop) {
+      this.#logger.warn(
+        `Stopped mirroring ${this.#replica.name} at offset ${this.#log.endOffset}: ${stopText(reason)}`,
+        { mirror: this.entry.mirror },
+      );
+    }
+    this.#stop = reason;
+    if (reason === 'diverged' || reason === 'compacted') this.finalStop = reason;
+    this.interrupt('', SLOW_RETRY_MS);
+  }
+
+  /** @param withProducers whether to search the producer state, which only a switch needs */
+  report(withProducers: boolean): PartitionReport {
+    const { endOffset, highWatermark, oldestTransaction, producers } = this.#log;
+    const nowMs = this.#clock.monotonicMs();
+    const stopReason = this.storedStop ?? this.finalStop ?? this.#stop ?? '';
+    const isConnected =
+      stopReason === '' && this.#checkedEpoch !== undefined && nowMs - this.#heardMs < SILENCE_MS;
+    const lagMs = isConnected && highWatermark >= this.#sourceEnd ? 0 : this.#lag.lagMs(highWatermark, nowMs);
+    let highestProducerId = -1n;
+    if (withProducers)
+      for (const { producerId } of producers)
+        if (producerId > highestProducerId) highestProducerId = producerId;
+    return {
+      index: this.partition,
+      leaderEpoch: this.#replica.leaderEpoch,
+      endOffset,
+      highWatermark: this.#replica.offsetsUnavailable() === undefined ? highWatermark : -1n,
+      sourceOffset: this.#sourceEnd,
+      lagMs: BigInt(Math.round(lagMs)),
+      isConnected,
+      hasOpenTransaction: oldestTransaction !== undefined,
+      highestProducerId,
+      stopReason,
+      problem: stopReason === '' ? this.#problem : stopText(stopReason),
+    };
+  }
+}

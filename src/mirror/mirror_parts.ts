@@ -1,0 +1,50 @@
+import type { ClientPorts } from '../client/client_options.ts';
+import type { GroupCoordinator } from '../group/group_coordinator.ts';
+import type { MirrorCall, MirrorResponse } from '../messages/mirror/mirror_calls.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import type { Mirror } from '../metadata/image/mirror_image.ts';
+import type { Failure } from '../model/failure.ts';
+import type { NodeId } from '../model/ids.ts';
+import type { ReplicaManager } from '../replica/replica_manager.ts';
+import type { DynamicSettings } from '../settings/dynamic_settings.ts';
+
+/** The parts of a broker that mirrors use. */
+export interface MirrorParts {
+  readonly nodeId: NodeId;
+  readonly clusterId: () => string;
+  readonly node: DynamicSettings;
+  readonly ports: ClientPorts;
+  readonly image: () => MetadataImage;
+  readonly replicas: ReplicaManager;
+  readonly groups: GroupCoordinator;
+  readonly createOffsetsTopic: () => Promise<unknown>;
+  readonly askController: (call: MirrorCall) => Promise<MirrorResponse | Failure>;
+  readonly askBroker: (id: NodeId, call: MirrorCall) => Promise<MirrorResponse | Failure>;
+  /** Waits briefly until this broker has all metadata. @returns whether it has */
+  readonly caughtUp: () => Promise<boolean>;
+}
+
+/** The fields that make a call fail if the mirror has changed. */
+export const basedOn = ({ id, name, revision }: Mirror) => ({ mirror: name, mirrorId: id, revision });
+
+export function unfencedBrokers({ cluster }: MetadataImage): NodeId[] {
+  return [...cluster.brokers.values()].filter(broker => !broker.fenced).map(broker => broker.id);
+}
+
+/** The number of requests of one task that are in flight together. */
+const MAX_CONCURRENT_REQUESTS = 32;
+
+export function* chunksOf<Item>(items: readonly Item[], size: number): Generator<Item[]> {
+  for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size);
+}
+
+/** Maps items with a limited number of calls at a time. */
+export async function mapLimited<Item, Result>(
+  items: readonly Item[],
+  call: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  for (const chunk of chunksOf(items, MAX_CONCURRENT_REQUESTS))
+    results.push(...(await Promise.all(chunk.map(call))));
+  return results;
+}

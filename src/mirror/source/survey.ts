@@ -1,0 +1,132 @@
+import { ALL_ACLS, listAcls } from '../../client/admin/acls.ts';
+import { listQuotas } from '../../client/admin/quotas.ts';
+import { listUsers } from '../../client/admin/users.ts';
+import { DescribeCluster } from '../../messages/60_describe_cluster.ts';
+import { counted, listed } from '../../model/counted.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { failed } from '../../model/failure.ts';
+import { OPERATIONS } from '../../security/operations.ts';
+import { copiedAcls } from '../sync/sync_acls.ts';
+import { deniedGroupsText, readSourceGroups, shareGroupsText } from '../sync/sync_offsets.ts';
+import { chooseTopics, type SyncRound, takenText, unreadConfigsText } from '../sync/sync_topics.ts';
+import { omittedConfigs, readTopicConfigs } from '../sync/topic_configs.ts';
+
+const MAX_NAMED = 10;
+
+const lacks = (operations: number, operation: number): boolean =>
+  operations >= 0 && (operations & (1 << operation)) === 0;
+const about = (names: readonly string[], text: (names: readonly string[]) => string): string[] =>
+  names.length === 0 ? [] : [text(names)];
+
+/** Finds what a new mirror would copy, which permissions it lacks, and what the source uses that does not follow. */
+export async function surveySource(
+  round: SyncRound,
+): Promise<{ topics: string[]; groups: string[]; warnings: string[] }> {
+  const { followed, taken } = chooseTopics(round.parts.image(), round);
+  const topics = followed.map(({ name }) => name).sort();
+  const names = new Set(topics);
+  const unreadable = followed
+    .filter(({ operations }) => lacks(operations, OPERATIONS.READ))
+    .map(({ name }) => name);
+  const [{ denied, failure, groups, shareGroups }, ...others] = await Promise.all([
+    readSourceGroups(round),
+    surveyConfigs(round, topics),
+    surveyAcls(round),
+    surveyCluster(round),
+  ]);
+  return {
+    topics,
+    groups: groups
+      .filter(({ offsets }) => [...offsets.values()].some(({ topic }) => names.has(topic)))
+      .map(({ groupId }) => groupId)
+      .sort(),
+    warnings: [
+      ...(topics.length + taken.length === 0
+        ? [
+            "No topic matches yet. The pattern must match whole names, and the source's user needs Read on the topics.",
+          ]
+        : []),
+      ...about(taken, takenText),
+      ...about(
+        unreadable,
+        all =>
+          `The records of ${listed(all, MAX_NAMED)} are not copied: the source's user needs Read on the topics.`,
+      ),
+      ...about(denied, deniedGroupsText),
+      ...about(shareGroups, shareGroupsText),
+      ...(failure === undefined ? [] : [failure.message]),
+      ...others.flat(),
+    ],
+  };
+}
+
+async function surveyConfigs({ source }: SyncRound, topics: readonly string[]): Promise<string[]> {
+  const described = await readTopicConfigs(source, topics);
+  if (failed(described)) return [described.message];
+  const omitted = [...described].flatMap(([topic, entries]) =>
+    failed(entries) ? [] : { topic, ...omittedConfigs(entries) },
+  );
+  const named = (kind: 'local' | 'unsupported') =>
+    omitted.flatMap(each => each[kind].map(setting => `${setting} (${each.topic})`));
+  return [
+    ...about(
+      topics.filter(topic => failed(described.get(topic))),
+      unreadConfigsText,
+    ),
+    ...about(named('unsupported'), all => `Odradek lacks these topic settings: ${listed(all, MAX_NAMED)}.`),
+    ...about(
+      named('local'),
+      all => `Settings about replicas and disks are not copied: ${listed(all, MAX_NAMED)}.`,
+    ),
+  ];
+}
+
+async function surveyAcls({ mirror, parts, source }: SyncRound): Promise<string[]> {
+  const acls = await listAcls(source, ALL_ACLS);
+  if (failed(acls)) {
+    const why =
+      acls.code === Errors.CLUSTER_AUTHORIZATION_FAILED
+        ? "the source's user needs Describe on the cluster."
+        : acls.message;
+    return mirror.copiesAcls ? [`ACLs are not copied: ${why}`] : [];
+  }
+  if (acls.length === 0) return [];
+  if (!mirror.copiesAcls)
+    return [`The source has ${counted(acls.length, 'ACL')}. ACLs are copied only with --acls.`];
+  const left = acls.length - copiedAcls(mirror, acls).length;
+  return [
+    ...(left > 0
+      ? [`Not copied: ${counted(left, 'ACL')} on the cluster or on resources outside the mirror.`]
+      : []),
+    ...(parts.node.current.authorizerClassName
+      ? []
+      : ['The copied ACLs have no effect, because this cluster has no authorizer.class.name.']),
+  ];
+}
+
+/** Users and quotas are named if the source's user may see them. */
+async function surveyCluster({ source }: SyncRound): Promise<string[]> {
+  const [cluster, users, quotas] = await Promise.all([
+    source.request('any', DescribeCluster, {
+      includeClusterAuthorizedOperations: true,
+      includeFencedBrokers: false,
+    }),
+    listUsers(source),
+    listQuotas(source),
+  ]);
+  const seesSomeGroups = !failed(cluster) && lacks(cluster.clusterAuthorizedOperations, OPERATIONS.DESCRIBE);
+  return [
+    ...(seesSomeGroups
+      ? [
+          'Check the list of groups: the source hides those on which its user lacks Describe, and their offsets are not copied.',
+        ]
+      : []),
+    ...about(
+      failed(users) ? [] : users.map(({ name }) => name),
+      all => `Passwords cannot be copied. Create these SCRAM users here: ${listed(all, MAX_NAMED)}.`,
+    ),
+    ...(failed(quotas) || quotas.length === 0
+      ? []
+      : [`Client quotas are not copied: the source has ${quotas.length}.`]),
+  ];
+}

@@ -1,0 +1,107 @@
+import type { MirrorAnswer, MirrorRequest } from '../../messages/mirror/mirror_calls.ts';
+import { isMirrored, unchangedMirror } from '../../metadata/mirror_rules.ts';
+import { type ErrorCode, Errors, errorText } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import { groupBy } from '../../model/group_by.ts';
+import type { MirrorParts } from '../mirror_parts.ts';
+
+/*
+ * A coordinator's side of the copy of offsets. It never disturbs a group that has moved to this cluster: a group with
+ * members keeps its offsets, and one that has had members goes back only if it was seen to go back at the source.
+ */
+
+type Group = MirrorRequest['groups'][number];
+
+const COMMIT_VERSION = 9;
+const NO_MEMBER = { memberId: '', generationIdOrMemberEpoch: -1, groupInstanceId: null };
+/** The answers to a commit for a group with members, or for a share group. */
+const IN_USE: readonly ErrorCode[] = [Errors.UNKNOWN_MEMBER_ID, Errors.GROUP_ID_NOT_FOUND];
+
+/** @returns the groups that keep other offsets than the source's */
+export async function commitCopiedOffsets(
+  parts: MirrorParts,
+  call: MirrorRequest,
+): Promise<MirrorAnswer | Failure> {
+  // Old metadata may show a topic as mirrored whose consumers have moved here.
+  if (!(await parts.caughtUp())) {
+    return new Failure(
+      Errors.COORDINATOR_NOT_AVAILABLE,
+      `Broker ${parts.nodeId} cannot store offsets, because its metadata is behind`,
+    );
+  }
+  const known = await parts.groups.list([], []);
+  if (failed(known)) return known;
+  const used = new Set(known.filter(({ protocolType }) => protocolType !== '').map(({ groupId }) => groupId));
+  const results = await Promise.all(
+    call.groups.map(group => commitGroup(parts, call, { ...group, hadMembers: used.has(group.groupId) })),
+  );
+  return (
+    results.find(failed) ?? {
+      groups: call.groups.filter((_, index) => results[index] === 'kept').map(({ groupId }) => groupId),
+    }
+  );
+}
+
+async function commitGroup(
+  { groups, image }: MirrorParts,
+  call: MirrorRequest,
+  { groupId, hadMembers, offsets }: Group & { readonly hadMembers: boolean },
+): Promise<'copied' | 'kept' | Failure> {
+  const refused = (code: number) =>
+    new Failure(
+      code as ErrorCode,
+      `Cannot store the offsets of the group "${groupId}": ${errorText(code as ErrorCode)}`,
+    );
+  const { errorCode = Errors.NONE, topics: stored } = await groups.fetchOffsets({
+    groupId,
+    topics: null,
+    requireStable: false,
+    client: NO_MEMBER,
+  });
+  if (errorCode !== Errors.NONE) return IN_USE.includes(errorCode as ErrorCode) ? 'kept' : refused(errorCode);
+  const present = new Map(
+    stored.flatMap(({ name, partitions }) =>
+      partitions.map(each => [`${name}-${each.partitionIndex}`, each]),
+    ),
+  );
+  const mirror = unchangedMirror(image(), call);
+  if (failed(mirror)) return mirror;
+  let isAhead = false;
+  const due = offsets.filter(({ isRewound, metadata, offset, partition, topic }) => {
+    const entry = image().configs.mirrors.topics.get(topic);
+    if (entry?.mirror !== mirror.name || !isMirrored(image(), entry)) return false;
+    const here = present.get(`${topic}-${partition}`);
+    if (here === undefined) return true;
+    const staysAhead = offset < here.committedOffset && hadMembers && !isRewound;
+    isAhead ||= staysAhead;
+    return (
+      !staysAhead && (call.renewsOffsets || offset !== here.committedOffset || metadata !== here.metadata)
+    );
+  });
+  const topics = Array.from(
+    groupBy(due, ({ topic }) => topic),
+    ([name, partitions]) => ({
+      name,
+      topicId: image().topics.byName(name)!.id,
+      // The source's leader epochs mean nothing here.
+      partitions: partitions.map(({ metadata, offset, partition }) => ({
+        partitionIndex: partition,
+        committedOffset: offset,
+        committedLeaderEpoch: -1,
+        committedMetadata: metadata,
+      })),
+    }),
+  );
+  if (topics.length > 0) {
+    const answer = await groups.commitOffsets(
+      { groupId, ...NO_MEMBER, retentionTimeMs: -1n, topics },
+      COMMIT_VERSION,
+    );
+    if (failed(answer)) return IN_USE.includes(answer.code) ? 'kept' : refused(answer.code);
+    const wrong = answer.topics
+      .flatMap(({ partitions }) => partitions)
+      .find(each => each.errorCode !== Errors.NONE);
+    if (wrong !== undefined) return refused(wrong.errorCode);
+  }
+  return isAhead ? 'kept' : 'copied';
+}

@@ -1,0 +1,96 @@
+import type { ClusterClient } from '../../client/cluster_client.ts';
+import type { Mirror } from '../../metadata/image/mirror_image.ts';
+import { failed } from '../../model/failure.ts';
+import type { Timer } from '../../model/ports.ts';
+import type { MirrorParts } from '../mirror_parts.ts';
+import { gatherTopics } from '../reports.ts';
+import { readSourceTopics } from '../source/source_client.ts';
+import { settleReversal } from '../switch/reverse.ts';
+import { syncAcls } from './sync_acls.ts';
+import { copyOffsets, deniedGroupsText, readSourceGroups, type SourceGroup } from './sync_offsets.ts';
+import { type SyncRound, syncTopics } from './sync_topics.ts';
+
+const SYNC_INTERVAL_MS = 5_000;
+/** Unchanged offsets are committed again after this time. */
+const RENEW_OFFSETS_MS = 3_600_000;
+const MAX_PROBLEMS = 10;
+
+/**
+ * Copies everything but records: topics, settings, ACLs and offsets. One broker does this for all. Each round compares
+ * the two clusters anew, so another broker can take over at any time.
+ */
+export class MirrorSync {
+  /** The problems of the last round. */
+  problems: readonly string[] = [];
+  /** The start of the last round that copied all offsets, on the monotonic clock. */
+  offsetsCopiedMs: number | undefined;
+  readonly #parts: MirrorParts;
+  readonly #source: ClusterClient;
+  readonly #mirror: () => Mirror;
+  #copied: readonly SourceGroup[] = [];
+  #renewDueMs = 0;
+  #timer: Timer;
+  #isStopped = false;
+
+  constructor(parts: MirrorParts, source: ClusterClient, mirror: () => Mirror) {
+    this.#parts = parts;
+    this.#source = source;
+    this.#mirror = mirror;
+    this.#timer = parts.ports.clock.startTimer(0, () => void this.#run());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer.cancel();
+    this.#source.close();
+  }
+
+  async #run(): Promise<void> {
+    const { clock, logger } = this.#parts.ports;
+    const startMs = clock.monotonicMs();
+    const mirror = this.#mirror();
+    const problems = [...new Set(await this.#round(mirror))].slice(0, MAX_PROBLEMS);
+    if (this.#isStopped) return;
+    // The calls of a round fail if the mirror changes meanwhile.
+    if (mirror.revision === this.#mirror().revision) {
+      if (this.problems.length === 0)
+        for (const problem of problems) logger.warn(problem, { mirror: mirror.name });
+      this.problems = problems;
+    }
+    const restMs = Math.max(SYNC_INTERVAL_MS / 5, startMs + SYNC_INTERVAL_MS - clock.monotonicMs());
+    this.#timer = clock.startTimer(restMs, () => void this.#run());
+  }
+
+  async #round(mirror: Mirror): Promise<string[]> {
+    const sourceTopics = await readSourceTopics(this.#source, mirror);
+    if (failed(sourceTopics)) return [sourceTopics.message];
+    const round = { parts: this.#parts, mirror, source: this.#source, sourceTopics };
+    const reversal = await settleReversal(round);
+    // ACLs come first, so that a new topic is never without those that protect it.
+    const aclFailure = await syncAcls(round);
+    const { failures, warnings } = await syncTopics(round);
+    const ofOffsets = await this.#syncOffsets(round);
+    return [
+      ...(aclFailure === undefined ? [] : [aclFailure.message]),
+      ...ofOffsets,
+      ...warnings,
+      ...reversal,
+      ...failures,
+    ];
+  }
+
+  async #syncOffsets(round: SyncRound): Promise<string[]> {
+    const startMs = this.#parts.ports.clock.monotonicMs();
+    const { denied, failure, groups } = await readSourceGroups(round);
+    if (this.#isStopped) return [];
+    const topics = groups.length === 0 ? [] : await gatherTopics(this.#parts, round.mirror);
+    const renewsOffsets = startMs >= this.#renewDueMs;
+    const copied = await copyOffsets(round, { groups, earlier: this.#copied, topics, renewsOffsets });
+    const problem = failed(copied) ? copied : failure;
+    if (problem !== undefined) return [`Not all offsets of groups are copied. ${problem.message}`];
+    this.#copied = groups;
+    this.offsetsCopiedMs = startMs;
+    if (renewsOffsets) this.#renewDueMs = startMs + RENEW_OFFSETS_MS;
+    return denied.length > 0 ? [deniedGroupsText(denied)] : [];
+  }
+}

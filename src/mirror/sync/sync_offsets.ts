@@ -1,0 +1,134 @@
+import { listGroups } from '../../client/admin/groups.ts';
+import { fetchOffsets, type GroupOffset } from '../../client/group/group_offsets.ts';
+import { partitionOf } from '../../coordinator/partition_of.ts';
+import type { MirrorRequest, TopicReport } from '../../messages/mirror/mirror_calls.ts';
+import { listed } from '../../model/counted.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import { groupBy } from '../../model/group_by.ts';
+import { NO_NODE } from '../../model/ids.ts';
+import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
+import { basedOn, chunksOf, mapLimited } from '../mirror_parts.ts';
+import { matcherOf } from '../name_pattern.ts';
+import { isOtherTopic } from '../source/source_client.ts';
+import type { SyncRound } from './sync_topics.ts';
+
+const GROUPS_PER_CALL = 200;
+
+export const deniedGroupsText = (groups: readonly string[]): string =>
+  `The offsets of ${listed(groups, 10)} are not copied: the source's user needs Describe on the groups. Grant it, or leave them out with --groups.`;
+
+export const shareGroupsText = (groups: readonly string[]): string =>
+  `The progress of share groups is not copied: ${listed(groups, 10)}. Set their offsets here before they start.`;
+
+export interface SourceGroup {
+  readonly groupId: string;
+  readonly hasMembers: boolean;
+  /** By `topic-partition`. */
+  readonly offsets: ReadonlyMap<string, GroupOffset>;
+}
+
+interface SourceGroups {
+  readonly groups: readonly SourceGroup[];
+  /** The groups whose offsets the mirror's user may not read. */
+  readonly denied: readonly string[];
+  readonly shareGroups: readonly string[];
+  /** Set if groups are missing for another reason. */
+  readonly failure: Failure | undefined;
+}
+
+/** @param isStable whether to wait for transactions that commit offsets */
+export async function readSourceGroups(
+  { mirror, source }: SyncRound,
+  { isStable = false } = {},
+): Promise<SourceGroups> {
+  const all = await listGroups(source);
+  if (failed(all)) return { groups: [], denied: [], shareGroups: [], failure: all };
+  const matches = matcherOf(mirror.groupPattern);
+  const groups: SourceGroup[] = [];
+  const denied: string[] = [];
+  const shareGroups: string[] = [];
+  const failures = new Map<number, Failure>();
+  await mapLimited(all, async ({ coordinator, groupId, protocolType, state }) => {
+    // Each further group of a dead coordinator would wait for the same timeout.
+    if (!matches(groupId) || failures.has(coordinator)) return;
+    if (protocolType === 'share') return void shareGroups.push(groupId);
+    const offsets = await fetchOffsets(source, groupId, 'all', { isStable });
+    if (!failed(offsets))
+      groups.push({ groupId, hasMembers: !['', 'Empty', 'Dead'].includes(state), offsets });
+    else if (offsets.code === Errors.GROUP_AUTHORIZATION_FAILED) denied.push(groupId);
+    else if (offsets.code !== Errors.GROUP_ID_NOT_FOUND) failures.set(coordinator, offsets);
+  });
+  return { groups, denied, shareGroups, failure: [...failures.values()][0] };
+}
+
+interface OffsetCopy {
+  readonly groups: readonly SourceGroup[];
+  /** The groups as they were last copied. */
+  readonly earlier?: readonly SourceGroup[];
+  readonly topics: readonly TopicReport[];
+  readonly renewsOffsets: boolean;
+}
+
+/**
+ * Sends the source's offsets to this cluster's coordinators. An offset is lowered to the end of the copied records:
+ * after a failover, other records get the offsets beyond it.
+ * @returns the groups that keep other offsets, because they are used in this cluster
+ */
+export async function copyOffsets(round: SyncRound, copy: OffsetCopy): Promise<string[] | Failure> {
+  const { mirror, parts } = round;
+  const commits = commitsOf(round, copy);
+  if (commits.length === 0) return [];
+  if (parts.image().topics.byName(GROUP_OFFSETS_TOPIC) === undefined) await parts.createOffsetsTopic();
+  const partitions = parts.image().topics.byName(GROUP_OFFSETS_TOPIC)?.partitions;
+  if (partitions === undefined)
+    return new Failure(
+      Errors.COORDINATOR_NOT_AVAILABLE,
+      `${GROUP_OFFSETS_TOPIC} does not exist yet in this cluster`,
+    );
+  const byCoordinator = groupBy(
+    commits,
+    ({ groupId }) => partitions[partitionOf(groupId, partitions.length)]?.leader ?? NO_NODE,
+  );
+  const kept: string[] = [];
+  let failure: Failure | undefined;
+  await mapLimited([...byCoordinator], async ([id, all]) => {
+    for (const groups of chunksOf(all, GROUPS_PER_CALL)) {
+      const answer = await parts.askBroker(id, {
+        operation: 'commit',
+        ...basedOn(mirror),
+        groups,
+        renewsOffsets: copy.renewsOffsets,
+      });
+      if (failed(answer)) failure ??= answer;
+      else kept.push(...answer.groups);
+    }
+  });
+  return failure ?? kept;
+}
+
+function commitsOf(
+  { sourceTopics }: SyncRound,
+  { earlier = [], groups, topics }: OffsetCopy,
+): MirrorRequest['groups'] {
+  const ends = new Map<string, bigint>();
+  for (const { name, partitions, sourceTopicId } of topics) {
+    const atSource = sourceTopics.get(name);
+    if (atSource === undefined || isOtherTopic(sourceTopicId, atSource.topicId)) continue;
+    for (const { highWatermark, index, isConnected } of partitions) {
+      if (isConnected && highWatermark >= 0n) ends.set(`${name}-${index}`, highWatermark);
+    }
+  }
+  const before = new Map(earlier.map(({ groupId, offsets }) => [groupId, offsets]));
+  return groups
+    .map(({ groupId, offsets }) => ({
+      groupId,
+      offsets: [...offsets].flatMap(([key, { metadata, offset, partition, topic }]) => {
+        const end = ends.get(key);
+        if (end === undefined) return [];
+        const isRewound = offset < (before.get(groupId)?.get(key)?.offset ?? 0n);
+        return { topic, partition, offset: offset < end ? offset : end, metadata: metadata ?? '', isRewound };
+      }),
+    }))
+    .filter(({ offsets }) => offsets.length > 0);
+}

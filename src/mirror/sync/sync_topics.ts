@@ -1,0 +1,110 @@
+import type { ClusterClient } from '../../client/cluster_client.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
+import { isSwitched, type Mirror } from '../../metadata/image/mirror_image.ts';
+import { isMirrored } from '../../metadata/mirror_rules.ts';
+import { listed } from '../../model/counted.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { failed } from '../../model/failure.ts';
+import { ZERO_UUID } from '../../model/uuid.ts';
+import { ConfigResourceType } from '../../settings/config_resource.ts';
+import { basedOn, type MirrorParts, mapLimited } from '../mirror_parts.ts';
+import { matcherOf } from '../name_pattern.ts';
+import { isOtherTopic, type SourceTopic } from '../source/source_client.ts';
+import { configChanges, KEEP_EVERYTHING, readTopicConfigs, topicDefaults } from './topic_configs.ts';
+
+/** One look at the source, and the version of the mirror that was known before it. */
+export interface SyncRound {
+  readonly parts: MirrorParts;
+  readonly mirror: Mirror;
+  readonly source: ClusterClient;
+  readonly sourceTopics: ReadonlyMap<string, SourceTopic>;
+}
+
+/** Sorts the source's topics into those that the mirror follows, and those whose names are taken in this cluster. */
+export function chooseTopics(
+  image: MetadataImage,
+  { mirror, sourceTopics }: SyncRound,
+): { followed: SourceTopic[]; taken: string[] } {
+  const matches = matcherOf(mirror.topicPattern);
+  const followed: SourceTopic[] = [];
+  const taken: string[] = [];
+  for (const topic of sourceTopics.values()) {
+    const entry = image.configs.mirrors.topics.get(topic.name);
+    if (entry?.mirror === mirror.name && isSwitched(entry)) continue;
+    if (entry?.mirror === mirror.name && isMirrored(image, entry)) {
+      if (entry.state === 'mirroring' && !isOtherTopic(entry.sourceTopicId, topic.topicId))
+        followed.push(topic);
+    } else if (matches(topic.name)) {
+      if (image.topics.byName(topic.name) === undefined) followed.push(topic);
+      else taken.push(topic.name);
+    }
+  }
+  return { followed, taken };
+}
+
+export const takenText = (topics: readonly string[]): string =>
+  `Not mirrored, because this cluster has other topics with these names: ${listed(topics, 10)}. Delete them here, or leave them out with --topics.`;
+
+export const unreadConfigsText = (topics: readonly string[]): string =>
+  `The settings of ${listed(topics, 10)} are not copied: the source's user needs DescribeConfigs on the topics. New copies are not compacted, and have no retention of their own.`;
+
+/**
+ * Creates the source's new topics and partitions here, and copies changed settings.
+ * @returns the failures, which a later round may overcome, and the warnings, which need an operator
+ */
+export async function syncTopics(round: SyncRound): Promise<{ failures: string[]; warnings: string[] }> {
+  const { mirror, parts, source } = round;
+  const { followed, taken } = chooseTopics(parts.image(), round);
+  const described = await readTopicConfigs(
+    source,
+    followed.map(({ name }) => name),
+  );
+  if (failed(described)) return { failures: [described.message], warnings: [] };
+  const defaults = topicDefaults(parts.node);
+  const unread: string[] = [];
+  const results = await mapLimited(followed, async ({ highestEpoch, name, partitionCount, topicId }) => {
+    const image = parts.image();
+    const local = image.topics.byName(name);
+    const entries = described.get(name)!;
+    if (failed(entries) && entries.code !== Errors.TOPIC_AUTHORIZATION_FAILED) return entries;
+    if (failed(entries)) unread.push(name);
+    const own = image.configs.of({ type: ConfigResourceType.TOPIC, name });
+    const fallback = local === undefined ? KEEP_EVERYTHING : [];
+    const configs = failed(entries) ? fallback : configChanges(entries, { defaults, own });
+    const hasGrown =
+      partitionCount > (local?.partitions.length ?? 0) ||
+      highestEpoch > (image.configs.mirrors.topics.get(name)?.sourceEpoch ?? 0);
+    if (!hasGrown && configs.length === 0) return undefined;
+    return await parts.askController({
+      operation: 'follow',
+      ...basedOn(mirror),
+      topic: name,
+      topicId: local?.id ?? ZERO_UUID,
+      sourceTopicId: topicId,
+      sourceEpoch: highestEpoch,
+      partitionCount,
+      configs,
+    });
+  });
+  await forgetDeletedTopics(round);
+  return {
+    failures: results.filter(failed).map(({ message }) => message),
+    warnings: [
+      ...(taken.length > 0 ? [takenText(taken)] : []),
+      ...(unread.length > 0 ? [unreadConfigsText(unread)] : []),
+    ],
+  };
+}
+
+/** Removes the entries of topics that neither cluster has. */
+async function forgetDeletedTopics({ mirror, parts, sourceTopics }: SyncRound): Promise<void> {
+  const { configs, topics } = parts.image();
+  const gone = configs.mirrors
+    .topicsOf(mirror.name)
+    .filter(
+      entry => !isSwitched(entry) && !sourceTopics.has(entry.name) && topics.byName(entry.name) === undefined,
+    );
+  await mapLimited(gone, ({ name, topicId }) =>
+    parts.askController({ operation: 'discard', ...basedOn(mirror), topic: name, topicId }),
+  );
+}
