@@ -9,8 +9,9 @@ import { readSegments } from './log_reader.ts';
 import { batchSizeAt, maxTimestampAt } from './segments/batch_headers.ts';
 import type { SegmentList } from './segments/segment_list.ts';
 
-/** Bytes per read. */
-const SEARCH_READ_BYTES = 256 * 1024;
+/** Reads start small, since the index leads near the record, and grow. */
+const FIRST_READ_BYTES = 1024;
+const MAX_READ_BYTES = 256 * 1024;
 
 /** A record that was found by its timestamp. */
 export interface FoundTimestamp {
@@ -90,8 +91,12 @@ async function search(
   isWanted: (record: { readonly timestamp: bigint; readonly offset: Offset }) => boolean,
 ): Promise<FoundTimestamp | undefined | Failure> {
   let { startOffset } = range;
-  while (startOffset < range.endOffset) {
-    const bounds = { maxBytes: SEARCH_READ_BYTES, upTo: range.endOffset, minOneBatch: true };
+  for (
+    let maxBytes = FIRST_READ_BYTES;
+    startOffset < range.endOffset;
+    maxBytes = Math.min(16 * maxBytes, MAX_READ_BYTES)
+  ) {
+    const bounds = { maxBytes, upTo: range.endOffset, minOneBatch: true };
     const read = await readSegments(segments, startOffset, bounds);
     if (read instanceof Failure) return read;
     if (read.sizeBytes === 0) return undefined;
