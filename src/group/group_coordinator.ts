@@ -15,8 +15,10 @@ import type { StreamsGroupHeartbeatRequest } from '../messages/88_streams_group_
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { LeaderEpoch, PartitionIndex } from '../model/ids.ts';
+import { Pacer } from '../model/pacer.ts';
 import type { Clock, Logger, Random } from '../model/ports.ts';
 import type { RecentHistogram } from '../model/recent_histogram.ts';
+import { wait } from '../model/wait.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import type { CompressionType } from '../records/record_batch.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
@@ -35,10 +37,16 @@ import type { CoordinatorSettings, GroupContext, GroupResult } from './group_con
 import { type GroupDeletion, type GroupDescription, type GroupListing, GroupShard } from './group_shard.ts';
 import { GroupStatistics } from './group_statistics.ts';
 import type { FetchedGroup, GroupFetch } from './offsets/offset_operations.ts';
+import { OCCUPIED, type OffsetChange } from './offsets/offset_operations.ts';
 import { ShareGroups, type ShareGroupsOptions } from './share/share_groups.ts';
 import type { StreamsDescription } from './streams/describe_streams_group.ts';
 import type { StreamsHeartbeatAnswer } from './streams/streams_heartbeat.ts';
 import { undescribed } from './undescribed.ts';
+
+/** Offsets that a DeleteGroups request deletes before other requests have their turn. */
+const DELETED_AT_ONCE = 10_000;
+/** The deletion of a group costs about as much as that of so many offsets. */
+const GROUP_COST = 20;
 
 export interface GroupCoordinatorOptions
   extends Pick<GroupContext, 'deletedTopics' | 'settingsOf' | 'topics'>,
@@ -139,9 +147,18 @@ export class GroupCoordinator {
 
   /** Deletes expired offsets now, not at the next interval. */
   async expireOffsets(): Promise<void> {
-    await Promise.all(
-      this.#runtime.partitions.map(each => this.#runtime.write(each, shard => shard.expire())),
-    );
+    await Promise.all(this.#runtime.partitions.map(each => this.#expire(each)));
+  }
+
+  async #expire(partition: PartitionIndex): Promise<void> {
+    const shard = this.#runtime.peek(partition);
+    const sweep = shard?.newSweep({ expires: true });
+    const pacer = new Pacer(this.#options.clock);
+    while (sweep?.isDone === false && this.#runtime.peek(partition) === shard) {
+      const step = () => ({ records: sweep.step(), response: undefined, isDivisible: true as const });
+      if (failed(await this.#runtime.write(partition, step))) return;
+      if (!sweep.isDone) await pacer.turn();
+    }
   }
 
   close(): void {
@@ -227,7 +244,7 @@ export class GroupCoordinator {
     request: OffsetCommitRequest,
     apiVersion: number,
   ): Promise<MessageInput<typeof OffsetCommitResponse> | Failure> {
-    return this.#write(request.groupId, shard => shard.offsets.commit(request, apiVersion));
+    return this.#changeOffsets(request, shard => shard.offsets.commit(request, apiVersion));
   }
 
   /** Commits offsets that take effect when a producer's transaction is committed. Topics are by name. */
@@ -235,7 +252,7 @@ export class GroupCoordinator {
     request: TxnOffsetCommitRequest,
     options: { readonly apiVersion: number; readonly transaction: TransactionOrigin },
   ): Promise<MessageInput<typeof OffsetCommitResponse> | Failure> {
-    return this.#write(request.groupId, shard => shard.offsets.commitInTransaction(request, options));
+    return this.#changeOffsets(request, shard => shard.offsets.commitInTransaction(request, options));
   }
 
   /** Commits or drops the offsets of a producer's transaction in a partition of __consumer_offsets. */
@@ -249,7 +266,7 @@ export class GroupCoordinator {
     const result = await this.#read(groupId, shard => shard.offsets.fetch(asked));
     // Offsets are on their way out of the trash. The write that moves them may have found too few replicas.
     if (!failed(result) && result.errorCode === Errors.COORDINATOR_LOAD_IN_PROGRESS) {
-      void this.#write(groupId, shard => shard.followTopicsOf(groupId));
+      void this.#write(groupId, shard => shard.followTopics());
     }
     return failed(result) ? { groupId, topics: [], errorCode: result.code } : result;
   }
@@ -257,7 +274,7 @@ export class GroupCoordinator {
   async deleteOffsets(request: OffsetDeleteRequest): Promise<MessageInput<typeof OffsetDeleteResponse>> {
     const { groupId } = request;
     if (groupId === '') return { errorCode: Errors.INVALID_GROUP_ID, topics: [] };
-    const result = await this.#write(groupId, shard => shard.offsets.delete(request));
+    const result = await this.#changeOffsets(request, shard => shard.offsets.delete(request));
     return failed(result) ? { errorCode: result.code, topics: [] } : result;
   }
 
@@ -276,7 +293,7 @@ export class GroupCoordinator {
     for (const part of parts) {
       // Another broker may have become coordinator meanwhile: it lists the partition's groups.
       if (failed(part) && part.code !== Errors.NOT_COORDINATOR) return part;
-      if (!failed(part)) all.push(...part);
+      if (!failed(part)) for (const listing of part) all.push(listing);
     }
     return all;
   }
@@ -310,16 +327,47 @@ export class GroupCoordinator {
     );
   }
 
+  /** Deletes groups, some at a time. Each goes in one step, so that no member can join a group with half of its offsets. */
   async delete(groupIds: readonly string[]): Promise<GroupDeletion[]> {
-    const results = await Promise.all(
-      groupIds.map(async groupId => {
-        const result = await this.shares.deleteGroup(groupId, () =>
-          this.#write(groupId, shard => shard.delete([groupId])),
-        );
-        return failed(result) ? [{ groupId, errorCode: result.code, errorMessage: result.message }] : result;
-      }),
+    const results: Promise<GroupDeletion[]>[] = [];
+    let awaited = 0;
+    let cost = 0;
+    for (const groupId of groupIds) {
+      if (cost >= DELETED_AT_ONCE) {
+        await Promise.all([...results.slice(awaited), wait(this.#options.clock, 0)]);
+        awaited = results.length;
+        cost = 0;
+      }
+      const partition = this.#partitionOf(groupId);
+      const shard = failed(partition) ? undefined : this.#runtime.peek(partition);
+      cost += GROUP_COST + (shard?.offsetCountOf(groupId) ?? 0);
+      results.push(this.#deleteGroup(groupId));
+    }
+    return (await Promise.all(results)).flat();
+  }
+
+  async #deleteGroup(groupId: string): Promise<GroupDeletion[]> {
+    const result = await this.shares.deleteGroup(groupId, () =>
+      this.#write(groupId, shard => shard.delete([groupId])),
     );
-    return results.flat();
+    return failed(result) ? [{ groupId, errorCode: result.code, errorMessage: result.message }] : result;
+  }
+
+  /** Writes offsets. Those of a deleted topic that are in the way go first, outside of any transaction. */
+  #changeOffsets<Response>(
+    change: OffsetChange,
+    operation: (shard: GroupShard) => CoordinatorResult<Response> | Failure,
+  ): Promise<Response | Failure> {
+    let isOccupied = false;
+    const written = this.#write(change.groupId, shard => {
+      const result = operation(shard);
+      isOccupied = result === OCCUPIED;
+      return result;
+    });
+    if (!isOccupied) return written;
+    // Nothing is awaited, so that a later request can't overtake this one.
+    void this.#write(change.groupId, shard => shard.offsets.makeRoom(change));
+    return this.#write(change.groupId, operation);
   }
 
   #write<Response>(

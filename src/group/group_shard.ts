@@ -31,7 +31,9 @@ import { MemberSessions } from './member_sessions.ts';
 import { ClassicMembers } from './migration/classic_members.ts';
 import { OffsetOperations } from './offsets/offset_operations.ts';
 import { OffsetStore } from './offsets/offset_store.ts';
+import { OffsetSweep } from './offsets/offset_sweep.ts';
 import type { StoredOffset } from './offsets/stored_offset.ts';
+import { SweepRunner } from './offsets/sweep_runner.ts';
 import { ShareGroup } from './share/share_group.ts';
 import { readShareRecord } from './share/share_records.ts';
 import { ShareShard } from './share/share_shard.ts';
@@ -45,17 +47,9 @@ export type GroupDeletion = MessageInput<typeof DeleteGroupsResponse>['results']
 
 const DEAD = 'Dead';
 const EXPIRY = 'expiry';
-const SWEEP = 'sweep';
-/** A sweep checks this number of groups and offsets before it yields the event loop. */
-const SWEPT_AT_ONCE = 10_000;
 const SESSIONS = 'sessions';
 /** After this number of sessions, other requests have their turn. */
 const STARTED_AT_ONCE = 5_000;
-
-interface Sweep {
-  /** Whether expired offsets are deleted as well as those of deleted topics. */
-  readonly expires: boolean;
-}
 
 type GroupShardOptions = Omit<GroupContext, 'groups' | 'sessions'>;
 
@@ -85,6 +79,8 @@ export class GroupShard implements CoordinatorShard {
   readonly offsets: OffsetOperations;
   readonly shares: ShareShard;
   readonly #consumerMembers: ConsumerMembers;
+  readonly #topicSweeps: SweepRunner;
+  readonly #expirySweeps: SweepRunner;
   #isActive = false;
 
   constructor(options: GroupShardOptions, statistics = new GroupStatistics()) {
@@ -99,6 +95,13 @@ export class GroupShard implements CoordinatorShard {
     this.streams = new StreamsShard(this.#context);
     this.offsets = new OffsetOperations(this.#context, this.#store, this.#rebalance);
     this.shares = new ShareShard(this.#context);
+    this.#topicSweeps = new SweepRunner(options.timers, 'topic sweep', () => ({
+      sweep: this.newSweep({ expires: false }),
+      succeeded: this.offsets.trashed.sweepBegins(),
+    }));
+    this.#expirySweeps = new SweepRunner(options.timers, 'expiry sweep', () => ({
+      sweep: this.newSweep({ expires: true }),
+    }));
   }
 
   get groups(): Iterable<Group> {
@@ -113,6 +116,10 @@ export class GroupShard implements CoordinatorShard {
   /** Number of committed offsets. */
   get offsetCount(): number {
     return this.#store.size;
+  }
+
+  offsetCountOf(groupId: string): number {
+    return this.#store.countOf(groupId);
   }
 
   replay(record: CoordinatorRecord, origin: RecordOrigin): void {
@@ -212,9 +219,9 @@ export class GroupShard implements CoordinatorShard {
       if (group instanceof ClassicGroup) this.#rebalance.loaded(group);
       if (group instanceof ShareGroup) this.shares.activated(group);
     }
-    this.#startSessions(this.#groups());
+    this.#startSessions(this.#context.groups.values());
     // Topics may have been deleted while the groups had no coordinator.
-    this.#scheduleSweep(0, { expires: false });
+    this.#topicSweeps.schedule();
     this.#scheduleExpiry();
   }
 
@@ -244,63 +251,32 @@ export class GroupShard implements CoordinatorShard {
     const { timers, settings } = this.#context;
     timers.schedule(EXPIRY, settings().offsetsRetentionCheckIntervalMs, () => {
       this.#scheduleExpiry();
-      this.#scheduleSweep(0, { expires: true });
+      this.#expirySweeps.schedule();
       return NO_RECORDS;
     });
   }
 
-  /** Deletes expired offsets now, not at the next interval. */
-  expire(): GroupResult {
-    return this.#sweep(this.#groups(), { expires: true });
+  newSweep({ expires }: { readonly expires: boolean }): OffsetSweep {
+    return new OffsetSweep({
+      groups: this.#context.groups,
+      offsets: this.offsets,
+      expires,
+      finish: group => this.shares.sweep([group]),
+      countExpired: count => {
+        this.#statistics.expiredOffsets += count;
+      },
+    });
   }
 
-  /** Moves or deletes the offsets whose topic is gone. */
+  /** Begins to move or delete the offsets whose topic is gone. */
   followTopics(): GroupResult {
-    return this.#sweep(this.#groups(), { expires: false });
+    return this.#topicSweeps.run();
   }
 
-  /** Like {@link followTopics}, for one group. */
-  followTopicsOf(groupId: string): GroupResult {
-    const group = this.#context.groups.get(groupId);
-    if (group === undefined) return NO_RECORDS;
-    return {
-      records: this.offsets.sweep(group, { expires: false }).records,
-      response: undefined,
-      isDivisible: true,
-    };
-  }
-
-  /** Deletes useless offsets and groups, some at a time. */
-  #scheduleSweep(delayMs: number, what: Sweep, groups: Iterator<Group> = this.#groups()): void {
-    this.#context.timers.schedule(SWEEP, delayMs, () => this.#sweep(groups, what));
-  }
-
-  #groups(): Iterator<Group> {
-    return this.#context.groups.values();
-  }
-
-  #sweep(groups: Iterator<Group>, what: Sweep): GroupResult {
-    const records: CoordinatorRecord[] = [];
-    for (let looked = 0; looked < SWEPT_AT_ONCE; looked++) {
-      const next = groups.next();
-      if (next.done === true) return { records, response: undefined, isDivisible: true };
-      const group = next.value;
-      const swept = this.offsets.sweep(group, what);
-      if (what.expires) this.#statistics.expiredOffsets += swept.records.length;
-      looked += swept.looked;
-      for (const record of swept.records) records.push(record);
-      for (const record of this.shares.sweep([group])) records.push(record);
-      if (!what.expires || !swept.isLeftEmpty || !group.isEmpty || !group.isDeletedWithoutOffsets) continue;
-      for (const record of group.tombstones()) records.push(record);
-    }
-    this.#scheduleSweep(0, what, groups);
-    return { records, response: undefined, isDivisible: true };
-  }
-
-  /** Deletes the offsets of topics that were deleted. */
+  /** Hides the offsets of deleted topics at once, and begins to remove them. */
   deleteTopics(topics: readonly string[]): GroupResult {
-    const records = [...this.offsets.deleteTopics(topics), ...this.shares.sweep(this.groups)];
-    return { records, response: undefined, isDivisible: true };
+    this.offsets.trashed.topicsDeleted(topics);
+    return this.followTopics();
   }
 
   /** Handles ListGroups. The filters are in lower case; an empty filter matches every group. */

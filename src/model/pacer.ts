@@ -29,19 +29,20 @@ export class Pacer {
     this.#startedMs = clock.monotonicMs();
   }
 
-  #isDue(): boolean {
+  /** Whether it is time to {@link rest}. */
+  get isDue(): boolean {
     return this.#clock.monotonicMs() - this.#startedMs >= this.#workMs;
   }
 
   /** To be called after each step if the steps are short. @returns whether it is time to {@link rest} */
   step(): boolean {
     this.#steps++;
-    return this.#steps % STEPS_PER_LOOK === 0 && this.#isDue();
+    return this.#steps % STEPS_PER_LOOK === 0 && this.isDue;
   }
 
   /** To be called between two steps if the steps are long. Rests if it is time. */
   turn(): Promise<void> {
-    return this.#isDue() ? this.rest() : Promise.resolve();
+    return this.isDue ? this.rest() : Promise.resolve();
   }
 
   async rest(): Promise<void> {

@@ -71,7 +71,7 @@ const EXPIRY = 'expiry';
 /** The pause before the coordinator checks again whether a late decision is committed. */
 const ENDING_RETRY_MS = 500;
 /** The expiry checks this number of ids before it yields the event loop. */
-const EXPIRED_AT_ONCE = 10_000;
+const EXPIRED_AT_ONCE = 500;
 
 /** The transactional ids of one partition of __transaction_state. */
 export class TransactionShard implements CoordinatorShard {

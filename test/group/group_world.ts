@@ -4,6 +4,7 @@ import type { JoinResponse, SyncResponse } from '../../src/group/classic/classic
 import type { GroupClient } from '../../src/group/group_client.ts';
 import { GroupCoordinator, type GroupCoordinatorOptions } from '../../src/group/group_coordinator.ts';
 import type { GroupTopics } from '../../src/group/group_topics.ts';
+import type { OffsetFate } from '../../src/group/offsets/trashed_offsets.ts';
 import type { AskedPartitions, EndOffsets } from '../../src/group/share/end_offsets.ts';
 import type { OffsetCommitRequest } from '../../src/messages/08_offset_commit.ts';
 import type { JoinGroupRequest } from '../../src/messages/11_join_group.ts';
@@ -83,6 +84,8 @@ export class GroupWorld {
   readonly clock = new SimulatedClock(this.time);
   readonly log = new MemoryCoordinatorLog();
   readonly topics = new Map([['events', TOPIC_ID]]);
+  /** The deleted topics that are in the trash or restored, by id. */
+  readonly trash = new Map<string, OffsetFate & { readonly name: string }>();
   /** Partitions of each topic that has no number of its own. */
   partitionCount = 4;
   readonly partitionCounts = new Map<string, number>();
@@ -119,6 +122,11 @@ export class GroupWorld {
       partitionCount: () => 1,
       settingsOf: () => groupSettings(BROKER, new Map(this.groupConfigs)),
       topics: () => this.#topics(),
+      deletedTopics: {
+        hasRestores: () => [...this.trash.values()].some(({ isRestored }) => isRestored),
+        idOf: topic => [...this.trash].findLast(([, { name }]) => name === topic)?.[0],
+        fateOf: topicId => this.trash.get(topicId),
+      },
       shareStates: this.shareStates,
       endOffsets: asked => this.#endOffsets(asked),
     });

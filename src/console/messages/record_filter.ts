@@ -1,4 +1,5 @@
 import type { ConsumedRecord } from '../../client/consumer/consumer.ts';
+import { patternSizeProblem } from '../../model/pattern_size.ts';
 import { compareField, compareNumbers } from '../../schema/compare_text.ts';
 import { findField, isJson } from '../../schema/json_text.ts';
 import { Refusal } from '../refusal.ts';
@@ -45,6 +46,9 @@ async function matcher(fields: RequestFields, name: string): Promise<Matcher | u
     const part = filter.toLowerCase();
     return text => text.toLowerCase().includes(part);
   }
+  const problem = patternSizeProblem(pattern[1]!, { ignoresCase: pattern[2] === 'i' });
+  if (problem !== undefined)
+    throw new Refusal(400, `The regular expression for ${name} is too large: ${problem}`);
   const { RE2JS } = await import('re2js');
   try {
     const compiled = RE2JS.compile(pattern[1]!, pattern[2] === 'i' ? RE2JS.CASE_INSENSITIVE : 0);

@@ -8,7 +8,7 @@ import type { OffsetFetchResponse } from '../../messages/09_offset_fetch.ts';
 import type { TxnOffsetCommitRequest } from '../../messages/28_txn_offset_commit.ts';
 import type { OffsetDeleteRequest, OffsetDeleteResponse } from '../../messages/47_offset_delete.ts';
 import { Errors } from '../../model/error_codes.ts';
-import type { Failure } from '../../model/failure.ts';
+import { Failure } from '../../model/failure.ts';
 import { asOffset, asUuid } from '../../model/ids.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
@@ -21,7 +21,7 @@ import { groupNotFound } from '../group_failures.ts';
 import { type OffsetKey, offsetRecord, offsetTombstone } from '../group_records.ts';
 import type { GroupOffsets, OffsetStore } from './offset_store.ts';
 import { isOfOtherTopic, type StoredOffset } from './stored_offset.ts';
-import { isParked, TrashedOffsets } from './trashed_offsets.ts';
+import { TrashedOffsets } from './trashed_offsets.ts';
 
 type CommitResponse = MessageInput<typeof OffsetCommitResponse>;
 type DeleteResponse = MessageInput<typeof OffsetDeleteResponse>;
@@ -51,9 +51,22 @@ interface Swept {
   readonly records: CoordinatorRecord[];
   /** Whether the group has no other offsets. */
   readonly isLeftEmpty: boolean;
-  /** Number of offsets that were checked. */
-  readonly looked: number;
 }
+
+/** The offsets that a request commits or deletes. */
+export interface OffsetChange {
+  readonly groupId: string;
+  readonly topics: readonly {
+    readonly name: string;
+    readonly partitions: readonly { readonly partitionIndex: number }[];
+  }[];
+}
+
+/** The answer to a request that would overwrite offsets of a deleted topic: see {@link OffsetOperations.makeRoom}. */
+export const OCCUPIED = new Failure(
+  Errors.COORDINATOR_LOAD_IN_PROGRESS,
+  'Offsets of a deleted topic with the same name are still being removed: try again',
+);
 
 const NO_RETENTION = -1n;
 const NO_OFFSET = -1n;
@@ -64,13 +77,13 @@ export class OffsetOperations {
   readonly #context: GroupContext;
   readonly #offsets: OffsetStore;
   readonly #rebalance: ClassicRebalance;
-  readonly #trashed: TrashedOffsets;
+  readonly trashed: TrashedOffsets;
 
   constructor(context: GroupContext, store: OffsetStore, rebalance: ClassicRebalance) {
     this.#context = context;
     this.#offsets = store;
     this.#rebalance = rebalance;
-    this.#trashed = new TrashedOffsets(store, context.topics, context.deletedTopics);
+    this.trashed = new TrashedOffsets(store, context.topics, context.deletedTopics);
   }
 
   /** Handles OffsetCommit, with topics by name. All offsets of a request are written in one batch. */
@@ -78,11 +91,29 @@ export class OffsetOperations {
     const group = this.#context.groups.get(request.groupId);
     const problem = check(group, request, { apiVersion, isTransactional: false });
     if (problem !== undefined) return problem;
+    if (this.#occupiedKeys(request).length > 0) return OCCUPIED;
     if (group instanceof ClassicGroup) this.#heardFrom(group, request.memberId);
     const nowMs = this.#context.clock.nowMs();
     const { retentionTimeMs } = request;
     const expireTimestampMs = retentionTimeMs === NO_RETENTION ? undefined : nowMs + Number(retentionTimeMs);
     return this.#store(request, { nowMs, expireTimestampMs });
+  }
+
+  #occupiedKeys({ groupId: group, topics }: OffsetChange): OffsetKey[] {
+    const keys: OffsetKey[] = [];
+    for (const { name: topic, partitions } of topics) {
+      for (const { partitionIndex: partition } of partitions) {
+        const key = { group, topic, partition };
+        if (this.trashed.holdsGone(key)) keys.push(key);
+      }
+    }
+    return keys;
+  }
+
+  /** Moves or deletes the offsets of deleted topics that a request would overwrite. */
+  makeRoom(request: OffsetChange): CoordinatorResult<void> {
+    const { records } = this.trashed.dispose(this.#occupiedKeys(request));
+    return { records, response: undefined, isDivisible: true };
   }
 
   #heardFrom(group: ClassicGroup, memberId: string): void {
@@ -99,6 +130,7 @@ export class OffsetOperations {
     const group = this.#context.groups.get(request.groupId);
     const problem = check(group, request, { apiVersion, isTransactional: true });
     if (problem !== undefined) return problem;
+    if (this.#occupiedKeys(request).length > 0) return OCCUPIED;
     const nowMs = this.#context.clock.nowMs();
     return { ...this.#store(request, { nowMs, expireTimestampMs: undefined }), transaction };
   }
@@ -139,7 +171,7 @@ export class OffsetOperations {
     const group = this.#context.groups.get(groupId);
     const refused = group?.checkFetch(client);
     if (refused !== undefined) return { groupId, topics: [], errorCode: refused.code };
-    if (this.#trashed.areOnTheirWay(groupId, topics)) {
+    if (this.trashed.areOnTheirWay(groupId, topics)) {
       return { groupId, topics: [], errorCode: Errors.COORDINATOR_LOAD_IN_PROGRESS };
     }
     const offsets = group === undefined ? NO_OFFSETS : this.#offsets.ofGroup(groupId);
@@ -148,13 +180,15 @@ export class OffsetOperations {
       Array.from(offsets, ([name, partitions]) => ({
         name,
         topicId: ZERO_UUID,
-        partitionIndexes: [...partitions.keys()],
-      })).filter(({ name }) => !isParked(name));
+        partitionIndexes: [...partitions.keys()].filter(
+          index => !this.trashed.isGone(name, partitions.get(index)!),
+        ),
+      })).filter(({ partitionIndexes }) => partitionIndexes.length > 0);
     return {
       groupId,
       errorCode: Errors.NONE,
       topics: asked.map(({ name, topicId, partitionIndexes }) => {
-        const partitions = isParked(name) ? undefined : offsets.get(name);
+        const partitions = offsets.get(name);
         return {
           name,
           partitions: partitionIndexes.map(index => {
@@ -162,7 +196,8 @@ export class OffsetOperations {
               requireStable && this.#offsets.isPending({ group: groupId, topic: name, partition: index });
             const stored = partitions?.get(index);
             if (isUnstable) return fetchedPartition(index, 'unstable');
-            return fetchedPartition(index, stored && isOfOtherTopic(stored, topicId) ? undefined : stored);
+            const isHidden = stored && (isOfOtherTopic(stored, topicId) || this.trashed.isGone(name, stored));
+            return fetchedPartition(index, isHidden ? undefined : stored);
           }),
         };
       }),
@@ -170,11 +205,13 @@ export class OffsetOperations {
   }
 
   /** Handles OffsetDelete (KIP-496). Offsets of subscribed topics are kept. */
-  delete({ groupId, topics }: OffsetDeleteRequest): CoordinatorResult<DeleteResponse> | Failure {
+  delete(request: OffsetDeleteRequest): CoordinatorResult<DeleteResponse> | Failure {
+    const { groupId, topics } = request;
     const group = this.#context.groups.get(groupId);
     if (group === undefined) return groupNotFound(groupId);
     const refused = group.checkOffsetDelete();
     if (refused !== undefined) return refused;
+    if (this.#occupiedKeys(request).length > 0) return OCCUPIED;
     const records: CoordinatorRecord[] = [];
     const deleted = topics.map(({ name, partitions }) => ({
       name,
@@ -193,38 +230,32 @@ export class OffsetOperations {
 
   /** Tombstones for all offsets of a group. */
   deleteAll(groupId: string): CoordinatorRecord[] {
-    return tombstones(Array.from(this.#offsets.allOf(groupId), ([key]) => key));
+    return tombstones(this.keysOf(groupId));
   }
 
-  /** Deletes the offsets of deleted topics in all groups, or moves them to the trash. */
-  deleteTopics(topics: readonly string[]): CoordinatorRecord[] {
-    return this.#trashed.dispose(this.#offsets.keysOfTopics(topics)).records;
+  keysOf(groupId: string): IterableIterator<OffsetKey> {
+    return this.#offsets.keysOf(groupId);
   }
 
   /**
-   * Finds the offsets of deleted topics, even if there is a new topic with the same name, and expired offsets.
+   * Finds the offsets of deleted topics among some keys of a group, and expired offsets.
    * @param expires whether to look for expired offsets
    */
-  sweep(group: Group, { expires }: { readonly expires: boolean }): Swept {
+  sweep(group: Group, keys: readonly OffsetKey[], { expires }: { readonly expires: boolean }): Swept {
     const doomed: OffsetKey[] = [];
     const gone: OffsetKey[] = [];
-    let looked = 0;
-    for (const [key, stored] of this.#offsets.allOf(group.id)) {
-      looked++;
-      if (this.#isGone(key.topic, stored)) gone.push(key);
-      else if (expires && this.#isExpired(group, key, stored)) doomed.push(key);
+    for (const key of keys) {
+      const stored = expires ? this.#offsets.get(key) : undefined;
+      if (this.trashed.holdsGone(key)) gone.push(key);
+      else if (stored !== undefined && this.#isExpired(group, key, stored)) doomed.push(key);
     }
-    const { records, keepsAny } = this.#trashed.dispose(gone);
+    const { records: disposed, keepsAny } = this.trashed.dispose(gone);
+    const records = [...tombstones(doomed), ...disposed];
+    const mayBeEmpty = !keepsAny && !this.#offsets.hasPending(group.id);
     return {
-      records: [...tombstones(doomed), ...records],
-      isLeftEmpty: !keepsAny && doomed.length + gone.length === looked && !this.#offsets.hasPending(group.id),
-      looked,
+      records,
+      isLeftEmpty: mayBeEmpty && this.#offsets.countOf(group.id, records.length) === records.length,
     };
-  }
-
-  #isGone(topic: string, stored: StoredOffset): boolean {
-    const present = this.#context.topics().byName(topic)?.id;
-    return present === undefined || isOfOtherTopic(stored, present);
   }
 
   #isExpired(group: Group, key: OffsetKey, stored: StoredOffset): boolean {

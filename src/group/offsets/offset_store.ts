@@ -1,4 +1,5 @@
 import type { ProducerId } from '../../model/ids.ts';
+import { ZERO_UUID } from '../../model/uuid.ts';
 import type { OffsetKey } from '../group_records.ts';
 import type { StoredOffset } from './stored_offset.ts';
 
@@ -58,6 +59,12 @@ export class OffsetStore {
   readonly #pending = new Map<ProducerId, OffsetTable>();
   /** The producers of {@link #pending} by group. No set is empty. */
   readonly #openTransactions = new Map<string, Set<ProducerId>>();
+  #lastWithoutTopicId: bigint | undefined;
+
+  /** The `recordOffset` of the last offset that was stored without a topic id. */
+  get lastWithoutTopicId(): bigint | undefined {
+    return this.#lastWithoutTopicId;
+  }
 
   /** Number of committed offsets. */
   get size(): number {
@@ -72,7 +79,18 @@ export class OffsetStore {
     return this.#committed.groups.get(group) ?? NO_OFFSETS;
   }
 
+  /** Number of committed offsets of a group. Counting stops above `limit`. */
+  countOf(group: string, limit = Infinity): number {
+    let count = 0;
+    for (const { size } of this.ofGroup(group).values()) {
+      count += size;
+      if (count > limit) break;
+    }
+    return count;
+  }
+
   set(key: OffsetKey, stored: StoredOffset): void {
+    if (stored.topicId === ZERO_UUID) this.#lastWithoutTopicId = stored.recordOffset;
     this.#committed.set(key, stored);
   }
 
@@ -83,6 +101,7 @@ export class OffsetStore {
       table = new OffsetTable();
       this.#pending.set(producerId, table);
     }
+    if (stored.topicId === ZERO_UUID) this.#lastWithoutTopicId = stored.recordOffset;
     table.set(key, stored);
     let producers = this.#openTransactions.get(key.group);
     if (producers === undefined) {
@@ -117,9 +136,13 @@ export class OffsetStore {
     for (const producerId of this.#openTransactions.get(group) ?? []) yield this.#pending.get(producerId)!;
   }
 
-  /** Whether an open transaction may change the offset. */
-  isPending(key: OffsetKey): boolean {
-    for (const table of this.#pendingTables(key.group)) if (table.get(key) !== undefined) return true;
+  /** Whether an open transaction may change the offset, to a value that passes the test. */
+  isPending(key: OffsetKey, passes: (stored: StoredOffset) => boolean = () => true): boolean {
+    if (!this.hasPending(key.group)) return false;
+    for (const table of this.#pendingTables(key.group)) {
+      const stored = table.get(key);
+      if (stored !== undefined && passes(stored)) return true;
+    }
     return false;
   }
 
@@ -128,22 +151,11 @@ export class OffsetStore {
     return this.#openTransactions.has(group);
   }
 
-  /** All committed and pending offsets of a group. A key may occur several times. */
-  *allOf(group: string): Iterable<[OffsetKey, StoredOffset]> {
+  /** The keys of all committed and pending offsets of a group. A key may occur several times. */
+  *keysOf(group: string): IterableIterator<OffsetKey> {
     for (const { groups } of [this.#committed, ...this.#pendingTables(group)]) {
       for (const [topic, partitions] of groups.get(group) ?? []) {
-        for (const [partition, stored] of partitions) yield [{ group, topic, partition }, stored];
-      }
-    }
-  }
-
-  /** The keys of all committed and pending offsets of some topics. A key may occur several times. */
-  *keysOfTopics(topics: readonly string[]): Iterable<OffsetKey> {
-    for (const { groups } of [this.#committed, ...this.#pending.values()]) {
-      for (const [group, offsets] of groups) {
-        for (const topic of topics) {
-          for (const partition of offsets.get(topic)?.keys() ?? []) yield { group, topic, partition };
-        }
+        for (const partition of partitions.keys()) yield { group, topic, partition };
       }
     }
   }

@@ -10,7 +10,7 @@ import type { ConsumerClient } from '../group_client.ts';
 import { consumerGroup, type GroupContext, type GroupResult, NO_RECORDS } from '../group_context.ts';
 import { topicsHash } from '../group_topics.ts';
 import { isSameSet } from '../same_set.ts';
-import { compileTopicPattern, type TopicPattern } from './topic_pattern.ts';
+import { checkTopicPattern, compileTopicPattern, type TopicPattern } from './topic_pattern.ts';
 
 /** The time between two searches of a group. */
 const MIN_INTERVAL_MS = 10_000;
@@ -29,11 +29,13 @@ interface Search {
 interface Progress {
   readonly groupId: string;
   readonly mayDescribe: ConsumerClient['mayDescribe'];
-  readonly patterns: ReadonlyMap<string, TopicPattern>;
+  /** The expressions that are not done. Only the first is compiled, since each may take megabytes. */
+  readonly regexes: string[];
+  pattern: TopicPattern | undefined;
   readonly found: ReadonlyMap<string, Set<string>>;
   /** The names of all topics. */
   readonly topics: readonly string[];
-  /** Topics before it are done. */
+  /** Topics before it are done for the first expression. */
   next: number;
 }
 
@@ -60,8 +62,7 @@ export class RegexResolver {
         `Members of group ${group.id} subscribe to ${present.size} different regular expressions, and no more are allowed: use one that the group has`,
       );
     }
-    const pattern = compileTopicPattern(regex);
-    return failed(pattern) ? pattern : undefined;
+    return checkTopicPattern(regex);
   }
 
   /** Called after each heartbeat: searches if the group has a new regular expression, or there may be new topics. */
@@ -90,20 +91,15 @@ export class RegexResolver {
   #start(key: string, groupId: string, mayDescribe: ConsumerClient['mayDescribe']): GroupResult {
     const group = consumerGroup(this.#context, groupId);
     if (group === undefined) return NO_RECORDS;
-    const { clock, logger, topics, topicsLayout } = this.#context;
+    const { clock, topics, topicsLayout } = this.#context;
     this.#searches.set(group, { startedMs: clock.monotonicMs(), layout: topicsLayout() });
-    const patterns = new Map<string, TopicPattern>();
-    for (const regex of group.subscribedRegexes) {
-      const pattern = compileTopicPattern(regex);
-      // Another release or Apache Kafka accepted it.
-      if (failed(pattern)) logger.error(pattern.message, { group: groupId });
-      patterns.set(regex, failed(pattern) ? () => false : pattern);
-    }
+    const regexes = [...group.subscribedRegexes];
     return this.#continue(key, {
       groupId,
       mayDescribe,
-      patterns,
-      found: new Map(Array.from(patterns.keys(), regex => [regex, new Set()])),
+      regexes,
+      pattern: undefined,
+      found: new Map(Array.from(regexes, regex => [regex, new Set()])),
       topics: Array.from(topics().all(), ({ name }) => name),
       next: 0,
     });
@@ -112,17 +108,30 @@ export class RegexResolver {
   #continue(key: string, progress: Progress): GroupResult {
     const { clock, timers } = this.#context;
     const pacer = new Pacer(clock);
-    const { found, mayDescribe, patterns, topics } = progress;
-    while (progress.next < topics.length) {
+    const { found, groupId, mayDescribe, regexes, topics } = progress;
+    while (regexes.length > 0 && topics.length > 0) {
+      const regex = regexes[0]!;
       const topic = topics[progress.next++]!;
-      for (const [regex, matches] of patterns) {
-        if (matches(topic) && mayDescribe(topic)) found.get(regex)!.add(topic);
+      progress.pattern ??= this.#compile(groupId, regex);
+      if (progress.pattern(topic) && mayDescribe(topic)) found.get(regex)!.add(topic);
+      if (progress.next === topics.length) {
+        regexes.shift();
+        progress.pattern = undefined;
+        progress.next = 0;
       }
-      if (!pacer.step()) continue;
+      if (!pacer.isDue) continue;
       timers.schedule(key, REST_MS, () => this.#continue(key, progress));
       return NO_RECORDS;
     }
     return { records: this.#results(progress), response: undefined };
+  }
+
+  #compile(groupId: string, regex: string): TopicPattern {
+    const pattern = compileTopicPattern(regex);
+    if (!failed(pattern)) return pattern;
+    // Another release or Apache Kafka accepted it.
+    this.#context.logger.error(pattern.message, { group: groupId });
+    return () => false;
   }
 
   #results({ found, groupId }: Progress): CoordinatorRecord[] {

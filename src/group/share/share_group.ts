@@ -28,9 +28,11 @@ export class ShareGroup implements Group {
   readonly #members = new Map<string, ShareMember>();
   /** Each member's part of the target assignment. May have members whose other records are not replayed yet. */
   readonly #targets = new Map<string, Assignment>();
+  /** The partitions in the members' targets, by topic id. Undefined after a change, until somebody asks. */
+  #assigned: ReadonlyMap<string, ReadonlySet<number>> | undefined;
   #states = NO_STATE_TOPICS;
-  /** Undefined after a change, until somebody asks. */
-  #subscribedTopics: ReadonlySet<string> | undefined;
+  /** The number of members that subscribe to each topic; never 0. */
+  readonly #subscribers = new Map<string, number>();
   /**
    * The layout of the cluster's topics for which all partitions of the group were found to be initialized and assigned.
    * Not stored.
@@ -98,10 +100,21 @@ export class ShareGroup implements Group {
     return this.#targets.get(memberId) ?? NOTHING_ASSIGNED;
   }
 
-  /** The names of the topics that members subscribe to. */
-  get subscribedTopics(): ReadonlySet<string> {
-    this.#subscribedTopics ??= topicsOf(this.facts());
-    return this.#subscribedTopics;
+  /** The names of the topics that members subscribe to, once this member subscribes to `topics`. */
+  topicsAfter(memberId: string, topics: Iterable<string>): ReadonlySet<string> {
+    const before = this.#members.get(memberId)?.facts.topics;
+    const names = new Set<string>();
+    for (const [name, count] of this.#subscribers) if (count > 1 || !before?.has(name)) names.add(name);
+    for (const name of topics) names.add(name);
+    return names;
+  }
+
+  #countSubscriber(facts: MemberFacts | undefined, change: 1 | -1): void {
+    for (const name of facts?.topics ?? []) {
+      const count = (this.#subscribers.get(name) ?? 0) + change;
+      if (count === 0) this.#subscribers.delete(name);
+      else this.#subscribers.set(name, count);
+    }
   }
 
   /** The facts of all members. @param changed replaces the facts of the same member, or adds a member */
@@ -110,8 +123,28 @@ export class ShareGroup implements Group {
     if (changed !== undefined) yield changed;
   }
 
+  /** Whether the members' targets have these numbers of partitions, by topic id. */
+  targetsCover(counts: ReadonlyMap<string, number>): boolean {
+    this.#assigned ??= this.#collectTargets();
+    for (const [topicId, count] of counts) if (this.#assigned.get(topicId)?.size !== count) return false;
+    return true;
+  }
+
+  #collectTargets(): Map<string, Set<number>> {
+    const assigned = new Map<string, Set<number>>();
+    // There may be targets of members that are gone: compaction removes tombstones one by one.
+    for (const memberId of this.#members.keys()) {
+      for (const [topicId, partitions] of this.targetOf(memberId)) {
+        const known = assigned.get(topicId) ?? new Set();
+        for (const partition of partitions.keys()) known.add(partition);
+        assigned.set(topicId, known);
+      }
+    }
+    return assigned;
+  }
+
   isSubscribedTo(topic: string): boolean {
-    return this.subscribedTopics.has(topic);
+    return this.#subscribers.has(topic);
   }
 
   /** Applies a record of the group. Must accept any order, since compaction removes records. */
@@ -127,9 +160,12 @@ export class ShareGroup implements Group {
       case 'target':
         if (record.value === undefined) this.#targets.delete(record.memberId);
         else this.#targets.set(record.memberId, record.value);
+        this.#assigned = undefined;
         break;
       case 'member': {
-        this.#subscribedTopics = undefined;
+        this.#assigned = undefined;
+        this.#countSubscriber(record.value, 1);
+        this.#countSubscriber(this.#members.get(record.memberId)?.facts, -1);
         if (record.value === undefined) this.#members.delete(record.memberId);
         else {
           const { current = NEW_MEMBER } = this.#members.get(record.memberId) ?? {};
@@ -177,11 +213,4 @@ export function findShareGroup({ groups }: GroupContext, id: string): ShareGroup
   const group = groups.get(id);
   if (group === undefined) return groupNotFound(id);
   return group instanceof ShareGroup ? group : otherType(group, 'share');
-}
-
-/** The names of all topics to which members subscribe. */
-export function topicsOf(members: Iterable<MemberFacts>): ReadonlySet<string> {
-  const names = new Set<string>();
-  for (const { topics } of members) for (const topic of topics) names.add(topic);
-  return names;
 }

@@ -6,7 +6,7 @@ import { assignSimply } from '../assignors/simple.ts';
 import { type GroupContext, type GroupResult, NO_RECORDS } from '../group_context.ts';
 import { type GroupTopic, topicsHash } from '../group_topics.ts';
 import { isSameSet } from '../same_set.ts';
-import { ShareGroup, topicsOf } from './share_group.ts';
+import { ShareGroup } from './share_group.ts';
 import { type CurrentAssignment, type MemberFacts, NEW_MEMBER } from './share_member.ts';
 import {
   currentRecord,
@@ -81,7 +81,7 @@ export class ShareMembers {
       hasNewSubscription ||
       needs.topicsHash !== group.topicsHash ||
       initialized?.isRetry === true ||
-      (group.epoch === group.targetEpoch && !isAssigned(group, needs.counts));
+      (group.epoch === group.targetEpoch && !group.targetsCover(needs.counts));
     const epoch = group.epoch + (isRaised ? 1 : 0);
     if (isRaised) records.push(groupEpochRecord(group.id, { epoch, topicsHash: needs.topicsHash }));
     const target = this.#target(group, facts, { epoch, counts: needs.counts });
@@ -103,7 +103,7 @@ export class ShareMembers {
   }
 
   #needs(group: ShareGroup, changed: MemberFacts): Needs {
-    const names = topicsOf(group.facts(changed));
+    const names = group.topicsAfter(changed.id, changed.topics);
     const topics = this.#context.topics();
     const counts = new Map<string, number>();
     const uninitialized = new Map<string, { name: string; partitions: Set<number> }>();
@@ -184,8 +184,7 @@ export class ShareMembers {
 
   /** Removes a member that has left or that sent no heartbeat. The others get its partitions. */
   remove(group: ShareGroup, memberId: string): CoordinatorRecord[] {
-    const rest = [...group.facts()].filter(({ id }) => id !== memberId);
-    const hash = topicsHash(topicsOf(rest), this.#context.topics());
+    const hash = topicsHash(group.topicsAfter(memberId, []), this.#context.topics());
     return [
       ...memberTombstones(group.id, memberId),
       groupEpochRecord(group.id, { epoch: group.epoch + 1, topicsHash: hash }),
@@ -223,21 +222,6 @@ function missingPartitions({ states }: ShareGroup, { id, partitions }: GroupTopi
     if (initialized?.has(partition) !== true) missing.push(partition);
   }
   return missing;
-}
-
-/** Whether the members have all initialized partitions. */
-function isAssigned(group: ShareGroup, counts: ReadonlyMap<string, number>): boolean {
-  const assigned = new Map<string, Set<number>>();
-  // There may be targets of members that are gone: compaction removes tombstones one by one.
-  for (const memberId of group.members.keys()) {
-    for (const [topicId, partitions] of group.targetOf(memberId)) {
-      const known = assigned.get(topicId) ?? new Set();
-      for (const partition of partitions.keys()) known.add(partition);
-      assigned.set(topicId, known);
-    }
-  }
-  for (const [topicId, count] of counts) if (assigned.get(topicId)?.size !== count) return false;
-  return true;
 }
 
 /** The member's assignment when it has reached the target; `before` itself if nothing changes. */

@@ -1,6 +1,8 @@
 import type { ListTransactions, ListTransactionsRequest } from '../../messages/66_list_transactions.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
+import { Pacer } from '../../model/pacer.ts';
+import { patternSizeProblem } from '../../model/pattern_size.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { TRANSACTION_STATES, type Transaction } from '../../transaction/transaction.ts';
 import { accessOf } from '../authorization/access.ts';
@@ -31,31 +33,34 @@ export async function handleListTransactions(
   let matches = (_id: string) => true;
   if (transactionalIdPattern !== null && transactionalIdPattern !== '') {
     const { RE2JS } = await import('re2js');
+    const errorCode = Errors.INVALID_REGULAR_EXPRESSION;
+    const invalid = { throttleTimeMs: 0, errorCode, unknownStateFilters: [], transactionStates: [] };
+    if (patternSizeProblem(transactionalIdPattern) !== undefined) return invalid;
     try {
       const pattern = RE2JS.compile(transactionalIdPattern);
       matches = id => pattern.matches(id);
     } catch {
-      const errorCode = Errors.INVALID_REGULAR_EXPRESSION;
-      return { throttleTimeMs: 0, errorCode, unknownStateFilters: [], transactionStates: [] };
+      return invalid;
     }
   }
   const access = accessOf(context, services);
   const nowMs = clock.nowMs();
   const isLongEnough = ({ startedMs }: Transaction) =>
     durationFilter < 0n || (startedMs >= 0 && nowMs - startedMs > Number(durationFilter));
-  const transactionStates = listed
-    .filter(
-      ({ id, transaction }) =>
-        (stateFilters.length === 0 || stateFilters.includes(transaction.state)) &&
-        (producerIdFilters.length === 0 || producerIdFilters.includes(transaction.producerId)) &&
-        isLongEnough(transaction) &&
-        matches(id) &&
-        access.allows('DESCRIBE TransactionalId', id),
-    )
-    .map(({ id, transaction: { producerId, state } }) => ({
-      transactionalId: id,
-      producerId,
-      transactionState: state,
-    }));
+  const states = new Set(stateFilters);
+  const producerIds = new Set(producerIdFilters);
+  const pacer = new Pacer(clock);
+  const transactionStates: Response['transactionStates'][number][] = [];
+  for (const { id, transaction } of listed) {
+    const { producerId, state } = transaction;
+    const isWanted =
+      (states.size === 0 || states.has(state)) &&
+      (producerIds.size === 0 || producerIds.has(producerId)) &&
+      isLongEnough(transaction) &&
+      matches(id) &&
+      access.allows('DESCRIBE TransactionalId', id);
+    if (isWanted) transactionStates.push({ transactionalId: id, producerId, transactionState: state });
+    if (pacer.isDue) await pacer.rest();
+  }
   return { throttleTimeMs: 0, errorCode: Errors.NONE, unknownStateFilters, transactionStates };
 }

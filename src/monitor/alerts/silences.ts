@@ -1,5 +1,6 @@
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
+import { patternSizeProblem } from '../../model/pattern_size.ts';
 import type { Alert } from './alert.ts';
 import { type Matcher, matcherProblem, matchesAll } from './matchers.ts';
 import { parseTime } from './rfc3339.ts';
@@ -36,6 +37,8 @@ export function parseSilence(body: unknown, nowMs: number): SilenceRequest | Fai
     if (typeof name !== 'string' || typeof value !== 'string' || value.length > MAX_TEXT_LENGTH)
       return refuse('a matcher needs a name and a value, and may have isRegex and isEqual');
     const matcher = { name, value, isRegex: isRegex === true, isEqual: isEqual !== false };
+    const excess = matcher.isRegex ? patternSizeProblem(value) : undefined;
+    if (excess !== undefined) return refuse(`the regular expression for ${name} is too large: ${excess}`);
     const problem = matcherProblem(matcher);
     if (problem !== undefined) return refuse(problem);
     parsed.push(matcher);

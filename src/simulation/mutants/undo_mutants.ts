@@ -49,7 +49,7 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
     bug: "a group's offsets don't move with their topic",
     file: 'group/offsets/trashed_offsets.ts',
     find: '!this.#isOfPresentTopic(place)',
-    replace: '!isRestored',
+    replace: 'isParked(place.topic)',
   },
   {
     name: 'cut-commits-aborted',
