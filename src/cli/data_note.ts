@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
+import { retryWhileLocked } from '../io/locked_files.ts';
 import { makeFolder } from '../io/make_folder.ts';
 import { META_PROPERTIES_FILE, parseMetaProperties } from '../log/directories/meta_properties.ts';
 import { Errors } from '../model/error_codes.ts';
@@ -88,7 +89,7 @@ export class DataNote {
       if (readText(file) === text) return;
       makeFolder(this.#folder);
       fs.writeFileSync(`${file}.${process.pid}`, text);
-      fs.renameSync(`${file}.${process.pid}`, file);
+      retryWhileLocked(() => fs.renameSync(`${file}.${process.pid}`, file));
       this.#forgetRemoved();
     } catch {
       // The node also works without a note, for example if the home folder is read-only.

@@ -29,6 +29,7 @@ export interface DevOptions {
 }
 
 const MOST_BROKERS = 9;
+const KILL = process.platform === 'win32' ? 'taskkill /f /pid' : 'kill -9';
 
 /**
  * Runs a cluster on this machine until Ctrl-C, with one process per broker.
@@ -180,7 +181,7 @@ The console shows the whole cluster: http://${http[0]}/console/`);
       say(`
 Watch a failover, from another terminal:
 
-  kill -9 ${victim.pid}     ends broker ${victim.node.id}: its partitions get new leaders in a fraction of a second, and clients continue
+  ${KILL} ${victim.pid}     ends broker ${victim.node.id}: its partitions get new leaders in a fraction of a second, and clients continue
   ${restart(victim.node)}     starts it again`);
     }
     say('\nCtrl-C stops all.');

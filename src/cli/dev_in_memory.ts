@@ -1,4 +1,5 @@
 import process from 'node:process';
+import { errorCode } from '../io/disk_errors.ts';
 import { startCluster } from '../testing/start_cluster.ts';
 import type { DevOptions } from './dev.ts';
 import { ExitCode } from './exit_codes.ts';
@@ -35,12 +36,23 @@ function pair(setting: string): readonly [key: string, value: string] {
   return at < 0 ? [setting, ''] : [setting.slice(0, at), setting.slice(at + 1)];
 }
 
+function hasEnded(parent: number): boolean {
+  if (process.platform !== 'win32') return process.ppid !== parent;
+  // Windows gives an orphan no new parent.
+  try {
+    process.kill(parent, 0);
+    return false;
+  } catch (error) {
+    return errorCode(error) === 'ESRCH';
+  }
+}
+
 /** Resolves when the parent process has ended, or after SIGTERM or SIGINT. */
 function endOfParent(): Promise<void> {
   const parent = process.ppid;
   return new Promise(resolve => {
     const timer = setInterval(() => {
-      if (process.ppid !== parent) end();
+      if (hasEnded(parent)) end();
     }, PARENT_INTERVAL_MS);
     const end = () => {
       clearInterval(timer);

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import process from 'node:process';
 import readline from 'node:readline';
 import type { LocalNode } from './local_layout.ts';
-import { startServing } from './serve_process.ts';
+import { signalServing, startServing } from './serve_process.ts';
 
 interface LocalBrokerEvents {
   /** The broker has written a line to its log. */
@@ -83,7 +83,7 @@ export class LocalBroker {
   }
 
   signal(signal: NodeJS.Signals): void {
-    if (this.isRunning) this.#child.kill(signal);
+    if (this.isRunning) signalServing(this.#child, signal);
   }
 
   /** Shuts the broker down cleanly; a second call kills it. */

@@ -26,6 +26,7 @@ export function startServing(
     stdio: ['pipe', 'pipe', stderr],
     // In a separate process group, so that Ctrl-C reaches only this process, which then stops the brokers.
     detached: true,
+    windowsHide: true,
     env,
   });
   child.stdin!.on('error', () => {});
@@ -40,4 +41,10 @@ export function startServing(
     child.on('error', error => resolve({ how: `could not be started: ${error.message}`, isClean: false }));
   });
   return { child, ended };
+}
+
+/** Signals a process of {@link startServing}. On Windows every signal kills, so the end of stdin stands for SIGTERM. */
+export function signalServing(child: ChildProcess, signal: NodeJS.Signals): void {
+  if (signal === 'SIGTERM' && process.platform === 'win32') child.stdin!.destroy();
+  else child.kill(signal);
 }

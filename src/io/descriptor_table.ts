@@ -159,6 +159,13 @@ export class DescriptorTable {
     for (const entry of this.#byPath.get(path.resolve(file)) ?? []) entry.unlinking();
   }
 
+  /** Parks the idle files in a directory. Windows refuses to rename one with open files. */
+  parkBelow(directory: string): void {
+    const prefix = path.resolve(directory) + path.sep;
+    for (const entry of this.#open) if (entry.canPark && entry.path.startsWith(prefix)) entry.park();
+    this.refill();
+  }
+
   /** To be called after a rename. */
   renamed(from: string, to: string, { isDirectory }: { readonly isDirectory: boolean }): void {
     const [source, target] = [path.resolve(from), path.resolve(to)];

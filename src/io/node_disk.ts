@@ -16,6 +16,7 @@ import { type DescriptorTable, processDescriptors } from './descriptor_table.ts'
 import { lockDirectory } from './directory_lock.ts';
 import { DirectorySpaces } from './directory_space.ts';
 import { asDiskError, CANNOT_SYNC, errorCode, withDiskErrors } from './disk_errors.ts';
+import { retryWhileLocked } from './locked_files.ts';
 import { makeFolder } from './make_folder.ts';
 import { NodeFile } from './node_file.ts';
 import { directoryShare, directoryThreads, type FileThreads } from './thread_pool.ts';
@@ -117,7 +118,8 @@ export class NodeDisk implements Disk {
     withDiskErrors(`rename to ${to}:`, from, () => {
       const isDirectory = fs.lstatSync(from).isDirectory();
       this.#table.unlinking(to);
-      fs.renameSync(from, to);
+      if (isDirectory && process.platform === 'win32') this.#table.parkBelow(from);
+      retryWhileLocked(() => fs.renameSync(from, to));
       this.#table.renamed(from, to, { isDirectory });
     });
   }
@@ -131,7 +133,7 @@ export class NodeDisk implements Disk {
       const isLarge = stats.isFile() && stats.size >= LARGE_FILE_BYTES;
       const last = isLarge ? this.#descriptor(path, O_RDONLY) : undefined;
       try {
-        fs.unlinkSync(path);
+        retryWhileLocked(() => fs.unlinkSync(path));
       } finally {
         last?.close(stats.size);
       }
@@ -153,7 +155,7 @@ export class NodeDisk implements Disk {
         else this.remove(below);
       }
       this.#table.unlinking(folder);
-      fs.rmdirSync(folder);
+      retryWhileLocked(() => fs.rmdirSync(folder));
     });
   }
 

@@ -183,3 +183,15 @@ test('without any descriptor, a node waits for one and at last exits with the ca
   wait.mock.mockImplementation(() => void system.limit++);
   assert.equal(written('a').sizeBytes, 1);
 });
+
+test('the files of a directory can be parked for its rename, and stay usable', context => {
+  const { disk, folder, system, table } = limited(context, {});
+  disk.makeDirectory(`${folder}/log`);
+  const file = disk.open(`${folder}/log/a`, 'create-new');
+  disk.open(`${folder}/log-other`, 'create-new');
+  file.write(0, [Buffer.from('kept')]);
+  table.parkBelow(`${folder}/log`);
+  assert.equal(system.open.size, 1);
+  disk.rename(`${folder}/log`, `${folder}/moved`);
+  assert.equal(file.readNow(0, 4).toString(), 'kept');
+});

@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import path from 'node:path';
+import { retryWhileLocked } from '../../io/locked_files.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import { fileText } from '../../model/file_text.ts';
@@ -32,7 +33,7 @@ export const secureCertificate: Action<[folder: string, name: string, hosts: str
     } finally {
       fs.closeSync(descriptor);
     }
-    fs.renameSync(fresh, file);
+    retryWhileLocked(() => fs.renameSync(fresh, file));
   } catch (error) {
     return new Failure(Errors.INVALID_REQUEST, `Cannot make the certificate: ${(error as Error).message}`);
   }

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import process from 'node:process';
 import readline from 'node:readline';
-import { type End, startServing } from '../../cluster/serve_process.ts';
+import { type End, signalServing, startServing } from '../../cluster/serve_process.ts';
 import type { BrokerPlan } from './broker_plans.ts';
 
 /** The process of one broker. */
@@ -34,6 +34,6 @@ export function startBroker({ overrides }: BrokerPlan, args: readonly string[]):
     pid: child.pid ?? 0,
     ready,
     ended,
-    signal: signal => child.kill(signal),
+    signal: signal => signalServing(child, signal),
   };
 }

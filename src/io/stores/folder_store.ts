@@ -2,6 +2,7 @@
  * A folder as an object store. An object is written to a temporary file, synced, and then renamed. A conditional write
  * makes a hard link instead, which fails if the name exists, on NFS too. No call blocks the event loop.
  */
+
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
@@ -18,6 +19,7 @@ import {
 } from '../../model/object_store.ts';
 import { describeLocation } from '../../model/store_location.ts';
 import { errorCode } from '../disk_errors.ts';
+import { retryWhileLockedAsync } from '../locked_files.ts';
 import { ignoring, makeFolders, syncFolder, walk, withFile } from './folder_files.ts';
 import { type StoreCall, StoreCalls, StoreError } from './store_calls.ts';
 import { checkDownloadSize, checkedKey } from './store_limits.ts';
@@ -195,7 +197,7 @@ export class FolderStore implements ObjectStore {
     for (let attempt = 1; ; attempt++) {
       try {
         if (attempt > 1) await makeFolders(path.dirname(file));
-        await (ifAbsent ? fs.link(temporary, file) : fs.rename(temporary, file));
+        await (ifAbsent ? fs.link(temporary, file) : retryWhileLockedAsync(() => fs.rename(temporary, file)));
         break;
       } catch (error) {
         const code = errorCode(error) ?? '';
