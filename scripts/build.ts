@@ -8,6 +8,7 @@
 import fs from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
+import { commitOf } from './build_commit.ts';
 import { licensesOf } from './build_licenses.ts';
 import { bundlePage } from './build_page.ts';
 import { testingTypes } from './testing_types.ts';
@@ -98,9 +99,19 @@ const S3_CLIENT = {
 /** Builds the commands, the node, `odradek/testing` and the console's page. @returns what went into which file */
 export async function bundle(folder: string): Promise<Metafile> {
   fs.rmSync(folder, { recursive: true, force: true });
+  const stamp = { BUILD_COMMIT: JSON.stringify(commitOf('.')) };
   const parts = await Promise.all([
     ...[SINGLE_FILES, TESTING, S3_CLIENT, COMMANDS].map(
-      async part => (await build({ ...SHARED, ...part, outdir: folder })).metafile,
+      async (part: BuildOptions) =>
+        (
+          await build({
+            ...SHARED,
+            ...part,
+            define: { ...part.define, ...stamp },
+            metafile: true,
+            outdir: folder,
+          })
+        ).metafile,
     ),
     bundlePage(`${folder}/console`),
   ]);

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { VERSION } from '../model/version.ts';
+import { COMMIT, VERSION } from '../model/version.ts';
 import type { Session } from './run_action.ts';
 
 /** The program without its commands. */
@@ -7,7 +7,7 @@ export function emptyProgram(session: Session): Command {
   const { program: name, stderr, stdout } = session.terminal;
   return new Command(name)
     .description('A fault-tolerant distributed log that speaks Kafka on every surface.')
-    .version(VERSION, '-v, --version', 'print the version')
+    .version(`${VERSION} (commit ${COMMIT})`, '-v, --version', 'print the version')
     .helpOption('-h, --help', 'print this help')
     .showHelpAfterError('Run with --help to see the commands and options.')
     .configureOutput({

@@ -1,2 +1,8 @@
 /** The version in package.json. */
-export const VERSION = '0.1.0';
+export const VERSION = '0.2.0';
+
+/** Defined by the build (scripts/build_commit.ts). */
+declare const BUILD_COMMIT: string | undefined;
+
+/** The abbreviated hash of the commit that this program was built from, or `unknown`. */
+export const COMMIT = typeof BUILD_COMMIT === 'string' ? BUILD_COMMIT : 'unknown';

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { bundle } from '../../scripts/build.ts';
+import { commitOf } from '../../scripts/build_commit.ts';
 import { VERSION } from '../../src/model/version.ts';
 
 test('the bundle contains all that the program uses from packages that it imports on demand', async () => {
@@ -84,7 +85,10 @@ test('the bundle starts, and without a bundle bin/odradek explains how to build 
 
     await bundle(path.join(folder, 'dist'));
     const version = odradek('--version');
-    assert.deepEqual([version.status, version.stdout, version.stderr], [0, `${VERSION}\n`, '']);
+    assert.deepEqual(
+      [version.status, version.stdout, version.stderr],
+      [0, `${VERSION} (commit ${commitOf('.')})\n`, ''],
+    );
     const help = odradek('--help');
     assert.equal(help.status, 0);
     assert.match(help.stdout, /^Usage: \S+odradek /);

@@ -26,7 +26,12 @@ export interface Me {
   readonly readOnly: boolean;
   /** Why the request may change nothing, and what to do; null if it may. */
   readonly why: string | null;
-  readonly node: { readonly id: number; readonly clusterId: string | null; readonly version: string };
+  readonly node: {
+    readonly id: number;
+    readonly clusterId: string | null;
+    readonly version: string;
+    readonly commit: string;
+  };
 }
 
 /**

@@ -1,6 +1,6 @@
 import { type Context, Hono } from 'hono';
 import { deleteCookie, setCookie } from 'hono/cookie';
-import { VERSION } from '../../model/version.ts';
+import { COMMIT, VERSION } from '../../model/version.ts';
 import type { Me } from '../api/session.ts';
 import type { ConsoleServices } from '../console_services.ts';
 import { addressOf, isSecure, SESSION_COOKIE, tokensOf, visitorFor } from '../guard.ts';
@@ -24,7 +24,12 @@ export function sessionRoutes({ access, identity, monitor, peers, settings }: Co
       hasAcls: isAllowed !== undefined,
       readOnly: why !== null,
       why,
-      node: { id: settings().nodeId, clusterId: monitor.parts?.clusterId ?? null, version: VERSION },
+      node: {
+        id: settings().nodeId,
+        clusterId: monitor.parts?.clusterId ?? null,
+        version: VERSION,
+        commit: COMMIT,
+      },
     };
   };
   return new Hono()

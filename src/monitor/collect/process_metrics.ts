@@ -1,12 +1,12 @@
-import { VERSION } from '../../model/version.ts';
+import { COMMIT, VERSION } from '../../model/version.ts';
 import { counter, gauge, gauges, type MetricFamily } from '../metric.ts';
 import type { ScrapeSource } from '../scrape_source.ts';
 import { summary } from './summary.ts';
 
 /** Metrics of the process, its event loop and its disk, which exist before the node has started. */
 export function* processMetrics({ facts, sampler, syncTimes, clock }: ScrapeSource): Iterable<MetricFamily> {
-  yield gauges({ name: 'odradek_build_info', help: 'The version of this node.' }, [
-    { labels: { version: VERSION }, value: 1 },
+  yield gauges({ name: 'odradek_build_info', help: 'The version and commit of this node.' }, [
+    { labels: { version: VERSION, commit: COMMIT }, value: 1 },
   ]);
   const { user, system } = facts.cpuSeconds();
   yield counter({ name: 'process_cpu_seconds', help: 'CPU time of the process.' }, user + system);

@@ -144,6 +144,11 @@ function Who() {
   return (
     <>
       <div class="nav-foot-row">
+        <span class="cut" title={`Odradek ${me.node.version}, commit ${me.node.commit}`}>
+          {me.node.version} · {me.node.commit}
+        </span>
+      </div>
+      <div class="nav-foot-row">
         <span class="cut">
           Node {me.node.id}
           {me.user === null ? '' : ` · ${me.user}`}

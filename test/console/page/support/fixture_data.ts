@@ -65,7 +65,7 @@ export class FixtureData {
     hasAcls: false,
     readOnly: false,
     why: null,
-    node: { id: 1, clusterId: 'gm5AckYCSwuoi0-M8WiXjQ', version: '0.1.0' },
+    node: { id: 1, clusterId: 'gm5AckYCSwuoi0-M8WiXjQ', version: '0.2.0', commit: '3f9c2a71be' },
   };
   recent: RecentEvent[] = [];
   readonly users: readonly ClusterUser[] = [
@@ -107,7 +107,7 @@ export class FixtureData {
       listeners: [{ name: 'PLAINTEXT', host: '127.0.0.1', port: 9091 + id }],
       isFenced: id === 2 && this.isBroker2Gone,
       isInControlledShutdown: false,
-      version: '0.1.0',
+      version: '0.2.0',
       roles: ['broker', 'controller'],
       isController: id === 1,
       leaders: rows.filter(({ leader }) => leader === id).length,
@@ -138,7 +138,7 @@ export class FixtureData {
     return {
       clusterId: 'gm5AckYCSwuoi0-M8WiXjQ',
       nodeId: 1,
-      version: '0.1.0',
+      version: '0.2.0',
       controller: { id: 1, epoch: 7 },
       health: {
         status: gone ? 'yellow' : 'green',
