@@ -6,6 +6,7 @@ import { listed } from '../model/counted.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { randomUuid } from '../model/uuid.ts';
+import { formatHostPort } from '../settings/address.ts';
 import { basedOn, type MirrorParts, mapLimited } from './mirror_parts.ts';
 import { ALL_NAMES, checkPattern } from './name_pattern.ts';
 import { checkSourceId, readSourceTopics, withSource } from './source/source_client.ts';
@@ -55,6 +56,17 @@ export async function store(
   return failed(answer) ? answer : next;
 }
 
+/** The id alone does not tell, since configurations that are copied from examples share theirs. */
+function isThisCluster({ clusterId, image }: MirrorParts, { metadata }: ClusterClient): boolean {
+  const own = [...image().cluster.brokers.values()].flatMap(({ listeners }) =>
+    [...listeners.values()].map(formatHostPort),
+  );
+  return (
+    metadata.clusterId === clusterId() &&
+    [...metadata.brokers.values()].some(broker => own.includes(formatHostPort(broker)))
+  );
+}
+
 /** Connects to the source of a mirror that is not stored yet. */
 export async function withNewMirror(
   parts: MirrorParts,
@@ -85,9 +97,9 @@ export async function withNewMirror(
   if (failed(draft)) return draft;
   return await withSource(parts, draft, async source => {
     const mirror = { ...draft, sourceClusterId: source.metadata.clusterId ?? '' };
-    if (mirror.sourceClusterId === parts.clusterId()) {
+    if (isThisCluster(parts, source)) {
       return invalid(
-        `${mirror.servers} has the id of this cluster, ${mirror.sourceClusterId}: --from names the source, and -B the cluster that gets the copies`,
+        `${mirror.servers} is this cluster: --from names the source, and -B the cluster that gets the copies`,
       );
     }
     const sourceTopics = await readSourceTopics(source, mirror, { withOperations: true });

@@ -3,6 +3,7 @@ import { DAMAGE_MUTANTS } from './damage_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
 import { MACHINE_MUTANTS } from './machine_mutants.ts';
+import { MIRROR_MUTANTS } from './mirror_mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { OVERLOAD_MUTANTS } from './overload_mutants.ts';
 import { RECOVERY_MUTANTS } from './recovery_mutants.ts';
@@ -323,6 +324,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...GROUP_MUTANTS,
   ...COMPACTION_MUTANTS,
   ...DAMAGE_MUTANTS,
+  ...MIRROR_MUTANTS,
   ...UNDO_MUTANTS,
   ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,

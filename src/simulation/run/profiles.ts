@@ -1,4 +1,5 @@
 import { DISASTER_PROFILES } from '../disaster/profiles.ts';
+import { MIRROR_PROFILES } from '../mirror/profiles.ts';
 import { FULL_DISKS } from '../scenarios/full_disks.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 import { WRONG_CLOCKS } from '../scenarios/wrong_clocks.ts';
@@ -99,6 +100,8 @@ export interface Profile {
   readonly hasStreams?: boolean;
   /** Whether operators delete topics and records, and restore them. */
   readonly undoes?: boolean;
+  /** Whether a second cluster mirrors the first. Such runs have their own clients and checks (`mirror/`). */
+  readonly hasStandby?: boolean;
   /** Whether the majority of the controllers is lost after the faults (`disaster/`). */
   readonly disaster?: 'clean' | 'anytime';
   /** Whether disks and links hang or crawl. If that is the only fault, the progress invariants apply. */
@@ -437,6 +440,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     hasStreams: true,
   },
   ...DISASTER_PROFILES,
+  ...MIRROR_PROFILES,
   /** One clock at a time is wrong by a year, and nothing may expire. */
   clocks: {
     ...BASE,

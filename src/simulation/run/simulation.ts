@@ -12,6 +12,7 @@ import { SickMachines } from '../faults/sick_machines.ts';
 import { Invariants } from '../invariants/invariants.ts';
 import { ProgressInvariants } from '../invariants/progress_invariants.ts';
 import { TruthInvariant } from '../invariants/truth_invariant.ts';
+import { TwoSites } from '../mirror/two_sites.ts';
 import { SeededRandom } from '../seeded_random.ts';
 import { Workload } from '../workload/workload.ts';
 import { World } from '../world/world.ts';
@@ -180,7 +181,7 @@ export class Simulation {
     const rejected = (error: unknown) => this.world.fail('A rejected promise was not handled', error);
     process.on('unhandledRejection', rejected);
     try {
-      return await this.#run();
+      return await (this.#options.profile.hasStandby === true ? this.#runTwoSites() : this.#run());
     } catch (error) {
       throw new SimulationFailure(this, this.world.violation ?? error);
     } finally {
@@ -188,7 +189,18 @@ export class Simulation {
     }
   }
 
+  async #runTwoSites(): Promise<SimulationReport> {
+    const { profile, chaosMs = profile.chaosMs } = this.#options;
+    // The length of the faults decides when the switches happen, so a run can't be cut at its failure.
+    this.isInChaos = false;
+    const sites = new TwoSites(this.world, { profile, random: this.#random.fork() });
+    await sites.run(chaosMs);
+    return { ...this.#report([], []), ...sites.counts };
+  }
+
   #opened(node: WorldNode, process: BrokerProcess): void {
+    // The invariants expect that a cluster's own clients and coordinators have written all of its batches.
+    if (this.#options.profile.hasStandby === true) return;
     const invariants = this.#disaster?.isMember(node) === true ? this.#recovered! : this.#invariants;
     invariants.opened(node, process);
   }

@@ -39,8 +39,8 @@ interface WorldWatcher {
 
 /** A cluster of whole nodes on simulated machines, with one network and one time. */
 export class World {
-  readonly time = new SimulatedTime();
-  readonly trace = new WorldTrace(this.time);
+  readonly time: SimulatedTime;
+  readonly trace: WorldTrace;
   readonly random: SeededRandom;
   readonly network: SimulatedNetwork;
   readonly nodes: readonly WorldNode[];
@@ -50,15 +50,24 @@ export class World {
   readonly #extraProperties = new Map<number, readonly string[]>();
   readonly #options: WorldOptions;
 
-  constructor(options: WorldOptions, watcher: WorldWatcher) {
+  /** @param site set for a further cluster, which shares the time, the network and the trace of the first */
+  constructor(
+    options: WorldOptions,
+    watcher: WorldWatcher,
+    site?: { readonly name: string; readonly first: World },
+  ) {
+    this.time = site?.first.time ?? new SimulatedTime();
+    this.trace = site?.first.trace ?? new WorldTrace(this.time);
     this.#options = options;
-    this.random = new SeededRandom(options.seed);
-    this.network = new SimulatedNetwork({
-      sendsFiles: true,
-      time: this.time,
-      random: this.random.fork(),
-      quality: { latencyMs: options.latencyMs, jitterMs: options.latencyMs },
-    });
+    this.random = site?.first.random.fork() ?? new SeededRandom(options.seed);
+    this.network =
+      site?.first.network ??
+      new SimulatedNetwork({
+        sendsFiles: true,
+        time: this.time,
+        random: this.random.fork(),
+        quality: { latencyMs: options.latencyMs, jitterMs: options.latencyMs },
+      });
     this.time.onEvent = sequence => this.trace.event(sequence);
     this.network.onSend = (_from, _to, bytes) => this.trace.sent(bytes);
     const count = options.combined + options.controllers + options.brokers;
@@ -66,6 +75,7 @@ export class World {
       const id = index + 1;
       return new WorldNode({
         id,
+        name: `${site?.name ?? 'node'}-${id}`,
         network: this.network,
         random: this.random.fork(),
         trace: this.trace,
@@ -76,9 +86,18 @@ export class World {
         diskCapacityBytes: options.diskCapacityBytes,
         watch: (node, process) => watcher.processOpened(node, process),
         ended: (node, failure) => watcher.processEnded(node, failure),
-        broken: (node, error) => this.fail(`${node.name} threw`, error),
+        broken: (node, error) => (site?.first ?? this).fail(`${node.name} threw`, error),
       });
     });
+  }
+
+  /** Adds a cluster of the same shape, whose nodes must not end by themselves. */
+  addSite(name: string): World {
+    const watcher: WorldWatcher = {
+      processOpened: () => {},
+      processEnded: (node, failure) => this.fail(`${node.name} ended by itself: ${failure}`),
+    };
+    return new World(this.#options, watcher, { name, first: this });
   }
 
   /** Reports a violation. The run ends after the current event. */
@@ -124,7 +143,7 @@ export class World {
 
   /** The lines of a node's server.properties. */
   propertiesOf(id: number): readonly string[] {
-    const name = `node-${id}`;
+    const { name } = this.node(id);
     const { machines } = this.#options;
     const voters = this.nodes
       .filter(node => this.isController(node.id))

@@ -13,6 +13,7 @@ import type { WorldTrace } from './world_trace.ts';
 
 interface WorldNodeOptions {
   readonly id: number;
+  readonly name: string;
   readonly network: SimulatedNetwork;
   readonly random: SeededRandom;
   readonly trace: WorldTrace;
@@ -61,7 +62,7 @@ export class WorldNode {
   constructor(options: WorldNodeOptions) {
     this.#options = options;
     this.id = options.id;
-    this.name = `node-${options.id}`;
+    this.name = options.name;
     this.host = options.network.host(this.name);
     this.disk = this.#newDisk();
   }
