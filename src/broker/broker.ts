@@ -128,6 +128,7 @@ export class Broker {
       channel,
       toControllers: this.#network.toControllers,
       disk: this.#context.ports.disk,
+      backup: this.#services.backup,
       healthReports: this.#services.healthReports,
       mirrors: this.#services.mirrors,
       membership: late.broker.ifSet?.membership,

@@ -17,6 +17,7 @@ export interface BrokerParts
     BrokerServices,
     | 'audit'
     | 'authorizer'
+    | 'backup'
     | 'clusterId'
     | 'credentials'
     | 'directories'

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { declareAcl } from './commands/acl.ts';
 import { declareAlert } from './commands/alert.ts';
 import { declareApiVersions } from './commands/api_versions.ts';
+import { declareBackup } from './commands/backup.ts';
 import { declareBench } from './commands/bench.ts';
 import { declareBroker } from './commands/broker.ts';
 import { declareCluster } from './commands/cluster.ts';
@@ -42,6 +43,7 @@ export function buildProgram(session: Session): Command {
   declareConsume(program, session);
   declareGroup(program, session);
   declareTransaction(program, session);
+  declareBackup(program, session);
   declareCluster(program, session);
   declareBroker(program, session);
   declareMirror(program, session);

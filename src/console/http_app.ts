@@ -8,6 +8,7 @@ import { declaredRoutes } from './needs.ts';
 import { Refusal } from './refusal.ts';
 import { accessRoutes } from './routes/access.ts';
 import { alertRoutes } from './routes/alerts.ts';
+import { backupRoutes } from './routes/backup.ts';
 import { clusterRoutes } from './routes/cluster.ts';
 import { eventRoutes } from './routes/events.ts';
 import { groupRoutes } from './routes/groups.ts';
@@ -59,6 +60,7 @@ const ROUTES = [
   clusterRoutes,
   topicRoutes,
   trashRoutes,
+  backupRoutes,
   moveRoutes,
   messageRoutes,
   groupRoutes,

@@ -1,3 +1,4 @@
+import type { BrokerBackup } from '../backup/write/broker_backup.ts';
 import type { GroupCoordinator } from '../group/group_coordinator.ts';
 import type { TopicImports } from '../imports/topic_imports.ts';
 import type { LogDirectories } from '../log/directories/log_directories.ts';
@@ -63,6 +64,8 @@ export interface FeatureServices {
   readonly mirrors: ClusterMirrors;
   readonly trash: ClusterTrash;
   readonly streamsTopics: StreamsTopics;
+  /** Undefined without `backup.url`, and at a node that is no broker. */
+  readonly backup: BrokerBackup | undefined;
   readonly producerIds: ProducerIdPool;
   readonly quotas: ClientQuotas;
   readonly healthReports: HealthReports;

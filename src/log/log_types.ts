@@ -10,6 +10,12 @@ import type { TransactionAppend } from './producers/transaction_guards.ts';
 import type { BatchChunks, TailCache } from './segments/tail_cache.ts';
 import type { DirectoryRoom, WriteKind } from './space/directory_room.ts';
 
+/** The offsets from which a backup still needs a log as it is; undefined where it sets no limit. */
+export interface LogHolds {
+  retentionLimit(log: { readonly topic: string }): Offset | undefined;
+  compactionLimit(log: object): Offset | undefined;
+}
+
 /** The objects that all logs of a broker share. */
 export interface LogServices {
   readonly disk: Disk;
@@ -22,6 +28,7 @@ export interface LogServices {
   /** The budgets of a running node. Logs that a command opens have none. */
   readonly producerBudget?: ProducerBudget;
   readonly compactionBytes?: number;
+  readonly holds?: () => LogHolds | undefined;
 }
 
 /** The log directory that a log belongs to, as the log sees it. */

@@ -1,11 +1,17 @@
+import { maxOffset, type Offset } from '../model/ids.ts';
 import type { LogCore } from './log_core.ts';
 import { type KeeperOfSegments, segmentsToDelete } from './retention.ts';
 import type { Segment } from './segments/segment.ts';
 
+interface RetainedLog {
+  readonly isFollower: boolean;
+  readonly retentionLimit: Offset;
+}
+
 /** See `PartitionLog.deleteOldSegments`. To be run exclusively. @throws {DiskError} */
 export async function deleteOldSegments(
   core: LogCore,
-  log: { readonly isFollower: boolean },
+  log: RetainedLog,
   keeperFor: KeeperOfSegments | undefined,
 ): Promise<number> {
   const count = await deleteExpired(core, log, keeperFor);
@@ -14,16 +20,16 @@ export async function deleteOldSegments(
 
 async function deleteExpired(
   core: LogCore,
-  log: { readonly isFollower: boolean },
+  log: RetainedLog,
   keeperFor: KeeperOfSegments | undefined,
 ): Promise<number> {
   const { clock, disk } = core.services;
-  const { segments, highWatermark, logStartOffset, endOffset } = core;
+  const { segments, logStartOffset, endOffset } = core;
   const modifiedMs = (segment: Segment): number => disk.modifiedMs(segment.file.path);
   const state = {
     // A copy, because the log may roll while retention reads an index.
     segments: [...segments.all],
-    highWatermark,
+    limit: maxOffset(logStartOffset, log.retentionLimit),
     logStartOffset,
     nowMs: clock.trustedNowMs(),
     isFollower: log.isFollower,

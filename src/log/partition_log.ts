@@ -222,6 +222,13 @@ export class PartitionLog {
     return this.#core.lastStableOffset;
   }
 
+  /** Retention keeps the records from here on. They wait for a backup only while the disk has room. */
+  get retentionLimit(): Offset {
+    const { highWatermark, options, services } = this.#core;
+    const held = options.owner.room?.isLow === true ? undefined : services.holds?.()?.retentionLimit(this);
+    return minOffset(highWatermark, held ?? highWatermark);
+  }
+
   /** The open transaction that started first. Consumers with `read_committed` wait for its end. */
   get oldestTransaction(): OpenTransaction | undefined {
     return this.#core.producers.oldestTransaction;

@@ -13,7 +13,8 @@ export type KeeperOfSegments = (
 /** The state of a log that retention depends on. */
 interface RetentionState {
   readonly segments: readonly Segment[];
-  readonly highWatermark: Offset;
+  /** The high watermark, or less while records wait for a backup. */
+  readonly limit: Offset;
   readonly logStartOffset: Offset;
   /** Undefined while the clock is in doubt. */
   readonly nowMs: number | undefined;
@@ -25,7 +26,7 @@ interface RetentionState {
 /**
  * Finds the segments to delete, from the oldest on. As in Kafka, these are the segments below the log start offset and,
  * with the cleanup policy `delete`, those above `retention.bytes` and those whose latest record is older than
- * `retention.ms`. Segments that end above the high watermark stay, and so does an active segment that is empty.
+ * `retention.ms`. Segments that end above the limit stay, and so does an active segment that is empty.
  *
  * A follower deletes only what its leader has deleted, so that neither its clock nor its settings cost records.
  * Tiered storage raises the start of its logs itself.
@@ -41,7 +42,7 @@ export async function segmentsToDelete(state: RetentionState, config: LogConfig)
     for (const segment of left) {
       const next = left[count + 1];
       const isEmptyActive = next === undefined && segment.sizeBytes === 0;
-      if (isEmptyActive || state.highWatermark < segment.endOffset || !(await test(segment, next))) break;
+      if (isEmptyActive || state.limit < segment.endOffset || !(await test(segment, next))) break;
       count++;
     }
     left = left.slice(count);

@@ -13,6 +13,7 @@ import {
 
 /* Deletes topics. Topics can be named by id since version 6. */
 
+const BACKUP_CALL_TAG = 10_260;
 const TRASH_CALL_TAG = 10_200;
 const PURGE_TAG = 10_201;
 
@@ -29,6 +30,8 @@ export const DeleteTopicsRequest = message(
     trashCall: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: TRASH_CALL_TAG }),
     /** Odradek's own: erases the topics at once, instead of keeping them in the trash. */
     purge: bool('4+', { ignorable: true, tag: PURGE_TAG }),
+    /** Odradek's own: see backup/backup_calls.ts. */
+    backupCall: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: BACKUP_CALL_TAG }),
   },
 );
 export type DeleteTopicsRequest = MessageOf<typeof DeleteTopicsRequest>;
@@ -44,6 +47,7 @@ export const DeleteTopicsResponse = message(
       errorMessage: string('5+', { nullable: '5+', default: null, ignorable: true }),
     }),
     trashAnswer: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: TRASH_CALL_TAG }),
+    backupAnswer: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: BACKUP_CALL_TAG }),
   },
 );
 export type DeleteTopicsResponse = MessageOf<typeof DeleteTopicsResponse>;

@@ -33,6 +33,7 @@ const CAPABILITIES = {
     isImplied: node => !isFirstRelease(node) && highestLevel(node, 'share.version') >= 1,
   },
   'case.sensitive.disks': { title: 'topics that differ only in letter case', isImplied: () => true },
+  backup: { title: 'backups', isImplied: () => false },
   demotion: { title: 'demotion of impaired brokers', isImplied: () => false },
   imports: { title: 'restores and mirrors', isImplied: () => false },
   trash: { title: 'a trash', isImplied: () => false },

@@ -1,6 +1,7 @@
-/* Conditions between several settings of a broker or controller. All are Kafka's. */
+/* Conditions between several settings of a broker or controller. */
 
 import type { ResolvedListeners } from './listeners.ts';
+import { backupUrlProblem } from './tables/backup.ts';
 import type { BROKER_SETTINGS, BrokerSettingName, Values } from './tables.ts';
 import type { Problem, Properties } from './values.ts';
 
@@ -68,6 +69,8 @@ export function* checkBrokerRules(
   }
   yield* checkLogs(values, resolved);
   yield* checkConnections(values);
+  const urlProblem = backupUrlProblem(values['backup.url']);
+  if (urlProblem !== undefined) yield { keys: ['backup.url'], text: urlProblem };
   const [nodeId, brokerId] = [properties.get('node.id'), properties.get('broker.id')];
   if (nodeId !== undefined && brokerId !== undefined && Number(nodeId) !== Number(brokerId)) {
     yield {

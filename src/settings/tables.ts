@@ -16,6 +16,7 @@
 
 import type { Entry, Table, ValueOf } from './setting.ts';
 import { ALERT_SETTINGS } from './tables/alerts.ts';
+import { BACKUP_SETTINGS } from './tables/backup.ts';
 import { CLEANER_SETTINGS } from './tables/cleaner.ts';
 import { CONSOLE_SETTINGS } from './tables/console.ts';
 import { GROUP_COORDINATOR_SETTINGS } from './tables/groups.ts';
@@ -42,6 +43,7 @@ export const BROKER_SETTINGS = joined(
   NETWORK_SETTINGS,
   LOG_SETTINGS,
   CLEANER_SETTINGS,
+  BACKUP_SETTINGS,
   REPLICATION_SETTINGS,
   GROUP_COORDINATOR_SETTINGS,
   SHARE_SETTINGS,

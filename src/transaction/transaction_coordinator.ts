@@ -11,6 +11,7 @@ import type { RecentHistogram } from '../model/recent_histogram.ts';
 import { wait } from '../model/wait.ts';
 import { CompressionType } from '../records/record_batch.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
+import { CommitHold, RunningCommits } from './commit_hold.ts';
 import type { MarkerSender } from './marker_sender.ts';
 import { NEEDS_PRODUCER_ID, type ProducerIdAndEpoch, type ProducerStart } from './producer_start.ts';
 import { isEnding, NO_PARTITIONS, type PartitionsByTopic, type Transaction } from './transaction.ts';
@@ -56,6 +57,7 @@ export class TransactionCoordinator {
   readonly #waiting = new Map<string, Set<() => void>>();
   /** Ended transactions that have all markers, but whose final record could not be written yet. */
   readonly #uncompleted = new Set<Transaction>();
+  #hold: CommitHold | undefined;
 
   constructor(options: TransactionCoordinatorOptions) {
     this.#options = options;
@@ -123,6 +125,27 @@ export class TransactionCoordinator {
   /** For metrics. */
   get shards(): readonly TransactionShard[] {
     return this.#runtime.shards;
+  }
+
+  /** @returns a failure unless these partitions of __transaction_state are loaded here, in these epochs */
+  runningCommits(
+    partitions: readonly { readonly index: PartitionIndex; readonly leaderEpoch: LeaderEpoch }[],
+  ): RunningCommits | Failure {
+    const shards: TransactionShard[] = [];
+    for (const { index, leaderEpoch } of partitions) {
+      const shard = this.#runtime.peek(index);
+      if (shard === undefined || this.#epochs.get(index) !== leaderEpoch)
+        return new Failure(Errors.COORDINATOR_LOAD_IN_PROGRESS, `__transaction_state-${index} is not loaded`);
+      shards.push(shard);
+    }
+    return new RunningCommits(shards);
+  }
+
+  /** Delays all commits but the running ones, for the cut of a backup. */
+  holdCommits(running: RunningCommits): CommitHold {
+    this.#hold?.release();
+    this.#hold = new CommitHold(running, this.#options.clock);
+    return this.#hold;
   }
 
   #dropMarkers(partition: PartitionIndex): void {
@@ -237,6 +260,11 @@ export class TransactionCoordinator {
   #sendMarkers(partition: PartitionIndex, id: string, transaction: Transaction): void {
     const coordinatorEpoch = this.#epochs.get(partition);
     if (coordinatorEpoch === undefined) return;
+    const sendLater = () => {
+      if (this.#runtime.peek(partition)?.transactions.get(id) === transaction)
+        this.#sendMarkers(partition, id, transaction);
+    };
+    if (this.#hold?.delays(transaction, sendLater) === true) return;
     this.#options.markers.send({
       id,
       transaction,

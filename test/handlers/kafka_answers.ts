@@ -29,6 +29,7 @@ const VARYING: ReadonlySet<string> = new Set([
   'clusterId',
   'deliveries',
   'trashAnswer',
+  'backupAnswer',
   'healthReports',
   'healthReasons',
   'errorMessage',

@@ -14,6 +14,7 @@ import { SimulatedDisk } from '../../src/simulation/simulated_disk.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
 import { SimulatedNetwork } from '../../src/simulation/simulated_network.ts';
 import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
+import { SimulatedStore } from '../../src/simulation/store/simulated_store.ts';
 
 export const BROKER_PORT = 9092;
 export const CONTROLLER_PORT = 9093;
@@ -45,6 +46,7 @@ interface ClusterWorldOptions {
 /** Whole nodes on machines of a simulated world, and a client on a machine of its own. */
 export class ClusterWorld {
   readonly time = new SimulatedTime();
+  readonly store = new SimulatedStore(new SimulatedClock(this.time), new SeededRandom(1));
   readonly random: SeededRandom;
   readonly network: SimulatedNetwork;
   readonly options: ClusterWorldOptions;
@@ -219,6 +221,7 @@ export class Machine {
     const process = new BrokerProcess({
       host: network.host(this.host),
       disk: this.disk,
+      store: this.#world.store,
       properties: [...this.#ownSettings(), ...(options.settings ?? []), ...this.settings],
       random: random.fork(),
       logger: ({ clock }) => {

@@ -33,6 +33,7 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
     random,
     logger: loggers.of('log'),
     files: new OpenFiles(disk),
+    holds: () => late.opened.ifSet?.services.backup,
     ...logMemory(context),
   };
   const directories = await LogDirectories.open(logServices, {

@@ -3,6 +3,7 @@ import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { auditChanges } from '../audit_changes.ts';
 import { accessOf } from '../authorization/access.ts';
+import { type BackupUses, handleBackupCall } from '../backup/backup_calls.ts';
 import type { Services } from '../broker_services.ts';
 import { decidedByController } from '../decided_by_controller.ts';
 import { withMutationQuota } from '../quotas/mutation_quota.ts';
@@ -18,8 +19,9 @@ const FIRST_VERSION_BY_ID = 6;
 export function handleDeleteTopics(
   request: DeleteTopicsRequest,
   context: RequestContext,
-  services: Services<'replicas'> & TrashUses,
+  services: Services<'replicas'> & TrashUses & BackupUses,
 ) {
+  if (request.backupCall !== null) return handleBackupCall(request.backupCall, context, services);
   return request.trashCall === null
     ? deleteTopics(request, context, services)
     : handleTrashCall(request.trashCall, context, services);

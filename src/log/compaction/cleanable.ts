@@ -1,4 +1,5 @@
 import { minOffset, type Offset } from '../../model/ids.ts';
+import type { LogHolds } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { Segment } from '../segments/segment.ts';
 
@@ -25,6 +26,7 @@ export async function findCleanableRange(
   log: PartitionLog,
   cleanedUpTo: Offset | undefined,
   nowMs: number,
+  holds?: LogHolds,
 ): Promise<CleanableRange | undefined> {
   const closed = log.closedSegments;
   const last = closed.at(-1);
@@ -32,7 +34,8 @@ export async function findCleanableRange(
   const firstDirty = firstDirtyOf(log, cleanedUpTo, last.endOffset);
   const dirty = closed.filter(segment => segment.endOffset > firstDirty);
   const end = minOffset(await endOf(log, dirty, nowMs), log.lastStableOffset);
-  const compactable = dirty.filter(segment => segment.endOffset <= end);
+  const limit = minOffset(end, holds?.compactionLimit(log) ?? end);
+  const compactable = dirty.filter(segment => segment.endOffset <= limit);
   if (compactable.length === 0) return undefined;
   const cleanBytes = sizeOf(closed.filter(segment => segment.endOffset <= firstDirty));
   const dirtyBytes = sizeOf(compactable);

@@ -57,8 +57,8 @@ const FORMAT: CheckpointFormat<ExpiryMark> = {
 export class DeletionExpiry {
   readonly #log: ExpiringLog;
   #mark: ExpiryMark | undefined;
-  /** Copies that lack committed records: at most one for each broker, and a move. Times are monotonic. */
-  #copies: Map<NodeId | 'move', { readonly offset: Offset; readonly readMs: number }> | undefined;
+  /** Copies that lack committed records: at most one for each broker, a move and a backup. Times are monotonic. */
+  #copies: Map<NodeId | 'move' | 'backup', { readonly offset: Offset; readonly readMs: number }> | undefined;
   /** See {@link Expired.count}. */
   count = 0;
 
@@ -107,7 +107,7 @@ export class DeletionExpiry {
   }
 
   /** Notes the position of a copy that reads the log. */
-  noteCopy(copy: NodeId | 'move', offset: Offset, nowMs: number): void {
+  noteCopy(copy: NodeId | 'move' | 'backup', offset: Offset, nowMs: number): void {
     if (offset >= this.#log.highWatermark) {
       this.#copies?.delete(copy);
       return;

@@ -5,6 +5,7 @@ import { imageState, quorumVoters } from '../image_state.ts';
 import type { ClusterState, Judgement } from '../judge_cluster.ts';
 import type { NodeSource } from '../scrape_source.ts';
 import type { ArchivedRecords } from './archived_records.ts';
+import { backupView } from './backup_rules.ts';
 import { certificateViews, refusedCertificates, type SecuredListener } from './certificate_views.ts';
 import {
   CHURN_WINDOW_MS,
@@ -81,6 +82,7 @@ export function nodeAlertView(
       };
     }),
     machine: machineView(parts),
+    backup: backupView(parts, clock.nowMs()),
     diskWaits: parts.diskWatch.directories,
     impairments: impairmentsIn(parts.metadata.image),
     producers: parts.directories.producerUsage,

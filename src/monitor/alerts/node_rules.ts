@@ -3,6 +3,7 @@ import { counted } from '../../model/counted.ts';
 import type { FirstOfMany } from '../first_of_many.ts';
 import type { Finding } from './alert.ts';
 import type { ArchivedInTopic } from './archived_records.ts';
+import { BACKUP_RULES, type BackupView } from './backup_rules.ts';
 import { DAMAGE_RULES, type DamagedReplica } from './damage_rules.ts';
 import { MACHINE_RULES, type MachineView } from './machine_rules.ts';
 import { MEMORY_RULES, type MemoryView } from './memory_rules.ts';
@@ -57,7 +58,7 @@ export interface HangingTransaction {
 }
 
 /** The input of the rules about one node; only the node itself knows it. */
-export interface NodeAlertView extends MemoryView, SicknessView {
+export interface NodeAlertView extends BackupView, MemoryView, SicknessView {
   readonly nodeId: number;
   readonly leaderId: number | undefined;
   readonly directories: readonly DirectoryView[];
@@ -145,6 +146,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
       ),
   },
   ...MEMORY_RULES,
+  ...BACKUP_RULES,
   {
     name: 'RequestHandlerIdle',
     setting: 'request.handler.idle',

@@ -1,4 +1,5 @@
 import type { ApiHandler } from '../../handlers/api_handler.ts';
+import { BACKUP } from './backup.ts';
 import { CLOCKS } from './clocks.ts';
 import { CLUSTER } from './cluster.ts';
 import { FeatureList } from './feature.ts';
@@ -25,6 +26,7 @@ export const FEATURES = FeatureList.EMPTY.with(SECURITY)
   .with(GROUPS)
   .with(TRASH)
   .with(TRANSACTIONS)
+  .with(BACKUP)
   .with(IMPORTS)
   .with(MIRRORS)
   .with(CLUSTER);

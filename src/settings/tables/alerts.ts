@@ -193,6 +193,19 @@ export const ALERT_RULES = {
     forMs: 0,
     when: 'a broker refuses new producers',
   },
+  'backup.behind': {
+    severity: 'critical',
+    forMs: 0,
+    when: 'the backup makes no restore points',
+    threshold: 60_000,
+    thresholdDoc: 'Milliseconds by which the next restore point may be late.',
+  },
+  'backup.gap': { severity: 'warning', forMs: 0, when: 'records were deleted before their backup' },
+  'backup.cleanup.failing': {
+    severity: 'warning',
+    forMs: 900_000,
+    when: 'expired restore points can not be deleted',
+  },
   'memory.low': {
     severity: 'warning',
     forMs: 0,

@@ -16,6 +16,7 @@ import { type Resource, useResource } from '../../state/resource.ts';
 import { linkTo } from '../../state/route.ts';
 import { useStore } from '../../state/store.ts';
 import { ElectLeaders } from '../cluster/elect_leaders.tsx';
+import { BackupCard } from './backup_card.tsx';
 import { BrokersTable } from './brokers_table.tsx';
 import { ReplicaMapView } from './replica_map.tsx';
 
@@ -56,6 +57,7 @@ export function OverviewPage() {
             <Card title="Brokers" isFlush actions={<ElectLeaders count={data.counts.offPreferred} />}>
               <BrokersTable brokers={data.brokers} />
             </Card>
+            <BackupCard />
           </div>
         )}
       </Loaded>

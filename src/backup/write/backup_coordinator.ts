@@ -1,0 +1,166 @@
+import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
+import { findIncapableNode } from '../../metadata/capabilities.ts';
+import { type Failure, failed } from '../../model/failure.ts';
+import type { Timer } from '../../model/ports.ts';
+import { isInternalTopic } from '../../model/topic_name.ts';
+import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
+import { type BackupParts, obstacle } from './backup_parts.ts';
+import { coordinatorIn, currentLayout } from './layout.ts';
+import { ManifestWriter } from './manifest_writer.ts';
+import { metadataFrame } from './metadata_frame.ts';
+import { advanceChains, ordersFor } from './plan_chains.ts';
+import type { StatusKeeper } from './status_keeper.ts';
+import { ask, prepareCut, type Round, takeCut } from './take_cut.ts';
+
+const RETRY_MS = 1_000;
+/** The time that a copy may take longer than the interval. */
+export const COPY_TIMEOUT_MS = 300_000;
+/**
+ * Retention waits for a backup that keeps up, so the records that such a backup skips were deleted by clients. They
+ * count as a gap once the backup is this much late.
+ */
+const GAP_AFTER_MS = 60_000;
+
+/** Runs the rounds while this broker is the coordinator: a cut, the copies of all brokers, a manifest, a report. */
+export class BackupCoordinator {
+  readonly #parts: BackupParts;
+  readonly #status: StatusKeeper;
+  #writer: ManifestWriter | undefined;
+  /** Whether the store has worked since the writer was opened. */
+  #isOpen = false;
+  /** Whether the last round ended before it cost anything. */
+  #retriesSoon = false;
+  /** Undefined once stopped. */
+  #timer: Timer | undefined;
+
+  constructor(parts: BackupParts, status: StatusKeeper) {
+    this.#parts = parts;
+    this.#status = status;
+    this.#timer = parts.clock.startTimer(0, () => void this.#tick(-Infinity));
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  async #tick(lastRoundMs: number): Promise<void> {
+    const { clock, image, incarnationId, node } = this.#parts;
+    const pauseMs = () => Math.min(node.current.backupIntervalMs, this.#retriesSoon ? RETRY_MS : Infinity);
+    let startedMs = lastRoundMs;
+    if (coordinatorIn(image())?.incarnationId !== incarnationId) {
+      [this.#writer, this.#retriesSoon, startedMs] = [undefined, true, clock.monotonicMs()];
+    } else if (clock.monotonicMs() >= lastRoundMs + pauseMs()) {
+      [this.#retriesSoon, startedMs] = [false, clock.monotonicMs()];
+      const outcome = await this.#round();
+      if (this.#timer === undefined) return;
+      this.#report(outcome);
+    }
+    // Short steps, because the interval can be lowered at any time.
+    const leftMs = Math.ceil(startedMs + pauseMs() - clock.monotonicMs());
+    this.#timer = clock.startTimer(Math.max(1, Math.min(RETRY_MS, leftMs)), () => void this.#tick(startedMs));
+  }
+
+  /** @returns the round, if the newest restore point matches its cut */
+  async #round(): Promise<Round | Failure> {
+    const parts = this.#parts;
+    const incapable = findIncapableNode(parts.image().cluster, 'backup', 'unfenced brokers');
+    if (incapable !== undefined) return obstacle(incapable);
+    // The catalog is read before the cut, so none of its batches was compacted with records above the cut.
+    const writer = await this.#open();
+    if (failed(writer)) return writer;
+    const round = { roundId: randomUuid(parts.random), layout: currentLayout(parts) };
+    const unprepared = await prepareCut(parts, round);
+    this.#retriesSoon = unprepared !== undefined;
+    const failure = unprepared ?? (await this.#cutAndCopy(writer, round));
+    if (this.#isOpen) void writer.expiry.review(writer.catalog.header);
+    return failure ?? round;
+  }
+
+  async #open(): Promise<ManifestWriter | Failure> {
+    if (this.#isOpen && this.#writer !== undefined) return this.#writer;
+    const { clock, store } = this.#parts;
+    const writer = await ManifestWriter.open(this.#parts, this.#writer);
+    if (failed(writer)) return writer;
+    const { pointSequence } = writer.catalog.header;
+    const point = pointSequence === 0 ? undefined : await store.header(pointSequence);
+    if (failed(point)) return point;
+    if (point === undefined) this.#status.forgetPoints();
+    else this.#status.notePoint(point, Math.max(0, clock.nowMs() - point.timeMs));
+    [this.#writer, this.#isOpen] = [writer, true];
+    return writer;
+  }
+
+  async #cutAndCopy(writer: ManifestWriter, round: Round): Promise<Failure | undefined> {
+    const parts = this.#parts;
+    const { layout } = round;
+    const { backupHoldMaxMs, backupIntervalMs } = parts.node.current;
+    const cutMs = parts.clock.monotonicMs();
+    const uncut = await takeCut(parts, round);
+    if (uncut !== undefined) return uncut;
+    // The end of the cut: a restore to a time never has what was written after it.
+    const timeMs = parts.clock.trustedNowMs();
+    if (currentLayout(parts).digest !== layout.digest)
+      return obstacle('Topics or leaders changed during the cut');
+    const frame = metadataFrame(parts, layout.topics);
+    const isLate = this.#status.current.ageMs > backupIntervalMs + Math.min(GAP_AFTER_MS, backupHoldMaxMs);
+    const answers = await this.#copy(writer, round);
+    const copies = answers.flatMap(answer => (failed(answer) ? [] : answer.copies));
+    const { chains, problem, skipped } = advanceChains(writer.catalog.chains, layout.partitions, copies);
+    const unfinished = answers.find(failed) ?? (problem === undefined ? undefined : obstacle(problem));
+    const unwritten = await writer.commit({
+      chains,
+      metadataFrame: frame,
+      topicCount: layout.topics.filter(({ name }) => !isInternalTopic(name)).length,
+      isPoint: unfinished === undefined,
+      timeMs,
+      gaps: isLate ? skipped : [],
+    });
+    this.#isOpen = unwritten === undefined;
+    const failure = unwritten ?? unfinished;
+    if (failure === undefined)
+      this.#status.notePoint(writer.catalog.header, parts.clock.monotonicMs() - cutMs);
+    return failure;
+  }
+
+  #copy({ catalog: { chains, header } }: ManifestWriter, { layout, roundId }: Round) {
+    const parts = this.#parts;
+    return Promise.all(
+      layout.brokerIds.map(id => {
+        const orders = ordersFor(id, layout.partitions, { chains, turn: parts.random.fraction() });
+        const call = {
+          operation: 'copy',
+          roundId,
+          headSequence: header.sequence,
+          headId: header.id,
+          chains: orders,
+        } as const;
+        return ask(parts, id, call, COPY_TIMEOUT_MS + parts.node.current.backupIntervalMs);
+      }),
+    );
+  }
+
+  #report(outcome: Round | Failure): void {
+    const parts = this.#parts;
+    const known = this.#status.current;
+    const writer = this.#writer;
+    const problem = failed(outcome) ? outcome.message : '';
+    if (problem !== '' && known.problem === '')
+      parts.logger.warn('The backup could not make a restore point, and tries again', { reason: problem });
+    if (problem === '' && known.problem !== '')
+      parts.logger.info('The backup is current', { url: known.url });
+    const status: BackupStatus = {
+      ...known,
+      coordinatorId: parts.node.current.nodeId,
+      problem,
+      cleanupProblem: writer?.expiry.failure?.message ?? '',
+      oldestPointMs: writer?.expiry.oldestPointMs ?? known.oldestPointMs,
+      gaps: writer?.catalog.header.gaps ?? known.gaps,
+    };
+    this.#status.adopt(status);
+    const roundId = failed(outcome) ? ZERO_UUID : outcome.roundId;
+    for (const { fenced, id } of parts.image().cluster.brokers.values()) {
+      if (!fenced) void ask(parts, id, { operation: 'report', roundId, status: [status] });
+    }
+  }
+}

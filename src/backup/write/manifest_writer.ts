@@ -1,0 +1,208 @@
+import { ChainFrame, type Gap, ManifestHeader } from '../../messages/backup/backup_manifest.ts';
+import { grouped } from '../../model/counted.ts';
+import { type Failure, failed } from '../../model/failure.ts';
+import { Pacer } from '../../model/pacer.ts';
+import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
+import { checkStore } from '../../store/check_store.ts';
+import { type Catalog, loadCatalog } from '../format/catalog.ts';
+import { type Chains, framesBetween, totalBytes } from '../format/chain.ts';
+import { encodeFrame } from '../format/frames.ts';
+import { type BackupParts, obstacle } from './backup_parts.ts';
+import { Expiry, expiryStepMs } from './expiry.ts';
+import { metadataFrame } from './metadata_frame.ts';
+
+/** A reader replays at most this many manifests. */
+const MANIFESTS_PER_FULL = 256;
+/** The catalog is in memory, with about 200 bytes for an extent. */
+const MAX_EXTENTS = 1_000_000;
+const MAX_GAPS = 16;
+const MAX_DIRECTORY_IDS = 64;
+/** An idle cluster writes a restore point this often, so that the backup shows by itself that it is current. */
+const IDLE_POINT_MS = 900_000;
+const IDLE_CHECK_MS = 60_000;
+
+interface Content {
+  readonly chains: Chains;
+  readonly metadataFrame: Buffer;
+  readonly topicCount: number;
+  readonly isPoint: boolean;
+  /** The time of the cut; undefined while the clock is in doubt. */
+  readonly timeMs: number | undefined;
+  readonly gaps: readonly Omit<Gap, 'timeMs'>[];
+}
+
+/** Appends manifests to a backup. The conditional write of the next sequence fences every other writer. */
+export class ManifestWriter {
+  readonly expiry: Expiry;
+  readonly #parts: BackupParts;
+  #catalog: Catalog;
+  /** The time of the last full manifest of this writer. Its first manifest is a full one. */
+  #fullMs = -Infinity;
+  /** Monotonic times. */
+  #writtenMs: number;
+  #checkedMs = -Infinity;
+
+  private constructor(parts: BackupParts, catalog: Catalog) {
+    this.#parts = parts;
+    this.#catalog = catalog;
+    this.#writtenMs = parts.clock.monotonicMs();
+    this.expiry = new Expiry(parts);
+  }
+
+  /** Checks the store, and continues or begins the backup. @param earlier is returned if it is still current */
+  static async open(
+    parts: BackupParts,
+    earlier: ManifestWriter | undefined,
+  ): Promise<ManifestWriter | Failure> {
+    const { random, store } = parts;
+    const head = await store.head();
+    if (failed(head)) return head;
+    const refusal =
+      (head && findOtherOwner(parts, head)) ??
+      (await checkStore(store.objects, random, { conditionalPut: true }));
+    if (refusal !== undefined) return refusal;
+    if (earlier !== undefined && earlier.catalog.header.id === head?.id) {
+      earlier.#fullMs = -Infinity;
+      return earlier;
+    }
+    const catalog = head === undefined ? await begin(parts) : await loadCatalog(store, head);
+    return failed(catalog) ? catalog : new ManifestWriter(parts, catalog);
+  }
+
+  get catalog(): Catalog {
+    return this.#catalog;
+  }
+
+  /** Makes this the newest content of the backup. Nothing is written if it is that already. */
+  async commit(content: Content): Promise<Failure | undefined> {
+    const { clock, store } = this.#parts;
+    const before = this.#catalog;
+    const isSameMetadata = content.metadataFrame.equals(before.metadataFrame);
+    const isIdle = isSameMetadata && this.#isIdle(content);
+    if (isIdle && content.isPoint && clock.monotonicMs() - this.#checkedMs < IDLE_CHECK_MS) return undefined;
+    const lost = await this.#checkHead();
+    if (lost !== undefined || isIdle) return lost;
+    const extentCount = [...content.chains.values()].reduce((sum, { extents }) => sum + extents.length, 0);
+    if (extentCount > MAX_EXTENTS)
+      return obstacle(
+        `The backup would have more than ${grouped(MAX_EXTENTS)} extents: exclude large topics with backup.topics`,
+      );
+    const next = this.#nextHeader(content);
+    const isFull = next.baseSequence === next.sequence;
+    const pacer = new Pacer(clock);
+    const frames: Buffer[] = [];
+    for (const frame of framesBetween(isFull ? new Map() : before.chains, content.chains)) {
+      frames.push(encodeFrame(ChainFrame, frame));
+      await pacer.turn();
+    }
+    const header = { hasMetadata: isFull || !isSameMetadata, chainFrameCount: frames.length, ...next };
+    if (header.hasMetadata) frames.unshift(content.metadataFrame);
+    const failure = await store.putManifest(
+      header,
+      Buffer.concat([encodeFrame(ManifestHeader, header), ...frames]),
+    );
+    if (failure !== undefined) return failure;
+    this.#catalog = { header, chains: content.chains, metadataFrame: content.metadataFrame };
+    this.#writtenMs = clock.monotonicMs();
+    if (isFull) this.#fullMs = header.timeMs;
+    return undefined;
+  }
+
+  #isIdle({ chains, isPoint }: Content): boolean {
+    const { chains: before, header } = this.#catalog;
+    const idleMs = this.#parts.clock.monotonicMs() - this.#writtenMs;
+    const isPointDue =
+      header.pointSequence < header.sequence || idleMs >= Math.min(IDLE_POINT_MS, expiryStepMs(this.#parts));
+    return (
+      !(isPoint && isPointDue) &&
+      chains.size === before.size &&
+      [...chains].every(([key, chain]) => before.get(key) === chain)
+    );
+  }
+
+  /** Notices a bucket that was emptied. Changes on top of nothing would look like restore points. */
+  async #checkHead(): Promise<Failure | undefined> {
+    const { clock, store } = this.#parts;
+    const { id, sequence } = this.#catalog.header;
+    const stored = await store.header(sequence);
+    if (failed(stored)) return stored;
+    if (stored.id !== id) return obstacle(`The backup at ${store.url} was replaced with another`);
+    this.#checkedMs = clock.monotonicMs();
+    return undefined;
+  }
+
+  #nextHeader(content: Content): Omit<ManifestHeader, 'hasMetadata' | 'chainFrameCount'> {
+    const { clock, node } = this.#parts;
+    const last = this.#catalog.header;
+    const sequence = last.sequence + 1;
+    const timeMs = Math.max(
+      last.timeMs,
+      Math.floor(content.timeMs ?? last.timeMs + clock.monotonicMs() - this.#writtenMs),
+    );
+    const isFull =
+      sequence - last.baseSequence >= MANIFESTS_PER_FULL ||
+      timeMs - this.#fullMs >= expiryStepMs(this.#parts);
+    const gaps = [...last.gaps, ...content.gaps.map(gap => ({ timeMs, ...gap }))];
+    return {
+      sequence,
+      previousId: last.id,
+      baseSequence: isFull ? sequence : last.baseSequence,
+      pointSequence: content.isPoint ? sequence : last.pointSequence,
+      oldestSequence: Math.max(last.oldestSequence, this.expiry.wantedSequence),
+      timeMs,
+      topicCount: content.topicCount,
+      sizeBytes: totalBytes([...content.chains.values()].filter(({ state }) => !state.isReplacement)),
+      gaps: gaps.filter(gap => timeMs - gap.timeMs < node.current.backupRetentionMs).slice(-MAX_GAPS),
+      ...identity(this.#parts),
+    };
+  }
+}
+
+const directoryIds = ({ image }: BackupParts): string[] =>
+  [...image().cluster.brokers.values()].flatMap(({ directories }) => directories);
+
+function identity(parts: BackupParts) {
+  return {
+    id: randomUuid(parts.random),
+    clusterId: parts.clusterId(),
+    directoryIds: directoryIds(parts).sort().slice(0, MAX_DIRECTORY_IDS),
+    metadataOffset: parts.image().lastOffset,
+  };
+}
+
+/** Claims an empty location with a first manifest. */
+async function begin(parts: BackupParts): Promise<Catalog | Failure> {
+  const header: ManifestHeader = {
+    sequence: 1,
+    previousId: ZERO_UUID,
+    baseSequence: 1,
+    pointSequence: 0,
+    oldestSequence: 1,
+    timeMs: Math.floor(parts.clock.trustedNowMs() ?? 0),
+    topicCount: 0,
+    sizeBytes: 0,
+    gaps: [],
+    hasMetadata: true,
+    chainFrameCount: 0,
+    ...identity(parts),
+  };
+  const frame = metadataFrame(parts, []);
+  const failure = await parts.store.putManifest(
+    header,
+    Buffer.concat([encodeFrame(ManifestHeader, header), frame]),
+  );
+  return failure ?? { header, metadataFrame: frame, chains: new Map() };
+}
+
+function findOtherOwner(parts: BackupParts, head: ManifestHeader): Failure | undefined {
+  const refuse = (owner: string) =>
+    obstacle(`${parts.store.url} has the backup of ${owner}: set backup.url to a new prefix or folder`);
+  if (head.clusterId !== parts.clusterId()) return refuse(`another cluster, ${head.clusterId}`);
+  const own = new Set(directoryIds(parts));
+  if (head.directoryIds.length > 0 && !head.directoryIds.some(id => own.has(id)))
+    return refuse('a cluster with the same id, but other disks');
+  if (head.metadataOffset <= parts.image().lastOffset) return undefined;
+  return obstacle(
+    `${parts.store.url} has newer metadata than this broker. If the cluster was started from copies of its disks, set backup.url to a new prefix or folder`,
+  );
+}

@@ -1,0 +1,61 @@
+import { BackupMetadata } from '../../messages/backup/backup_manifest.ts';
+import type { TopicImage } from '../../metadata/image/topics_image.ts';
+import { ANY } from '../../security/acl/acl.ts';
+import { ConfigResourceType } from '../../settings/config_resource.ts';
+import { ConfigSource, describeTopic } from '../../settings/describe_configs.ts';
+import { entryOf, type Table } from '../../settings/setting.ts';
+import { WHOLE_CLUSTER } from '../../settings/storage.ts';
+import { BROKER_SETTINGS, GROUP_SETTINGS, TOPIC_SETTINGS } from '../../settings/tables.ts';
+import { encodeFrame } from '../format/frames.ts';
+import type { BackupParts } from './backup_parts.ts';
+
+const ALL_ACLS = {
+  resourceType: ANY,
+  resourceName: null,
+  patternType: ANY,
+  principal: null,
+  host: null,
+  operation: ANY,
+  permissionType: ANY,
+};
+
+/** Encodes the cluster's metadata for a manifest. */
+export function metadataFrame({ image, node }: BackupParts, topics: readonly TopicImage[]): Buffer {
+  const { acls, clientQuotas, configs, nextProducerId, scramCredentials } = image();
+  const settingsOf = (type: number, resource: string, table: Table) =>
+    [...configs.of({ type, name: resource })].flatMap(([name, value]) => {
+      // An unknown name may be that of a secret.
+      const setting = entryOf(table, name);
+      return setting === undefined || setting.hidden || setting.type === 'password' ? [] : { name, value };
+    });
+  return encodeFrame(BackupMetadata, {
+    topics: topics.map(({ id, name, partitions }) => ({
+      id,
+      name,
+      partitionCount: partitions.length,
+      replicationFactor:
+        partitions[0] === undefined ? 1 : partitions[0].replicas.length - partitions[0].addingReplicas.length,
+      settings: settingsOf(ConfigResourceType.TOPIC, name, TOPIC_SETTINGS),
+    })),
+    topicDefaults: describeTopic(node, new Map()).flatMap(({ configSource, name, value }) => {
+      const isBuiltIn =
+        configSource === ConfigSource.DEFAULT &&
+        value === entryOf<Table[string]>(TOPIC_SETTINGS, name)?.defaultText;
+      return isBuiltIn || value === null ? [] : { name, value };
+    }),
+    clusterSettings: settingsOf(ConfigResourceType.BROKER, WHOLE_CLUSTER, BROKER_SETTINGS),
+    groupSettings: Array.from(configs.namesOf(ConfigResourceType.GROUP), group => ({
+      group,
+      settings: settingsOf(ConfigResourceType.GROUP, group, GROUP_SETTINGS),
+    })),
+    users: [...scramCredentials.users].flatMap(([name, credentials]) =>
+      Array.from(credentials, ([mechanism, credential]) => ({ name, mechanism, ...credential })),
+    ),
+    acls: acls.matching(ALL_ACLS),
+    quotas: Array.from(clientQuotas.entries(), ({ entity, values }) => ({
+      entity: Array.from(entity, ([entityType, entityName]) => ({ entityType, entityName })),
+      values: Array.from(values, ([key, value]) => ({ key, value })),
+    })),
+    nextProducerId,
+  });
+}

@@ -1,0 +1,76 @@
+import type { BackupCall, BackupResponse } from '../../messages/backup/backup_calls.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import type { NodeId } from '../../model/ids.ts';
+import { type BackupParts, obstacle } from './backup_parts.ts';
+import type { Layout } from './layout.ts';
+
+/*
+ * A cut is a start and an end offset for each partition. All brokers finish a step before the next begins:
+ *
+ *     prepare       check the layout, read the log starts, and see that commits complete
+ *     hold          delay the markers of new commits, and wait for the running commits
+ *     cut offsets   read the high watermarks of __consumer_offsets
+ *     cut records   read all other high watermarks
+ *     release       send the delayed markers, and confirm that the hold and the layout have lasted
+ *
+ * No transaction commits in any partition between the last `hold` and the first `release`. So the cut has exactly the
+ * transactions that were complete at one moment, with everything that they read. Open transactions play no part.
+ * Records are cut after offsets, so the cut has what a group read and wrote before its commit. Starts are read before
+ * offsets, so it also has the records that an application deleted after a later commit.
+ *
+ * The store has no part in these steps, and can't delay a commit.
+ */
+
+const STEP_TIMEOUT_MS = 10_000;
+const FENCING_LOOK_MS = 500;
+
+export interface Round {
+  readonly roundId: string;
+  readonly layout: Layout;
+}
+
+/** Asks a broker, and stops waiting when it is fenced. */
+export function ask(
+  parts: BackupParts,
+  id: NodeId,
+  call: BackupCall,
+  timeoutMs = STEP_TIMEOUT_MS,
+): Promise<BackupResponse | Failure> {
+  return new Promise(resolve => {
+    const look = () => {
+      if (parts.image().cluster.brokers.get(id)?.fenced === false)
+        timer = parts.clock.startTimer(FENCING_LOOK_MS, look);
+      else resolve(obstacle(`Broker ${id} was fenced`));
+    };
+    let timer = parts.clock.startTimer(FENCING_LOOK_MS, look);
+    void parts.askBroker(id, call, timeoutMs).then(answer => {
+      timer.cancel();
+      resolve(failed(answer) ? new Failure(answer.code, `Broker ${id}: ${answer.message}`) : answer);
+    });
+  });
+}
+
+async function step(
+  parts: BackupParts,
+  { layout, roundId }: Round,
+  operation: BackupCall['operation'],
+): Promise<Failure | undefined> {
+  const call = { operation, roundId, layoutDigest: layout.digest };
+  return (await Promise.all(layout.brokerIds.map(id => ask(parts, id, call)))).find(failed);
+}
+
+/** The first step. It delays no client, so it can be repeated often. */
+export async function prepareCut(parts: BackupParts, round: Round): Promise<Failure | undefined> {
+  const { brokerIds, coordinators, partitions } = round.layout;
+  const offline = [...partitions, ...coordinators].find(({ leader }) => !brokerIds.includes(leader));
+  if (offline !== undefined) return obstacle(`${offline.topic}-${offline.index} has no leader`);
+  return await step(parts, round, 'prepare');
+}
+
+export async function takeCut(parts: BackupParts, round: Round): Promise<Failure | undefined> {
+  let failure: Failure | undefined;
+  for (const operation of ['hold', 'cut offsets', 'cut records'] as const)
+    failure ??= await step(parts, round, operation);
+  const unconfirmed = await step(parts, round, 'release');
+  return failure ?? unconfirmed;
+}

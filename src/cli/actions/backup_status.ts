@@ -1,0 +1,86 @@
+import type { BackupStore } from '../../backup/format/backup_store.ts';
+import { oldestPoint, pointAt, requireHead } from '../../backup/read/find_points.ts';
+import { describeBackup } from '../../client/admin/backup.ts';
+import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
+import type { Gap } from '../../messages/backup/backup_manifest.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import type { CommandContext } from '../command_context.ts';
+import { ExitCode } from '../exit_codes.ts';
+import { withBackup } from '../open_backup.ts';
+import { type Column, facts, table, titled } from '../output/blocks.ts';
+import { formatCount, formatSize, formatTime } from '../output/units.ts';
+import type { Action } from '../run_action.ts';
+
+/** A round fails now and then, as when a leader changes. The backup is stuck if that has lasted for this long. */
+const STUCK_MS = 60_000;
+
+const GAP_COLUMNS: readonly Column<Gap>[] = [
+  { header: 'PARTITION', value: gap => `${gap.topic}-${gap.partition}` },
+  { header: 'OFFSETS', value: gap => `${gap.startOffset} to ${gap.endOffset - 1n}` },
+  { header: 'NOTICED', value: gap => formatTime(gap.timeMs) },
+];
+
+export const backupStatus: Action<[url: string | undefined], object> = async (context, [given]) => {
+  const status = await (given === undefined ? askCluster(context) : withBackup(given, readStore));
+  if (failed(status)) return status;
+  const { ageMs, cleanupProblem, gaps, oldestPointMs, points, problem, url } = status;
+  const [newest] = points;
+  const problems = [problem, cleanupProblem].filter(text => text !== '');
+  const pointFacts: [string, string][] =
+    newest === undefined
+      ? [['Newest restore point', 'none']]
+      : [
+          ['Newest restore point', formatTime(newest.timeMs)],
+          [given === undefined ? 'Behind the cluster' : 'Age', `${formatCount(ageMs / 1000)} s`],
+          ['Oldest restore point', formatTime(oldestPointMs)],
+          ['Topics', formatCount(newest.topicCount)],
+          ['Size', formatSize(newest.sizeBytes)],
+        ];
+  await context.output.show(
+    {
+      url,
+      ageMs: ageMs < 0 ? null : ageMs,
+      problems,
+      restorePoints: points,
+      oldestRestorePointMs: oldestPointMs < 0 ? null : oldestPointMs,
+      gaps,
+    },
+    facts([['Backup', url], ...pointFacts, ...problems.map(text => ['Problem', text] as const)]),
+    ...(gaps.length === 0
+      ? []
+      : [titled('Deleted before their backup', table(GAP_COLUMNS, gaps, { empty: '' }))]),
+  );
+  return newest === undefined || (problem !== '' && ageMs > STUCK_MS) ? ExitCode.failed : undefined;
+};
+
+async function askCluster(context: CommandContext): Promise<BackupStatus | Failure> {
+  const client = await context.connect();
+  if (failed(client)) return client;
+  return (
+    (await describeBackup(client)) ??
+    new Failure(
+      Errors.RESOURCE_NOT_FOUND,
+      'The cluster has no backup: set backup.url on all brokers, or name the URL of a backup',
+    )
+  );
+}
+
+async function readStore(store: BackupStore): Promise<BackupStatus | Failure> {
+  const head = await requireHead(store);
+  if (failed(head)) return head;
+  const [newest, oldest] = await Promise.all([pointAt(store, head, Infinity), oldestPoint(store, head)]);
+  if (failed(newest)) return newest;
+  if (failed(oldest)) return oldest;
+  const { sequence, sizeBytes, timeMs, topicCount } = newest ?? head;
+  return {
+    url: store.url,
+    coordinatorId: -1,
+    ageMs: newest === undefined ? -1 : Math.max(0, store.clock.nowMs() - timeMs),
+    problem: newest === undefined ? `The first copy has not finished: ${formatSize(sizeBytes)} so far` : '',
+    cleanupProblem: '',
+    points: newest === undefined ? [] : [{ sequence, timeMs, topicCount, sizeBytes }],
+    oldestPointMs: oldest?.timeMs ?? -1,
+    gaps: head.gaps,
+  };
+}

@@ -1,0 +1,26 @@
+/** GET /api/v1/backup */
+export interface Backup {
+  /** Null without `backup.url`. */
+  readonly url: string | null;
+  /** The time since the newest restore point last matched the cluster; null if none is known. */
+  readonly ageMs: number | null;
+  readonly problems: readonly string[];
+  /** The newest restore points, newest first. */
+  readonly restorePoints: readonly RestorePoint[];
+  readonly oldestRestorePointMs: number | null;
+  /** Records that were deleted before the backup had them. */
+  readonly gaps: readonly {
+    readonly timeMs: number;
+    readonly topic: string;
+    readonly partition: number;
+    readonly startOffset: string;
+    readonly endOffset: string;
+  }[];
+}
+
+export interface RestorePoint {
+  readonly sequence: number;
+  readonly timeMs: number;
+  readonly topicCount: number;
+  readonly sizeBytes: number;
+}

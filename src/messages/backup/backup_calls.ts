@@ -1,0 +1,108 @@
+import {
+  array,
+  bool,
+  float64,
+  int16,
+  int32,
+  int64,
+  type MessageInput,
+  type MessageOf,
+  message,
+  string,
+  struct,
+  uint32,
+  uuid,
+} from '../../protocol/schema.ts';
+import { CHAIN_CHANGE_FIELDS, CHAIN_FIELDS, GAP_FIELDS } from './backup_manifest.ts';
+
+/*
+ * Calls about the backup. Like those about the trash, they travel in a tagged field of a DeleteTopics request without
+ * topics. Clients send `status`. The others are the steps of a round (backup/write/take_cut.ts).
+ */
+
+type Operation =
+  | 'status'
+  | 'prepare'
+  | 'hold'
+  | 'cut offsets'
+  | 'cut records'
+  | 'release'
+  | 'copy'
+  | 'report';
+
+const POINT_FIELDS = {
+  sequence: float64('0+'),
+  timeMs: float64('0+'),
+  topicCount: int32('0+'),
+  sizeBytes: float64('0+'),
+} as const;
+
+const STATUS_FIELDS = {
+  url: string('0+'),
+  coordinatorId: int32('0+'),
+  /** The time since the newest restore point last matched the cluster; -1 if none is known. */
+  ageMs: float64('0+'),
+  /** The reason why the last round made no restore point; empty if there is none. */
+  problem: string('0+'),
+  /** The reason why expired objects could not be deleted; empty if there is none. */
+  cleanupProblem: string('0+'),
+  /** The newest restore points, newest first. */
+  points: array('0+', POINT_FIELDS),
+  /** -1 if no restore point is known. */
+  oldestPointMs: float64('0+'),
+  gaps: array('0+', GAP_FIELDS),
+} as const;
+
+export const BackupRequest = message(
+  { name: 'BackupRequest', versions: '0', flexible: '0+' },
+  {
+    operation: string('0+'),
+    /** In a report, the round that made a restore point, if any. */
+    roundId: uuid('0+', { tag: 0 }),
+    layoutDigest: uint32('0+', { tag: 1 }),
+    /** The newest manifest. */
+    headSequence: float64('0+', { tag: 2 }),
+    headId: uuid('0+', { tag: 3 }),
+    chains: array(
+      '0+',
+      {
+        state: struct('0+', CHAIN_FIELDS),
+        sizeBytes: float64('0+'),
+        /** The start of small extents that should be copied again as one; -1 if there are none. */
+        mergeOffset: int64('0+'),
+      },
+      { tag: 4 },
+    ),
+    /** One element in a report. */
+    status: array('0+', STATUS_FIELDS, { tag: 5 }),
+  },
+);
+export type BackupRequest = MessageOf<typeof BackupRequest>;
+export type BackupCall = MessageInput<typeof BackupRequest> & { readonly operation: Operation };
+export type ChainOrder = BackupRequest['chains'][number];
+export type BackupStatus = BackupRequest['status'][number];
+
+export const BackupResponse = message(
+  { name: 'BackupResponse', versions: '0', flexible: '0+' },
+  {
+    errorCode: int16('0+', { tag: 0 }),
+    errorMessage: string('0+', { tag: 1 }),
+    /** The results for the chains, except for those that were at the cut already. */
+    copies: array(
+      '0+',
+      {
+        change: struct('0+', CHAIN_CHANGE_FIELDS),
+        /** The reason why the chain does not match the cut; empty if it does. */
+        problem: string('0+'),
+        /** Whether compaction has made the log much smaller than its chain. */
+        isBloated: bool('0+'),
+      },
+      { tag: 2 },
+    ),
+    /** One element if the broker has a `backup.url`. */
+    status: array('0+', STATUS_FIELDS, { tag: 3 }),
+  },
+);
+export type BackupResponse = MessageOf<typeof BackupResponse>;
+export type BackupAnswer = MessageInput<typeof BackupResponse>;
+export type ChainCopy = BackupResponse['copies'][number];

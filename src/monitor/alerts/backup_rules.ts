@@ -1,0 +1,70 @@
+import type { BrokerParts } from '../../broker/broker_parts.ts';
+import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
+import { grouped } from '../../model/counted.ts';
+import type { Finding } from './alert.ts';
+import type { Rule } from './rule.ts';
+
+/** A gap is an event, and its alert lasts this long. */
+const GAP_ALERT_MS = 3_600_000;
+
+export interface BackupView {
+  readonly nodeId: number;
+  /** Set at the backup's coordinator, and at all brokers while the coordinator is silent. */
+  readonly backup?: (BackupStatus & { readonly overdueMs: number; readonly nowMs: number }) | undefined;
+}
+
+export function backupView({ backup, nodeId }: BrokerParts, nowMs: number): BackupView['backup'] {
+  if (backup === undefined) return undefined;
+  const { keeper, status } = backup;
+  return status.coordinatorId === nodeId || keeper.isCoordinatorSilent
+    ? { overdueMs: keeper.overdueMs, nowMs, ...status }
+    : undefined;
+}
+
+const finding = (nodeId: number, value: number, summary: string): Finding[] => [
+  { labels: { broker: String(nodeId) }, value, summary, command: 'odradek backup status' },
+];
+
+export const BACKUP_RULES: readonly Rule<BackupView>[] = [
+  {
+    name: 'BackupBehind',
+    setting: 'backup.behind',
+    health: 'yellow',
+    find: ({ backup, nodeId }, threshold) => {
+      if (backup === undefined || backup.overdueMs <= threshold) return [];
+      const { ageMs, overdueMs, problem, url } = backup;
+      const state =
+        ageMs < 0
+          ? `No restore point is known at ${url}`
+          : `The newest restore point at ${url} is ${grouped(Math.round(ageMs / 1000))} s old`;
+      return finding(nodeId, overdueMs, `${state}. ${problem.replace(/\.$/, '') || 'The store is slow'}.`);
+    },
+  },
+  {
+    name: 'BackupGap',
+    setting: 'backup.gap',
+    find: ({ backup, nodeId }) => {
+      const gaps = backup?.gaps.filter(({ timeMs }) => backup.nowMs - timeMs < GAP_ALERT_MS) ?? [];
+      const [first] = gaps;
+      if (first === undefined) return [];
+      const { endOffset, partition, startOffset, topic } = first;
+      return finding(
+        nodeId,
+        gaps.length,
+        `Offsets ${startOffset} to ${endOffset - 1n} of ${topic}-${partition}${gaps.length > 1 ? ', and others,' : ''} were deleted while the backup was behind. No restore point has them.`,
+      );
+    },
+  },
+  {
+    name: 'BackupCleanupFailing',
+    setting: 'backup.cleanup.failing',
+    find: ({ backup, nodeId }) =>
+      backup === undefined || backup.cleanupProblem === ''
+        ? []
+        : finding(
+            nodeId,
+            1,
+            `Expired restore points can't be deleted, so the backup grows. ${backup.cleanupProblem}`,
+          ),
+  },
+];

@@ -1,0 +1,46 @@
+/* Continuous backup to an object store. */
+
+import { failed } from '../../model/failure.ts';
+import { parseStoreUrl } from '../../model/store_location.ts';
+import { int, list, long, string, table } from '../setting.ts';
+
+export const BACKUP_SETTINGS = table({
+  'backup.url': string('', {
+    ours: true,
+    importance: 'high',
+    doc: 'Location of the continuous backup: `s3://BUCKET/PREFIX`, or `file:///FOLDER` with a folder that all brokers share. All brokers need the same value. Empty for no backup.',
+  }),
+  'backup.topics': list('*', {
+    ours: true,
+    nonEmpty: true,
+    importance: 'medium',
+    update: 'cluster-wide',
+    doc: 'Topics in the backup: names, or prefixes followed by `*`. An entry that starts with `!` excludes topics, as in `*,!logs.*`.',
+  }),
+  'backup.interval.ms': int(5_000, {
+    atLeast: 100,
+    ours: true,
+    importance: 'medium',
+    update: 'cluster-wide',
+    doc: 'Time between two restore points.',
+  }),
+  'backup.retention.ms': long(604_800_000, {
+    atLeast: 1_000,
+    ours: true,
+    importance: 'high',
+    update: 'cluster-wide',
+    doc: 'How far back the cluster can be restored. The newest restore point is always kept, with all records that the topics had then.',
+  }),
+  'backup.hold.max.ms': long(21_600_000, {
+    atLeast: 0,
+    ours: true,
+    importance: 'low',
+    update: 'cluster-wide',
+    doc: 'How long the retention of topics waits for a backup that makes no restore points. After that, or when a disk is low on space, records expire without a backup.',
+  }),
+});
+
+export function backupUrlProblem(url: string): string | undefined {
+  const location = url === '' ? undefined : parseStoreUrl(url);
+  return failed(location) ? `backup.url is invalid. ${location.message}` : undefined;
+}
