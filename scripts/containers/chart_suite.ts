@@ -139,7 +139,7 @@ test('a fourth broker joins without a restart, and unsafe upgrades are refused',
   await deploy('config.log\\.retention\\.ms=604800000', 'replicas=4');
   assert.equal((await inside('broker', 'list')).match(/zone-\d/g)?.length, 4);
   assert.deepEqual(runner.exits, []);
-  await assert.rejects(helm('upgrade'), /broker drain/);
+  await assert.rejects(helm('upgrade', 'replicas=3'), /broker drain/);
   await assert.rejects(helm('upgrade', 'replicas=5', 'controllers=5'), /keep it at 3/);
   await assert.rejects(helm('upgrade', 'replicas=4', ...SECURED), /running nodes use PLAINTEXT/);
 });

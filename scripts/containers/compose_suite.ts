@@ -58,7 +58,8 @@ async function keepsRecords(file: string, client: readonly string[] = []): Promi
   const containers = await up();
   await odradek('topic', 'create', 'orders', ...client);
   await odradek('produce', 'orders', '--value', 'kept', ...client);
-  await compose('stop');
+  // This is Docker's default. Podman's API would kill at once.
+  await compose('stop', '--timeout=10');
   for (const container of containers) assert.equal(await podman('wait', container), '0');
   await compose('down');
   await up();
