@@ -5,6 +5,8 @@ FROM ${BASE_IMAGE} AS build
 USER 0
 WORKDIR /source
 COPY . .
+# The commit for --version, since the context has no repository.
+ARG ODRADEK_COMMIT
 # The context of "npm run release" has the installed package already, and needs no network.
 RUN [ -d package ] || { npm ci --ignore-scripts --no-audit && npm pack && bash docker/unpack odradek-*.tgz .; }
 
@@ -20,8 +22,8 @@ RUN bash /opt/odradek/docker/install
 ENV ODRADEK_IMAGE=1 ODRADEK_STATE_DIRECTORY="" HOME=/home/odradek
 USER 1000:1000
 WORKDIR /home/odradek
+# There is no EXPOSE: under podman, Testcontainers would wait for those ports to be published.
 VOLUME /var/lib/kafka/data
-EXPOSE 9092 9080
 HEALTHCHECK --interval=5s --timeout=10s --start-period=5m --retries=6 CMD ["node", "/opt/odradek/docker/healthcheck.cjs"]
 ENTRYPOINT ["/opt/odradek/docker/entrypoint"]
 CMD ["serve"]

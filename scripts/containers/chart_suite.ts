@@ -118,7 +118,7 @@ test('three nodes start under the restricted profile, and one may be evicted', a
 });
 
 test('a rolling update waits for replicas, and no write fails', async context => {
-  // The throttle makes each node's backlog last for seconds.
+  // The throttle makes the backlog of a restarted node last for seconds.
   await inside(
     'topic',
     'create',
@@ -128,10 +128,10 @@ test('a rolling update waits for replicas, and no write fails', async context =>
     '-c',
     'follower.replication.throttled.replicas=*',
   );
-  await inside('config', 'set', 'broker', 'follower.replication.throttled.rate=1200000');
+  await inside('config', 'set', 'broker', 'follower.replication.throttled.rate=600000');
   context.diagnostic(await underLoad({}, () => deploy('config.log\\.retention\\.ms=604800000')));
   assert.equal(runner.exits.length, 3);
-  context.diagnostic([...runner.refusals].filter(text => text.includes('must still catch up')).join());
+  assert.match([...runner.refusals].join(), /must still catch up/);
 });
 
 test('a fourth broker joins without a restart, and unsafe upgrades are refused', async () => {

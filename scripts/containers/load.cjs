@@ -28,7 +28,7 @@ async function main() {
     await producer.send({ topic: 'orders', acks: -1, messages: [{ key, value: Buffer.alloc(20_000) }] });
     longestMs = Math.max(longestMs, Math.round(performance.now() - startMs));
     if (unread.add(key).size === 1) console.log('writing');
-    await sleep(20);
+    await sleep(50);
   }
   const report = { written: unread.size, longestMs, errors: [...errors] };
   const consumer = kafka.consumer({ groupId: 'check' });

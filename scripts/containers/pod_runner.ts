@@ -11,6 +11,8 @@ import { api, CORE } from './kubernetes.ts';
 import { logsOf, podman, workPath, writeFolder } from './podman.ts';
 
 export const NETWORK = 'pods';
+/** The time to schedule a pod and attach its volume, in which its replicas fall behind. */
+const RESTART_MS = 5_000;
 
 interface Variable {
   name: string;
@@ -110,6 +112,7 @@ export class PodRunner {
     this.exits.push(await podman('wait', name));
     fs.appendFileSync(workPath(`${name}.log`), await logsOf(name));
     await podman('rm', name);
+    await sleep(RESTART_MS);
     await api('DELETE', `${path}?gracePeriodSeconds=0`);
   }
 

@@ -1,4 +1,4 @@
-import dns from 'node:dns/promises';
+import dns from 'node:dns';
 import net from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import {
@@ -16,6 +16,7 @@ import { descriptorBudget } from './descriptor_budget.ts';
 import { listen } from './listen.ts';
 import { NodeConnection, plainAddress } from './node_connection.ts';
 import { realTimers } from './real_timers.ts';
+import { sharedLookup } from './shared_lookup.ts';
 import { SocketReader } from './socket_reader.ts';
 import type { ClientCredentials, Place } from './tls/client_credentials.ts';
 import { explainHandshake } from './tls/handshake_problems.ts';
@@ -58,6 +59,7 @@ export class NodeNetwork implements Network {
   readonly #handshakes = new HandshakeQueue();
   /** The addresses that this process has connected to, which are those of other nodes. */
   readonly #peerHosts = new Set<string>();
+  readonly #lookup = sharedLookup(dns.lookup, () => realTimers.monotonic());
   #clients: ClientCredentials | undefined;
 
   constructor(logger: Logger, { keepsRunning = true }: NodeNetworkOptions = {}) {
@@ -110,7 +112,13 @@ export class NodeNetwork implements Network {
     const secure = tls && (await this.#secureClient(tls));
     return new Promise((resolve, reject) => {
       const reader = new SocketReader();
-      const place = { host, port, ...SOCKET_OPTIONS, ...(secure ? reader.options : reader.roomOptions) };
+      const place = {
+        host,
+        port,
+        lookup: this.#lookup,
+        ...SOCKET_OPTIONS,
+        ...(secure ? reader.options : reader.roomOptions),
+      };
       const socket = secure?.(place) ?? net.connect(place);
       let isConnected = false;
       const fail = (error: unknown): void => {
@@ -154,7 +162,7 @@ export class NodeNetwork implements Network {
 
   async addressesOf(name: string): Promise<readonly string[]> {
     try {
-      return (await dns.lookup(name, { all: true })).map(({ address }) => address);
+      return (await dns.promises.lookup(name, { all: true })).map(({ address }) => address);
     } catch {
       return [];
     }

@@ -11,6 +11,11 @@ interface QuorumLossOptions {
 
 const LOOK_INTERVAL_MS = 100;
 const PROBE_TIMEOUT_MS = 500;
+/**
+ * A stopped container refuses no connection: its name and address are gone. Silent voters count as stopped after this
+ * time without a leader, which is well below the 10 s after which Docker kills a node.
+ */
+const LEADERLESS_MS = 3_000;
 
 /**
  * Detects that the quorum has lost its majority while this node shuts down. When a whole cluster is stopped at once, its
@@ -19,9 +24,11 @@ const PROBE_TIMEOUT_MS = 500;
 export class QuorumLoss {
   readonly #options: QuorumLossOptions;
   #isStopped = false;
+  #hadLeaderAtMs: number;
 
   constructor(options: QuorumLossOptions) {
     this.#options = options;
+    this.#hadLeaderAtMs = options.clock.monotonicMs();
   }
 
   /** Resolves when a majority of the controllers no longer listens, or after {@link stop}. */
@@ -33,11 +40,15 @@ export class QuorumLoss {
   }
 
   async #hasMajority(): Promise<boolean> {
-    const { quorum, peers } = this.#options;
+    const { clock, quorum, peers } = this.#options;
     const { voters } = quorum.status;
     const others = voters.voters.filter(voter => voter.key.id !== quorum.nodeId);
     const found = await Promise.all(others.map(voter => peers.probe(voter.endpoints[0]!, PROBE_TIMEOUT_MS)));
-    const gone = found.filter(result => result === 'refused').length;
+    if (quorum.hasLiveLeader) this.#hadLeaderAtMs = clock.monotonicMs();
+    const isLeaderless = clock.monotonicMs() - this.#hadLeaderAtMs >= LEADERLESS_MS;
+    const gone = found.filter(
+      result => result === 'refused' || (isLeaderless && result === 'unknown'),
+    ).length;
     return voters.size === 0 || voters.size - gone >= voters.majority;
   }
 

@@ -9,6 +9,7 @@ export interface TlsPlace {
   readonly host: string;
   readonly port: number;
   /** The memory for incoming bytes. */
+  readonly lookup?: net.LookupFunction;
   readonly onread?: net.OnReadOpts | undefined;
 }
 
@@ -17,7 +18,7 @@ export interface TlsPlace {
  * Nothing that was written reaches a server that is not trusted.
  */
 export function connectTls(
-  { host, onread, port }: TlsPlace,
+  { host, lookup, onread, port }: TlsPlace,
   { context, isIssuedByNamesake }: Credentials,
   { checksHostName }: TlsSettings,
 ): tls.TLSSocket {
@@ -25,6 +26,7 @@ export function connectTls(
   const socket = tls.connect({
     host,
     port,
+    ...(lookup && { lookup }),
     ...(onread && { onread }),
     secureContext: context,
     // Names of servers are sent in the clear, and an IP address is not allowed there.
