@@ -16,6 +16,8 @@ export interface RequestContext {
   readonly forwarded?: { isNotController: boolean };
   /** Set by a handler to close the connection after the response, so that the client turns to another broker. */
   closeReason?: string;
+  /** Set by a pipelined handler whose client exceeds a quota: the next request waits for the response and its throttle time. */
+  isThrottled?: true;
   /**
    * Set by a handler. Called once: with true when the system has taken all bytes of the response, or with false when
    * it may not get them any more.

@@ -189,6 +189,42 @@ test('producers and consumers above their byte rate quotas are throttled', async
   assert.ok(throttleTimeMs > 0);
 });
 
+test('pipelined produce requests wait for the throttle time of the one before', async () => {
+  const world = await started();
+  await world.createTopic(1, TOPIC, { replicas: 3 });
+  await isrIs(world, 3);
+  await setQuota(world, 'producer_byte_rate', 1000);
+  const leader = await leaderOf(world);
+  const clock = new SimulatedClock(world.time);
+  const client = new PeerClient({
+    network: world.network.host('another').open(clock),
+    clock,
+    clientId: CLIENT,
+  });
+  const send = async (sizeBytes: number) => {
+    const records = [
+      buildBatch(
+        [{ key: null, value: Buffer.alloc(sizeBytes), timestamp: BigInt(Math.round(clock.nowMs())) }],
+        {},
+      ).buffer,
+    ];
+    const request = {
+      transactionalId: null,
+      acks: ALL,
+      timeoutMs: 30_000,
+      topicData: [{ name: TOPIC, partitionData: [{ index: 0, records }] }],
+    };
+    const endpoint = { host: world.machine(leader).host, port: BROKER_PORT };
+    const answer = await client.send(endpoint, Produce, request, { ...BY_NAME, timeoutMs: 30_000 });
+    assert.ok(!failed(answer), String(answer));
+    assert.equal(answer.responses[0]!.partitionResponses[0]!.errorCode, Errors.NONE);
+    return { atMs: world.time.nowMs, throttleTimeMs: answer.throttleTimeMs };
+  };
+  const [first, second] = await world.time.run(Promise.all([send(13_000), send(10)]));
+  assert.ok(first.throttleTimeMs > 1000);
+  assert.ok(second.atMs - first.atMs >= first.throttleTimeMs * 0.9, `${second.atMs - first.atMs} ms`);
+});
+
 test('creating more partitions than controller_mutation_rate allows is refused', async () => {
   const world = await started();
   await setQuota(world, 'controller_mutation_rate', 1);

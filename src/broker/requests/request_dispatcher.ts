@@ -82,7 +82,7 @@ interface Dispatched {
 }
 
 class DispatchedRequest implements PendingRequest {
-  readonly isPipelined: boolean;
+  isPipelined: boolean;
   readonly #dispatched: Dispatched;
   readonly #options: RequestDispatcherOptions;
   /** Undefined until the body is decoded. */
@@ -110,6 +110,7 @@ class DispatchedRequest implements PendingRequest {
     const meter = new WorkMeter(context, services);
     const answer = handler.handle(body, context, services);
     meter.pause();
+    if (context.isThrottled) this.isPipelined = false;
     const encode = (response: Answer): RequestOutcome => {
       const outcome = this.#encode(response, meter.throttleMs(response));
       const { closeReason, sent } = context;

@@ -91,6 +91,8 @@ export function handleProduce(
   };
   const access = accessOf(context, services);
   const refused = checkTransaction(request, access);
+  const throttleTimeMs = services.quotas.produced(recordBytes(request), context);
+  if (throttleTimeMs > 0) context.isThrottled = true;
   const results: (Produced | Promise<Produced>)[] = [];
   for (const topic of request.topicData) {
     const named = refused ?? topicNameOf(topic.name, topic.topicId, services);
@@ -105,20 +107,18 @@ export function handleProduce(
     }
   }
   if (!results.some(each => each instanceof Promise)) {
-    return whenAppended(results as Produced[], request, context, services);
+    return whenAppended(results as Produced[], request, { context, services, throttleTimeMs });
   }
-  return Promise.all(results).then(all => whenAppended(all, request, context, services));
+  return Promise.all(results).then(all => whenAppended(all, request, { context, services, throttleTimeMs }));
 }
 
 /** Responds at once, or with acks -1 when the records are committed. */
 function whenAppended(
   results: readonly Produced[],
   request: ProduceRequest,
-  context: RequestContext,
-  services: Uses,
+  { context, services, throttleTimeMs }: { context: RequestContext; services: Uses; throttleTimeMs: number },
 ): Response | NoResponse | Promise<Response> {
   const { acks, timeoutMs } = request;
-  const throttleTimeMs = services.quotas.produced(recordBytes(request), context);
   if (acks === NONE) return withoutResponse(results, throttleTimeMs);
   const respond = (): Response => {
     const { responses, nodeEndpoints } = response(request, results, context, services);
