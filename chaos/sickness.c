@@ -30,7 +30,10 @@ __attribute__((constructor)) static void map_state(void) {
 }
 
 static void delay_fsync(void) {
-  for (int64_t ms = 0; ms < state->fsync_ms || state->is_frozen; ms += STEP_MS) usleep(STEP_MS * 1000);
+  for (int64_t ms = 0; ms < state->fsync_ms || state->is_frozen; ms += STEP_MS) {
+    int64_t left_ms = state->fsync_ms - ms;
+    usleep((left_ms > 0 && left_ms < STEP_MS ? left_ms : STEP_MS) * 1000);
+  }
 }
 
 static void delay_write(int file) {

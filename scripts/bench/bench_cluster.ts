@@ -187,7 +187,7 @@ export class BenchCluster {
   }
 }
 
-const dataFolder = (folder: string, index: number): string => path.join(folder, `data${index + 1}`);
+export const dataFolder = (folder: string, index: number): string => path.join(folder, `data${index + 1}`);
 
 interface Layout {
   readonly nodeCount: number;

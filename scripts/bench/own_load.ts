@@ -124,7 +124,7 @@ interface Reading {
 }
 
 /** Reads some partitions of one leader from the beginning. */
-class Reader {
+export class Reader {
   readonly #client: PeerClient;
   readonly #endpoint: Endpoint;
   readonly #reading: Reading;
