@@ -7,11 +7,14 @@
 import process from 'node:process';
 import { TaskSlots } from '../log/task_slots.ts';
 import type { DiskCallWatcher } from '../model/ports.ts';
+import { descriptorBudget } from './descriptor_budget.ts';
 
 /** The size of the pool without UV_THREADPOOL_SIZE. `bin/odradek` sets that variable for a node. */
 const DEFAULT_THREADS = 4;
 /** Further threads stay unused. This keeps the calls through Koffi far below 256, at which it throws. */
 const MAX_THREADS = 128;
+/** Each running call holds a file open. The lowest limit of open files has room for this many. */
+const ALWAYS_USABLE_THREADS = 16;
 
 interface ThreadShares {
   readonly reads: number;
@@ -22,10 +25,17 @@ interface ThreadShares {
 /**
  * Divides the pool. Lookups of host names take up to half of it, so the share of reads is only a quarter.
  * @param poolSize the value of UV_THREADPOOL_SIZE
+ * @param maxFiles the budget of open files, of which further threads take at most half
  */
-export function threadShares(poolSize: string | undefined): ThreadShares {
+export function threadShares(
+  poolSize: string | undefined,
+  maxFiles = () => descriptorBudget().files,
+): ThreadShares {
   const wanted = poolSize === undefined ? DEFAULT_THREADS : Number.parseInt(poolSize, 10) || 1;
-  const threads = Math.min(wanted, MAX_THREADS);
+  const threads =
+    wanted <= ALWAYS_USABLE_THREADS
+      ? wanted
+      : Math.max(ALWAYS_USABLE_THREADS, Math.min(wanted, MAX_THREADS, Math.floor(maxFiles() / 2)));
   const reads = Math.max(threads < DEFAULT_THREADS ? 1 : 2, Math.floor(threads / 4));
   const background = Math.max(1, Math.floor(threads / 8));
   return { reads, background, syncs: Math.max(DEFAULT_THREADS, threads - reads - background) };

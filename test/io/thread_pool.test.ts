@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { descriptorBudget } from '../../src/io/descriptor_budget.ts';
 import { bindFunctions, callInThread, loadKoffi } from '../../src/io/foreign_functions.ts';
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import type { NodeFileRange } from '../../src/io/node_file_range.ts';
@@ -30,6 +31,12 @@ test('pools of all sizes keep threads for fsync, and stay below the limit of Kof
     assert.ok(Math.min(reads, background) >= 1 && reads + background < Math.min(threads, 256));
   }
   for (const text of ['', '0', 'many']) assert.equal(threadShares(text).reads, 1);
+});
+
+test('a low limit of open files leaves threads unused', () => {
+  const shares = (limit: number) => threadShares('32', () => descriptorBudget(limit).files);
+  assert.deepEqual(shares(1_024), { reads: 8, background: 4, syncs: 20 });
+  assert.deepEqual(shares(128), threadShares('16'));
 });
 
 test('reads that hang take only their share of the threads', async context => {
