@@ -30,7 +30,7 @@ const USAGE = `npm run bench [-- OPTIONS]
   --brokers N       brokers that each node starts, in processes of their own (not with --beside-kafka)
   --beside-kafka    the same work against Apache Kafka in the same run (needs Java and Maven, or --kafka-libs)
   --beside-last-release
-                    a minute that names what takes more CPU than in the last release; other options but --program
+                    a minute that names what takes more CPU or time than in the last release; other options but --program
                     have no effect
   --kafka-libs DIR  a folder with Apache Kafka's jars, instead of fetching them with Maven
   --load java|own   who produces and consumes: Kafka's performance tools (the default where Java is there), or

@@ -7,6 +7,7 @@ import { type Comparison, compareCosts } from './compare_costs.ts';
 import type { LoadTarget } from './load.ts';
 import { OwnLoad } from './own_load.ts';
 import { makeTopic } from './phases.ts';
+import { quantile } from './report.ts';
 
 interface BesideReleaseOptions {
   readonly folder: string;
@@ -30,8 +31,14 @@ const produce = (recordBytes: number, megabytes: number) => async (target: LoadT
   });
 };
 
+interface Work {
+  readonly name: string;
+  /** @returns an array of latencies, if the work has any */
+  run(target: LoadTarget): Promise<unknown>;
+}
+
 /** The work of a round. It takes each build some tenths of a second, so that there are many rounds. */
-const WORK: readonly { readonly name: string; run(target: LoadTarget): Promise<unknown> }[] = [
+const WORK: readonly Work[] = [
   { name: 'produce 1 KB, acks=all', run: produce(1000, 16) },
   { name: 'produce 100 B, acks=all', run: produce(100, 8) },
   { name: 'consume', run: target => load.consume({ ...target, topic: 'filled' }) },
@@ -43,7 +50,7 @@ interface Build {
   readonly cluster: BenchCluster;
 }
 
-/** Compares the CPU time of a node with that of the last release, which does the same work in turn. */
+/** Compares CPU time and latency of a node with those of the last release, which does the same work in turn. */
 export async function compareWithRelease({
   folder,
   program,
@@ -55,19 +62,22 @@ export async function compareWithRelease({
   const ours = await start('this build', program, folder);
   const theirs = await start('last release', release, folder);
   try {
-    const costs = new Map(WORK.map(({ name }) => [name, [] as { ours: number; theirs: number }[]]));
+    const costs = new Map<string, { ours: number; theirs: number }[]>();
     const startedMs = performance.now();
     for (let round = 0; performance.now() - startedMs < MEASURED_MS; round++) {
       for (const work of WORK) {
         // Each build is the first in every second round.
         const order = round % 2 === 0 ? [ours, theirs] : [theirs, ours];
-        const cost = new Map<Build, number>();
+        const cost = new Map<Build, Record<string, number>>();
         for (const build of order) cost.set(build, await costOf(work, build));
-        costs.get(work.name)!.push({ ours: cost.get(ours)!, theirs: cost.get(theirs)! });
+        for (const [figure, value] of Object.entries(cost.get(ours)!)) {
+          const name = `${work.name}: ${figure}`;
+          costs.set(name, [...(costs.get(name) ?? []), { ours: value, theirs: cost.get(theirs)![figure]! }]);
+        }
       }
     }
     return describe(new Map([...costs].map(([name, rounds]) => [name, compareCosts(rounds)] as const)), {
-      rounds: costs.get(WORK[0]!.name)!.length,
+      rounds: [...costs.values()][0]!.length,
     });
   } finally {
     await Promise.all([ours, theirs].map(({ cluster }) => cluster.stop()));
@@ -86,11 +96,13 @@ async function start(name: string, program: string, folder: string): Promise<Bui
   return { name, cluster };
 }
 
-/** @returns the CPU seconds that the work cost the node */
-async function costOf({ run }: (typeof WORK)[number], { cluster }: Build): Promise<number> {
+/** @returns the node's CPU seconds and the latencies of the work, by name */
+async function costOf({ run }: Work, { cluster }: Build): Promise<Record<string, number>> {
   const before = cluster.cpuSeconds;
-  await run({ bootstrap: cluster.bootstrap, topic: 'bench' });
-  return cluster.cpuSeconds - before;
+  const result = await run({ bootstrap: cluster.bootstrap, topic: 'bench' });
+  const cpu = { CPU: cluster.cpuSeconds - before };
+  if (!Array.isArray(result)) return cpu;
+  return { ...cpu, 'p50 latency': quantile(result, 0.5), 'p99 latency': quantile(result, 0.99) };
 }
 
 function describe(
@@ -103,14 +115,14 @@ function describe(
   );
   const warnings = [...compared].flatMap(([name, { least, most, ratio, verdict }]) => {
     if (verdict !== 'dearer' && verdict !== 'unclear') return [];
-    const more = `${percent(ratio)} % more CPU than in the last release`;
+    const more = `${percent(ratio)} % more than in the last release`;
     return verdict === 'dearer'
       ? [`warning: ${name}: takes ${more} (${percent(least)} to ${percent(most)} %)`]
       : [
           `unclear: ${name}: seems to take ${more}, but the rounds differ too much: run it again on a quiet machine`,
         ];
   });
-  return `CPU time of a node beside the last release, ${rounds} rounds; other programs: load ${os.loadavg()[0]!.toFixed(1)} at the end.
+  return `CPU time and latency of a node beside the last release, ${rounds} rounds; other programs: load ${os.loadavg()[0]!.toFixed(1)} at the end.
 
 | work | this build / last release | nine of ten times between | verdict |
 | --- | --: | --: | --- |

@@ -70,7 +70,7 @@ export function tableOf({ rows }: Results, engines: readonly string[]): string {
       const cell = texts.map(text => (hasWinner && text === best ? `**${text}**` : text)).join(' / ');
       return key === 'value' ? `${cell} ${unit}` : cell;
     });
-    lines.push(`| ${[title, ...cells].join(' | ')} |`);
+    if (cells.some(cell => cell !== '')) lines.push(`| ${[title, ...cells].join(' | ')} |`);
   }
   return lines.join('\n');
 }

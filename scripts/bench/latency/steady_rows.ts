@@ -22,8 +22,9 @@ import { geometricMean, warmUp } from './warm_up.ts';
 
 export const STEADY_ROWS = [...LOADS.map(({ id }) => id), 'failover'];
 
-/** The JVM improves in steps, with plateaus between them that look like the end. */
-const MIN_KAFKA_WARM_UP_SECONDS = 180;
+/** Compilers improve the figures in steps, with plateaus between them that look like the end. */
+const MIN_KAFKA_WARM_UP_SECONDS = 300;
+const MIN_WARM_UP_SECONDS = 60;
 const BUSY_LOOP = { file: 'sh', args: ['-c', 'while :; do :; done'] };
 
 interface Bench {
@@ -46,7 +47,7 @@ export async function measureSteadyRows(run: Run, tools: ProducerTools): Promise
     await untilLeadersAnswer();
     for (const load of loads) await producers.run(load, 0);
     const warmed = await warmUp(() => warmUpRound(bench, loads, run), {
-      minSeconds: engine.name === 'Kafka' ? MIN_KAFKA_WARM_UP_SECONDS : 0,
+      minSeconds: engine.name === 'Kafka' ? MIN_KAFKA_WARM_UP_SECONDS : MIN_WARM_UP_SECONDS,
       maxSeconds: run.maxWarmUpSeconds,
     });
     for (const load of loads) {
