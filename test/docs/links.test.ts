@@ -86,3 +86,13 @@ test('links between documents lead to files and headings that exist', () => {
   assert.ok(count > 50, `there are only ${count} links`);
   assert.deepEqual(broken, []);
 });
+
+test('the pages that the sources name exist', () => {
+  const files = [...globSync('src', '.ts'), ...globSync('src', '.tsx'), 'systemd/odradek.service'];
+  const named = files.flatMap(file => fs.readFileSync(file, 'utf8').match(/\bdocs\/[\w/-]+\.md/g) ?? []);
+  assert.ok(named.length > 5);
+  assert.deepEqual(
+    named.filter(page => !fs.existsSync(page)),
+    [],
+  );
+});
