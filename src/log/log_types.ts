@@ -7,7 +7,7 @@ import type { LogConfig } from './log_config.ts';
 import type { ProducerBudget } from './producers/producer_budget.ts';
 import type { AppendOrigin } from './producers/producer_state.ts';
 import type { TransactionAppend } from './producers/transaction_guards.ts';
-import type { BatchChunks, TailCache } from './segments/tail_cache.ts';
+import type { BatchChunks, ReadBounds, TailCache } from './segments/tail_cache.ts';
 import type { DirectoryRoom, WriteKind } from './space/directory_room.ts';
 
 /** The offsets from which a backup still needs a log as it is; undefined where it sets no limit. */
@@ -125,4 +125,11 @@ export interface LogRead extends BatchChunks {
 /** A read that found no batch. */
 export function emptyRead(nextOffset: Offset): LogRead {
   return { chunks: [], range: undefined, sizeBytes: 0, nextOffset, isReusable: false, hasMore: false };
+}
+
+export function withMore(read: BatchChunks, { upTo, minOneBatch }: ReadBounds): LogRead {
+  // With `minOneBatch`, an empty result means that there is no batch below the bound.
+  const isEnd = read.sizeBytes === 0 && minOneBatch;
+  const { chunks, range, sizeBytes, nextOffset, isReusable } = read;
+  return { chunks, range, sizeBytes, nextOffset, isReusable, hasMore: !isEnd && nextOffset < upTo };
 }

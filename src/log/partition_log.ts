@@ -34,6 +34,7 @@ import {
   type LogRead,
   type LogServices,
   type OpenLogOptions,
+  withMore,
 } from './log_types.ts';
 import { deleteOldSegments } from './old_segments.ts';
 import { PartitionLogger } from './partition_logger.ts';
@@ -399,6 +400,16 @@ export class PartitionLog {
     if (place !== undefined || damage.isUnchecked(startOffset))
       return this.#readFromDisk(startOffset, { ...bounded, maxRangeBytes: 0 });
     return this.#readCachedRange(startOffset, bounded) ?? this.#readFromDisk(startOffset, bounded);
+  }
+
+  /** Like {@link read}, but also below the log start offset, as long as the segments exist. */
+  async readDeleted(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {
+    const { logStartOffset, segments } = this.#core;
+    const isKept = () => startOffset >= segments.first.baseOffset && this.#readRefusal() === undefined;
+    if (startOffset >= logStartOffset || !isKept()) return this.read(startOffset, bounds);
+    const found = await this.#stable(() => readSegments(segments, startOffset, bounds));
+    if (found === 'changed' || !isKept()) return this.read(startOffset, bounds);
+    return failed(found) ? found : withMore(found, bounds);
   }
 
   #readCachedRange(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | undefined {
@@ -781,11 +792,4 @@ function makeDurable({ persistence, segments, durability }: LogCore): void {
 /** Removes the mark of a failed sync once the log, which was written again, is on the disk. */
 async function trustOnceSynced({ environment, directory, durability }: LogCore): Promise<void> {
   if ((await durability.awaitSynced()) === undefined) clearFailedSync(environment.disk, directory);
-}
-
-function withMore(read: BatchChunks, { upTo, minOneBatch }: ReadBounds): LogRead {
-  // With `minOneBatch`, an empty result means that there is no batch below the bound.
-  const isEnd = read.sizeBytes === 0 && minOneBatch;
-  const { chunks, range, sizeBytes, nextOffset, isReusable } = read;
-  return { chunks, range, sizeBytes, nextOffset, isReusable, hasMore: !isEnd && nextOffset < upTo };
 }

@@ -155,6 +155,9 @@ test('requests do not grow with partitions, and an idle cluster writes nothing',
 test('small extents are merged, and the backup of a compacted topic stops growing', async () => {
   const world = await BackupWorld.start(1, [
     'backup.retention.ms=8000',
+    // Compaction keeps the last batch of each producer.
+    'producer.id.expiration.ms=1000',
+    'producer.id.expiration.check.interval.ms=1000',
     'log.cleaner.backoff.ms=500',
     'log.initial.task.delay.ms=0',
   ]);
@@ -181,4 +184,18 @@ test('small extents are merged, and the backup of a compacted topic stops growin
     [...world.store.objects.keys()].filter(key => key.includes('packs')),
     [],
   );
+});
+
+test('an application that deletes each record at once does not starve the backup', async () => {
+  const world = await BackupWorld.start(1);
+  await world.create('queue');
+  await world.saved();
+  world.store.faults = { delayMs: () => 200 };
+  for (let offset = 0; offset < 60; offset++) {
+    await world.write('queue', offset, offset + 1);
+    await world.trim('queue', BigInt(offset));
+    await world.time.advance(100);
+    assert.equal(world.status.problem, '');
+  }
+  assert.notDeepEqual(await world.savedRecords('queue'), []);
 });

@@ -172,8 +172,10 @@ export class LogCopier {
   async #read(cut: PartitionCut, offset: Offset, maxBytes: number): Promise<Read | Failure> {
     if (this.#parts.clock.monotonicMs() > this.#deadlineMs || this.packs.addedBytes > this.#maxBytes)
       return obstacle(`the copy is catching up, at offset ${offset} of ${cut.endOffset}`);
-    const read = await cut.log.read(offset, { maxBytes, upTo: cut.endOffset, minOneBatch: true });
+    // DeleteRecords may have passed the start of the cut by now.
+    const read = await cut.log.readDeleted(offset, { maxBytes, upTo: cut.endOffset, minOneBatch: true });
     if (failed(read)) return read;
+    if (read.sizeBytes === 0 && read.hasMore) return obstacle(`offset ${offset} can't be read yet`);
     const batches = this.#interruption(cut) ?? intactBatches(read.chunks);
     return failed(batches) ? batches : { chunks: read.chunks, last: batches.at(-1) };
   }

@@ -137,7 +137,7 @@ export class Bookkeeping {
       const refused = await commitOffsets(client, { groupId: 'worker' }, offsets);
       mayDelete &&=
         !failed(refused) && refused.size === 0 && this.#machine.clock.monotonicMs() - startedMs < 5_000;
-      if (mayDelete && random.chance(0.03)) await deleteRecords(client, offsets);
+      if (mayDelete && random.chance(0.3)) await deleteRecords(client, offsets);
     }
     client.close();
   }

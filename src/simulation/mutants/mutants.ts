@@ -1,3 +1,4 @@
+import { BACKUP_MUTANTS } from './backup_mutants.ts';
 import { COMPACTION_MUTANTS } from './compaction_mutants.ts';
 import { DAMAGE_MUTANTS } from './damage_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
@@ -326,6 +327,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DAMAGE_MUTANTS,
   ...MIRROR_MUTANTS,
   ...UNDO_MUTANTS,
+  ...BACKUP_MUTANTS,
   ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,
   ...MACHINE_MUTANTS,

@@ -1,3 +1,4 @@
+import { BACKUP_SCENARIO } from '../backup/backup_scenario.ts';
 import { DISASTER_PROFILES } from '../disaster/profiles.ts';
 import { MIRROR_PROFILES } from '../mirror/profiles.ts';
 import { FULL_DISKS } from '../scenarios/full_disks.ts';
@@ -454,6 +455,30 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     faultEveryMs: [10_000],
     weights: [{}, { kill: 1, pause: 1, restart: 1, partition: 2 }],
     scenario: WRONG_CLOCKS,
+  },
+  /** Restore points of transactions and compacted topics, with faults of the cluster and of the object store. */
+  backup: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [0, 1, 4],
+    ],
+    chaosMs: 40_000,
+    faultEveryMs: [4_000, 10_000],
+    weights: [
+      ALL,
+      {
+        kill: 2,
+        restart: 2,
+        pause: 3,
+        partition: 1,
+        'slow links': 2,
+        'stalled connections': 2,
+        'late packets': 4,
+      },
+    ],
+    scenario: BACKUP_SCENARIO,
   },
   /** One topic fills the disks, and no node may exit. */
   space: {

@@ -2,8 +2,10 @@ import type { Failure } from '../../model/failure.ts';
 import type { Endpoint } from '../../peers/peer_sender.ts';
 import type { BrokerProcess } from '../broker_process.ts';
 import { SeededRandom } from '../seeded_random.ts';
+import { SimulatedClock } from '../simulated_clock.ts';
 import { SimulatedNetwork } from '../simulated_network.ts';
 import { SimulatedTime } from '../simulated_time.ts';
+import { SimulatedStore } from '../store/simulated_store.ts';
 import { WorldNode } from './world_node.ts';
 import { WorldTrace } from './world_trace.ts';
 
@@ -43,6 +45,7 @@ export class World {
   readonly trace: WorldTrace;
   readonly random: SeededRandom;
   readonly network: SimulatedNetwork;
+  readonly store: SimulatedStore;
   readonly nodes: readonly WorldNode[];
   /** The first violation of an invariant. It ends the run. */
   violation: Error | undefined;
@@ -60,6 +63,7 @@ export class World {
     this.trace = site?.first.trace ?? new WorldTrace(this.time);
     this.#options = options;
     this.random = site?.first.random.fork() ?? new SeededRandom(options.seed);
+    this.store = new SimulatedStore(new SimulatedClock(this.time), new SeededRandom(options.seed));
     this.network =
       site?.first.network ??
       new SimulatedNetwork({
@@ -77,6 +81,7 @@ export class World {
         id,
         name: `${site?.name ?? 'node'}-${id}`,
         network: this.network,
+        store: this.store,
         random: this.random.fork(),
         trace: this.trace,
         properties: () => this.propertiesOf(id),

@@ -8,6 +8,7 @@ import { WORLD_START_MS } from '../simulated_clock.ts';
 import { SimulatedDisk } from '../simulated_disk.ts';
 import type { SimulatedHost } from '../simulated_host.ts';
 import type { SimulatedNetwork } from '../simulated_network.ts';
+import type { SimulatedStore } from '../store/simulated_store.ts';
 import { TraceLogger } from './trace_logger.ts';
 import type { WorldTrace } from './world_trace.ts';
 
@@ -15,6 +16,7 @@ interface WorldNodeOptions {
   readonly id: number;
   readonly name: string;
   readonly network: SimulatedNetwork;
+  readonly store: SimulatedStore;
   readonly random: SeededRandom;
   readonly trace: WorldTrace;
   /** Lines of server.properties, which may change between two starts. */
@@ -116,6 +118,7 @@ export class WorldNode {
     const process: BrokerProcess = new BrokerProcess({
       host: this.host,
       disk: this.disk,
+      store: this.#options.store,
       wallStartMs: WORLD_START_MS + this.wallSkewMs,
       properties: properties(),
       random: random.fork(),

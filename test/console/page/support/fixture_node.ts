@@ -188,6 +188,7 @@ export class FixtureNode {
         return context.json({ topics: [planned] } satisfies DeletionPreview);
       })
       .get('/trash', context => context.json({ items: this.trash, retentionMs: 86_400_000 }))
+      .get('/backup', context => context.json({ url: null }))
       .post('/trash/:name/:id/restore', context => context.json({ topic: 'orders', partitions: [] }, 201))
       .post('/topics/:name/partitions', context => context.body(null, 204))
       .post('/topics/:name/trim', context =>
