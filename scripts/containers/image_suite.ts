@@ -3,6 +3,7 @@ import { afterEach, test } from 'node:test';
 import { VERSION } from '../../src/model/version.ts';
 import {
   BASE_IMAGE,
+  eventually,
   exec,
   healthy,
   IMAGE,
@@ -53,6 +54,7 @@ test('the health check follows the HTTP listener, and fails without a quorum', a
   await started('-e=KAFKA_HTTP_LISTENERS=', IMAGE);
   const voters = '-e=KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:9093,2@localhost:9193';
   const waiting = await podman('run', '--detach', voters, IMAGE);
+  await eventually(async () => assert.match(await logsOf(waiting), /needs every voter/));
   await assert.rejects(podman('healthcheck', 'run', waiting));
 });
 

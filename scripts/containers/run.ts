@@ -16,6 +16,10 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
   chart: ['etcd', 'kube-apiserver', 'kube-controller-manager'],
 };
 
+/** All of a machine's podmans would share the state of their DNS in /run/containers. */
+const ISOLATE =
+  'ip link set lo up && mkdir -p /run/containers && mount -t tmpfs none /run/containers && exec "$@"';
+
 const command = new Command('npm run test:containers --')
   .addArgument(new Argument('[suites...]').choices(Object.keys(PROGRAMS)))
   .option('--folder <folder>', 'keep the images and downloads there')
@@ -84,7 +88,7 @@ try {
   configurePodman();
   await prepare();
   for (const suite of suites) {
-    const isolated = ['--net', '--mount', 'sh', '-c', 'ip link set lo up && exec "$@"', '-'];
+    const isolated = ['--net', '--mount', 'sh', '-c', ISOLATE, '-'];
     const match = options.match === undefined ? [] : [`--test-name-pattern=${options.match}`];
     const node = [
       process.execPath,

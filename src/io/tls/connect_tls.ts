@@ -8,8 +8,8 @@ import { WRONG_SIGNATURE } from './handshake_problems.ts';
 export interface TlsPlace {
   readonly host: string;
   readonly port: number;
-  /** The memory for incoming bytes. */
   readonly lookup?: net.LookupFunction;
+  /** The memory for incoming bytes. */
   readonly onread?: net.OnReadOpts | undefined;
 }
 
