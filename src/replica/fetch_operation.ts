@@ -337,7 +337,8 @@ export class FetchOperation implements AppendWatcher {
     const isolated = follower === undefined ? partition.isolationFailure() : undefined;
     if (isolated !== undefined) return failedFetch(want, isolated);
     if (preferredReplica !== undefined) return fetched(want, log, nothingAt(want), { preferredReplica });
-    const refused = checkLastFetched(want, log);
+    const importedEpoch = follower === undefined ? partition.config.lastImportedEpoch : undefined;
+    const refused = checkLastFetched(want, log, importedEpoch);
     if (refused !== undefined) return refused;
     if (follower !== undefined && isFirst) {
       const { highWatermark } = log;

@@ -4,15 +4,9 @@ import { emptyRead, type LogRead } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
-import {
-  asLeaderEpoch,
-  asOffset,
-  type LeaderEpoch,
-  type NodeId,
-  type Offset,
-  UNKNOWN_OFFSET,
-} from '../model/ids.ts';
+import { asOffset, type LeaderEpoch, type NodeId, type Offset, UNKNOWN_OFFSET } from '../model/ids.ts';
 import type { FileRange } from '../model/ports.ts';
+import { epochEndFor } from './epoch_end.ts';
 import type { FetchPartition } from './session_partitions.ts';
 
 /** The result of reading one partition. All results have all fields, so that they have the same hidden class. */
@@ -109,10 +103,14 @@ export function failedFetch(want: FetchPartition, failure: Failure): FetchedPart
  * @returns undefined if it has; else a result with the diverging epoch, or with OFFSET_OUT_OF_RANGE when that is
  *   unknown
  */
-export function checkLastFetched(want: FetchPartition, log: PartitionLog): FetchedPartition | undefined {
+export function checkLastFetched(
+  want: FetchPartition,
+  log: PartitionLog,
+  lastImportedEpoch: number | undefined,
+): FetchedPartition | undefined {
   const { lastFetchedEpoch, fetchOffset } = want;
   if (lastFetchedEpoch < 0) return undefined;
-  const end = log.endOffsetForEpoch(asLeaderEpoch(lastFetchedEpoch));
+  const end = epochEndFor(log, lastFetchedEpoch, lastImportedEpoch);
   if (end.leaderEpoch < 0 || end.endOffset < 0n || fetchOffset < log.logStartOffset) {
     const text = `Offset ${fetchOffset} of epoch ${lastFetchedEpoch} cannot be found in ${log.topic}-${log.partition}, which has ${log.logStartOffset} to ${log.endOffset}`;
     return failedFetch(want, new Failure(Errors.OFFSET_OUT_OF_RANGE, text));

@@ -13,6 +13,8 @@ export interface TopicSettings
   readonly cleanupPolicy: { readonly compact: boolean; readonly delete: boolean };
   /** Set while the topic is restored or mirrored, and therefore read-only. */
   readonly importMark?: ImportMark;
+  /** Set once an import is sealed. Later leader epochs are this cluster's own. */
+  readonly lastImportedEpoch?: number;
 }
 
 const read = resourceSettings(TOPIC_SETTINGS, TOPIC_DEFAULTS);
@@ -40,5 +42,8 @@ export function topicSettings(broker: BrokerSettings, own: Properties): TopicSet
     TYPED.set(values, settings);
   }
   const importMark = importMarkIn(own);
-  return importMark === undefined || importMark.state === 'sealed' ? settings : { ...settings, importMark };
+  if (importMark === undefined) return settings;
+  return importMark.state === 'sealed'
+    ? { ...settings, lastImportedEpoch: importMark.epoch }
+    : { ...settings, importMark };
 }

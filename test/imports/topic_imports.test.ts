@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Consumer } from '../../src/client/consumer/consumer.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { importBatches } from '../../src/imports/import_batches.ts';
 import { OffsetForLeaderEpoch } from '../../src/messages/23_offset_for_leader_epoch.ts';
@@ -130,7 +131,43 @@ test('a seal outlives its leader, aborts open transactions, and frees the produc
       topics: [{ topic: 'orders', partitions: [{ partition: 0, leaderEpoch }] }],
     });
     assert.equal(topics[0]!.partitions[0]!.endOffset, 4n);
+    const offsets = await world.use(async client => {
+      const consumer = new Consumer(client, { offsetReset: 'none' });
+      consumer.assign([
+        {
+          topic: 'orders',
+          partition: FIRST,
+          start: { offset: asOffset(4n), leaderEpoch: asLeaderEpoch(leaderEpoch) },
+        },
+      ]);
+      return ok(await consumer.poll({ timeoutMs: 5_000 })).map(({ offset }) => offset);
+    });
+    assert.deepEqual(offsets, [4n, 5n]);
   }
+});
+
+test('the seal survives compaction, and works when the producer state is rebuilt from the log', async () => {
+  const { world, leader, batch, append, seal, opened } = await importing(1);
+  ok(await append([batch(0, { producerId: 7n })]));
+  await seal();
+  await opened();
+  for (const [key, value] of [
+    ['internal.segment.bytes', '1024'],
+    ['cleanup.policy', 'compact'],
+  ] as const)
+    await world.set({ type: 'topic', name: 'orders' }, key, value);
+  await world.write('orders', 2, 40, Buffer.from('key'));
+  await world.time.advance(120_000);
+  assert.ok((await world.read('orders')).length < 20);
+  await world.kill(1);
+  const files = world.files(1);
+  for (const name of files.list('/data/orders-0'))
+    if (name.endsWith('.snapshot')) files.remove(`/data/orders-0/${name}`);
+  await world.start();
+  assert.deepEqual(
+    [...leader().log!.producers].map(each => each.producerId),
+    [0n],
+  );
 });
 
 test('an imported topic comes back from the trash sealed', async () => {

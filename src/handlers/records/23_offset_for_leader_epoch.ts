@@ -2,11 +2,10 @@ import type {
   OffsetForLeaderEpoch,
   OffsetForLeaderEpochRequest,
 } from '../../messages/23_offset_for_leader_epoch.ts';
-import { lastImportOf } from '../../metadata/topic_import.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
-import { asLeaderEpoch } from '../../model/ids.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
+import { epochEndFor } from '../../replica/epoch_end.ts';
 import { accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
 import { findPartition } from '../find_partition.ts';
@@ -24,20 +23,20 @@ export function handleOffsetForLeaderEpoch(
   const isNode = access.allows('CLUSTER_ACTION Cluster');
   const topics = request.topics.map(({ topic, partitions }) => {
     const denied = isNode ? undefined : access.check('DESCRIBE Topic', topic);
-    const imported = request.replicaId < 0 ? lastImportOf(services.metadata.image.configs, topic) : undefined;
-    const lastForeignEpoch = imported?.state === 'sealed' ? imported.epoch : -1;
     const answers = partitions.map(({ partition: index, currentLeaderEpoch, leaderEpoch }) => {
       const partition = denied ?? findPartition(topic, index, services);
-      const log = failed(partition) ? partition : partition.leaderLog(currentLeaderEpoch);
+      if (failed(partition)) return { partition: index, errorCode: partition.code };
+      const log = partition.leaderLog(currentLeaderEpoch);
       if (failed(log)) return { partition: index, errorCode: log.code };
-      // A consumer may have its epoch from the source of an import. All of those end where the import ends.
-      const isForeign =
-        leaderEpoch >= 0 && leaderEpoch <= lastForeignEpoch && log.latestLeaderEpoch! > lastForeignEpoch;
-      const end = log.endOffsetForEpoch(asLeaderEpoch(isForeign ? lastForeignEpoch : leaderEpoch));
+      const end = epochEndFor(
+        log,
+        leaderEpoch,
+        request.replicaId < 0 ? partition.config.lastImportedEpoch : undefined,
+      );
       return {
         partition: index,
         errorCode: Errors.NONE,
-        leaderEpoch: isForeign ? leaderEpoch : end.leaderEpoch,
+        leaderEpoch: end.leaderEpoch,
         endOffset: end.endOffset,
       };
     });

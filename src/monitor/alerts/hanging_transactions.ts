@@ -56,8 +56,9 @@ export class HangingTransactions {
   #findHeld({ replicas }: WatchedParts): Map<string, HeldPartition> {
     const nowMs = this.#clock.monotonicMs();
     const held = new Map<string, HeldPartition>();
-    for (const { index, isLeader, log, topic } of replicas.partitions()) {
-      const oldest = isLeader ? log?.oldestTransaction : undefined;
+    for (const { config, index, isLeader, log, topic } of replicas.partitions()) {
+      // The transactions of an imported topic have no coordinator here. Its source or its seal ends them.
+      const oldest = isLeader && config.importMark === undefined ? log?.oldestTransaction : undefined;
       if (oldest === undefined) continue;
       const key = `${topic}-${index}`;
       const before = this.#held.get(key);
