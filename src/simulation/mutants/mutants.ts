@@ -3,6 +3,7 @@ import { COMPACTION_MUTANTS } from './compaction_mutants.ts';
 import { DAMAGE_MUTANTS } from './damage_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
+import { IMPORT_MUTANTS } from './import_mutants.ts';
 import { MACHINE_MUTANTS } from './machine_mutants.ts';
 import { MIRROR_MUTANTS } from './mirror_mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -100,7 +101,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'epoch-ignored',
     bug: "a leader ignores the epoch of a follower's last record",
     file: 'replica/fetch_operation.ts',
-    find: 'const refused = checkLastFetched(want, log);',
+    find: 'const refused = checkLastFetched(want, log, importedEpoch);',
     replace: 'const refused = undefined as ReturnType<typeof checkLastFetched>;',
   },
   {
@@ -327,6 +328,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DAMAGE_MUTANTS,
   ...MIRROR_MUTANTS,
   ...UNDO_MUTANTS,
+  ...IMPORT_MUTANTS,
   ...BACKUP_MUTANTS,
   ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,

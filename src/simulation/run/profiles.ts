@@ -1,6 +1,7 @@
 import { BACKUP_SCENARIO } from '../backup/backup_scenario.ts';
 import { DISASTER_PROFILES } from '../disaster/profiles.ts';
 import { MIRROR_PROFILES } from '../mirror/profiles.ts';
+import { RESTORE_PROFILE } from '../restore/restore_scenario.ts';
 import { FULL_DISKS } from '../scenarios/full_disks.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 import { WRONG_CLOCKS } from '../scenarios/wrong_clocks.ts';
@@ -441,6 +442,8 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     hasStreams: true,
   },
   ...DISASTER_PROFILES,
+  /** Backups are restored at random moments, while the target has faults. */
+  restore: RESTORE_PROFILE,
   ...MIRROR_PROFILES,
   /** One clock at a time is wrong by a year, and nothing may expire. */
   clocks: {
