@@ -120,6 +120,11 @@ export class ClusterClient {
     return lane;
   }
 
+  /** A new client with the same options, which is closed separately. */
+  another(): ClusterClient {
+    return new ClusterClient(this.#options);
+  }
+
   closeLane(lane: PeerClient): void {
     lane.close();
     this.#lanes.delete(lane);

@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
+import { pathToFileURL } from 'node:url';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { firstTaken } from './free_ports.ts';
@@ -19,6 +20,8 @@ export class ThrowawayCluster {
   readonly folder: string;
   readonly nodes: readonly LocalNode[];
   readonly #brokers = new Map<number, LocalBroker>();
+  /** Counts the clusters that have lived in the folder. Each has a backup of its own. */
+  #generation = 1;
   #isRemoved = false;
   /** A paused broker would not notice that this process has ended. */
   readonly #killAll = () => {
@@ -40,7 +43,13 @@ export class ThrowawayCluster {
       for (let attempt = 0; attempt < MAX_PORT_ATTEMPTS; attempt++) {
         const port = randomInt(PORTS.from, PORTS.to);
         const httpPorts = Array.from({ length: BROKERS }, (_, index) => port + BROKERS + index);
-        const layout = { brokers: BROKERS, port, folder, overrides, httpPorts };
+        const layout = {
+          brokers: BROKERS,
+          port,
+          folder,
+          overrides: ['backup.interval.ms=1000', ...overrides],
+          httpPorts,
+        };
         const nodes = layOut(layout);
         const ports = nodes.flatMap(node => [node.port, node.controllerPort, node.httpPort]);
         if ((await firstTaken(LOCAL_HOST, ports)) !== undefined) continue;
@@ -52,6 +61,10 @@ export class ThrowawayCluster {
     } catch (error) {
       return refuse(`${(error as Error).message}. Set TMPDIR to a folder that can be written`);
     }
+  }
+
+  get backupUrl(): string {
+    return pathToFileURL(path.join(this.folder, `backup-${this.#generation}`)).href;
   }
 
   /** Starts all brokers. Returns with the first failure, since the other brokers would wait. */
@@ -74,7 +87,8 @@ export class ThrowawayCluster {
         ([name]) => !/^(KAFKA_|ODRADEK_|CLUSTER_ID$|NOTIFY_SOCKET$)/i.test(name),
       ),
     );
-    const broker = new LocalBroker({ environment, ...node }, [path.resolve(process.argv[1]!)], {
+    const overrides = [`backup.url=${this.backupUrl}`];
+    const broker = new LocalBroker({ environment, overrides, ...node }, [path.resolve(process.argv[1]!)], {
       logged() {},
       ended() {},
     });
@@ -97,6 +111,12 @@ export class ThrowawayCluster {
   async wipe(id: number): Promise<void> {
     await this.kill(id);
     await fs.promises.rm(dataOf(this.folder, id), { recursive: true, force: true });
+  }
+
+  /** Kills all brokers and erases their data, but not their backup. The next start makes a new cluster. */
+  async destroy(): Promise<void> {
+    await Promise.all(this.nodes.map(({ id }) => this.wipe(id)));
+    this.#generation++;
   }
 
   async remove({ keepsFiles }: { readonly keepsFiles: boolean }): Promise<void> {

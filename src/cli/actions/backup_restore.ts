@@ -1,4 +1,3 @@
-import { BackupStore } from '../../backup/format/backup_store.ts';
 import {
   isToCopy,
   planRestore,
@@ -7,14 +6,13 @@ import {
 } from '../../backup/restore/plan_restore.ts';
 import { RestoreRun, type RestoreWatcher } from '../../backup/restore/run_restore.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
-import { NODE_STORES } from '../../io/stores/node_stores.ts';
 import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { parseStoreUrl } from '../../model/store_location.ts';
 import { topicNameProblem } from '../../model/topic_name.ts';
 import type { CommandContext } from '../command_context.ts';
 import { HintedFailure } from '../error_hints.ts';
 import { Misuse } from '../exit_codes.ts';
+import { withBackup } from '../open_backup.ts';
 import { facts, table, text } from '../output/blocks.ts';
 import { formatRate, formatSize, formatTime } from '../output/units.ts';
 import { parseCount, parsePairs, parseTime } from '../parse.ts';
@@ -42,14 +40,11 @@ const STEPS = {
 } as const;
 
 export const backupRestore: Action<[url: string], Options> = async (context, [url], options) => {
-  const location = parseStoreUrl(url);
-  if (failed(location)) return new Misuse(location.message);
   const request = requestOf(options);
   if (failed(request)) return request;
   const client = await context.connect();
   if (failed(client)) return client;
-  const store = new BackupStore(NODE_STORES.open(location), client.ports.clock);
-  try {
+  return await withBackup(url, async store => {
     context.progress.show('Reading the backup');
     const plan = await planRestore(client, store, request);
     context.progress.end();
@@ -67,9 +62,7 @@ export const backupRestore: Action<[url: string], Options> = async (context, [ur
       );
     await show(context, plan, { client, isExecuted, warnings });
     return undefined;
-  } finally {
-    store.objects.close();
-  }
+  });
 };
 
 function requestOf({

@@ -32,7 +32,7 @@ const INTERRUPTED = new Failure(Errors.UNKNOWN_SERVER_ERROR, 'The drill was inte
 const TIMEOUTS = { requestTimeoutMs: 3_000, connectTimeoutMs: 1_000, apiTimeoutMs: PATIENCE_MS } as const;
 /** These settings would point the faults at other data or other nodes than the drill's own. */
 const OWN_SETTINGS =
-  /dirs?$|listeners$|^controller\.quorum\.(voters|bootstrap)|^(node\.id|broker\.id|process\.roles|num\.brokers)$/;
+  /dirs?$|listeners$|^controller\.quorum\.(voters|bootstrap)|^(node\.id|broker\.id|process\.roles|num\.brokers|backup\.(url|topics))$/;
 
 /** Only the command line selects a running cluster: the environment and the default profile do not. */
 export const drill: Action<[], Options> = async (context, _args, options) => {
@@ -55,7 +55,7 @@ async function drillThrowaway(
   cleanUpOnSignals(context);
   const cluster = await ThrowawayCluster.prepare(overrides);
   if (failed(cluster)) return cluster;
-  context.note(`Three throwaway brokers start in ${cluster.folder}. The drill takes up to a minute.`);
+  context.note(`Three throwaway brokers start in ${cluster.folder}. The drill takes about a minute.`);
   // Lost connections are the purpose here.
   const logger = new NoteLogger(() => {});
   const client = new ClusterClient({

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { runs, type Session, withConnection, withOutput } from '../run_action.ts';
+import { declareBackupRestore } from './backup_restore.ts';
 import { noun } from './noun.ts';
 
 export function declareBackup(program: Command, session: Session): void {
@@ -18,4 +19,5 @@ export function declareBackup(program: Command, session: Session): void {
       .option('--at <time>', 'check the last restore point up to this time, instead of the newest'),
     async () => (await import('../actions/backup_verify.ts')).backupVerify,
   );
+  declareBackupRestore(backup, session);
 }

@@ -1,4 +1,5 @@
 /* The steps of a drill on a throwaway cluster. */
+
 import process from 'node:process';
 import { describeQuorum, electLeaders } from '../../client/admin/cluster.ts';
 import { deleteTopics } from '../../client/admin/topics.ts';
@@ -9,10 +10,12 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asOffset } from '../../model/ids.ts';
 import type { DrillRun } from './drill_run.ts';
+import { loseEverything } from './total_loss.ts';
 import type { Workload } from './workload.ts';
 
 const TOPIC = 'drill';
 const DELETED_TOPIC = 'drill-deleted';
+const TRANSFERS_TOPIC = 'drill-transfers';
 const GROUP = 'drill';
 const SIZE = { partitionCount: 6, replicationFactor: 3 } as const;
 /** Clients write for this long in each state of the cluster. */
@@ -53,6 +56,15 @@ export async function runFaults(run: DrillRun, cluster: ThrowawayCluster): Promi
   const deleted = await run.load(DELETED_TOPIC, SIZE);
   if (failed(deleted)) return deleted;
   await run.step('delete and restore a topic', deleted, () => deleteAndRestore(run, deleted));
+  if (!run.hasPassed) return undefined;
+  await workload.finish();
+  const transfers = await run.load(TRANSFERS_TOPIC, SIZE);
+  if (failed(transfers)) return transfers;
+  await run.step(
+    'lose all, restore a backup',
+    transfers,
+    async () => (await loseEverything(run, transfers, cluster)) ?? (await untilGreen(run)),
+  );
   return undefined;
 }
 

@@ -1,10 +1,9 @@
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { Consumer } from '../../client/consumer/consumer.ts';
-import { findLogBounds } from '../../client/log_bounds.ts';
+import { readCommitted } from '../../client/consumer/read_committed.ts';
 import { Producer } from '../../client/producer/producer.ts';
-import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
-import { Errors } from '../../model/error_codes.ts';
-import { Failure, failed } from '../../model/failure.ts';
+import type { TopicPartition } from '../../client/topic_partition.ts';
+import { type Failure, failed } from '../../model/failure.ts';
 import { wait } from '../../model/wait.ts';
 import { type Tally, tallyRecords } from './record_tally.ts';
 
@@ -131,33 +130,8 @@ export class Workload {
   }
 
   async #readAll(): Promise<number[] | Failure> {
-    const endMs = this.#nowMs() + PATIENCE_MS;
-    const bounds = await findLogBounds(this.#client, this.partitions, {
-      isolationLevel: 'read_uncommitted',
-      timeoutMs: PATIENCE_MS,
-    });
-    const consumer = this.#consumerFromStart();
-    const read: number[] = [];
-    try {
-      for (const target of this.partitions) {
-        const found = bounds.get(partitionKey(target))!;
-        if (failed(found)) return found;
-        while ((consumer.position(target) ?? 0n) < found.latest) {
-          if (this.#nowMs() > endMs) {
-            return new Failure(
-              Errors.REQUEST_TIMED_OUT,
-              `${partitionKey(target)} could not be read to its end`,
-            );
-          }
-          const numbers = await poll(consumer);
-          if (failed(numbers)) return numbers;
-          read.push(...numbers);
-        }
-      }
-      return read;
-    } finally {
-      consumer.close();
-    }
+    const records = await readCommitted(this.#client, this.partitions, PATIENCE_MS);
+    return failed(records) ? records : records.map(({ value }) => Number(String(value)));
   }
 
   #consumerFromStart(): Consumer {

@@ -27,7 +27,7 @@ test('a drill passes with the default settings, and fails without a trash', { sk
   const bad = startDrill('--override', 'trash.retention.ms=0');
   assert.equal(await good.drill.ended(DRILL_MS), 0, good.drill.stdout + good.drill.stderr);
   const { steps } = JSON.parse(good.drill.stdout) as { steps: StepResult[] };
-  assert.equal(steps.length, 6);
+  assert.equal(steps.length, 7);
   for (const { acknowledged, duplicated, health, lost, step } of steps)
     assert.deepEqual([acknowledged > 0, lost, duplicated, health.at(-1)], [true, 0, 0, 'green'], step);
   assert.deepEqual(good.leftovers(), []);

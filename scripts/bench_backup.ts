@@ -1,0 +1,197 @@
+/*
+ * npm run bench:backup [-- OPTIONS]: the cost of a backup at a fixed rate of writes, and the rate of its restore beside
+ * that of plain downloads. Six partitions, acks=all, records of 1 KB.
+ */
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
+import { start } from '../conformance/runner/children.ts';
+import { type BackupStore, MANIFESTS, PACKS } from '../src/backup/format/backup_store.ts';
+import { loadRestorePoint } from '../src/backup/read/restore_point.ts';
+import { produceLoad } from '../src/cli/bench/load.ts';
+import { withBackup } from '../src/cli/open_backup.ts';
+import { parseCount } from '../src/cli/parse.ts';
+import { describeBackup } from '../src/client/admin/backup.ts';
+import { ClusterClient } from '../src/client/cluster_client.ts';
+import { orThrow } from '../src/simulation/backup/point_contents.ts';
+import { realPorts } from '../test/support/real_broker.ts';
+import { S3_ENVIRONMENT, startS3Server } from '../test/support/s3_servers.ts';
+import { until } from '../test/support/until.ts';
+import { BenchCluster, odradekEngine } from './bench/bench_cluster.ts';
+import { inFolder } from './bench/in_folder.ts';
+import { createTopic } from './bench/own_client.ts';
+import { endedProgramsSeconds } from './bench/process_cost.ts';
+import { Report } from './bench/report.ts';
+
+const USAGE = `npm run bench:backup [-- OPTIONS]
+  --s3         SeaweedFS on this machine (needs weed in the PATH), instead of a folder
+  --nodes N    nodes of each cluster (3)
+  --rate N     MB a second (10)
+  --seconds N  the time of the measured load (30)
+  --times N    rounds (3)`;
+
+const PROGRAM = path.join(import.meta.dirname, '../bin/odradek');
+const TOPIC = 'bench';
+const PARTITIONS = 6;
+const RECORD_BYTES = 1_000;
+const WARM_UP_SECONDS = 10;
+const PARALLEL_DOWNLOADS = 6;
+
+const options = readOptions();
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-bench-'));
+const costs = new Report(['with a backup', 'without']);
+const rates = new Report(['restore', 'download']);
+
+function readOptions() {
+  try {
+    const text = { type: 'string' } as const;
+    const { values } = parseArgs({
+      options: {
+        s3: { type: 'boolean' },
+        help: { type: 'boolean' },
+        nodes: text,
+        rate: text,
+        seconds: text,
+        times: text,
+      },
+    });
+    if (values.help) {
+      console.log(USAGE);
+      process.exit(0);
+    }
+    const count = (name: 'nodes' | 'rate' | 'seconds' | 'times', byDefault: number) =>
+      orThrow(parseCount(values[name] ?? String(byDefault), `--${name}`));
+    return {
+      s3: values.s3,
+      nodes: count('nodes', 3),
+      rate: count('rate', 10),
+      seconds: count('seconds', 30),
+      times: count('times', 3),
+    };
+  } catch (error) {
+    console.error(`${(error as Error).message}\n\n${USAGE}`);
+    process.exit(2);
+  }
+}
+
+async function withCluster(url: string, use: (cluster: BenchCluster) => Promise<void>): Promise<void> {
+  const cluster = await BenchCluster.start(odradekEngine(PROGRAM), options.nodes, {
+    folder: path.join(folder, randomUUID()),
+    settings: [`backup.url=${url}`],
+  });
+  await use(cluster);
+  await cluster.stop();
+  cluster.removeData();
+}
+
+async function measureLoad(cluster: BenchCluster, column: 'with a backup' | 'without'): Promise<void> {
+  const { bootstrap, replicationFactor } = cluster;
+  await createTopic(bootstrap, TOPIC, { partitions: PARTITIONS, replicationFactor, configs: {} });
+  const client = new ClusterClient({ ports: realPorts, bootstrapServers: bootstrap, clientId: 'bench' });
+  const load = async (seconds: number) =>
+    orThrow(
+      await produceLoad(client, {
+        topic: TOPIC,
+        partitions: PARTITIONS,
+        recordBytes: RECORD_BYTES,
+        seconds,
+        rate: (options.rate * 1e6) / RECORD_BYTES,
+        producer: {},
+        progress() {},
+        isInterrupted: () => false,
+      }),
+    );
+  try {
+    await load(WARM_UP_SECONDS);
+    const before = cluster.cpuSeconds;
+    const running = load(options.seconds);
+    let residentMb = 0;
+    while ((await Promise.race([running, sleep(1_000)])) === undefined)
+      residentMb = Math.max(residentMb, cluster.cost().residentMb);
+    const { bytes, elapsedMs, failures, latencies } = await running;
+    if (failures > 0) throw new Error(`${failures} records were not acknowledged`);
+    costs.note(column, { what: 'throughput', unit: 'MB/s' }, bytes / elapsedMs / 1e3);
+    costs.note(
+      column,
+      { what: 'CPU of the brokers', unit: 'CPU s/GB' },
+      (cluster.cpuSeconds - before) / (bytes / 1e9),
+    );
+    costs.note(column, { what: 'produce p99', unit: 'ms' }, latencies!.percentileMs(0.99));
+    costs.note(column, { what: 'peak memory of a broker', unit: 'MB' }, residentMb / options.nodes);
+    const endedMs = performance.now();
+    await until(
+      async () => {
+        const ageMs = orThrow(await describeBackup(client))?.ageMs ?? 0;
+        return ageMs >= 0 && ageMs <= performance.now() - endedMs;
+      },
+      { what: 'the last restore point' },
+    );
+  } finally {
+    client.close();
+  }
+}
+
+async function keysOf(store: BackupStore, prefix: string): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const page of store.list(prefix)) keys.push(...orThrow(page));
+  return keys;
+}
+
+async function measureDownload(store: BackupStore): Promise<void> {
+  const keys = await keysOf(store, PACKS);
+  const startedMs = performance.now();
+  let bytes = 0;
+  const download = async () => {
+    while (keys.length > 0) {
+      const { length } = orThrow<Buffer>(await store.objects.get(keys.pop()!));
+      bytes += length;
+    }
+  };
+  await Promise.all(Array.from({ length: PARALLEL_DOWNLOADS }, download));
+  rates.note('download', { what: 'throughput', unit: 'MB/s' }, bytes / (performance.now() - startedMs) / 1e3);
+}
+
+async function measureRestore(cluster: BenchCluster, url: string, bytes: number): Promise<void> {
+  const [startedMs, brokers, command] = [performance.now(), cluster.cpuSeconds, endedProgramsSeconds()];
+  const args = ['backup', 'restore', url, '--execute', '-B', cluster.address];
+  const [code] = await once(start({ file: PROGRAM, args }, ['ignore', 'ignore', 'inherit']), 'exit');
+  if (code !== 0) throw new Error('The restore failed: see above');
+  rates.note('restore', { what: 'throughput', unit: 'MB/s' }, bytes / (performance.now() - startedMs) / 1e3);
+  rates.note(
+    'restore',
+    { what: 'CPU of the brokers', unit: 'CPU s/GB' },
+    (cluster.cpuSeconds - brokers) / (bytes / 1e9),
+  );
+  rates.note(
+    'restore',
+    { what: 'CPU of the command', unit: 'CPU s/GB' },
+    (endedProgramsSeconds() - command) / (bytes / 1e9),
+  );
+}
+
+await inFolder(folder, async () => {
+  Object.assign(process.env, S3_ENVIRONMENT);
+  const s3 = options.s3 ? await startS3Server('weed') : undefined;
+  const url = s3?.url ?? pathToFileURL(path.join(folder, 'backup')).href;
+  try {
+    for (let round = 1; round <= options.times; round++) {
+      console.error(`Round ${round} of ${options.times}`);
+      await withCluster('', cluster => measureLoad(cluster, 'without'));
+      await withCluster(url, cluster => measureLoad(cluster, 'with a backup'));
+      await withBackup(url, async store => {
+        const { sizeBytes } = orThrow(await loadRestorePoint(store)).header;
+        await measureDownload(store);
+        await withCluster('', cluster => measureRestore(cluster, url, sizeBytes));
+        for (const prefix of [MANIFESTS, PACKS]) orThrow(await store.delete(await keysOf(store, prefix)));
+      });
+    }
+  } finally {
+    await s3?.stop();
+  }
+  console.log(`${costs.table()}\n\n${rates.table()}`);
+});

@@ -1,0 +1,44 @@
+import { Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
+import type { ClusterClient } from '../cluster_client.ts';
+import { findLogBounds } from '../log_bounds.ts';
+import { Deadline } from '../retries.ts';
+import { partitionKey, type TopicPartition } from '../topic_partition.ts';
+import { type ConsumedRecord, Consumer } from './consumer.ts';
+
+const POLL_MS = 100;
+
+/**
+ * Reads the committed records of small partitions into memory, at least up to their present ends. Waits for open
+ * transactions.
+ */
+export async function readCommitted(
+  client: ClusterClient,
+  partitions: readonly TopicPartition[],
+  timeoutMs = client.timeouts.apiTimeoutMs,
+): Promise<ConsumedRecord[] | Failure> {
+  const deadline = new Deadline(client.ports.clock, timeoutMs);
+  const bounds = await findLogBounds(client, partitions, { isolationLevel: 'read_uncommitted', timeoutMs });
+  const consumer = new Consumer(client, { isolationLevel: 'read_committed', offsetReset: 'none' });
+  consumer.assign(partitions.map(target => ({ start: 'earliest', ...target })));
+  const read: ConsumedRecord[] = [];
+  try {
+    for (const target of partitions) {
+      const found = bounds.get(partitionKey(target))!;
+      if (failed(found)) return found;
+      while ((consumer.position(target) ?? 0n) < found.latest) {
+        if (deadline.isOver)
+          return new Failure(
+            Errors.REQUEST_TIMED_OUT,
+            `${partitionKey(target)} could not be read to its end`,
+          );
+        const records = await consumer.poll({ timeoutMs: POLL_MS });
+        if (failed(records)) return records;
+        read.push(...records);
+      }
+    }
+    return read;
+  } finally {
+    consumer.close();
+  }
+}
