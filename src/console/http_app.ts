@@ -16,6 +16,7 @@ import { healthRoutes } from './routes/health.ts';
 import { historyRoutes } from './routes/history.ts';
 import { messageRoutes } from './routes/messages.ts';
 import { metricsRoutes } from './routes/metrics.ts';
+import { mirrorRoutes } from './routes/mirrors.ts';
 import { moveRoutes } from './routes/moves.ts';
 import { pageRoutes } from './routes/page.ts';
 import { sessionRoutes } from './routes/session.ts';
@@ -65,6 +66,7 @@ const ROUTES = [
   messageRoutes,
   groupRoutes,
   transactionRoutes,
+  mirrorRoutes,
   settingRoutes,
   accessRoutes,
   historyRoutes,

@@ -49,6 +49,10 @@ export class ClusterMirrors {
 
   async answerBroker(call: MirrorRequest): Promise<MirrorAnswer | Failure> {
     if (call.operation === 'commit') return await commitCopiedOffsets(this.#parts, call);
+    if (call.operation === 'groups') {
+      const groups = await this.#parts.groups.list([], []);
+      return failed(groups) ? groups : { groups: groups.map(({ groupId }) => groupId) };
+    }
     if (call.operation !== 'report') return unknownCall();
     return {
       mirrors: this.running

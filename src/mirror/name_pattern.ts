@@ -1,8 +1,7 @@
 import { RE2JS } from 're2js';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
-
-const MAX_PATTERN_CHARACTERS = 8_000;
+import { patternSizeProblem } from '../model/pattern_size.ts';
 
 export const ALL_NAMES = '.*';
 
@@ -19,8 +18,8 @@ export function checkPattern(pattern: string, subject: 'topics' | 'groups'): Fai
       Errors.INVALID_REGULAR_EXPRESSION,
       `The pattern for ${subject} must be a regular expression such as "orders|billing-.*": ${why}`,
     );
-  if (pattern.length > MAX_PATTERN_CHARACTERS)
-    return invalid(`it has more than ${MAX_PATTERN_CHARACTERS} characters`);
+  const tooLarge = patternSizeProblem(pattern);
+  if (tooLarge !== undefined) return invalid(tooLarge);
   try {
     matcherOf(pattern);
     return undefined;

@@ -17,6 +17,8 @@ export const SOURCE_UNREACHABLE = Errors.REPLICA_NOT_AVAILABLE;
 /** A broker talks to the source and to all other brokers before it answers. */
 const CHANGE_TIMEOUT_MS = 120_000;
 const STATUS_TIMEOUT_MS = 15_000;
+/** A failover is urgent, and another broker can finish it if the first one has died without a word. */
+const FAILOVER_ATTEMPT_MS = 20_000;
 
 export async function callMirrors(
   client: ClusterClient,
@@ -26,7 +28,7 @@ export async function callMirrors(
   const lane = client.openLane();
   const response = await client.request('any', CreatePartitions, mirrorRequest(call), {
     timeoutMs,
-    attemptTimeoutMs: timeoutMs,
+    attemptTimeoutMs: call.operation === 'failover' ? FAILOVER_ATTEMPT_MS : timeoutMs,
     lane,
   });
   client.closeLane(lane);

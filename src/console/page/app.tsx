@@ -6,6 +6,7 @@ import { AlertsPage } from './pages/alerts/alerts_page.tsx';
 import { GroupPage } from './pages/groups/group_page.tsx';
 import { GroupsPage } from './pages/groups/groups_page.tsx';
 import { LoginPage } from './pages/login_page.tsx';
+import { MirrorsPage } from './pages/mirrors_page.tsx';
 import { NothingHere } from './pages/nothing_here.tsx';
 import { OverviewPage } from './pages/overview/overview_page.tsx';
 import { QuorumPage } from './pages/quorum_page.tsx';
@@ -75,6 +76,7 @@ function pageFor({ path }: Route): ComponentChildren {
     if (place === 'groups') return name === undefined ? <GroupsPage /> : <GroupPage key={name} id={name} />;
     if (place === 'transactions')
       return name === undefined ? <TransactionsPage /> : <TransactionPage key={name} id={name} />;
+    if (place === 'mirrors' && name === undefined) return <MirrorsPage />;
     if (place === 'quorum' && name === undefined) return <QuorumPage />;
     if (place === 'alerts' && name === undefined) return <AlertsPage />;
     if (place === 'access' && name === undefined) return <AccessPage />;

@@ -34,6 +34,7 @@ type Operation =
   | (typeof CLIENT_OPERATIONS)[number]
   // Between brokers.
   | 'report'
+  | 'groups'
   | 'commit'
   // From a broker to the controller.
   | 'store'

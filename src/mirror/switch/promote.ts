@@ -83,7 +83,7 @@ async function finish(
   const topics = selection.topics.map(({ name }) => name);
   const mirror = await store(parts, round.mirror, { isDryRun });
   if (failed(mirror)) return waitFor(mirror);
-  const { denied, failure, groups: all, shareGroups } = await readSourceGroups(round, { isStable: true });
+  const { denied, failure, groups: all, shareGroups } = await readSourceGroups(round, { isFinal: true });
   if (failure !== undefined) return waitFor(failure);
   const groups = all.filter(({ offsets }) => [...offsets.keys()].some(key => ends.has(key)));
   const warnings = [...selection.warnings];

@@ -8,7 +8,7 @@ import { Failure, failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
 import { NO_NODE } from '../../model/ids.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
-import { basedOn, chunksOf, mapLimited } from '../mirror_parts.ts';
+import { basedOn, chunksOf, type MirrorParts, mapLimited } from '../mirror_parts.ts';
 import { matcherOf } from '../name_pattern.ts';
 import { isOtherTopic } from '../source/source_client.ts';
 import type { SyncRound } from './sync_topics.ts';
@@ -37,13 +37,36 @@ interface SourceGroups {
   readonly failure: Failure | undefined;
 }
 
-/** @param isStable whether to wait for transactions that commit offsets */
+/** A source leaves the groups of a coordinator that is down or moving out of its list. This cluster knows most of them. */
+async function unlistedGroups(
+  parts: MirrorParts,
+  found: readonly { readonly groupId: string }[],
+): Promise<string[] | Failure> {
+  const coordinators = new Set(
+    parts
+      .image()
+      .topics.byName(GROUP_OFFSETS_TOPIC)
+      ?.partitions.map(({ leader }) => leader),
+  );
+  const answers = await mapLimited([...coordinators], id =>
+    parts.askBroker(id, { operation: 'groups', mirror: '' }),
+  );
+  const known = new Set(answers.flatMap(answer => (failed(answer) ? [] : answer.groups)));
+  for (const { groupId } of found) known.delete(groupId);
+  return answers.find(failed) ?? [...known];
+}
+
+/** @param isFinal whether to wait for transactions that commit offsets, and to ask for groups that are not listed */
 export async function readSourceGroups(
-  { mirror, source }: SyncRound,
-  { isStable = false } = {},
+  { mirror, parts, source }: SyncRound,
+  { isFinal = false } = {},
 ): Promise<SourceGroups> {
   const all = await listGroups(source);
   if (failed(all)) return { groups: [], denied: [], shareGroups: [], failure: all };
+  const unlisted = isFinal ? await unlistedGroups(parts, all) : [];
+  if (failed(unlisted)) return { groups: [], denied: [], shareGroups: [], failure: unlisted };
+  for (const groupId of unlisted)
+    all.push({ groupId, coordinator: NO_NODE, protocolType: '', state: '', type: '' });
   const matches = matcherOf(mirror.groupPattern);
   const groups: SourceGroup[] = [];
   const denied: string[] = [];
@@ -53,7 +76,7 @@ export async function readSourceGroups(
     // Each further group of a dead coordinator would wait for the same timeout.
     if (!matches(groupId) || failures.has(coordinator)) return;
     if (protocolType === 'share') return void shareGroups.push(groupId);
-    const offsets = await fetchOffsets(source, groupId, 'all', { isStable });
+    const offsets = await fetchOffsets(source, groupId, 'all', { isStable: isFinal });
     if (!failed(offsets))
       groups.push({ groupId, hasMembers: !['', 'Empty', 'Dead'].includes(state), offsets });
     else if (offsets.code === Errors.GROUP_AUTHORIZATION_FAILED) denied.push(groupId);

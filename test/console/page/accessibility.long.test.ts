@@ -59,6 +59,7 @@ const SIGHTS: readonly Sight[] = [
   { what: 'transactions', place: '#/transactions', has: 'billing-2' },
   { what: 'a transaction', place: '#/transactions/billing-1', has: 'orders-1' },
   { what: 'the quorum', place: '#/quorum', has: 'High watermark' },
+  { what: 'mirrors', place: '#/mirrors', has: 'Age of group offsets' },
   { what: 'alerts', place: '#/alerts', has: 'Severity' },
   { what: 'the rules', place: '#/alerts?tab=rules', has: 'OrdersLag' },
   { what: 'users', place: '#/access', has: 'alice' },

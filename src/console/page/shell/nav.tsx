@@ -24,6 +24,7 @@ export const PLACES: readonly Place[] = [
   { key: 'groups', title: 'Groups', icon: 'groups', shortcut: 'g' },
   { key: 'transactions', title: 'Transactions', icon: 'transactions', shortcut: 'x' },
   { key: 'quorum', title: 'Quorum', icon: 'quorum', shortcut: 'q' },
+  { key: 'mirrors', title: 'Mirrors', icon: 'copy', shortcut: 'm' },
   { key: 'alerts', title: 'Alerts', icon: 'alerts', shortcut: 'a' },
   { key: 'access', title: 'Access', icon: 'access', shortcut: 'c' },
   { key: 'settings', title: 'Settings', icon: 'settings', shortcut: 's' },

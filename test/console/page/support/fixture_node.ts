@@ -17,6 +17,7 @@ import { pageRoutes } from '../../../../src/console/routes/page.ts';
 import { securityHeaders } from '../../../../src/console/security_headers.ts';
 import { failed } from '../../../../src/model/failure.ts';
 import { FixtureData, NOON_MS } from './fixture_data.ts';
+import { MIRRORS } from './fixture_mirrors.ts';
 
 /** A change that the page asked for. */
 interface ReceivedChange {
@@ -138,6 +139,7 @@ export class FixtureNode {
         return context.body(null, 204);
       })
       .get('/cluster', context => context.json(data.cluster()))
+      .get('/mirrors', context => context.json(MIRRORS))
       .get('/quorum', context => context.json(data.quorum()))
       .get('/replica-map', context => context.json(data.replicaMap()))
       .get('/history', context => context.json(data.history()))
