@@ -29,7 +29,7 @@ interface HealthReason {
 }
 
 export interface HealthFacts extends ClusterState {
-  readonly brokers: readonly Required<Omit<BrokerState, 'isTooOld'>>[];
+  readonly brokers: readonly Required<Omit<BrokerState, 'whyTooOld'>>[];
   readonly topics: readonly {
     name: string;
     minInsyncReplicas: number;

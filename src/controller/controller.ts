@@ -87,7 +87,7 @@ import { changeMirror } from './mirror/mirror_control.ts';
 import { heartbeat } from './nodes/broker_heartbeats.ts';
 import { registerBroker, unregisterBroker } from './nodes/broker_registrations.ts';
 import { registerController, unregisterController } from './nodes/controller_registrations.ts';
-import { isTooOld, TOO_OLD } from './nodes/older_brokers.ts';
+import { whyTooOld } from './nodes/older_brokers.ts';
 import { alterPartition } from './partitions/alter_partition.ts';
 import { ELECTION_TYPES, ELECTIONS, electLeaders, namedElections } from './partitions/leader_elections.ts';
 import { alterReassignments, listReassignments, REASSIGNMENTS } from './partitions/reassignments.ts';
@@ -221,10 +221,11 @@ export class Controller implements MetadataSubscriber {
   #warnIfTooOld(id: NodeId): void {
     const image = this.#active?.image;
     const broker = image?.cluster.brokers.get(id);
-    if (image === undefined || broker === undefined || !isTooOld(image, broker)) return;
+    const tooOld = image && broker && whyTooOld(image, broker);
+    if (broker === undefined || tooOld === undefined) return;
     if (this.#tooOld.get(id) === broker.epoch) return;
     this.#tooOld.set(id, broker.epoch);
-    this.#options.logger.warn(`Broker ${id} runs ${TOO_OLD}`, { broker: id });
+    this.#options.logger.warn(`Broker ${id} runs ${tooOld}`, { broker: id });
   }
 
   heartbeat(request: BrokerHeartbeatRequest): Answer<typeof BrokerHeartbeatResponse> {

@@ -15,13 +15,15 @@ import type { NodeRelease } from './image/node_release.ts';
  * feature levels, which every controller and snapshot keeps.
  */
 
-type Node = Pick<BrokerRegistration, 'features' | 'release'> & { readonly lacksTransactions?: boolean };
+export type CapableNode = Pick<BrokerRegistration, 'features' | 'release'> & {
+  readonly lacksTransactions?: boolean;
+};
 
 interface CapabilityFacts {
   /** The name in messages. */
   readonly title: string;
   /** Whether a node without a list has the capability. For a new one that Kafka lacks too, this is never so. */
-  readonly isImplied: (node: Node) => boolean;
+  readonly isImplied: (node: CapableNode) => boolean;
 }
 
 /** The keys are stored in the metadata, and must not change. */
@@ -39,7 +41,7 @@ const CAPABILITIES = {
   trash: { title: 'a trash', isImplied: () => false },
 } satisfies Record<string, CapabilityFacts>;
 
-type Capability = keyof typeof CAPABILITIES;
+export type Capability = keyof typeof CAPABILITIES;
 
 /** The version and capabilities that this node registers. */
 export const OWN_RELEASE: NodeRelease = { version: VERSION, capabilities: Object.keys(CAPABILITIES) };
@@ -63,7 +65,7 @@ export function findIncapableNode(
   capability: Capability,
   scope: Scope,
 ): string | undefined {
-  const { title } = CAPABILITIES[capability];
+  const title = titleOf(capability);
   const tooOld = (node: string) => `${node} runs a release without ${title}: upgrade it first`;
   for (const broker of brokers.values()) {
     if (scope === 'unfenced brokers' && broker.fenced) continue;
@@ -78,7 +80,11 @@ export function findIncapableNode(
   return `Controller ${missing} has not registered, and may not support ${title}: start it first`;
 }
 
-export function hasCapability(node: Node, capability: Capability): boolean {
+export function titleOf(capability: Capability): string {
+  return CAPABILITIES[capability].title;
+}
+
+export function hasCapability(node: CapableNode, capability: Capability): boolean {
   return node.release?.capabilities.includes(capability) ?? CAPABILITIES[capability].isImplied(node);
 }
 
@@ -89,7 +95,7 @@ const FIRST_RELEASE_METADATA_VERSION = 33;
  * The first release claims feature levels that it does not implement. Their combination identifies it: Kafka and later
  * releases with that metadata.version support share.version 2.
  */
-function isFirstRelease(node: Node): boolean {
+function isFirstRelease(node: CapableNode): boolean {
   if (node.lacksTransactions === true) return true;
   return (
     highestLevel(node, METADATA_VERSION_FEATURE) === FIRST_RELEASE_METADATA_VERSION &&
@@ -97,6 +103,6 @@ function isFirstRelease(node: Node): boolean {
   );
 }
 
-function highestLevel({ features }: Node, feature: string): number {
+function highestLevel({ features }: CapableNode, feature: string): number {
   return features.get(feature)?.highest ?? 0;
 }

@@ -1,5 +1,4 @@
 import type { BrokerParts } from '../broker/broker_parts.ts';
-import { TOO_OLD } from '../controller/nodes/older_brokers.ts';
 import { counted, listed } from '../model/counted.ts';
 import { type ClusterView, imageState } from './image_state.ts';
 import { type HealthStatus, judgeCluster, type Problem, worstStatus } from './judge_cluster.ts';
@@ -104,7 +103,7 @@ function described(problem: Problem<PartitionState>): Pick<HealthReason, 'text' 
     }
     case 'BrokerTooOld': {
       const subjects = problem.subjects.map(({ id }) => String(id));
-      const text = `${brokers(subjects, count)} ${count === 1 ? 'runs' : 'run'} ${TOO_OLD}.`;
+      const text = `${brokers(subjects, count)} ${count === 1 ? 'runs' : 'run'} ${problem.subjects[0]!.whyTooOld}.`;
       return { text, subjects, command: 'odradek broker list' };
     }
     case 'QuorumVoterLagging': {

@@ -1,5 +1,5 @@
 import type { BrokerParts } from '../broker/broker_parts.ts';
-import { isTooOld } from '../controller/nodes/older_brokers.ts';
+import { whyTooOld } from '../controller/nodes/older_brokers.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { PartitionRegistration } from '../metadata/image/partition_registration.ts';
 import type { NodeId } from '../model/ids.ts';
@@ -33,7 +33,7 @@ export function imageState(view: ClusterView): ClusterState<PartitionRegistratio
       id: broker.id,
       machine: broker.machine,
       isFenced: broker.fenced,
-      isTooOld: isTooOld(image, broker),
+      whyTooOld: whyTooOld(image, broker),
     })),
     voters,
     offlineLogDirectories: offlineDirectories,

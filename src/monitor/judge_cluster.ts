@@ -41,8 +41,8 @@ export function isProblemName(name: string): boolean {
 
 export interface BrokerState extends BrokerOnMachine {
   readonly isFenced: boolean;
-  /** Fenced because the cluster needs a newer release, not because the broker is down. */
-  readonly isTooOld?: boolean;
+  /** Set if the broker is fenced because the cluster needs a newer release, not because it is down. */
+  readonly whyTooOld?: string | undefined;
   /** False for a broker that is not fenced, and still gives the caller no answer. */
   readonly isReachable?: boolean;
 }
@@ -217,8 +217,8 @@ function partitionProblem(
 
 function addBrokers<P extends PartitionState>(found: Problems<P>, brokers: readonly BrokerState[]): void {
   const areAllFenced = brokers.every(({ isFenced }) => isFenced);
-  const tooOld = brokers.filter(({ isFenced, isTooOld }) => isFenced && isTooOld === true);
-  const down = brokers.filter(({ isFenced, isTooOld }) => isFenced && isTooOld !== true);
+  const tooOld = brokers.filter(({ isFenced, whyTooOld }) => isFenced && whyTooOld !== undefined);
+  const down = brokers.filter(({ isFenced, whyTooOld }) => isFenced && whyTooOld === undefined);
   const unreachable = brokers.filter(({ isFenced, isReachable }) => !isFenced && isReachable === false);
   found.add(areAllFenced ? 'BrokersDown' : 'BrokerDown', down);
   found.add('BrokerTooOld', tooOld, areAllFenced ? { status: 'red' } : {});

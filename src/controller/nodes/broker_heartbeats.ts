@@ -4,6 +4,7 @@ import {
   changesFromRecord,
   isActive,
 } from '../../metadata/image/broker_registration.ts';
+import { releaseFromRecord } from '../../metadata/image/node_release.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { hasCordonedDirectories, hasDirectories } from '../../metadata/metadata_version.ts';
 import { Errors } from '../../model/error_codes.ts';
@@ -15,7 +16,7 @@ import { type Decision, separately } from '../decision.ts';
 import { PartitionChanger } from '../partitions/partition_changer.ts';
 import { loseDirectories, registrationChange } from './broker_transitions.ts';
 import { checkRelease, learnRelease } from './node_releases.ts';
-import { isTooOld, TOO_OLD } from './older_brokers.ts';
+import { whyTooOld } from './older_brokers.ts';
 
 /*
  * The states of a broker (KIP-631, KIP-841):
@@ -74,9 +75,14 @@ export function heartbeat(
     leadsPartitions: () => context.image.topics.hasLeader(broker.id),
     newLeadersKnown: () => areNewLeadersKnown(context, broker),
   });
-  if (after === 'unfenced' && isTooOld(context.image, broker)) {
+  // An older controller may have dropped the release from the registration.
+  const tooOld =
+    before === 'fenced' && after === 'unfenced'
+      ? whyTooOld(context.image, { ...broker, release: releaseFromRecord(request.release) ?? broker.release })
+      : undefined;
+  if (tooOld !== undefined) {
     // The error makes the broker register again. The answer to that names the reason.
-    return new Failure(Errors.STALE_BROKER_EPOCH, `Broker ${broker.id} runs ${TOO_OLD}`);
+    return new Failure(Errors.STALE_BROKER_EPOCH, `Broker ${broker.id} runs ${tooOld}`);
   }
   context.damaged.report(broker.id, request.damagedLogs);
   const records = [

@@ -33,7 +33,7 @@ import { type Decision, separately } from '../decision.ts';
 import { isInSyncOrEligible, PartitionChanger } from '../partitions/partition_changer.ts';
 import { checkListeners } from './node_listeners.ts';
 import { checkRelease, repeatReleases } from './node_releases.ts';
-import { hasTransactions, TOO_OLD } from './older_brokers.ts';
+import { releaseProblem } from './older_brokers.ts';
 import { NO_REPLACEMENT, replaceProcess } from './process_replacement.ts';
 
 /**
@@ -59,10 +59,11 @@ export function registerBroker(
   const features = featuresFromRecord(request.features);
   const release = releaseFromRecord(request.release);
   const lacksTransactions = !hasCapability({ features, release }, 'transactions');
-  const staysFenced = lacksTransactions && hasTransactions(image);
+  const tooOld = releaseProblem(image, { features, release });
+  const staysFenced = tooOld !== undefined;
   // The broker retries forever, and its registration already says why it stays fenced.
-  if (staysFenced && isAmendment && existing.fenced && existing.lacksTransactions) {
-    return invalid(Errors.UNSUPPORTED_VERSION, id, `it runs ${TOO_OLD}`);
+  if (staysFenced && isAmendment && existing.fenced && existing.lacksTransactions === lacksTransactions) {
+    return invalid(Errors.UNSUPPORTED_VERSION, id, `it runs ${tooOld}`);
   }
   const epoch = isAmendment ? existing.epoch : asBrokerEpoch(context.nextOffset);
   const registration: BrokerRegistration = {

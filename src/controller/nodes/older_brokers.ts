@@ -1,13 +1,20 @@
-import { hasCapability } from '../../metadata/capabilities.ts';
+import { type Capability, type CapableNode, hasCapability, titleOf } from '../../metadata/capabilities.ts';
 import type { BrokerRegistration } from '../../metadata/image/broker_registration.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { TRANSACTION_STATE_TOPIC } from '../../model/topic_name.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 
 /*
- * Brokers of the first release accept transactional batches, but never write the markers that end transactions. Once a
- * cluster has transactions, such a broker must not lead, so it stays fenced.
+ * A broker without a capability stays fenced while the metadata uses it. For example, brokers of the first release accept
+ * transactional batches, but never write the markers that end transactions. Before its first use, a feature checks the
+ * brokers in service with `findIncapableNode`.
  */
+
+interface Requirement {
+  readonly capability: Capability;
+  /** Describes a use: "topic orders is tiered". Called only for fenced brokers that lack the capability. */
+  readonly findUse: (image: MetadataImage) => string | undefined;
+}
 
 /**
  * Whether the cluster may have transactions. The first release let clients create a topic with the name of the
@@ -19,12 +26,28 @@ export function hasTransactions({ configs, topics }: MetadataImage): boolean {
   return configs.of(topic).get('cleanup.policy')?.includes('compact') === true;
 }
 
-/** Whether the broker is fenced because of its release, and not because it is down. */
-export function isTooOld(image: MetadataImage, broker: BrokerRegistration): boolean {
-  return broker.fenced && !hasCapability(broker, 'transactions') && hasTransactions(image);
+/** The capabilities that every broker in service needs once the metadata uses them. */
+const REQUIREMENTS: readonly Requirement[] = [
+  {
+    capability: 'transactions',
+    findUse: image => (hasTransactions(image) ? `the cluster has ${TRANSACTION_STATE_TOPIC}` : undefined),
+  },
+];
+
+/** Why a broker may not be unfenced, and how to fix it: the text after "Broker 3 runs". */
+export function releaseProblem(image: MetadataImage, broker: CapableNode): string | undefined {
+  for (const { capability, findUse } of REQUIREMENTS) {
+    const use = hasCapability(broker, capability) ? undefined : findUse(image);
+    if (use === undefined) continue;
+    return (
+      `an older release without ${titleOf(capability)}, but ${use}: ` +
+      'it stays fenced until you upgrade it to the release of the other brokers, or to a later one'
+    );
+  }
+  return undefined;
 }
 
-/** The problem of a broker for which {@link isTooOld} holds, and how to fix it. */
-export const TOO_OLD =
-  `an older release without transactions, but the cluster has ${TRANSACTION_STATE_TOPIC}: ` +
-  'it stays fenced until you upgrade it to the release of the other brokers, or to a later one';
+/** The {@link releaseProblem} of a broker that is fenced. */
+export function whyTooOld(image: MetadataImage, broker: BrokerRegistration): string | undefined {
+  return broker.fenced ? releaseProblem(image, broker) : undefined;
+}

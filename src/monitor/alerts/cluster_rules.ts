@@ -1,4 +1,3 @@
-import { TOO_OLD } from '../../controller/nodes/older_brokers.ts';
 import type { ClusterImage } from '../../metadata/image/cluster_image.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import { counted } from '../../model/counted.ts';
@@ -264,12 +263,14 @@ function partitions(
 }
 
 function fencedBrokers({ cluster, judgement }: ClusterAlertView): Finding[] {
-  const tooOld = new Set(findProblem(judgement, 'BrokerTooOld')?.subjects.map(({ id }) => id));
+  const tooOld = new Map(
+    findProblem(judgement, 'BrokerTooOld')?.subjects.map(({ id, whyTooOld }) => [id, whyTooOld]),
+  );
   const fenced = [...cluster.brokers.values()].filter(broker => broker.fenced);
   return fenced.map(({ id, listeners }) => {
     const at = listeners[0] === undefined ? '' : ` (${listeners[0].host}:${listeners[0].port})`;
     const problem = tooOld.has(id)
-      ? `runs ${TOO_OLD}.`
+      ? `runs ${tooOld.get(id)}.`
       : `is not alive. Start it again, or remove it for good with "odradek broker unregister ${id}".`;
     return {
       labels: { broker: String(id) },
