@@ -41,6 +41,7 @@ export const MODULES: readonly Module[] = [
   { name: 'metadata', kind: 'pure' },
   { name: 'controller', kind: 'pure' },
   { name: 'trash', kind: 'pure' },
+  { name: 'tier', kind: 'pure' },
   { name: 'backup', kind: 'pure' },
   { name: 'imports', kind: 'pure' },
   // Operators choose topics and groups by regular expressions.

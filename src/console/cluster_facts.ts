@@ -16,6 +16,8 @@ export interface StoredSizes {
   readonly topics: ReadonlyMap<string, bigint>;
   /** Bytes by partition key and broker. */
   readonly replicas: ReadonlyMap<string, ReadonlyMap<NodeId, bigint>>;
+  /** Bytes in tiered storage, by topic and partition. */
+  readonly remote: ReadonlyMap<string, ReadonlyMap<number, bigint>>;
 }
 
 const SIZES_AGE = { freshMs: 5_000, usableMs: 60_000 };
@@ -49,12 +51,15 @@ export class ClusterFacts {
     );
     const topics = new Map<string, bigint>();
     const replicas = new Map<string, Map<NodeId, bigint>>();
+    const remote = new Map<string, Map<number, bigint>>();
     for (const { dirs, id } of answers) {
       // If a broker does not answer, its replicas are missing from the sums.
       if (failed(dirs)) continue;
       for (const { name, partitions } of dirs.flatMap(dir => dir.topics)) {
-        for (const { isFutureKey, partitionIndex, partitionSize } of partitions) {
+        for (const { isFutureKey, partitionIndex, partitionSize, remoteSize } of partitions) {
           if (isFutureKey) continue;
+          if (remoteSize > (remote.get(name)?.get(partitionIndex) ?? 0n))
+            remote.set(name, (remote.get(name) ?? new Map()).set(partitionIndex, remoteSize));
           topics.set(name, (topics.get(name) ?? 0n) + partitionSize);
           const key = partitionKey({ topic: name, partition: asPartitionIndex(partitionIndex) });
           const held = replicas.get(key) ?? new Map<NodeId, bigint>();
@@ -62,7 +67,7 @@ export class ClusterFacts {
         }
       }
     }
-    return { topics, replicas };
+    return { topics, replicas, remote };
   }
 
   async #askGroups(): Promise<ClusterOffsets | Failure> {

@@ -36,6 +36,7 @@ export function topicView({ id, name, partitions }: TopicImage, facts: TopicFact
     if (isOffline) tally.offline++;
   }
   const sizeBytes = sizes === undefined ? null : String(sizes.topics.get(name) ?? 0n);
+  const remote = sizes?.remote.get(name);
   return {
     name,
     topicId: id,
@@ -45,6 +46,7 @@ export function topicView({ id, name, partitions }: TopicImage, facts: TopicFact
     ...tally,
     records: offsets === undefined ? null : recordsIn(name, partitions.length, offsets),
     sizeBytes,
+    ...(remote && { remoteBytes: String([...remote.values()].reduce((sum, bytes) => sum + bytes)) }),
     rates: rates === undefined ? null : (rates.get(name) ?? NO_TRAFFIC),
     configs: Object.fromEntries(image.configs.of({ type: ConfigResourceType.TOPIC, name })),
   };
@@ -86,6 +88,7 @@ function partitionView(topic: TopicImage, index: number, facts: TopicDetailFacts
   const isKnown = bounds !== undefined && !failed(bounds);
   const held = sizes?.replicas.get(key);
   const size = held?.get(partition.leader);
+  const remote = sizes?.remote.get(topic.name)?.get(index);
   const copied = partition.addingReplicas.reduce((sum, id) => sum + (held?.get(id) ?? 0n), 0n);
   const hasFirst = first !== undefined && !failed(first) && first.offset >= 0n;
   const minIsr = minInsyncReplicas(image, topic.name, parts.node.current.minInsyncReplicas);
@@ -107,6 +110,7 @@ function partitionView(topic: TopicImage, index: number, facts: TopicDetailFacts
     startOffset: isKnown ? String(bounds.earliest) : null,
     endOffset: isKnown ? String(bounds.latest) : null,
     sizeBytes: size === undefined ? null : String(size),
+    ...(remote !== undefined && { remoteBytes: String(remote) }),
     earliestTimestampMs: hasFirst ? Number(first.timestamp) : null,
   };
 }

@@ -1,5 +1,11 @@
-import { GROUP_OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC } from '../model/topic_name.ts';
+import {
+  GROUP_OFFSETS_TOPIC,
+  REMOTE_METADATA_TOPIC,
+  SHARE_STATE_TOPIC,
+  TRANSACTION_STATE_TOPIC,
+} from '../model/topic_name.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
+import { topicSettings } from '../settings/topic_settings.ts';
 
 /** The partitions, replicas and settings that an internal topic is created with. */
 export interface InternalTopic {
@@ -73,7 +79,21 @@ export function coordinatorKindOf(topic: string): CoordinatorKind | undefined {
   return COORDINATOR_KINDS.find(kind => kind.topic === topic);
 }
 
-/** @returns undefined for a topic that no coordinator keeps its state in */
+/** @returns undefined for a topic that brokers keep no state in */
 export function internalTopic(name: string, settings: BrokerSettings): InternalTopic | undefined {
-  return coordinatorKindOf(name)?.layout(settings);
+  if (name !== REMOTE_METADATA_TOPIC) return coordinatorKindOf(name)?.layout(settings);
+  return {
+    partitions: settings.rlmmConfigRemoteLogMetadataTopicNumPartitions,
+    replicationFactor: settings.rlmmConfigRemoteLogMetadataTopicReplicationFactor,
+    configs: {
+      'cleanup.policy': 'delete',
+      'min.insync.replicas': String(settings.rlmmConfigRemoteLogMetadataTopicMinIsr),
+      'retention.bytes': '-1',
+      'retention.ms': '-1',
+      'unclean.leader.election.enable': 'false',
+      // A wrong clock must not stop uploads, and a power cut must not take a listed segment back.
+      'message.timestamp.type': 'LogAppendTime',
+      ...(topicSettings(settings, new Map()).writeCaching && { 'write.caching': 'false' }),
+    },
+  };
 }

@@ -112,7 +112,7 @@ async function search(
   return undefined;
 }
 
-function searchBatch(
+export function searchBatch(
   batch: RecordBatch,
   isWanted: (record: { readonly timestamp: bigint; readonly offset: Offset }) => boolean,
 ): FoundTimestamp | undefined | Failure {

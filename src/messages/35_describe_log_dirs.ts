@@ -42,6 +42,8 @@ const DescribeLogDirsResponse = message(
           partitionSize: int64('0+'),
           offsetLag: int64('0+'),
           isFutureKey: bool('0+'),
+          /** Only Odradek: the size of the partition in tiered storage. */
+          remoteSize: int64('2+', { tag: 10_302, ignorable: true }),
         }),
       }),
       totalBytes: int64('4+', { default: -1n, ignorable: true }),

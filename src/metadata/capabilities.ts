@@ -38,6 +38,11 @@ const CAPABILITIES = {
   backup: { title: 'backups', isImplied: () => false },
   demotion: { title: 'demotion of impaired brokers', isImplied: () => false },
   imports: { title: 'restores and mirrors', isImplied: () => false },
+  'tiered.storage': {
+    title: 'tiered storage',
+    // Only Kafka has so low a metadata.version.
+    isImplied: node => highestLevel(node, METADATA_VERSION_FEATURE) < FIRST_RELEASE_METADATA_VERSION,
+  },
   trash: { title: 'a trash', isImplied: () => false },
 } satisfies Record<string, CapabilityFacts>;
 

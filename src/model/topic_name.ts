@@ -4,6 +4,8 @@ const LEGAL_TOPIC_NAME = /^[a-zA-Z0-9._-]+$/;
 export const GROUP_OFFSETS_TOPIC = '__consumer_offsets';
 export const TRANSACTION_STATE_TOPIC = '__transaction_state';
 export const SHARE_STATE_TOPIC = '__share_group_state';
+/** The catalog of tiered storage. As in Kafka, it does not count as internal: brokers are its clients. */
+export const REMOTE_METADATA_TOPIC = '__remote_log_metadata';
 /** The quorum's own log, which clients can't use as a topic. */
 export const CLUSTER_METADATA_TOPIC = '__cluster_metadata';
 
@@ -16,6 +18,11 @@ const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
 /** Whether the topic belongs to the brokers. Consumers that subscribe by a pattern do not get it. */
 export function isInternalTopic(name: string): boolean {
   return INTERNAL_TOPICS.has(name);
+}
+
+/** Whether the topic may use the reserve of a full disk, because brokers need it to go on or to free space. */
+export function mayUseReserve(name: string): boolean {
+  return isInternalTopic(name) || name === REMOTE_METADATA_TOPIC;
 }
 
 /** Why a topic can't have this name, and what is allowed; undefined when it can. */

@@ -1,7 +1,7 @@
 import type { LogRead } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import { Errors } from '../model/error_codes.ts';
-import { type Failure, failed } from '../model/failure.ts';
+import { Failure, failed } from '../model/failure.ts';
 import { asOffset, type BrokerEpoch, type NodeId, type Offset } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
 import type { Clock, Timer } from '../model/ports.ts';
@@ -15,6 +15,7 @@ import {
   nothingAt,
 } from './fetched_partition.ts';
 import type { AppendWatcher, Partition, Watched } from './partition.ts';
+import { RemoteReads } from './remote_reads.ts';
 import type { FetchPartition } from './session_partitions.ts';
 
 /** The longest wait of a follower's fetch when it should soon get a new high watermark or log start. */
@@ -50,6 +51,8 @@ export interface FetchBounds {
    * Whether partitions are skipped once the response is full. The reader's session puts them first in the next fetch.
    */
   readonly mayLeaveOut: boolean;
+  /** If set, the fetch does not wait for tiered storage. This is called when it is worth repeating. */
+  readonly downloaded?: () => void;
 }
 
 export interface FetchPorts {
@@ -114,6 +117,7 @@ export class FetchOperation implements AppendWatcher {
   #isWatching = false;
   #timer: Timer | undefined;
   #isOver = false;
+  #remoteReads: RemoteReads | undefined;
   #answer: ((results: readonly FetchedPartition[]) => void) | undefined;
 
   constructor(targets: Iterable<FetchTarget>, bounds: FetchBounds, { clock, memory }: FetchPorts) {
@@ -174,13 +178,19 @@ export class FetchOperation implements AppendWatcher {
     this.#results = [];
   }
 
+  /** The time for which the fetch waits for tiered storage, even if the client would not wait for new records. */
+  get #remoteWaitMs(): number {
+    return this.#bounds.downloaded === undefined ? (this.#remoteReads?.waitMs ?? 0) : 0;
+  }
+
   #waitMs(): number {
-    const { maxWaitMs } = this.#bounds;
+    const maxWaitMs = Math.max(this.#bounds.maxWaitMs, this.#remoteWaitMs);
     return this.#hasNews ? Math.min(maxWaitMs, NEWS_MS) : maxWaitMs;
   }
 
   #isEnough(): boolean {
-    const isFilled = this.#isFull || this.#hasMore || this.#sizeBytes >= this.#bounds.minBytes;
+    const minBytes = Math.max(this.#bounds.minBytes, this.#remoteWaitMs > 0 ? 1 : 0);
+    const isFilled = this.#isFull || this.#hasMore || this.#sizeBytes >= minBytes;
     return isFilled || this.#isUrgent || !this.#canWait;
   }
 
@@ -189,7 +199,7 @@ export class FetchOperation implements AppendWatcher {
    * need not wait don't call it, because watching many partitions would be much of their work.
    */
   #watch(): void {
-    if (this.#isWatching || this.#bounds.maxWaitMs <= 0) return;
+    if (this.#isWatching || this.#waitMs() <= 0) return;
     this.#isWatching = true;
     for (const { partition } of this.#targets) if (!failed(partition)) partition.watch(this, this.#watched);
   }
@@ -245,6 +255,7 @@ export class FetchOperation implements AppendWatcher {
   }
 
   #finish(): readonly FetchedPartition[] {
+    if (this.#bounds.downloaded === undefined) this.#remoteReads?.leave();
     if (!this.#isWatching) return this.#results;
     this.#timer?.cancel();
     this.#bounds.idle?.watch(undefined);
@@ -350,6 +361,7 @@ export class FetchOperation implements AppendWatcher {
         want.logStartOffset < log.logStartOffset;
     }
     if (follower?.isThrottled(partition) === true) return fetched(want, log, nothingAt(want));
+    if (!this.#isFull && isRemote(want, log)) return this.#readRemote(want, partition, roomBytes);
     const read = this.#isFull ? nothingAt(want) : this.#readLog(want, log, roomBytes);
     // Most partitions have nothing new, and a wait for each would cost a turn.
     const isSlow = read instanceof Promise || (!failed(read) && isReadCommitted && read.sizeBytes > 0);
@@ -357,6 +369,26 @@ export class FetchOperation implements AppendWatcher {
     return isReadCommitted
       ? fetched(want, log, read, { abortedTransactions: [] })
       : this.#result(want, log, read);
+  }
+
+  #readRemote(want: FetchPartition, partition: Partition, roomBytes: number): FetchedPartition {
+    const log = partition.log!;
+    const { downloaded, follower, isReadCommitted } = this.#bounds;
+    if (follower !== undefined && log.tiering.remote?.servesFollowers !== true) {
+      const failure = new Failure(
+        Errors.OFFSET_MOVED_TO_TIERED_STORAGE,
+        `Offset ${want.fetchOffset} of ${partition.name} is only in tiered storage`,
+      );
+      return fetched(want, log, nothingAt(want), { failure });
+    }
+    this.#remoteReads ??= new RemoteReads(isReadCommitted, downloaded ?? (each => this.progressed(each)));
+    const found = this.#remoteReads.read(partition, asOffset(want.fetchOffset), {
+      maxBytes: Math.max(0, Math.min(want.maxBytes, roomBytes)),
+      upTo: this.#visibleEnd(log),
+      minOneBatch: this.#sizeBytes === 0,
+    });
+    const abortedTransactions = isReadCommitted ? (found?.abortedTransactions ?? []) : undefined;
+    return fetched(want, log, found?.read ?? nothingAt(want), { abortedTransactions });
   }
 
   #result(want: FetchPartition, log: PartitionLog, read: LogRead | Failure): FetchedPartition {
@@ -412,6 +444,10 @@ export class FetchOperation implements AppendWatcher {
       ? fetched(want, log, read, { abortedTransactions: aborted })
       : this.#result(want, log, read);
   }
+}
+
+function isRemote({ fetchOffset }: FetchPartition, log: PartitionLog): boolean {
+  return fetchOffset < log.localLogStartOffset && fetchOffset >= log.logStartOffset;
 }
 
 /** Notes the progress that a follower reports, unless its offset is outside of this log. */

@@ -5,6 +5,7 @@ import type {
   TransactionGuard,
   TransactionProtocol,
 } from '../log/producers/transaction_guards.ts';
+import type { LocalStart } from '../log/tiering/remote_part.ts';
 import { assert } from '../model/assert.ts';
 import { counted } from '../model/counted.ts';
 import { Errors } from '../model/error_codes.ts';
@@ -19,7 +20,7 @@ import {
   type Uuid,
 } from '../model/ids.ts';
 import type { Clock } from '../model/ports.ts';
-import { isInternalTopic } from '../model/topic_name.ts';
+import { mayUseReserve } from '../model/topic_name.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { whyReadOnly } from '../settings/import_mark.ts';
@@ -425,7 +426,7 @@ export class Partition {
   ): Appended | Failure {
     const log = this.isolationFailure() ?? this.readOnlyFailure() ?? this.leaderLog();
     if (failed(log)) return log;
-    const writeKind = isInternalTopic(this.topic) ? 'internal' : origin === 'client' ? 'new' : undefined;
+    const writeKind = mayUseReserve(this.topic) ? 'internal' : origin === 'client' ? 'new' : undefined;
     // The error of this broker's own disk comes first, because it names the directory.
     const refusal = writeKind !== 'new' || log.isDiskFull ? undefined : this.fullFollowerFailure();
     if (refusal !== undefined) return refusal;
@@ -674,7 +675,7 @@ export class Partition {
     if (records.length > 0) {
       const isInSync = this.isr.includes(this.#environment.nodeId);
       const isAwaited = isInSync || this.isr.length < this.#minIsr();
-      const writeKind = isInternalTopic(this.topic)
+      const writeKind = mayUseReserve(this.topic)
         ? 'internal'
         : fetchedWriteKind(records, { isAwaited, isFull: log.isDiskFull });
       const appended = log.appendAsFollower(records, {
@@ -744,6 +745,12 @@ export class Partition {
   /** Deletes all records of a follower that has missed expired tombstones or markers, to copy the leader's log again. */
   copyAgain(role: Role, leaderStart: Offset): Promise<Failure | undefined> {
     return this.#truncate(role, log => log.truncateFullyAndStartAt(leaderStart));
+  }
+
+  /** Deletes all records of a follower, and continues after those that the leader has moved to tiered storage. */
+  async startAfterTier(role: Role, start: LocalStart, leaderStart: Offset): Promise<Failure | undefined> {
+    const failure = await this.#truncate(role, log => log.tiering.startAfter(start, leaderStart));
+    return failure ?? (await this.#storeLogStart(this.#log!));
   }
 
   /** Runs a task that truncates a follower's log. @returns the result of the task */

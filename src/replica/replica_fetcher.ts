@@ -15,6 +15,7 @@ import { type FetchPosition, FollowedPartition, isSamePosition } from './followe
 import { FollowerSession } from './follower_session.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicationThrottle } from './replication_throttle.ts';
+import { startAfterTier } from './start_after_tier.ts';
 import type { TopicStatistics } from './topic_statistics.ts';
 
 export interface ReplicaFetcherOptions {
@@ -42,7 +43,7 @@ const MIN_FETCH_VERSION = 15;
 /** The first version that returns the start of the leader's local log, whatever is in tiered storage. */
 const MIN_LIST_OFFSETS_VERSION = 8;
 const LATEST = -1n;
-const EARLIEST_LOCAL = -4n;
+const EARLIEST = -2n;
 const NO_RECORDS = Buffer.alloc(0);
 /** The next fetch leaves out partitions that take longer than this to sync or truncate their logs. */
 const STRAGGLER_MS = 25;
@@ -522,6 +523,11 @@ export class ReplicaFetcher {
       this.#busy(followed, this.#findValidOffset(followed));
       return;
     }
+    if (errorCode === Errors.OFFSET_MOVED_TO_TIERED_STORAGE) {
+      const offsetAt = (timestamp: bigint) => this.#leaderOffset(followed, timestamp);
+      this.#busy(followed, startAfterTier(followed, { ...this.#options, offsetAt }));
+      return;
+    }
     // The start of the leader's log may have moved during each search. Try again after a pause.
     followed.offsetSearches = 0;
     const text =
@@ -547,7 +553,7 @@ export class ReplicaFetcher {
       );
       return await followed.truncateTo(latest);
     }
-    const earliest = await this.#leaderOffset(followed, EARLIEST_LOCAL);
+    const earliest = await this.#leaderOffset(followed, EARLIEST);
     if (failed(earliest)) return earliest;
     if (earliest <= log.endOffset) return undefined;
     this.#options.logger.warn(

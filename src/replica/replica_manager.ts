@@ -73,6 +73,8 @@ export class ReplicaManager {
   readonly #deletions = new TaskSlots(() => MAX_RUNNING_DELETIONS);
   /** See {@link expectAssignments}. */
   #assigned: Promise<void> | undefined;
+  /** Called when a replica's log is open, and when its settings have changed. */
+  configured: ((partition: Partition) => void) | undefined;
   #isClosed = false;
   #reviewTimer: Timer | undefined;
   #shrinkDueMs = 0;
@@ -223,6 +225,7 @@ export class ReplicaManager {
     }
     partition.opened(log);
     this.#options.opened(partition);
+    this.configured?.(partition);
   }
 
   /** Removes a replica that the metadata no longer has on this broker, and deletes its log. */
@@ -255,7 +258,10 @@ export class ReplicaManager {
 
   /** The topic's settings changed. */
   configure(topic: string, config: TopicSettings): void {
-    for (const partition of this.#topics.get(topic)?.values() ?? []) partition.config = config;
+    for (const partition of this.#topics.get(topic)?.values() ?? []) {
+      partition.config = config;
+      this.configured?.(partition);
+    }
   }
 
   /** A log directory failed: closes its partitions until the broker is restarted. */

@@ -14,7 +14,8 @@ import { LISTENER_SETTINGS, lookUpKey, nearestName } from './known_keys.ts';
 import { entryOf, type Setting } from './setting.ts';
 import { GROUP_DEFAULTS, TOPIC_DEFAULTS } from './synonyms.ts';
 import type { BROKER_SETTINGS, Values } from './tables.ts';
-import { type TopicSettings, topicSettings } from './topic_settings.ts';
+import { tieredTopicProblem } from './tier_settings.ts';
+import { topicSettings } from './topic_settings.ts';
 import { cut, notAllowed, type Properties } from './values.ts';
 
 interface ProposedChanges {
@@ -91,16 +92,15 @@ function adviceFor(type: number, name: string, names: readonly string[]): string
 }
 
 function checkTopicTogether(own: Properties, broker: ResolvedBroker): Failure | undefined {
-  const { minCompactionLagMs, maxCompactionLagMs }: TopicSettings = topicSettings(broker.settings, own);
+  const topic = topicSettings(broker.settings, own);
+  const { minCompactionLagMs, maxCompactionLagMs } = topic;
   if (minCompactionLagMs > maxCompactionLagMs) {
     return invalid(
       `min.compaction.lag.ms=${minCompactionLagMs} must not be above max.compaction.lag.ms=${maxCompactionLagMs}`,
     );
   }
-  if (own.get('remote.storage.enable')?.trim().toLowerCase() === 'true') {
-    return invalid('remote.storage.enable=true is not allowed: tiered storage is not supported yet');
-  }
-  return undefined;
+  const problem = topic.remoteStorageEnable ? tieredTopicProblem(topic, broker.settings) : undefined;
+  return problem === undefined ? undefined : invalid(problem);
 }
 
 type BrokerValues = Values<typeof BROKER_SETTINGS>;

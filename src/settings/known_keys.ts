@@ -5,7 +5,7 @@
 import { SASL_MECHANISMS } from '../model/security.ts';
 import { entryOf, type Setting } from './setting.ts';
 import { TOPIC_DEFAULTS } from './synonyms.ts';
-import { NO_TIERING } from './tables/unused.ts';
+import { BUILT_IN_TIER } from './tables/unused.ts';
 import { BROKER_SETTINGS } from './tables.ts';
 
 /** The meaning of a key. */
@@ -50,8 +50,8 @@ const TOLERATED_PREFIXES: readonly (readonly [string, string])[] = [
   ['zookeeper.', ZOOKEEPER],
   ['password.encoder.', 'there is no ZooKeeper to store passwords in'],
   ['config.providers.', 'it belongs to no built-in provider that config.providers names'],
-  ['rsm.config.', NO_TIERING],
-  ['rlmm.config.', NO_TIERING],
+  ['rsm.config.', BUILT_IN_TIER],
+  ['rlmm.config.', BUILT_IN_TIER],
   ['confluent.', PLUGIN],
   ['strimzi.', PLUGIN],
   ['oauth.', PLUGIN],

@@ -26,6 +26,9 @@ export const STORAGE_KEYS = {
   trashEntry: 'trash.entry',
 } as const satisfies Record<string, keyof typeof BROKER_SETTINGS>;
 
+/** A topic setting that is in no table: see `formerIdsOf`. */
+export const FORMER_TOPIC_IDS = 'tier.former.ids';
+
 type StorageKey = (typeof STORAGE_KEYS)[keyof typeof STORAGE_KEYS];
 
 /** The owner of values that belong to no single node. Other owners are node ids. */
@@ -92,5 +95,5 @@ export function storedMarkers<Marker extends string>(key: StorageKey): StoredSet
  * choice, so they are described only to clients that ask for them by name.
  */
 export function isStorage(name: string): boolean {
-  return Object.values<string>(STORAGE_KEYS).includes(name);
+  return name === FORMER_TOPIC_IDS || Object.values<string>(STORAGE_KEYS).includes(name);
 }

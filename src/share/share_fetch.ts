@@ -189,6 +189,10 @@ export class ShareFetchOperation implements ShareWatcher {
         sendsFiles: false,
         mayReadFollowers: false,
         mayLeaveOut: false,
+        downloaded: () => {
+          this.#tried.delete(share);
+          this.progressed();
+        },
       },
       this.#ports,
     );

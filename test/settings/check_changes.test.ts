@@ -76,7 +76,7 @@ const CASES: [string, Operation, string, string | null, RegExp][] = [
     'SET',
     'remote.storage.enable',
     'true',
-    /^INVALID_CONFIG: .* tiered storage is not supported yet$/,
+    /^INVALID_CONFIG: .* remote.log.storage.system.enable is not true$/,
   ],
   [
     'TOPIC:t',

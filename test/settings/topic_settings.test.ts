@@ -15,6 +15,13 @@ function topic(own: Record<string, string> = {}, broker: Record<string, string> 
 test('a topic without settings has the defaults', () => {
   assert.deepEqual(topic(), {
     writeCaching: false,
+    remoteStorageEnable: false,
+    localRetentionMs: -2,
+    localRetentionBytes: -2,
+    remoteCopyLagMs: 0,
+    remoteCopyLagBytes: -1,
+    remoteLogCopyDisable: false,
+    remoteLogDeleteOnDisable: false,
     segmentBytes: 1_073_741_824,
     segmentMs: 604_800_000,
     segmentJitterMs: 0,

@@ -24,5 +24,6 @@ testProfile('anytime', [1], 25);
 testProfile('tables', [5], 60);
 testProfile('recovery', [1], 10);
 testProfile('ruins', [2, 4], 10);
+testProfile('tier', [1], 20);
 testProfile('space', [1], 10);
 testProfile('clocks', [1, 4], 25);

@@ -2,7 +2,12 @@ import { hasCapability } from '../../metadata/capabilities.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import { asPartitionIndex, type LeaderEpoch, type NodeId, type PartitionIndex } from '../../model/ids.ts';
-import { GROUP_OFFSETS_TOPIC, isInternalTopic, TRANSACTION_STATE_TOPIC } from '../../model/topic_name.ts';
+import {
+  GROUP_OFFSETS_TOPIC,
+  isInternalTopic,
+  REMOTE_METADATA_TOPIC,
+  TRANSACTION_STATE_TOPIC,
+} from '../../model/topic_name.ts';
 import { crc32c } from '../../records/crc32c.ts';
 import type { BackupParts } from './backup_parts.ts';
 
@@ -27,6 +32,8 @@ export interface Layout {
 
 /** @param patterns `backup.topics`. If they only exclude topics, all others are chosen */
 export function isBackedUp(topic: string, patterns: readonly string[]): boolean {
+  // With a restored catalog, a cluster would delete the remote segments of the one that was backed up.
+  if (topic === REMOTE_METADATA_TOPIC) return false;
   if (isInternalTopic(topic)) return topic === GROUP_OFFSETS_TOPIC;
   const matches = (pattern: string) =>
     pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern;

@@ -36,6 +36,8 @@ export interface Topic {
   readonly records: Int64 | null;
   /** Size of all replicas on disk, at most some seconds old; null until the brokers have answered. */
   readonly sizeBytes: Int64 | null;
+  /** Bytes in tiered storage, if there are any. */
+  readonly remoteBytes?: Int64;
   /** Recent traffic, summed over the nodes that answered (see `History.nodes`); null until there are two samples. */
   readonly rates: TopicRates | null;
   /** Settings that are set for this topic. */
@@ -81,6 +83,8 @@ export interface Partition {
   readonly endOffset: Int64 | null;
   /** Size of the leader's replica on disk. */
   readonly sizeBytes: Int64 | null;
+  /** Bytes in tiered storage, if there are any. */
+  readonly remoteBytes?: Int64;
   /** The timestamp of the first record; null if there is none or it is unknown. */
   readonly earliestTimestampMs: number | null;
 }

@@ -15,6 +15,7 @@ import { topicNameProblem } from '../../model/topic_name.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { checkChanges } from '../../settings/check_changes.ts';
 import {
+  applyChanges,
   type ConfigChange,
   type ConfigOperation,
   incrementalChanges,
@@ -25,6 +26,7 @@ import { IMPORT_MARK_KEY } from '../../settings/import_mark.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
+import { checkTierChange } from '../topics/tier_rules.ts';
 import { minIsrWasSet } from '../topics/topic_defaults.ts';
 import { MIN_ISR_CONFIG } from '../topics/topic_policies.ts';
 import { TrashChanges } from '../trash/trash_changes.ts';
@@ -150,12 +152,14 @@ function checkExists(
   return new Failure(Errors.BROKER_ID_NOT_REGISTERED, `There is no broker or controller ${name}`);
 }
 
-/** Checks changes of broker settings against the cluster's features and its metadata.version. */
+/** Checks changes of settings against the cluster's features and its metadata.version. */
 function checkCluster(
   context: ControllerContext,
   { type, name }: ConfigResource,
   changes: readonly ConfigChange[],
 ): Failure | undefined {
+  if (type === ConfigResourceType.TOPIC)
+    return checkTierChange(context, name, applyChanges(context.image.configs.of({ type, name }), changes));
   if (type !== ConfigResourceType.BROKER) return undefined;
   const refuse = (why: string) => new Failure(Errors.INVALID_CONFIG, why);
   for (const change of changes) {

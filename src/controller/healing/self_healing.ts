@@ -6,6 +6,7 @@ import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { failed } from '../../model/failure.ts';
 import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
+import { REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { PartitionChanger, type PartitionPlace } from '../partitions/partition_changer.ts';
@@ -47,7 +48,7 @@ interface Plan {
 }
 
 /** Internal topics. A new cluster creates them with only as many replicas as it has machines at that time. */
-const GROWING_TOPICS = COORDINATOR_KINDS.map(({ topic }) => topic);
+const GROWING_TOPICS = [...COORDINATOR_KINDS.map(({ topic }) => topic), REMOTE_METADATA_TOPIC];
 
 /** A broker with fewer replicas than this fraction of the average gets some from other brokers. */
 const FILL_BELOW = 0.5;

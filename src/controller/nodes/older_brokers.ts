@@ -1,6 +1,8 @@
 import { type Capability, type CapableNode, hasCapability, titleOf } from '../../metadata/capabilities.ts';
 import type { BrokerRegistration } from '../../metadata/image/broker_registration.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
+import { findTieredTopic } from '../../metadata/tiered_topics.ts';
+import { importOf } from '../../metadata/topic_import.ts';
 import { TRANSACTION_STATE_TOPIC } from '../../model/topic_name.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 
@@ -32,7 +34,16 @@ const REQUIREMENTS: readonly Requirement[] = [
     capability: 'transactions',
     findUse: image => (hasTransactions(image) ? `the cluster has ${TRANSACTION_STATE_TOPIC}` : undefined),
   },
+  { capability: 'tiered.storage', findUse: findTieredTopic },
+  { capability: 'imports', findUse: findImport },
 ];
+
+function findImport({ configs }: MetadataImage): string | undefined {
+  const topic = [...configs.namesOf(ConfigResourceType.TOPIC)].find(
+    name => importOf(configs, name) !== undefined,
+  );
+  return topic && `topic ${topic} is being restored or mirrored`;
+}
 
 /** Why a broker may not be unfenced, and how to fix it: the text after "Broker 3 runs". */
 export function releaseProblem(image: MetadataImage, broker: CapableNode): string | undefined {

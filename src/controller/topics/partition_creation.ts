@@ -18,6 +18,7 @@ import type { StepRules } from '../request_steps.ts';
 import { checkReplicas } from './manual_assignment.ts';
 import type { ChargeMutations } from './mutation_charge.ts';
 import { newPartitions, placePartitions } from './new_partitions.ts';
+import { protectCatalog } from './tier_rules.ts';
 
 type TopicRequest = CreatePartitionsRequest['topics'][number];
 
@@ -71,6 +72,8 @@ export function addPartitions(
   if (topic === undefined) {
     return new Failure(Errors.UNKNOWN_TOPIC_OR_PARTITION, `There is no topic ${request.name}`);
   }
+  const needed = protectCatalog(context.image, topic.name, 'add partitions to');
+  if (needed !== undefined) return needed;
   const existing = topic.partitions.length;
   if (request.count <= existing) {
     return new Failure(

@@ -21,6 +21,7 @@ import type { StepRules } from '../request_steps.ts';
 import { checkReplicas } from './manual_assignment.ts';
 import type { ChargeMutations } from './mutation_charge.ts';
 import { newPartitions, placePartitions } from './new_partitions.ts';
+import { checkTierChange } from './tier_rules.ts';
 import { defaultMinIsr, defaultReplicationFactor } from './topic_defaults.ts';
 import { MIN_ISR_CONFIG } from './topic_policies.ts';
 
@@ -139,6 +140,8 @@ function createTopic(
   const { name } = request;
   const asked = newTopicConfigs(request.configs, context.node.resolved);
   if (failed(asked)) return asked;
+  const untierable = checkTierChange(context, name, asked);
+  if (untierable !== undefined) return untierable;
   const replicasOf = request.assignments.length > 0 ? assigned(context, request) : placed(context, request);
   if (failed(replicasOf)) return replicasOf;
   const isByDefault = request.assignments.length === 0 && request.replicationFactor === BY_DEFAULT;

@@ -14,6 +14,7 @@ import { atomically, type Decision } from '../decision.ts';
 import type { StepRules } from '../request_steps.ts';
 import { TrashChanges } from '../trash/trash_changes.ts';
 import { type ChargeMutations, FREE_OF_CHARGE } from './mutation_charge.ts';
+import { protectCatalog } from './tier_rules.ts';
 
 type TopicResponse = MessageInput<typeof DeleteTopicsResponse>['responses'][number];
 
@@ -73,7 +74,9 @@ export function deleteTopics(
   for (const same of groupBy(request.topics, ({ name, topicId }) => `${topicId} ${name ?? ''}`).values()) {
     const topic = same[0]!;
     const found = topicToDelete(image, topic, { count: same.length, rights });
-    const once = failed(found) ? found : checkOnce(found, deleted);
+    const once = failed(found)
+      ? found
+      : (protectCatalog(image, found.name, 'delete') ?? checkOnce(found, deleted));
     const checked = failed(once) ? once : (charge(once.partitions.length) ?? once);
     if (failed(checked)) {
       const name = topic.name ?? visibleName(image, topic, rights);

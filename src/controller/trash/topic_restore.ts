@@ -6,6 +6,7 @@ import { configsOf, partitionOf, type TrashEntry } from '../../metadata/image/tr
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { hasDirectories } from '../../metadata/metadata_version.ts';
 import { RECOVERY_STATE, WANTED_REPLICAS } from '../../metadata/recovery_state.ts';
+import { inheritTier } from '../../metadata/tiered_topics.ts';
 import { findBrokerWithoutTrash } from '../../metadata/trash_rules.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
@@ -118,6 +119,7 @@ export function commitRestore(
   // The markers that abort open transactions take the source's offsets, so an import can't go on.
   if (mark !== undefined && (mark.state !== 'sealed' || entry.kind === 'records'))
     configs.set(IMPORT_MARK_KEY, encodeImportMark({ state: 'sealing', epoch: mark.epoch, owner: 'trash' }));
+  inheritTier(configs, entry);
   const registrations = plan.map(planned => registrationOf(context, planned, { active, leaderEpoch }));
   const wanted = partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity);
   const isRecovered = RECOVERY_STATE.read(image.configs).formerIds.length > 0;

@@ -58,6 +58,7 @@ function describe(
     partitions.push({
       partitionIndex: log.partition,
       partitionSize: BigInt(log.sizeBytes),
+      remoteSize: BigInt(log.tiering.remote?.status.sizeBytes ?? 0),
       offsetLag,
       isFutureKey,
     });

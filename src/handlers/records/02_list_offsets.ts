@@ -2,7 +2,13 @@ import type { PartitionLog } from '../../log/partition_log.ts';
 import type { ListOffsets, ListOffsetsRequest } from '../../messages/02_list_offsets.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { type LeaderEpoch, type Offset, UNKNOWN_LEADER_EPOCH, UNKNOWN_OFFSET } from '../../model/ids.ts';
+import {
+  asOffset,
+  type LeaderEpoch,
+  type Offset,
+  UNKNOWN_LEADER_EPOCH,
+  UNKNOWN_OFFSET,
+} from '../../model/ids.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { countDeliveries } from '../../share/partitions/count_deliveries.ts';
 import { accessOf } from '../authorization/access.ts';
@@ -161,9 +167,9 @@ async function find(
   if (timestamp === LATEST) {
     return unavailable ?? { timestamp: -1n, offset: visibleEnd, leaderEpoch: replica.leaderEpoch };
   }
-  if (timestamp === EARLIEST || timestamp === EARLIEST_LOCAL) return earliest(log);
-  // There is no tiered storage.
-  if (timestamp === LATEST_TIERED || timestamp === EARLIEST_PENDING_UPLOAD) return NOTHING;
+  if (timestamp === EARLIEST) return foundAt(log, log.logStartOffset);
+  if (timestamp === EARLIEST_LOCAL) return foundAt(log, log.localLogStartOffset);
+  if (timestamp === LATEST_TIERED || timestamp === EARLIEST_PENDING_UPLOAD) return endOfTier(log, timestamp);
   const found =
     timestamp === MAX_TIMESTAMP ? await log.maxTimestamp() : await log.offsetForTimestamp(timestamp);
   if (failed(found)) return found;
@@ -171,8 +177,13 @@ async function find(
   return unavailable ?? NOTHING;
 }
 
-function earliest(log: PartitionLog): Found {
-  const { logStartOffset } = log;
-  const leaderEpoch = log.leaderEpochAt(logStartOffset) ?? UNKNOWN_LEADER_EPOCH;
-  return { timestamp: -1n, offset: logStartOffset, leaderEpoch };
+async function endOfTier(log: PartitionLog, timestamp: bigint): Promise<Found | Failure> {
+  const end = log.config.remoteStorageEnable === true ? await log.tiering.remote?.tieredEnd() : undefined;
+  if (end === undefined || failed(end)) return end ?? NOTHING;
+  if (timestamp === EARLIEST_PENDING_UPLOAD) return foundAt(log, end);
+  return end > log.logStartOffset ? foundAt(log, asOffset(end - 1n)) : NOTHING;
+}
+
+function foundAt(log: PartitionLog, offset: Offset): Found {
+  return { timestamp: -1n, offset, leaderEpoch: log.leaderEpochAt(offset) ?? UNKNOWN_LEADER_EPOCH };
 }

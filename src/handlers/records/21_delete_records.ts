@@ -1,3 +1,4 @@
+import { protectCatalog } from '../../controller/topics/tier_rules.ts';
 import type { DeleteRecords, DeleteRecordsRequest } from '../../messages/21_delete_records.ts';
 import { keepsCutsOf } from '../../metadata/trash_rules.ts';
 import { Errors } from '../../model/error_codes.ts';
@@ -59,6 +60,8 @@ async function deleteBefore(
 ): Promise<Offset | Failure> {
   const partition = findPartition(topic, index, services);
   if (failed(partition)) return partition;
+  const needed = protectCatalog(services.metadata.image, topic, 'delete records of');
+  if (needed !== undefined) return needed;
   if (isInternalTopic(topic)) {
     return new Failure(
       Errors.INVALID_TOPIC_EXCEPTION,

@@ -392,6 +392,13 @@ export class LogDirectories {
     return failed(directory) ? directory : this.#table.moves.move(partitionName(topic, index), directory);
   }
 
+  /** Applies retention to one log now. */
+  deleteOldSegments(log: PartitionLog): Promise<number | Failure> {
+    return log.deleteOldSegments(end =>
+      this.trash.logs.takeSegments(this.#directoryOf(log.directory)!, log, end),
+    );
+  }
+
   /**
    * Makes a log's start offset durable, so that the records below it stay deleted. Wait for this before you acknowledge
    * a deletion of records.

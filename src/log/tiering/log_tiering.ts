@@ -1,10 +1,21 @@
 import type { Failure } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
 import type { LogCore } from '../log_core.ts';
+import { isMissingFile } from '../log_reader.ts';
 import { LogTruncation } from '../log_truncation.ts';
 import { loadProducers } from '../producers/producer_loader.ts';
 import { encodeProducerSnapshot } from '../producers/producer_snapshot.ts';
+import { lastOffsetAt } from '../segments/batch_headers.ts';
+import { scanHeadersNow } from '../segments/batch_scan.ts';
 import type { LocalStart, RemotePart } from './remote_part.ts';
+
+export interface LocalSegment {
+  readonly baseOffset: Offset;
+  readonly endOffset: Offset;
+  readonly sizeBytes: number;
+  /** The largest timestamp; the time of the last write if no record has one. */
+  readonly latestMs: number;
+}
 
 /** The operations of a log that only tiered storage needs. */
 export class LogTiering {
@@ -20,6 +31,46 @@ export class LogTiering {
 
   set remote(remote: RemotePart | undefined) {
     this.#core.remote = remote;
+  }
+
+  /** The segments that have records from the log start offset on. */
+  localSegments(): Promise<LocalSegment[] | Failure> {
+    const core = this.#core;
+    return core.exclusively(async () => {
+      const found: LocalSegment[] = [];
+      for (const segment of [...core.segments.all]) {
+        const { baseOffset, endOffset, file, sizeBytes } = segment;
+        if (sizeBytes === 0 || endOffset <= core.logStartOffset) continue;
+        const { timestamp } = segment.knownLargestTimestamp ?? (await segment.largestTimestamp());
+        const latestMs =
+          timestamp >= 0n ? Number(timestamp) : Math.floor(core.services.disk.modifiedMs(file.path));
+        found.push({ baseOffset, endOffset, sizeBytes, latestMs });
+      }
+      return found;
+    });
+  }
+
+  /** The bytes from the batch that contains `offset` to the end of its segment. */
+  restOfSegment(offset: Offset): Promise<number | Failure> {
+    const { segments } = this.#core;
+    return this.#core.exclusively(async () => {
+      const segment = segments.floor(offset) ?? segments.first;
+      const { baseOffset: minOffset, endOffset, file, sizeBytes: to } = segment;
+      if (offset <= minOffset) return to;
+      const range = { from: (await segment.offsetIndex()).lookup(offset), to, minOffset, endOffset };
+      return to - scanHeadersNow(file, range, (chunk, at) => lastOffsetAt(chunk, at) < offset).endPosition;
+    });
+  }
+
+  /** Searches the segment that contains `offset` for damage, which starts its repair. */
+  async inspect(offset: Offset): Promise<Failure | undefined> {
+    const { damage, segments } = this.#core;
+    try {
+      await damage.inspect(segments.floor(offset) ?? segments.first);
+      return undefined;
+    } catch (error) {
+      return isMissingFile(error) ? undefined : this.#core.fail(error);
+    }
   }
 
   /** The state at the base offset of a segment; undefined if the log no longer has such a segment. */

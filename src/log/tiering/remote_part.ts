@@ -23,6 +23,9 @@ export interface RemotePart {
   readonly servesFollowers: boolean;
   /** `remote.fetch.max.wait.ms` */
   readonly fetchWaitMs: number;
+  readonly status: RemoteStatus;
+  /** The remote segments, also those below the log start offset that wait in the trash. */
+  readonly files: readonly RemoteFile[];
   read(startOffset: Offset, bounds: ReadBounds): Remote<LogRead>;
   /** Includes the transactions whose markers are in local segments. */
   abortedTransactions(startOffset: Offset, endOffset: Offset): Remote<readonly AbortedTransaction[]>;
@@ -32,6 +35,26 @@ export interface RemotePart {
   tieredEnd(): Remote<Offset>;
   /** The states with which a follower could start at `offset` or soon after it, the earliest first. */
   startsFrom(offset: Offset): Remote<readonly RemoteStart[]>;
+}
+
+export interface RemoteStatus {
+  readonly sizeBytes: number;
+  readonly segmentCount: number;
+  /** The closed segments that the leader has not copied yet, and the reason if copies or deletions fail. */
+  readonly work: {
+    readonly pendingBytes: number;
+    readonly pendingSegments: number;
+    readonly problem: string | undefined;
+  };
+  /** The reason if a recent read has failed. */
+  readonly readProblem: string | undefined;
+}
+
+export interface RemoteFile {
+  readonly baseOffset: Offset;
+  readonly endOffset: Offset;
+  readonly sizeBytes: number;
+  readonly read: (offset: Offset) => Remote<LogRead>;
 }
 
 /** The end of a remote segment. */

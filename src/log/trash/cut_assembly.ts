@@ -3,9 +3,11 @@ import { asOffset, maxOffset, type Offset, type ProducerId } from '../../model/i
 import type { DiskFile } from '../../model/ports.ts';
 import { crc32c } from '../../records/crc32c.ts';
 import { BATCH_OVERHEAD_BYTES, CRC_START, RecordBatch } from '../../records/record_batch.ts';
+import { splitBatches } from '../../records/split_batches.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { endMarkerOf } from '../producers/batch_effects.ts';
 import { batchSizeAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
+import type { RemoteFile } from '../tiering/remote_part.ts';
 import { endTransactions, openDetachedLog, openTransactionsOf, type TrashServices } from './detached_log.ts';
 import type { BatchFile } from './trash_folder.ts';
 
@@ -16,7 +18,7 @@ interface CutSource {
   readonly cutStart: bigint;
   readonly cutEnd: bigint;
   /** The partition's files as they are now: retention moves them during the assembly. @throws {DiskError} */
-  readonly files: () => readonly BatchFile[];
+  readonly files: () => readonly (BatchFile | RemoteFile)[];
   /** Asked before each read. @returns the reason to give up */
   readonly obstacle: () => Failure | undefined;
 }
@@ -105,6 +107,7 @@ export class CutAssembly {
       .files()
       .find(each => each.baseOffset <= this.#nextOffset && this.#nextOffset < each.endOffset);
     if (source === undefined) return false;
+    if ('read' in source) return await this.#readRemote(source);
     const file = this.#services.disk.open(source.path, 'read');
     try {
       for (let position = 0; position < source.sizeBytes && this.#nextOffset < source.endOffset; ) {
@@ -123,6 +126,16 @@ export class CutAssembly {
     } finally {
       file.close();
     }
+  }
+
+  async #readRemote(source: RemoteFile): Promise<boolean> {
+    while (!this.#isDone && this.#nextOffset < source.endOffset) {
+      const read = this.#source.obstacle() ?? (await source.read(this.#nextOffset));
+      if (failed(read)) this.#failure = read;
+      else if (read.sizeBytes === 0) this.#nextOffset = source.endOffset;
+      else for (const batch of splitBatches(Buffer.concat(read.chunks)).batches) await this.#take(batch);
+    }
+    return true;
   }
 
   async #take(batch: RecordBatch): Promise<void> {

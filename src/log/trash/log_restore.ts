@@ -11,6 +11,7 @@ import { writeFileDurably } from '../files/durable_file.ts';
 import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
 import { formatPartitionMetadata } from '../files/partition_metadata.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import type { RemoteFile } from '../tiering/remote_part.ts';
 import { CutAssembly } from './cut_assembly.ts';
 import { endTransactions, openDetachedLog, openTransactionsOf, type TrashServices } from './detached_log.ts';
 import type { LogTrash } from './log_trash.ts';
@@ -132,8 +133,8 @@ export class LogRestore {
     };
   }
 
-  /** The files with committed batches of a partition: in the trash, and in its log. @throws {DiskError} */
-  #filesOf({ index, lineage, liveLog }: CutPartition): BatchFile[] {
+  /** The files with committed batches of a partition: in the trash, in its log, and in the tier. @throws {DiskError} */
+  #filesOf({ index, lineage, liveLog }: CutPartition): (BatchFile | RemoteFile)[] {
     const files = lineage
       .flatMap(id => this.#trash.foldersOf(id, index))
       .flatMap(({ cutFiles, manifest, path }) =>
@@ -152,7 +153,12 @@ export class LogRestore {
           sizeBytes,
         });
     }
-    return files;
+    const isLocal = (offset: bigint) =>
+      files.some(({ baseOffset, endOffset }) => baseOffset <= offset && offset < endOffset);
+    const remote = log.tiering.remote?.files.filter(
+      file => !isLocal(file.baseOffset) || !isLocal(file.endOffset - 1n),
+    );
+    return [...files, ...(remote ?? [])];
   }
 
   /** Estimates the size of a cut from the files that have it. @returns undefined if none is left */

@@ -38,6 +38,8 @@ export const RemoteLogSegmentMetadataRecord = message(
     customMetadata: bytes('0+', { nullable: '0+', default: null }),
     remoteLogSegmentState: int8('0+'),
     txnIndexEmpty: bool('0+', { tag: 0 }),
+    /** Only Odradek: an offset of the cluster's metadata at which the topic existed. */
+    metadataOffset: int64('0+', { tag: 10_300, default: -1n }),
   },
 );
 export type RemoteLogSegmentMetadataRecord = MessageOf<typeof RemoteLogSegmentMetadataRecord>;

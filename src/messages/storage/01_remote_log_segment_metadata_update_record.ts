@@ -27,6 +27,8 @@ export const RemoteLogSegmentMetadataUpdateRecord = message(
     eventTimestampMs: int64('0+'),
     customMetadata: bytes('0+', { nullable: '0+', default: null }),
     remoteLogSegmentState: int8('0+'),
+    /** Only Odradek: the CRC-32C of the segment's manifest. */
+    manifestCrc: int64('0+', { tag: 10_301, default: -1n }),
   },
 );
 export type RemoteLogSegmentMetadataUpdateRecord = MessageOf<typeof RemoteLogSegmentMetadataUpdateRecord>;

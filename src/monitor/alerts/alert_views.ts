@@ -18,6 +18,7 @@ import type { HangingTransactions } from './hanging_transactions.ts';
 import { machineView } from './machine_rules.ts';
 import type { NodeAlertView, SinkView } from './node_rules.ts';
 import type { SpaceHistory } from './space_history.ts';
+import { tierView } from './tier_rules.ts';
 
 /** The cluster as the active controller's node sees it. */
 export function clusterState({ clock, parts }: NodeSource): ClusterState<PartitionRegistration> {
@@ -82,6 +83,7 @@ export function nodeAlertView(
       };
     }),
     machine: machineView(parts),
+    tier: tierView(parts),
     backup: backupView(parts, clock.nowMs()),
     diskWaits: parts.diskWatch.directories,
     impairments: impairmentsIn(parts.metadata.image),

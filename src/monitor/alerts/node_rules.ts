@@ -11,6 +11,7 @@ import { MIRROR_RULES } from './mirror_rules.ts';
 import type { Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
 import { SICKNESS_RULES, type SicknessView } from './sickness_rules.ts';
+import { TIER_RULES, type TierView } from './tier_rules.ts';
 
 interface DirectoryView {
   readonly path: string;
@@ -63,6 +64,7 @@ export interface NodeAlertView extends BackupView, MemoryView, SicknessView {
   readonly leaderId: number | undefined;
   readonly directories: readonly DirectoryView[];
   readonly machine?: MachineView;
+  readonly tier?: TierView;
   readonly damagedReplicas: readonly DamagedReplica[];
   readonly mirrors: readonly MirrorReport[];
   readonly idleFraction: number;
@@ -105,6 +107,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
       ),
   },
   ...MACHINE_RULES,
+  ...TIER_RULES,
   ...SICKNESS_RULES,
   ...DAMAGE_RULES,
   ...MIRROR_RULES,

@@ -11,6 +11,7 @@ import { RECORDS } from './records.ts';
 import { SECURITY } from './security.ts';
 import { SHARES } from './shares.ts';
 import { SPACE } from './space.ts';
+import { TIER } from './tier.ts';
 import { TOPICS } from './topics.ts';
 import { TRANSACTIONS } from './transactions.ts';
 import { TRASH } from './trash.ts';
@@ -25,6 +26,7 @@ export const FEATURES = FeatureList.EMPTY.with(SECURITY)
   .with(SHARES)
   .with(GROUPS)
   .with(TRASH)
+  .with(TIER)
   .with(TRANSACTIONS)
   .with(BACKUP)
   .with(IMPORTS)

@@ -156,6 +156,16 @@ export const ALERT_RULES = {
     forMs: 0,
     when: 'a directory takes no new records, because only the reserve of its disk is left',
   },
+  'tier.stalled': {
+    severity: 'warning',
+    forMs: 2 * MINUTE_MS,
+    when: 'a broker fails to copy or delete segments of tiered storage',
+  },
+  'tier.unreadable': {
+    severity: 'critical',
+    forMs: MINUTE_MS,
+    when: 'reads from tiered storage keep failing',
+  },
   'clock.in.doubt': {
     severity: 'warning',
     forMs: 0,

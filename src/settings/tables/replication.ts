@@ -2,7 +2,7 @@
 
 import { replicaSelector } from '../parsers.ts';
 import { boolean, custom, double, int, list, long, MAX_LONG, password, string, table } from '../setting.ts';
-import { NO_BUFFERS, NO_PURGATORY, NO_TIERING } from './unused.ts';
+import { NO_BUFFERS, NO_PURGATORY } from './unused.ts';
 
 export const REPLICATION_SETTINGS = table({
   'broker.rack': string(null, {
@@ -166,7 +166,6 @@ export const REPLICATION_SETTINGS = table({
   'follower.fetch.last.tiered.offset.enable': boolean(false, {
     importance: 'medium',
     update: 'cluster-wide',
-    unused: NO_TIERING,
     doc: 'Whether an empty follower starts at the last offset of tiered storage.',
   }),
   'leader.replication.throttled.rate': long(MAX_LONG, {

@@ -2,7 +2,7 @@
 
 import { throttledReplicas } from '../parsers.ts';
 import { boolean, custom, double, int, list, long, MAX_LONG, oneOf, table } from '../setting.ts';
-import { NO_DECOMPRESSED_BOUND, NO_LZ4_LEVELS, NO_PREALLOCATE, NO_TIERING } from './unused.ts';
+import { NO_DECOMPRESSED_BOUND, NO_LZ4_LEVELS, NO_PREALLOCATE } from './unused.ts';
 
 export const TOPIC_SETTINGS = table({
   'write.caching': boolean(false, {
@@ -178,41 +178,34 @@ export const TOPIC_SETTINGS = table({
   }),
   'remote.storage.enable': boolean(false, {
     importance: 'medium',
-    unused: NO_TIERING,
     doc: 'Whether closed segments are copied to remote storage.',
   }),
   'local.retention.ms': long(-2, {
     atLeast: -2,
     importance: 'medium',
-    unused: NO_TIERING,
     doc: 'Age at which segments that were copied are deleted locally; -2 for retention.ms.',
   }),
   'local.retention.bytes': long(-2, {
     atLeast: -2,
     importance: 'medium',
-    unused: NO_TIERING,
     doc: 'Size above which segments that were copied are deleted locally; -2 for retention.bytes.',
   }),
   'remote.copy.lag.ms': long(0, {
     atLeast: -1,
     importance: 'medium',
-    unused: NO_TIERING,
     doc: 'Age at which a closed segment is copied to remote storage; -1 for local.retention.ms.',
   }),
   'remote.copy.lag.bytes': long(-1, {
     atLeast: -1,
     importance: 'medium',
-    unused: NO_TIERING,
     doc: 'Bytes of newer data after which a closed segment is copied to remote storage; -1 for local.retention.bytes.',
   }),
   'remote.log.copy.disable': boolean(false, {
     importance: 'medium',
-    unused: NO_TIERING,
     doc: 'Whether copying to remote storage is stopped.',
   }),
   'remote.log.delete.on.disable': boolean(false, {
     importance: 'medium',
-    unused: NO_TIERING,
     doc: 'Whether segments in remote storage are deleted when remote storage is turned off.',
   }),
   'errors.deadletterqueue.group.enable': boolean(false, {

@@ -10,6 +10,7 @@ import type { Mutant } from './mutant.ts';
 import { OVERLOAD_MUTANTS } from './overload_mutants.ts';
 import { RECOVERY_MUTANTS } from './recovery_mutants.ts';
 import { SICKNESS_MUTANTS } from './sickness_mutants.ts';
+import { TIER_MUTANTS } from './tier_mutants.ts';
 import { TRANSACTION_MUTANTS } from './transaction_mutants.ts';
 import { UNDO_MUTANTS } from './undo_mutants.ts';
 
@@ -328,6 +329,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DAMAGE_MUTANTS,
   ...MIRROR_MUTANTS,
   ...UNDO_MUTANTS,
+  ...TIER_MUTANTS,
   ...IMPORT_MUTANTS,
   ...BACKUP_MUTANTS,
   ...SICKNESS_MUTANTS,

@@ -5,6 +5,7 @@ import { RESTORE_PROFILE } from '../restore/restore_scenario.ts';
 import { FULL_DISKS } from '../scenarios/full_disks.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 import { WRONG_CLOCKS } from '../scenarios/wrong_clocks.ts';
+import { TIER } from '../tier/tier_scenario.ts';
 
 /** The faults. A profile says how probable each is. */
 const FAULT_KINDS = [
@@ -482,6 +483,23 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       },
     ],
     scenario: BACKUP_SCENARIO,
+  },
+  /** Tiered topics with transactions and a share group, on a store that fails in every way. */
+  tier: {
+    ...BASE,
+    shapes: [
+      [3, 0, 0],
+      [3, 0, 0],
+      [0, 1, 3],
+      [3, 0, 1],
+    ],
+    chaosMs: 60_000,
+    faultEveryMs: [1_500, 4_000],
+    writeEveryMs: 800,
+    weights: [ALL, { kill: 3, 'power cut': 3, pause: 3, partition: 3, 'empty disk': 2 }, ALL_WITH_FLIPS],
+    hasTransactions: true,
+    hasShares: true,
+    scenario: TIER,
   },
   /** One topic fills the disks, and no node may exit. */
   space: {

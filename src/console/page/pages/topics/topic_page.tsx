@@ -126,6 +126,9 @@ function PartitionsTab({ topic, onChange }: TabProps) {
               {topic.replicationFactor} <small>min ISR {topic.minInsyncReplicas}</small>
             </Figure>
             <Figure name="Size, all replicas">{formatBytes(topic.sizeBytes)}</Figure>
+            {topic.remoteBytes !== undefined && (
+              <Figure name="Size, remote">{formatBytes(topic.remoteBytes)}</Figure>
+            )}
             <Figure name="Records in">{formatRate(rates?.messagesInPerSecond)}</Figure>
             <Figure name="Bytes in">{formatByteRate(rates?.bytesInPerSecond)}</Figure>
             <Figure name="Bytes out">{formatByteRate(rates?.bytesOutPerSecond)}</Figure>

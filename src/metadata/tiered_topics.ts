@@ -1,0 +1,45 @@
+import { isUuid } from '../model/uuid.ts';
+import { ConfigResourceType } from '../settings/config_resource.ts';
+import { FORMER_TOPIC_IDS } from '../settings/storage.ts';
+import { TOPIC_SETTINGS } from '../settings/tables.ts';
+import type { Properties } from '../settings/values.ts';
+import type { MetadataImage } from './image/metadata_image.ts';
+import { configsOf, isRestorable, type TrashEntry } from './image/trash_image.ts';
+
+export function isTiered(configs: Properties): boolean {
+  return TOPIC_SETTINGS['remote.storage.enable'].parse(configs.get('remote.storage.enable') ?? '') === true;
+}
+
+/** Describes a topic that needs tiered storage: "topic orders is tiered". */
+export function findTieredTopic({ configs }: MetadataImage): string | undefined {
+  const type = ConfigResourceType.TOPIC;
+  for (const name of configs.namesOf(type))
+    if (isTiered(configs.of({ type, name }))) return `topic ${name} is tiered`;
+  const deleted = configs.trash.entries.find(
+    entry => entry.kind === 'topic' && isRestorable(entry) && isTiered(configsOf(entry)),
+  );
+  return deleted && `topic ${deleted.topic} in the trash is tiered`;
+}
+
+/** The ids that a topic had before it was restored from the trash. Its older remote segments belong to them. */
+export function formerIdsOf(configs: Properties): string[] {
+  return configs.get(FORMER_TOPIC_IDS)?.split(',').filter(isUuid) ?? [];
+}
+
+/** Adapts the settings of a topic that is restored from the trash. Restored records are a copy, with a tier of their own. */
+export function inheritTier(configs: Map<string, string>, { kind, topicId }: TrashEntry): void {
+  if (kind !== 'topic') configs.delete(FORMER_TOPIC_IDS);
+  else if (isTiered(configs)) configs.set(FORMER_TOPIC_IDS, [...formerIdsOf(configs), topicId].join(','));
+}
+
+/** The ids whose remote segments a topic or the trash may need. */
+export function topicIdsInUse({ configs, topics }: MetadataImage): { has(id: string): boolean } {
+  const type = ConfigResourceType.TOPIC;
+  const former = new Set([
+    ...[...configs.namesOf(type)].flatMap(name => formerIdsOf(configs.of({ type, name }))),
+    ...configs.trash.entries
+      .filter(isRestorable)
+      .flatMap(entry => [entry.topicId, ...formerIdsOf(configsOf(entry))]),
+  ]);
+  return { has: id => former.has(id) || (isUuid(id) && topics.byId(id) !== undefined) };
+}

@@ -1,0 +1,184 @@
+import { alterConfigs } from '../../client/admin/configs.ts';
+import { deleteTopics } from '../../client/admin/topics.ts';
+import { Producer } from '../../client/producer/producer.ts';
+import type { PartitionLog } from '../../log/partition_log.ts';
+import { failed } from '../../model/failure.ts';
+import { asPartitionIndex } from '../../model/ids.ts';
+import { wait } from '../../model/wait.ts';
+import type { Partition } from '../../replica/partition.ts';
+import { ensureTopic, type Scenario, type ScenarioContext } from '../scenarios/scenario.ts';
+import type { StoreFaults } from '../store/simulated_store.ts';
+import { ClientMachine } from '../workload/client_machine.ts';
+import { TierAudit } from './tier_audit.ts';
+
+const TIERED = {
+  'remote.storage.enable': 'true',
+  'local.retention.bytes': '1',
+  'internal.segment.bytes': '4096',
+};
+const VALUE = Buffer.alloc(900);
+/** At least the size of a batch with one {@link VALUE}. */
+const BATCH_BYTES = 1_000;
+const RETENTION_BYTES = 30_000;
+const PRODUCER = { lingerMs: 0, maxBlockMs: 3_000, deliveryTimeoutMs: 5_000 };
+const CLEAN_WITHIN_MS = 55_000;
+
+/**
+ * The topics of the workload are tiered, so its last readers get their records from the store, also with `read_committed`.
+ * The store is slow, throttles, loses answers, returns wrong bytes, is full or refuses all. The faults of nodes interrupt
+ * uploads and deletions, let two leaders upload, and take the catalog away. There are three more topics:
+ *
+ * - `bounded` has a retention by size, which must not cut too much;
+ * - `forked` loses tiered records in unclean elections;
+ * - `reborn` is deleted and created again, and must leave no objects.
+ */
+export const TIER: Scenario = {
+  properties: [
+    'remote.log.storage.system.enable=true',
+    'remote.log.storage.url=s3://tier',
+    'remote.log.manager.task.interval.ms=1000',
+    'rlmm.config.remote.log.metadata.topic.num.partitions=2',
+  ],
+  run(context) {
+    const run = new TierRun(context);
+    return { ended: run.run(), check: () => run.check() };
+  },
+};
+
+class TierRun {
+  readonly #context: ScenarioContext;
+  readonly #machine: ClientMachine;
+  readonly #audit: TierAudit;
+
+  constructor(context: ScenarioContext) {
+    this.#context = context;
+    this.#machine = new ClientMachine(context.world, 'tier-user');
+    this.#audit = new TierAudit(context.world);
+  }
+
+  get #replicas(): (Partition & { readonly log: PartitionLog })[] {
+    return this.#context.world.brokers
+      .flatMap(({ services }) => [...(services?.replicas.partitions() ?? [])])
+      .filter((each): each is Partition & { readonly log: PartitionLog } => {
+        const { isOffline, log } = each;
+        return log !== undefined && !isOffline && log.failure === undefined && !log.isTruncating;
+      });
+  }
+
+  async run(): Promise<void> {
+    const { isOver, world } = this.#context;
+    for (const topic of new Set(this.#replicas.map(each => each.topic)))
+      if (!topic.startsWith('__')) void this.#tier(topic);
+    void this.#write('bounded', {
+      'retention.bytes': `${RETENTION_BYTES}`,
+      'local.retention.bytes': '15000',
+    });
+    void this.#write('forked', { 'min.insync.replicas': '1', 'unclean.leader.election.enable': 'true' });
+    void this.#deleteAgainAndAgain();
+    for (let step = 0; !isOver(); step++) {
+      if (step % 16 === 0) world.store.faults = this.#drawFaults();
+      this.#inspect();
+      await wait(this.#machine.clock, 250);
+    }
+    world.store.faults = {};
+  }
+
+  #drawFaults(): StoreFaults {
+    const { random, world } = this.#context;
+    const faults: StoreFaults[] = [
+      { delayMs: () => 3_000 * random.fraction() },
+      { delayMs: operation => (operation === 'get' && random.chance(0.05) ? 35_000 : 0) },
+      { throttleChance: 0.3 },
+      { lostAnswerChance: 0.3 },
+      { wrongBodyChance: 0.1 },
+      { wrongBodyChance: 0.4 },
+      { isFull: true },
+      { refusal: ['RequestTimeTooSkewed', 'ExpiredToken', 'NoSuchBucket'][random.below(3)]! },
+    ];
+    const drawn = faults[random.below(2 * faults.length)] ?? {};
+    world.trace.note('world', 'store', { faults: Object.keys(drawn) });
+    return drawn;
+  }
+
+  async #tier(name: string): Promise<void> {
+    const client = this.#machine.connect(`tier-${name}`);
+    const changes = Object.entries(TIERED).map(([key, value]) => ({ key, value, operation: 'set' as const }));
+    while (!this.#context.isOver() && failed(await alterConfigs(client, { type: 'topic', name }, changes)))
+      await wait(this.#machine.clock, 500);
+    client.close();
+  }
+
+  async #write(topic: string, configs: Record<string, string>, count = Infinity): Promise<void> {
+    const { isOver, world } = this.#context;
+    const { clock } = this.#machine;
+    const client = this.#machine.connect(topic);
+    await ensureTopic(
+      { client, clock, world },
+      { name: topic, partitionCount: 1, configs: { 'min.insync.replicas': '2', ...TIERED, ...configs } },
+    );
+    let producer = new Producer(client, PRODUCER);
+    for (let sent = 0; sent < count && !isOver(); sent++) {
+      if (failed(await producer.send({ topic, partition: asPartitionIndex(0), key: null, value: VALUE }))) {
+        await producer.close();
+        producer = new Producer(client, PRODUCER);
+      }
+      await wait(clock, 200);
+    }
+    await producer.close();
+    client.close();
+  }
+
+  async #deleteAgainAndAgain(): Promise<void> {
+    const client = this.#machine.connect('tier-deleter');
+    while (!this.#context.isOver()) {
+      await this.#write('reborn', {}, 30);
+      await deleteTopics(client, ['reborn'], { purge: true });
+    }
+    client.close();
+  }
+
+  #inspect(): void {
+    const { random, world } = this.#context;
+    for (const { config, isLeader, log, topic } of this.#replicas) {
+      if (!config.remoteStorageEnable) continue;
+      if (random.chance(0.3)) void this.#audit.checkRead(log, random);
+      if (topic !== 'bounded' && topic !== 'reborn') this.#audit.checkWhole(log);
+      if (topic !== 'bounded' || !isLeader || log.logStartOffset === 0n) continue;
+      // An earlier leader may have counted a few records that were never committed.
+      const kept = Number(log.endOffset - log.logStartOffset) + 3;
+      if (kept * BATCH_BYTES < RETENTION_BYTES)
+        world.fail(`Retention has left only ${kept} records of bounded`);
+    }
+  }
+
+  async check(): Promise<void> {
+    const { clock } = this.#machine;
+    const endMs = clock.monotonicMs() + CLEAN_WITHIN_MS;
+    do {
+      this.#inspect();
+      await wait(clock, 1_000);
+    } while (this.#unfinished() !== undefined && clock.monotonicMs() < endMs);
+    const unfinished = this.#unfinished();
+    if (unfinished !== undefined)
+      this.#context.world.fail(`The cluster and the store are healthy, but ${unfinished}`);
+  }
+
+  #unfinished(): string | undefined {
+    const replicas = this.#replicas.filter(({ config }) => config.remoteStorageEnable);
+    for (const { log, name, topic } of replicas) {
+      if (topic === 'bounded') {
+        if (this.#audit.segmentsOf(log).some(batches => batches.at(-1)!.lastOffset < log.logStartOffset))
+          return 'expired segments are still in the store';
+        if (Number(log.endOffset - log.logStartOffset) * VALUE.length > 2 * RETENTION_BYTES)
+          return 'retention is not applied';
+      } else if ((log.segments[3]?.endOffset ?? Infinity) < log.lastStableOffset)
+        return `${name} keeps ${log.segmentCount} local segments`;
+    }
+    const ids = [...new Set(replicas.map(({ topicId }) => topicId))];
+    const stray = [...this.#context.world.store.objects.keys()].find(
+      url => url.includes('/reborn-') && !ids.some(id => url.includes(id)),
+    );
+    if (stray !== undefined) return `${stray} has outlived its topic`;
+    return this.#audit.readCount === 0 ? 'nothing was read from the tier' : undefined;
+  }
+}

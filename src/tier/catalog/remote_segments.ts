@@ -1,0 +1,161 @@
+import type { EpochEntry } from '../../log/leader_epochs.ts';
+import { RemoteLogSegmentMetadataRecord } from '../../messages/storage/00_remote_log_segment_metadata_record.ts';
+import { RemoteLogSegmentMetadataUpdateRecord } from '../../messages/storage/01_remote_log_segment_metadata_update_record.ts';
+import { RemotePartitionDeleteMetadataRecord } from '../../messages/storage/02_remote_partition_delete_metadata_record.ts';
+import { failed } from '../../model/failure.ts';
+import { asLeaderEpoch, asOffset, maxOffset, type Offset } from '../../model/ids.ts';
+import { topicNameProblem } from '../../model/topic_name.ts';
+import type { Message } from '../../protocol/schema.ts';
+import { decodeFramedRecord, encodeFramedRecord } from '../../protocol/stored.ts';
+
+/**
+ *     copying → copied → deleting → deleted
+ *     copying → deleting
+ *
+ * Other transitions are ignored, so the order of the records decides between two leaders.
+ */
+export const SegmentState = { copying: 0, copied: 1, deleting: 2, deleted: 3 } as const;
+
+/** A partition as Kafka's records name it. */
+export interface TieredPartition {
+  readonly name: string;
+  readonly id: string;
+  readonly partition: number;
+}
+
+export interface RemoteSegment {
+  readonly id: string;
+  readonly owner: TieredPartition;
+  readonly startOffset: Offset;
+  /** The offset after the last record. Kafka's records have the last one. */
+  readonly endOffset: Offset;
+  readonly latestMs: number;
+  /** At least one, in rising order. */
+  readonly epochs: readonly EpochEntry[];
+  readonly sizeBytes: number;
+  readonly hasAborts: boolean;
+  /** An offset of the cluster's metadata at which the topic existed; -1 from Kafka. */
+  readonly metadataOffset: bigint;
+  state: number;
+  /** -1 from Kafka, and until the copy is finished. */
+  manifestCrc: number;
+  /** The monotonic time at which this broker found the unfinished upload unneeded. */
+  abandonedMs?: number;
+}
+
+export interface PartitionSegments {
+  readonly owner: TieredPartition;
+  readonly byId: Map<string, RemoteSegment>;
+  /** Rises when the set of copied segments changes. */
+  version: number;
+  /** The highest end of a copied segment that was deleted. */
+  deletedEnd: Offset;
+}
+
+const RECORDS = new Map<number, Message>([
+  [0, RemoteLogSegmentMetadataRecord],
+  [1, RemoteLogSegmentMetadataUpdateRecord],
+  [2, RemotePartitionDeleteMetadataRecord],
+]);
+
+const keyOf = ({ id, partition }: Omit<TieredPartition, 'name'>): string => `${id}:${partition}`;
+
+/** The state that the records of one partition of `__remote_log_metadata` describe. */
+export class RemoteSegments {
+  readonly #partitions = new Map<string, PartitionSegments>();
+
+  get partitions(): Iterable<PartitionSegments> {
+    return this.#partitions.values();
+  }
+
+  of(partition: Omit<TieredPartition, 'name'>): PartitionSegments | undefined {
+    return this.#partitions.get(keyOf(partition));
+  }
+
+  /** @returns false if the record is not valid */
+  apply(bytes: Buffer): boolean {
+    const record = decodeFramedRecord(RECORDS, bytes);
+    if (failed(record)) return false;
+    const value: unknown = record.value;
+    if (record.message.key === 0) return this.#add(value as RemoteLogSegmentMetadataRecord);
+    if (record.message.key === 1) this.#update(value as RemoteLogSegmentMetadataUpdateRecord);
+    // The cluster's metadata decides which partitions are deleted.
+    return true;
+  }
+
+  #add(record: RemoteLogSegmentMetadataRecord): boolean {
+    const { id, topicIdPartition: owner } = record.remoteLogSegmentId;
+    const { endOffset, segmentLeaderEpochs, segmentSizeInBytes, startOffset } = record;
+    if (topicNameProblem(owner.name) !== undefined || segmentLeaderEpochs.length === 0) return false;
+    if (startOffset < 0n || endOffset < startOffset || segmentSizeInBytes < 0) return false;
+    const partition = this.of(owner) ?? { owner, byId: new Map(), version: 0, deletedEnd: asOffset(0n) };
+    this.#partitions.set(keyOf(owner), partition);
+    if (partition.byId.has(id)) return true;
+    partition.byId.set(id, {
+      id,
+      owner: partition.owner,
+      startOffset: asOffset(startOffset),
+      endOffset: asOffset(endOffset + 1n),
+      latestMs: Number(record.maxTimestampMs >= 0n ? record.maxTimestampMs : record.eventTimestampMs),
+      epochs: segmentLeaderEpochs
+        .map(({ leaderEpoch, offset }) => ({
+          leaderEpoch: asLeaderEpoch(leaderEpoch),
+          startOffset: asOffset(offset),
+        }))
+        .sort((one, other) => one.leaderEpoch - other.leaderEpoch),
+      sizeBytes: segmentSizeInBytes,
+      hasAborts: !record.txnIndexEmpty,
+      metadataOffset: record.metadataOffset,
+      state: SegmentState.copying,
+      manifestCrc: -1,
+    });
+    return true;
+  }
+
+  #update({
+    manifestCrc,
+    remoteLogSegmentId,
+    remoteLogSegmentState: state,
+  }: RemoteLogSegmentMetadataUpdateRecord): void {
+    const partition = this.of(remoteLogSegmentId.topicIdPartition);
+    const segment = partition?.byId.get(remoteLogSegmentId.id);
+    if (partition === undefined || segment === undefined) return;
+    if (state !== segment.state + 1 && state !== SegmentState.deleting) return;
+    if (segment.state === SegmentState.copied)
+      partition.deletedEnd = maxOffset(partition.deletedEnd, segment.endOffset);
+    if (state === SegmentState.copied) segment.manifestCrc = Number(manifestCrc);
+    if (state === SegmentState.deleted) partition.byId.delete(segment.id);
+    else partition.version++;
+    segment.state = state;
+  }
+}
+
+/** The record that gives a segment a state. */
+export function stateRecord(
+  segment: RemoteSegment,
+  state: number,
+  author: { readonly brokerId: number; readonly eventTimestampMs: bigint },
+): Buffer {
+  const common = {
+    ...author,
+    remoteLogSegmentId: { topicIdPartition: segment.owner, id: segment.id },
+    remoteLogSegmentState: state,
+  };
+  if (state !== SegmentState.copying) {
+    const manifestCrc = BigInt(state === SegmentState.copied ? segment.manifestCrc : -1);
+    return encodeFramedRecord(RemoteLogSegmentMetadataUpdateRecord, 0, { ...common, manifestCrc });
+  }
+  return encodeFramedRecord(RemoteLogSegmentMetadataRecord, 0, {
+    ...common,
+    startOffset: segment.startOffset,
+    endOffset: segment.endOffset - 1n,
+    maxTimestampMs: BigInt(Math.min(segment.latestMs, Number.MAX_SAFE_INTEGER)),
+    segmentLeaderEpochs: segment.epochs.map(({ leaderEpoch, startOffset }) => ({
+      leaderEpoch,
+      offset: startOffset,
+    })),
+    segmentSizeInBytes: segment.sizeBytes,
+    txnIndexEmpty: !segment.hasAborts,
+    metadataOffset: segment.metadataOffset,
+  });
+}

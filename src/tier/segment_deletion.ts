@@ -1,0 +1,73 @@
+import { topicIdsInUse } from '../metadata/tiered_topics.ts';
+import { type Failure, failed } from '../model/failure.ts';
+import { groupBy } from '../model/group_by.ts';
+import { type RemoteSegment, SegmentState } from './catalog/remote_segments.ts';
+import { objectKey, SUFFIXES } from './objects/manifest.ts';
+import type { ReadParts } from './remote_log.ts';
+
+/** The segments of one step, whose objects fit into one request. */
+const SEGMENTS_PER_STEP = 300;
+/** An unfinished upload is left alone for so many task intervals, because objects that arrive after its deletion would stay. */
+const GRACE_INTERVALS = 20;
+
+/** Deletes segments. The catalog says so before and after, so that any broker can finish an interrupted deletion. */
+export async function deleteSegments(
+  shared: ReadParts,
+  segments: readonly RemoteSegment[],
+  isWanted: () => boolean,
+): Promise<Failure | undefined> {
+  const { catalog, parts } = shared;
+  const nowMs = parts.clock.monotonicMs();
+  const due = segments.filter(segment => {
+    if (segment.state !== SegmentState.copying) return true;
+    segment.abandonedMs ??= nowMs;
+    return nowMs - segment.abandonedMs >= GRACE_INTERVALS * parts.settings().remoteLogManagerTaskIntervalMs;
+  });
+  for (const [owner, owned] of groupBy(due, segment => segment.owner)) {
+    const shard = catalog.shardOf(owner);
+    if (failed(shard)) return shard;
+    for (let at = 0; at < owned.length && isWanted(); at += SEGMENTS_PER_STEP) {
+      const step = owned.slice(at, at + SEGMENTS_PER_STEP);
+      const unmarked = step.filter(({ state }) => state < SegmentState.deleting);
+      parts.counts.deleteRequests += step.length;
+      const failure =
+        (await shard.change(unmarked, SegmentState.deleting)) ??
+        (await deleteObjects(shared, step)) ??
+        (await shard.change(step, SegmentState.deleted));
+      if (failure === undefined) continue;
+      parts.counts.deleteErrors++;
+      return failure;
+    }
+  }
+  return undefined;
+}
+
+export function deleteObjects(
+  { parts }: ReadParts,
+  segments: readonly RemoteSegment[],
+): Promise<Failure | undefined> {
+  const prefix = parts.settings().rsmConfigKeyPrefix;
+  return parts.store.delete(
+    segments.flatMap(segment => SUFFIXES.map(suffix => objectKey(prefix, segment, suffix))),
+  );
+}
+
+/** Deletes the segments of topics that are gone, also from the trash. The leaders of the catalog do this. */
+export async function sweepDeletedTopics(shared: ReadParts): Promise<Failure | undefined> {
+  const { catalog, parts } = shared;
+  const shards = catalog.ledShards();
+  await Promise.all(shards.map(shard => shard.refresh()));
+  const inUse = topicIdsInUse(parts.image());
+  const unknown = shards
+    .flatMap(({ isLoaded, segments }) => (isLoaded ? [...segments.partitions] : []))
+    .filter(({ owner }) => !inUse.has(owner.id))
+    .flatMap(({ byId }) => [...byId.values()]);
+  // A topic is also unknown if it is newer than this broker's metadata.
+  if (unknown.length === 0 || !(await parts.caughtUp())) return undefined;
+  const image = parts.image();
+  const stillInUse = topicIdsInUse(image);
+  const gone = unknown.filter(
+    ({ metadataOffset, owner }) => metadataOffset <= image.lastOffset && !stillInUse.has(owner.id),
+  );
+  return await deleteSegments(shared, gone, () => !parts.isStopped());
+}
