@@ -165,6 +165,8 @@ describe('the messages of a topic over HTTP', () => {
     assert.deepEqual(messages, []);
     const refused = await node.get('/api/v1/topics/large/messages?valueFilter=/(/');
     assert.equal(refused.status, 400);
+    const expanding = encodeURIComponent(`/(${'b'.repeat(30)}){1000}/`);
+    assert.equal((await node.get(`/api/v1/topics/large/messages?valueFilter=${expanding}`)).status, 400);
   });
 
   test('large values are truncated in lists, and complete in single records and downloads', async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { TransactionOrigin } from '../../src/coordinator/coordinator_shard.ts';
 import type { ConsumerGroup } from '../../src/group/consumer/consumer_group.ts';
 import { memberRecord } from '../../src/group/consumer/consumer_records.ts';
 import { offsetRecord } from '../../src/group/group_records.ts';
@@ -7,7 +8,7 @@ import { checkTopicPattern } from '../../src/group/regexes/topic_pattern.ts';
 import { ShareGroup } from '../../src/group/share/share_group.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
-import { asOffset, asUuid } from '../../src/model/ids.ts';
+import { asOffset, asProducerEpoch, asProducerId, asUuid } from '../../src/model/ids.ts';
 import { ZERO_UUID } from '../../src/model/uuid.ts';
 import { parseSilence } from '../../src/monitor/alerts/silences.ts';
 import fc from '../support/properties.ts';
@@ -110,6 +111,31 @@ test('a sweep starts over after a failed write, and on the next coordinator', as
     await world.time.advance(2_000);
     assert.equal(countOf(world), 0);
   }
+});
+
+test('a sweep keeps the offset that a transaction commits for a new topic of the same name', async () => {
+  const world = await GroupWorld.start();
+  await store(world, TOPIC_ID);
+  discard(world);
+  world.topics.set('events', NEW_ID);
+  const producer = { producerId: asProducerId(1n), producerEpoch: asProducerEpoch(0) };
+  const partitions = [
+    { partitionIndex: 0, committedOffset: 42n, committedLeaderEpoch: -1, committedMetadata: '' },
+  ];
+  const member = { groupId: GROUP, generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null };
+  const request = {
+    ...producer,
+    ...member,
+    transactionalId: 't',
+    topics: [{ name: 'events', topicId: NEW_ID, partitions }],
+  };
+  const transaction = producer as TransactionOrigin;
+  assert.ok(!failed(await world.coordinator.commitInTransaction(request, { apiVersion: 4, transaction })));
+  restore(world, TOPIC_ID, 'old');
+  await world.settle();
+  assert.deepEqual([await world.committed(), await world.committed('old')], [-1, 7]);
+  world.coordinator.shards[0]!.replayTransactionEnd({ ...producer, offset: world.log.end }, true);
+  assert.equal(await world.committed(), 42);
 });
 
 test('a group expires with the last of its many offsets', async () => {
