@@ -16,7 +16,7 @@ import { isOfOtherTopic, type StoredOffset } from './stored_offset.ts';
 
 const PARKED_PREFIX = 'trash:';
 
-export const isParked = (topic: string): boolean => topic.startsWith(PARKED_PREFIX);
+const isParked = (topic: string): boolean => topic.startsWith(PARKED_PREFIX);
 
 /** Identifies an offset within its group. */
 const nameOf = ({ partition, topic }: OffsetKey): string => `${partition} ${topic}`;
