@@ -170,6 +170,7 @@ async function measure(
   return planned;
 }
 
+/** Local copies of tiered segments count twice, so a preview may warn of too much, but not of too little. */
 async function sizesAtLeaders(
   client: ClusterClient,
   partitions: readonly TopicPartition[],
@@ -183,7 +184,7 @@ async function sizesAtLeaders(
     .flatMap(each => (failed(each) ? [] : each))
     .flatMap(each => each.topics)) {
     for (const log of logs)
-      if (!log.isFutureKey) sizes.set(`${name}-${log.partitionIndex}`, Number(log.partitionSize));
+      if (!log.isFutureKey) sizes.set(`${name}-${log.partitionIndex}`, Number(log.partitionSize + log.remoteSize));
   }
   return sizes;
 }

@@ -210,3 +210,42 @@ test('a cluster without a store refuses a tiered topic, and names the setting', 
   const world = await TrashWorld.start(1, ['remote.log.storage.system.enable=true']);
   await assert.rejects(world.create('orders', TIERED), /remote.log.storage.url is not set/);
 });
+
+test('tiered records that an unclean election has lost are not read again', async () => {
+  const world = await TierWorld.tiered(3);
+  await world.set(ORDERS, 'unclean.leader.election.enable', 'true');
+  await world.write('orders', 0, 20);
+  await world.offload();
+  await world.kill(3);
+  await world.write('orders', 60, 90);
+  await world.offload();
+  await world.kill(2, 4);
+  await world.time.run(world.machine(3).start());
+  await world.until(() => world.replica(3).isLeader);
+  await world.start();
+  await world.until(() => world.replica(3).isr.length === 3);
+  await world.write('orders', 20, 60);
+  await world.offload();
+  assert.deepEqual(await world.read('orders'), numbered(0, 60));
+  for (const { id } of world.brokers) assert.equal(world.replica(id).log!.logStartOffset, 0n);
+});
+
+test('a disk that is almost full deletes its local copies early', async () => {
+  const world = await TierWorld.tiered(1);
+  await world.create('kept', { 'remote.storage.enable': 'true' });
+  await world.write('kept', 0, 50);
+  await world.until(() => world.store.objects.size === 9);
+  await world.time.advance(2_000);
+  assert.equal(world.replica(1, 'kept').log!.localLogStartOffset, 0n);
+  const { disk } = world.machine(1);
+  disk.capacityBytes = Math.round(disk.usedBytes * 1.15);
+  await world.offload('kept');
+  assert.deepEqual(await world.read('kept'), numbered(0, 50));
+});
+
+test('a doubted clock expires nothing in the tier', async () => {
+  const world = await offloaded();
+  world.machine(1).clock.jumpWall(365 * 86_400_000);
+  await world.time.advance(5_000);
+  assert.deepEqual([world.replica().log!.logStartOffset, world.store.objects.size], [0n, 9]);
+});
