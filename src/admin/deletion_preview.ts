@@ -184,7 +184,8 @@ async function sizesAtLeaders(
     .flatMap(each => (failed(each) ? [] : each))
     .flatMap(each => each.topics)) {
     for (const log of logs)
-      if (!log.isFutureKey) sizes.set(`${name}-${log.partitionIndex}`, Number(log.partitionSize + log.remoteSize));
+      if (!log.isFutureKey)
+        sizes.set(`${name}-${log.partitionIndex}`, Number(log.partitionSize + log.remoteSize));
   }
   return sizes;
 }

@@ -2,6 +2,7 @@ import type { Setting, Table } from './setting.ts';
 import { entryOf } from './setting.ts';
 import { GROUP_DEFAULTS, TOPIC_DEFAULTS } from './synonyms.ts';
 import { ALERT_RULES, ALERT_SETTINGS } from './tables/alerts.ts';
+import { BACKUP_SETTINGS } from './tables/backup.ts';
 import { CLEANER_SETTINGS } from './tables/cleaner.ts';
 import { CONSOLE_SETTINGS } from './tables/console.ts';
 import { GROUP_COORDINATOR_SETTINGS } from './tables/groups.ts';
@@ -14,6 +15,7 @@ import { REPLICATION_SETTINGS } from './tables/replication.ts';
 import { SASL_SETTINGS } from './tables/sasl.ts';
 import { SECURITY_SETTINGS } from './tables/security.ts';
 import { SHARE_SETTINGS } from './tables/share.ts';
+import { TIERING_SETTINGS } from './tables/tiering.ts';
 import { TLS_SETTINGS } from './tables/tls.ts';
 import { TRANSACTION_SETTINGS } from './tables/transactions.ts';
 import { BROKER_SETTINGS, CLIENT_METRICS_SETTINGS, GROUP_SETTINGS, TOPIC_SETTINGS } from './tables.ts';
@@ -24,6 +26,8 @@ const SUBJECTS: readonly (readonly [title: string, table: Table])[] = [
   ['Listeners and requests', NETWORK_SETTINGS],
   ['Logs and defaults of topics', LOG_SETTINGS],
   ['Compaction', CLEANER_SETTINGS],
+  ['Tiered storage', TIERING_SETTINGS],
+  ['Continuous backup', BACKUP_SETTINGS],
   ['Replication and self-healing', REPLICATION_SETTINGS],
   ['Consumer groups', GROUP_COORDINATOR_SETTINGS],
   ['Share groups', SHARE_SETTINGS],

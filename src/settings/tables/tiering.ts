@@ -58,7 +58,7 @@ export const TIERING_SETTINGS = table({
   'rsm.config.storage.s3.path.style.access.enabled': string(null, {
     importance: 'medium',
     ours: true,
-    doc: 'true if the bucket of tiered storage is in the path, false if it is in the host name.',
+    doc: 'Whether the bucket of tiered storage is in the path instead of the host name: true or false.',
   }),
   'rsm.config.storage.aws.access.key.id': password({
     importance: 'medium',
