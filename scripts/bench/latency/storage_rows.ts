@@ -135,13 +135,23 @@ async function lookUp({ client, cluster, firstMs }: Target): Promise<void> {
       throw new Error(`A lookup by time returned offset ${offset} instead of ${wanted}`);
 }
 
-/** @returns an operation that fetches once from the closed segments, and returns the gigabytes */
+/** @returns an operation that reads on in each closed segment, and returns the gigabytes */
 function catchUp(target: Target): () => Promise<number> {
-  const reader = readerOf(target, PARTITIONS.slice(0, READ_PARTITIONS));
+  const partitions = PARTITIONS.slice(0, READ_PARTITIONS);
   // The partitions share a file. At equal positions they would be served from the CPU's cache.
-  reader.positions = reader.positions.map((_, at) => BigInt(Math.floor((at * BATCHES) / READ_PARTITIONS)));
+  const positions = partitions.map(index => BigInt(Math.floor((index * BATCHES) / READ_PARTITIONS)));
   return async () => {
-    reader.positions = reader.positions.map(offset => offset % BigInt(BATCHES));
-    return (await reader.read()) / 1e9;
+    let bytes = 0;
+    // A response may be full before each partition has had its turn.
+    for (let left = partitions; left.length > 0; ) {
+      const reader = readerOf(target, left);
+      reader.positions = left.map(index => positions[index]!);
+      bytes += await reader.read();
+      const unread = left.filter((index, at) => reader.positions[at] === positions[index]);
+      if (unread.length === left.length) throw new Error(`A fetch from ${FULL_TOPIC} returned no records`);
+      for (const [at, index] of left.entries()) positions[index] = reader.positions[at]! % BigInt(BATCHES);
+      left = unread;
+    }
+    return bytes / 1e9;
   };
 }
