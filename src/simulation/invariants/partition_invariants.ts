@@ -196,7 +196,10 @@ export class PartitionInvariants {
     if (log!.failure !== undefined) return;
     if (log!.damage.foundCount > 0 || log!.recoveryReport.loss !== undefined)
       this.#options.fail(`${name} at ${node.name} takes a torn write for damage`);
-    const damage = findDamage(node.disk, log!.directory, { mayHaveGaps: config.cleanupPolicy.compact });
+    // An imported log has the gaps of its source, whatever its own policy is.
+    const isImported = (config.importMark ?? config.lastImportedEpoch) !== undefined;
+    const mayHaveGaps = config.cleanupPolicy.compact || isImported;
+    const damage = findDamage(node.disk, log!.directory, { mayHaveGaps });
     if (damage !== undefined)
       this.#options.fail(`${name} at ${node.name} is damaged after its recovery: ${damage}`);
   }
