@@ -12,6 +12,8 @@ test('the keys are those that earlier releases wrote, and all hidden settings of
     'alerts.silences',
     'alerts.state',
     'broker.impairments',
+    'mirror.definition',
+    'mirror.topic',
     'recovery.state',
     'replication.throttled.before',
     'security.history',

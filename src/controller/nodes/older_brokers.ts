@@ -36,7 +36,14 @@ const REQUIREMENTS: readonly Requirement[] = [
   },
   { capability: 'tiered.storage', findUse: findTieredTopic },
   { capability: 'imports', findUse: findImport },
+  { capability: 'imports', findUse: findActiveMirror },
 ];
+
+/** A mirror without topics may get one at any time. */
+function findActiveMirror({ configs }: MetadataImage): string | undefined {
+  const mirror = configs.mirrors.definitions.all().find(({ state }) => state !== 'switched');
+  return mirror && `the cluster has the mirror ${mirror.name}`;
+}
 
 function findImport({ configs }: MetadataImage): string | undefined {
   const topic = [...configs.namesOf(ConfigResourceType.TOPIC)].find(

@@ -22,6 +22,8 @@ const RETRY_MS = 200;
 const SLOW_RETRY_MS = 2_000;
 /** A source that has not answered for this time counts as disconnected. */
 const SILENCE_MS = 5_000;
+/** An idle source answers within this time. A longer silence counts as lag. */
+const IDLE_ANSWER_MS = 1_000;
 /** The shortest lag that counts as longer than delete.retention.ms. */
 const MIN_RISKY_LAG_MS = 60_000;
 const NO_RECORDS = Buffer.alloc(0);
@@ -252,7 +254,8 @@ export class PartitionCopy {
     const stopReason = this.storedStop ?? this.finalStop ?? this.#stop ?? '';
     const isConnected =
       stopReason === '' && this.#checkedEpoch !== undefined && nowMs - this.#heardMs < SILENCE_MS;
-    const lagMs = isConnected && highWatermark >= this.#sourceEnd ? 0 : this.#lag.lagMs(highWatermark, nowMs);
+    const hasAll = isConnected && highWatermark >= this.#sourceEnd && nowMs - this.#heardMs < IDLE_ANSWER_MS;
+    const lagMs = hasAll ? 0 : this.#lag.lagMs(highWatermark, nowMs);
     let highestProducerId = -1n;
     if (withProducers)
       for (const { producerId } of producers)

@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ALL_ACLS, createAcls, deleteAcls, listAcls } from '../../src/client/admin/acls.ts';
+import { describeConfigs } from '../../src/client/admin/configs.ts';
+import { setPassword } from '../../src/client/admin/users.ts';
+import { CLIENT_OPERATIONS } from '../../src/messages/mirror/mirror_calls.ts';
+import { sourceSecurity } from '../../src/mirror/source/source_security.ts';
+import { aclText } from '../../src/security/acl/acl.ts';
+import { ConfigResourceType } from '../../src/settings/config_resource.ts';
+import { aclOf } from '../support/acls.ts';
+import { ADMIN } from '../support/secured_world.ts';
+import { ok, TARGET, TwoClusters } from './two_clusters.ts';
+
+const SECRET = 'the-secret-of-the-source';
+const settings = (more: Record<string, string> = {}) =>
+  Object.entries({
+    'security.protocol': 'SASL_SSL',
+    'sasl.mechanism': ADMIN.mechanism,
+    'sasl.username': 'copier',
+    'sasl.password': SECRET,
+    ...more,
+  }).map(([name, value]) => ({ name, value }));
+
+test('a mirror names the permissions that it lacks, copies ACLs, and keeps its secrets', async () => {
+  const both = await TwoClusters.start({ isSecured: true });
+  const allow = async (text: string, client = both.source) =>
+    ok(await both.run(createAcls(client, [aclOf(`ALLOW User:${text} from *`)])));
+  ok(await both.run(setPassword(both.source, 'copier', SECRET)));
+  await both.commit('readers', 4n);
+  await allow('copier DESCRIBE on Topic:LITERAL:orders');
+  assert.match(
+    String(await both.call('create', { security: settings({ 'sasl.password': 'wrong' }) })),
+    /Cannot read from the source.*password/i,
+  );
+  const { warnings } = ok(await both.call('create', { security: settings(), copiesAcls: 1 }));
+  assert.match(
+    warnings.join(),
+    /needs Read on the topics.*needs DescribeConfigs.*Describe on the cluster.*list of groups/,
+  );
+  assert.equal(both.replica('orders').config.retentionMs, -1);
+
+  await allow('local READ on Topic:LITERAL:orders', both.target);
+  for (const right of [
+    'READ on Topic:LITERAL:orders',
+    'DESCRIBE_CONFIGS on Topic:LITERAL:orders',
+    'DESCRIBE on Group:LITERAL:*',
+    'DESCRIBE on Cluster:LITERAL:kafka-cluster',
+  ])
+    await allow(`copier ${right}`);
+  await allow('app WRITE on Topic:PREFIXED:ord');
+  await both.sync();
+  await both.sync();
+  const acls = async () =>
+    ok(await both.run(listAcls(both.target, ALL_ACLS)))
+      .map(aclText)
+      .join();
+  assert.match(await acls(), /User:app WRITE/);
+  assert.deepEqual((await both.status()).problems, []);
+  assert.equal(await both.copiedOffset('readers'), 4n);
+  assert.equal(both.replica('orders').config.retentionMs, 604_800_000);
+  ok(await both.run(deleteAcls(both.source, [{ ...ALL_ACLS, principal: 'User:app' }])));
+  await both.sync();
+  assert.doesNotMatch(await acls(), /User:app|copier DESCRIBE on Cluster/);
+  assert.match(await acls(), /User:local/);
+
+  const { logger, services } = both.world.machine(TARGET);
+  const { configs } = services!.metadata.image;
+  const resources = [...configs.namesOf(ConfigResourceType.BROKER)].map(name => ({
+    type: 'broker' as const,
+    name,
+  }));
+  const stored = resources
+    .map(({ name }) => configs.of({ type: ConfigResourceType.BROKER, name }).get('mirror.definition'))
+    .find(Boolean)!;
+  const described = await both.run(describeConfigs(both.target, resources, { keys: ['mirror.definition'] }));
+  const shown = JSON.stringify([await both.call('status'), described, logger.lines], (_, value) =>
+    typeof value === 'bigint' ? 0 : value,
+  );
+  assert.ok(!shown.includes(SECRET) && !shown.includes(stored.slice(0, 40)));
+  assert.match(shown, /Mirror:m \(create\)/);
+  assert.match(String(await both.call('alter', { servers: 'node2:9192' })), /never sent to another address/);
+
+  ok(await both.run(setPassword(both.target, 'alice', ADMIN.password)));
+  const alice = both.connect(TARGET, 'alice');
+  for (const operation of [...CLIENT_OPERATIONS, 'report', 'commit', 'store', 'seal'] as const) {
+    assert.match(String(await both.call(operation, {}, alice)), /CLUSTER_AUTHORIZATION_FAILED/);
+  }
+  ok(await both.switch('promote'));
+  assert.deepEqual(configs.mirrors.definitions.get('m')!.security, []);
+});
+
+test('the settings for a source name no files, and only allowed token endpoints', () => {
+  assert.match(
+    String(sourceSecurity(settings({ 'ssl.keystore.location': 'node.p12' }), [])),
+    /does not take ssl.keystore.location/,
+  );
+  const url = 'https://localhost/token';
+  const bearer = settings({ 'sasl.mechanism': 'OAUTHBEARER', 'sasl.oauthbearer.token.endpoint.url': url });
+  assert.match(String(sourceSecurity(bearer, [])), /sasl.oauthbearer.allowed.urls/);
+  assert.equal(ok(sourceSecurity(bearer, [url])).sasl?.mechanism, 'OAUTHBEARER');
+});
