@@ -3,7 +3,6 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asOffset, minOffset, type Offset } from '../model/ids.ts';
 import { buildBatch } from '../records/build_batch.ts';
-import { NO_TIMESTAMP } from '../records/record.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { splitBatches } from '../records/split_batches.ts';
 import type { Partition } from '../replica/partition.ts';
@@ -100,10 +99,10 @@ function beginEpoch(partition: Partition, log: PartitionLog, nextOffset: Offset)
   return isFirst && nextOffset > endOffset ? appendEmpty(partition, endOffset) : undefined;
 }
 
+/** Without a timestamp, a repair would take the batch for the filler of a damaged place, and never copy it. */
 function appendEmpty(partition: Partition, offset: Offset): Failure | undefined {
   const { leaderEpoch } = partition;
   return partition.appendImported(
-    buildBatch([], { baseOffset: offset, lastOffset: offset, leaderEpoch, maxTimestamp: NO_TIMESTAMP })
-      .buffer,
+    buildBatch([], { baseOffset: offset, lastOffset: offset, leaderEpoch, maxTimestamp: 0n }).buffer,
   );
 }

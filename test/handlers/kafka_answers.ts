@@ -30,6 +30,8 @@ const VARYING: ReadonlySet<string> = new Set([
   'deliveries',
   'trashAnswer',
   'backupAnswer',
+  'importAnswer',
+  'mirrorAnswer',
   'healthReports',
   'healthReasons',
   'errorMessage',

@@ -39,6 +39,7 @@ function world() {
     topic: 'orders',
     index: 0,
     isLeader: true,
+    config: {},
     get log() {
       return { oldestTransaction: state.isHeld ? { producerId: PRODUCER, firstOffset: 5n } : undefined };
     },
