@@ -28,7 +28,7 @@ import { clientPorts, createClient } from '../bench/own_client.ts';
 const ROOT = path.resolve(import.meta.dirname, '../..');
 const PLUGIN = 'io.aiven.kafka.tieredstorage';
 const MIB = 1024 * 1024;
-const PATIENCE_MS = 120_000;
+const PATIENCE_MS = 60_000;
 const [LATEST, EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING] = [-1n, -2n, -4n, -5n, -6n];
 const partition = asPartitionIndex(0);
 
@@ -74,9 +74,6 @@ const cluster = await BenchCluster.start(engine, 1, {
     `rsm.config.storage.root=${folder}/tier`,
     'rsm.config.key.prefix=cluster/',
     'rsm.config.chunk.size=300000',
-    // The plugin compresses only segments whose first batch is not compressed.
-    'rsm.config.compression.enabled=true',
-    'rsm.config.compression.heuristic.enabled=true',
     `rsm.config.fetch.chunk.cache.class=${PLUGIN}.fetch.cache.MemoryChunkCache`,
     `rsm.config.fetch.chunk.cache.size=${128 * MIB}`,
     `rsm.config.fetch.chunk.cache.prefetch.max.size=${16 * MIB}`,
@@ -171,7 +168,7 @@ async function check(topic: string, values: readonly string[]): Promise<void> {
     'the end of the tier is known',
     async () => (await offsetAt(topic, LATEST_TIERED)) === end - 1n,
   );
-  assert.deepEqual([await offsetAt(topic, EARLIEST), await offsetAt(topic, EARLIEST_PENDING)], [0n, end]);
+  assert.deepEqual([await offsetAt(topic, EARLIEST), await offsetAt(topic, EARLIEST_PENDING)], [0n, -1n]);
   console.log(`${engine.name} read ${values.length} committed records of ${topic} from the tier`);
 }
 
@@ -214,12 +211,11 @@ async function switchTo(next: typeof kafka): Promise<void> {
 }
 
 try {
-  await create('packed');
-  await create('plain', { 'compression.type': 'lz4' });
-  await Promise.all(['packed', 'plain'].map(write));
+  await create('theirs');
+  await write('theirs');
   await switchTo(odradek);
   await create('ours');
-  await Promise.all(['packed', 'plain', 'ours'].map(write));
+  await Promise.all(['theirs', 'ours'].map(write));
   await create('bulk', { 'segment.bytes': `${64 * MIB}` });
   const producer = new Producer(client, { lingerMs: 0 });
   const record = { topic: 'bulk', partition, key: null, value: randomBytes(100_000) };
@@ -227,6 +223,7 @@ try {
     (await Promise.all(Array.from({ length: 10 }, () => producer.send(record)))).map(ok);
   await offloaded('bulk');
   await measure();
+  fs.appendFileSync(`${folder}/1.properties`, 'rsm.config.compression.enabled=true\n');
   await switchTo(kafka);
   await measure();
   await write('ours');

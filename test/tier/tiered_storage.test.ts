@@ -28,7 +28,7 @@ async function offloaded(brokers: 1 | 3 = 1, settings: readonly string[] = []): 
 
 test('records and offsets are found in the tier, also after a power cut', async () => {
   const world = await TierWorld.tiered(1);
-  assert.deepEqual([await world.offsetAt(-5n), await world.offsetAt(-6n)], [-1n, 0n]);
+  assert.deepEqual([await world.offsetAt(-5n), await world.offsetAt(-6n)], [-1n, -1n]);
   await world.write('orders', 0, 20);
   await world.time.advance(100);
   const between = BigInt(world.machine(1).services!.clock.nowMs());

@@ -169,7 +169,10 @@ async function find(
   }
   if (timestamp === EARLIEST) return foundAt(log, log.logStartOffset);
   if (timestamp === EARLIEST_LOCAL) return foundAt(log, log.localLogStartOffset);
-  if (timestamp === LATEST_TIERED || timestamp === EARLIEST_PENDING_UPLOAD) return endOfTier(log, timestamp);
+  if (timestamp === LATEST_TIERED || timestamp === EARLIEST_PENDING_UPLOAD) {
+    const end = await endOfTier(log, timestamp);
+    return failed(end) || end.offset < visibleEnd ? end : NOTHING;
+  }
   const found =
     timestamp === MAX_TIMESTAMP ? await log.maxTimestamp() : await log.offsetForTimestamp(timestamp);
   if (failed(found)) return found;

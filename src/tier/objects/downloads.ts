@@ -17,7 +17,7 @@ interface Entry {
   readonly expiresMs: number;
 }
 
-export interface Sized<T> {
+interface Sized<T> {
   readonly value: T;
   readonly sizeBytes: number;
 }
