@@ -40,7 +40,9 @@ test('DescribeLogDirs lists log directories with their logs and free space', asy
   assert.deepEqual(found, [
     {
       name: 'second',
-      partitions: [{ partitionIndex: 1, partitionSize: 0n, offsetLag: 0n, isFutureKey: false }],
+      partitions: [
+        { partitionIndex: 1, partitionSize: 0n, offsetLag: 0n, isFutureKey: false, remoteSize: 0n },
+      ],
     },
   ]);
   const none = await node.send(DescribeLogDirs, 4, { topics: [] });
