@@ -52,9 +52,22 @@ export class CommitHold {
   delays(transaction: Transaction, send: () => void): boolean {
     if (this.#delayed === undefined) return false;
     if (transaction.state !== 'PrepareCommit' || this.running.has(transaction)) return false;
-    this.#delayed.push(send);
-    this.#timer ??= this.#clock.startTimer(MAX_HOLD_MS, () => this.release());
+    this.#postpone(send);
     return true;
+  }
+
+  /** Resolves at the end of the hold. */
+  ended(): Promise<void> {
+    return new Promise(resolve => this.#postpone(resolve));
+  }
+
+  #postpone(resume: () => void): void {
+    if (this.#delayed === undefined) {
+      resume();
+      return;
+    }
+    this.#delayed.push(resume);
+    this.#timer ??= this.#clock.startTimer(MAX_HOLD_MS, () => this.release());
   }
 
   /** @returns whether the hold has lasted until now */

@@ -214,7 +214,10 @@ export class TransactionCoordinator {
     request: EndRequest,
     protocol: TransactionProtocol,
   ): Promise<ProducerIdAndEpoch | Failure> {
-    return await this.#decide(id, (shard, freshId) => shard.end(id, request, protocol, freshId));
+    const ended = await this.#decide(id, (shard, freshId) => shard.end(id, request, protocol, freshId));
+    // A cut that lacks this commit must also lack what the producer does next, such as a commit of its offsets.
+    if (this.#hold !== undefined && request.isCommit && !failed(ended)) await this.#hold.ended();
+    return ended;
   }
 
   /**

@@ -8,7 +8,7 @@ import type { Layout } from './layout.ts';
  * A cut is a start and an end offset for each partition. All brokers finish a step before the next begins:
  *
  *     prepare       check the layout, read the log starts, and see that commits complete
- *     hold          delay the markers of new commits, and wait for the running commits
+ *     hold          delay the markers and responses of new commits, and wait for the running commits
  *     cut offsets   read the high watermarks of __consumer_offsets
  *     cut records   read all other high watermarks
  *     release       send the delayed markers, and confirm that the hold and the layout have lasted
