@@ -223,10 +223,13 @@ export class PartitionLog {
     return this.#core.lastStableOffset;
   }
 
-  /** Retention keeps the records from here on. They wait for a backup only while the disk has room. */
+  /** Retention keeps the records from here on. They wait for a backup on the leader, while its disk has room. */
   get retentionLimit(): Offset {
     const { highWatermark, options, services } = this.#core;
-    const held = options.owner.room?.isLow === true ? undefined : services.holds?.()?.retentionLimit(this);
+    const held =
+      this.isFollower || options.owner.room?.isLow === true
+        ? undefined
+        : services.holds?.()?.retentionLimit(this);
     return minOffset(highWatermark, held ?? highWatermark);
   }
 
