@@ -91,3 +91,11 @@ test('a refused key fails a deletion, and a store without DeleteObjects gets sin
   assert.equal(await plain.delete(['a', 'b']), undefined);
   assert.deepEqual(methods, ['POST', 'DELETE', 'DELETE']);
 });
+
+test('an error with markup in its fields is a failure like any other', async t => {
+  for (const field of ['Message', 'message', 'code', 'name', 'Code']) {
+    const body = `<Error><Code>Odd</Code><${field}><b>No</b><toString>.</toString></${field}></Error>`;
+    const store = await storeAt(t, (_, response) => response.writeHead(400).end(body));
+    assert.match(String(await store.get('a')), /Cannot read/);
+  }
+});

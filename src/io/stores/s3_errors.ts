@@ -28,7 +28,10 @@ export function httpStatusOf(error: unknown): number | undefined {
 
 /** Classifies an error of the SDK. Only NoSuchKey means a missing object: a proxy or a lost bucket answers 404 too. */
 export function explainS3Error(error: Error & { readonly code?: string }): StoreError {
-  const { code, message, name } = error;
+  // The SDK copies the elements of the answer's XML into the error, also those that have children.
+  const [code, message = '', name = 'Error'] = [error.code, error.message, error.name].map(field =>
+    typeof field === 'string' ? field : undefined,
+  );
   const status = httpStatusOf(error);
   if (name === 'NoSuchKey') return new StoreError('missing', 'it does not exist');
   if (status === 412) return new StoreError('exists', 'it exists');
