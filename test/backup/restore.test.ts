@@ -175,3 +175,30 @@ test('an administrator restores the users, ACLs, quotas and settings that the cl
   const open = copyBackup(source.world, await BackupWorld.start(1, NO_BACKUP));
   assert.match(String(ok(await restore(open))), /no authorizer/);
 });
+
+test('the defaults of the new brokers delete no restored records', async () => {
+  const defaults = ['log.retention.ms=1000', 'log.cleanup.policy=compact'];
+  const target = copyBackup(await withOrders(), await BackupWorld.start(1, [...NO_BACKUP, ...defaults]));
+  ok(await restore(target));
+  const { config } = ok(target.machine(1).services!.replicas.partition('orders', asPartitionIndex(0)));
+  assert.deepEqual([config.retentionMs, config.cleanupPolicy.compact], [604_800_000, false]);
+});
+
+test('with consent, a restore leaves out what a lost pack had, and names it', async () => {
+  const source = await withOrders();
+  await source.write('orders', 10, 12);
+  await source.commit('orders', 11n);
+  await source.saved();
+  await source.write('orders', 12, 14);
+  await source.saved();
+  const { pack } = (await source.point()).offsetLogs[0]!.extents.at(-1)!;
+  const target = copyBackup(source, await BackupWorld.start(1, NO_BACKUP));
+  target.store.objects.delete([...target.store.objects.keys()].find(key => key.endsWith(pack))!);
+  assert.match(String(await restore(target)), /does not exist.*--skip-damaged/);
+  assert.match(
+    String(ok(await restore(target, { skipsDamaged: true }))),
+    /__consumer_offsets-0.*Offsets 10 to 11 of orders-0/,
+  );
+  assert.deepEqual(await target.read('orders'), [...numbered(0, 10), ...numbered(12, 14)]);
+  assert.deepEqual(await target.offsets(), { orders: 7n });
+});

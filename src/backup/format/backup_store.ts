@@ -10,6 +10,10 @@ import { damaged, decodeFrame, splitFrames } from './frames.ts';
 export const MANIFESTS = 'manifests/';
 export const PACKS = 'packs/';
 
+/** A reader replays at most this many manifests. */
+export const MANIFESTS_PER_FULL = 256;
+export const MAX_DATE_MS = 8.64e15;
+
 const DIGITS = 12;
 const LAST_SEQUENCE = 10 ** DIGITS - 1;
 /** The writer limits the lists in a header, so that it fits. */
@@ -37,6 +41,13 @@ export function sequenceIn(key: string): number | undefined {
   return pack === null ? undefined : Number(pack[1]! + pack[2]!);
 }
 
+/** Whether an object is damaged or missing. Other failures say nothing about the backup. */
+export function isDamage(failure: Failure): boolean {
+  return failure instanceof StoreFailure
+    ? failure.kind === 'missing'
+    : failure.code === Errors.CORRUPT_MESSAGE;
+}
+
 interface Manifest {
   readonly header: ManifestHeader;
   readonly metadataFrame: Buffer | undefined;
@@ -59,9 +70,14 @@ export class BackupStore {
 
   /** The header of the newest manifest; undefined if there is no backup. */
   async head(): Promise<ManifestHeader | undefined | Failure> {
+    const sequence = await this.headSequence();
+    return sequence === undefined || failed(sequence) ? sequence : await this.header(sequence);
+  }
+
+  async headSequence(): Promise<number | undefined | Failure> {
     for await (const keys of this.list(MANIFESTS)) {
       if (failed(keys)) return keys;
-      if (keys[0] !== undefined) return await this.header(sequenceIn(keys[0])!);
+      if (keys[0] !== undefined) return sequenceIn(keys[0]);
     }
     return undefined;
   }
@@ -167,7 +183,25 @@ function splitManifest(sequence: number, bytes: Buffer): Manifest | Failure {
   const header = first === undefined ? damaged(key, 'is incomplete') : decodeFrame(ManifestHeader, first);
   if (failed(header)) return header;
   if (header.sequence !== sequence) return damaged(key, `has the content of manifest ${header.sequence}`);
+  if (!isPossible(header)) return damaged(key, 'has impossible sequences or times');
   // A copy, because a view would keep the whole object in memory.
   const metadata = header.hasMetadata ? frames.shift() : undefined;
   return { header, metadataFrame: metadata && Buffer.from(metadata), chainFrames: frames };
+}
+
+function isPossible({
+  baseSequence,
+  earliestMs,
+  oldestSequence,
+  pointSequence,
+  sequence,
+  timeMs,
+}: ManifestHeader): boolean {
+  const ascend = (...numbers: number[]) =>
+    numbers.every((number, at) => Number.isInteger(number) && number >= (numbers[at - 1] ?? 0));
+  return (
+    ascend(1, oldestSequence, baseSequence, sequence, baseSequence + MANIFESTS_PER_FULL) &&
+    ascend(pointSequence, sequence) &&
+    ascend(earliestMs, timeMs, MAX_DATE_MS)
+  );
 }

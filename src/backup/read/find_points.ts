@@ -1,47 +1,60 @@
 import type { ManifestHeader } from '../../messages/backup/backup_manifest.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import type { BackupStore } from '../format/backup_store.ts';
+import { type BackupStore, isDamage } from '../format/backup_store.ts';
 
-/** The first kept manifest that passes a test which all later ones pass too; one past the head if none does. */
+/** A search steps over this many damaged manifests in a row. */
+const MAX_DAMAGED = 16;
+
+type Found = Promise<ManifestHeader | undefined | Failure>;
+
+/** The last header in a range that is not damaged. */
+async function lastReadable(store: BackupStore, first: number, last: number): Found {
+  for (let sequence = last; sequence >= Math.max(first, last - MAX_DAMAGED); sequence--) {
+    const header = await store.header(sequence);
+    if (!failed(header) || !isDamage(header)) return header;
+  }
+  return undefined;
+}
+
+/** The readable manifests on both sides of the place from which all pass a test. */
 async function bisect(
   store: BackupStore,
   head: ManifestHeader,
   passes: (header: ManifestHeader) => boolean,
-): Promise<number | Failure> {
-  if (!passes(head)) return head.sequence + 1;
-  let [low, high] = [head.oldestSequence, head.sequence];
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    const header = await store.header(middle);
+): Promise<{ readonly before?: ManifestHeader | undefined; readonly after?: ManifestHeader } | Failure> {
+  if (!passes(head)) return { before: head };
+  let before: ManifestHeader | undefined;
+  let after = head;
+  for (let low = head.oldestSequence; low < after.sequence; ) {
+    const middle = Math.floor((low + after.sequence) / 2);
+    const header = await lastReadable(store, low, middle);
     if (failed(header)) return header;
-    if (passes(header)) high = middle;
-    else low = middle + 1;
+    if (header !== undefined && passes(header)) after = header;
+    else [before, low] = [header ?? before, middle + 1];
   }
-  return low;
+  return { before, after };
 }
 
 /** The newest kept restore point that is not after a time. */
-export async function pointAt(
-  store: BackupStore,
-  head: ManifestHeader,
-  atMs: number,
-): Promise<ManifestHeader | undefined | Failure> {
-  const after = await bisect(store, head, ({ timeMs }) => timeMs > atMs);
-  if (failed(after)) return after;
-  if (after === head.oldestSequence) return undefined;
-  const last = after > head.sequence ? head : await store.header(after - 1);
-  if (failed(last) || last.pointSequence === last.sequence) return last;
-  return last.pointSequence < head.oldestSequence ? undefined : await store.header(last.pointSequence);
+export async function pointAt(store: BackupStore, head: ManifestHeader, atMs: number): Found {
+  const { oldestSequence } = head;
+  let found = await bisect(store, head, ({ earliestMs }) => earliestMs > atMs);
+  while (!failed(found)) {
+    const { before } = found;
+    if (before === undefined || before.pointSequence < oldestSequence) return undefined;
+    const point =
+      before.pointSequence === before.sequence ? before : await store.header(before.pointSequence);
+    if (failed(point) || point.timeMs <= atMs) return point;
+    // The clock was in doubt, and may have been right.
+    found = await bisect(store, { ...point, oldestSequence }, ({ timeMs }) => timeMs > atMs);
+  }
+  return found;
 }
 
-export async function oldestPoint(
-  store: BackupStore,
-  head: ManifestHeader,
-): Promise<ManifestHeader | undefined | Failure> {
-  const first = await bisect(store, head, ({ pointSequence }) => pointSequence >= head.oldestSequence);
-  if (failed(first)) return first;
-  return first > head.sequence ? undefined : await store.header(first);
+export async function oldestPoint(store: BackupStore, head: ManifestHeader): Found {
+  const found = await bisect(store, head, ({ pointSequence }) => pointSequence >= head.oldestSequence);
+  return failed(found) ? found : found.after;
 }
 
 /** The newest manifest of a backup that must exist. */
@@ -49,6 +62,13 @@ export async function requireHead(store: BackupStore): Promise<ManifestHeader | 
   return (
     (await store.head()) ?? notFound(`There is no backup at ${store.url}: compare the URL with backup.url`)
   );
+}
+
+/** Like {@link requireHead}, but steps over damaged manifests. */
+async function readableHead(store: BackupStore): Promise<ManifestHeader | Failure> {
+  const sequence = await store.headSequence();
+  if (failed(sequence)) return sequence;
+  return (await lastReadable(store, 1, sequence ?? 0)) ?? (await requireHead(store));
 }
 
 /** Without a field, the newest restore point. */
@@ -62,7 +82,8 @@ export async function findPoint(
   store: BackupStore,
   { atMs = Infinity, sequence }: PointChoice,
 ): Promise<ManifestHeader | Failure> {
-  const head = await requireHead(store);
+  // An older restore point must not pass for the newest.
+  const head = await ((sequence ?? atMs) === Infinity ? requireHead(store) : readableHead(store));
   if (failed(head)) return head;
   if (sequence === undefined) {
     const found = await pointAt(store, head, atMs);

@@ -2,7 +2,7 @@ import { type OffsetKey, readGroupRecord } from '../../group/group_records.ts';
 import { OffsetStore } from '../../group/offsets/offset_store.ts';
 import { isOfOtherTopic } from '../../group/offsets/stored_offset.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { minOffset, type Offset } from '../../model/ids.ts';
+import { minOffset, type Offset, type ProducerId } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
 import { readControlRecord } from '../../records/control_records.ts';
 import { readRecords } from '../../records/read_records.ts';
@@ -21,10 +21,14 @@ export interface PointOffset extends OffsetKey {
   readonly metadata: string;
 }
 
-/** The committed offsets for the topics of a restore point, group by group. Those of open transactions are left out. */
+/**
+ * The committed offsets for the topics of a restore point, group by group. Those of open transactions are left out.
+ * @param warnOfDamage if set, damaged extents are left out
+ */
 export async function readGroupOffsets(
   store: BackupStore,
   point: RestorePoint,
+  warnOfDamage?: (text: string) => void,
 ): Promise<PointOffset[] | Failure> {
   const topics = new Map(point.topics.map(topic => [topic.name, topic]));
   const pacer = new Pacer(store.clock, { workMs: 20, restMs: 1 });
@@ -32,9 +36,19 @@ export async function readGroupOffsets(
   for (const log of point.offsetLogs) {
     const offsets = new OffsetStore();
     const groups = new Set<string>();
-    for await (const records of readPartition(store, log)) {
+    const open = new Set<ProducerId>();
+    const skipped = (_: unknown, { message }: Failure) => {
+      // Their abort markers may be lost, and the next commit must not count for them.
+      for (const id of open) offsets.endTransaction(id, false);
+      warnOfDamage?.(
+        `The groups in __consumer_offsets-${log.index} may get older offsets, or none. ${message}.`,
+      );
+    };
+    for await (const records of readPartition(store, log, { skipped: warnOfDamage && skipped })) {
       if (failed(records)) return records;
       for (const batch of splitBatches(records).batches) {
+        if (batch.isControl) open.delete(batch.producerId);
+        else if (batch.isTransactional) open.add(batch.producerId);
         const failure = replay(batch, offsets, groups);
         if (failure !== undefined) return failure;
         if (pacer.step()) await pacer.rest();

@@ -1,9 +1,9 @@
 import { BackupMetadata, type Extent, type ManifestHeader } from '../../messages/backup/backup_manifest.ts';
-import { type Failure, failed } from '../../model/failure.ts';
+import { Failure, failed } from '../../model/failure.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
-import { type BackupStore, manifestKey } from '../format/backup_store.ts';
-import { type Catalog, loadCatalog } from '../format/catalog.ts';
+import { type BackupStore, isDamage, MAX_DATE_MS, manifestKey } from '../format/backup_store.ts';
+import { type Catalog, loadCatalog, replayManifests } from '../format/catalog.ts';
 import { chainKey } from '../format/chain.ts';
 import { damaged, decodeFrame } from '../format/frames.ts';
 import { readAhead } from '../format/read_ahead.ts';
@@ -41,7 +41,29 @@ export async function loadRestorePoint(
 ): Promise<RestorePoint | Failure> {
   const header = await findPoint(store, choice);
   const catalog = failed(header) ? header : await loadCatalog(store, header);
-  return failed(catalog) ? catalog : restorePointOf(catalog);
+  if (!failed(catalog)) return restorePointOf(catalog);
+  if (!isDamage(catalog)) return catalog;
+  const atMs = failed(header) ? Math.min(choice.atMs ?? Infinity, MAX_DATE_MS) : header.timeMs;
+  const earlier = await lastIntactPoint(store, atMs);
+  if (earlier === undefined) return catalog;
+  return new Failure(
+    catalog.code,
+    `${catalog.message}. For the last restore point before the damage, use --at ${new Date(earlier.timeMs).toISOString()}`,
+  );
+}
+
+/** The last restore point up to a time whose manifests can be read, within the last two full ones. */
+async function lastIntactPoint(store: BackupStore, atMs: number): Promise<ManifestHeader | undefined> {
+  let last = await findPoint(store, { atMs });
+  let intact: ManifestHeader | undefined;
+  for (let count = 0; count < 2 && intact === undefined && !failed(last); count++) {
+    for await (const catalog of replayManifests(store, last.baseSequence, last.sequence)) {
+      if (!failed(catalog) && catalog.header.pointSequence === catalog.header.sequence)
+        intact = catalog.header;
+    }
+    last = await store.header(last.baseSequence - 1);
+  }
+  return intact;
 }
 
 export function restorePointOf({ chains, header, metadataFrame }: Catalog): RestorePoint | Failure {
@@ -70,6 +92,12 @@ export function restorePointOf({ chains, header, metadataFrame }: Catalog): Rest
   return { header, metadata, topics, offsetLogs };
 }
 
+interface ReadOptions {
+  readonly fromOffset?: bigint;
+  /** If set, damaged and missing extents are left out, and reported here. */
+  readonly skipped?: ((extent: Extent, damage: Failure) => void) | undefined;
+}
+
 /**
  * Downloads a partition's batches as the leader had them, from the one with `fromOffset` on. Each buffer has whole
  * batches, has passed its checksum, and belongs to the caller. The first may begin with earlier batches. A failure ends
@@ -78,15 +106,18 @@ export function restorePointOf({ chains, header, metadataFrame }: Catalog): Rest
 export async function* readPartition(
   store: BackupStore,
   partition: PointPartition,
-  fromOffset: bigint = partition.startOffset,
+  { fromOffset = partition.startOffset, skipped }: ReadOptions = {},
 ): AsyncGenerator<Buffer | Failure> {
   const wanted = partition.extents.filter(({ endOffset }) => endOffset > fromOffset);
-  for await (const records of readAhead(
+  for await (const { extent, records } of readAhead(
     wanted,
-    extent => store.extent(extent),
+    async extent => ({ extent, records: await store.extent(extent) }),
     extent => extent.sizeBytes,
   )) {
-    yield records;
-    if (failed(records)) return;
+    if (!failed(records)) yield records;
+    else if (!isDamage(records)) return yield records;
+    else if (skipped !== undefined) skipped(extent, records);
+    else
+      return yield new Failure(records.code, `${records.message}. To restore the rest, add --skip-damaged`);
   }
 }

@@ -1,9 +1,8 @@
 import type { Extent } from '../../messages/backup/backup_manifest.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { StoreFailure } from '../../model/object_store.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
 import { splitBatches } from '../../records/split_batches.ts';
-import { type BackupStore, PACKS } from '../format/backup_store.ts';
+import { type BackupStore, isDamage, PACKS } from '../format/backup_store.ts';
 import { damaged } from '../format/frames.ts';
 import { readAhead } from '../format/read_ahead.ts';
 import { readGroupOffsets } from './group_offsets.ts';
@@ -50,7 +49,7 @@ export async function verifyPoint(
   const damages: Damage[] = [];
   let checkedBytes = 0;
   for await (const { extent, failure, partition, topic } of checks) {
-    if (failure instanceof StoreFailure && failure.kind !== 'missing') return failure;
+    if (failure !== undefined && !isDamage(failure)) return failure;
     const { endOffset, sizeBytes, startOffset } = extent;
     if (failure !== undefined)
       damages.push({ topic, partition, startOffset, endOffset, problem: failure.message });

@@ -1,5 +1,6 @@
 import { callImports } from '../../client/admin/imports.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
+import type { Extent } from '../../messages/backup/backup_manifest.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
@@ -17,6 +18,8 @@ interface CopyOptions {
   readonly store: BackupStore;
   /** Called with the size of batches that the cluster has committed. */
   readonly copied: (sizeBytes: number) => void;
+  /** If set, damaged extents are left out. */
+  readonly warnOfDamage: ((text: string) => void) | undefined;
   /** The reason to give up, if another partition has failed. */
   readonly obstacle: () => Failure | undefined;
 }
@@ -25,7 +28,7 @@ interface CopyOptions {
 export async function copyPartition(
   { name: topic, owner, state }: PlannedTopic,
   partition: PointPartition,
-  { client, copied, lane, obstacle, store }: CopyOptions,
+  { client, copied, lane, obstacle, store, warnOfDamage }: CopyOptions,
 ): Promise<Failure | undefined> {
   const { index, startOffset, endOffset, extents } = partition;
   const target = { leaderOf: { topic, partition: asPartitionIndex(index) } };
@@ -57,7 +60,14 @@ export async function copyPartition(
   const unknown = state === 'unfinished' ? await send() : undefined;
   if (unknown !== undefined) return unknown;
   copied(extents.reduce((sum, each) => sum + (each.endOffset <= fromOffset ? each.sizeBytes : 0), 0));
-  for await (const records of readPartition(store, partition, fromOffset)) {
+  const skipped = (lost: Extent, { message }: Failure) =>
+    warnOfDamage?.(
+      `Offsets ${lost.startOffset} to ${lost.endOffset - 1n} of ${topic}-${index} are left out, which can tear transactions. ${message}.`,
+    );
+  for await (const records of readPartition(store, partition, {
+    fromOffset,
+    skipped: warnOfDamage && skipped,
+  })) {
     if (failed(records)) return cannot(records);
     chunks.push(records);
     sizeBytes += records.length;

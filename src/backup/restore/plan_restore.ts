@@ -33,6 +33,8 @@ export interface RestoreRequest extends PointChoice {
   readonly replicationFactor?: number | undefined;
   /** Whether topics that exist and groups that have members are left out. Otherwise they stop the restore. */
   readonly skipsExisting?: boolean | undefined;
+  /** Whether the content of damaged and missing packs is left out. Otherwise they stop the restore. */
+  readonly skipsDamaged?: boolean | undefined;
 }
 
 export interface PlannedTopic {
@@ -58,6 +60,7 @@ export interface RestorePlan {
   readonly offsets: readonly PlannedOffset[];
   readonly missing: MissingState;
   readonly skipsActiveGroups: boolean;
+  readonly skipsDamaged: boolean;
   readonly warnings: readonly string[];
 }
 
@@ -93,7 +96,9 @@ export async function planRestore(
   const missing =
     request.topics === undefined ? await findMissingState(client, point.metadata) : NOTHING_MISSING;
   if (failed(missing)) return missing;
-  const offsets = await readGroupOffsets(store, point);
+  const { skipsDamaged = false } = request;
+  const damages: string[] = [];
+  const offsets = await readGroupOffsets(store, point, skipsDamaged ? text => damages.push(text) : undefined);
   if (failed(offsets)) return offsets;
   const names = new Map(topics.filter(isToCopy).map(({ name, source }) => [source.name, name]));
   return {
@@ -106,7 +111,8 @@ export async function planRestore(
     // The groups of a topic that is restored beside itself keep running.
     skipsActiveGroups:
       request.skipsExisting === true || topics.every(({ name, source }) => name !== source.name),
-    warnings: [...warningsOn(client, point, topics), ...missing.warnings],
+    skipsDamaged,
+    warnings: [...damages, ...warningsOn(client, point, topics), ...missing.warnings],
   };
 }
 

@@ -10,6 +10,7 @@ import { Failure, failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
 import { wait } from '../../model/wait.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
+import { TOPIC_SETTINGS } from '../../settings/tables.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { BackupStore } from '../format/backup_store.ts';
 import { addAccess, addSettings } from './cluster_state.ts';
@@ -25,6 +26,8 @@ const LATER_PRODUCER_IDS = 1_000_000n;
 const PATIENCE_MS = 60_000;
 const POLL_MS = 100;
 const MAX_NAMED = 5;
+/** Settings that keep even their built-in default, because another one deletes records. */
+const RETENTION_SETTINGS = ['cleanup.policy', 'retention.bytes', 'retention.ms'] as const;
 const TIERING = 'remote.storage.enable';
 
 export interface RestoreWatcher {
@@ -105,6 +108,8 @@ export class RestoreRun {
     const response = await this.#client.request('controller', CreateTopics, { topics, validateOnly: true });
     const here = (failed(response) ? undefined : response.topics[0]?.configs) ?? [];
     const defaults = new Map(this.#plan.point.metadata.topicDefaults.map(each => [each.name, each.value]));
+    for (const key of RETENTION_SETTINGS)
+      if (!defaults.has(key)) defaults.set(key, TOPIC_SETTINGS[key].defaultText!);
     for (const each of here) if (defaults.get(each.name) === each.value) defaults.delete(each.name);
     return defaults;
   }
@@ -151,6 +156,7 @@ export class RestoreRun {
         store: this.#store,
         lane,
         copied,
+        warnOfDamage: this.#plan.skipsDamaged ? text => this.#watcher.warn(text) : undefined,
         obstacle: () => this.#failure,
       }),
     );

@@ -1,5 +1,6 @@
 import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
 import { findIncapableNode } from '../../metadata/capabilities.ts';
+import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Timer } from '../../model/ports.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
@@ -12,7 +13,10 @@ import { advanceChains, ordersFor } from './plan_chains.ts';
 import type { StatusKeeper } from './status_keeper.ts';
 import { ask, prepareCut, type Round, takeCut } from './take_cut.ts';
 
+/** The pause after a round that failed before it cost anything. */
 const RETRY_MS = 1_000;
+/** The longest time until any other failed round is repeated, and between two reports. */
+const REPEAT_MS = 10_000;
 /** The time that a copy may take longer than the interval. */
 export const COPY_TIMEOUT_MS = 300_000;
 /**
@@ -28,8 +32,9 @@ export class BackupCoordinator {
   #writer: ManifestWriter | undefined;
   /** Whether the store has worked since the writer was opened. */
   #isOpen = false;
-  /** Whether the last round ended before it cost anything. */
-  #retriesSoon = false;
+  /** Shortens the interval after a failed round. */
+  #maxPauseMs = Infinity;
+  #reportedMs = -Infinity;
   /** Undefined once stopped. */
   #timer: Timer | undefined;
 
@@ -46,15 +51,19 @@ export class BackupCoordinator {
 
   async #tick(lastRoundMs: number): Promise<void> {
     const { clock, image, incarnationId, node } = this.#parts;
-    const pauseMs = () => Math.min(node.current.backupIntervalMs, this.#retriesSoon ? RETRY_MS : Infinity);
+    const pauseMs = () => Math.min(node.current.backupIntervalMs, this.#maxPauseMs);
     let startedMs = lastRoundMs;
     if (coordinatorIn(image())?.incarnationId !== incarnationId) {
-      [this.#writer, this.#retriesSoon, startedMs] = [undefined, true, clock.monotonicMs()];
+      [this.#writer, this.#maxPauseMs, startedMs] = [undefined, RETRY_MS, clock.monotonicMs()];
     } else if (clock.monotonicMs() >= lastRoundMs + pauseMs()) {
-      [this.#retriesSoon, startedMs] = [false, clock.monotonicMs()];
+      [this.#maxPauseMs, startedMs] = [REPEAT_MS, clock.monotonicMs()];
       const outcome = await this.#round();
       if (this.#timer === undefined) return;
+      if (!failed(outcome)) this.#maxPauseMs = Infinity;
       this.#report(outcome);
+    } else if (this.#writer !== undefined && clock.monotonicMs() >= this.#reportedMs + REPEAT_MS) {
+      // A broker that has restarted knows nothing of the backup.
+      this.#tellBrokers(ZERO_UUID);
     }
     // Short steps, because the interval can be lowered at any time.
     const leftMs = Math.ceil(startedMs + pauseMs() - clock.monotonicMs());
@@ -69,12 +78,24 @@ export class BackupCoordinator {
     // The catalog is read before the cut, so none of its batches was compacted with records above the cut.
     const writer = await this.#open();
     if (failed(writer)) return writer;
+    if (writer.expiry.lostKeys.size > 0) return await this.#repair(writer);
     const round = { roundId: randomUuid(parts.random), layout: currentLayout(parts) };
     const unprepared = await prepareCut(parts, round);
-    this.#retriesSoon = unprepared !== undefined;
+    if (unprepared !== undefined) this.#maxPauseMs = RETRY_MS;
     const failure = unprepared ?? (await this.#cutAndCopy(writer, round));
-    if (this.#isOpen) void writer.expiry.review(writer.catalog.header);
+    if (this.#isOpen) void writer.expiry.review(writer.catalog);
     return failure ?? round;
+  }
+
+  async #repair(writer: ManifestWriter): Promise<Failure> {
+    const { logger, store } = this.#parts;
+    const { lostKeys } = writer.expiry;
+    const [first] = lostKeys;
+    const text = `${store.url} has lost ${counted(lostKeys.size, 'object')}, such as ${first}. Earlier restore points are damaged, and the records are copied again. Check the store's lifecycle rules`;
+    logger.error('Objects of the backup are missing', { reason: text });
+    this.#status.forgetPoints();
+    this.#isOpen = (await writer.dropLostObjects()) === undefined;
+    return obstacle(text);
   }
 
   async #open(): Promise<ManifestWriter | Failure> {
@@ -86,7 +107,11 @@ export class BackupCoordinator {
     const point = pointSequence === 0 ? undefined : await store.header(pointSequence);
     if (failed(point)) return point;
     if (point === undefined) this.#status.forgetPoints();
-    else this.#status.notePoint(point, Math.max(0, clock.nowMs() - point.timeMs));
+    else if (writer !== this.#writer && point.sequence !== this.#status.current.points[0]?.sequence) {
+      // The wall clock may be wrong, so it only gives the age of a restore point that this broker has not heard of.
+      const ageMs = clock.nowMs() - point.timeMs;
+      if (ageMs >= 0) this.#status.notePoint(point, ageMs);
+    }
     [this.#writer, this.#isOpen] = [writer, true];
     return writer;
   }
@@ -158,7 +183,13 @@ export class BackupCoordinator {
       gaps: writer?.catalog.header.gaps ?? known.gaps,
     };
     this.#status.adopt(status);
-    const roundId = failed(outcome) ? ZERO_UUID : outcome.roundId;
+    this.#tellBrokers(failed(outcome) ? ZERO_UUID : outcome.roundId);
+  }
+
+  #tellBrokers(roundId: string): void {
+    const parts = this.#parts;
+    const status = { ...this.#status.current, coordinatorId: parts.node.current.nodeId };
+    this.#reportedMs = parts.clock.monotonicMs();
     for (const { fenced, id } of parts.image().cluster.brokers.values()) {
       if (!fenced) void ask(parts, id, { operation: 'report', roundId, status: [status] });
     }

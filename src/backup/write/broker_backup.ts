@@ -113,7 +113,10 @@ export class BrokerBackup implements LogHolds {
   }
 
   #reported({ roundId, status: [status] }: BackupRequest): BackupAnswer {
-    if (status?.coordinatorId === this.status.coordinatorId) this.keeper.adopt(status);
+    const { coordinatorId } = this.status;
+    // The coordinator's own report would make the backup younger by the time that it travelled.
+    if (status?.coordinatorId === coordinatorId && coordinatorId !== this.#parts.node.current.nodeId)
+      this.keeper.adopt(status);
     if (this.#cut?.roundId === roundId) {
       for (const { endOffset, log } of this.#cut.partitions.values()) this.#savedEnds.set(log, endOffset);
     }

@@ -1,18 +1,22 @@
 import type { ManifestHeader } from '../../messages/backup/backup_manifest.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import type { Catalog } from '../format/catalog.ts';
 import { oldestPoint, pointAt } from '../read/find_points.ts';
-import type { BackupParts } from './backup_parts.ts';
+import { type BackupParts, obstacle } from './backup_parts.ts';
 import { collectGarbage } from './collect_garbage.ts';
+import { findLostObjects } from './lost_objects.ts';
 
 const MAX_REVIEW_MS = 3_600_000;
 const RETRY_MS = 60_000;
+/** The time by which an earlier coordinator's clock may have been ahead without an alert. */
+const MAX_AHEAD_MS = 900_000;
 
 /** The precision of `backup.retention.ms`. */
 export const expiryStepMs = ({ node }: BackupParts) => node.current.backupRetentionMs / 8;
 
 /**
  * Applies `backup.retention.ms` beside the rounds. A manifest first announces the oldest one that is kept, and only then
- * is anything deleted.
+ * is anything deleted. Each review also looks for objects that others have deleted.
  */
 export class Expiry {
   readonly #parts: BackupParts;
@@ -20,6 +24,8 @@ export class Expiry {
   wantedSequence = 1;
   oldestPointMs: number | undefined;
   failure: Failure | undefined;
+  /** Missing objects that the newest restore point needs. Reviews pause until the writer has dropped them. */
+  lostKeys: ReadonlySet<string> = new Set();
   #collectedSequence = 1;
   #dueMs = 0;
   #isRunning = false;
@@ -28,15 +34,23 @@ export class Expiry {
     this.#parts = parts;
   }
 
-  async review(head: ManifestHeader): Promise<void> {
-    const { clock } = this.#parts;
+  async review(catalog: Catalog): Promise<void> {
+    const { clock, store } = this.#parts;
+    const head = catalog.header;
     const hasNews = this.failure === undefined && head.oldestSequence > this.#collectedSequence;
-    if (this.#isRunning || head.pointSequence === 0 || (!hasNews && clock.monotonicMs() < this.#dueMs))
+    if (
+      this.#isRunning ||
+      this.lostKeys.size > 0 ||
+      head.pointSequence === 0 ||
+      (!hasNews && clock.monotonicMs() < this.#dueMs)
+    )
       return;
     this.#isRunning = true;
+    const lost = hasNews ? this.lostKeys : await findLostObjects(store, catalog);
+    if (!failed(lost)) this.lostKeys = lost;
     // The plan comes first: it leads past a damaged manifest, at which the deletion fails.
     const unplanned = await this.#plan(head);
-    this.failure = (await this.#collect(head)) ?? unplanned;
+    this.failure = (await this.#collect(head)) ?? unplanned ?? (failed(lost) ? lost : undefined);
     this.#dueMs =
       clock.monotonicMs() +
       Math.min(expiryStepMs(this.#parts), this.failure === undefined ? MAX_REVIEW_MS : RETRY_MS);
@@ -53,7 +67,10 @@ export class Expiry {
     const oldest = await oldestPoint(store, head);
     if (failed(oldest)) return oldest;
     this.oldestPointMs = oldest?.timeMs;
-    return undefined;
+    if (nowMs === undefined || head.earliestMs - nowMs < MAX_AHEAD_MS) return undefined;
+    return obstacle(
+      `Restore points are dated ${new Date(head.earliestMs).toISOString()}, in the future, so they neither expire nor are found by their time. If the clock is right now, set backup.url to a new prefix or folder`,
+    );
   }
 
   async #collect({ oldestSequence }: ManifestHeader): Promise<Failure | undefined> {

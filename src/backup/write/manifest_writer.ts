@@ -4,19 +4,20 @@ import { type Failure, failed } from '../../model/failure.ts';
 import { Pacer } from '../../model/pacer.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
 import { checkStore } from '../../store/check_store.ts';
+import { MANIFESTS_PER_FULL } from '../format/backup_store.ts';
 import { type Catalog, loadCatalog } from '../format/catalog.ts';
 import { type Chains, framesBetween, totalBytes } from '../format/chain.ts';
 import { encodeFrame } from '../format/frames.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
 import { Expiry, expiryStepMs } from './expiry.ts';
+import { withoutLostPacks } from './lost_objects.ts';
 import { metadataFrame } from './metadata_frame.ts';
 
-/** A reader replays at most this many manifests. */
-const MANIFESTS_PER_FULL = 256;
 /** The catalog is in memory, with about 200 bytes for an extent. */
 const MAX_EXTENTS = 1_000_000;
 const MAX_GAPS = 16;
 const MAX_DIRECTORY_IDS = 64;
+const MAX_INCARNATION_IDS = 256;
 /** An idle cluster writes a restore point this often, so that the backup shows by itself that it is current. */
 const IDLE_POINT_MS = 900_000;
 const IDLE_CHECK_MS = 60_000;
@@ -26,6 +27,8 @@ interface Content {
   readonly metadataFrame: Buffer;
   readonly topicCount: number;
   readonly isPoint: boolean;
+  /** Whether earlier objects are lost, so that this manifest must be a full one. */
+  readonly isRepair?: boolean;
   /** The time of the cut; undefined while the clock is in doubt. */
   readonly timeMs: number | undefined;
   readonly gaps: readonly Omit<Gap, 'timeMs'>[];
@@ -78,7 +81,7 @@ export class ManifestWriter {
     const { clock, store } = this.#parts;
     const before = this.#catalog;
     const isSameMetadata = content.metadataFrame.equals(before.metadataFrame);
-    const isIdle = isSameMetadata && this.#isIdle(content);
+    const isIdle = isSameMetadata && content.isRepair !== true && this.#isIdle(content);
     if (isIdle && content.isPoint && clock.monotonicMs() - this.#checkedMs < IDLE_CHECK_MS) return undefined;
     const lost = await this.#checkHead();
     if (lost !== undefined || isIdle) return lost;
@@ -104,8 +107,25 @@ export class ManifestWriter {
     if (failure !== undefined) return failure;
     this.#catalog = { header, chains: content.chains, metadataFrame: content.metadataFrame };
     this.#writtenMs = clock.monotonicMs();
-    if (isFull) this.#fullMs = header.timeMs;
+    if (isFull) this.#fullMs = header.earliestMs;
     return undefined;
+  }
+
+  /** Writes a manifest that needs none of the lost objects. The next rounds copy their records again. */
+  async dropLostObjects(): Promise<Failure | undefined> {
+    const { clock } = this.#parts;
+    const { chains, header, metadataFrame } = this.#catalog;
+    const failure = await this.commit({
+      chains: await withoutLostPacks(chains, this.expiry.lostKeys, new Pacer(clock)),
+      metadataFrame,
+      topicCount: header.topicCount,
+      isPoint: false,
+      isRepair: true,
+      timeMs: clock.trustedNowMs(),
+      gaps: [],
+    });
+    if (failure === undefined) this.expiry.lostKeys = new Set();
+    return failure;
   }
 
   #isIdle({ chains, isPoint }: Content): boolean {
@@ -135,13 +155,15 @@ export class ManifestWriter {
     const { clock, node } = this.#parts;
     const last = this.#catalog.header;
     const sequence = last.sequence + 1;
-    const timeMs = Math.max(
-      last.timeMs,
-      Math.floor(content.timeMs ?? last.timeMs + clock.monotonicMs() - this.#writtenMs),
+    const earliestMs = Math.max(
+      last.earliestMs,
+      Math.floor(content.timeMs ?? last.earliestMs + clock.monotonicMs() - this.#writtenMs),
     );
+    const timeMs = Math.max(earliestMs, Math.floor(content.timeMs ?? clock.nowMs()));
     const isFull =
+      content.isRepair === true ||
       sequence - last.baseSequence >= MANIFESTS_PER_FULL ||
-      timeMs - this.#fullMs >= expiryStepMs(this.#parts);
+      earliestMs - this.#fullMs >= expiryStepMs(this.#parts);
     const gaps = [...last.gaps, ...content.gaps.map(gap => ({ timeMs, ...gap }))];
     return {
       sequence,
@@ -150,9 +172,10 @@ export class ManifestWriter {
       pointSequence: content.isPoint ? sequence : last.pointSequence,
       oldestSequence: Math.max(last.oldestSequence, this.expiry.wantedSequence),
       timeMs,
+      earliestMs,
       topicCount: content.topicCount,
       sizeBytes: totalBytes([...content.chains.values()].filter(({ state }) => !state.isReplacement)),
-      gaps: gaps.filter(gap => timeMs - gap.timeMs < node.current.backupRetentionMs).slice(-MAX_GAPS),
+      gaps: gaps.filter(gap => earliestMs - gap.timeMs < node.current.backupRetentionMs).slice(-MAX_GAPS),
       ...identity(this.#parts),
     };
   }
@@ -162,23 +185,27 @@ const directoryIds = ({ image }: BackupParts): string[] =>
   [...image().cluster.brokers.values()].flatMap(({ directories }) => directories);
 
 function identity(parts: BackupParts) {
+  const brokers = [...parts.image().cluster.brokers.values()];
   return {
     id: randomUuid(parts.random),
     clusterId: parts.clusterId(),
     directoryIds: directoryIds(parts).sort().slice(0, MAX_DIRECTORY_IDS),
+    incarnationIds: brokers.length > MAX_INCARNATION_IDS ? [] : brokers.map(each => each.incarnationId),
     metadataOffset: parts.image().lastOffset,
   };
 }
 
 /** Claims an empty location with a first manifest. */
 async function begin(parts: BackupParts): Promise<Catalog | Failure> {
+  const timeMs = Math.floor(parts.clock.trustedNowMs() ?? 0);
   const header: ManifestHeader = {
     sequence: 1,
     previousId: ZERO_UUID,
     baseSequence: 1,
     pointSequence: 0,
     oldestSequence: 1,
-    timeMs: Math.floor(parts.clock.trustedNowMs() ?? 0),
+    timeMs,
+    earliestMs: timeMs,
     topicCount: 0,
     sizeBytes: 0,
     gaps: [],
@@ -201,8 +228,17 @@ function findOtherOwner(parts: BackupParts, head: ManifestHeader): Failure | und
   const own = new Set(directoryIds(parts));
   if (head.directoryIds.length > 0 && !head.directoryIds.some(id => own.has(id)))
     return refuse('a cluster with the same id, but other disks');
-  if (head.metadataOffset <= parts.image().lastOffset) return undefined;
-  return obstacle(
-    `${parts.store.url} has newer metadata than this broker. If the cluster was started from copies of its disks, set backup.url to a new prefix or folder`,
+  const { cluster, lastOffset } = parts.image();
+  if (head.metadataOffset > lastOffset)
+    return obstacle(
+      `${parts.store.url} has newer metadata than this broker. If the cluster was started from copies of its disks, set backup.url to a new prefix or folder`,
+    );
+  // With the same metadata log, the writer knew each process that was registered then and still is.
+  const hasDiverged = [...cluster.brokers.values()].some(
+    ({ incarnationId, registeredAt }) =>
+      registeredAt <= head.metadataOffset && !head.incarnationIds.includes(incarnationId),
   );
+  return hasDiverged && head.incarnationIds.length > 0
+    ? refuse('a cluster with other copies of these disks')
+    : undefined;
 }

@@ -10,7 +10,8 @@ const SILENT_MS = 45_000;
 /** One broker's knowledge of the backup. It ages by the monotonic clock, also when no report arrives. */
 export class StatusKeeper {
   readonly #parts: BackupParts;
-  readonly #startedMs: number;
+  /** The start of this process, or the moment when the restore points were found to be lost. */
+  #startedMs: number;
   #status: BackupStatus;
   #reportedMs: number;
   /** The last moment at which the newest restore point matched the cluster. */
@@ -39,7 +40,7 @@ export class StatusKeeper {
     return {
       ...this.#status,
       coordinatorId,
-      ageMs: this.#matchedMs === undefined ? -1 : Math.round(clock.monotonicMs() - this.#matchedMs),
+      ageMs: this.#matchedMs === undefined ? -1 : Math.ceil(clock.monotonicMs() - this.#matchedMs),
       problem: this.#status.problem || (this.isCoordinatorSilent ? silence : ''),
     };
   }
@@ -49,7 +50,7 @@ export class StatusKeeper {
     return clock.monotonicMs() - this.#reportedMs > node.current.backupIntervalMs + SILENT_MS;
   }
 
-  /** The age of the newest restore point; without one, the time since this process started. */
+  /** The age of the newest restore point; without one, the time since this process started or lost them. */
   get unprotectedMs(): number {
     return this.#parts.clock.monotonicMs() - (this.#matchedMs ?? this.#startedMs);
   }
@@ -65,10 +66,11 @@ export class StatusKeeper {
   adopt(status: BackupStatus): void {
     this.#status = {
       ...status,
-      points: status.points.filter(({ timeMs }) => timeMs >= status.oldestPointMs),
+      points: status.points.filter(({ timeMs }, at) => at === 0 || timeMs >= status.oldestPointMs),
     };
     this.#reportedMs = this.#parts.clock.monotonicMs();
-    this.#matchedMs = status.ageMs < 0 ? undefined : this.#reportedMs - status.ageMs;
+    if (status.ageMs < 0) this.forgetPoints();
+    else this.#matchedMs = this.#reportedMs - status.ageMs;
   }
 
   notePoint({ sequence, sizeBytes, timeMs, topicCount }: ManifestHeader, ageMs: number): void {
@@ -86,6 +88,7 @@ export class StatusKeeper {
 
   forgetPoints(): void {
     this.#status = { ...this.#status, points: [], oldestPointMs: -1 };
+    if (this.#matchedMs !== undefined) this.#startedMs = this.#parts.clock.monotonicMs();
     this.#matchedMs = undefined;
   }
 }

@@ -1,3 +1,4 @@
+import { MAX_DATE_MS } from '../../backup/format/backup_store.ts';
 import {
   isToCopy,
   planRestore,
@@ -25,6 +26,7 @@ interface Options {
   readonly as?: string;
   readonly config: readonly string[];
   readonly replicationFactor?: string;
+  readonly skipDamaged?: boolean;
   readonly skipExisting?: boolean;
   readonly execute?: boolean;
 }
@@ -71,6 +73,7 @@ function requestOf({
   config,
   point,
   replicationFactor,
+  skipDamaged,
   skipExisting,
   topic,
 }: Options): RestoreRequest | Failure {
@@ -88,11 +91,12 @@ function requestOf({
   const configs = parsePairs(config, '--config');
   if (failed(configs)) return configs;
   return {
-    atMs: atMs === undefined ? undefined : Math.max(0, Math.min(Number(atMs), 8.64e15)),
+    atMs: atMs === undefined ? undefined : Math.max(0, Math.min(Number(atMs), MAX_DATE_MS)),
     sequence,
     topics: topic.length === 0 ? undefined : new Map(topic.map(name => [name, as ?? name])),
     configs: new Map(Object.entries(configs)),
     replicationFactor: replicas && Math.min(replicas, MAX_REPLICAS),
+    skipsDamaged: skipDamaged,
     skipsExisting: skipExisting,
   };
 }

@@ -73,10 +73,16 @@ async function readStore(store: BackupStore): Promise<BackupStatus | Failure> {
   if (failed(newest)) return newest;
   if (failed(oldest)) return oldest;
   const { sequence, sizeBytes, timeMs, topicCount } = newest ?? head;
+  const ageMs = store.clock.nowMs() - timeMs;
+  if (newest !== undefined && ageMs < -STUCK_MS)
+    return new Failure(
+      Errors.INVALID_TIMESTAMP,
+      `The newest restore point at ${store.url} is dated ${formatTime(timeMs)}, in the future, so its age is unknown: check the clocks`,
+    );
   return {
     url: store.url,
     coordinatorId: -1,
-    ageMs: newest === undefined ? -1 : Math.max(0, store.clock.nowMs() - timeMs),
+    ageMs: newest === undefined ? -1 : Math.max(0, ageMs),
     problem: newest === undefined ? `The first copy has not finished: ${formatSize(sizeBytes)} so far` : '',
     cleanupProblem: '',
     points: newest === undefined ? [] : [{ sequence, timeMs, topicCount, sizeBytes }],

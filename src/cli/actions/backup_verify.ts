@@ -37,7 +37,7 @@ export const backupVerify: Action<[url: string], { readonly at?: string }> = asy
             each =>
               `${each.topic}-${each.partition}, offsets ${each.startOffset} to ${each.endOffset - 1n}: ${each.problem}`,
           ),
-          'If the cluster still runs, set backup.url to a new prefix or folder. Otherwise try an earlier restore point with --at.',
+          'If the cluster still runs, set backup.url to a new prefix or folder. Otherwise try an earlier restore point with --at, or restore the rest with --skip-damaged.',
         ];
     await context.output.show(
       { url: store.url, clusterId, sequence, timeMs, topicCount, isIntact, ...result },

@@ -19,6 +19,10 @@ export function declareBackupRestore(backup: Command, session: Session): void {
         'replicas of each partition (default: as in the backup, at most one on each broker)',
       )
       .option(
+        '--skip-damaged',
+        'leave out records and offsets whose objects are damaged, instead of stopping',
+      )
+      .option(
         '--skip-existing',
         'leave out topics that exist and groups that are in use, instead of stopping',
       ),

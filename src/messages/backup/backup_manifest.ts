@@ -39,11 +39,14 @@ export const ManifestHeader = message(
     pointSequence: float64('0+'),
     /** The oldest manifest that is kept. It is a full one. */
     oldestSequence: float64('0+'),
-    /** Never below that of the previous manifest. */
     timeMs: float64('0+'),
+    /** Never falls. Below `timeMs` only if the clock was in doubt: it then counts on from the previous manifest. */
+    earliestMs: float64('0+'),
     clusterId: string('0+'),
     /** Log directories of the cluster. They tell clusters with the same id apart. */
     directoryIds: array('0+', 'uuid'),
+    /** The brokers' processes at `metadataOffset`. They tell a cluster from copies of its disks. Empty if too many. */
+    incarnationIds: array('0+', 'uuid'),
     metadataOffset: int64('0+'),
     topicCount: int32('0+'),
     /** The size of the batches that a restore reads. */

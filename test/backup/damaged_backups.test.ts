@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { manifestKey, PACKS } from '../../src/backup/format/backup_store.ts';
+import { encodeFrame } from '../../src/backup/format/frames.ts';
+import { loadRestorePoint } from '../../src/backup/read/restore_point.ts';
+import { ManifestHeader } from '../../src/messages/backup/backup_manifest.ts';
+import { numbered } from '../trash/trash_world.ts';
+import { BACKUP_URL, BackupWorld } from './backup_world.ts';
+
+const urlOf = (sequence: number) => `${BACKUP_URL}/${manifestKey(sequence)}`;
+
+/** A backup with one more record in each restore point. */
+async function withPoints(count: number, settings: readonly string[] = []) {
+  const world = await BackupWorld.start(1, settings);
+  await world.create('orders');
+  const headers: ManifestHeader[] = [];
+  for (let offset = 0; offset < count; offset++) {
+    await world.write('orders', offset, offset + 1);
+    await world.saved();
+    headers.push((await world.point()).header);
+  }
+  return { world, headers };
+}
+
+test('the restore points before a damaged manifest can be read, and the error names the last of them', async () => {
+  const { headers, world } = await withPoints(6);
+  await world.kill(1);
+  const { objects } = world.store;
+  for (let count = 1; count < headers.length; count++) {
+    const header = headers[count]!;
+    const intact = objects.get(urlOf(header.sequence))!;
+    const { sequence, timeMs } = headers[count - 1]!;
+    for (const bytes of [
+      Buffer.alloc(0),
+      intact.bytes.subarray(0, -1),
+      encodeFrame(ManifestHeader, { ...header, baseSequence: -1e12 }),
+    ]) {
+      objects.set(urlOf(header.sequence), { ...intact, bytes });
+      assert.deepEqual(await world.savedRecords('orders', { atMs: timeMs }), numbered(0, count));
+      assert.deepEqual(await world.savedRecords('orders', { sequence }), numbered(0, count));
+      assert.match(
+        String(await world.time.run(loadRestorePoint(world.backup))),
+        new RegExp(`manifests.*--at ${new Date(timeMs).toISOString()}`),
+      );
+    }
+    objects.set(urlOf(header.sequence), intact);
+  }
+});
+
+test('the brokers notice a deleted pack, and copy its records again', async () => {
+  const { world } = await withPoints(3, ['backup.retention.ms=80000']);
+  const { pack } = (await world.point()).topics[0]!.partitions[0]!.extents[1]!;
+  world.store.objects.delete(`${BACKUP_URL}/${PACKS}${pack}`);
+  await world.until(() => world.status.problem.includes(pack));
+  assert.deepEqual(world.status.points, []);
+  await world.saved();
+  assert.deepEqual(await world.savedRecords('orders'), numbered(0, 3));
+});
