@@ -13,6 +13,7 @@ import { splitBatches } from '../../records/split_batches.ts';
 import type { Partition, Role } from '../../replica/partition.ts';
 import { continues, hasGaps, headerOf, lastBatchOf } from './continuity.ts';
 import { LagClock } from './lag_clock.ts';
+import { losesOnlyProcessedRecords } from './repartition_topic.ts';
 import { type StopReason, stopText } from './stop_reasons.ts';
 
 /** A partition waits for its followers and its disk while it is this far ahead of them. */
@@ -144,7 +145,8 @@ export class PartitionCopy {
     const { endOffset } = this.#log;
     const isChecked = this.#checkedEpoch === sourceEpoch || this.#sourceStart >= endOffset;
     const expected = isChecked ? undefined : this.#lastBatch;
-    const fetchOffset = endOffset === 0n ? this.#sourceStart : (expected?.lastOffset ?? endOffset);
+    const fetchOffset =
+      this.#sourceStart > endOffset ? this.#sourceStart : (expected?.lastOffset ?? endOffset);
     return { copy: this, fetchOffset, endOffset, sourceEpoch, expected };
   }
 
@@ -161,7 +163,7 @@ export class PartitionCopy {
   }
 
   #findBreak(
-    { endOffset, expected }: FetchPosition,
+    { endOffset, expected, fetchOffset }: FetchPosition,
     batches: readonly RecordBatch[],
   ): StopReason | undefined {
     const [first] = batches;
@@ -170,7 +172,9 @@ export class PartitionCopy {
     const lagMs = this.#lag.lagMs(this.#log.highWatermark, this.#clock.monotonicMs());
     const isLate =
       endOffset > 0n && lagMs > Math.max(this.#replica.config.deleteRetentionMs, MIN_RISKY_LAG_MS);
-    return isLate && hasGaps(batches, endOffset) ? 'compacted' : undefined;
+    return isLate && hasGaps(batches, fetchOffset > endOffset ? fetchOffset : endOffset)
+      ? 'compacted'
+      : undefined;
   }
 
   #accept(
@@ -188,7 +192,7 @@ export class PartitionCopy {
     this.#sourceEnd = highWatermark;
     this.#lag.sourceEndedAt(highWatermark, nowMs);
     if (batches.length === 0 && (logStartOffset <= this.#log.logStartOffset || this.#imports > 0)) return;
-    // A new log can skip to the source's start only if that is its end too. Otherwise the start may lie inside a batch.
+    // A log can skip to the source's start only if that is its end too. Otherwise the start may lie inside a batch.
     const isEmpty = fetchOffset === highWatermark;
     void this.#import({
       records,
@@ -222,9 +226,10 @@ export class PartitionCopy {
   boundsFound(bounds: LogBounds | Failure, endOffset: bigint): void {
     this.needsBounds = false;
     if (endOffset !== this.#log.endOffset) return;
+    const maySkip = endOffset === 0n || losesOnlyProcessedRecords(this.topic, this.#replica.config);
     if (failed(bounds)) this.interrupt(bounds.message);
     else if (bounds.latest < endOffset) this.stop('truncated');
-    else if (bounds.earliest > endOffset && endOffset > 0n) this.stop('overtaken');
+    else if (bounds.earliest > endOffset && !maySkip) this.stop('overtaken');
     else this.#sourceStart = bounds.earliest;
     if (!failed(bounds)) this.#sourceEnd = bounds.latest;
   }
