@@ -186,3 +186,15 @@ test('a rebuild that a truncation overtakes leaves the index files alone', async
   await world.run(rebuilt);
   assert.deepEqual(files(), truncated);
 });
+
+for (const isClean of [true, false]) {
+  test(`aborts are found again after all index files were deleted, ${isClean ? 'with' : 'without'} a clean stop`, async () => {
+    const { world, log } = await withAborts(100);
+    const recoveryPoint = log.endOffset;
+    await world.run(log.close());
+    for (const name of world.names())
+      if (name.endsWith('index')) world.disk.remove(`${log.directory}/${name}`);
+    world.kill();
+    assert.equal((await aborted(world, await world.open({ isClean, recoveryPoint }), 0, 1000)).length, 100);
+  });
+}

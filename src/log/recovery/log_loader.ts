@@ -258,14 +258,16 @@ function loadEpochs(
 }
 
 /**
- * The first segment whose transaction index is corrupt. Recovery rebuilds the index from there, together with the
- * producer state.
+ * The first segment whose transaction index is corrupt or may be missing. Recovery rebuilds the index from there, together
+ * with the producer state.
  */
 function firstCorruptSegment({ logger }: SegmentEnvironment, files: LogFiles): Segment | undefined {
   return files.segments.find(segment => {
     if (!hasFile(files, segment, FileSuffix.transactionIndex)) {
-      segment.markWithoutAborts();
-      return false;
+      // Only segments with aborts have the file. But if the offset index was deleted, this one may have gone with it.
+      const isSuspect = segment.sizeBytes > 0 && !hasFile(files, segment, FileSuffix.offsetIndex);
+      if (!isSuspect) segment.markWithoutAborts();
+      return isSuspect;
     }
     const problem = segment.stored.transactionIndexProblem;
     if (problem === undefined) return false;
