@@ -1,5 +1,5 @@
 import { Failure } from '../model/failure.ts';
-import { type LeaderEpoch, maxOffset, minOffset, type Offset } from '../model/ids.ts';
+import { asOffset, type LeaderEpoch, maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { MAX_RECORD_BYTES } from '../model/limits.ts';
 import type { Pacer } from '../model/pacer.ts';
 import { eachRecord } from '../records/read_records.ts';
@@ -43,7 +43,10 @@ export async function findTimestamp(
     const largest = segment.knownLargestTimestamp ?? (await segment.largestTimestamp());
     if (largest.timestamp < timestamp) continue;
     const index = await segment.timeIndex();
-    const startOffset = maxOffset(index.lookup(timestamp), range.startOffset);
+    const indexed = index.lookup(timestamp);
+    // The batch that an entry names is too early itself.
+    const from = indexed > segment.baseOffset ? asOffset(indexed + 1n) : indexed;
+    const startOffset = maxOffset(from, range.startOffset);
     const endOffset = minOffset(segment.endOffset, range.endOffset);
     const found = await search(
       segments,

@@ -2,7 +2,7 @@ import { type IndexPages, PAGE_ENTRIES } from './index_pages.ts';
 
 const INITIAL_ENTRIES = 16;
 /** The approximate memory that a page takes while it is not cached. */
-const PAGE_SLOT_BYTES = 64;
+const PAGE_SLOT_BYTES = 80;
 const EMPTY = Buffer.alloc(0);
 
 /** An index entry: its number, and where its bytes are. */
@@ -128,22 +128,32 @@ export class EntryBuffer {
     if (this.#count > 0 && isNotAbove(this.#bytes, 0)) {
       return this.#floorIn(this.#bytes, this.#pagedCount, this.#count - this.#pagedCount, isNotAbove);
     }
-    let found: Buffer | undefined;
+    for (let high = Math.ceil(this.#pagedCount / PAGE_ENTRIES) - 1; ; ) {
+      const page = this.#floorPage(high, isNotAbove);
+      if (page < 0) return undefined;
+      const bytes = this.#page(page);
+      if (bytes.length > 0 && isNotAbove(bytes, 0)) {
+        return this.#floorIn(bytes, page * PAGE_ENTRIES, bytes.length / this.#entryBytes, isNotAbove);
+      }
+      // The page was damaged after its first entry was read.
+      high = page - 1;
+    }
+  }
+
+  /** The last page up to `lastPage` whose first entry passes the test; -1 if there is none. */
+  #floorPage(lastPage: number, isNotAbove: EntryTest): number {
+    const startOf = (page: number): Buffer => this.#pages!.knownFirst(page) ?? this.#page(page);
     let low = -1;
-    let high = Math.ceil(this.#pagedCount / PAGE_ENTRIES) - 1;
+    let high = lastPage;
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
       let page = middle;
-      let bytes = this.#page(page);
-      while (bytes.length === 0 && page < high) bytes = this.#page(++page);
-      if (bytes.length > 0 && isNotAbove(bytes, 0)) {
-        low = page;
-        found = bytes;
-      } else {
-        high = middle - 1;
-      }
+      let bytes = startOf(page);
+      while (bytes.length === 0 && page < high) bytes = startOf(++page);
+      if (bytes.length > 0 && isNotAbove(bytes, 0)) low = page;
+      else high = middle - 1;
     }
-    return found && this.#floorIn(found, low * PAGE_ENTRIES, found.length / this.#entryBytes, isNotAbove);
+    return low;
   }
 
   /** Searches `count` entries. The first has the number `first`, and passes the test. */
