@@ -56,3 +56,33 @@ test('the brokers notice a deleted pack, and copy its records again', async () =
   await world.saved();
   assert.deepEqual(await world.savedRecords('orders'), numbered(0, 3));
 });
+
+test('the loss of earlier restore points stays in the status, and alerts', async () => {
+  const { world } = await withPoints(1);
+  world.store.objects.clear();
+  await world.write('orders', 1, 2);
+  await world.saved();
+  await world.kill(1);
+  await world.start();
+  await world.time.advance(20_000);
+  for (const path of ['/api/v1/backup', '/api/v1/alerts'])
+    assert.match(await world.http(path), /Restore points before .* are lost or damaged/);
+});
+
+test('a failed copy leaves no packs, and a store without room for them still expires restore points', async () => {
+  const { world } = await withPoints(1);
+  await world.delete('orders');
+  await world.create('other');
+  await world.kill(1);
+  await world.start();
+  await world.saved();
+  const { objects } = world.store;
+  const set = objects.set.bind(objects);
+  objects.set = (url, object) =>
+    set(url, url.includes(PACKS) ? { ...object, bytes: object.bytes.subarray(0, 1) } : object);
+  await world.write('other', 0, 1);
+  await world.until(() => world.status.problem !== '');
+  const broker = { type: 'broker', name: '' } as const;
+  await world.set(broker, 'backup.retention.ms', '1000');
+  await world.until(() => ![...objects.keys()].some(url => url.includes(PACKS)));
+});

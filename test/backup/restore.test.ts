@@ -202,3 +202,11 @@ test('with consent, a restore leaves out what a lost pack had, and names it', as
   assert.deepEqual(await target.read('orders'), [...numbered(0, 10), ...numbered(12, 14)]);
   assert.deepEqual(await target.offsets(), { orders: 7n });
 });
+
+test('a restore warns of a topic that was itself still being restored', async () => {
+  const world = await BackupWorld.start(1);
+  const topic = { topic: 'half', owner: 'restore:1', partitionCount: 1, replicationFactor: 1 };
+  ok(await world.use(client => callImports(client, { operation: 'create', ...topic })));
+  await world.saved();
+  assert.match(String(ok(await restore(world, { topics: new Map([['half', 'copy']]) }))), /still copying/);
+});

@@ -110,3 +110,18 @@ test('a cluster from an old copy of the disks never continues the backup', async
   assert.deepEqual(await world.savedRecords('orders'), numbered(0, 5));
   assert.match(world.status.problem, /copies/);
 });
+
+test('after a rolling change of backup.url, the status is that of the new backup', async () => {
+  const world = await BackupWorld.start(3);
+  await world.saved();
+  for (const id of [4, 3, 2]) {
+    await world.kill(id);
+    world.machine(id).settings = ['backup.url=s3://bucket/new'];
+    await world.start();
+    await world.time.advance(3_000);
+  }
+  for (const { services } of world.brokers) {
+    const { lostMs, problem, url } = services!.backup!.status;
+    assert.deepEqual([url, problem, lostMs], ['s3://bucket/new', '', 0]);
+  }
+});

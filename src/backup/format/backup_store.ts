@@ -192,6 +192,7 @@ function splitManifest(sequence: number, bytes: Buffer): Manifest | Failure {
 function isPossible({
   baseSequence,
   earliestMs,
+  lostMs,
   oldestSequence,
   pointSequence,
   sequence,
@@ -201,6 +202,7 @@ function isPossible({
     numbers.every((number, at) => Number.isInteger(number) && number >= (numbers[at - 1] ?? 0));
   return (
     ascend(1, oldestSequence, baseSequence, sequence, baseSequence + MANIFESTS_PER_FULL) &&
+    ascend(lostMs, MAX_DATE_MS) &&
     ascend(pointSequence, sequence) &&
     ascend(earliestMs, timeMs, MAX_DATE_MS)
   );

@@ -225,6 +225,9 @@ function* warningsOn(
   const skipped = topics.filter(({ state }) => state === 'exists');
   if (skipped.length > 0)
     yield `The cluster keeps its own ${namesOf(skipped)}. Transactions that also wrote there are restored only in part.`;
+  const partial = copied.filter(({ source }) => source.isImporting);
+  if (partial.length > 0)
+    yield `At this restore point, a restore or a mirror was still copying ${namesOf(partial)}. Records, offsets and parts of transactions may be missing.`;
   const brokers = client.metadata.brokers.size;
   const thinner = copied.filter(({ replicationFactor }) => replicationFactor > brokers);
   if (thinner.length > 0)

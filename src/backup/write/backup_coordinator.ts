@@ -101,7 +101,12 @@ export class BackupCoordinator {
   async #open(): Promise<ManifestWriter | Failure> {
     if (this.#isOpen && this.#writer !== undefined) return this.#writer;
     const { clock, store } = this.#parts;
-    const writer = await ManifestWriter.open(this.#parts, this.#writer);
+    // During a change of backup.url, the previous coordinator reported on another backup.
+    if (this.#status.current.url !== store.url) this.#status.forgetPoints();
+    const writer = await ManifestWriter.open(this.#parts, {
+      earlier: this.#writer,
+      hadPoints: this.#status.hadPoints,
+    });
     if (failed(writer)) return writer;
     const { pointSequence } = writer.catalog.header;
     const point = pointSequence === 0 ? undefined : await store.header(pointSequence);
@@ -173,14 +178,16 @@ export class BackupCoordinator {
     if (problem !== '' && known.problem === '')
       parts.logger.warn('The backup could not make a restore point, and tries again', { reason: problem });
     if (problem === '' && known.problem !== '')
-      parts.logger.info('The backup is current', { url: known.url });
+      parts.logger.info('The backup is current', { url: parts.store.url });
     const status: BackupStatus = {
       ...known,
+      url: parts.store.url,
       coordinatorId: parts.node.current.nodeId,
       problem,
       cleanupProblem: writer?.expiry.failure?.message ?? '',
       oldestPointMs: writer?.expiry.oldestPointMs ?? known.oldestPointMs,
       gaps: writer?.catalog.header.gaps ?? known.gaps,
+      lostMs: writer?.catalog.header.lostMs ?? known.lostMs,
     };
     this.#status.adopt(status);
     this.#tellBrokers(failed(outcome) ? ZERO_UUID : outcome.roundId);

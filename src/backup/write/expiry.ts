@@ -28,6 +28,8 @@ export class Expiry {
   lostKeys: ReadonlySet<string> = new Set();
   #collectedSequence = 1;
   #dueMs = 0;
+  /** The setting at the last review. */
+  #retentionMs = 0;
   #isRunning = false;
 
   constructor(parts: BackupParts) {
@@ -35,17 +37,19 @@ export class Expiry {
   }
 
   async review(catalog: Catalog): Promise<void> {
-    const { clock, store } = this.#parts;
+    const { clock, node, store } = this.#parts;
     const head = catalog.header;
+    const { backupRetentionMs } = node.current;
     const hasNews = this.failure === undefined && head.oldestSequence > this.#collectedSequence;
     if (
       this.#isRunning ||
       this.lostKeys.size > 0 ||
       head.pointSequence === 0 ||
-      (!hasNews && clock.monotonicMs() < this.#dueMs)
+      (!hasNews && backupRetentionMs === this.#retentionMs && clock.monotonicMs() < this.#dueMs)
     )
       return;
     this.#isRunning = true;
+    this.#retentionMs = backupRetentionMs;
     const lost = hasNews ? this.lostKeys : await findLostObjects(store, catalog);
     if (!failed(lost)) this.lostKeys = lost;
     // The plan comes first: it leads past a damaged manifest, at which the deletion fails.

@@ -52,10 +52,10 @@ export class ManifestWriter {
     this.expiry = new Expiry(parts);
   }
 
-  /** Checks the store, and continues or begins the backup. @param earlier is returned if it is still current */
+  /** Checks the store, and continues or begins the backup. The `earlier` writer is returned if it is still current. */
   static async open(
     parts: BackupParts,
-    earlier: ManifestWriter | undefined,
+    { earlier, hadPoints }: { readonly earlier: ManifestWriter | undefined; readonly hadPoints: boolean },
   ): Promise<ManifestWriter | Failure> {
     const { random, store } = parts;
     const head = await store.head();
@@ -68,7 +68,7 @@ export class ManifestWriter {
       earlier.#fullMs = -Infinity;
       return earlier;
     }
-    const catalog = head === undefined ? await begin(parts) : await loadCatalog(store, head);
+    const catalog = head === undefined ? await begin(parts, hadPoints) : await loadCatalog(store, head);
     return failed(catalog) ? catalog : new ManifestWriter(parts, catalog);
   }
 
@@ -134,7 +134,8 @@ export class ManifestWriter {
     const isPointDue =
       header.pointSequence < header.sequence || idleMs >= Math.min(IDLE_POINT_MS, expiryStepMs(this.#parts));
     return (
-      !(isPoint && isPointDue) &&
+      // A full store takes no packs until a manifest has let old ones expire.
+      !(isPoint ? isPointDue : this.expiry.wantedSequence > header.oldestSequence) &&
       chains.size === before.size &&
       [...chains].every(([key, chain]) => before.get(key) === chain)
     );
@@ -164,6 +165,7 @@ export class ManifestWriter {
       content.isRepair === true ||
       sequence - last.baseSequence >= MANIFESTS_PER_FULL ||
       earliestMs - this.#fullMs >= expiryStepMs(this.#parts);
+    const lostMs = content.isRepair === true ? timeMs : last.lostMs;
     const gaps = [...last.gaps, ...content.gaps.map(gap => ({ timeMs, ...gap }))];
     return {
       sequence,
@@ -176,6 +178,7 @@ export class ManifestWriter {
       topicCount: content.topicCount,
       sizeBytes: totalBytes([...content.chains.values()].filter(({ state }) => !state.isReplacement)),
       gaps: gaps.filter(gap => earliestMs - gap.timeMs < node.current.backupRetentionMs).slice(-MAX_GAPS),
+      lostMs: earliestMs - lostMs < node.current.backupRetentionMs ? lostMs : 0,
       ...identity(this.#parts),
     };
   }
@@ -196,7 +199,9 @@ function identity(parts: BackupParts) {
 }
 
 /** Claims an empty location with a first manifest. */
-async function begin(parts: BackupParts): Promise<Catalog | Failure> {
+async function begin(parts: BackupParts, hadPoints: boolean): Promise<Catalog | Failure> {
+  if (hadPoints)
+    parts.logger.error('All restore points are lost, and a new backup begins', { url: parts.store.url });
   const timeMs = Math.floor(parts.clock.trustedNowMs() ?? 0);
   const header: ManifestHeader = {
     sequence: 1,
@@ -209,6 +214,7 @@ async function begin(parts: BackupParts): Promise<Catalog | Failure> {
     topicCount: 0,
     sizeBytes: 0,
     gaps: [],
+    lostMs: hadPoints ? Math.floor(parts.clock.nowMs()) : 0,
     hasMetadata: true,
     chainFrameCount: 0,
     ...identity(parts),

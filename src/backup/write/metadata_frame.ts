@@ -1,5 +1,6 @@
 import { BackupMetadata } from '../../messages/backup/backup_manifest.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
+import { importOf } from '../../metadata/topic_import.ts';
 import { ANY } from '../../security/acl/acl.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { ConfigSource, describeTopic } from '../../settings/describe_configs.ts';
@@ -36,6 +37,7 @@ export function metadataFrame({ image, node }: BackupParts, topics: readonly Top
       replicationFactor:
         partitions[0] === undefined ? 1 : partitions[0].replicas.length - partitions[0].addingReplicas.length,
       settings: settingsOf(ConfigResourceType.TOPIC, name, TOPIC_SETTINGS),
+      isImporting: importOf(configs, name)?.state === 'importing',
     })),
     topicDefaults: describeTopic(node, new Map()).flatMap(({ configSource, name, value }) => {
       const isBuiltIn =

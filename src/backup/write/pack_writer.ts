@@ -1,7 +1,7 @@
 import type { Extent } from '../../messages/backup/backup_manifest.ts';
 import type { Failure } from '../../model/failure.ts';
 import { crc32c } from '../../records/crc32c.ts';
-import { packName } from '../format/backup_store.ts';
+import { PACKS, packName } from '../format/backup_store.ts';
 import type { BackupParts } from './backup_parts.ts';
 
 /** A pack is uploaded when it has this size. Its last read can take it above. */
@@ -15,6 +15,7 @@ export class PackWriter {
   readonly #parts: Pick<BackupParts, 'random' | 'store'>;
   readonly #sequence: number;
   readonly #uploads: Promise<void>[] = [];
+  readonly #keys: string[] = [];
   #name: string | undefined;
   #chunks: Buffer[] = [];
   /** The size of the pack that is being filled. */
@@ -66,6 +67,7 @@ export class PackWriter {
   /** Starts the upload of the open pack, and waits until there is room for another. */
   async #endPack(): Promise<void> {
     if (this.#name === undefined || this.failure !== undefined) return;
+    this.#keys.push(PACKS + this.#name);
     const upload = this.#parts.store.putPack(this.#name, Buffer.concat(this.#chunks)).then(failure => {
       this.failure ??= failure;
     });
@@ -77,6 +79,8 @@ export class PackWriter {
   async finish(): Promise<Failure | undefined> {
     await this.#endPack();
     await Promise.all(this.#uploads);
+    // Each attempt would else leave its packs until they expire, and keep a full store full.
+    if (this.failure !== undefined) void this.#parts.store.objects.delete(this.#keys);
     return this.failure;
   }
 }

@@ -14,6 +14,7 @@ export class StatusKeeper {
   #startedMs: number;
   #status: BackupStatus;
   #reportedMs: number;
+  #hasForgotten = false;
   /** The last moment at which the newest restore point matched the cluster. */
   #matchedMs: number | undefined;
 
@@ -30,6 +31,7 @@ export class StatusKeeper {
       points: [],
       oldestPointMs: -1,
       gaps: [],
+      lostMs: 0,
     };
   }
 
@@ -86,7 +88,14 @@ export class StatusKeeper {
     this.#matchedMs = Math.max(this.#matchedMs ?? -Infinity, this.#parts.clock.monotonicMs() - ageMs);
   }
 
+  /** Whether this process has ever known a restore point at its own `backup.url`. */
+  get hadPoints(): boolean {
+    const isOwn = this.#status.url === this.#parts.store.url;
+    return this.#hasForgotten || (isOwn && this.#matchedMs !== undefined);
+  }
+
   forgetPoints(): void {
+    this.#hasForgotten = this.hadPoints;
     this.#status = { ...this.#status, points: [], oldestPointMs: -1 };
     if (this.#matchedMs !== undefined) this.#startedMs = this.#parts.clock.monotonicMs();
     this.#matchedMs = undefined;

@@ -1,5 +1,6 @@
 import type { BackupStore } from '../../backup/format/backup_store.ts';
 import { oldestPoint, pointAt, requireHead } from '../../backup/read/find_points.ts';
+import { problemsOf } from '../../backup/read/status_problems.ts';
 import { describeBackup } from '../../client/admin/backup.ts';
 import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
 import type { Gap } from '../../messages/backup/backup_manifest.ts';
@@ -24,9 +25,9 @@ const GAP_COLUMNS: readonly Column<Gap>[] = [
 export const backupStatus: Action<[url: string | undefined], object> = async (context, [given]) => {
   const status = await (given === undefined ? askCluster(context) : withBackup(given, readStore));
   if (failed(status)) return status;
-  const { ageMs, cleanupProblem, gaps, oldestPointMs, points, problem, url } = status;
+  const { ageMs, gaps, oldestPointMs, points, problem, url } = status;
   const [newest] = points;
-  const problems = [problem, cleanupProblem].filter(text => text !== '');
+  const problems = problemsOf(status);
   const pointFacts: [string, string][] =
     newest === undefined
       ? [['Newest restore point', 'none']]
@@ -88,5 +89,6 @@ async function readStore(store: BackupStore): Promise<BackupStatus | Failure> {
     points: newest === undefined ? [] : [{ sequence, timeMs, topicCount, sizeBytes }],
     oldestPointMs: oldest?.timeMs ?? -1,
     gaps: head.gaps,
+    lostMs: head.lostMs,
   };
 }

@@ -1,4 +1,5 @@
 import { Hono } from 'hono';
+import { problemsOf } from '../../backup/read/status_problems.ts';
 import { describeBackup } from '../../client/admin/backup.ts';
 import type { Backup } from '../api/backup.ts';
 import type { ConsoleServices } from '../console_services.ts';
@@ -20,11 +21,11 @@ export function backupRoutes({ node }: ConsoleServices): Hono {
     const { backup, membership } = node.parts;
     const status = membership === undefined ? orRefuse(await describeBackup(node.client)) : backup?.status;
     if (status === undefined) return context.json(NO_BACKUP);
-    const { ageMs, cleanupProblem, gaps, oldestPointMs, points, problem, url } = status;
+    const { ageMs, gaps, oldestPointMs, points, url } = status;
     return context.json({
       url,
       ageMs: ageMs < 0 ? null : ageMs,
-      problems: [problem, cleanupProblem].filter(text => text !== ''),
+      problems: problemsOf(status),
       restorePoints: points,
       oldestRestorePointMs: oldestPointMs < 0 ? null : oldestPointMs,
       gaps: gaps.map(gap => ({

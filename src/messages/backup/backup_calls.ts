@@ -51,6 +51,8 @@ const STATUS_FIELDS = {
   /** -1 if no restore point is known. */
   oldestPointMs: float64('0+'),
   gaps: array('0+', GAP_FIELDS),
+  /** As in the newest manifest. */
+  lostMs: float64('0+'),
 } as const;
 
 export const BackupRequest = message(

@@ -54,6 +54,8 @@ export const ManifestHeader = message(
     gaps: array('0+', GAP_FIELDS),
     hasMetadata: bool('0+'),
     chainFrameCount: int32('0+'),
+    /** The time when objects of earlier restore points were found missing; 0 if not within the retention. */
+    lostMs: float64('0+', { tag: 0 }),
   },
 );
 export type ManifestHeader = MessageOf<typeof ManifestHeader>;
@@ -71,6 +73,8 @@ export const BackupMetadata = message(
       replicationFactor: int32('0+'),
       /** The topic's own settings, without hidden ones. */
       settings: SETTINGS,
+      /** Whether a restore or a mirror was copying into the topic. */
+      isImporting: bool('0+', { tag: 0 }),
     }),
     /** The settings that topics inherited from the brokers, where they differ from the built-in defaults. */
     topicDefaults: SETTINGS,

@@ -1,3 +1,4 @@
+import { describeLoss } from '../../backup/read/status_problems.ts';
 import type { BrokerParts } from '../../broker/broker_parts.ts';
 import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
 import { grouped } from '../../model/counted.ts';
@@ -44,6 +45,8 @@ export const BACKUP_RULES: readonly Rule<BackupView>[] = [
     name: 'BackupGap',
     setting: 'backup.gap',
     find: ({ backup, nodeId }) => {
+      if (backup !== undefined && backup.lostMs > 0 && backup.nowMs - backup.lostMs < GAP_ALERT_MS)
+        return finding(nodeId, 1, `${describeLoss(backup)}.`);
       const gaps = backup?.gaps.filter(({ timeMs }) => backup.nowMs - timeMs < GAP_ALERT_MS) ?? [];
       const [first] = gaps;
       if (first === undefined) return [];
