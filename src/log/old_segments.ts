@@ -15,6 +15,9 @@ export async function deleteOldSegments(
   keeperFor: KeeperOfSegments | undefined,
 ): Promise<number> {
   const count = await deleteExpired(core, log, keeperFor);
+  // A release without tiers would leave the mark on a log whose stored start it does not keep up to date.
+  if (core.isMarkedTiered && core.config.remoteStorageEnable !== true && !core.hasRemoteRecords)
+    await core.markTiered(false);
   return core.remote === undefined ? count : count + (await deleteReleased(core, keeperFor));
 }
 

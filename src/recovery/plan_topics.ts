@@ -3,6 +3,7 @@ import type { TopicImage } from '../metadata/image/topics_image.ts';
 import { type MetadataRecord, metadataRecord } from '../metadata/metadata_record.ts';
 import { FORMER_MIN_ISR, WANTED_REPLICAS } from '../metadata/recovery_state.ts';
 import { topicConfigRecord } from '../metadata/stored_record.ts';
+import { isTiered } from '../metadata/tiered_topics.ts';
 import { groupBy } from '../model/group_by.ts';
 import { asOffset, asPartitionIndex, type PartitionIndex, type Uuid } from '../model/ids.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
@@ -54,6 +55,7 @@ export class TopicPlan {
       if (topic === undefined) continue;
       this.#planPartitions(topic, logs.filter(belongs));
       this.#lowerMinIsr(topic);
+      if (logs.some(replica => belongs(replica) && replica.log.isTiered)) this.#keepTier(name);
     }
   }
 
@@ -115,6 +117,14 @@ export class TopicPlan {
     }
     if (known > 0 && count > known)
       this.#apply(topicConfigRecord(name, WANTED_REPLICAS, partitions[0]!.replicas.length));
+  }
+
+  /** The metadata may be older than the tier. New replicas can't start without the setting. */
+  #keepTier(name: string): void {
+    const key = 'remote.storage.enable';
+    const own = this.#own(name);
+    const isSwitchedOff = /true/i.test(own.get('remote.log.delete.on.disable') ?? '');
+    if (!isTiered(own) && !isSwitchedOff) this.#apply(topicConfigRecord(name, key, 'true'));
   }
 
   #lowerMinIsr({ name, partitions }: TopicImage): void {

@@ -11,6 +11,7 @@ import { decodeProducerSnapshot } from '../log/producers/producer_snapshot.ts';
 import { CACHING_MARK } from '../log/recovery/caching_mark.ts';
 import { INCOMPLETE_MARK } from '../log/recovery/incomplete_mark.ts';
 import { type ScanResult, scanBatches } from '../log/segments/batch_scan.ts';
+import { TIERED_MARK } from '../log/tiering/remote_part.ts';
 import { readManifest } from '../log/trash/trash_folder.ts';
 import { failed } from '../model/failure.ts';
 import { asOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
@@ -68,7 +69,11 @@ export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Pr
       continue;
     const recoveryPoint = recoveryPoints.get(name) ?? 0n;
     const { end, producerId } = await readTail(disk, segments, recoveryPoint);
-    const lastEntry = entriesOf(disk, `${folder}/${LEADER_EPOCH_FILE}`, LEADER_EPOCH_FORMAT).at(-1);
+    const epochs = entriesOf(disk, `${folder}/${LEADER_EPOCH_FILE}`, LEADER_EPOCH_FORMAT);
+    const isTiered = disk.exists(`${folder}/${TIERED_MARK}`);
+    // The last batch may be only in the tier.
+    if (isTiered && end.epoch === UNKNOWN_LEADER_EPOCH)
+      end.epoch = epochs.findLast(({ startOffset }) => startOffset < end.offset)?.leaderEpoch ?? end.epoch;
     const isShort =
       end.offset <
       highest([recoveryPoint, highWatermarks.get(name) ?? 0n, readSyncedMark(disk, folder).offset]);
@@ -78,10 +83,11 @@ export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Pr
       topicId,
       directoryId: id,
       end,
-      highestEpoch: Math.max(end.epoch, lastEntry?.leaderEpoch ?? 0),
+      highestEpoch: Math.max(end.epoch, epochs.at(-1)?.leaderEpoch ?? 0),
       highestProducerId: highest([producerId, ...(await snapshotProducerIds(disk, folder))]),
       modifiedMs: segments.length === 0 ? 0 : disk.modifiedMs(segments.at(-1)!.path),
       wasCaching: disk.exists(`${folder}/${CACHING_MARK}`),
+      isTiered,
       isIncomplete: isShort || disk.exists(`${folder}/${INCOMPLETE_MARK}`),
     });
   }

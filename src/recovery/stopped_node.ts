@@ -1,4 +1,4 @@
-import { COORDINATOR_KINDS } from '../coordinator/coordinator_kinds.ts';
+import { COORDINATOR_KINDS, internalTopic } from '../coordinator/coordinator_kinds.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../log/directories/clean_shutdown_file.ts';
 import { readLastChange } from '../log/directories/last_change.ts';
 import { METADATA_LOG } from '../log/directories/log_directory.ts';
@@ -19,6 +19,7 @@ import { removeTrashMarks } from '../log/trash/trash_folder.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { DirectoryLock, Disk, Random } from '../model/ports.ts';
+import { REMOTE_METADATA_TOPIC } from '../model/topic_name.ts';
 import { randomUuid } from '../model/uuid.ts';
 import { DYNAMIC_VERSION } from '../raft/kraft_upgrade.ts';
 import type { OffsetAndEpoch } from '../raft/offset_and_epoch.ts';
@@ -270,6 +271,9 @@ function defaultsOf({ properties, settings }: Configuration): Survivor['defaults
     replicas: properties.has('default.replication.factor') ? settings.defaultReplicationFactor : undefined,
     voterCount: Math.max(settings.quorumVoters.length, settings.quorumBootstrapServers.length),
     allowsUncovered: settings.authorizerClassName === '' ? undefined : settings.allowEveryoneIfNoAclFound,
-    internalTopics: COORDINATOR_KINDS.map(({ layout, topic }) => ({ name: topic, ...layout(settings) })),
+    internalTopics: [...COORDINATOR_KINDS.map(({ topic }) => topic), REMOTE_METADATA_TOPIC].map(name => ({
+      name,
+      ...internalTopic(name, settings)!,
+    })),
   };
 }

@@ -62,6 +62,8 @@ export interface SurvivingLog {
   readonly isIncomplete: boolean;
   /** Whether records may have been acknowledged before their fsync, whatever the setting is now. */
   readonly wasCaching: boolean;
+  /** Whether the log's older records are only in tiered storage. */
+  readonly isTiered: boolean;
 }
 
 /** The log of a deleted topic in the trash. */

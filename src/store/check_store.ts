@@ -7,6 +7,8 @@ const CHECK_FOLDER = '.odradek-check/';
 interface StoreNeeds {
   /** Whether the caller relies on `ifAbsent`. Some stores accept the condition and ignore it. */
   readonly conditionalPut: boolean;
+  /** The text before all of the caller's keys. Credentials may allow nothing else. */
+  readonly keyPrefix?: string;
 }
 
 /**
@@ -20,7 +22,7 @@ export async function checkStore(
   needs: StoreNeeds,
 ): Promise<StoreFailure | undefined> {
   const bytes = Buffer.from(random.bytes(16));
-  const prefix = `${CHECK_FOLDER}${bytes.toString('hex')}-`;
+  const prefix = `${needs.keyPrefix ?? ''}${CHECK_FOLDER}${bytes.toString('hex')}-`;
   const [first, second] = [`${prefix}1`, `${prefix}2`];
   const lacks = (what: string) =>
     new StoreFailure('refused', `The object store ${store.url} ${what}. Use another store, or a folder`);

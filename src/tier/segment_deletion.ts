@@ -1,3 +1,4 @@
+import { RECOVERY_STATE } from '../metadata/recovery_state.ts';
 import { topicIdsInUse } from '../metadata/tiered_topics.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
@@ -58,9 +59,14 @@ export async function sweepDeletedTopics(shared: ReadParts): Promise<Failure | u
   const shards = catalog.ledShards();
   await Promise.all(shards.map(shard => shard.refresh()));
   const inUse = topicIdsInUse(parts.image());
-  const unknown = shards
-    .flatMap(({ isLoaded, segments }) => (isLoaded ? [...segments.partitions] : []))
-    .filter(({ owner }) => !inUse.has(owner.id))
+  const { configs } = parts.image();
+  const listed = shards.flatMap(({ isLoaded, segments }) => (isLoaded ? [...segments.partitions] : []));
+  for (const each of listed)
+    each.wasKnown ||= inUse.has(each.owner.id) || configs.trash.hasDeletionOf(each.owner.id);
+  // After a recovery, the metadata may lack topics that nobody has deleted.
+  const isComplete = RECOVERY_STATE.read(configs).formerIds.length === 0;
+  const unknown = listed
+    .filter(({ owner, wasKnown }) => !inUse.has(owner.id) && (isComplete || wasKnown))
     .flatMap(({ byId }) => [...byId.values()]);
   // A topic is also unknown if it is newer than this broker's metadata.
   if (unknown.length === 0 || !(await parts.caughtUp())) return undefined;

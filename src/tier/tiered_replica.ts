@@ -9,6 +9,7 @@ import type { Pacer } from '../model/pacer.ts';
 import { randomUuid } from '../model/uuid.ts';
 import type { Partition } from '../replica/partition.ts';
 import { type RemoteSegment, SegmentState } from './catalog/remote_segments.ts';
+import { SegmentReader } from './objects/segment_reader.ts';
 import { SegmentUpload, type UploadPlan } from './objects/segment_upload.ts';
 import { type ReadParts, RemoteLog } from './remote_log.ts';
 import { deleteObjects, deleteSegments } from './segment_deletion.ts';
@@ -20,21 +21,24 @@ const MAX_BEHIND_MS = 30 * 60_000;
 
 export interface ReplicaParts extends ReadParts {
   readonly reviewSlots: TaskSlots;
+  readonly confirmSlots: TaskSlots;
   readonly copySlots: TaskSlots;
   readonly deleteSlots: TaskSlots;
   readonly throttle: DiskThrottle;
   readonly pacer: Pacer;
+  readonly mayExpire: () => boolean;
   readonly checkStore: () => Promise<Failure | undefined>;
 }
 
-type Task = 'review' | 'copy' | 'delete';
+type Task = 'review' | 'release' | 'copy' | 'delete';
 type Result = Promise<Failure | undefined>;
 
 /**
  * The periodic work on one replica. Every decision follows a read of the catalog, so nothing is deleted while that is
- * unavailable. Three tasks run independently, so that a slow store does not stop retention:
+ * unavailable. Four tasks run independently, so that a slow store does not stop retention:
  *
- * - `review`: the leader raises the log start. Every replica deletes local copies.
+ * - `review`: the leader raises the log start.
+ * - `release`: every replica deletes the local copies that it finds in the store.
  * - `copy`: the leader uploads closed segments below the last stable offset, in order.
  * - `delete`: the leader deletes remote segments that no replica needs.
  */
@@ -137,13 +141,9 @@ export class TieredReplica {
     const { truncationCount } = log;
     const local = await log.tiering.localSegments();
     if (failed(local) || !this.#isOpen || log.truncationCount !== truncationCount) return undefined;
-    const nowMs = parts.clock.trustedNowMs();
-    if (this.#leads) this.#raiseStart(local, nowMs);
-    this.#release(local, nowMs);
-    await parts.deleteOldSegments(log);
-    this.#remote.release(asOffset(0n));
-    if (this.needsRoom && this.#isOpen) log.removeDeletedFiles();
-    this.needsRoom = false;
+    if (this.#leads) this.#raiseStart(local, parts.clock.trustedNowMs());
+    void this.#run('release', () => this.#release(local));
+    if (this.#shared.mayExpire()) await parts.deleteOldSegments(log);
     // The start of a tiered log does not follow from its files.
     const start = log.logStartOffset;
     if (start === this.#storedStart || !this.#isOpen) return undefined;
@@ -156,7 +156,7 @@ export class TieredReplica {
     const log = this.#log;
     const { config } = this.#partition;
     log.incrementLogStartOffset(this.#isSwitchedOff ? log.localLogStartOffset : this.#firstAvailable());
-    if (!config.cleanupPolicy.delete || this.#isSwitchedOff) return;
+    if (!config.cleanupPolicy.delete || this.#isSwitchedOff || !this.#shared.mayExpire()) return;
     const segments = wholeLog(
       this.#remote.extents.from(log.logStartOffset),
       local,
@@ -169,29 +169,61 @@ export class TieredReplica {
     log.incrementLogStartOffset(start);
   }
 
-  /** An earlier leader may have deleted segments while this replica was down. An empty catalog proves nothing. */
+  /** An earlier leader may have raised the start while this replica was down. Missing entries alone don't prove that. */
   #firstAvailable(): Offset {
     const { localLogStartOffset, logStartOffset } = this.#log;
-    const starts = this.#remote.copied
+    const { copied, listed } = this.#remote;
+    const proven = [
+      ...listed.map(each => each.deletedEnd),
+      ...copied.map(each => each.logStartOffset),
+    ].reduce(maxOffset, logStartOffset);
+    return copied
       .filter(({ endOffset }) => endOffset > logStartOffset)
-      .map(({ startOffset }) => startOffset);
-    const deletedEnd = this.#remote.listed.reduce(
-      (end, each) => maxOffset(end, each.deletedEnd),
-      logStartOffset,
-    );
-    return minOffset(localLogStartOffset, starts.length > 0 ? starts.reduce(minOffset) : deletedEnd);
+      .map(({ startOffset }) => startOffset)
+      .reduce(minOffset, minOffset(localLogStartOffset, proven));
   }
 
-  #release(local: readonly LocalSegment[], nowMs: number | undefined): void {
+  /** The end of the local segments that may be deleted, if the store has them. */
+  #releasableEnd(local: readonly LocalSegment[]): Offset {
     const log = this.#log;
     const { config } = this.#partition;
-    if (!config.remoteStorageEnable) return;
-    const expired = expiredEnd(local, localLimits(config), nowMs);
+    const expired = expiredEnd(local, localLimits(config), this.#shared.parts.clock.trustedNowMs());
     // Only a closed segment can be copied and deleted.
     if (expired === log.endOffset && !config.remoteLogCopyDisable) log.roll();
     // A backup should not depend on the store of the tier.
     const unwanted = this.needsRoom ? log.endOffset : minOffset(expired, log.retentionLimit);
-    this.#remote.release(minOffset(unwanted, this.#tieredEnd));
+    const limit = minOffset(unwanted, this.#tieredEnd);
+    return log.segments.findLast(({ baseOffset }) => baseOffset <= limit)?.baseOffset ?? asOffset(0n);
+  }
+
+  /** The catalog is not enough: this broker may have another store than the leader, or the store may have lost objects. */
+  async #release(local: readonly LocalSegment[]): Result {
+    const { confirmSlots, downloads, parts, reviewSlots } = this.#shared;
+    const log = this.#log;
+    const { localLogStartOffset, truncationCount } = log;
+    const isCurrent = () =>
+      this.#isOpen && this.#partition.config.remoteStorageEnable && log.truncationCount === truncationCount;
+    if (!isCurrent()) return undefined;
+    let end = this.#releasableEnd(local);
+    const { needsRoom } = this;
+    this.needsRoom = false;
+    let failure: Failure | undefined;
+    for (const { segment, startOffset } of this.#remote.extents.from(localLogStartOffset)) {
+      if (maxOffset(startOffset, localLogStartOffset) >= end || !isCurrent()) break;
+      failure = await confirmSlots.run(() => new SegmentReader(parts, downloads, segment).confirm());
+      if (failure !== undefined) end = startOffset;
+    }
+    await reviewSlots.run(async () => {
+      if (!isCurrent()) return;
+      this.#remote.release(end);
+      if (end > localLogStartOffset) await parts.deleteOldSegments(log);
+      this.#remote.release(asOffset(0n));
+      if (needsRoom && this.#isOpen) log.removeDeletedFiles();
+    });
+    return (
+      failure &&
+      unavailable(`A local copy stays, because its remote segment is not confirmed. ${failure.message}`)
+    );
   }
 
   async #copyAll(): Result {
@@ -271,6 +303,7 @@ export class TieredReplica {
       sizeBytes,
       hasAborts: aborts.length > 0,
       metadataOffset: parts.image().lastOffset,
+      logStartOffset: log.logStartOffset,
       state: SegmentState.copying,
       manifestCrc: -1,
     };
@@ -317,7 +350,8 @@ export class TieredReplica {
     const { extents } = this.#remote;
     const used = new Set(extents.all.map(({ segment }) => segment));
     const start = minOffset(this.#storedStart, partition.lowWatermark ?? asOffset(0n));
-    const nowMs = config.cleanupPolicy.delete ? parts.clock.trustedNowMs() : undefined;
+    const nowMs =
+      config.cleanupPolicy.delete && this.#shared.mayExpire() ? parts.clock.trustedNowMs() : undefined;
     const isUnneeded = (segment: RemoteSegment): boolean => {
       const { endOffset, epochs, id, startOffset, state } = segment;
       if (state >= SegmentState.deleting) return true;

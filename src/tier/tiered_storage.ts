@@ -25,17 +25,22 @@ export class TieredStorage {
   /** The check of the store, unless it has failed. */
   #check: Promise<Failure | undefined> | undefined;
   #reviewedMs = -Infinity;
+  /** The end of `log.initial.task.delay.ms`, in which an operator can correct a retention. */
+  #expiresFromMs: number;
 
   constructor(parts: TierParts) {
     const { clock, settings } = parts;
     const pacer = new Pacer(clock);
+    this.#expiresFromMs = clock.monotonicMs() + settings().logInitialTaskDelayMs;
     this.#shared = {
       parts,
       pacer,
       checkStore: () => this.#checkStore(),
+      mayExpire: () => clock.monotonicMs() >= this.#expiresFromMs,
       catalog: new Catalog(parts),
       downloads: new Downloads(parts),
       reviewSlots: new TaskSlots(() => REVIEWS_AT_ONCE),
+      confirmSlots: new TaskSlots(() => REVIEWS_AT_ONCE),
       copySlots: new TaskSlots(() => settings().remoteLogManagerCopierThreadPoolSize),
       deleteSlots: new TaskSlots(() => settings().remoteLogManagerExpirationThreadPoolSize),
       throttle: new DiskThrottle(clock, pacer, () => settings().remoteLogManagerCopyMaxBytesPerSecond),
@@ -47,8 +52,11 @@ export class TieredStorage {
   }
 
   async #checkStore(): Promise<Failure | undefined> {
-    const { random, store } = this.#shared.parts;
-    this.#check ??= checkStore(store, random, { conditionalPut: false });
+    const { random, settings, store } = this.#shared.parts;
+    this.#check ??= checkStore(store, random, {
+      conditionalPut: false,
+      keyPrefix: settings().rsmConfigKeyPrefix,
+    });
     const failure = await this.#check;
     if (failure !== undefined) this.#check = undefined;
     return failure;
@@ -68,6 +76,12 @@ export class TieredStorage {
       log.logStartOffset < log.localLogStartOffset
     )
       this.#replicas.set(partition, new TieredReplica(this.#shared, partition, log));
+  }
+
+  /** Applies retention now, because a test has advanced the clock. */
+  runDatedTasks(): Promise<void> {
+    this.#expiresFromMs = -Infinity;
+    return this.review();
   }
 
   /** Starts the work on all replicas. */

@@ -4,6 +4,13 @@ import { asPartitionIndex } from '../../src/model/ids.ts';
 import { ok, TrashWorld } from '../trash/trash_world.ts';
 
 export const TIERED = { 'remote.storage.enable': 'true', 'local.retention.bytes': '1' };
+export const TIER_SETTINGS = [
+  'remote.log.storage.system.enable=true',
+  'remote.log.storage.url=s3://tier',
+  'remote.log.manager.task.interval.ms=500',
+  'rlmm.config.remote.log.metadata.topic.num.partitions=2',
+  'log.initial.task.delay.ms=0',
+];
 export const ORDERS = { type: 'topic', name: 'orders' } as const;
 
 export class TierWorld extends TrashWorld {
@@ -14,10 +21,7 @@ export class TierWorld extends TrashWorld {
       settings: [
         'offsets.topic.num.partitions=1',
         'transaction.state.log.num.partitions=1',
-        'remote.log.storage.system.enable=true',
-        'remote.log.storage.url=s3://tier',
-        'remote.log.manager.task.interval.ms=500',
-        'rlmm.config.remote.log.metadata.topic.num.partitions=2',
+        ...TIER_SETTINGS,
         ...settings,
       ],
     });

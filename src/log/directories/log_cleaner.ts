@@ -93,6 +93,8 @@ export class LogCleaner {
     for (const directory of this.#options.directories) {
       for (const [name, log] of [...directory.logs]) {
         if (!log.config.cleanupPolicy.compact || this.#uncleanable.has(log)) continue;
+        // The brokers' default may ask for this. It would drop tombstones and markers that remote records still need.
+        if (log.config.remoteStorageEnable === true || log.logStartOffset < log.localLogStartOffset) continue;
         await this.#options.pacer.turn();
         const candidate = await this.#candidateFor(directory, name, log);
         if (candidate !== undefined && isBefore(candidate, best)) best = candidate;

@@ -40,6 +40,8 @@ export const RemoteLogSegmentMetadataRecord = message(
     txnIndexEmpty: bool('0+', { tag: 0 }),
     /** Only Odradek: an offset of the cluster's metadata at which the topic existed. */
     metadataOffset: int64('0+', { tag: 10_300, default: -1n }),
+    /** Only Odradek: the log start offset at the time of the upload. */
+    logStartOffset: int64('0+', { tag: 10_303, default: -1n }),
   },
 );
 export type RemoteLogSegmentMetadataRecord = MessageOf<typeof RemoteLogSegmentMetadataRecord>;

@@ -56,7 +56,7 @@ export const TIER: Feature<never, 'autoTopics' | 'trash'> = {
     return {
       services: {},
       metrics: () => tierMetrics(tier, counts, replicas),
-      runDatedTasks: () => tier.review(),
+      runDatedTasks: () => tier.runDatedTasks(),
       stop: () => {
         isStopped = true;
         tier.stop();

@@ -35,6 +35,7 @@ const CLEAN_WITHIN_MS = 55_000;
 export const TIER: Scenario = {
   properties: [
     'remote.log.storage.system.enable=true',
+    'log.initial.task.delay.ms=500',
     'remote.log.storage.url=s3://tier',
     'remote.log.manager.task.interval.ms=1000',
     'rlmm.config.remote.log.metadata.topic.num.partitions=2',

@@ -36,6 +36,8 @@ export interface RemoteSegment {
   readonly hasAborts: boolean;
   /** An offset of the cluster's metadata at which the topic existed; -1 from Kafka. */
   readonly metadataOffset: bigint;
+  /** The start of the log at the upload. Kafka does not say, so its segments have their own start here. */
+  readonly logStartOffset: Offset;
   state: number;
   /** -1 from Kafka, and until the copy is finished. */
   manifestCrc: number;
@@ -50,6 +52,8 @@ export interface PartitionSegments {
   version: number;
   /** The highest end of a copied segment that was deleted. */
   deletedEnd: Offset;
+  /** Whether a sweep of this broker has found the topic, or its deletion, in the metadata. */
+  wasKnown?: boolean;
 }
 
 const RECORDS = new Map<number, Message>([
@@ -106,6 +110,7 @@ export class RemoteSegments {
       sizeBytes: segmentSizeInBytes,
       hasAborts: !record.txnIndexEmpty,
       metadataOffset: record.metadataOffset,
+      logStartOffset: asOffset(record.logStartOffset < 0n ? startOffset : record.logStartOffset),
       state: SegmentState.copying,
       manifestCrc: -1,
     });
@@ -157,5 +162,6 @@ export function stateRecord(
     segmentSizeInBytes: segment.sizeBytes,
     txnIndexEmpty: !segment.hasAborts,
     metadataOffset: segment.metadataOffset,
+    logStartOffset: segment.logStartOffset,
   });
 }

@@ -5,6 +5,7 @@ import type { ReadBounds } from '../../log/segments/tail_cache.ts';
 import type { Remote } from '../../log/tiering/remote_part.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
+import { MAX_FETCHED_BYTES } from '../../model/limits.ts';
 import { decompress } from '../../records/compression/compression.ts';
 import { crc32c } from '../../records/crc32c.ts';
 import { BATCH_OVERHEAD_BYTES, CompressionType, RecordBatch } from '../../records/record_batch.ts';
@@ -55,8 +56,8 @@ export class SegmentReader {
     return this.#downloads.cached(this.#segment.id, async () => {
       const text = await this.#whole('rsm-manifest', this.#segment.manifestCrc);
       if (failed(text)) return text;
-      const manifest = decodeManifest(text);
-      if (typeof manifest === 'string') return this.invalid('rsm-manifest', manifest);
+      const manifest = this.#decode(text);
+      if (failed(manifest)) return manifest;
       const bytes = await this.#whole('indexes', manifest.checksums?.indexes ?? -1);
       if (failed(bytes)) return bytes;
       const indexes: Record<string, Buffer> = {};
@@ -74,8 +75,34 @@ export class SegmentReader {
     });
   }
 
-  async #whole(suffix: Suffix, crc: number): Promise<Buffer | Failure> {
-    const get = () => this.#downloads.get(this.#key(suffix));
+  #decode(text: Buffer): Manifest | Failure {
+    const { manifestCrc, sizeBytes } = this.#segment;
+    const manifest = decodeManifest(text);
+    if (typeof manifest === 'string') return this.invalid('rsm-manifest', manifest);
+    return manifestCrc < 0 && manifest.sizeBytes !== sizeBytes
+      ? this.invalid('rsm-manifest', `it describes ${manifest.sizeBytes} bytes instead of ${sizeBytes}`)
+      : manifest;
+  }
+
+  /** Checks that this broker's store has the manifest and the end of the batches now. It does not queue behind readers. */
+  async confirm(): Promise<Failure | undefined> {
+    const { store } = this.#parts;
+    const text = await this.#whole('rsm-manifest', this.#segment.manifestCrc, store);
+    const manifest = failed(text) ? text : this.#decode(text);
+    if (failed(manifest)) return manifest;
+    const end = manifest.compressedAt?.at(-1) ?? manifest.sizeBytes;
+    if (end === 0) return undefined;
+    const last = await store.get(this.#key('log'), { position: end - 1, length: 1 });
+    if (failed(last)) return last;
+    return last.length === 1 ? undefined : this.invalid('log', 'it is too short');
+  }
+
+  async #whole(
+    suffix: Suffix,
+    crc: number,
+    source: Pick<Downloads, 'get'> = this.#downloads,
+  ): Promise<Buffer | Failure> {
+    const get = () => source.get(this.#key(suffix));
     const [bytes, again] = await Promise.all([get(), crc < 0 ? get() : undefined]);
     if (failed(bytes)) return bytes;
     if (failed(again)) return again;
@@ -125,7 +152,11 @@ export class SegmentReader {
       const header = yield* this.#bytes(manifest, position, BATCH_OVERHEAD_BYTES);
       const isHeader = header.length === BATCH_OVERHEAD_BYTES && isPlausibleHeaderAt(header, 0);
       const sizeBytes = isHeader ? batchSizeAt(header, 0) : Infinity;
-      if (position + sizeBytes > manifest.sizeBytes)
+      // A damaged size must not load a whole segment into memory.
+      if (
+        position + sizeBytes > manifest.sizeBytes ||
+        (manifest.checksums === undefined && sizeBytes > MAX_FETCHED_BYTES)
+      )
         return this.#damaged(manifest, indexed, position + header.length);
       const isBefore = lastOffsetAt(header, 0) < offset;
       if (isBefore && manifest.checksums !== undefined) {
