@@ -138,6 +138,7 @@ export class TieredReplica {
     const { pacer, parts } = this.#shared;
     const log = this.#log;
     await pacer.turn();
+    await this.#forgetDeletedTier();
     const { truncationCount } = log;
     const local = await log.tiering.localSegments();
     if (failed(local) || !this.#isOpen || log.truncationCount !== truncationCount) return undefined;
@@ -152,10 +153,18 @@ export class TieredReplica {
     return undefined;
   }
 
+  /** Followers do this too, since they may have fewer local records than their leader. */
+  async #forgetDeletedTier(): Promise<void> {
+    const log = this.#log;
+    const isDue = () => this.#isOpen && this.#isSwitchedOff && log.logStartOffset < log.localLogStartOffset;
+    if (isDue() && (await this.#shared.parts.caughtUp()) && isDue())
+      log.incrementLogStartOffset(log.localLogStartOffset);
+  }
+
   #raiseStart(local: readonly LocalSegment[], nowMs: number | undefined): void {
     const log = this.#log;
     const { config } = this.#partition;
-    log.incrementLogStartOffset(this.#isSwitchedOff ? log.localLogStartOffset : this.#firstAvailable());
+    log.incrementLogStartOffset(this.#firstAvailable());
     if (!config.cleanupPolicy.delete || this.#isSwitchedOff || !this.#shared.mayExpire()) return;
     const segments = wholeLog(
       this.#remote.extents.from(log.logStartOffset),
@@ -198,7 +207,7 @@ export class TieredReplica {
 
   /** The catalog is not enough: this broker may have another store than the leader, or the store may have lost objects. */
   async #release(local: readonly LocalSegment[]): Result {
-    const { confirmSlots, downloads, parts, reviewSlots } = this.#shared;
+    const { parts, reviewSlots } = this.#shared;
     const log = this.#log;
     const { localLogStartOffset, truncationCount } = log;
     const isCurrent = () =>
@@ -210,7 +219,7 @@ export class TieredReplica {
     let failure: Failure | undefined;
     for (const { segment, startOffset } of this.#remote.extents.from(localLogStartOffset)) {
       if (maxOffset(startOffset, localLogStartOffset) >= end || !isCurrent()) break;
-      failure = await confirmSlots.run(() => new SegmentReader(parts, downloads, segment).confirm());
+      failure = await this.#confirm(segment);
       if (failure !== undefined) end = startOffset;
     }
     await reviewSlots.run(async () => {
@@ -325,6 +334,8 @@ export class TieredReplica {
     if (!plan.isCurrent()) return undefined;
     const state = () => shard.segments.of(segment.owner)?.byId.get(segment.id)?.state;
     parts.counts.copyRequests++;
+    const unknownStore = await this.#recognizeStore();
+    if (unknownStore !== undefined) return unknownStore;
     const unlisted = state() === undefined ? await shard.change([segment], SegmentState.copying) : undefined;
     const manifestCrc = unlisted ?? (await new SegmentUpload(parts, plan).run());
     if (failed(manifestCrc)) return manifestCrc;
@@ -336,6 +347,23 @@ export class TieredReplica {
     // Another leader has given the upload up, perhaps before its objects arrived.
     if ((state() ?? SegmentState.deleted) > SegmentState.copied) await deleteObjects(this.#shared, [segment]);
     return unavailable('The catalog does not list the segment that was copied');
+  }
+
+  /** A lost mount or a changed URL would spread the log over two stores. One lost object does not stop uploads. */
+  async #recognizeStore(): Result {
+    const earlier = this.#remote.extents.from(this.#log.logStartOffset);
+    if (earlier.length === 0) return undefined;
+    const failure =
+      (await this.#confirm(earlier.at(-1)!.segment)) && (await this.#confirm(earlier[0]!.segment));
+    return (
+      failure &&
+      unavailable(`Uploads wait until the store shows the log's earlier segments. ${failure.message}`)
+    );
+  }
+
+  #confirm(segment: RemoteSegment): Result {
+    const { confirmSlots, downloads, parts } = this.#shared;
+    return confirmSlots.run(() => new SegmentReader(parts, downloads, segment).confirm());
   }
 
   async #deleteUnneeded(): Result {

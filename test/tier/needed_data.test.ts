@@ -119,3 +119,31 @@ test('a wrong size in a manifest without checksums, as from Kafka, skips no reco
   store();
   assert.deepEqual(await world.read('orders'), numbered(0, 20));
 });
+
+test('nothing is uploaded to a store that was swapped for an empty one', async () => {
+  const world = await TierWorld.tiered(1);
+  await world.write('orders', 0, 20);
+  await world.offload();
+  const real = [...world.store.objects];
+  world.store.objects.clear();
+  await world.write('orders', 20, 50);
+  await world.time.advance(2_000);
+  assert.equal(world.store.objects.size, 0);
+  assert.match(problemAt(world, 1), /earlier segments.*does not exist/);
+  for (const [url, object] of real) world.store.objects.set(url, object);
+  await world.offload();
+  assert.deepEqual(await world.read('orders'), numbered(0, 50));
+});
+
+test('a follower with fewer local records than its leader stops offering a deleted tier', async () => {
+  const world = await TierWorld.tiered(3);
+  await world.kill(3);
+  world.machine(3).settings = ['log.local.retention.bytes=1'];
+  await world.start();
+  await world.create('uneven', { 'remote.storage.enable': 'true', 'remote.log.delete.on.disable': 'true' });
+  await world.write('uneven', 0, 20);
+  const log = world.replica(3, 'uneven').log!;
+  await world.until(() => log.localLogStartOffset === 14n);
+  await world.set({ type: 'topic', name: 'uneven' }, 'remote.storage.enable', 'false');
+  assert.equal(log.logStartOffset, 14n);
+});
