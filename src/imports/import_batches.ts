@@ -45,10 +45,19 @@ export async function importBatches(
   const refused = appendNew(partition, log, foreign);
   if (refused !== undefined) return refused;
   const start = minOffset(asOffset(foreign.logStartOffset ?? 0n), log.endOffset);
+  // An await here would keep the records in memory until they are committed.
+  return finishImport(partition, log, { start, isLast: foreign.isLast === true });
+}
+
+async function finishImport(
+  partition: Partition,
+  log: PartitionLog,
+  { isLast, start }: { readonly isLast: boolean; readonly start: Offset },
+): Promise<Failure | undefined> {
   const failure =
     (await committed(partition, log.endOffset)) ??
     (start > log.logStartOffset ? await partition.startAt(start) : undefined);
-  if (failure !== undefined || foreign.isLast !== true || start <= 0n) return failure;
+  if (failure !== undefined || !isLast || start <= 0n) return failure;
   return await new Promise(resolve => partition.whenDeleted(start, resolve));
 }
 

@@ -24,6 +24,8 @@ export interface LogConfig {
   readonly retentionBytes: number;
   /** `remote.storage.enable`: tiered storage applies retention, since only it knows the whole log. */
   readonly remoteStorageEnable?: boolean;
+  /** Set while a mirror copies the log. Its start then follows the source's, instead of retention. */
+  readonly isMirrored?: boolean;
   readonly cleanupPolicy: { readonly delete: boolean; readonly compact: boolean };
   /** `min.cleanable.dirty.ratio`: a log is compacted if a larger part of it was never compacted, 0 to 1. */
   readonly minCleanableDirtyRatio: number;

@@ -29,11 +29,13 @@ interface RetentionState {
  * `retention.ms`. Segments that end above the limit stay, and so does an active segment that is empty.
  *
  * A follower deletes only what its leader has deleted, so that neither its clock nor its settings cost records.
- * Tiered storage raises the start of its logs itself.
+ * A mirror follows its source in the same way. Tiered storage raises the start of its logs itself.
  */
 export async function segmentsToDelete(state: RetentionState, config: LogConfig): Promise<Segment[]> {
   const byPolicy =
-    state.isFollower || config.remoteStorageEnable === true ? [deletedByLeader] : [aboveSize, beforeTime];
+    state.isFollower || config.isMirrored === true || config.remoteStorageEnable === true
+      ? [deletedByLeader]
+      : [aboveSize, beforeTime];
   const reasons = config.cleanupPolicy.delete ? [beforeStart, ...byPolicy] : [beforeStart];
   let left = state.segments;
   for (const reason of reasons) {

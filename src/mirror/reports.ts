@@ -34,6 +34,7 @@ export function reportOf(
       topicId,
       sourceTopicId,
       state,
+      sinceMs: entry.sinceMs,
       partitionCount: topic.partitions.length,
       switchOffsets,
       partitions,

@@ -24,11 +24,16 @@ export function importMarkIn(own: Properties): ImportMark | undefined {
     : undefined;
 }
 
+/** The name of the mirror that imports a topic; undefined for a restore. */
+export function mirrorOf({ owner }: Pick<ImportMark, 'owner'>): string | undefined {
+  return /^mirror:(.*)/s.exec(owner)?.[1];
+}
+
 /** The reason why clients can't change a topic with this mark. */
 export function whyReadOnly(topic: string, { owner, state }: ImportMark): string {
   if (state === 'sealing')
     return `Topic ${topic} is read-only until all of its partitions have finished their import: try again soon`;
-  const mirror = /^mirror:(.*)/s.exec(owner)?.[1];
+  const mirror = mirrorOf({ owner });
   return mirror === undefined
     ? `Topic ${topic} is read-only while it is restored from a backup. If "odradek backup restore" was interrupted, run it again.`
     : `Topic ${topic} is read-only, because mirror ${mirror} copies it from another cluster. Write to the source, or run "odradek mirror promote ${mirror}".`;

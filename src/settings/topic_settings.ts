@@ -1,5 +1,5 @@
 import type { BrokerSettings } from './broker_settings.ts';
-import { type ImportMark, importMarkIn } from './import_mark.ts';
+import { type ImportMark, importMarkIn, mirrorOf } from './import_mark.ts';
 import { resourceSettings } from './resource_settings.ts';
 import { TOPIC_DEFAULTS } from './synonyms.ts';
 import { TOPIC_SETTINGS, type Typed } from './tables.ts';
@@ -13,6 +13,7 @@ export interface TopicSettings
   readonly cleanupPolicy: { readonly compact: boolean; readonly delete: boolean };
   /** Set while the topic is restored or mirrored, and therefore read-only. */
   readonly importMark?: ImportMark;
+  readonly isMirrored?: boolean;
   /** Set once an import is sealed. Later leader epochs are this cluster's own. */
   readonly lastImportedEpoch?: number;
 }
@@ -45,5 +46,5 @@ export function topicSettings(broker: BrokerSettings, own: Properties): TopicSet
   if (importMark === undefined) return settings;
   return importMark.state === 'sealed'
     ? { ...settings, lastImportedEpoch: importMark.epoch }
-    : { ...settings, importMark };
+    : { ...settings, importMark, isMirrored: mirrorOf(importMark) !== undefined };
 }

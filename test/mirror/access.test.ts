@@ -98,4 +98,10 @@ test('the settings for a source name no files, and only allowed token endpoints'
   const bearer = settings({ 'sasl.mechanism': 'OAUTHBEARER', 'sasl.oauthbearer.token.endpoint.url': url });
   assert.match(String(sourceSecurity(bearer, [])), /sasl.oauthbearer.allowed.urls/);
   assert.equal(ok(sourceSecurity(bearer, [url])).sasl?.mechanism, 'OAUTHBEARER');
+  const ownToken = 'file:///run/token';
+  const fromFile = settings({
+    'sasl.mechanism': 'OAUTHBEARER',
+    'sasl.oauthbearer.token.endpoint.url': ownToken,
+  });
+  assert.match(String(sourceSecurity(fromFile, [ownToken])), /does not read a token from a file/);
 });

@@ -100,7 +100,11 @@ export class TwoClusters {
   }
 
   switch(operation: MirrorCall['operation'], fields: Partial<MirrorCall> = {}, client = this.target) {
-    return this.run(switchMirror(client, { operation, mirror: 'm', ...fields }, { timeoutMs: 10_000 }));
+    return this.run(this.beginSwitch(operation, fields, client));
+  }
+
+  beginSwitch(operation: MirrorCall['operation'], fields: Partial<MirrorCall> = {}, client = this.target) {
+    return switchMirror(client, { operation, mirror: 'm', ...fields }, { timeoutMs: 10_000 });
   }
 
   async mirror(fields: Partial<MirrorCall> = {}): Promise<void> {

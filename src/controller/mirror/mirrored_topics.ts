@@ -146,7 +146,8 @@ function adopt(context: ControllerContext, call: MirrorRequest): Records {
     return refuse(call.topic, 'it was deleted meanwhile');
   return joined(
     adoptTopic(context, owned(call)),
-    store(context, { ...newEntry(context, call), state: 'reversing' }),
+    // The topic is behind since the switch, and tombstones may have expired at the new source in that time.
+    store(context, { ...newEntry(context, call), state: 'reversing', sinceMs: call.switchedMs }),
   );
 }
 

@@ -114,6 +114,8 @@ export const MirrorRequest = message(
     renewsOffsets: bool('0+', { tag: 24 }),
     /** Asks for `highestProducerId` in a report. */
     withProducers: bool('0+', { tag: 25 }),
+    /** The time of the switch that a reversal goes on from. */
+    switchedMs: int64('0+', { tag: 26 }),
   },
 );
 export type MirrorRequest = MessageOf<typeof MirrorRequest>;
@@ -163,6 +165,7 @@ export const MirrorResponse = message(
           topicId: uuid('0+'),
           sourceTopicId: uuid('0+'),
           state: string('0+'),
+          sinceMs: int64('0+'),
           partitionCount: int32('0+'),
           switchOffsets: array('0+', 'int64'),
           /** Those whose leaders have answered. */

@@ -36,6 +36,7 @@ export const MirroredTopicValue = message(
     /** The highest leader epoch that was seen at the source. */
     sourceEpoch: int32('0+'),
     state: string('0+'),
+    /** The time of the last switch in either cluster, or else of the copy's creation. */
     sinceMs: int64('0+'),
     /** By partition: both clusters had the same records below this offset at the last switch. Empty if unknown. */
     switchOffsets: array('0+', 'int64'),

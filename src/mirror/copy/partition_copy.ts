@@ -27,6 +27,8 @@ const SILENCE_MS = 5_000;
 const IDLE_ANSWER_MS = 1_000;
 /** The shortest lag that counts as longer than delete.retention.ms. */
 const MIN_RISKY_LAG_MS = 60_000;
+/** A timestamp that is further ahead says nothing about the time at which its record was copied. */
+const MAX_CLOCK_SKEW_MS = 60_000;
 const NO_RECORDS = Buffer.alloc(0);
 
 /** One partition in a fetch from the source. */
@@ -69,6 +71,8 @@ export class PartitionCopy {
   #sourceStart = 0n;
   #sourceEnd = -1n;
   #heardMs = -Infinity;
+  /** The last time at which the log was empty. It has no use for tombstones that had expired by then. */
+  #emptyMs = -Infinity;
   #notBeforeMs = 0;
   #uncommittedBytes = 0;
   #imports = 0;
@@ -128,7 +132,11 @@ export class PartitionCopy {
     if (failed(batch)) return this.interrupt(batch.message);
     this.#lastBatch = batch;
     // The best guess at the progress of the previous leader.
-    if (batch !== undefined && this.#sourceEnd < 0n)
+    if (
+      batch !== undefined &&
+      this.#sourceEnd < 0n &&
+      batch.maxTimestamp <= this.#clock.nowMs() + MAX_CLOCK_SKEW_MS
+    )
       this.#lag.wasCompleteAt(this.#monotonicOf(batch.maxTimestamp));
   }
 
@@ -169,7 +177,8 @@ export class PartitionCopy {
     const [first] = batches;
     if (expected !== undefined && first !== undefined && !continues(expected, first))
       return first.isCrcValid() ? 'diverged' : 'unreadable';
-    const lagMs = this.#lag.lagMs(this.#log.highWatermark, this.#clock.monotonicMs());
+    const nowMs = this.#clock.monotonicMs();
+    const lagMs = Math.min(this.#lag.lagMs(this.#log.highWatermark, nowMs), nowMs - this.#emptyMs);
     const isLate =
       endOffset > 0n && lagMs > Math.max(this.#replica.config.deleteRetentionMs, MIN_RISKY_LAG_MS);
     return isLate && hasGaps(batches, fetchOffset > endOffset ? fetchOffset : endOffset)
@@ -184,7 +193,8 @@ export class PartitionCopy {
   ): void {
     const nowMs = this.#clock.monotonicMs();
     // The lag of a first copy counts from its start.
-    if (endOffset === 0n) this.#lag.wasCompleteAt(nowMs);
+    if (endOffset === 0n && this.#emptyMs === -Infinity) this.#lag.wasCompleteAt(nowMs);
+    if (endOffset === 0n) this.#emptyMs = nowMs;
     this.#checkedEpoch = sourceEpoch;
     this.#stop = undefined;
     this.#problem = '';
@@ -194,22 +204,24 @@ export class PartitionCopy {
     if (batches.length === 0 && (logStartOffset <= this.#log.logStartOffset || this.#imports > 0)) return;
     // A log can skip to the source's start only if that is its end too. Otherwise the start may lie inside a batch.
     const isEmpty = fetchOffset === highWatermark;
-    void this.#import({
+    const imported = importBatches(this.#replica, {
+      owner: importOwner(this.entry.mirror),
       records,
       fromOffset: endOffset,
       logStartOffset,
       endOffset: isEmpty ? fetchOffset : undefined,
     });
+    void this.#awaitImport(imported, records.length);
     if (this.#log.endOffset === endOffset) return;
     const last = batches.at(-1);
     this.#lastBatch = last?.nextOffset === this.#log.endOffset ? headerOf(last.buffer) : 'unread';
   }
 
-  async #import(foreign: Omit<Parameters<typeof importBatches>[1], 'owner'>): Promise<void> {
-    const { length } = foreign.records;
+  /** The records stay out of this function: they would keep the whole response in memory while it waits. */
+  async #awaitImport(imported: Promise<Failure | undefined>, length: number): Promise<void> {
     this.#imports++;
     this.#uncommittedBytes += length;
-    const failure = await importBatches(this.#replica, { owner: importOwner(this.entry.mirror), ...foreign });
+    const failure = await imported;
     this.#imports--;
     this.#uncommittedBytes -= length;
     if (failure?.code === Errors.CORRUPT_MESSAGE) this.stop('unreadable');

@@ -54,6 +54,9 @@ export function sourceSecurity(
 function checkTokenSource(login: SaslLogin, allowedUrls: readonly string[]): Failure | undefined {
   if (login.mechanism !== 'OAUTHBEARER') return undefined;
   const { endpointUrl, options } = login.source;
+  // An allowed file has the broker's own token.
+  if (endpointUrl?.startsWith('file:') === true)
+    return invalid('a mirror does not read a token from a file: give an https:// token endpoint');
   if (endpointUrl !== undefined && !allowedUrls.includes(endpointUrl)) {
     return invalid(`add the token endpoint ${shownAddress(endpointUrl)} to ${ALLOWED_URLS} of all brokers`);
   }

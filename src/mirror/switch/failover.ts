@@ -8,7 +8,7 @@ import type { Mirror } from '../../metadata/image/mirror_image.ts';
 import { counted, listed } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { MirrorParts } from '../mirror_parts.ts';
-import { sealTopics, selectTopics } from './seal_topics.ts';
+import { type Selection, sealTopics, selectTopics } from './seal_topics.ts';
 
 /** Allows writes at once, without a word to the source. */
 export async function failOver(
@@ -18,11 +18,30 @@ export async function failOver(
 ): Promise<MirrorAnswer | Failure> {
   const selection = await selectTopics(parts, mirror, call);
   if (failed(selection)) return selection;
+  const earlier = earlierLosses(parts, mirror, selection);
   const failure = call.isDryRun
     ? undefined
     : await sealTopics(parts, mirror, { ...selection, isPlanned: false });
   const { topics, warnings } = selection;
-  return failure ?? { topics: topics.map(({ name }) => name), warnings: [...lossesOf(topics), ...warnings] };
+  return (
+    failure ?? {
+      topics: topics.map(({ name }) => name),
+      warnings: [...lossesOf(topics), ...earlier, ...warnings],
+    }
+  );
+}
+
+/** The answer to an attempt may be lost, and its warnings with it. */
+function earlierLosses({ image }: MirrorParts, mirror: Mirror, { matches }: Selection): string[] {
+  const names = image()
+    .configs.mirrors.topicsOf(mirror.name)
+    .filter(({ name, state }) => state === 'failed-over' && matches(name))
+    .map(({ name }) => name);
+  return names.length === 0
+    ? []
+    : [
+        `Failed over earlier: ${listed(names, 10)}. Their last records may be missing, and their last transactions torn.`,
+      ];
 }
 
 function* lossesOf(topics: readonly TopicReport[]): Iterable<string> {

@@ -20,7 +20,7 @@ import { type Selection, sealTopics, selectTopics } from './seal_topics.ts';
  * 1. Copy topics, settings and ACLs.
  * 2. The source's ends stand still for a while, no transaction is open, and this cluster has committed all records.
  * 3. Raise the mirror's revision, so that no earlier copy of offsets can arrive after the last one. Copy the offsets.
- * 4. The source's ends are still the same. Seal.
+ * 4. The source's topics, partitions and ends are still the same. Seal.
  * 5. Look at the ends once more: nothing keeps a producer from writing to the source.
  */
 
@@ -106,21 +106,49 @@ async function finish(
       `These groups are already used in this cluster, and keep the offsets that they have here: ${listed(kept, 10)}.`,
     );
   const obstacle =
+    (await checkSamePartitions(round, selection)) ??
     (await checkQuiet(round, topics, ends)) ??
     (await sealTopics(parts, mirror, { ...selection, isPlanned: true }));
   if (obstacle !== undefined) return obstacle;
-  const after = await endsOf(round, topics, 'read_uncommitted');
-  const late = failed(after) ? [] : differing(ends, after);
-  if (failed(after))
-    warnings.push(`Cannot tell whether the source took records during the switch. ${after.message}`);
-  if (late.length > 0)
-    warnings.push(
-      `The source took records during the switch, which may be missing here: ${listed(
-        late.map(key => `${key} from offset ${ends.get(key)}`),
-        10,
-      )}.`,
-    );
-  return answer;
+  return { ...answer, warnings: [...warnings, ...(await findLateRecords(round, topics, ends))] };
+}
+
+/** @returns undefined if the source has got no topic or partition that this switch would leave behind */
+async function checkSamePartitions(
+  round: SyncRound,
+  { matches, topics }: Selection,
+): Promise<MirrorAnswer | undefined> {
+  const sourceTopics = await readSourceTopics(round.source, round.mirror);
+  if (failed(sourceTopics)) return waitFor(sourceTopics);
+  const checked = new Map(topics.map(({ name }) => [name, round.sourceTopics.get(name)?.partitionCount]));
+  const grown = chooseTopics(round.parts.image(), { ...round, sourceTopics })
+    .followed.filter(({ name, partitionCount }) => matches(name) && partitionCount !== checked.get(name))
+    .map(({ name }) => name);
+  return grown.length === 0
+    ? undefined
+    : { waitsFor: [`The source has new partitions of ${listed(grown, 5)}`] };
+}
+
+/** Warns of records beyond the switch, also in topics that an earlier command or a broken attempt has promoted. */
+async function findLateRecords(round: SyncRound, topics: readonly string[], ends: Ends): Promise<string[]> {
+  const { mirror, parts, sourceTopics } = round;
+  const names = new Set(topics);
+  const switchEnds = new Map(ends);
+  for (const { name, sourceTopicId, state, switchOffsets } of parts
+    .image()
+    .configs.mirrors.topicsOf(mirror.name)) {
+    if (state !== 'promoted' || sourceTopics.get(name)?.topicId !== sourceTopicId) continue;
+    names.add(name);
+    for (const [index, offset] of switchOffsets.entries()) switchEnds.set(`${name}-${index}`, offset);
+  }
+  const now = await endsOf(round, [...names], 'read_uncommitted');
+  if (failed(now)) return [`Cannot tell whether the source took records during the switch. ${now.message}`];
+  const late = differing(switchEnds, now).map(key => `${key} from offset ${switchEnds.get(key)}`);
+  return late.length === 0
+    ? []
+    : [
+        `The source took records during the switch or after it, which may be missing here: ${listed(late, 10)}.`,
+      ];
 }
 
 /** Refuses topics that can never be equal to the source's. */

@@ -1,8 +1,8 @@
 import { callMirrors } from '../../client/admin/mirrors.ts';
 import type { MirrorAnswer, MirrorRequest, TopicReport } from '../../messages/mirror/mirror_calls.ts';
-import { isSwitched, type Mirror } from '../../metadata/image/mirror_image.ts';
+import { importOwner, isSwitched, type Mirror } from '../../metadata/image/mirror_image.ts';
 import { mirroredTopics } from '../../metadata/mirror_rules.ts';
-import { importOf } from '../../metadata/topic_import.ts';
+import { importOf, lastImportOf } from '../../metadata/topic_import.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { checkPatterns, store, withNewMirror } from '../definitions.ts';
@@ -20,7 +20,8 @@ import type { SyncRound } from '../sync/sync_topics.ts';
 const refuse = (why: string) => new Failure(Errors.POLICY_VIOLATION, `Cannot reverse the mirror: ${why}`);
 
 export function reverse(parts: MirrorParts, call: MirrorRequest): Promise<MirrorAnswer | Failure> {
-  return withNewMirror(parts, call, async ({ mirror: draft, source }) => {
+  return withNewMirror(parts, call, async round => {
+    const { mirror: draft, source } = round;
     const status = await callMirrors(source, { operation: 'status', mirror: call.mirror });
     const usage = '-B names the old source, and --from the cluster that was switched to';
     if (failed(status)) return refuse(`${usage}. ${draft.servers} answers: ${status.message}`);
@@ -36,7 +37,10 @@ export function reverse(parts: MirrorParts, call: MirrorRequest): Promise<Mirror
     if (known !== undefined && known.sourceClusterId !== draft.sourceClusterId)
       return refuse('this cluster has a mirror with the same name and another source');
     // After a way there and back both clusters have an ended mirror. The higher revision is the later one.
-    if (known?.state === 'switched' && known.revision > theirs.revision)
+    if (
+      (known?.state === 'switched' && known.revision > theirs.revision) ||
+      theirs.topics.some(topic => wasSwitchedBack(round, topic))
+    )
       return refuse(`this cluster was switched to last. ${usage}`);
     const { copiesAcls, groupPattern, topicPattern } = theirs;
     const reversed: Mirror = {
@@ -52,13 +56,22 @@ export function reverse(parts: MirrorParts, call: MirrorRequest): Promise<Mirror
       (await store(parts, reversed, { isDryRun: call.isDryRun, above: theirs.revision }));
     return failed(mirror)
       ? mirror
-      : await adoptTopics(parts, mirror, { topics: theirs.topics, isDryRun: call.isDryRun });
+      : await adoptTopics({ ...round, mirror }, { topics: theirs.topics, isDryRun: call.isDryRun });
   });
 }
 
+/** Each switch raises a topic's leader epochs above the other cluster's. Unlike revisions, they outlive the mirror. */
+function wasSwitchedBack({ mirror, parts, sourceTopics }: SyncRound, { name }: TopicReport): boolean {
+  const mark = lastImportOf(parts.image().configs, name);
+  return (
+    mark?.owner === importOwner(mirror.name) &&
+    mark.state !== 'importing' &&
+    mark.epoch > (sourceTopics.get(name)?.highestEpoch ?? Infinity)
+  );
+}
+
 async function adoptTopics(
-  parts: MirrorParts,
-  mirror: Mirror,
+  { mirror, parts, sourceTopics }: SyncRound,
   { isDryRun, topics }: { readonly topics: readonly TopicReport[]; readonly isDryRun: boolean },
 ): Promise<MirrorAnswer | Failure> {
   const { configs, topics: local } = parts.image();
@@ -67,15 +80,19 @@ async function adoptTopics(
   const own = topics.filter(
     ({ name, sourceTopicId }) => local.byName(name)?.id === sourceTopicId && !isAdopted(name),
   );
-  const adopted = await mapLimited(isDryRun ? [] : own, ({ name, sourceTopicId, switchOffsets, topicId }) =>
-    parts.askController({
-      operation: 'adopt',
-      ...basedOn(mirror),
-      topic: name,
-      topicId: sourceTopicId,
-      sourceTopicId: topicId,
-      switchOffsets,
-    }),
+  const adopted = await mapLimited(
+    isDryRun ? [] : own,
+    ({ name, sinceMs, sourceTopicId, switchOffsets, topicId }) =>
+      parts.askController({
+        operation: 'adopt',
+        ...basedOn(mirror),
+        topic: name,
+        topicId: sourceTopicId,
+        sourceTopicId: topicId,
+        sourceEpoch: sourceTopics.get(name)?.highestEpoch ?? 0,
+        switchedMs: sinceMs,
+        switchOffsets,
+      }),
   );
   // The command compares these with the topics here, and tells which ones go to the trash.
   return (

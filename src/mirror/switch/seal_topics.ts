@@ -12,6 +12,11 @@ import { gatherTopics } from '../reports.ts';
 
 /** The source may have had elections that the mirror has not seen, but its clients have. */
 const UNSEEN_EPOCHS = 1_000;
+/**
+ * The source's newest producers may have no records in the copy, and it goes on giving out ids. A switch skips at least
+ * this many. The exact number is random, so that two clusters that both skip don't end up at the same ids.
+ */
+const UNSEEN_PRODUCER_IDS = 2 ** 40;
 
 export interface Selection {
   readonly topics: readonly TopicReport[];
@@ -57,6 +62,7 @@ export async function sealTopics(
   mirror: Mirror,
   { isPlanned, isWhole, topics }: Selection & { readonly isPlanned: boolean },
 ): Promise<Failure | undefined> {
+  const unseenIds = BigInt(Math.floor(UNSEEN_PRODUCER_IDS * (1 + parts.ports.random.fraction())));
   const seal = ({ name, partitionCount, partitions, state, topicId }: TopicReport) => {
     const switchOffsets = Array.from({ length: partitionCount }, () => -1n);
     for (const { highWatermark, index, stopReason } of partitions)
@@ -69,7 +75,8 @@ export async function sealTopics(
       isPlanned,
       switchOffsets,
       sourceEpoch: (parts.image().configs.mirrors.topics.get(name)?.sourceEpoch ?? 0) + UNSEEN_EPOCHS,
-      sourceProducerId: partitions.reduce((most, { highestProducerId: id }) => (id > most ? id : most), -1n),
+      sourceProducerId:
+        unseenIds + partitions.reduce((most, { highestProducerId: id }) => (id > most ? id : most), -1n),
     });
   };
   const failure = (await mapLimited(topics, seal)).find(failed);

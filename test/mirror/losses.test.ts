@@ -1,0 +1,147 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { alterConfigs } from '../../src/client/admin/configs.ts';
+import { addPartitions } from '../../src/client/admin/topics.ts';
+import type { ClusterClient } from '../../src/client/cluster_client.ts';
+import { Producer } from '../../src/client/producer/producer.ts';
+import { InitProducerId } from '../../src/messages/22_init_producer_id.ts';
+import { asPartitionIndex } from '../../src/model/ids.ts';
+import { first, ok, SOURCE, TARGET, TwoClusters } from './two_clusters.ts';
+
+/* Ways in which a mirror could lose records without saying so. */
+
+const reverse = (both: TwoClusters) => both.switch('reverse', { servers: 'node2:9092' }, both.source);
+
+async function configure(both: TwoClusters, client: ClusterClient, key: string, value: string) {
+  ok(
+    await both.run(
+      alterConfigs(client, { type: 'topic', name: 'orders' }, [{ key, operation: 'set', value }]),
+    ),
+  );
+}
+
+for (const [topic, index] of [
+  ['late', 0],
+  ['orders', 1],
+] as const) {
+  test(`a promotion copies ${topic}-${index}, which the source gets while it waits`, async () => {
+    const both = await TwoClusters.start();
+    ok(await both.call('create'));
+    // The promotion fits between two rounds of the sync.
+    await both.world.time.advance(5_500);
+    const promotion = both.beginSwitch('promote');
+    await both.world.time.advance(500);
+    if (index === 0) await both.createTopic(topic);
+    else ok(await both.run(addPartitions(both.source, { topic, count: 2 })));
+    const partition = asPartitionIndex(index);
+    ok(await both.run(new Producer(both.connect(SOURCE)).send({ topic, partition, key: null, value: null })));
+    ok(await both.run(promotion));
+    const copy = ok(both.world.machine(TARGET).services!.replicas.partition(topic, partition));
+    assert.equal(copy.log!.endOffset, 2n);
+  });
+}
+
+test('a switch that goes on from an earlier one names the losses of that one too', async () => {
+  const both = await TwoClusters.start();
+  for (const name of ['lost', 'quiet']) await both.createTopic(name);
+  await both.mirror();
+  ok(await both.switch('failover', { topicPattern: 'lost' }));
+  const repeated = ok(await both.switch('failover', { topicPattern: 'lost' }));
+  ok(await both.switch('promote', { topicPattern: 'orders' }));
+  await both.write('orders', 1);
+  assert.match(ok(await both.switch('promote')).warnings.join(), /missing here: orders-0 from offset 10\./);
+  assert.match(repeated.warnings.join(), /Failed over earlier: lost\..*missing/);
+});
+
+test('new producers do not get the ids of producers that the mirror has never seen', async () => {
+  const both = await TwoClusters.start();
+  const newIds = async (node: number) => {
+    const request = { transactionalId: null, transactionTimeoutMs: 1000 };
+    const ids: bigint[] = [];
+    while (ids.length < 3) ids.push((await both.world.ask(node, InitProducerId, request)).producerId);
+    return ids;
+  };
+  await both.mirror();
+  const unseen = await newIds(SOURCE);
+  ok(await both.switch('failover'));
+  for (const id of await newIds(TARGET)) assert.ok(id > unseen.at(-1)!, `${id} after ${unseen}`);
+});
+
+test('a copy keeps the records that the source keeps, and has its own retention after the switch', async () => {
+  const both = await TwoClusters.start();
+  await both.mirror();
+  ok(await both.call('pause'));
+  await configure(both, both.target, 'retention.ms', '1');
+  const log = both.replica('orders').log!;
+  await both.run(log.deleteOldSegments());
+  assert.equal(log.logStartOffset, 0n);
+  ok(await both.switch('failover'));
+  await both.run(log.deleteOldSegments());
+  assert.equal(log.logStartOffset, 11n);
+});
+
+test('a late reversal does not keep a key whose tombstone has expired since the switch', async () => {
+  const both = await TwoClusters.start();
+  await both.createTopic('table', {
+    'cleanup.policy': 'compact',
+    'delete.retention.ms': '1000',
+    'segment.ms': '100',
+    'min.cleanable.dirty.ratio': '0',
+  });
+  await both.write('table', 1);
+  await both.mirror();
+  ok(await both.switch('promote'));
+  const producer = new Producer(both.target);
+  for (const key of ['k', 'a', 'b']) {
+    ok(await both.run(producer.send({ ...first('table'), key: Buffer.from(key), value: null })));
+    await both.world.time.advance(21_000);
+  }
+  ok(await reverse(both));
+  await both.sync();
+  assert.deepEqual(await both.states(both.source), { orders: 'mirroring', table: 'stopped' });
+});
+
+test('an old reversal, repeated by mistake, leaves the primary alone even if its own mirror is deleted', async () => {
+  const both = await TwoClusters.start();
+  await both.mirror();
+  ok(await both.switch('promote'));
+  ok(await reverse(both));
+  ok(await both.switch('promote', {}, both.source));
+  ok(await both.call('delete', {}, both.source));
+  assert.match(String(await reverse(both)), /this cluster was switched to last/);
+  ok(await both.write('orders', 1));
+});
+
+test('leader epochs rise in a failover that comes right after a reversal', async () => {
+  const both = await TwoClusters.start();
+  await both.mirror();
+  ok(await both.switch('promote'));
+  ok(await both.call('reverse', { servers: 'node2:9092' }, both.source));
+  ok(await both.switch('failover', {}, both.source));
+  assert.ok(both.replica('orders', SOURCE).leaderEpoch > both.replica('orders').leaderEpoch);
+});
+
+test('the lag grows while an empty copy cannot be written', async t => {
+  const both = await TwoClusters.start();
+  await both.createTopic('empty');
+  await both.mirror({ topicPattern: 'empty' });
+  t.mock.method(both.replica('empty'), 'underMinIsr', () => 'Too few replicas are in sync');
+  await both.write('empty', 1);
+  await both.world.time.advance(20_000);
+  assert.ok((await both.status()).lagSeconds! >= 19);
+});
+
+test('a record from the future does not hide the lag from a new leader', async () => {
+  const both = await TwoClusters.start();
+  const timestamp = BigInt(both.source.ports.clock.nowMs() + 1_800_000);
+  ok(
+    await both.run(new Producer(both.source).send({ ...first('orders'), key: null, value: null, timestamp })),
+  );
+  await both.mirror();
+  ok(await both.call('pause'));
+  both.world.machine(TARGET).kill();
+  await both.world.time.advance(30_000);
+  await both.world.start();
+  await both.sync();
+  assert.ok((await both.status()).lagSeconds! >= 37);
+});
