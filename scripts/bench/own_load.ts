@@ -206,7 +206,7 @@ function groupByEndpoint(
 }
 
 /** A batch as a producer makes it of records of random capitals. */
-function prepareBatch({ records, recordBytes, compression }: ProducePlan) {
+export function prepareBatch({ records, recordBytes, compression }: ProducePlan) {
   const count = Math.max(
     1,
     Math.min(records, Math.floor(BATCH_BYTES / (recordBytes + RECORD_OVERHEAD_BYTES))),

@@ -1,0 +1,107 @@
+/* The applications that move in a migration. Their settings for the two sites differ only in the address. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { type Command, hasEnded, start } from '../../conformance/runner/children.ts';
+import { javaOptions, librdkafkaOptions, nodeOptions } from '../../conformance/security/logins.ts';
+import { until, within } from '../../conformance/support/wait.ts';
+import { QUICK_JVM, type Site } from './sites.ts';
+import { writeProperties } from './tools.ts';
+
+export const PATIENCE_MS = 180_000;
+const TOPICS = ['orders', 'events'];
+
+export interface Application {
+  readonly name: string;
+  /** The values that it has written or read so far. */
+  readonly values: readonly string[];
+  /** Waits for a condition, and fails if the application exits first. */
+  until(what: string, condition: () => boolean): Promise<void>;
+  stop(): Promise<void>;
+}
+
+export interface Applications {
+  readonly writer: Application;
+  readonly readers: readonly Application[];
+  /** Counts the words of `orders` into `counts`, exactly once. */
+  readonly streams: Application;
+}
+
+interface Toolchain {
+  readonly folder: string;
+  readonly classPath: string;
+  readonly python: string;
+}
+
+const program = (name: string): string => path.join(import.meta.dirname, 'clients', name);
+
+export function startApplications(site: Site, { folder, classPath, python }: Toolchain): Applications {
+  const launch = (name: string, command: Command) =>
+    startApplication(`${name}-on-${site.name}`, command, folder);
+  const address = { 'bootstrap.servers': site.bootstrap };
+  const member = { 'auto.offset.reset': 'earliest', 'isolation.level': 'read_committed' };
+  const java = (main: string, settings: object, args: readonly string[]): Command => {
+    const file = path.join(folder, `${path.basename(main)}.properties`);
+    writeProperties(file, { ...address, ...site.options(javaOptions), ...settings });
+    return { file: 'java', args: [QUICK_JVM, '-XX:+UseSerialGC', '-cp', classPath, main, file, ...args] };
+  };
+  const librdkafka = (name: string, settings: object, args: readonly string[]): Command => ({
+    file: python,
+    args: [
+      program(name),
+      JSON.stringify({ ...address, ...site.options(librdkafkaOptions), ...settings }),
+      ...args,
+    ],
+  });
+  const kafkajs = { bootstrap: site.bootstrap, options: site.options(nodeOptions('ssl', 'scram-sha-512')) };
+  const streams = {
+    'application.id': 'streams',
+    'processing.guarantee': 'exactly_once_v2',
+    'state.dir': path.join(folder, 'state'),
+    'statestore.cache.max.bytes': 0,
+    'commit.interval.ms': 1_000,
+    'repartition.purge.interval.ms': 1_000,
+    'producer.transaction.timeout.ms': 60_000,
+  };
+  return {
+    writer: launch('writer', librdkafka('writer.py', {}, [site.name])),
+    readers: [
+      launch(
+        'java',
+        java(program('Reader.java'), { ...member, 'group.id': 'java', 'group.protocol': 'consumer' }, TOPICS),
+      ),
+      launch('librdkafka', librdkafka('reader.py', { ...member, 'group.id': 'librdkafka' }, TOPICS)),
+      launch('kafkajs', {
+        file: process.execPath,
+        args: ['--import', 'tsx', program('reader.ts'), JSON.stringify(kafkajs), ...TOPICS],
+      }),
+    ],
+    streams: launch('streams', java('StreamsWorker', streams, ['orders', 'profiles', 'counts', 'joined'])),
+  };
+}
+
+function startApplication(name: string, command: Command, folder: string): Application {
+  const log = fs.openSync(path.join(folder, `${name}.log`), 'a');
+  const child = start(command, ['pipe', 'pipe', log]);
+  fs.closeSync(log);
+  const closed = once(child, 'close');
+  const values: string[] = [];
+  createInterface({ input: child.stdout! }).on('line', line => values.push(line));
+  const expectRunning = () => assert.ok(!hasEnded(child), `${name} has exited`);
+  return {
+    name,
+    values,
+    async until(what, condition) {
+      await until(`${name} ${what}`, () => hasEnded(child) || condition(), { timeoutMs: PATIENCE_MS });
+      expectRunning();
+    },
+    async stop() {
+      expectRunning();
+      child.stdin!.end('\n');
+      const [code] = await within(`${name} stops`, closed, PATIENCE_MS);
+      assert.equal(code, 0, `${name} has failed`);
+    },
+  };
+}

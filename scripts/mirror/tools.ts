@@ -1,0 +1,34 @@
+/* The tools that the migration test and the mirror benchmark share. */
+import { execFile } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import type { Workshop } from '../../conformance/runner/toolchain.ts';
+
+const ROOT = path.resolve(import.meta.dirname, '../..');
+export const PROGRAM = path.join(ROOT, 'bin/odradek');
+
+export const progress = (text: string): void =>
+  console.error(`${process.uptime().toFixed(0).padStart(4)} s  ${text}`);
+
+export const workshopIn = (folder: string): Workshop => ({
+  cache: path.join(ROOT, 'conformance/.cache'),
+  logPath: path.join(folder, 'build.log'),
+  progress,
+});
+
+/** Runs the built command and returns its output. Rejects with its message if it fails. */
+export async function odradek(args: readonly string[]): Promise<string> {
+  return (await promisify(execFile)(PROGRAM, args, { maxBuffer: 2 ** 28 })).stdout;
+}
+
+/** @returns the file */
+export function writeProperties(file: string, settings: Readonly<Record<string, unknown>>): string {
+  fs.writeFileSync(
+    file,
+    Object.entries(settings)
+      .map(([key, value]) => `${key}=${value}\n`)
+      .join(''),
+  );
+  return file;
+}
