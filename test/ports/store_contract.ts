@@ -10,7 +10,7 @@ const MIB = 1024 * 1024;
 
 export const kindOf = (result: unknown) => (result as StoreFailure | undefined)?.kind;
 
-export async function* chunksOf(...chunks: (Uint8Array | Failure | Error)[]) {
+async function* chunksOf(...chunks: (Uint8Array | Failure | Error)[]) {
   for (const chunk of chunks) {
     if (chunk instanceof Error) throw chunk;
     yield chunk;

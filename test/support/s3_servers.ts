@@ -52,7 +52,7 @@ const ARGUMENTS = {
 
 type Program = keyof typeof ARGUMENTS;
 
-export interface S3Server {
+interface S3Server {
   /** An empty prefix, with the keys. */
   readonly location: S3Location;
   /** The same for `backup.url`, which takes the keys from {@link S3_ENVIRONMENT}. */

@@ -2,7 +2,7 @@ import type { BenchCluster, BenchEngine } from '../bench_cluster.ts';
 import { quantile } from '../report.ts';
 import type { WarmUp } from './warm_up.ts';
 
-export interface Row {
+interface Row {
   readonly title: string;
   readonly p50Ms?: number;
   readonly p99Ms?: number;
