@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { alterConfigs } from '../../src/client/admin/configs.ts';
-import { addPartitions } from '../../src/client/admin/topics.ts';
+import { deleteRecords } from '../../src/client/admin/records.ts';
+import { addPartitions, deleteTopics } from '../../src/client/admin/topics.ts';
 import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { InitProducerId } from '../../src/messages/22_init_producer_id.ts';
-import { asPartitionIndex } from '../../src/model/ids.ts';
+import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
 import { first, ok, SOURCE, TARGET, TwoClusters } from './two_clusters.ts';
 
 /* Ways in which a mirror could lose records without saying so. */
@@ -80,7 +81,7 @@ test('a copy keeps the records that the source keeps, and has its own retention 
   assert.equal(log.logStartOffset, 11n);
 });
 
-test('a late reversal does not keep a key whose tombstone has expired since the switch', async () => {
+test('a late reversal copies topics again whose records or tombstones have expired, and names those that it leaves out', async () => {
   const both = await TwoClusters.start();
   await both.createTopic('table', {
     'cleanup.policy': 'compact',
@@ -89,16 +90,49 @@ test('a late reversal does not keep a key whose tombstone has expired since the 
     'min.cleanable.dirty.ratio': '0',
   });
   await both.write('table', 1);
+  await both.createTopic('gone');
+  await both.createTopic('idle', { 'cleanup.policy': 'compact', 'delete.retention.ms': '1000' });
+  await both.write('idle', 1);
   await both.mirror();
   ok(await both.switch('promote'));
   const producer = new Producer(both.target);
   for (const key of ['k', 'a', 'b']) {
     ok(await both.run(producer.send({ ...first('table'), key: Buffer.from(key), value: null })));
-    await both.world.time.advance(21_000);
+    await both.world.time.advance(2_000);
   }
-  ok(await reverse(both));
+  await both.run(deleteRecords(both.target, [{ ...first('orders'), offset: asOffset(11n) }]));
+  ok(await both.run(deleteTopics(both.target, ['gone'])));
+  await both.createTopic('new');
+  const names = ['idle', 'orders', 'table'];
+  const before = names.map(name => both.replica(name, SOURCE).topicId);
+  const { warnings } = ok(await reverse(both));
   await both.sync();
-  assert.deepEqual(await both.states(both.source), { orders: 'mirroring', table: 'stopped' });
+  assert.deepEqual(await both.states(both.source), {
+    idle: 'mirroring',
+    orders: 'mirroring',
+    table: 'mirroring',
+  });
+  assert.deepEqual(
+    names.filter(name => before.includes(both.replica(name, SOURCE).topicId)),
+    ['idle'],
+  );
+  assert.match(warnings.join(), /tombstones of orders.* table .*Not reversed.*: gone.* new\./);
+});
+
+test("a stopped copy does not take the source's settings", async () => {
+  const both = await TwoClusters.start();
+  const source = both.world.machine(SOURCE);
+  const olderDisk = source.disk.copy();
+  await both.write('orders', 5);
+  await both.mirror();
+  source.kill();
+  source.disk = olderDisk;
+  await both.world.start();
+  await both.sync();
+  await configure(both, both.source, 'cleanup.policy', 'compact');
+  await both.sync();
+  assert.equal(both.replica('orders').config.cleanupPolicy.compact, false);
+  assert.match(String(await both.switch('promote')), /mirror failover m --topics orders/);
 });
 
 test('an old reversal, repeated by mistake, leaves the primary alone even if its own mirror is deleted', async () => {

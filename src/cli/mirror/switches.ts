@@ -86,6 +86,8 @@ async function describeCuts(client: ClusterClient, call: MirrorCall): Promise<st
   return topics.flatMap(({ queries, topic }) => {
     const cuts = queries.flatMap(query => {
       const end = ends.get(partitionKey(query))!;
+      if (!failed(end) && end.offset === 0n && query.from < 0n)
+        return `partition ${query.partition}: empty, but not part of the switch`;
       if (failed(end) || query.from < 0n) return `partition ${query.partition}: unknown`;
       return end.offset > query.from
         ? `partition ${query.partition}: offsets ${query.from} to ${end.offset - 1n}`

@@ -171,7 +171,7 @@ function discard(
   if (kept === undefined) {
     return refuse(
       entry.name,
-      'it has records that the source lacks, and the trash is off. Save them and delete the topic, or turn the trash on.',
+      'the source does not continue it, and the trash is off. Save its records and delete the topic, or turn the trash on.',
     );
   }
   return [metadataRecord('RemoveTopicRecord', 0, { topicId: topic.id }), ...kept, forget];

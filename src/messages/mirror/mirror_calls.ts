@@ -133,7 +133,8 @@ const PARTITION_REPORT = {
   lagMs: int64('0+'),
   /** Whether the source has just answered, and its log continues this one. */
   isConnected: bool('0+'),
-  hasOpenTransaction: bool('0+'),
+  /** The first offset of the oldest open transaction; -1 if none is open. */
+  transactionOffset: int64('0+'),
   highestProducerId: int64('0+'),
   /** Empty unless the partition is stopped. */
   stopReason: string('0+'),

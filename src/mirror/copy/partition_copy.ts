@@ -285,7 +285,7 @@ export class PartitionCopy {
       sourceOffset: this.#sourceEnd,
       lagMs: BigInt(Math.round(lagMs)),
       isConnected,
-      hasOpenTransaction: oldestTransaction !== undefined,
+      transactionOffset: oldestTransaction?.firstOffset ?? -1n,
       highestProducerId,
       stopReason,
       problem: stopReason === '' ? this.#problem : stopText(stopReason),

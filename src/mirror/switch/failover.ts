@@ -71,7 +71,7 @@ function* lossesOf(topics: readonly TopicReport[]): Iterable<string> {
     yield `More may be missing in ${listed(unknown, 10)}: not all leaders have reported.`;
   const stopped = named(({ stopReason }) => stopReason !== '');
   if (stopped !== '') yield `These partitions had stopped, and may differ from the source: ${stopped}.`;
-  const open = named(({ hasOpenTransaction }) => hasOpenTransaction);
+  const open = named(({ transactionOffset }) => transactionOffset >= 0n);
   if (open !== '') yield `Open transactions are aborted in ${open}.`;
   yield 'The last transactions may be torn: committed in one partition, and aborted or missing in another. Groups go on from their last copied offsets, and may read records again.';
 }

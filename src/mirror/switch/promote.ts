@@ -25,7 +25,7 @@ import { type Selection, sealTopics, selectTopics } from './seal_topics.ts';
  */
 
 /** The time for which the source must get no records. */
-const QUIET_MS = 3_000;
+export const QUIET_MS = 3_000;
 
 /** By `topic-partition`. */
 type Ends = ReadonlyMap<string, bigint>;
@@ -152,7 +152,10 @@ async function findLateRecords(round: SyncRound, topics: readonly string[], ends
 }
 
 /** Refuses topics that can never be equal to the source's. */
-function checkIntact({ sourceTopics }: SyncRound, topics: readonly TopicReport[]): Failure | undefined {
+function checkIntact(
+  { mirror, sourceTopics }: SyncRound,
+  topics: readonly TopicReport[],
+): Failure | undefined {
   for (const { name, partitions, sourceTopicId } of topics) {
     const atSource = sourceTopics.get(name);
     const isGone = atSource === undefined || isOtherTopic(sourceTopicId, atSource.topicId);
@@ -161,7 +164,7 @@ function checkIntact({ sourceTopics }: SyncRound, topics: readonly TopicReport[]
       : partitions.find(({ stopReason }) => stopReason !== '')?.problem;
     if (why === undefined) continue;
     return refuse(
-      `${name} has stopped, because ${why}. Delete the topic in this cluster, or keep it as it is with "odradek mirror failover NAME --topics ${name}".`,
+      `${name} has stopped, because ${why}. Delete the topic in this cluster, or keep it as it is with "odradek mirror failover ${mirror.name} --topics ${name}". "odradek mirror status ${mirror.name}" lists all stopped topics.`,
     );
   }
   return undefined;

@@ -3,12 +3,16 @@ import type { MirrorAnswer, MirrorRequest, TopicReport } from '../../messages/mi
 import { importOwner, isSwitched, type Mirror } from '../../metadata/image/mirror_image.ts';
 import { mirroredTopics } from '../../metadata/mirror_rules.ts';
 import { importOf, lastImportOf } from '../../metadata/topic_import.ts';
+import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { isInternalTopic } from '../../model/topic_name.ts';
 import { checkPatterns, store, withNewMirror } from '../definitions.ts';
 import { basedOn, type MirrorParts, mapLimited } from '../mirror_parts.ts';
+import { matcherOf } from '../name_pattern.ts';
 import { gatherTopics, reportOf } from '../reports.ts';
 import type { SyncRound } from '../sync/sync_topics.ts';
+import { findOutdatedTopics } from './outdated_topics.ts';
 
 /*
  * Makes the old source the standby. The other cluster's mirror tells where each partition was switched. The topics here
@@ -71,15 +75,17 @@ function wasSwitchedBack({ mirror, parts, sourceTopics }: SyncRound, { name }: T
 }
 
 async function adoptTopics(
-  { mirror, parts, sourceTopics }: SyncRound,
+  round: SyncRound,
   { isDryRun, topics }: { readonly topics: readonly TopicReport[]; readonly isDryRun: boolean },
 ): Promise<MirrorAnswer | Failure> {
+  const { mirror, parts, sourceTopics } = round;
   const { configs, topics: local } = parts.image();
   // A repeated reversal leaves the topics alone that it has adopted already.
   const isAdopted = (name: string) => importOf(configs, name)?.state === 'importing';
   const own = topics.filter(
     ({ name, sourceTopicId }) => local.byName(name)?.id === sourceTopicId && !isAdopted(name),
   );
+  const warnings = await warningsOf(round, own);
   const adopted = await mapLimited(
     isDryRun ? [] : own,
     ({ name, sinceMs, sourceTopicId, switchOffsets, topicId }) =>
@@ -98,15 +104,37 @@ async function adoptTopics(
   return (
     adopted.find(failed) ?? {
       topics: own.map(({ name }) => name),
+      warnings,
       mirrors: [{ ...reportOf(parts.image(), mirror, NO_PROGRESS), topics: own }],
     }
   );
 }
 
+async function warningsOf(round: SyncRound, reversed: readonly TopicReport[]): Promise<string[]> {
+  const { outdated } = await findOutdatedTopics(round, reversed);
+  const { configs, topics } = round.parts.image();
+  const names = new Set(reversed.map(({ name }) => name));
+  const left = Array.from(topics.all(), ({ name }) => name)
+    .filter(name => !names.has(name) && !isInternalTopic(name) && importOf(configs, name) === undefined)
+    .filter(matcherOf(round.mirror.topicPattern))
+    .sort();
+  const warnings: string[] = [];
+  if (outdated.size > 0)
+    warnings.push(
+      `Records or tombstones of ${listed([...outdated], 10)} may have expired in the other cluster since the switch. These topics go to the trash, and are copied again.`,
+    );
+  if (left.length > 0)
+    warnings.push(
+      `Not reversed, because the other cluster has no copy of them: ${listed(left, 10)}. They stay writable here. Save their records and delete them, or topics with these names get no standby.`,
+    );
+  return warnings;
+}
+
 const NO_PROGRESS = { offsetsAgeMs: -1n, problems: [], partitionsOf: () => [] };
 
 /** Decides about the topics that a reversal has made read-only. @returns the problems */
-export async function settleReversal({ mirror, parts }: SyncRound): Promise<string[]> {
+export async function settleReversal(round: SyncRound): Promise<string[]> {
+  const { mirror, parts } = round;
   if (!mirroredTopics(parts.image(), mirror.name).some(({ state }) => state === 'reversing')) return [];
   const ready = (await gatherTopics(parts, mirror)).filter(
     ({ partitionCount, partitions, state }) =>
@@ -114,12 +142,14 @@ export async function settleReversal({ mirror, parts }: SyncRound): Promise<stri
       partitions.length === partitionCount &&
       partitions.every(each => each.highWatermark === each.endOffset),
   );
-  const answers = await mapLimited(ready, ({ name, partitions, switchOffsets, topicId }) => {
+  const { outdated, unknown } = await findOutdatedTopics(round, ready);
+  const answers = await mapLimited(ready, async ({ name, partitions, switchOffsets, topicId }) => {
+    if (unknown.has(name)) return unknown.get(name);
     const hasLaterRecords = partitions.some(
       ({ endOffset, index }) => endOffset > (switchOffsets[index] ?? -1n),
     );
-    return parts.askController({
-      operation: hasLaterRecords ? 'discard' : 'keep',
+    return await parts.askController({
+      operation: outdated.has(name) || hasLaterRecords ? 'discard' : 'keep',
       ...basedOn(mirror),
       topic: name,
       topicId,

@@ -65,8 +65,12 @@ export async function sealTopics(
   const unseenIds = BigInt(Math.floor(UNSEEN_PRODUCER_IDS * (1 + parts.ports.random.fraction())));
   const seal = ({ name, partitionCount, partitions, state, topicId }: TopicReport) => {
     const switchOffsets = Array.from({ length: partitionCount }, () => -1n);
-    for (const { highWatermark, index, stopReason } of partitions)
-      if (stopReason === '' && state === 'mirroring') switchOffsets[index] = highWatermark;
+    for (const { highWatermark, index, stopReason, transactionOffset } of partitions) {
+      // The source may commit a transaction that a failover aborts.
+      const isTorn = !isPlanned && transactionOffset >= 0n && transactionOffset < highWatermark;
+      if (stopReason === '' && state === 'mirroring')
+        switchOffsets[index] = isTorn ? transactionOffset : highWatermark;
+    }
     return parts.askController({
       operation: 'seal',
       ...basedOn(mirror),

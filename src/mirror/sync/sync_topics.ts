@@ -9,6 +9,7 @@ import { ZERO_UUID } from '../../model/uuid.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { basedOn, type MirrorParts, mapLimited } from '../mirror_parts.ts';
 import { matcherOf } from '../name_pattern.ts';
+import { gatherTopics } from '../reports.ts';
 import { isOtherTopic, type SourceTopic } from '../source/source_client.ts';
 import { configChanges, KEEP_EVERYTHING, readTopicConfigs, topicDefaults } from './topic_configs.ts';
 
@@ -62,6 +63,7 @@ export async function syncTopics(round: SyncRound): Promise<{ failures: string[]
   if (failed(described)) return { failures: [described.message], warnings: [] };
   const defaults = topicDefaults(parts.node);
   const unread: string[] = [];
+  let stopped: Promise<ReadonlySet<string>> | undefined;
   const results = await mapLimited(followed, async ({ highestEpoch, name, partitionCount, topicId }) => {
     const image = parts.image();
     const local = image.topics.byName(name);
@@ -70,7 +72,11 @@ export async function syncTopics(round: SyncRound): Promise<{ failures: string[]
     if (failed(entries)) unread.push(name);
     const own = image.configs.of({ type: ConfigResourceType.TOPIC, name });
     const fallback = local === undefined ? KEEP_EVERYTHING : [];
-    const configs = failed(entries) ? fallback : configChanges(entries, { defaults, own });
+    let configs = failed(entries) ? fallback : configChanges(entries, { defaults, own });
+    if (local !== undefined && configs.length > 0) {
+      stopped ??= stoppedTopics(round);
+      if ((await stopped).has(name)) configs = [];
+    }
     const hasGrown =
       partitionCount > (local?.partitions.length ?? 0) ||
       highestEpoch > (image.configs.mirrors.topics.get(name)?.sourceEpoch ?? 0);
@@ -94,6 +100,16 @@ export async function syncTopics(round: SyncRound): Promise<{ failures: string[]
       ...(unread.length > 0 ? [unreadConfigsText(unread)] : []),
     ],
   };
+}
+
+/** A stopped copy may be the only place with some records, so the source's settings must not remove them. */
+async function stoppedTopics({ mirror, parts }: SyncRound): Promise<ReadonlySet<string>> {
+  const topics = await gatherTopics(parts, mirror);
+  return new Set(
+    topics
+      .filter(({ partitions }) => partitions.some(({ stopReason }) => stopReason !== ''))
+      .map(({ name }) => name),
+  );
 }
 
 /** Removes the entries of topics that neither cluster has. */
