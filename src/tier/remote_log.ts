@@ -3,7 +3,10 @@ import type { AbortedTransaction } from '../log/indexes/transaction_index.ts';
 import { LEADER_EPOCH_FORMAT } from '../log/leader_epochs.ts';
 import type { LogRead } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
+import { applyToProducers } from '../log/producers/batch_effects.ts';
+import type { ProducerEntry } from '../log/producers/producer_entry.ts';
 import { decodeProducerSnapshot } from '../log/producers/producer_snapshot.ts';
+import { ProducerState } from '../log/producers/producer_state.ts';
 import type { ReadBounds } from '../log/segments/tail_cache.ts';
 import type {
   LocalStart,
@@ -213,7 +216,10 @@ export class RemoteLog implements RemotePart {
     let found: readonly AbortedTransaction[] = [];
     for (let offset = markersFrom; ; ) {
       const isLocal = () => offset >= this.#log.localLogStartOffset;
+      const wasLacking = this.#log.tiering.lacksProducers;
       const local = isLocal() ? yield* need(this.#log.localAborts(offset, endOffset)) : undefined;
+      if (local !== undefined && (wasLacking || this.#log.tiering.lacksProducers))
+        yield unavailable('The producer snapshot at the local log start is lost, and is being rebuilt');
       if (local !== undefined && isLocal()) return found.concat(local);
       const extent = yield* this.#extentAt(offset);
       found = found.concat(yield* this.#abortsIn(extent, offset, endOffset));
@@ -324,6 +330,26 @@ export class RemoteLog implements RemotePart {
       return reader.invalid('indexes', 'its leader epochs or its producer snapshot are damaged');
     const offset = segment.endOffset;
     return { offset, producerSnapshot, epochs: epochs.filter(({ startOffset }) => startOffset < offset) };
+  }
+
+  /** The producer state at a remote offset or at the local log start, from the last remote snapshot and the batches after it. */
+  async producersAt(upTo: Offset): Promise<ProducerState | Failure> {
+    const { logStartOffset } = this.#log;
+    const last = this.extents
+      .from(logStartOffset)
+      .findLast(({ endOffset, segment }) => endOffset <= upTo && endOffset === segment.endOffset);
+    const start = last && (await this.#run(this.#stateAfter(last.segment)));
+    if (failed(start)) return start;
+    const state = new ProducerState(start?.offset ?? logStartOffset);
+    if (start !== undefined) state.restore(decodeProducerSnapshot(start.producerSnapshot) as ProducerEntry[]);
+    while (state.endOffset < upTo) {
+      const read = await this.read(state.endOffset, { maxBytes: BLOCK_BYTES, upTo, minOneBatch: true });
+      if (failed(read)) return read;
+      for (const batch of splitBatches(Buffer.concat(read.chunks)).batches)
+        applyToProducers(batch, state, () => {});
+      if (read.sizeBytes === 0) state.endOffset = upTo;
+    }
+    return state;
   }
 
   get files(): readonly RemoteFile[] {

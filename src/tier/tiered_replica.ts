@@ -38,7 +38,7 @@ type Result = Promise<Failure | undefined>;
  * unavailable. Four tasks run independently, so that a slow store does not stop retention:
  *
  * - `review`: the leader raises the log start.
- * - `release`: every replica deletes the local copies that it finds in the store.
+ * - `release`: every replica deletes the local copies that it finds in the store. It restores a lost producer snapshot first.
  * - `copy`: the leader uploads closed segments below the last stable offset, in order.
  * - `delete`: the leader deletes remote segments that no replica needs.
  */
@@ -213,6 +213,10 @@ export class TieredReplica {
     const isCurrent = () =>
       this.#isOpen && this.#partition.config.remoteStorageEnable && log.truncationCount === truncationCount;
     if (!isCurrent()) return undefined;
+    if (log.tiering.lacksProducers) {
+      const state = await this.#remote.producersAt(localLogStartOffset);
+      return failed(state) ? state : log.tiering.restoreProducers(state, truncationCount);
+    }
     let end = this.#releasableEnd(local);
     const { needsRoom } = this;
     this.needsRoom = false;
@@ -223,7 +227,7 @@ export class TieredReplica {
       if (failure !== undefined) end = startOffset;
     }
     await reviewSlots.run(async () => {
-      if (!isCurrent()) return;
+      if (!isCurrent() || log.tiering.lacksProducers) return;
       this.#remote.release(end);
       if (end > localLogStartOffset) await parts.deleteOldSegments(log);
       this.#remote.release(asOffset(0n));
@@ -289,9 +293,11 @@ export class TieredReplica {
     const before = stamp();
     const isCurrent = () =>
       this.#copies &&
+      !log.tiering.lacksProducers &&
       this.#partition.role === role &&
       stamp() === before &&
       log.localLogStartOffset <= startOffset;
+    if (!isCurrent()) return undefined;
     const stateAtEnd = await log.tiering.stateAt(endOffset);
     if (stateAtEnd === undefined || failed(stateAtEnd)) return stateAtEnd;
     const sizeBytes = await log.tiering.restOfSegment(startOffset);

@@ -13,26 +13,29 @@ import type { Segment } from '../segments/segment.ts';
  * Rebuilds the indexes, the producer state and its snapshots from the segment with `offset` on, after records were
  * repaired that the recovery had to skip. Appends go on meanwhile. To be run exclusively. After an error the log has
  * failed, and the next start does the work.
+ * @param known the producer state at the start of that segment, in place of its snapshot
  */
-export async function replayFrom(core: LogCore, offset: Offset): Promise<void> {
+export async function replayFrom(core: LogCore, offset: Offset, known?: ProducerState): Promise<void> {
   for (const place of core.damage.places) place.substitutes = undefined;
   try {
     await core.persistence.storeClosed();
-    await replay(core, core.segments.floor(offset) ?? core.segments.first);
+    await replay(core, core.segments.floor(offset) ?? core.segments.first, known);
   } catch (error) {
     core.fail(error);
   }
 }
 
-async function replay(core: LogCore, first: Segment): Promise<void> {
+async function replay(core: LogCore, first: Segment, known: ProducerState | undefined): Promise<void> {
   const { environment, segments, snapshots, persistence } = core;
-  const producers = await loadProducers(environment, {
-    clock: core.services.clock,
-    segments: segments.all.slice(0, segments.all.indexOf(first) + 1),
-    snapshots,
-    endOffset: first.baseOffset,
-    producerIdExpirationMs: core.options.producerIdExpirationMs(),
-  });
+  const producers =
+    known ??
+    (await loadProducers(environment, {
+      clock: core.services.clock,
+      segments: segments.all.slice(0, segments.all.indexOf(first) + 1),
+      snapshots,
+      endOffset: first.baseOffset,
+      producerIdExpirationMs: core.options.producerIdExpirationMs(),
+    }));
   const bases = new Set(segments.all.map(({ baseOffset }) => baseOffset));
   const stale = new Set(snapshots.filter(offset => offset > first.baseOffset && !bases.has(offset)));
   for (const offset of stale) environment.disk.remove(snapshotPath(environment, offset));

@@ -1,10 +1,12 @@
 import type { Failure } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
+import { replayFrom } from '../damage/replay.ts';
 import type { LogCore } from '../log_core.ts';
 import { isMissingFile } from '../log_reader.ts';
 import { LogTruncation } from '../log_truncation.ts';
 import { loadProducers } from '../producers/producer_loader.ts';
 import { encodeProducerSnapshot } from '../producers/producer_snapshot.ts';
+import type { ProducerState } from '../producers/producer_state.ts';
 import { lastOffsetAt } from '../segments/batch_headers.ts';
 import { scanHeadersNow } from '../segments/batch_scan.ts';
 import type { LocalStart, RemotePart } from './remote_part.ts';
@@ -91,6 +93,26 @@ export class LogTiering {
         epochs: epochs.entries.filter(({ startOffset }) => startOffset < offset),
         producerSnapshot: encodeProducerSnapshot(producers),
       };
+    });
+  }
+
+  /** Whether the snapshot at the first segment is gone. The local indexes may then lack transactions that began in the tier. */
+  get lacksProducers(): boolean {
+    const { hasRemoteRecords, localLogStartOffset, snapshots } = this.#core;
+    return hasRemoteRecords && !snapshots.includes(localLogStartOffset);
+  }
+
+  /** Rebuilds the local indexes from the state at the first segment. Its snapshot comes last, so a crash repeats the work. */
+  restoreProducers(state: ProducerState, truncationCount: number): Promise<Failure | undefined> {
+    const core = this.#core;
+    return core.exclusively(async () => {
+      const { endOffset, producers } = state;
+      if (core.truncationCount !== truncationCount || endOffset !== core.segments.first.baseOffset)
+        return undefined;
+      const snapshot = encodeProducerSnapshot(producers);
+      await replayFrom(core, endOffset, state);
+      if (core.failure === undefined) await core.persistence.storeStart(endOffset, snapshot);
+      return core.failure;
     });
   }
 
