@@ -9,6 +9,9 @@ image:
   # Names of Secrets.
   pullSecrets: []
 
+# The name of the Service and the StatefulSet. A change after the installation starts an empty cluster on new volumes.
+fullnameOverride: ""
+
 # The number of brokers. A node's id is the number of its pod.
 replicas: 3
 # The first pods are also controllers. Their number cannot change after the installation.
@@ -90,7 +93,7 @@ podSecurityContext:
   seccompProfile:
     type: RuntimeDefault
 
-# The pause between two pods of a rolling update, in which clients and DNS caches learn the new address.
+# The least time from a pod's start to its readiness. DNS caches learn its new address before the next pod stops.
 minReadySeconds: 30
 terminationGracePeriodSeconds: 120
 clusterDomain: cluster.local

@@ -106,6 +106,13 @@ test('the templates have no random values, and refuse wrong ones', async () => {
   await assert.rejects(helm('template', 'replicas=2'), /at least controllers/);
   await assert.rejects(helm('template', 'external.enabled=true'), /auth.existingSecret/);
   await assert.rejects(helm('template', ...SECURED, 'external.type=LoadBalancer'), /external.hosts/);
+  await assert.rejects(helm('template', ...SECURED, 'external.firstNodePort=32766'), /room for 3 ports/);
+  await assert.rejects(helm('template', 'tls.combinedKey=both.pem'), /tls.existingSecret/);
+  await assert.rejects(helm('template', 'podLabels.app\\.kubernetes\\.io/name=z'), /podLabels/);
+  await assert.rejects(helm('template --set-json=config.a=9223372036854775807'), /in quotes/);
+  assert.match(await helm('template', 'podLabels.a=1'), /"a": "1"/);
+  assert.match(await helm('template', 'fullnameOverride=log'), /serviceName: log-nodes/);
+  assert.match(rendered, /initialDelaySeconds: 30/);
 });
 
 test('three nodes start under the restricted profile, and one may be evicted', async () => {

@@ -1,6 +1,7 @@
 {{/* The name leaves room for the suffixes of Services, pods and revisions. */}}
 {{- define "odradek.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-odradek" .Release.Name) (contains "odradek" .Release.Name) -}}
+{{- $name = default $name .Values.fullnameOverride -}}
 {{- if gt (len $name) 48 -}}
 {{- $name = printf "%s-%s" (trunc 39 $name) (sha256sum $name | trunc 8) -}}
 {{- end -}}
@@ -34,6 +35,16 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 
+{{/* Labels and annotations must be strings, but --set makes numbers and booleans. */}}
+{{- define "odradek.strings" -}}
+{{- $lines := list -}}
+{{- range $key, $value := . -}}
+{{- $text := ternary $value (toJson $value) (kindIs "string" $value) -}}
+{{- $lines = append $lines (printf "%q: %q" $key $text) -}}
+{{- end -}}
+{{ join "\n" $lines }}
+{{- end -}}
+
 {{/* Refuses values that would lose data, stop writes or open the cluster by accident. */}}
 {{- define "odradek.validate" -}}
 {{- $replicas := int .Values.replicas -}}
@@ -44,8 +55,26 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if and .enabled (not $.Values.auth.existingSecret) (not .allowAnonymous) -}}
 {{- fail "external.enabled would let anyone read and change everything: set auth.existingSecret, or external.allowAnonymous=true" -}}
 {{- end -}}
+{{- /* A first port beyond the default range means that the cluster has its own range. */ -}}
+{{- $lastPort := ternary 32767 65535 (le (int .firstNodePort) 32767) -}}
+{{- if and .enabled (eq .type "NodePort") (gt (add .firstNodePort $replicas -1) $lastPort) -}}
+{{- fail (printf "external.firstNodePort must leave room for %d ports up to %d: lower it" $replicas $lastPort) -}}
+{{- end -}}
 {{- if and .enabled (or .hosts (eq .type "LoadBalancer")) (lt (len .hosts) $replicas) -}}
 {{- fail (printf "external.hosts must have a name or address for each of the %d brokers" $replicas) -}}
+{{- end -}}
+{{- end -}}
+{{- if and .Values.tls.combinedKey (not .Values.tls.existingSecret) -}}
+{{- fail "tls.combinedKey alone leaves TLS off: set tls.existingSecret too" -}}
+{{- end -}}
+{{- range $key, $_ := include "odradek.selector" . | fromYaml -}}
+{{- if hasKey $.Values.podLabels $key -}}
+{{- fail (printf "podLabels must not have %s: the chart selects its pods by it" $key) -}}
+{{- end -}}
+{{- end -}}
+{{- range $key, $value := .Values.config -}}
+{{- if and (kindIs "float64" $value) (ge (float64 $value) 9007199254740992.0) -}}
+{{- fail (printf "Helm rounds the large number of %s in config: put it in quotes" $key) -}}
 {{- end -}}
 {{- end -}}
 {{- range list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "http.listeners" "log.dir" "log.dirs" "controller.quorum.voters" "num.brokers" -}}

@@ -11,7 +11,7 @@ metadata:
     {{- include "odradek.labels" $ | nindent 4 }}
   {{- with .annotations }}
   annotations:
-    {{- toYaml . | replace "%ID%" (toString $id) | nindent 4 }}
+    {{- include "odradek.strings" . | replace "%ID%" (toString $id) | nindent 4 }}
   {{- end }}
 spec:
   type: {{ .type }}

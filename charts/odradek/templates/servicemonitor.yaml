@@ -7,7 +7,7 @@ metadata:
   labels:
     {{- include "odradek.labels" $ | nindent 4 }}
     {{- with .Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
+    {{- include "odradek.strings" . | nindent 4 }}
     {{- end }}
 spec:
   selector:

@@ -15,7 +15,6 @@ spec:
   replicas: {{ .Values.replicas }}
   # A quorum needs several pods at once. Updates still go one by one.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
     matchLabels:
       {{- include "odradek.selector" . | nindent 6 }}
@@ -24,12 +23,12 @@ spec:
       labels:
         {{- include "odradek.selector" . | nindent 8 }}
         {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
+        {{- include "odradek.strings" . | nindent 8 }}
         {{- end }}
       annotations:
         checksum/config: {{ print (include "odradek.properties" .) (include "odradek.start" .) | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
+        {{- include "odradek.strings" . | nindent 8 }}
         {{- end }}
     spec:
       # A Service named kafka would set variables that look like settings.
@@ -118,6 +117,10 @@ spec:
             failureThreshold: 12
           readinessProbe:
             httpGet: { path: /health/caught-up, port: http, scheme: {{ $scheme }} }
+            {{- if gt (int .Values.replicas) 1 }}
+            # Evictions ignore a StatefulSet's minReadySeconds. So do updates of Parallel pods in many Kubernetes versions.
+            initialDelaySeconds: {{ .Values.minReadySeconds }}
+            {{- end }}
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
