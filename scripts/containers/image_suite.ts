@@ -42,7 +42,8 @@ test('a node without settings runs read-only, not as root, and stops cleanly as 
     'nc -vz localhost PORT',
   ]) {
     await podman('exec', node, 'sh', '-c', check.replace('PORT', '9092'));
-    await assert.rejects(podman('exec', node, 'sh', '-c', check.replace('PORT', '9099')), check);
+    const closed = check.startsWith('nc') ? '9099' : '9099 -X default.api.timeout.ms=1000';
+    await assert.rejects(podman('exec', node, 'sh', '-c', check.replace('PORT', closed)), check);
   }
   await podman('stop', node);
   assert.equal(await podman('wait', node), '0');

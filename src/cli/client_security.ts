@@ -3,12 +3,14 @@ import { failed } from '../model/failure.ts';
 import type { ClientSecurity, SaslLogin } from '../model/security.ts';
 import { clientLogin, TOKEN_KEYS } from '../settings/client_login.ts';
 import { ALLOWED_URLS, allowedUrlsIn } from '../settings/identity_address.ts';
+import { clientConfigIn } from '../settings/jaas_file.ts';
 import type { Environment } from '../settings/java_properties.ts';
 import { splitList } from '../settings/setting.ts';
 import { TLS_SETTINGS } from '../settings/tables/tls.ts';
 import { clientTls } from '../settings/tls_settings.ts';
 import { readValues } from '../settings/values.ts';
 import { Misuse } from './exit_codes.ts';
+import { readJaasFile } from './read_jaas_file.ts';
 
 const PROTOCOL = 'security.protocol';
 const MECHANISM = 'sasl.mechanism';
@@ -62,9 +64,15 @@ export function readClientSecurity(
 function readLogin(texts: ReadonlyMap<string, string>, environment: Environment): SaslLogin | Misuse {
   const mechanism = texts.get(MECHANISM) ?? '';
   const [username, password] = [texts.get(USERNAME), texts.get(PASSWORD)];
+  const hasOwnLogin = [JAAS, USERNAME, TOKEN_KEYS.endpointUrl].some(key => texts.has(key));
+  const file = hasOwnLogin ? undefined : readJaasFile(environment);
+  if (failed(file)) return new Misuse(file.message);
+  const source = file === undefined ? JAAS : `KafkaClient in ${file.name}`;
+  const jaasConfig = file === undefined ? texts.get(JAAS) : clientConfigIn(file);
+  if (failed(jaasConfig)) return new Misuse(`${source} is not valid: ${jaasConfig.message}`);
   const login = clientLogin({
     mechanism,
-    jaasConfig: texts.get(JAAS),
+    jaasConfig,
     credentials: username === undefined || password === undefined ? undefined : { username, password },
     allowedUrls: splitList(texts.get(ALLOWED_URLS) ?? allowedUrlsIn(environment) ?? ''),
     textOf: key => texts.get(key),
@@ -73,6 +81,6 @@ function readLogin(texts: ReadonlyMap<string, string>, environment: Environment)
   return new Misuse(
     login.code === Errors.UNSUPPORTED_SASL_MECHANISM
       ? `${MECHANISM} is "${mechanism}", but ${login.message}`
-      : `${JAAS} is not valid: ${login.message}. Or set ${USERNAME} and ${PASSWORD}`,
+      : `${source} is ${jaasConfig === undefined ? 'missing' : 'not valid'}: ${login.message}. Or set ${USERNAME} and ${PASSWORD}`,
   );
 }

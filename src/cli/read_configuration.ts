@@ -1,6 +1,5 @@
 import fs from 'node:fs';
 import os from 'node:os';
-import path from 'node:path';
 import process from 'node:process';
 import { providerHost } from '../io/provider_host.ts';
 import { Errors } from '../model/error_codes.ts';
@@ -14,9 +13,8 @@ import {
 import { mountedFile } from '../settings/container/image_paths.ts';
 import { imageOnlyWarnings } from '../settings/container/image_settings.ts';
 import { firstAdmin } from '../settings/first_admin.ts';
-import { jaasFileIn } from '../settings/jaas_file.ts';
-import { javaProperties } from '../settings/java_properties.ts';
 import { imageFiles, isInImage } from './in_image.ts';
+import { readJaasFile } from './read_jaas_file.ts';
 
 interface ConfigurationOptions {
   /** The path of server.properties. */
@@ -70,32 +68,6 @@ export function readNodeConfiguration(
   return 'settings' in read
     ? read
     : new Failure(Errors.INVALID_REQUEST, read.map(({ message }) => message).join('\n'));
-}
-
-/** Kafka's users often have the users of SASL in a file that is named in `KAFKA_OPTS`. */
-function readJaasFile(
-  environment: NodeJS.ProcessEnv,
-  mounted: string | undefined,
-): ConfigurationSources['jaasFile'] | Failure {
-  const name = jaasFileIn(environment['KAFKA_OPTS'] ?? '') ?? mounted;
-  if (name === undefined) return undefined;
-  try {
-    return { name, text: fileText(fs.readFileSync(name)), properties: systemProperties(environment) };
-  } catch (error) {
-    const which = name === mounted ? name : 'that KAFKA_OPTS names';
-    return invalid(`Cannot read the JAAS file ${which}: ${(error as Error).message}`);
-  }
-}
-
-/** The system properties for JAAS files: those that Java predefines for paths, and those that the user has set. */
-function systemProperties(environment: NodeJS.ProcessEnv): ReadonlyMap<string, string> {
-  const home = environment['HOME'] ?? environment['USERPROFILE'];
-  return new Map([
-    ['file.separator', path.sep],
-    ['user.dir', process.cwd()],
-    ...(home === undefined ? [] : [['user.home', home] as const]),
-    ...javaProperties(environment),
-  ]);
 }
 
 /** Reads the file of `first.admin.file`. The file is needed for the first start only, so it may be gone later. */

@@ -9,6 +9,7 @@ import { LoginTokens } from '../security/oauth/login_tokens.ts';
 import type { ClientSettings } from './client_settings.ts';
 import type { CommandContext, ConnectOptions, Preview } from './command_context.ts';
 import { commandTimeouts } from './command_timeouts.ts';
+import { waitForBroker } from './habits/wait_for_broker.ts';
 import { Output, type OutputFormat } from './output/output.ts';
 import { painterFor } from './output/painter.ts';
 import { Progress } from './output/progress.ts';
@@ -113,7 +114,11 @@ export class TerminalContext implements CommandContext {
       allowAutoTopicCreation,
     });
     this.#clients.push(client);
-    const failure = await client.connect(timeouts.bootstrapTimeoutMs);
+    // docker/kafka-tool sets the variable.
+    const failure =
+      this.terminal.environment['ODRADEK_WAIT_FOR_BROKER'] === '1'
+        ? await waitForBroker(client, settings.timeouts.apiTimeoutMs)
+        : await client.connect(timeouts.bootstrapTimeoutMs);
     return failure ?? client;
   }
 

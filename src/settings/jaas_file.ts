@@ -53,6 +53,14 @@ export function settingsInJaasFile(
   return settings;
 }
 
+/** The value of `sasl.jaas.config` that the section `KafkaClient` stands for; undefined without that section. */
+export function clientConfigIn({ text, properties = new Map() }: JaasFile): string | Failure | undefined {
+  const logins = parseJaasFile(text, ['KafkaClient']);
+  if (failed(logins)) return logins;
+  const login = logins[0] && expand(logins[0], properties);
+  return login === undefined || failed(login) ? login : formatJaasConfig(login);
+}
+
 const PROPERTY = /\$\{([^{}]*)\}/g;
 
 /** Replaces `${name}` by a system property. As in Java, a missing property or an empty result is an error. */

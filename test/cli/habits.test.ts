@@ -118,8 +118,8 @@ test('a misspelt command is answered with the right one', async () => {
     ['xyzzy', /unknown command "xyzzy"\. "npx odradek --help" lists the commands/],
     ['topic xyzzy', /"npx odradek topic --help" lists the commands/],
     [
-      'configs --entity-type users --entity-name a --alter --add-config SCRAM-SHA-256=[password=secret]',
-      /^odradek: "npx odradek user add NAME"(?!.*secret)/,
+      'configs --entity-type users --entity-default --alter --add-config SCRAM-SHA-256=[password=secret]',
+      /^odradek: SCRAM credentials need(?!.*secret)/,
     ],
     ['consume t -o xml', /Allowed choices are table, wide, json, yaml/],
     ['consume t --fliter a=b', /unknown option '--fliter'\n\(Did you mean --filter\?\)/],

@@ -47,6 +47,26 @@ test('users are added, get another password, and are removed', async () => {
   assert.deepEqual(await users(), ['admin']);
 });
 
+test('kafka-configs sets and deletes the credentials of the named mechanisms', async () => {
+  const alter = (words: string) => cli(`kafka-configs --alter --entity-type users --entity-name=u ${words}`);
+  const stored = () =>
+    SCRAM_MECHANISMS.map(
+      each => broker.broker.parts.metadata.image.scramCredentials.of(each, 'u')?.iterations,
+    );
+  assert.equal((await alter('--add-config SCRAM-SHA-256=[password=abc]')).code, 0);
+  assert.deepEqual(stored(), [4096, undefined]);
+  await alter('--add-config=SCRAM-SHA-256=[password=a=b],SCRAM-SHA-512=[iterations=8192,password=a=b]');
+  assert.ok(accepts('u', 'a=b'));
+  await alter('--delete-config SCRAM-SHA-256');
+  for (const wrong of ['1=[password=xyz]', '256=[iterations=1,password=xyz]', '256=[password=xyz],a=1']) {
+    const { code, stderr } = await alter(`--add-config SCRAM-SHA-${wrong}`);
+    assert.equal(code, 2);
+    assert.doesNotMatch(stderr, /xyz/);
+  }
+  assert.deepEqual(stored(), [undefined, 8192]);
+  assert.equal((await alter('--delete-config SCRAM-SHA-512')).code, 0);
+});
+
 test('a missing user or password is refused', async () => {
   assert.match((await cli('user add bob', { input: '\n' })).stderr, /The password is empty/);
   assert.match((await cli('user add bob --password-file /nonexistent')).stderr, /Cannot read the password/);

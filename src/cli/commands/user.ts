@@ -35,6 +35,15 @@ export function declareUser(program: Command, session: Session): void {
         actsUnasked: true,
       }),
   );
+  // Lines of kafka-configs become this command. It is hidden, since other users of a machine see passwords in arguments.
+  runs(
+    session,
+    withConnection(user.command('credentials <name>', { hidden: true }))
+      .description('change SCRAM credentials with the options of kafka-configs')
+      .option('--add-config <credentials>', 'such as SCRAM-SHA-256=[password=PASSWORD]')
+      .option('--delete-config <mechanisms>', 'such as SCRAM-SHA-256'),
+    async () => (await import('../actions/user_credentials.ts')).userCredentials,
+  );
 }
 
 function withPassword(command: Command): Command {

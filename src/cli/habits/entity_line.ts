@@ -18,7 +18,8 @@ export function entityLine(words: readonly string[]): readonly string[] | Misuse
   const rest: string[] = [];
   const line = [...words];
   for (let word = line.shift(); word !== undefined; word = line.shift()) {
-    if (WITH_VALUE.has(word)) given.set(word, line.shift() ?? '');
+    const [option = '', value] = word.split(/=(.*)/s);
+    if (WITH_VALUE.has(option)) given.set(option, value ?? line.shift() ?? '');
     else if (ALONE.has(word)) given.set(word, '');
     else rest.push(word);
   }
@@ -49,9 +50,11 @@ function quotaLine(
   { given, rest }: { readonly given: ReadonlyMap<string, string>; readonly rest: readonly string[] },
 ): readonly string[] | Misuse {
   const [added, deleted] = [given.get('--add-config'), given.get('--delete-config')];
-  if (/SCRAM-/i.test(added ?? deleted ?? '')) {
-    const commands = '"odradek user add NAME", "odradek user password NAME" and "odradek user remove NAME"';
-    return new Misuse(`${commands} change the logins of users`);
+  if (/SCRAM-/i.test(`${added} ${deleted}`)) {
+    if (type !== 'users' || !given.has('--entity-name'))
+      return new Misuse('SCRAM credentials need --entity-type users and --entity-name');
+    const changes = [...given].filter(([option]) => option.endsWith('-config')).flat();
+    return ['user', 'credentials', name, ...changes, ...rest];
   }
   if (added === undefined && deleted === undefined) return ['quota', 'list', ...rest];
   const words = added === undefined ? ['unset', ...deleted!.split(',')] : ['set', ...splitPairs(added)];

@@ -50,16 +50,36 @@ export async function listUsers(
   return users.sort((left, right) => (left.name < right.name ? -1 : 1));
 }
 
-/** Sets the password of a user for all mechanisms. Only salted forms of it leave this process. */
-export async function setPassword(
+export interface ScramPassword {
+  readonly mechanism: ScramMechanism;
+  readonly password: string;
+  readonly iterations: number;
+}
+
+/** Sets the password of a user for all mechanisms. */
+export function setPassword(
   client: ClusterClient,
   name: string,
   password: string,
 ): Promise<Failure | undefined> {
+  const iterations = MIN_SCRAM_ITERATIONS;
+  return setCredentials(
+    client,
+    name,
+    SCRAM_MECHANISMS.map(mechanism => ({ mechanism, password, iterations })),
+  );
+}
+
+/** Sets passwords of a user. Only salted forms of them leave this process. */
+export async function setCredentials(
+  client: ClusterClient,
+  name: string,
+  passwords: readonly ScramPassword[],
+): Promise<Failure | undefined> {
   const changes = await Promise.all(
-    SCRAM_MECHANISMS.map(async mechanism => {
+    passwords.map(async ({ iterations, mechanism, password }) => {
       const salt = Buffer.from(client.ports.random.bytes(SALT_BYTES));
-      const salting = { salt, iterations: MIN_SCRAM_ITERATIONS };
+      const salting = { salt, iterations };
       const saltedPassword = await saltPasswordAside(mechanism, password, salting);
       const { number } = SCRAM_HASHES[mechanism];
       return { deletions: [], upsertions: [{ name, mechanism: number, ...salting, saltedPassword }] };
@@ -76,10 +96,27 @@ export async function removeUser(client: ClusterClient, name: string): Promise<F
   const changes = (users[0]?.credentials ?? []).flatMap(({ mechanism }) => {
     const known = SCRAM_MECHANISMS.find(each => each === mechanism);
     if (known === undefined) return [];
-    return [{ deletions: [{ name, mechanism: SCRAM_HASHES[known].number }], upsertions: [] }];
+    return [deletion(name, known)];
   });
   if (changes.length === 0) return new Failure(Errors.RESOURCE_NOT_FOUND, `${what}: there is no such user`);
   return await alter(client, changes, what);
+}
+
+/** Removes the credentials of a user for some mechanisms. */
+export function removeCredentials(
+  client: ClusterClient,
+  name: string,
+  mechanisms: readonly ScramMechanism[],
+): Promise<Failure | undefined> {
+  return alter(
+    client,
+    mechanisms.map(each => deletion(name, each)),
+    `Cannot remove a credential of "${name}"`,
+  );
+}
+
+function deletion(name: string, mechanism: ScramMechanism): RequestOf<typeof AlterUserScramCredentials> {
+  return { deletions: [{ name, mechanism: SCRAM_HASHES[mechanism].number }], upsertions: [] };
 }
 
 /** Makes one change after the other, because a request may change each user only once. */
