@@ -41,7 +41,7 @@ export const MAX_SUBSCRIPTION_CHARACTERS = 500_000;
 /** Partitions that a member of a group says it owns. An assignment is one record as well. */
 export const MAX_OWNED_PARTITIONS = 200_000;
 /** Characters of the regular expression with which a member of a consumer group subscribes to topics. */
-export const MAX_SUBSCRIPTION_PATTERN_CHARACTERS = 10_000;
+export const MAX_SUBSCRIPTION_PATTERN_CHARACTERS = 20_000;
 /** Different regular expressions in a consumer group. */
 export const MAX_SUBSCRIPTION_PATTERNS = 100;
 /** Batches in the stored state of a share partition. A snapshot of all of them fits into one record. */

@@ -177,7 +177,7 @@ test('a subscription is refused if its repetitions expand too far', () => {
     '(?i)[B-\\x{1E942}]'.repeat(2),
   ];
   for (const regex of large) assert.match(String(checkTopicPattern(regex)), /repetitions expand/, regex);
-  for (const regex of ['[a-z._-]{1,249}', `${word}{1000}`, `(${word})\\{1000}`, 'topic|'.repeat(1600)]) {
+  for (const regex of ['[a-z._-]{1,249}', `${word}{1000}`, `(${word})\\{1000}`, 'topic|'.repeat(3000)]) {
     assert.ok(!failed(checkTopicPattern(regex)), regex);
   }
 });

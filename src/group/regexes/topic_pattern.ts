@@ -23,7 +23,8 @@ export function checkTopicPattern(regex: string): Failure | undefined {
 export function compileTopicPattern(regex: string): TopicPattern | Failure {
   try {
     const compiled = RE2JS.compile(regex);
-    return topic => compiled.matches(topic);
+    // `compiled.matches` builds a DFA state for each character, which is several times slower for large expressions.
+    return topic => compiled.matcher(topic).matches();
   } catch (error) {
     return invalid(`${regex}: ${(error as Error).message}`);
   }

@@ -112,7 +112,7 @@ test('a member that drops its regular expression loses its topics', async () => 
 
 test('invalid regular expressions are refused, and too many different ones', async () => {
   const world = await GroupWorld.start();
-  for (const regex of ['(', 'a{1001}', 'x'.repeat(10_001), '(?=look)ahead']) {
+  for (const regex of ['(', 'a{1001}', 'x'.repeat(20_001), '(?=look)ahead']) {
     assert.equal(await subscriber(world, regex).send(), 'INVALID_REGULAR_EXPRESSION', regex);
   }
   for (let at = 0; at < 100; at++) await subscriber(world, `topic-${at}`, { id: `member-${at}` }).beat();
