@@ -1,5 +1,6 @@
 /*
  * Sends three records and reads back all that there are: node examples/hello.js [HOST:PORT]
+ * Outside a checkout, run `npm install kafkajs` first.
  */
 import kafkajs from 'kafkajs';
 

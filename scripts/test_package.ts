@@ -24,6 +24,9 @@ async function tryInstalled(source: string, node: string): Promise<void> {
   const program = path.join(place.cwd, 'node_modules/.bin/odradek');
   // docs/deployment/systemd.md has people copy it from there.
   fs.accessSync(path.join(place.cwd, 'node_modules/odradek/systemd/odradek.service'));
+  const installed = path.join(place.cwd, 'node_modules/odradek');
+  const readme = fs.readFileSync(path.join(installed, 'README.md'), 'utf8');
+  for (const [, link] of readme.matchAll(/\]\(([\w./-]+)[#)]/g)) fs.accessSync(path.join(installed, link!));
   const engine = {
     ...odradekEngine(program),
     command: (file: string) => ({ file: node, args: [program, 'serve', '-c', file] }),
