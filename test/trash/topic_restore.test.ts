@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { describeTopics } from '../../src/client/admin/configs.ts';
+import { createTopics } from '../../src/client/admin/topics.ts';
 import { purgeItem } from '../../src/client/admin/trash.ts';
 import { fetchOffsets } from '../../src/client/group/group_offsets.ts';
+import { PartitionLog } from '../../src/log/partition_log.ts';
 import { OffsetFetch } from '../../src/messages/09_offset_fetch.ts';
 import { DeleteTopics } from '../../src/messages/20_delete_topics.ts';
 import { Errors } from '../../src/model/error_codes.ts';
@@ -239,4 +241,24 @@ test('a client that knows the topic by its former id gets the restored offsets',
   const fetching = fetchOffsets(client, 'group', [{ topic: 'orders', partition: asPartitionIndex(0) }]);
   assert.equal(ok(await world.time.run(fetching)).get('orders-0')?.offset, 17n);
   client.close();
+});
+
+test('the logs of a wide topic are restored a few at a time', async context => {
+  const world = await TrashWorld.start(1);
+  const topic = { name: 'wide', partitionCount: 40, replicationFactor: 1, configs: {} };
+  ok(await world.use(client => createTopics(client, [topic])));
+  await world.write('wide', 0, 3);
+  await world.delete('wide');
+  const open = PartitionLog.open.bind(PartitionLog);
+  let opening = 0;
+  let most = 0;
+  context.mock.method(PartitionLog, 'open', (...args: Parameters<typeof open>) => {
+    if (args[1].topic !== '(trash)') return open(...args);
+    most = Math.max(most, ++opening);
+    return open(...args).finally(() => opening--);
+  });
+  ok(await world.restore('wide'));
+  assert.deepEqual(await world.read('wide'), numbered(0, 3));
+  assert.deepEqual(world.leftovers, []);
+  assert.equal(most, 16);
 });

@@ -11,6 +11,7 @@ import { writeFileDurably } from '../files/durable_file.ts';
 import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
 import { formatPartitionMetadata } from '../files/partition_metadata.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import { TaskSlots } from '../task_slots.ts';
 import type { RemoteFile } from '../tiering/remote_part.ts';
 import { CutAssembly } from './cut_assembly.ts';
 import { endTransactions, openDetachedLog, openTransactionsOf, type TrashServices } from './detached_log.ts';
@@ -24,6 +25,9 @@ import {
   writeManifest,
 } from './trash_folder.ts';
 import type { Adoption } from './trash_policy.ts';
+
+/** Logs that are adopted at the same time. Each is recovered first, and hundreds at once would block the event loop. */
+const ADOPTED_AT_ONCE = 16;
 
 /** A partition of an entry in the trash. */
 interface TrashedPartition {
@@ -48,6 +52,7 @@ export class LogRestore {
   readonly #services: TrashServices;
   readonly #trash: LogTrash;
   readonly #directories: readonly LogDirectory[];
+  readonly #adoptions = new TaskSlots(() => ADOPTED_AT_ONCE);
 
   constructor(services: TrashServices, trash: LogTrash, directories: readonly LogDirectory[]) {
     this.#services = services;
@@ -233,8 +238,8 @@ export class LogRestore {
     const isInSync = adoption.isInSync && folder.isHeld;
     const { directory } = folder;
     return await this.#trash.use(folder, async () => {
-      const ready = await this.#trash.attempt(() =>
-        this.#prepare(folder, identity, { ...adoption, isInSync }),
+      const ready = await this.#adoptions.run(() =>
+        this.#trash.attempt(() => this.#prepare(folder, identity, { ...adoption, isInSync })),
       );
       if (ready !== true) {
         if (!isInSync) return undefined;
