@@ -4,7 +4,7 @@ import { Producer } from '../../client/producer/producer.ts';
 import type { TopicPartition } from '../../client/topic_partition.ts';
 import { TransactionalProducer } from '../../client/transaction/transactional_producer.ts';
 import { failed } from '../../model/failure.ts';
-import { asOffset, asPartitionIndex } from '../../model/ids.ts';
+import { asOffset, asPartitionIndex, type Offset } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import type { Site } from './site.ts';
@@ -66,6 +66,17 @@ export class SiteLoad {
     this.#client.close();
   }
 
+  /** Moves the group once more, shortly before this time is over. The commit counts only if it is answered in time. */
+  async commitWithin(limitMs: number): Promise<void> {
+    if (this.groupOffset === undefined) return;
+    const { client, machine } = this.#site;
+    const dueMs = machine.clock.monotonicMs() + 0.95 * limitMs;
+    const offset = asOffset(this.groupOffset - 1n);
+    await wait(machine.clock, 0.8 * limitMs);
+    await this.#commit(client, offset);
+    if (machine.clock.monotonicMs() < dueMs) this.groupOffset = offset;
+  }
+
   #pause(): Promise<void> {
     return wait(this.#site.machine.clock, 2 * this.#everyMs * this.#random.fraction());
   }
@@ -84,11 +95,15 @@ export class SiteLoad {
     const last = sent.at(-1)!;
     if (failed(last) || last.offset < 0n) return;
     const offset = asOffset(last.offset + 1n);
+    await this.#commit(this.#client, offset);
+    this.groupOffset = offset;
+  }
+
+  async #commit(client: ClusterClient, offset: Offset): Promise<void> {
     await this.#site.insist(async () => {
-      const refused = await commitOffsets(this.#client, { groupId: GROUP }, [{ ...EVENTS, offset }]);
+      const refused = await commitOffsets(client, { groupId: GROUP }, [{ ...EVENTS, offset }]);
       return failed(refused) ? refused : [...refused.values()][0];
     });
-    this.groupOffset = offset;
   }
 
   async #transact(value: string): Promise<void> {

@@ -4,6 +4,7 @@ import { switchMirror } from '../../client/admin/switch_mirror.ts';
 import { createTopics, deleteTopics } from '../../client/admin/topics.ts';
 import { listTrash } from '../../client/admin/trash.ts';
 import type { MirrorCall } from '../../messages/mirror/mirror_calls.ts';
+import { QUIET_MS } from '../../mirror/switch/promote.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asOffset } from '../../model/ids.ts';
@@ -20,7 +21,10 @@ import { EVENTS, FRAGILE, PAYMENTS, SiteLoad, TABLE } from './site_load.ts';
 const MIRROR = 'standby';
 const TURNS = 3;
 /** Faults go on for at most this time after a switch has begun. */
-const SWITCH_CHAOS_MS = 15_000;
+const SWITCH_CHAOS_MS = 20_000;
+/** A throttle far below the rate of the load, and the time in which a round of the sync meets it. */
+const TRICKLE = 300n;
+const TRICKLE_MS = 7_000;
 const LIMIT_MS = 180_000;
 const TOPICS = [
   { name: EVENTS.topic, partitionCount: 1, replicationFactor: -1, configs: {} },
@@ -147,11 +151,31 @@ export class TwoSites {
   }
 
   async #promote(load: SiteLoad): Promise<void> {
+    const isBehind = await this.#mayFallBehind();
     await load.end();
-    await this.#switch({ operation: 'promote', mirror: MIRROR });
+    const call = { operation: 'promote', mirror: MIRROR } as const;
+    await Promise.all([callMirrors(this.#standby.client, call), load.commitWithin(QUIET_MS)]);
+    if (isBehind) await this.#throttle(0n);
+    await this.#switch(call);
+  }
+
+  /** Lets half of all switches begin with a copy that is connected, but seconds behind. */
+  async #mayFallBehind(): Promise<boolean> {
+    if (this.#random.below(2) === 0) return false;
+    await this.#throttle(TRICKLE);
+    await wait(this.#primary.machine.clock, TRICKLE_MS);
+    return true;
+  }
+
+  async #throttle(throttle: bigint): Promise<void> {
+    await this.#standby.insist(async client => {
+      const answer = await callMirrors(client, { operation: 'alter', mirror: MIRROR, throttle });
+      return failed(answer) && answer.message.includes('has ended') ? undefined : answer;
+    });
   }
 
   async #failOver(load: SiteLoad): Promise<void> {
+    await this.#mayFallBehind();
     if (this.#random.below(3) > 0) this.#world.network.partition(this.#primary.hosts, this.#standby.hosts);
     await this.#switch({ operation: 'failover', mirror: MIRROR });
     await load.end();
