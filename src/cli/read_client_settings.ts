@@ -39,6 +39,8 @@ interface Surroundings {
 }
 
 const SECRET_KEY = /\.(?:password|passphrase|secret|jaas\.config|user\.info|key|certificates|chain)$/;
+/** Keys that may be a part of a secret: of a JAAS configuration, or of a private key in PEM. */
+const STRAY_TEXT = /["';+/]|^[A-Za-z0-9]{24,}$/;
 const DEFAULT_PROFILE = 'default';
 const IN_ENVIRONMENT =
   /^ODRADEK_(BOOTSTRAP_SERVERS|SECURITY_PROTOCOL|SASL_\w+|SSL_\w+|SCHEMA_REGISTRY_\w+|CONFIG_PROVIDERS\w*)$/;
@@ -99,6 +101,12 @@ async function readProfile(
   const { misreading } = await import('../settings/misread_value.ts');
   const given: Given[] = [];
   for (const { key, line, value, written } of parsePropertiesFile(content)) {
+    if (STRAY_TEXT.test(key)) {
+      warn(
+        `${file}, line ${line}: this is not a setting. To continue a value, end the line before it with a backslash`,
+      );
+      continue;
+    }
     const misread = misreading({ key, value, written, platform: process.platform });
     if (misread !== undefined) return new Misuse(`${file}, line ${line}: ${key} ${misread}`);
     if (!isClientSetting(key) && !isProviderKey(key)) {

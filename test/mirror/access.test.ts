@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
 import { test } from 'node:test';
+import { readClientSettings } from '../../src/cli/read_client_settings.ts';
 import { ALL_ACLS, createAcls, deleteAcls, listAcls } from '../../src/client/admin/acls.ts';
 import { describeConfigs } from '../../src/client/admin/configs.ts';
 import { setPassword } from '../../src/client/admin/users.ts';
@@ -104,4 +108,52 @@ test('the settings for a source name no files, and only allowed token endpoints'
     'sasl.oauthbearer.token.endpoint.url': ownToken,
   });
   assert.match(String(sourceSecurity(fromFile, [ownToken])), /does not read a token from a file/);
+});
+
+test('a promotion needs the offsets of all groups, and revocations reach a reversed standby', async () => {
+  const both = await TwoClusters.start({ isSecured: true });
+  ok(await both.run(setPassword(both.source, 'copier', SECRET)));
+  const rights = [
+    'copier ALL on Topic:LITERAL:orders',
+    'copier DESCRIBE on Cluster:LITERAL:kafka-cluster',
+    ...['before', 'after', 'stays'].map(user => `${user} WRITE on Topic:LITERAL:orders`),
+  ];
+  ok(
+    await both.run(
+      createAcls(
+        both.source,
+        rights.map(text => aclOf(`ALLOW User:${text} from *`)),
+      ),
+    ),
+  );
+  await both.commit('readers', 4n);
+  await both.mirror({ security: settings(), copiesAcls: 1 });
+  const refusal = await both.switch('promote');
+  await both.call('alter', { groupPattern: 'none' });
+  ok(await both.switch('promote'));
+
+  const revoke = (user: string) =>
+    both.run(deleteAcls(both.target, [{ ...ALL_ACLS, principal: `User:${user}` }]));
+  ok(await revoke('before'));
+  const security = settings({ 'sasl.username': ADMIN.username, 'sasl.password': ADMIN.password });
+  const { warnings } = ok(await both.switch('reverse', { servers: 'node2:9192', security }, both.source));
+  ok(await revoke('after'));
+  await both.sync();
+  const writers = ok(await both.run(listAcls(both.source, ALL_ACLS))).filter(acl =>
+    aclText(acl).includes('WRITE'),
+  );
+  assert.deepEqual(writers.map(({ principal }) => principal).sort(), ['User:before', 'User:stays']);
+  assert.match(warnings.join(), /lacks these ACLs.*User:before/);
+  assert.match(String(refusal), /Cannot promote: .*offsets of readers/);
+});
+
+test('the lines of a secret that lacks its backslashes are not quoted as unknown settings', async t => {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-'));
+  t.after(() => fs.rmSync(folder, { recursive: true }));
+  const commandConfig = path.join(folder, 'source.properties');
+  fs.writeFileSync(commandConfig, `  "${SECRET}";\n${'MIIE'.repeat(16)}\nodd.key=1\n`);
+  const warnings: string[] = [];
+  await readClientSettings({ X: [], commandConfig }, {}, text => warnings.push(text));
+  assert.match(warnings.join(), /line 1: .*line 2: .*"odd.key" has no effect/);
+  assert.ok(![SECRET, 'MIIE'].some(secret => warnings.join().includes(secret)));
 });

@@ -100,7 +100,7 @@ function forgetTopics({ image }: ControllerContext, mirror: Mirror): MetadataRec
 function changeAcls(
   context: ControllerContext,
   mirror: Mirror,
-  { addedAcls, removedAcls }: MirrorRequest,
+  { addedAcls, adoptedAcls, removedAcls }: MirrorRequest,
 ): MetadataRecord[] | Failure {
   const prefix = aclIdPrefix(mirror);
   const creations = addedAcls.map(({ patternType, ...acl }) => ({
@@ -111,15 +111,19 @@ function changeAcls(
   const refused = response.results.find(({ errorCode }) => errorCode !== Errors.NONE);
   if (refused !== undefined)
     return new Failure(Errors.INVALID_REQUEST, `The source's ACLs are not copied. ${refused.errorMessage}`);
-  const removed = new Set(removedAcls.filter(id => id.startsWith(prefix)));
+  const adopted = new Set(adoptedAcls);
+  const removed = new Set([...adopted, ...removedAcls.filter(id => id.startsWith(prefix))]);
+  const leaving = (removed.size === 0 ? [] : context.image.acls.matching(ALL_ACLS)).filter(({ id }) =>
+    removed.has(id),
+  );
+  const copies = [
+    ...records.flatMap(({ type, value }) => (type === 'AccessControlEntryRecord' ? value : [])),
+    ...leaving.filter(({ id }) => adopted.has(id)),
+  ];
   return [
-    ...records.flatMap(({ type, value }) =>
-      type === 'AccessControlEntryRecord'
-        ? metadataRecord(type, 0, { ...value, id: prefix + value.id.slice(prefix.length) })
-        : [],
+    ...leaving.map(({ id }) => metadataRecord('RemoveAccessControlEntryRecord', 0, { id })),
+    ...copies.map(acl =>
+      metadataRecord('AccessControlEntryRecord', 0, { ...acl, id: prefix + acl.id.slice(prefix.length) }),
     ),
-    ...(removed.size === 0 ? [] : context.image.acls.matching(ALL_ACLS))
-      .filter(({ id }) => removed.has(id))
-      .map(({ id }) => metadataRecord('RemoveAccessControlEntryRecord', 0, { id })),
   ];
 }

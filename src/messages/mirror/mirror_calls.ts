@@ -94,6 +94,8 @@ export const MirrorRequest = message(
 
     addedAcls: array('0+', ACL, { tag: 21 }),
     removedAcls: array('0+', 'uuid', { tag: 22 }),
+    /** This cluster's own ACLs that count as copies from now on. */
+    adoptedAcls: array('0+', 'uuid', { tag: 27 }),
 
     groups: array(
       '0+',

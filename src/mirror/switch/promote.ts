@@ -10,7 +10,7 @@ import { store } from '../definitions.ts';
 import type { MirrorParts } from '../mirror_parts.ts';
 import { isOtherTopic, readSourceTopics, unreachable, withSource } from '../source/source_client.ts';
 import { syncAcls } from '../sync/sync_acls.ts';
-import { copyOffsets, deniedGroupsText, readSourceGroups, shareGroupsText } from '../sync/sync_offsets.ts';
+import { copyOffsets, readSourceGroups, shareGroupsText } from '../sync/sync_offsets.ts';
 import { chooseTopics, type SyncRound, syncTopics } from '../sync/sync_topics.ts';
 import { type Selection, sealTopics, selectTopics } from './seal_topics.ts';
 
@@ -85,6 +85,10 @@ async function finish(
   if (failed(mirror)) return waitFor(mirror);
   const { denied, failure, groups: all, shareGroups } = await readSourceGroups(round, { isFinal: true });
   if (failure !== undefined) return waitFor(failure);
+  if (denied.length > 0)
+    return refuse(
+      `the source's user may not read the offsets of ${listed(denied, 10)}. Grant it Describe on the groups, or leave them out with "odradek mirror alter ${mirror.name} --groups REGEX".`,
+    );
   const groups = all.filter(({ offsets }) => [...offsets.keys()].some(key => ends.has(key)));
   const warnings = [...selection.warnings];
   const active = groups.filter(({ hasMembers }) => hasMembers).map(({ groupId }) => groupId);
@@ -92,7 +96,6 @@ async function finish(
     warnings.push(
       `These groups still have members at the source: ${listed(active, 10)}. What they commit there from now on is not copied, and is read again here.`,
     );
-  if (denied.length > 0) warnings.push(deniedGroupsText(denied));
   if (shareGroups.length > 0) warnings.push(shareGroupsText(shareGroups));
   const answer = { topics, groups: groups.map(({ groupId }) => groupId).sort(), warnings };
   if (isDryRun) return answer;

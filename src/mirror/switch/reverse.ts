@@ -11,6 +11,7 @@ import { checkPatterns, store, withNewMirror } from '../definitions.ts';
 import { basedOn, type MirrorParts, mapLimited } from '../mirror_parts.ts';
 import { matcherOf } from '../name_pattern.ts';
 import { gatherTopics, reportOf } from '../reports.ts';
+import { adoptAcls } from '../sync/sync_acls.ts';
 import type { SyncRound } from '../sync/sync_topics.ts';
 import { findOutdatedTopics } from './outdated_topics.ts';
 
@@ -85,7 +86,9 @@ async function adoptTopics(
   const own = topics.filter(
     ({ name, sourceTopicId }) => local.byName(name)?.id === sourceTopicId && !isAdopted(name),
   );
-  const warnings = await warningsOf(round, own);
+  const ofAcls = await adoptAcls(round, { isDryRun });
+  if (failed(ofAcls)) return ofAcls;
+  const warnings = [...(await warningsOf(round, own)), ...ofAcls];
   const adopted = await mapLimited(
     isDryRun ? [] : own,
     ({ name, sinceMs, sourceTopicId, switchOffsets, topicId }) =>

@@ -1,6 +1,7 @@
 import { ALL_ACLS, listAcls } from '../../client/admin/acls.ts';
 import type { Mirror } from '../../metadata/image/mirror_image.ts';
 import { aclIdPrefix } from '../../metadata/mirror_rules.ts';
+import { listed } from '../../model/counted.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { type Acl, aclText, PATTERN_TYPES, PERMISSION_TYPES, WILDCARD } from '../../security/acl/acl.ts';
 import { RESOURCE_TYPES } from '../../security/operations.ts';
@@ -11,7 +12,7 @@ import type { SyncRound } from './sync_topics.ts';
 const ACLS_PER_CALL = 500;
 
 /** The ACLs that a mirror copies. Those on the cluster stay behind: they would make the source's admins admins here. */
-export function copiedAcls(mirror: Mirror, acls: readonly Acl[]): Acl[] {
+export function copiedAcls<Each extends Acl>(mirror: Mirror, acls: readonly Each[]): Each[] {
   const matchers = new Map<number, (name: string) => boolean>([
     [RESOURCE_TYPES.Topic, matcherOf(mirror.topicPattern)],
     [RESOURCE_TYPES.Group, matcherOf(mirror.groupPattern)],
@@ -52,4 +53,34 @@ export async function syncAcls({ mirror, parts, source }: SyncRound): Promise<Fa
     if (failed(answer)) return answer;
   }
   return undefined;
+}
+
+/**
+ * Turns the old source's ACLs into copies of the new source's, so that revocations follow after a reversal. Those that
+ * the new source lacks stay, since they may never have been copied.
+ * @returns the warnings
+ */
+export async function adoptAcls(
+  { mirror, parts, source }: SyncRound,
+  { isDryRun }: { readonly isDryRun: boolean },
+): Promise<string[] | Failure> {
+  if (!mirror.copiesAcls) return [];
+  const all = await listAcls(source, ALL_ACLS);
+  if (failed(all))
+    return [`Revoked ACLs stay in this cluster until you run this command again. ${all.message}`];
+  const texts = new Set(all.map(aclText));
+  const own = copiedAcls(mirror, parts.image().acls.matching(ALL_ACLS)).filter(
+    ({ id }) => !id.startsWith(aclIdPrefix(mirror)),
+  );
+  const shared = own.filter(acl => texts.has(aclText(acl))).map(({ id }) => id);
+  for (const adoptedAcls of chunksOf(isDryRun ? [] : shared, ACLS_PER_CALL)) {
+    const answer = await parts.askController({ operation: 'acls', ...basedOn(mirror), adoptedAcls });
+    if (failed(answer)) return answer;
+  }
+  const left = own.map(aclText).filter(text => !texts.has(text));
+  return left.length === 0
+    ? []
+    : [
+        `The other cluster lacks these ACLs, which stay here: ${listed(left, 10)}. Remove those that were revoked.`,
+      ];
 }
