@@ -2,6 +2,7 @@ import type { BackupStore } from '../../backup/format/backup_store.ts';
 import { type PointOffset, readGroupOffsets } from '../../backup/read/group_offsets.ts';
 import type { RestorePoint } from '../../backup/read/restore_point.ts';
 import { deleteRecords } from '../../client/admin/records.ts';
+import type { ClusterClient } from '../../client/cluster_client.ts';
 import { commitOffsets } from '../../client/group/group_offsets.ts';
 import { Producer } from '../../client/producer/producer.ts';
 import { TransactionalProducer } from '../../client/transaction/transactional_producer.ts';
@@ -11,9 +12,10 @@ import { wait } from '../../model/wait.ts';
 import { ensureTopic, type ScenarioContext } from '../scenarios/scenario.ts';
 import { ClientMachine } from '../workload/client_machine.ts';
 import { committedRecords, orThrow } from './point_contents.ts';
+import { SlowSteps } from './slow_steps.ts';
 
 const CLERKS = 3;
-const KEYS_PER_CLERK = 30;
+const KEYS_PER_CLERK = 12;
 const PRODUCER = { lingerMs: 0, maxBlockMs: 4_000, deliveryTimeoutMs: 6_000 };
 const QUEUE = { topic: 'queue', partition: asPartitionIndex(0) };
 const COMPACTED = {
@@ -39,10 +41,12 @@ interface Entry {
 export class Bookkeeping {
   readonly #context: ScenarioContext;
   readonly #machine: ClientMachine;
+  readonly #steps: SlowSteps;
   readonly #entries: Entry[] = [];
 
   constructor(context: ScenarioContext) {
     this.#context = context;
+    this.#steps = new SlowSteps(context);
     this.#machine = new ClientMachine(context.world, 'office');
   }
 
@@ -65,7 +69,9 @@ export class Bookkeeping {
   /** Pauses, but hardly while a broker takes a cut: races with its steps would be rare otherwise. */
   async #pause(): Promise<void> {
     const { random, world } = this.#context;
+    this.#steps.attach();
     const isCutNear = () =>
+      this.#steps.isCutDelayed ||
       world.brokers.some(({ services }) => {
         const overdueMs = services?.backup?.keeper.overdueMs ?? Infinity;
         return overdueMs > -40 && overdueMs < 30;
@@ -84,13 +90,13 @@ export class Bookkeeping {
       producer: PRODUCER,
     });
     await wait(this.#machine.clock, 200);
-    while (!isOver() && (await producer.begin()) === undefined && (await this.#book(clerk, producer)))
+    while (!isOver() && (await producer.begin()) === undefined && (await this.#book(clerk, producer, client)))
       await this.#pause();
     client.close();
   }
 
   /** @returns whether the producer can go on */
-  async #book(clerk: number, producer: TransactionalProducer): Promise<boolean> {
+  async #book(clerk: number, producer: TransactionalProducer, client: ClusterClient): Promise<boolean> {
     const { random } = this.#context;
     const changes = new Map(
       [0, 1].map(() => [clerk * KEYS_PER_CLERK + random.below(KEYS_PER_CLERK), random.chance(0.6)]),
@@ -117,6 +123,8 @@ export class Bookkeeping {
     entry.outcome = 'unknown';
     if (failed(await producer.commit())) return false;
     entry.outcome = 'committed';
+    // Some applications commit their offsets after the transaction instead.
+    await commitOffsets(client, { groupId: `after-${clerk}` }, offsets);
     return true;
   }
 
@@ -178,6 +186,8 @@ export class Bookkeeping {
     }
     for (let clerk = 0; clerk < CLERKS; clerk++) {
       const offset = offsetOf(offsets, `clerk-${clerk}`);
+      if ((offsetOf(offsets, `after-${clerk}`) ?? 0n) > (offset ?? 0n))
+        throw new Error(`clerk ${clerk} has committed an offset after a transaction that is missing`);
       if (offset !== ends.get(clerk))
         throw new Error(`clerk ${clerk} is at offset ${offset}, but by the journal at ${ends.get(clerk)}`);
     }

@@ -11,6 +11,14 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     profile: 'backup',
   },
   {
+    name: 'backup-answers-held-commit',
+    bug: 'a producer goes on after a commit that the cut lacks',
+    file: 'transaction/transaction_coordinator.ts',
+    find: 'await this.#hold.ended()',
+    replace: 'void 0',
+    profile: 'backup',
+  },
+  {
     name: 'backup-ignores-running-commits',
     bug: 'a cut does not wait for commits that have some of their markers',
     file: 'backup/write/local_cut.ts',
