@@ -79,7 +79,7 @@ export class TransactionInvariants {
       const decisionCount = this.#decisionsAbout(producerId).length;
       open.set(firstOffset, before?.open.get(firstOffset) ?? { producerId, decisionCount });
     }
-    const marked = before === undefined ? [] : this.#markedSince(before, open, name);
+    const marked = before === undefined ? [] : this.#markedSince(before, open, partition);
     const uncommitted = marked.filter(({ markerFrom }) => markerFrom >= highWatermark);
     this.#led.set(partition, { leaderEpoch, endOffset, open, marked: uncommitted });
     for (const firstOffset of [...open.keys(), ...uncommitted.map(each => each.firstOffset)]) {
@@ -90,11 +90,13 @@ export class TransactionInvariants {
     }
   }
 
-  #markedSince(before: Led, open: Led['open'], name: string): Led['marked'] {
+  #markedSince(before: Led, open: Led['open'], { config, name }: Partition): Led['marked'] {
     const marked = [...before.marked];
     for (const [firstOffset, { decisionCount, producerId }] of before.open) {
       if (open.has(firstOffset)) continue;
       marked.push({ firstOffset, markerFrom: before.endOffset });
+      // Imported markers and those of a seal have no coordinator here. Its producer with that id is another one.
+      if (config.importMark !== undefined) continue;
       const decision = this.#decisionsAbout(producerId)[decisionCount];
       if (decision !== undefined && decision.ledger.committedEnd === decision.committedEnd)
         this.#fail(

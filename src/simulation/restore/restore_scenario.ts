@@ -162,12 +162,14 @@ class RestoreOperator {
 
   #checkReplicas({ name, partitions }: PointTopic, { metadata }: RestorePoint): void {
     for (const { id, services } of this.#context.world.brokers) {
-      for (const { endOffset, index, leaderEpoch } of partitions) {
+      for (const { endOffset, index, leaderEpoch, startOffset } of partitions) {
         const replica = services!.replicas.partition(name, asPartitionIndex(index));
         if (failed(replica) || !replica.isr.some(each => each === id)) continue;
         if (importOf(services!.metadata.image.configs, name) !== undefined) continue;
         const place = `${replica.name} on broker ${id}`;
         if (replica.log!.endOffset < endOffset) throw new Error(`${place} ends before ${endOffset}`);
+        if (replica.log!.logStartOffset < startOffset)
+          throw new Error(`${place} starts before ${startOffset}`);
         if (replica.leaderEpoch <= leaderEpoch) throw new Error(`The leader epoch of ${place} went back`);
         for (const { batches, producerId } of replica.log!.producers) {
           if (
