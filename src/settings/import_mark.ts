@@ -35,6 +35,6 @@ export function whyReadOnly(topic: string, { owner, state }: ImportMark): string
     return `Topic ${topic} is read-only until all of its partitions have finished their import: try again soon`;
   const mirror = mirrorOf({ owner });
   return mirror === undefined
-    ? `Topic ${topic} is read-only while it is restored from a backup. If "odradek backup restore" was interrupted, run it again.`
+    ? `Topic ${topic} is read-only while it is restored from a backup. If "odradek backup restore URL" was interrupted, run it again.`
     : `Topic ${topic} is read-only, because mirror ${mirror} copies it from another cluster. Write to the source, or run "odradek mirror promote ${mirror}".`;
 }

@@ -40,4 +40,12 @@ export const MIRROR_PROFILES = {
     faultEveryMs: [5_000],
     weights: [{ 'power cut': 3, 'one-way partition': 1 }],
   },
+  /** The same with rare faults, so that a switch gets through while the copy is behind or a group commits. */
+  switches: {
+    ...BASE,
+    chaosMs: 3_000,
+    shapes: [[1, 0, 0]],
+    faultEveryMs: [20_000],
+    weights: [{ resets: 1 }],
+  },
 } as const;

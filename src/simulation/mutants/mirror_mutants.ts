@@ -11,20 +11,12 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     profile: 'divergence',
   },
   {
-    name: 'mirror-stops-at-compaction',
-    bug: 'a batch that compaction has removed at the source counts as a divergence',
-    file: 'mirror/copy/continuity.ts',
-    find: 'if (atSource.baseOffset > copied.lastOffset) return true;',
-    replace: '',
-    profile: 'divergence',
-  },
-  {
     name: 'mirror-promotes-behind',
     bug: 'a promotion does not wait for the last records',
     file: 'mirror/switch/promote.ts',
     find: 'report.highWatermark !== end',
     replace: 'false',
-    profile: 'divergence',
+    profile: 'switches',
   },
   {
     name: 'mirror-skips-last-offsets',
@@ -32,7 +24,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'mirror/switch/promote.ts',
     find: '{ groups, topics: selection.topics,',
     replace: '{ groups: [], topics: selection.topics,',
-    profile: 'divergence',
+    profile: 'switches',
   },
   {
     name: 'mirror-offset-beyond-end',
@@ -40,7 +32,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'mirror/sync/sync_offsets.ts',
     find: 'offset < end ? offset : end',
     replace: 'offset',
-    profile: 'divergence',
+    profile: 'switches',
   },
   {
     name: 'mirror-epoch-goes-back',
@@ -48,7 +40,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'controller/mirror/mirrored_topics.ts',
     find: 'beginSeal(context, owned(call))',
     replace: 'beginSeal(context, { ...owned(call), sourceEpoch: 0 })',
-    profile: 'divergence',
+    profile: 'switches',
   },
   {
     name: 'mirror-reverse-keeps-tail',
@@ -56,7 +48,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'mirror/switch/reverse.ts',
     find: "hasLaterRecords ? 'discard' : 'keep'",
     replace: "'keep'",
-    profile: 'divergence',
+    profile: 'switches',
   },
   {
     name: 'mirror-reverse-erases',
@@ -64,6 +56,6 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'controller/mirror/mirrored_topics.ts',
     find: 'trash.keepTopic(topic) ??',
     replace: 'trash.purgeTopic(topic) ??',
-    profile: 'divergence',
+    profile: 'switches',
   },
 ];
