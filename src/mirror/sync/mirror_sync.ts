@@ -17,7 +17,7 @@ const MAX_PROBLEMS = 10;
 
 /**
  * Copies everything but records: topics, settings, ACLs and offsets. One broker does this for all. Each round compares
- * the two clusters anew, so another broker can take over at any time.
+ * the two clusters again, so another broker can take over at any time.
  */
 export class MirrorSync {
   /** The problems of the last round. */
