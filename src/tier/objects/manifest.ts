@@ -20,7 +20,7 @@ const CHUNK_BYTES = 4 * BLOCK_BYTES;
 /** The largest compressed chunk of the plugin that is read. */
 const MAX_CHUNK_BYTES = 64 * BLOCK_BYTES;
 
-export interface Checksums {
+interface Checksums {
   readonly indexes: number;
   readonly blocks: readonly number[];
 }
