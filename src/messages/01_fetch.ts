@@ -21,6 +21,8 @@ import {
 
 /** A high number, because Kafka numbers its own tags from 0. */
 const EXPIRED_TAG = 10_090;
+/** Tells quorums with the same cluster id apart (raft/founding_mark.ts). */
+const FOUNDING_ID = { nullable: '12+', default: null, ignorable: true, tag: 10_350 } as const;
 
 export const FetchRequest = message(
   { name: 'FetchRequest', key: 1, versions: '4-18', flexible: '12+' },
@@ -61,6 +63,7 @@ export const FetchRequest = message(
       partitions: array('7+', 'int32'),
     }),
     rackId: string('11+', { default: '', ignorable: true }),
+    foundingId: string('12+', FOUNDING_ID),
   },
 );
 export type FetchRequest = MessageOf<typeof FetchRequest>;
@@ -132,6 +135,7 @@ export const FetchResponse = message(
       },
       { tag: 0 },
     ),
+    foundingId: string('12+', FOUNDING_ID),
   },
 );
 export type FetchResponse = MessageOf<typeof FetchResponse>;

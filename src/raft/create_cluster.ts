@@ -20,6 +20,9 @@ export async function createCluster(
 ): Promise<string | Failure> {
   const clusterId = identity.initialClusterId ?? randomUuid(core.random);
   const failure =
+    (identity.initialClusterId === undefined
+      ? undefined
+      : await core.founding.adopt(randomUuid(core.random))) ??
     (await writeBootstrap(core, voters)) ??
     (await core.log.loadBootstrap()) ??
     (await identity.adoptClusterId(clusterId));

@@ -148,6 +148,7 @@ export class FetchLoop {
     const replicaId = this.#options.replicaId();
     return {
       clusterId: clusterId ?? null,
+      foundingId: offset > 0n ? this.#core.founding.id : null,
       replicaState: { replicaId, replicaEpoch: -1n },
       maxWaitMs: Math.min(FETCH_MAX_WAIT_MS, Math.floor(settings.fetchTimeoutMs / 4)),
       minBytes: 0,
@@ -181,6 +182,9 @@ export class FetchLoop {
     if (state.role !== 'follower' || (asked !== undefined && asked !== state)) return true;
     if (core.log.isChanging || core.clusterId === undefined) return false;
     this.#isLeaderDoubtful = false;
+    if (answer.foundingId !== null && answer.foundingId !== core.founding.id) {
+      void core.founding.adopt(answer.foundingId).then(failure => failure && core.fatal(failure));
+    }
     const isUsed = this.#take(partition);
     if (isUsed) core.quorum.noteFetched(core.now());
     return isUsed;

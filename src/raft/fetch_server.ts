@@ -231,6 +231,7 @@ export class FetchServer {
     return {
       errorCode: Errors.NONE,
       sessionId: 0,
+      foundingId: this.#core.founding.id,
       responses: [
         {
           topic: METADATA_TOPIC,

@@ -22,6 +22,7 @@ import { Elections } from './elections.ts';
 import { EpochRequests } from './epoch_requests.ts';
 import { FetchLoop } from './fetch_loop.ts';
 import { FetchServer } from './fetch_server.ts';
+import { FoundingMark } from './founding_mark.ts';
 import { KraftUpgrade } from './kraft_upgrade.ts';
 import { ListenerFeed } from './listener_feed.ts';
 import type { MetadataLog } from './metadata_log.ts';
@@ -166,9 +167,10 @@ export class KraftNode implements MetadataQuorum {
     });
     const election = store.load();
     if (failed(election)) return election;
-    const unusable = await log.load();
+    const founding = new FoundingMark(ports.disk, directory);
+    const unusable = founding.load() ?? (await log.load());
     if (unusable !== undefined) return unusable;
-    node = new KraftNode(options, { log, store, election, staticVoters });
+    node = new KraftNode(options, { log, store, founding, election, staticVoters });
     return node;
   }
 
@@ -177,6 +179,7 @@ export class KraftNode implements MetadataQuorum {
     parts: {
       log: RaftLog;
       store: ElectionStore;
+      founding: FoundingMark;
       election: ElectionState | undefined;
       staticVoters: VoterSet;
     },
@@ -211,6 +214,7 @@ export class KraftNode implements MetadataQuorum {
         quorum,
         log,
         store,
+        founding: parts.founding,
         localVoter,
         listenerName,
         clusterId: identity.clusterId,
@@ -372,7 +376,8 @@ export class KraftNode implements MetadataQuorum {
         Errors.INCONSISTENT_CLUSTER_ID,
         `The metadata directory of node ${local.id} belongs to the cluster ${clusterId}, but the controllers at ` +
           `${[...this.#foreign].join(', ')} belong to another: correct controller.quorum.voters or ` +
-          'controller.quorum.bootstrap.servers, or start with another log.dirs',
+          'controller.quorum.bootstrap.servers, or start with another log.dirs. If the controllers have lost their ' +
+          'disks, see "odradek cluster recover --help"',
       ),
     );
   }
@@ -583,7 +588,7 @@ export class KraftNode implements MetadataQuorum {
     request: FetchRequest,
     context: QuorumContext,
   ): Promise<MessageInput<typeof FetchResponse>> {
-    const refusal = this.#refusal(request.clusterId);
+    const refusal = this.#refusal(request.clusterId, request.foundingId);
     if (refusal !== undefined) return { errorCode: refusal.code, sessionId: 0, responses: [] };
     return await this.#fetches.handle(request, context);
   }
@@ -629,9 +634,9 @@ export class KraftNode implements MetadataQuorum {
   }
 
   /** Why the node does not answer the request; undefined when it does. */
-  #refusal(clusterId: string | null): Failure | undefined {
+  #refusal(clusterId: string | null, foundingId: string | null = null): Failure | undefined {
     if (!this.#isRunning) return new Failure(Errors.BROKER_NOT_AVAILABLE, 'The node is shutting down');
-    if (!this.#isForeign(clusterId)) return undefined;
+    if (!this.#isForeign(clusterId) && !this.#core.founding.isOther(foundingId)) return undefined;
     const text = `The request is for cluster ${clusterId}, but this node belongs to ${this.#core.clusterId}`;
     return new Failure(Errors.INCONSISTENT_CLUSTER_ID, text);
   }

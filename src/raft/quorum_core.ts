@@ -13,6 +13,7 @@ import type { Clock, Logger, Random } from '../model/ports.ts';
 import type { Endpoint, PeerSender } from '../peers/peer_sender.ts';
 import type { ProcessIdentity } from '../peers/who_answers.ts';
 import type { ElectionStore } from './election_store.ts';
+import type { FoundingMark } from './founding_mark.ts';
 import { type PeerPorts, PeerRequests } from './peer_requests.ts';
 import type { QuorumSettings } from './quorum_settings.ts';
 import type { QuorumState, RoleState } from './quorum_state.ts';
@@ -58,6 +59,7 @@ export class QuorumCore {
   readonly quorum: QuorumState;
   readonly log: RaftLog;
   readonly store: ElectionStore;
+  readonly founding: FoundingMark;
   readonly requests: PeerRequests;
   /** This node as a voter; without endpoints when it is not a controller. */
   readonly localVoter: Voter;
@@ -78,6 +80,7 @@ export class QuorumCore {
       quorum: QuorumState;
       log: RaftLog;
       store: ElectionStore;
+      founding: FoundingMark;
       localVoter: Voter;
       listenerName: string;
       clusterId: string | undefined;
@@ -93,6 +96,7 @@ export class QuorumCore {
     this.quorum = parts.quorum;
     this.log = parts.log;
     this.store = parts.store;
+    this.founding = parts.founding;
     this.localVoter = parts.localVoter;
     this.listenerName = parts.listenerName;
     this.clusterId = parts.clusterId;

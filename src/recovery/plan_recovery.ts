@@ -184,6 +184,13 @@ function checkSurvivors(survivors: readonly Survivor[]): Failure | undefined {
       `Node ${foreign.nodeId} belongs to the cluster ${foreign.clusterId}, and others to ${clusterId}: name only nodes of one cluster`,
     );
   }
+  const [first, ...others] = survivors.filter(({ foundingId }) => foundingId !== undefined);
+  const namesake = others.find(({ foundingId }) => foundingId !== first?.foundingId);
+  if (namesake !== undefined) {
+    return refusal(
+      `Nodes ${first?.nodeId} and ${namesake.nodeId} belong to different clusters with the id ${clusterId}. A controller that started on an empty disk has created a new one: move its directories aside first`,
+    );
+  }
   if (survivors.every(({ logs, metadata }) => logs.length === 0 && metadata === undefined)) {
     const paths = survivors.flatMap(({ directories }) => directories.map(({ path }) => path));
     return refusal(

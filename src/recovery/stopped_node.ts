@@ -21,6 +21,7 @@ import type { NodeId } from '../model/ids.ts';
 import type { DirectoryLock, Disk, Random } from '../model/ports.ts';
 import { REMOTE_METADATA_TOPIC } from '../model/topic_name.ts';
 import { randomUuid } from '../model/uuid.ts';
+import { readFoundingId } from '../raft/founding_mark.ts';
 import { DYNAMIC_VERSION } from '../raft/kraft_upgrade.ts';
 import type { OffsetAndEpoch } from '../raft/offset_and_epoch.ts';
 import { metadataLogDirectory } from '../raft/partition_metadata_log.ts';
@@ -149,6 +150,7 @@ export class StoppedNode {
       nodeId: this.id,
       nonce: randomUuid(random),
       clusterId: [...metas.values()].find(meta => meta.clusterId !== undefined)?.clusterId,
+      foundingId: readFoundingId(disk, metadataLogDirectory(this.directory)),
       isBroker: roles.includes('broker'),
       endpoints: roles.includes('controller')
         ? advertisedControllerListeners.map(({ name, host, port }) => ({ name, host, port }))

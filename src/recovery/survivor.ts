@@ -14,6 +14,8 @@ export interface Survivor {
   /** Random, so that two recoveries from copies of one disk get different cluster ids. */
   readonly nonce: Uuid;
   readonly clusterId: string | undefined;
+  /** Set if the cluster id was configured, so that another cluster may have it too. */
+  readonly foundingId?: string | undefined;
   readonly isBroker: boolean;
   /** The listeners of the controller; empty without that role. */
   readonly endpoints: readonly NamedEndpoint[];

@@ -60,7 +60,7 @@ const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
   log: ['.damaged', '.write-caching', '.set-aside', '.checked', '.keep', '.tiered'],
   monitor: ['.probe'],
   recovery: ['.recovery', '.superseded', 'before-recovery-'],
-  raft: ['repair.part', 'repair.ready', 'bootstrap.checkpoint'],
+  raft: ['.founding-', 'repair.part', 'repair.ready', 'bootstrap.checkpoint'],
 };
 
 function patternOf(name: string): string {

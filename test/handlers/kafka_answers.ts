@@ -36,6 +36,7 @@ const VARYING: ReadonlySet<string> = new Set([
   'healthReasons',
   'errorMessage',
   'expired',
+  'foundingId',
   'batchIndexErrorMessage',
   'finalizedFeaturesEpoch',
   'host',
