@@ -21,7 +21,6 @@ const RARE_RETENTION = 'log.initial.task.delay.ms=1000000';
 test('a dead store holds retention up to the limit; then a gap is recorded, and alerts tell both', async () => {
   const world = await withRecords([
     'backup.hold.max.ms=30000',
-    'backup.retention.ms=10000',
     'alert.backup.behind.threshold=5000',
     RARE_RETENTION,
   ]);

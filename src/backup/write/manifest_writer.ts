@@ -1,4 +1,4 @@
-import { ChainFrame, GAP_ALERT_MS, type Gap, ManifestHeader } from '../../messages/backup/backup_manifest.ts';
+import { ChainFrame, type Gap, ManifestHeader } from '../../messages/backup/backup_manifest.ts';
 import { grouped } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { Pacer } from '../../model/pacer.ts';
@@ -165,7 +165,6 @@ export class ManifestWriter {
       content.isRepair === true ||
       sequence - last.baseSequence >= MANIFESTS_PER_FULL ||
       earliestMs - this.#fullMs >= expiryStepMs(this.#parts);
-    const keptMs = Math.max(GAP_ALERT_MS, node.current.backupRetentionMs);
     const lostMs = content.isRepair === true ? timeMs : last.lostMs;
     const gaps = [...last.gaps, ...content.gaps.map(gap => ({ timeMs, ...gap }))];
     return {
@@ -178,8 +177,8 @@ export class ManifestWriter {
       earliestMs,
       topicCount: content.topicCount,
       sizeBytes: totalBytes([...content.chains.values()].filter(({ state }) => !state.isReplacement)),
-      gaps: gaps.filter(gap => earliestMs - gap.timeMs < keptMs).slice(-MAX_GAPS),
-      lostMs: earliestMs - lostMs < keptMs ? lostMs : 0,
+      gaps: gaps.filter(gap => earliestMs - gap.timeMs < node.current.backupRetentionMs).slice(-MAX_GAPS),
+      lostMs: earliestMs - lostMs < node.current.backupRetentionMs ? lostMs : 0,
       ...identity(this.#parts),
     };
   }

@@ -17,9 +17,6 @@ import {
 
 const VERSIONS = { versions: '0', flexible: '0+' } as const;
 
-/** A gap or a loss is an event. Its alert lasts this long, and manifests keep it at least as long. */
-export const GAP_ALERT_MS = 3_600_000;
-
 /** Records that the cluster deleted before the backup had them. */
 export const GAP_FIELDS = {
   timeMs: float64('0+'),

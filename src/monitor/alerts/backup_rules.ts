@@ -1,10 +1,12 @@
 import { describeLoss } from '../../backup/read/status_problems.ts';
 import type { BrokerParts } from '../../broker/broker_parts.ts';
 import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
-import { GAP_ALERT_MS } from '../../messages/backup/backup_manifest.ts';
 import { grouped } from '../../model/counted.ts';
 import type { Finding } from './alert.ts';
 import type { Rule } from './rule.ts';
+
+/** A gap is an event, and its alert lasts this long. */
+const GAP_ALERT_MS = 3_600_000;
 
 export interface BackupView {
   readonly nodeId: number;
