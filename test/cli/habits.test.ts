@@ -48,6 +48,10 @@ const LINES: readonly (readonly [line: string, meaning: string])[] = [
     'configs --entity-type users --entity-name a --alter --add-config producer_byte_rate=1',
     'quota set producer_byte_rate=1 --user a',
   ],
+  [
+    'configs --entity-type users --entity-default --entity-type clients --entity-name c --delete-config a',
+    'quota unset a --user * --client-id c',
+  ],
   ['broker unregister --id 3', 'broker unregister 3'],
   ['kafka-topics.sh --alter --topic t --partitions 5', 'topic add-partitions t --total 5'],
   ['kafka-topics --describe --under-replicated-partitions -B h:1', 'cluster health -B h:1'],
@@ -121,6 +125,7 @@ test('a misspelt command is answered with the right one', async () => {
       'configs --entity-type users --entity-default --alter --add-config SCRAM-SHA-256=[password=secret]',
       /^odradek: SCRAM credentials need(?!.*secret)/,
     ],
+    ['configs --entity-type topics --entity-name t --add-config a=b --delete-config c', /two commands/],
     ['consume t -o xml', /Allowed choices are table, wide, json, yaml/],
     ['consume t --fliter a=b', /unknown option '--fliter'\n\(Did you mean --filter\?\)/],
   ];

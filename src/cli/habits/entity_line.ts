@@ -6,8 +6,8 @@
 import { Misuse } from '../exit_codes.ts';
 
 /** The options of kafka-configs, by what follows them. */
-const WITH_VALUE = new Set(['--entity-type', '--entity-name', '--add-config', '--delete-config']);
-const ALONE = new Set(['--describe', '--alter', '--entity-default', '--all']);
+const WITH_VALUE = new Set(['--add-config', '--delete-config']);
+const ALONE = new Set(['--describe', '--alter', '--all']);
 
 /**
  * Translates the options after `config`.
@@ -15,23 +15,47 @@ const ALONE = new Set(['--describe', '--alter', '--entity-default', '--all']);
  */
 export function entityLine(words: readonly string[]): readonly string[] | Misuse | undefined {
   const given = new Map<string, string>();
+  const types: string[] = [];
+  const names: (string | undefined)[] = [];
   const rest: string[] = [];
   const line = [...words];
   for (let word = line.shift(); word !== undefined; word = line.shift()) {
     const [option = '', value] = word.split(/=(.*)/s);
-    if (WITH_VALUE.has(option)) given.set(option, value ?? line.shift() ?? '');
+    const takeValue = () => value ?? line.shift() ?? '';
+    if (option === '--entity-type') types.push(takeValue());
+    else if (option === '--entity-name') names.push(takeValue());
+    else if (word === '--entity-default') names.push(undefined);
+    else if (WITH_VALUE.has(option)) given.set(option, takeValue());
     else if (ALONE.has(word)) given.set(word, '');
     else rest.push(word);
   }
-  const type = given.get('--entity-type');
+  const [[type], [name]] = [types, names];
   if (type === undefined) return undefined;
-  const name = given.get('--entity-name');
-  if (Object.hasOwn(QUOTA_OPTIONS, type)) return quotaLine(type, name ?? '*', { given, rest });
+  const [added, deleted] = [given.get('--add-config'), given.get('--delete-config')];
+  const isOfClients = types.every(each => Object.hasOwn(QUOTA_OPTIONS, each));
+  if (isOfClients && /SCRAM-/i.test(`${added} ${deleted}`)) {
+    if (types.join() !== 'users' || name === undefined)
+      return new Misuse('SCRAM credentials need --entity-type users and --entity-name');
+    const changes = [...given].filter(([option]) => WITH_VALUE.has(option)).flat();
+    return ['user', 'credentials', name, ...changes, ...rest];
+  }
+  if (added !== undefined && deleted !== undefined)
+    return new Misuse('--add-config and --delete-config do not work together here: run two commands');
+  if (isOfClients) {
+    if (added === undefined && deleted === undefined) return ['quota', 'list', ...rest];
+    const change = added === undefined ? ['unset', ...deleted!.split(',')] : ['set', ...splitPairs(added)];
+    return [
+      'quota',
+      ...change,
+      ...types.flatMap((each, at) => [QUOTA_OPTIONS[each]!, names[at] ?? '*']),
+      ...rest,
+    ];
+  }
+  if (types.length > 1) return new Misuse('Only users and clients can be combined: give one --entity-type');
   const entity = [
     type === 'client-metrics' ? type : type.replace(/s$/, ''),
     ...(name === undefined ? [] : [name]),
   ].join('/');
-  const [added, deleted] = [given.get('--add-config'), given.get('--delete-config')];
   if (added !== undefined) return ['config', 'set', entity, ...splitPairs(added), ...rest];
   if (deleted !== undefined) return ['config', 'unset', entity, ...deleted.split(','), ...rest];
   return ['config', 'get', entity, ...(given.has('--all') ? [] : ['--set-only']), ...rest];
@@ -43,23 +67,6 @@ const QUOTA_OPTIONS: Readonly<Record<string, string>> = {
   clients: '--client-id',
   ips: '--ip',
 };
-
-function quotaLine(
-  type: string,
-  name: string,
-  { given, rest }: { readonly given: ReadonlyMap<string, string>; readonly rest: readonly string[] },
-): readonly string[] | Misuse {
-  const [added, deleted] = [given.get('--add-config'), given.get('--delete-config')];
-  if (/SCRAM-/i.test(`${added} ${deleted}`)) {
-    if (type !== 'users' || !given.has('--entity-name'))
-      return new Misuse('SCRAM credentials need --entity-type users and --entity-name');
-    const changes = [...given].filter(([option]) => option.endsWith('-config')).flat();
-    return ['user', 'credentials', name, ...changes, ...rest];
-  }
-  if (added === undefined && deleted === undefined) return ['quota', 'list', ...rest];
-  const words = added === undefined ? ['unset', ...deleted!.split(',')] : ['set', ...splitPairs(added)];
-  return ['quota', ...words, QUOTA_OPTIONS[type]!, name, ...rest];
-}
 
 /** Splits `a=b,c=[d,e]`: a list is in brackets. */
 function splitPairs(text: string): string[] {
