@@ -86,7 +86,7 @@ export const TIERING_SETTINGS = table({
     atLeast: 1,
     importance: 'medium',
     ours: true,
-    doc: 'min.insync.replicas with which __remote_log_metadata is created.',
+    doc: 'Value of min.insync.replicas with which __remote_log_metadata is created.',
   }),
   'remote.log.storage.manager.impl.prefix': string('rsm.config.', {
     nonEmpty: true,
