@@ -44,7 +44,9 @@ const POSIX_FADV_SEQUENTIAL = 2;
 const POSIX_FADV_DONTNEED = 4;
 
 /** The most bytes that {@link readCached} reads. More are better copied by another thread. */
-export const MAX_CACHED_READ_BYTES = 16 * 1024;
+export const MAX_CACHED_READ_BYTES = 32 * 1024;
+/** {@link readCached} loads the functions after so many calls. For fewer, threads cost less than that. */
+const FEW_READS = 1_000;
 /**
  * The distance between two bytes that {@link isCached} tries. The system reads and drops files in order, so its cache
  * nearly always has the bytes between them, too. If not, the event loop waits for the disk to read less than this.
@@ -61,6 +63,7 @@ const POSITION = new BigInt64Array(new ArrayBuffer(8));
 const TARGET = new BigUint64Array(new ArrayBuffer(16));
 
 let calls: SystemCalls | undefined;
+let earlyReads = 0;
 let logger: Logger | undefined;
 
 /** Sets the logger that is told which calls are in use when they are loaded. */
@@ -97,9 +100,10 @@ function readNoWait(descriptor: number, position: number, length: number): numbe
 
 /**
  * Reads up to {@link MAX_CACHED_READ_BYTES} without a wait for the disk. Undefined if the system's cache does not have
- * them all, or nothing was sent from a file yet.
+ * them all, or the functions are not loaded yet.
  */
 export function readCached(descriptor: number, position: number, length: number): Buffer | undefined {
+  if (calls === undefined && ++earlyReads > FEW_READS) load();
   if (readNoWait(descriptor, position, length) < length) return undefined;
   const bytes = length <= HEADER_BYTES ? Buffer.allocUnsafe(length) : Buffer.allocUnsafeSlow(length);
   CACHED.copy(bytes, 0, 0, length);

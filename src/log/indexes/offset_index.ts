@@ -30,12 +30,13 @@ export class OffsetIndex {
     if (content.length % OFFSET_INDEX_ENTRY_BYTES !== 0) {
       return `its size of ${content.length} bytes is not a multiple of ${OFFSET_INDEX_ENTRY_BYTES}`;
     }
+    const view = new DataView(content.buffer, content.byteOffset, content.length);
     let relative = -1;
     let position = 0;
     let at = 0;
     for (; at < content.length; at += OFFSET_INDEX_ENTRY_BYTES) {
-      const nextRelative = content.readInt32BE(at);
-      const nextPosition = content.readInt32BE(at + 4);
+      const nextRelative = view.getInt32(at);
+      const nextPosition = view.getInt32(at + 4);
       // No entry points to the segment's first batch, so zeros are unused space.
       if (nextRelative === 0 && nextPosition === 0) break;
       if (nextRelative <= relative || nextPosition <= position || nextPosition >= logSizeBytes) {

@@ -1,5 +1,5 @@
 import type { Offset } from '../../model/ids.ts';
-import { type Disk, DiskError } from '../../model/ports.ts';
+import { DiskError, type DiskFile } from '../../model/ports.ts';
 import { NO_TIMESTAMP } from '../../records/record.ts';
 import { FileSuffix } from '../files/file_names.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
@@ -273,38 +273,28 @@ export class StoredIndexes {
     }
   }
 
-  /** Whether the segment has no such file. @throws {DiskError} */
-  #lacks(suffix: FileSuffix): boolean {
+  /** Undefined if the segment has no such file. A failing disk is not taken for that. @throws {DiskError} */
+  #openFile(suffix: FileSuffix): DiskFile | undefined {
     const { disk } = this.#environment;
-    const path = this.#segment.path(suffix);
-    if (suffix !== FileSuffix.transactionIndex) return !disk.exists(path);
-    if (!isMissing(disk, path)) return false;
+    try {
+      return disk.open(this.#segment.path(suffix), 'read');
+    } catch (error) {
+      if (!(error instanceof DiskError && error.code === 'ENOENT')) throw error;
+    }
     // This throws if the whole segment was removed, which does not mean that it had no aborts.
-    if (this.#segment.sizeBytes > 0) disk.fileSizeBytes(this.#segment.path(FileSuffix.log));
-    return true;
+    if (suffix === FileSuffix.transactionIndex && this.#segment.sizeBytes > 0)
+      disk.fileSizeBytes(this.#segment.path(FileSuffix.log));
+    return undefined;
   }
 
   #contentNow(suffix: FileSuffix, position = 0, length = Infinity): Buffer {
-    const { disk } = this.#environment;
-    const path = this.#segment.path(suffix);
-    if (this.#lacks(suffix)) return Buffer.alloc(0);
-    const file = disk.open(path, 'read');
+    const file = this.#openFile(suffix);
+    if (file === undefined) return Buffer.alloc(0);
     try {
       return file.readNow(position, Math.max(0, Math.min(length, file.sizeBytes - position)));
     } finally {
       file.close();
     }
-  }
-}
-
-/** Unlike `exists`, this does not take a failing disk for a missing file. @throws {DiskError} */
-function isMissing(disk: Disk, path: string): boolean {
-  try {
-    disk.fileSizeBytes(path);
-    return false;
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOENT') return true;
-    throw error;
   }
 }
 

@@ -35,17 +35,24 @@ export class TimeIndex {
       return `its size of ${content.length} bytes is not a multiple of ${TIME_INDEX_ENTRY_BYTES}`;
     }
     const relativeEnd = Number(nextOffset - baseOffset);
-    let timestamp = NO_TIMESTAMP;
+    const view = new DataView(content.buffer, content.byteOffset, content.length);
+    // The halves of the previous timestamp, at first NO_TIMESTAMP. A bigint for each entry costs more than the read.
+    let high = -1;
+    let low = 0xffff_ffff;
     let relative = 0;
     let at = 0;
     for (; at < content.length; at += TIME_INDEX_ENTRY_BYTES) {
-      const nextTimestamp = int64At(content, at);
-      const nextRelative = content.readInt32BE(at + 8);
-      if (nextTimestamp === 0n && nextRelative === 0 && isZero(content, at)) break;
-      if (nextTimestamp <= timestamp || nextRelative < relative || nextRelative >= relativeEnd) {
-        return `entry ${at / TIME_INDEX_ENTRY_BYTES} (${nextTimestamp} at ${nextRelative}) does not follow (${timestamp} at ${relative}) in a segment of the offsets ${baseOffset} to ${nextOffset}`;
+      const nextHigh = view.getInt32(at);
+      const nextLow = view.getUint32(at + 4);
+      const nextRelative = view.getInt32(at + 8);
+      if (nextHigh === 0 && nextLow === 0 && nextRelative === 0 && isZero(content, at)) break;
+      const isLater = nextHigh > high || (nextHigh === high && nextLow > low);
+      if (!isLater || nextRelative < relative || nextRelative >= relativeEnd) {
+        const timestamp = at === 0 ? NO_TIMESTAMP : int64At(content, at - TIME_INDEX_ENTRY_BYTES);
+        return `entry ${at / TIME_INDEX_ENTRY_BYTES} (${int64At(content, at)} at ${nextRelative}) does not follow (${timestamp} at ${relative}) in a segment of the offsets ${baseOffset} to ${nextOffset}`;
       }
-      timestamp = nextTimestamp;
+      high = nextHigh;
+      low = nextLow;
       relative = nextRelative;
     }
     return new TimeIndex(baseOffset, new EntryBuffer(TIME_INDEX_ENTRY_BYTES, content.subarray(0, at)));
