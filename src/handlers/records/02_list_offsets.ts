@@ -9,6 +9,8 @@ import {
   UNKNOWN_LEADER_EPOCH,
   UNKNOWN_OFFSET,
 } from '../../model/ids.ts';
+import type { Clock } from '../../model/ports.ts';
+import { wait } from '../../model/wait.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { countDeliveries } from '../../share/partitions/count_deliveries.ts';
 import { accessOf } from '../authorization/access.ts';
@@ -16,7 +18,7 @@ import type { Services } from '../broker_services.ts';
 import { findPartition } from '../find_partition.ts';
 import type { RequestContext } from '../request_context.ts';
 
-type Uses = Services<'authorizer' | 'metadata' | 'replicas' | 'sharePartitions'>;
+type Uses = Services<'authorizer' | 'clock' | 'metadata' | 'replicas' | 'sharePartitions'>;
 
 type Response = MessageInput<(typeof ListOffsets)['response']>;
 type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number];
@@ -43,6 +45,8 @@ const FIRST_VERSION_WITH_EPOCH = 4;
 const FIRST_VERSION_WITH_NOT_AVAILABLE = 5;
 const CONSUMER_ID = -1;
 const READ_COMMITTED = 1;
+/** A search by time reads index pages on the event loop, so a request starts only this many in one turn. */
+const SEARCHES_PER_TURN = 64;
 
 interface Found {
   readonly timestamp: bigint;
@@ -70,6 +74,7 @@ export async function handleListOffsets(
   const access = accessOf(context, services);
   const { shareGroup } = request;
   const countsShares = shareGroup !== '' && access.check('DESCRIBE Group', shareGroup) === undefined;
+  const nextTurn = searchTurns(services.clock);
   const topics = request.topics.map(async ({ name, partitions }) => {
     const denied = access.check('DESCRIBE Topic', name);
     const answers = firstOfEach(partitions).map(partition => {
@@ -77,11 +82,25 @@ export async function handleListOffsets(
       if (denied !== undefined) return { partitionIndex, errorCode: denied.code };
       const isDuplicate = duplicates.has(`${name}-${partitionIndex}`);
       const question = { request, name, partition, isDuplicate, countsShares };
-      return answer(question, context, services);
+      const isSearch = partition.timestamp >= 0n || partition.timestamp === MAX_TIMESTAMP;
+      const turn = isSearch ? nextTurn() : undefined;
+      const respond = () => answer(question, context, services);
+      return turn === undefined ? respond() : turn.then(respond);
     });
     return { name, partitions: await Promise.all(answers) };
   });
   return { topics: await Promise.all(topics) };
+}
+
+/** @returns a function that gives the turn of the next search; undefined for the present one */
+function searchTurns(clock: Clock): () => Promise<void> | undefined {
+  let count = 0;
+  let turn: Promise<void> | undefined;
+  return () => {
+    if (count > 0 && count % SEARCHES_PER_TURN === 0) turn = Promise.resolve(turn).then(() => wait(clock, 0));
+    count++;
+    return turn;
+  };
 }
 
 /** A partition gets one response, however often the request names it. */
