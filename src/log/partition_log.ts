@@ -479,9 +479,12 @@ export class PartitionLog {
    * Finds the first record whose timestamp is `timestamp` or later; undefined if there is none.
    * @returns INVALID_RECORD, CORRUPT_MESSAGE or MESSAGE_TOO_LARGE if a batch can't be read; KAFKA_STORAGE_ERROR
    */
-  async offsetForTimestamp(timestamp: bigint): Promise<FoundTimestamp | undefined | Failure> {
+  async offsetForTimestamp(
+    timestamp: bigint,
+    tierTimeoutMs?: number,
+  ): Promise<FoundTimestamp | undefined | Failure> {
     const findLocal = () => this.#find(range => findTimestamp(this.#core.segments, timestamp, range));
-    return offsetForTimestamp(this.#core, timestamp, findLocal);
+    return offsetForTimestamp(this.#core, timestamp, findLocal, tierTimeoutMs);
   }
 
   /**

@@ -250,9 +250,10 @@ export class RemoteLog implements RemotePart {
   async offsetForTimestamp(
     timestamp: bigint,
     endOffset: Offset,
+    requestedMs?: number,
   ): Promise<FoundTimestamp | undefined | Failure> {
     const { clock, settings } = this.#shared.parts;
-    const timeoutMs = Math.min(settings().remoteListOffsetsRequestTimeoutMs, MAX_TIMER_MS);
+    const timeoutMs = Math.min(requestedMs ?? settings().remoteListOffsetsRequestTimeoutMs, MAX_TIMER_MS);
     const finding = async () => ({ found: await this.#run(this.#find(timestamp, endOffset)) });
     const result = await within(clock, timeoutMs, finding());
     if (result === undefined)

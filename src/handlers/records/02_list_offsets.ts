@@ -192,8 +192,11 @@ async function find(
     const end = await endOfTier(log, timestamp);
     return failed(end) || end.offset < visibleEnd ? end : NOTHING;
   }
+  const tierTimeoutMs = request.timeoutMs > 0 ? request.timeoutMs : undefined;
   const found =
-    timestamp === MAX_TIMESTAMP ? await log.maxTimestamp() : await log.offsetForTimestamp(timestamp);
+    timestamp === MAX_TIMESTAMP
+      ? await log.maxTimestamp()
+      : await log.offsetForTimestamp(timestamp, tierTimeoutMs);
   if (failed(found)) return found;
   if (found !== undefined && found.offset < visibleEnd) return found;
   return unavailable ?? NOTHING;

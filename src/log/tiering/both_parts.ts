@@ -33,11 +33,12 @@ export async function offsetForTimestamp(
   core: LogCore,
   timestamp: bigint,
   findLocal: () => Promise<Found>,
+  tierTimeoutMs: number | undefined,
 ): Promise<Found> {
   const local = await findLocal();
   if (!core.hasRemoteRecords) return local;
   if (core.remote === undefined) return noTier(core);
-  return (await core.remote.offsetForTimestamp(timestamp, core.localLogStartOffset)) ?? local;
+  return (await core.remote.offsetForTimestamp(timestamp, core.localLogStartOffset, tierTimeoutMs)) ?? local;
 }
 
 function noTier({ localLogStartOffset, name }: LogCore): Failure {

@@ -29,8 +29,12 @@ export interface RemotePart {
   read(startOffset: Offset, bounds: ReadBounds): Remote<LogRead>;
   /** Includes the transactions whose markers are in local segments. */
   abortedTransactions(startOffset: Offset, endOffset: Offset): Remote<readonly AbortedTransaction[]>;
-  /** Searches the records below `endOffset`. */
-  offsetForTimestamp(timestamp: bigint, endOffset: Offset): Remote<FoundTimestamp | undefined>;
+  /** Searches the records below `endOffset`. The default timeout is `remote.list.offsets.request.timeout.ms`. */
+  offsetForTimestamp(
+    timestamp: bigint,
+    endOffset: Offset,
+    timeoutMs?: number,
+  ): Remote<FoundTimestamp | undefined>;
   /** The offset up to which the tier has the log without a gap; the log start offset if it has nothing. */
   tieredEnd(): Remote<Offset>;
   /** The states with which a follower could start at `offset` or soon after it, the earliest first. */

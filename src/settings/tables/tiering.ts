@@ -284,6 +284,6 @@ export const TIERING_SETTINGS = table({
     atLeast: 1,
     importance: 'medium',
     update: 'cluster-wide',
-    doc: 'Maximum time that ListOffsets waits for remote storage.',
+    doc: 'Maximum time that ListOffsets waits for remote storage, unless the request has its own timeout.',
   }),
 });
