@@ -5,6 +5,7 @@ import { isOpenToAll } from '../settings/open_access.ts';
 import type { AlertTransport } from './alerts/alert_transport.ts';
 import { Alerting } from './alerts/alerting.ts';
 import type { SecuredListener } from './alerts/certificate_views.ts';
+import { RestoreProgress } from './alerts/restore_progress.ts';
 import { StartAlerts } from './alerts/start_alerts.ts';
 import type { UserRulesFile } from './alerts/user_rules_file.ts';
 import { CatchUp } from './catch_up.ts';
@@ -59,6 +60,7 @@ export class Monitor {
   readonly #options: MonitorOptions;
   readonly #sampler: Sampler;
   readonly #offsets = new ClusterOffsets();
+  readonly #restore = new RestoreProgress();
   readonly #changes: ClusterChanges;
   readonly #history: History;
   readonly #startAlerts: StartAlerts;
@@ -128,6 +130,7 @@ export class Monitor {
       rulesFile,
       isNewNode,
       startMemory: this.#startAlerts.stop(),
+      restore: this.#restore,
       offsets: this.#offsets,
       source: () => this.#source()!,
       http: () => this.#http,
@@ -264,8 +267,12 @@ export class Monitor {
     const startedMs = clock.monotonicMs();
     if (controller?.isActive === true) {
       await this.#poll!.run();
+      this.#restore.update(metadata.image, this.#offsets, clock.monotonicMs());
       await this.#alerting!.readCommits();
-    } else this.#offsets.clear();
+    } else {
+      this.#offsets.clear();
+      this.#restore.clear();
+    }
     logger.debug('Read the offsets of partitions and groups', { tookMs: clock.monotonicMs() - startedMs });
     if (!this.#isStopped) this.#pollAfter(node.current.metricsPollIntervalMs);
   }

@@ -60,11 +60,12 @@ export function nodeAlertView(
     readonly sinks: readonly SinkView[];
     readonly transactions: HangingTransactions;
     readonly archived: ArchivedRecords;
+    readonly restore: NodeAlertView['restore'];
     readonly http: SecuredListener | undefined;
   },
 ): NodeAlertView {
   const nowMs = clock.monotonicMs();
-  const { archived, http, space: history, sinks, transactions } = more;
+  const { archived, http, restore, space: history, sinks, transactions } = more;
   const secured = parts.node.current.listeners.flatMap<SecuredListener>(({ name }) => {
     const tls = parts.listeners.tlsOf(name);
     return tls === undefined ? [] : { name, tls };
@@ -85,6 +86,7 @@ export function nodeAlertView(
     machine: machineView(parts),
     tier: tierView(parts),
     backup: backupView(parts, clock.nowMs()),
+    restore,
     diskWaits: parts.diskWatch.directories,
     impairments: impairmentsIn(parts.metadata.image),
     producers: parts.directories.producerUsage,

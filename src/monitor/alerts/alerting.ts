@@ -33,6 +33,7 @@ import { oldIncidents } from './old_incidents.ts';
 import { PROBE_RULES } from './probe_rules.ts';
 import { RecordSearch } from './record_search.ts';
 import { ResolvedAlerts } from './resolved_alerts.ts';
+import type { RestoreProgress } from './restore_progress.ts';
 import { evaluate } from './rule.ts';
 import { parseSilence, type Silence } from './silences.ts';
 import type { SinkStatus } from './sink.ts';
@@ -50,6 +51,7 @@ interface AlertingOptions {
   readonly transport: AlertTransport;
   readonly rulesFile: UserRulesFile;
   readonly offsets: ClusterOffsets;
+  readonly restore: RestoreProgress;
   readonly probe: PathProbe;
   readonly health: () => ClusterHealth & { readonly clusterId: string };
   readonly source: () => NodeSource;
@@ -283,6 +285,7 @@ export class Alerting {
       space: this.#space,
       transactions: this.#transactions,
       archived: this.#archived,
+      restore: this.#options.restore.unfinished,
       http: this.#options.http(),
       sinks,
     });

@@ -1,17 +1,21 @@
 import { describeLoss } from '../../backup/read/status_problems.ts';
 import type { BrokerParts } from '../../broker/broker_parts.ts';
 import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
-import { grouped } from '../../model/counted.ts';
+import { grouped, listed } from '../../model/counted.ts';
 import type { Finding } from './alert.ts';
+import type { UnfinishedRestore } from './restore_progress.ts';
 import type { Rule } from './rule.ts';
 
 /** A gap is an event, and its alert lasts this long. */
 const GAP_ALERT_MS = 3_600_000;
+const MAX_NAMED_TOPICS = 5;
 
 export interface BackupView {
   readonly nodeId: number;
   /** Set at the backup's coordinator, and at all brokers while the coordinator is silent. */
   readonly backup?: (BackupStatus & { readonly overdueMs: number; readonly nowMs: number }) | undefined;
+  /** Set at the active controller. */
+  readonly restore?: UnfinishedRestore | undefined;
 }
 
 export function backupView({ backup, nodeId }: BrokerParts, nowMs: number): BackupView['backup'] {
@@ -69,5 +73,22 @@ export const BACKUP_RULES: readonly Rule<BackupView>[] = [
             1,
             `Expired restore points can't be deleted, so the backup grows. ${backup.cleanupProblem}`,
           ),
+  },
+  {
+    name: 'RestoreStalled',
+    setting: 'restore.stalled',
+    health: 'yellow',
+    find: ({ nodeId, restore }, threshold) => {
+      if (restore === undefined || restore.idleMs <= threshold) return [];
+      const { idleMs, topics } = restore;
+      return [
+        {
+          labels: { broker: String(nodeId) },
+          value: idleMs,
+          summary: `A restore from a backup has made no progress for ${grouped(Math.round(idleMs / 1000))} s, and keeps ${listed(topics, MAX_NAMED_TOPICS)} read-only. If "odradek backup restore" was interrupted, run it again with the same options. To give up, delete the unfinished topics.`,
+          command: `odradek topic describe ${topics[0]}`,
+        },
+      ];
+    },
   },
 ];

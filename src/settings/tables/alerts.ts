@@ -216,6 +216,13 @@ export const ALERT_RULES = {
     forMs: 900_000,
     when: 'expired restore points can not be deleted',
   },
+  'restore.stalled': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'an unfinished restore from a backup keeps topics read-only',
+    threshold: 120_000,
+    thresholdDoc: 'Milliseconds for which the restore may copy no records.',
+  },
   'memory.low': {
     severity: 'warning',
     forMs: 0,
