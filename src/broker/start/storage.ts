@@ -5,6 +5,7 @@ import type { LogServices } from '../../log/log_types.ts';
 import { withReserveFiles } from '../../log/space/reserve_disk.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { recoveryObstacle } from '../../recovery/marks.ts';
+import { checkStoreFolders } from '../../settings/store_folders.ts';
 import { readTrustedTime } from '../clock/trusted_time_file.ts';
 import { DiskWatch } from '../impairments/disk_watch.ts';
 import { NO_BROKER_EPOCH } from '../membership/broker_membership.ts';
@@ -25,7 +26,9 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
   const { clock, random } = ports;
   const { logDirs, metadataLogDir } = node.current;
   const disk = withReserveFiles(ports.disk, [...logDirs, metadataLogDir].map(normalizePath));
-  const obstacle = recoveryObstacle(ports.disk, node.current.metadataLogDir);
+  const obstacle =
+    checkStoreFolders(node.current, path => disk.absolutePath(path)) ??
+    recoveryObstacle(ports.disk, node.current.metadataLogDir);
   if (obstacle !== undefined) return obstacle;
   const logServices: LogServices = {
     disk,
