@@ -1,6 +1,6 @@
 import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
 import { findIncapableNode } from '../../metadata/capabilities.ts';
-import { counted } from '../../model/counted.ts';
+import { counted, grouped } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Timer } from '../../model/ports.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
@@ -134,10 +134,12 @@ export class BackupCoordinator {
       return obstacle('Topics or leaders changed during the cut');
     const frame = metadataFrame(parts, layout.topics);
     const isLate = this.#status.current.ageMs > backupIntervalMs + Math.min(GAP_AFTER_MS, backupHoldMaxMs);
-    const answers = await this.#copy(writer, round);
+    const full = this.#checkExtents(writer);
+    const answers = await this.#sendOrders(writer, round, full === undefined ? 'copy' : 'trim');
     const copies = answers.flatMap(answer => (failed(answer) ? [] : answer.copies));
     const { chains, problem, skipped } = advanceChains(writer.catalog.chains, layout.partitions, copies);
-    const unfinished = answers.find(failed) ?? (problem === undefined ? undefined : obstacle(problem));
+    const unfinished =
+      full ?? answers.find(failed) ?? (problem === undefined ? undefined : obstacle(problem));
     const unwritten = await writer.commit({
       chains,
       metadataFrame: frame,
@@ -153,13 +155,28 @@ export class BackupCoordinator {
     return failure;
   }
 
-  #copy({ catalog: { chains, header } }: ManifestWriter, { layout, roundId }: Round) {
+  /** Decides before the uploads, so that every pack gets into a manifest. One round may therefore pass the limit. */
+  #checkExtents({ catalog }: ManifestWriter): Failure | undefined {
+    const limit = this.#parts.node.current.internalBackupMaxExtents;
+    let count = 0;
+    for (const { extents } of catalog.chains.values()) count += extents.length;
+    if (count < limit) return undefined;
+    return obstacle(
+      `The backup has reached its limit of ${grouped(limit)} extents: exclude large topics with backup.topics, or lower their retention`,
+    );
+  }
+
+  #sendOrders(
+    { catalog: { chains, header } }: ManifestWriter,
+    { layout, roundId }: Round,
+    operation: 'copy' | 'trim',
+  ) {
     const parts = this.#parts;
     return Promise.all(
       layout.brokerIds.map(id => {
         const orders = ordersFor(id, layout.partitions, { chains, turn: parts.random.fraction() });
         const call = {
-          operation: 'copy',
+          operation,
           roundId,
           headSequence: header.sequence,
           headId: header.id,

@@ -68,6 +68,9 @@ export class BrokerBackup implements LogHolds {
         return cut.release(layoutDigest) ?? {};
       case 'copy':
         return await this.#copy(cut, request);
+      case 'trim':
+        cut.close();
+        return { copies: cut.trim(request.chains) };
       default:
         return new Failure(Errors.INVALID_REQUEST, 'The call about the backup is unknown');
     }

@@ -1,4 +1,5 @@
 import type { PartitionLog } from '../../log/partition_log.ts';
+import type { ChainCopy, ChainOrder } from '../../messages/backup/backup_calls.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { LeaderEpoch, Offset } from '../../model/ids.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
@@ -107,6 +108,19 @@ export class LocalCut {
       hold.running.shards.every(shard => shards.includes(shard)) &&
       currentLayout(this.#parts).digest === digest;
     return isSame ? undefined : obstacle(OTHER_LAYOUT);
+  }
+
+  /** The changes that drop deleted records from chains. They need no uploads. */
+  trim(orders: readonly ChainOrder[]): ChainCopy[] {
+    return orders.flatMap(({ state }) => {
+      const { endOffset, index, topicId } = state;
+      const logStart = this.partitions.get(chainKey({ topicId, index }))?.startOffset ?? 0n;
+      // The next copy records the gap after the chain's end.
+      const startOffset = logStart < endOffset ? logStart : endOffset;
+      if (startOffset <= state.startOffset) return [];
+      const change = { keptEndOffset: endOffset, extents: [], ...state, startOffset };
+      return { change, problem: 'it is not copied', isBloated: false };
+    });
   }
 
   close(): void {

@@ -1,5 +1,4 @@
 import { ChainFrame, type Gap, ManifestHeader } from '../../messages/backup/backup_manifest.ts';
-import { grouped } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { Pacer } from '../../model/pacer.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
@@ -13,8 +12,6 @@ import { Expiry, expiryStepMs } from './expiry.ts';
 import { withoutLostPacks } from './lost_objects.ts';
 import { metadataFrame } from './metadata_frame.ts';
 
-/** The catalog is in memory, with about 200 bytes for an extent. */
-const MAX_EXTENTS = 1_000_000;
 const MAX_GAPS = 16;
 const MAX_DIRECTORY_IDS = 64;
 const MAX_INCARNATION_IDS = 256;
@@ -85,11 +82,6 @@ export class ManifestWriter {
     if (isIdle && content.isPoint && clock.monotonicMs() - this.#checkedMs < IDLE_CHECK_MS) return undefined;
     const lost = await this.#checkHead();
     if (lost !== undefined || isIdle) return lost;
-    const extentCount = [...content.chains.values()].reduce((sum, { extents }) => sum + extents.length, 0);
-    if (extentCount > MAX_EXTENTS)
-      return obstacle(
-        `The backup would have more than ${grouped(MAX_EXTENTS)} extents: exclude large topics with backup.topics`,
-      );
     const next = this.#nextHeader(content);
     const isFull = next.baseSequence === next.sequence;
     const pacer = new Pacer(clock);

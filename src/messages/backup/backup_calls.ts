@@ -28,6 +28,8 @@ type Operation =
   | 'cut records'
   | 'release'
   | 'copy'
+  // Replaces `copy` while the backup has too many extents.
+  | 'trim'
   | 'report';
 
 const POINT_FIELDS = {

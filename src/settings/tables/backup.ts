@@ -38,6 +38,13 @@ export const BACKUP_SETTINGS = table({
     update: 'cluster-wide',
     doc: 'How long the retention of topics waits for a backup that makes no restore points. After that, or when a disk is low on space, records expire without a backup.',
   }),
+  'internal.backup.max.extents': int(1_000_000, {
+    atLeast: 1,
+    ours: true,
+    hidden: true,
+    importance: 'low',
+    doc: 'For tests: the number of extents at which the backup stops copying. Each takes about 200 bytes of memory.',
+  }),
 });
 
 export function backupUrlProblem(url: string): string | undefined {
