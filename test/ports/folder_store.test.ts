@@ -73,3 +73,25 @@ test('calls to a hung folder time out, and leave threads to others', {
   const writer = await fs.promises.open(pipe, 'r+');
   t.after(() => writer.close());
 });
+
+test('on Windows, a folder waits for files that another program has open', async t => {
+  const { root, store } = open(t);
+  const platform = Object.getOwnPropertyDescriptor(process, 'platform')!;
+  Object.defineProperty(process, 'platform', { value: 'win32' });
+  t.after(() => Object.defineProperty(process, 'platform', platform));
+  for (const name of ['link', 'rename', 'unlink'] as const) {
+    const call = fs.promises[name];
+    let isLocked = false;
+    t.mock.method(fs.promises, name, (from: string, to: string) => {
+      isLocked = !isLocked;
+      return isLocked
+        ? Promise.reject(Object.assign(new Error('locked'), { code: 'EBUSY' }))
+        : call(from, to);
+    });
+  }
+  assert.equal(await store.put('a', BYTES), undefined);
+  assert.equal(await store.put('b', BYTES, { ifAbsent: true }), undefined);
+  assert.equal(await store.delete(['a']), undefined);
+  assert.deepEqual(await keysOf(store, ''), ['b']);
+  assert.deepEqual(fs.readdirSync(path.join(root, '.odradek-uploads')), []);
+});

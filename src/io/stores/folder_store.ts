@@ -62,7 +62,7 @@ export class FolderStore implements ObjectStore {
         call.signal.throwIfAborted();
         return await this.#publish(temporary, key, ifAbsent);
       } finally {
-        await fs.unlink(temporary).catch(() => {});
+        await remove(temporary).catch(() => {});
       }
     });
   }
@@ -86,7 +86,7 @@ export class FolderStore implements ObjectStore {
       }
       return await this.#run('write', key, () => this.#publish(temporary, key, false));
     } finally {
-      await this.#run('write', key, () => fs.rm(temporary, { force: true }));
+      await this.#run('write', key, () => remove(temporary));
     }
   }
 
@@ -137,7 +137,7 @@ export class FolderStore implements ObjectStore {
     for (const [at, key] of keys.entries()) {
       const result = await this.#run('delete', key, async () => {
         const file = this.#pathOf(key);
-        await fs.unlink(file).catch(ignoring('ENOENT'));
+        await remove(file);
         const next = keys[at + 1];
         if (next !== undefined && path.dirname(next) === path.dirname(key)) return;
         await this.#checkRoot();
@@ -188,7 +188,7 @@ export class FolderStore implements ObjectStore {
     if (Math.abs(nowMs - this.#sweptMs) < ABANDONED_MS) return;
     this.#sweptMs = nowMs;
     for await (const { key, modifiedMs } of walk(folder, '', () => true)) {
-      if (nowMs - modifiedMs > ABANDONED_MS) await fs.rm(path.join(folder, key), { force: true });
+      if (nowMs - modifiedMs > ABANDONED_MS) await remove(path.join(folder, key));
     }
   }
 
@@ -197,7 +197,7 @@ export class FolderStore implements ObjectStore {
     for (let attempt = 1; ; attempt++) {
       try {
         if (attempt > 1) await makeFolders(path.dirname(file));
-        await (ifAbsent ? fs.link(temporary, file) : retryWhileLockedAsync(() => fs.rename(temporary, file)));
+        await retryWhileLockedAsync(() => (ifAbsent ? fs.link(temporary, file) : fs.rename(temporary, file)));
         break;
       } catch (error) {
         const code = errorCode(error) ?? '';
@@ -220,6 +220,10 @@ export class FolderStore implements ObjectStore {
   async #removeEmptyFolders(deepest: string): Promise<void> {
     for (let folder = deepest; folder !== this.#root; folder = path.dirname(folder)) await fs.rmdir(folder);
   }
+}
+
+function remove(file: string): Promise<void> {
+  return retryWhileLockedAsync(() => fs.unlink(file).catch(ignoring('ENOENT')));
 }
 
 /** Runs work when a thread is free. A call that times out before that lets go of the work, and so of its bytes. */
