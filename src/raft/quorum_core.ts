@@ -21,6 +21,9 @@ import type { RaftLog } from './raft_log.ts';
 import { type ReplicaKey, replicaText } from './replica_key.ts';
 import type { NamedEndpoint, Voter, VoterSet } from './voter_set.ts';
 
+/** Refused requests are repeated many times a second. The same refusal is logged again after this time. */
+const REFUSAL_LOG_MS = 60_000;
+
 export interface CorePorts extends PeerPorts {
   readonly random: Random;
   readonly logger: Logger;
@@ -71,6 +74,8 @@ export class QuorumCore {
   movedVoters: ReadonlyMap<NodeId, { readonly from: Endpoint; readonly to: Endpoint }> = new Map();
   readonly #incarnationId: Uuid;
   readonly #events: CoreEvents;
+  /** The time at which each refusal was last logged, by kind of request and error code. */
+  readonly #refusalsLoggedMs = new Map<string, number>();
   #knownHighWatermark: Offset | undefined;
 
   constructor(
@@ -253,6 +258,9 @@ export class QuorumCore {
   unexpected(what: string, code: number): void {
     // The owner of the connection logs this once a minute.
     if (code === Errors.CLUSTER_AUTHORIZATION_FAILED) return;
+    const key = `${what} ${code}`;
+    if (this.now() - (this.#refusalsLoggedMs.get(key) ?? -Infinity) < REFUSAL_LOG_MS) return;
+    this.#refusalsLoggedMs.set(key, this.now());
     const error = ERROR_NAMES.get(code) ?? code;
     this.logger.warn(`${what} was refused`, { error, epoch: this.quorum.epoch });
   }

@@ -15,7 +15,10 @@ test('a broker does not join an empty cluster that has its cluster id, and keeps
   await world.time.run(controller.start());
   void broker.tryToStart();
   await world.time.advance(20_000);
-  assert.ok(broker.logger.lines.some(({ fields }) => fields.error === 'INCONSISTENT_CLUSTER_ID'));
+  assert.equal(
+    broker.logger.lines.filter(({ fields }) => fields.error === 'INCONSISTENT_CLUSTER_ID').length,
+    1,
+  );
   assert.ok(broker.disk.namespace.find('/data/orders-0'));
   for (const machine of world.all) machine.kill();
   controller.disk = disk;
