@@ -262,6 +262,13 @@ export class QuorumCore {
     if (this.now() - (this.#refusalsLoggedMs.get(key) ?? -Infinity) < REFUSAL_LOG_MS) return;
     this.#refusalsLoggedMs.set(key, this.now());
     const error = ERROR_NAMES.get(code) ?? code;
-    this.logger.warn(`${what} was refused`, { error, epoch: this.quorum.epoch });
+    this.logger.warn(`${what} was refused`, {
+      error,
+      epoch: this.quorum.epoch,
+      ...(code === Errors.INCONSISTENT_CLUSTER_ID && {
+        advice:
+          'A controller belongs to another cluster, or has created a new one on an empty disk. Check its address and its volume',
+      }),
+    });
   }
 }
