@@ -301,6 +301,8 @@ export interface Disk {
   readonly maxKeptFiles?: number | undefined;
   /** The number of fsyncs that can run at a time in one log directory; undefined if it is unknown. */
   readonly parallelSyncs?: number | undefined;
+  /** Whether the paths of this disk have nothing to do with the machine's folders. */
+  readonly isInMemory?: boolean;
   open(path: string, mode: OpenMode): DiskFile;
   /**
    * Takes back a buffer that {@link DiskFile.read} has returned: a later read may write into the same memory. Nothing may

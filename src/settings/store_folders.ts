@@ -1,5 +1,6 @@
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
+import type { Disk } from '../model/ports.ts';
 import { parseStoreUrl } from '../model/store_location.ts';
 import type { BrokerSettings } from './broker_settings.ts';
 import { tierLocation } from './tier_settings.ts';
@@ -10,12 +11,12 @@ import { tierLocation } from './tier_settings.ts';
  */
 export function checkStoreFolders(
   settings: BrokerSettings,
-  absolutePath: (path: string) => string,
+  disk: Pick<Disk, 'absolutePath' | 'isInMemory'>,
 ): Failure | undefined {
   const { backupUrl, logDirs, metadataLogDir, remoteLogStorageUrl, roles } = settings;
-  if (!roles.includes('broker')) return undefined;
+  if (!roles.includes('broker') || disk.isInMemory === true) return undefined;
   const prefixOf = (path: string) => {
-    const prefix = absolutePath(path).replace(/\/?$/, '/');
+    const prefix = disk.absolutePath(path).replace(/\/?$/, '/');
     const isOnWindows = /^[a-z]:/i.test(prefix);
     return isOnWindows ? prefix.toLowerCase() : prefix;
   };
@@ -31,7 +32,7 @@ export function checkStoreFolders(
     if (directory !== undefined)
       return new Failure(
         Errors.INVALID_CONFIG,
-        `${key} names ${location.path}, which is in the log directory ${absolutePath(directory)} and would be lost with it. Choose a folder outside the log directories, preferably on another disk.`,
+        `${key} names ${location.path}, which is in the log directory ${disk.absolutePath(directory)} and would be lost with it. Choose a folder outside the log directories, preferably on another disk.`,
       );
   }
   return undefined;

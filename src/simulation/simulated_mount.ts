@@ -14,6 +14,7 @@ const REUSED_BYTE = 0xee;
 
 /** A simulated disk as one process sees it. What a dead process tries has no effect. */
 export class SimulatedMount implements Disk {
+  readonly isInMemory = true;
   readonly disk: MountedDisk;
   readonly clock: SimulatedClock;
   readonly #handles = new Set<SimulatedHandle>();

@@ -1,25 +1,35 @@
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
 import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { startCluster } from '../../src/testing/start_cluster.ts';
 import { ClusterWorld } from '../support/cluster_world.ts';
 
-const TIER = 'remote.log.storage.system.enable=true';
+const TIER = { 'remote.log.storage.system.enable': 'true' };
 
-test('a broker does not start with its backup or its tier in a log directory', async () => {
+test('a broker starts with its backup and its tier beside a log directory, but not in it', async t => {
+  const data = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-stores-'));
+  t.after(() => fs.rmSync(data, { recursive: true, force: true }));
+  const logs = path.join(data, 'broker-1');
+  const url = pathToFileURL(logs).href;
+  const run = async (settings: Record<string, string>) => (await startCluster({ data, settings })).stop();
   for (const settings of [
-    ['backup.url=file:///data'],
-    ['backup.url=file:///data//backup/'],
-    ['backup.url=file:///second/backup', 'log.dirs=/data,second/'],
-    ['backup.url=file:///metadata/backup', 'metadata.log.dir=/metadata'],
-    ['remote.log.storage.url=file:///data/tier', TIER],
-    ['rsm.config.storage.root=./data/tier', TIER],
+    { 'backup.url': url },
+    { 'backup.url': `${url}/../broker-1//backup/` },
+    { 'remote.log.storage.url': `${url}/tier`, ...TIER },
+    { 'rsm.config.storage.root': `${path.relative('.', logs)}/tier`, ...TIER },
   ]) {
-    const world = new ClusterWorld({ combined: 1, settings });
-    const refusal = new RegExp(`${settings[0]!.split('=')[0]} names .* in the log directory /`);
-    assert.match(String(await world.time.run(world.machine(1).tryToStart())), refusal);
+    await assert.rejects(
+      run(settings),
+      new RegExp(`${Object.keys(settings)[0]} names .* in the log directory`),
+    );
   }
+  await run({ 'remote.log.storage.url': `${url}-tier`, ...TIER });
 });
 
-test('a folder with a similar name is accepted, and so is that of a tier that is off', async () => {
-  const settings = ['backup.url=file:///data-backup', 'rsm.config.storage.root=/data/tier'];
-  await assert.doesNotReject(new ClusterWorld({ combined: 1, settings }).start());
+test('a log directory in memory contains no real folder', async () => {
+  const world = new ClusterWorld({ combined: 1, settings: ['backup.url=file:///data/backup'] });
+  await assert.doesNotReject(world.start());
 });

@@ -27,8 +27,7 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
   const { logDirs, metadataLogDir } = node.current;
   const disk = withReserveFiles(ports.disk, [...logDirs, metadataLogDir].map(normalizePath));
   const obstacle =
-    checkStoreFolders(node.current, path => disk.absolutePath(path)) ??
-    recoveryObstacle(ports.disk, node.current.metadataLogDir);
+    checkStoreFolders(node.current, ports.disk) ?? recoveryObstacle(ports.disk, node.current.metadataLogDir);
   if (obstacle !== undefined) return obstacle;
   const logServices: LogServices = {
     disk,
