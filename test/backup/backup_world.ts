@@ -67,8 +67,8 @@ export class BackupWorld extends TrashWorld {
     return records.map(({ offset, value }) => `${offset}=${value}`);
   }
 
-  async http(path: string): Promise<string> {
-    const app = await this.#first.node.httpApp();
+  async http(path: string, machine = this.#first): Promise<string> {
+    const app = await machine.node.httpApp();
     return await this.time.run(Promise.resolve(app.request(path)).then(response => response.text()));
   }
 }

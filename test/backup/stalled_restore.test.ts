@@ -27,8 +27,8 @@ test('health and an alert name the topics of an interrupted restore, but not of 
   await world.time.advance(20_000);
   assert.match(await world.http('/api/v1/health'), /"status":"yellow","what":"RestoreStalled"/);
   assert.match(
-    await world.http('/api/v1/alerts'),
-    /no progress for \d+ s, and keeps orders.*waiting read-only/,
+    await world.http('/api/v1/alerts', world.machine(1)),
+    /no progress of a restore for \d+ s. Read-only topics: orders.*waiting/,
   );
   await call({ operation: 'seal', topic: 'orders', owner });
   await world.delete('waiting');
