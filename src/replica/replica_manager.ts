@@ -45,8 +45,8 @@ export interface ReplicaManagerOptions {
 
 /** How often leaders that lack in-sync replicas check whether others can join. */
 const EXPAND_INTERVAL_MS = 500;
-/** The number of logs that are deleted at the same time. Each renames a directory, which blocks the event loop. */
-const MAX_RUNNING_DELETIONS = 500;
+/** The number of logs that are deleted at the same time. Each closes and renames files on the event loop. */
+const MAX_RUNNING_DELETIONS = 100;
 
 /**
  * All partitions with a replica on this broker. Opens, leads, follows and removes them as the metadata says.

@@ -11,6 +11,7 @@ import { parsePartitionDirectory, partitionName, suffixedName } from '../directo
 import { storedTopicId } from '../files/partition_metadata.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { KeeperOfSegments } from '../retention.ts';
+import { TaskSlots } from '../task_slots.ts';
 import type { TrashServices } from './detached_log.ts';
 import { cutFileName, removeTrashMarks, segmentFiles, TrashFolder, writeManifest } from './trash_folder.ts';
 import type { DiskStanding, TrashPolicy } from './trash_policy.ts';
@@ -25,6 +26,8 @@ interface LogTrashOptions {
 const MAX_TRASH_FOLDERS = 25_000;
 /** The size that a folder counts beside its records, for its small files. */
 const FOLDER_BYTES = 32 * 1024;
+/** The number of logs whose manifests are written at the same time. Each lists and creates files on the event loop. */
+const TAKEN_AT_ONCE = 32;
 const END_OF_OFFSETS = 2n ** 63n;
 const EMPTY = {
   sizeBytes: 0n,
@@ -52,6 +55,7 @@ export class LogTrash {
   readonly #folders = new Set<TrashFolder>();
   /** The lists are immutable. */
   readonly #byPartition = new Map<string, readonly TrashFolder[]>();
+  readonly #takings = new TaskSlots(() => TAKEN_AT_ONCE);
   /** Nothing goes to the trash without it. */
   policy: TrashPolicy | undefined;
 
@@ -216,7 +220,7 @@ export class LogTrash {
     if (topicId === undefined || failed(topicId)) return topicId ?? false;
     const fate = this.policy?.fateOf(topicId, directory);
     if (fate === undefined) return false;
-    const manifest = await this.attempt(async () => {
+    const mark = async () => {
       removeTrashMarks(disk, path);
       if (fate === 'purged') return undefined;
       const state = stateOf(directory, log ?? name, fate.standing);
@@ -233,7 +237,8 @@ export class LogTrash {
       };
       await writeManifest(disk, path, written);
       return written;
-    });
+    };
+    const manifest = await this.#takings.run(() => this.attempt(mark));
     const renamed = await directory.attempt(() => directory.setAside(name, 'delete', randomUuid(random)));
     if (failed(renamed)) return renamed;
     const isKept = manifest !== undefined && !failed(manifest);

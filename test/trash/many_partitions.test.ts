@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { groupBy } from '../../src/model/group_by.ts';
+import { TrashWorld } from './trash_world.ts';
+
+const PARTITIONS = 100;
+
+for (const isAway of [false, true]) {
+  test(`a broker moves many logs to the trash in steps${isAway ? ', after it has missed the deletion' : ''}`, async () => {
+    const world = new TrashWorld({ controllers: 1, brokers: 2 });
+    await world.start();
+    await world.createTopic(2, 'orders', { partitions: PARTITIONS, replicas: 2 });
+    await world.time.advance(1_000);
+    if (isAway) await world.kill(3);
+    const turnOf = new Map<string, number>();
+    world.machine(3).disk.faults = ({ path }) => {
+      const log = /orders-\d+(?=\/.*trash)/.exec(path)?.[0];
+      if (log !== undefined && !turnOf.has(log)) turnOf.set(log, world.time.executedCount);
+      return undefined;
+    };
+    await world.delete('orders');
+    await world.start();
+    await world.until(() => world.leftovers.length === 2 * PARTITIONS);
+    assert.equal(turnOf.size, PARTITIONS);
+    for (const { length } of groupBy([...turnOf.values()], turn => turn).values())
+      assert.ok(length <= PARTITIONS / 2, `${length} logs in one turn`);
+  });
+}
