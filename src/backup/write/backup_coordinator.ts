@@ -2,6 +2,7 @@ import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
 import { findIncapableNode } from '../../metadata/capabilities.ts';
 import { counted, grouped } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { Pacer } from '../../model/pacer.ts';
 import type { Timer } from '../../model/ports.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
@@ -137,7 +138,12 @@ export class BackupCoordinator {
     const full = this.#checkExtents(writer);
     const answers = await this.#sendOrders(writer, round, full === undefined ? 'copy' : 'trim');
     const copies = answers.flatMap(answer => (failed(answer) ? [] : answer.copies));
-    const { chains, problem, skipped } = advanceChains(writer.catalog.chains, layout.partitions, copies);
+    const { chains, problem, skipped } = await advanceChains(
+      writer.catalog.chains,
+      layout.partitions,
+      copies,
+      new Pacer(parts.clock, { restMs: 0 }),
+    );
     const unfinished =
       full ?? answers.find(failed) ?? (problem === undefined ? undefined : obstacle(problem));
     const unwritten = await writer.commit({

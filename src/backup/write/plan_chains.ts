@@ -1,6 +1,7 @@
 import type { ChainCopy, ChainOrder } from '../../messages/backup/backup_calls.ts';
 import type { Gap } from '../../messages/backup/backup_manifest.ts';
 import type { NodeId } from '../../model/ids.ts';
+import type { Pacer } from '../../model/pacer.ts';
 import { type Chain, type Chains, chainKey, changedChain } from '../format/chain.ts';
 import type { LedPartition } from './layout.ts';
 import { PACK_BYTES } from './pack_writer.ts';
@@ -92,12 +93,17 @@ interface Advance {
 }
 
 /** The chains after a round. Those of deleted topics are left out. */
-export function advanceChains(
+export async function advanceChains(
   before: Chains,
   partitions: readonly LedPartition[],
   results: readonly ChainCopy[],
-): Advance {
-  const copies = new Map(results.map(copy => [chainKey(copy.change), copy]));
+  pacer: Pacer,
+): Promise<Advance> {
+  const copies = new Map<string, ChainCopy>();
+  for (const copy of results) {
+    if (pacer.step()) await pacer.rest();
+    copies.set(chainKey(copy.change), copy);
+  }
   const advanced = (key: string) => {
     const copy = copies.get(key);
     return copy === undefined ? before.get(key) : changedChain(before.get(key), copy.change);
@@ -106,6 +112,7 @@ export function advanceChains(
   const skipped: Omit<Gap, 'timeMs'>[] = [];
   let problem: string | undefined;
   for (const partition of partitions) {
+    if (pacer.step()) await pacer.rest();
     const [key, secondKey] = [chainKey(partition), replacementKey(partition)];
     const copy = copies.get(key);
     let chain = advanced(key) ?? emptyChain(partition, false);
