@@ -12,7 +12,7 @@ import { clientPorts } from '../../scripts/bench/own_client.ts';
 import { describeQuorum } from '../../src/client/admin/cluster.ts';
 import { createTopics } from '../../src/client/admin/topics.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
-import { type Failure, failed } from '../../src/model/failure.ts';
+import { failed, orThrow } from '../../src/model/failure.ts';
 import { until } from '../until.ts';
 import type { Day, Scene } from './days.ts';
 import { HOST, makeNodes, type SickNode } from './sick_cluster.ts';
@@ -203,9 +203,4 @@ async function healthOf({ ports }: SickNode): Promise<string> {
 
 function noteFirst(times: Map<string, number>, name: string): void {
   if (!times.has(name)) times.set(name, Date.now());
-}
-
-function orThrow<Result>(result: Result | Failure): Result {
-  if (failed(result)) throw new Error(result.message);
-  return result;
 }

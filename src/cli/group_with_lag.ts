@@ -1,8 +1,9 @@
 import { type DescribedGroup, describeGroup } from '../client/admin/describe_group.ts';
 import { groupPositions } from '../client/admin/group_positions.ts';
 import type { ClusterClient } from '../client/cluster_client.ts';
-import { LATEST_TIMESTAMP, listOffsets } from '../client/list_offsets.ts';
+import { listOffsets } from '../client/list_offsets.ts';
 import { partitionKey, type TopicPartition } from '../client/topic_partition.ts';
+import { LATEST_TIMESTAMP } from '../messages/02_list_offsets.ts';
 import { Errors } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { isUnread } from '../monitor/unread_group.ts';

@@ -1,4 +1,9 @@
-import { ListOffsets, type ListOffsetsResponse } from '../messages/02_list_offsets.ts';
+import {
+  EARLIEST_TIMESTAMP,
+  LATEST_TIMESTAMP,
+  ListOffsets,
+  type ListOffsetsResponse,
+} from '../messages/02_list_offsets.ts';
 import { type ErrorCode, Errors, errorText, isRetriable } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import {
@@ -19,10 +24,6 @@ export type IsolationLevel = 'read_uncommitted' | 'read_committed';
 
 /** The numbers of the isolation levels in requests. */
 export const ISOLATION_NUMBERS = { read_uncommitted: 0, read_committed: 1 } as const;
-
-/** Special timestamps of ListOffsets, which ask for the end and the start of a log. */
-export const LATEST_TIMESTAMP = -1n;
-export const EARLIEST_TIMESTAMP = -2n;
 
 export interface OffsetQuery extends TopicPartition {
   /** Milliseconds since 1970, or {@link LATEST_TIMESTAMP} or {@link EARLIEST_TIMESTAMP}. */

@@ -1,13 +1,8 @@
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../messages/02_list_offsets.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { asOffset, type Offset } from '../model/ids.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import {
-  type Deliveries,
-  EARLIEST_TIMESTAMP,
-  LATEST_TIMESTAMP,
-  type ListOffsetsOptions,
-  listOffsets,
-} from './list_offsets.ts';
+import { type Deliveries, type ListOffsetsOptions, listOffsets } from './list_offsets.ts';
 import { partitionKey, type TopicPartition } from './topic_partition.ts';
 
 /** The first and last offset of a partition. */

@@ -2,12 +2,12 @@ import { endMarker } from '../coordinator/end_marker.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
-import { offsetAfter } from '../model/ids.ts';
 import type { Clock } from '../model/ports.ts';
 import { buildImportSeal, isImportSeal } from '../records/import_seal.ts';
-import { RecordBatch } from '../records/record_batch.ts';
+import type { RecordBatch } from '../records/record_batch.ts';
 import type { Partition } from '../replica/partition.ts';
 import { committed } from './import_batches.ts';
+import { lastBatchOf } from './last_batch.ts';
 
 /**
  * Aborts the open transactions of an imported partition and appends the seal, as the leader. Resolves when both are
@@ -59,16 +59,4 @@ function appendAtEnd(partition: Partition, log: PartitionLog, batch: RecordBatch
   batch.baseOffset = log.endOffset;
   batch.partitionLeaderEpoch = partition.leaderEpoch;
   return partition.appendImported(batch.buffer);
-}
-
-async function lastBatchOf(log: PartitionLog): Promise<RecordBatch | Failure | undefined> {
-  const { endOffset, logStartOffset } = log;
-  if (logStartOffset === endOffset) return undefined;
-  const read = await log.read(offsetAfter(endOffset, -1), {
-    upTo: endOffset,
-    maxBytes: 1,
-    minOneBatch: true,
-  });
-  if (failed(read)) return read;
-  return read.sizeBytes === 0 ? undefined : new RecordBatch(Buffer.concat(read.chunks));
 }

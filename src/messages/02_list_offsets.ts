@@ -10,10 +10,13 @@ import {
   string,
 } from '../protocol/schema.ts';
 
-/*
- * Looks up offsets by timestamp. Special timestamps are -1 latest, -2 earliest, -3 largest timestamp (version 7), -4
- * earliest local (8), -5 latest tiered (9) and -6 earliest pending upload (11).
- */
+/* Looks up offsets by timestamp. These timestamps ask for special offsets. */
+export const LATEST_TIMESTAMP = -1n;
+export const EARLIEST_TIMESTAMP = -2n;
+export const MAX_TIMESTAMP = -3n;
+export const EARLIEST_LOCAL_TIMESTAMP = -4n;
+export const LATEST_TIERED_TIMESTAMP = -5n;
+export const EARLIEST_PENDING_UPLOAD_TIMESTAMP = -6n;
 
 const SHARE_GROUP_TAG = 10_060;
 

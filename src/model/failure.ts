@@ -23,3 +23,9 @@ export class Failure {
 export function failed<T>(result: T | Failure): result is Failure {
   return result instanceof Failure;
 }
+
+/** For tests and tools. A node passes its failures on as values. */
+export function orThrow<T>(result: T | Failure): T {
+  if (failed(result)) throw new Error(result.message);
+  return result;
+}

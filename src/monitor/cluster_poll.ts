@@ -1,5 +1,5 @@
 import { aliveBrokerNodes, type BrokerNode } from '../handlers/cluster_view.ts';
-import { ListOffsets } from '../messages/02_list_offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../messages/02_list_offsets.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
@@ -18,8 +18,6 @@ interface ClusterPollOptions {
 }
 
 const TIMEOUT_MS = 5000;
-const EARLIEST = -2n;
-const LATEST = -1n;
 /** The most partitions in one request. */
 const PARTITIONS_A_REQUEST = 1000;
 
@@ -72,8 +70,8 @@ export class ClusterPoll {
     });
     for (let at = 0; at < led.length; at += PARTITIONS_A_REQUEST) {
       const some = led.slice(at, at + PARTITIONS_A_REQUEST);
-      const oldest = await this.#listOffsets(node, some, EARLIEST);
-      const end = await this.#listOffsets(node, some, LATEST);
+      const oldest = await this.#listOffsets(node, some, EARLIEST_TIMESTAMP);
+      const end = await this.#listOffsets(node, some, LATEST_TIMESTAMP);
       for (const { topic, index } of some) {
         const key = `${topic}-${index}`;
         const [first, last] = [oldest.get(key), end.get(key)];

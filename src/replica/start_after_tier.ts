@@ -1,3 +1,8 @@
+import {
+  EARLIEST_LOCAL_TIMESTAMP,
+  EARLIEST_PENDING_UPLOAD_TIMESTAMP,
+  EARLIEST_TIMESTAMP,
+} from '../messages/02_list_offsets.ts';
 import { OffsetForLeaderEpoch } from '../messages/23_offset_for_leader_epoch.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
@@ -5,10 +10,6 @@ import { maxOffset, type NodeId, type Offset } from '../model/ids.ts';
 import type { Endpoint, PeerSender } from '../peers/peer_sender.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { FollowedPartition } from './followed_partition.ts';
-
-const EARLIEST = -2n;
-const EARLIEST_LOCAL = -4n;
-const EARLIEST_PENDING_UPLOAD = -6n;
 
 interface Leader {
   readonly nodeId: NodeId;
@@ -31,7 +32,11 @@ export async function startAfterTier(
   if (remote === undefined) return cannot('tiered storage is off at this broker');
   const isEmpty = log.localLogStartOffset === log.endOffset;
   const skipsCopies = isEmpty && leader.settings().followerFetchLastTieredOffsetEnable;
-  const timestamps = [EARLIEST, EARLIEST_LOCAL, ...(skipsCopies ? [EARLIEST_PENDING_UPLOAD] : [])];
+  const timestamps = [
+    EARLIEST_TIMESTAMP,
+    EARLIEST_LOCAL_TIMESTAMP,
+    ...(skipsCopies ? [EARLIEST_PENDING_UPLOAD_TIMESTAMP] : []),
+  ];
   const offsets = await Promise.all(timestamps.map(leader.offsetAt));
   if (offsets.some(failed)) return offsets.find(failed);
   const logStartOffset = offsets[0] as Offset;

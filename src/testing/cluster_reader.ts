@@ -16,7 +16,7 @@ import { Producer } from '../client/producer/producer.ts';
 import { Deadline } from '../client/retries.ts';
 import { partitionKey, type TopicPartition } from '../client/topic_partition.ts';
 import { Errors } from '../model/error_codes.ts';
-import { type Failure, failed } from '../model/failure.ts';
+import { type Failure, failed, orThrow } from '../model/failure.ts';
 import { asOffset, asPartitionIndex } from '../model/ids.ts';
 import type { Clock, Logger, Network, Random } from '../model/ports.ts';
 import { wait } from '../model/wait.ts';
@@ -331,8 +331,3 @@ function stored({ headers, key, offset, partition, timestamp, topic, value }: Co
 }
 
 const textOf = (bytes: Buffer | null): string | null => (bytes === null ? null : bytes.toString());
-
-function orThrow<T>(result: T | Failure): T {
-  if (failed(result)) throw new Error(result.message);
-  return result;
-}

@@ -1,8 +1,9 @@
 import { describeConfigs } from '../../client/admin/configs.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { TopicMetadata } from '../../client/cluster_metadata.ts';
-import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, listOffsets } from '../../client/list_offsets.ts';
+import { listOffsets } from '../../client/list_offsets.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
 import { allTopics, findTopics } from '../find_topics.ts';

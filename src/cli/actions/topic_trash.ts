@@ -1,8 +1,9 @@
 import type { Outcome } from '../../client/admin/answers.ts';
-import { listTrash, purgeItem, type TrashItem } from '../../client/admin/trash.ts';
+import { listTrash, purgeItem } from '../../client/admin/trash.ts';
 import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import type { TrashItem } from '../../model/trash_item.ts';
 import { FINAL_DELETIONS } from '../deletion_notes.ts';
 import { Misuse } from '../exit_codes.ts';
 import { table } from '../output/blocks.ts';

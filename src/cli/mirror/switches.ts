@@ -1,8 +1,9 @@
 import { callMirrors } from '../../client/admin/mirrors.ts';
 import { switchMirror } from '../../client/admin/switch_mirror.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
-import { LATEST_TIMESTAMP, listOffsets } from '../../client/list_offsets.ts';
+import { listOffsets } from '../../client/list_offsets.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
+import { LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import type { MirrorCall } from '../../messages/mirror/mirror_calls.ts';
 import { counted, listed } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';

@@ -3,26 +3,11 @@ import type { TrashCall, TrashResponse } from '../../messages/trash/trash_calls.
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
+import type { TrashItem } from '../../model/trash_item.ts';
 import { wait } from '../../model/wait.ts';
 import { trashAnswerIn, trashRequest } from '../../peers/trash_call.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { findLogBounds } from '../log_bounds.ts';
-
-/** A deleted topic, or records that were cut from a topic. */
-export interface TrashItem {
-  readonly id: string;
-  readonly kind: 'topic' | 'records';
-  readonly topic: string;
-  readonly deletedMs: number;
-  readonly expiresMs: number;
-  readonly partitionCount: number;
-  /** The number of partitions of which no running broker has a copy. */
-  readonly missingPartitions: number;
-  /** The size of one replica. */
-  readonly sizeBytes: number;
-  /** The number of offsets: compaction and transaction markers make it higher than the number of records. */
-  readonly offsets: number;
-}
 
 interface Trash {
   /** Newest first. */

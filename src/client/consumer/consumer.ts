@@ -1,4 +1,5 @@
 import { Fetch, type FetchResponse } from '../../messages/01_fetch.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import { type ErrorCode, Errors, errorText, isRetriable } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import {
@@ -14,7 +15,7 @@ import type { Timer } from '../../model/ports.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
 import type { Record } from '../../records/record.ts';
 import type { ClusterClient } from '../cluster_client.ts';
-import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, listOffsets, type OffsetQuery } from '../list_offsets.ts';
+import { listOffsets, type OffsetQuery } from '../list_offsets.ts';
 import { backoffMs, Deadline } from '../retries.ts';
 import { partitionKey, type TopicPartition } from '../topic_partition.ts';
 import { AssignedPartition, type StartPosition } from './assigned_partition.ts';

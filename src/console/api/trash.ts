@@ -1,3 +1,4 @@
+import type { TrashItem } from '../../model/trash_item.ts';
 import type { Int64 } from './common.ts';
 
 /** `GET /api/v1/trash`: the deleted topics and records that can be restored, newest first. */
@@ -8,19 +9,7 @@ export interface Trash {
 }
 
 /** `DELETE /api/v1/trash/:topic/:id` → 204: erases an item. Needs the role admin. */
-export interface TrashItem {
-  readonly id: string;
-  readonly kind: 'topic' | 'records';
-  readonly topic: string;
-  readonly deletedMs: number;
-  readonly expiresMs: number;
-  readonly partitionCount: number;
-  /** The number of partitions of which no running broker has a copy. */
-  readonly missingPartitions: number;
-  /** The size of one replica. */
-  readonly sizeBytes: number;
-  readonly offsets: number;
-}
+export type { TrashItem };
 
 /** `POST /api/v1/trash/:topic/:id/restore` → 201 {@link RestoreResult}. Needs the role admin. */
 export interface RestoreRequest {

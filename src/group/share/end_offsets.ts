@@ -1,4 +1,4 @@
-import { ListOffsets } from '../../messages/02_list_offsets.ts';
+import { LATEST_TIMESTAMP, ListOffsets } from '../../messages/02_list_offsets.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import type { NodeId } from '../../model/ids.ts';
@@ -21,8 +21,6 @@ interface EndOffsetsOptions {
 }
 
 const TIMEOUT_MS = 5_000;
-/** The timestamp that stands for the end of a partition. */
-const LATEST = -1n;
 const CONSUMER = -1;
 
 /**
@@ -62,7 +60,7 @@ export async function endOffsets(
         isolationLevel: 0,
         topics: Array.from(topics, ([name, partitions]) => ({
           name,
-          partitions: partitions.map(partitionIndex => ({ partitionIndex, timestamp: LATEST })),
+          partitions: partitions.map(partitionIndex => ({ partitionIndex, timestamp: LATEST_TIMESTAMP })),
         })),
         timeoutMs: TIMEOUT_MS,
       };

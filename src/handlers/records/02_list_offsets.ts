@@ -1,5 +1,13 @@
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { ListOffsets, ListOffsetsRequest } from '../../messages/02_list_offsets.ts';
+import {
+  EARLIEST_LOCAL_TIMESTAMP,
+  EARLIEST_PENDING_UPLOAD_TIMESTAMP,
+  EARLIEST_TIMESTAMP,
+  LATEST_TIERED_TIMESTAMP,
+  LATEST_TIMESTAMP,
+  MAX_TIMESTAMP,
+} from '../../messages/02_list_offsets.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import {
@@ -24,21 +32,14 @@ type Response = MessageInput<(typeof ListOffsets)['response']>;
 type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number];
 type PartitionResponse = Response['topics'][number]['partitions'][number];
 
-const LATEST = -1n;
-const EARLIEST = -2n;
-const MAX_TIMESTAMP = -3n;
-const EARLIEST_LOCAL = -4n;
-const LATEST_TIERED = -5n;
-const EARLIEST_PENDING_UPLOAD = -6n;
-
 /** The first version that has each special timestamp. */
 const FIRST_VERSIONS: ReadonlyMap<bigint, number> = new Map([
-  [LATEST, 1],
-  [EARLIEST, 1],
+  [LATEST_TIMESTAMP, 1],
+  [EARLIEST_TIMESTAMP, 1],
   [MAX_TIMESTAMP, 7],
-  [EARLIEST_LOCAL, 8],
-  [LATEST_TIERED, 9],
-  [EARLIEST_PENDING_UPLOAD, 11],
+  [EARLIEST_LOCAL_TIMESTAMP, 8],
+  [LATEST_TIERED_TIMESTAMP, 9],
+  [EARLIEST_PENDING_UPLOAD_TIMESTAMP, 11],
 ]);
 
 const FIRST_VERSION_WITH_EPOCH = 4;
@@ -173,7 +174,7 @@ async function find(
   const replica = findPartition(name, partitionIndex, services);
   if (failed(replica)) return replica;
   const isConsumer = request.replicaId === CONSUMER_ID;
-  const dependsOnEnd = timestamp >= LATEST || timestamp === MAX_TIMESTAMP;
+  const dependsOnEnd = timestamp >= LATEST_TIMESTAMP || timestamp === MAX_TIMESTAMP;
   if (isConsumer && dependsOnEnd) await replica.awaitAcknowledged();
   const log = replica.leaderLog(currentLeaderEpoch);
   if (failed(log)) return log;
@@ -183,12 +184,12 @@ async function find(
       ? log.lastStableOffset
       : log.highWatermark;
   const unavailable = isConsumer ? (replica.isolationFailure() ?? replica.offsetsUnavailable()) : undefined;
-  if (timestamp === LATEST) {
+  if (timestamp === LATEST_TIMESTAMP) {
     return unavailable ?? { timestamp: -1n, offset: visibleEnd, leaderEpoch: replica.leaderEpoch };
   }
-  if (timestamp === EARLIEST) return foundAt(log, log.logStartOffset);
-  if (timestamp === EARLIEST_LOCAL) return foundAt(log, log.localLogStartOffset);
-  if (timestamp === LATEST_TIERED || timestamp === EARLIEST_PENDING_UPLOAD) {
+  if (timestamp === EARLIEST_TIMESTAMP) return foundAt(log, log.logStartOffset);
+  if (timestamp === EARLIEST_LOCAL_TIMESTAMP) return foundAt(log, log.localLogStartOffset);
+  if (timestamp === LATEST_TIERED_TIMESTAMP || timestamp === EARLIEST_PENDING_UPLOAD_TIMESTAMP) {
     const end = await endOfTier(log, timestamp);
     return failed(end) || end.offset < visibleEnd ? end : NOTHING;
   }
@@ -205,7 +206,7 @@ async function find(
 async function endOfTier(log: PartitionLog, timestamp: bigint): Promise<Found | Failure> {
   const end = log.config.remoteStorageEnable === true ? await log.tiering.remote?.tieredEnd() : undefined;
   if (end === undefined || failed(end)) return end ?? NOTHING;
-  if (timestamp === EARLIEST_PENDING_UPLOAD) return foundAt(log, end);
+  if (timestamp === EARLIEST_PENDING_UPLOAD_TIMESTAMP) return foundAt(log, end);
   return end > log.logStartOffset ? foundAt(log, asOffset(end - 1n)) : NOTHING;
 }
 

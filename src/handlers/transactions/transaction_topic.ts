@@ -1,5 +1,5 @@
 import { hasTransactions } from '../../controller/nodes/older_brokers.ts';
-import { ListOffsets } from '../../messages/02_list_offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../../messages/02_list_offsets.ts';
 import { DeleteTopics } from '../../messages/20_delete_topics.ts';
 import { findIncapableNode } from '../../metadata/capabilities.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
@@ -26,8 +26,6 @@ interface TransactionTopicOptions {
 
 const REQUEST_TIMEOUT_MS = 10_000;
 const CONSUMER = -1;
-const LATEST = -1n;
-const EARLIEST = -2n;
 
 const unavailable = (text: string): Failure => new Failure(Errors.COORDINATOR_NOT_AVAILABLE, text);
 
@@ -113,9 +111,12 @@ export class TransactionTopic {
       byLeader.set(leader, [...(byLeader.get(leader) ?? []), index]);
     }
     for (const [leader, indexes] of byLeader) {
-      const earliest = await this.#offsets(name, leader as NodeId, { indexes, timestamp: EARLIEST });
+      const earliest = await this.#offsets(name, leader as NodeId, {
+        indexes,
+        timestamp: EARLIEST_TIMESTAMP,
+      });
       if (failed(earliest)) return earliest;
-      const latest = await this.#offsets(name, leader as NodeId, { indexes, timestamp: LATEST });
+      const latest = await this.#offsets(name, leader as NodeId, { indexes, timestamp: LATEST_TIMESTAMP });
       if (failed(latest)) return latest;
       if (indexes.some(index => earliest.get(index) !== latest.get(index))) return true;
     }

@@ -1,21 +1,9 @@
-import type { PartitionLog } from '../../log/partition_log.ts';
-import { type Failure, failed } from '../../model/failure.ts';
-import { asOffset } from '../../model/ids.ts';
 import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
 
 /*
  * Copied batches get this cluster's leader epochs, so epochs can't tell whether the source still has them. After each
  * interruption a mirror therefore fetches its last batch again, and compares the two.
  */
-
-/** The header of the batch at the end of a log; undefined if that was deleted. */
-export async function lastBatchOf(log: PartitionLog): Promise<RecordBatch | undefined | Failure> {
-  const { endOffset, logStartOffset } = log;
-  if (endOffset === logStartOffset) return undefined;
-  const read = await log.read(asOffset(endOffset - 1n), { maxBytes: 1, upTo: endOffset, minOneBatch: true });
-  if (failed(read)) return read;
-  return read.chunks[0] && headerOf(read.chunks[0]);
-}
 
 export const headerOf = (batch: Buffer): RecordBatch =>
   new RecordBatch(Buffer.from(batch.subarray(0, BATCH_OVERHEAD_BYTES)));

@@ -1,6 +1,7 @@
 import type { FetchedAnswer } from '../../client/consumer/fetch_request.ts';
 import type { LogBounds } from '../../client/log_bounds.ts';
 import { importBatches } from '../../imports/import_batches.ts';
+import { lastBatchOf } from '../../imports/last_batch.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { PartitionReport } from '../../messages/mirror/mirror_calls.ts';
 import { importOwner, type MirroredTopic } from '../../metadata/image/mirror_image.ts';
@@ -11,7 +12,7 @@ import type { Clock, Logger } from '../../model/ports.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { splitBatches } from '../../records/split_batches.ts';
 import type { Partition, Role } from '../../replica/partition.ts';
-import { continues, hasGaps, headerOf, lastBatchOf } from './continuity.ts';
+import { continues, hasGaps, headerOf } from './continuity.ts';
 import { LagClock } from './lag_clock.ts';
 import { losesOnlyProcessedRecords } from './repartition_topic.ts';
 import { type StopReason, stopText } from './stop_reasons.ts';
@@ -130,7 +131,7 @@ export class PartitionCopy {
   async readLastBatch(): Promise<void> {
     const batch = await lastBatchOf(this.#log);
     if (failed(batch)) return this.interrupt(batch.message);
-    this.#lastBatch = batch;
+    this.#lastBatch = batch && headerOf(batch.buffer);
     // The best guess at the progress of the previous leader.
     if (
       batch !== undefined &&

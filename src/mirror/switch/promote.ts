@@ -1,4 +1,5 @@
-import { type IsolationLevel, LATEST_TIMESTAMP, listOffsets } from '../../client/list_offsets.ts';
+import { type IsolationLevel, listOffsets } from '../../client/list_offsets.ts';
+import { LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import type { MirrorAnswer, MirrorRequest, TopicReport } from '../../messages/mirror/mirror_calls.ts';
 import type { Mirror } from '../../metadata/image/mirror_image.ts';
 import { counted, listed } from '../../model/counted.ts';

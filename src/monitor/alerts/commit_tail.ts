@@ -1,7 +1,7 @@
 import { readGroupRecord } from '../../group/group_records.ts';
 import { type BrokerNode, brokerNode } from '../../handlers/cluster_view.ts';
 import { Fetch } from '../../messages/01_fetch.ts';
-import { ListOffsets } from '../../messages/02_list_offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../../messages/02_list_offsets.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
@@ -35,8 +35,6 @@ const RESPONSE_BYTES = 8 * 1024 * 1024;
 const MAX_ROUND_FETCHES = 20;
 /** Later versions of Fetch identify topics by id. */
 const NAMED_TOPICS_VERSION = 12;
-const EARLIEST = -2n;
-const LATEST = -1n;
 
 /**
  * Reads the commits of all groups from `__consumer_offsets`, as Burrow does. Unlike OffsetFetch, this shows each commit
@@ -98,7 +96,7 @@ export class CommitTail {
   async #findStart(node: BrokerNode, partitions: readonly number[]): Promise<void> {
     const sinceMs = BigInt(this.#options.clock.nowMs() - PAST_MS);
     const since = await this.#listOffsets(node, partitions, sinceMs);
-    const end = await this.#listOffsets(node, partitions, LATEST);
+    const end = await this.#listOffsets(node, partitions, LATEST_TIMESTAMP);
     for (const index of partitions) {
       const found = since.get(index);
       const start = found !== undefined && found >= 0n ? found : end.get(index);
@@ -170,7 +168,7 @@ export class CommitTail {
   }
 
   async #startAgain(node: BrokerNode, partition: number): Promise<void> {
-    const earliest = await this.#listOffsets(node, [partition], EARLIEST);
+    const earliest = await this.#listOffsets(node, [partition], EARLIEST_TIMESTAMP);
     const start = earliest.get(partition);
     if (start !== undefined) this.#next.set(partition, start);
   }

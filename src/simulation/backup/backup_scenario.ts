@@ -2,13 +2,13 @@ import { BackupStore } from '../../backup/format/backup_store.ts';
 import { replayManifests } from '../../backup/format/catalog.ts';
 import { loadRestorePoint, type RestorePoint, restorePointOf } from '../../backup/read/restore_point.ts';
 import { verifyPoint } from '../../backup/read/verify_point.ts';
+import { orThrow } from '../../model/failure.ts';
 import { parseStoreUrl } from '../../model/store_location.ts';
 import { wait } from '../../model/wait.ts';
 import type { Scenario, ScenarioContext } from '../scenarios/scenario.ts';
 import { SimulatedClock } from '../simulated_clock.ts';
 import { SimulatedStore, type StoreFaults } from '../store/simulated_store.ts';
 import { Bookkeeping } from './bookkeeping.ts';
-import { orThrow } from './point_contents.ts';
 
 const BACKUP_URL = 's3://bucket/backup';
 const AUDIT_MS = 5_000;

@@ -6,12 +6,12 @@ import type { ClusterClient } from '../../client/cluster_client.ts';
 import { commitOffsets } from '../../client/group/group_offsets.ts';
 import { Producer } from '../../client/producer/producer.ts';
 import { TransactionalProducer } from '../../client/transaction/transactional_producer.ts';
-import { failed } from '../../model/failure.ts';
+import { failed, orThrow } from '../../model/failure.ts';
 import { asPartitionIndex, offsetAfter } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import { ensureTopic, type ScenarioContext } from '../scenarios/scenario.ts';
 import { ClientMachine } from '../workload/client_machine.ts';
-import { committedRecords, orThrow } from './point_contents.ts';
+import { committedRecords } from './point_contents.ts';
 import { SlowSteps } from './slow_steps.ts';
 
 const CLERKS = 3;

@@ -1,5 +1,5 @@
 import type { ClusterClient } from '../../client/cluster_client.ts';
-import { ListOffsets } from '../../messages/02_list_offsets.ts';
+import { LATEST_TIMESTAMP, ListOffsets } from '../../messages/02_list_offsets.ts';
 import { failed } from '../../model/failure.ts';
 import { wait } from '../../model/wait.ts';
 import type { Partition } from '../../replica/partition.ts';
@@ -58,7 +58,7 @@ export class EpochProber {
     const { index, leaderEpoch, name, topic } = partition;
     const { process } = node;
     const asked = leaderEpoch > 0 && this.#random.chance(0.5) ? leaderEpoch - 1 : leaderEpoch + FAR_AHEAD;
-    const partitions = [{ partitionIndex: index, currentLeaderEpoch: asked, timestamp: -1n }];
+    const partitions = [{ partitionIndex: index, currentLeaderEpoch: asked, timestamp: LATEST_TIMESTAMP }];
     const response = await this.#client.request(
       { node: partition.leader },
       ListOffsets,

@@ -1,6 +1,6 @@
 import { Produce } from '../../messages/00_produce.ts';
 import { Fetch } from '../../messages/01_fetch.ts';
-import { ListOffsets } from '../../messages/02_list_offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../../messages/02_list_offsets.ts';
 import { type ErrorCode, Errors, errorText } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Uuid } from '../../model/ids.ts';
@@ -16,8 +16,6 @@ import { type RemoteSegment, RemoteSegments, stateRecord } from './remote_segmen
 const TIMEOUT_MS = 10_000;
 /** About 2,000 records, which are applied in one turn of the event loop. */
 const FETCH_BYTES = 256 * 1024;
-const LATEST = -1n;
-const EARLIEST = -2n;
 
 /** One partition of `__remote_log_metadata`. The broker is a client of its leader, and reads only when it is asked to. */
 export class CatalogShard {
@@ -70,9 +68,9 @@ export class CatalogShard {
 
   async #readToEnd(): Promise<Failure | undefined> {
     // Unlike a fetch, this is refused while a new leader's high watermark is behind.
-    const end = await this.#offsetAt(LATEST);
+    const end = await this.#offsetAt(LATEST_TIMESTAMP);
     if (failed(end)) return end;
-    let position = this.#position ?? (await this.#offsetAt(EARLIEST));
+    let position = this.#position ?? (await this.#offsetAt(EARLIEST_TIMESTAMP));
     if (!failed(position) && position > end)
       return this.#problem(`it ends at ${end}, but had ${position} records before`);
     while (!failed(position)) {
