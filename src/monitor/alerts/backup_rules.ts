@@ -85,7 +85,7 @@ export const BACKUP_RULES: readonly Rule<BackupView>[] = [
         {
           labels: { broker: String(nodeId) },
           value: idleMs,
-          summary: `Controller ${nodeId} has seen no progress of a restore for ${grouped(Math.round(idleMs / 1000))} s. Read-only topics: ${listed(topics, MAX_NAMED_TOPICS)}. If "odradek backup restore" was interrupted, run it again with the same options. To give up, delete the unfinished topics.`,
+          summary: `Controller ${nodeId} has seen no progress of a restore for ${grouped(Math.round(idleMs / 1000))} s. Read-only topics: ${listed(topics, MAX_NAMED_TOPICS)}. If "odradek backup restore URL" was interrupted, run it again with the same options. To give up, delete the unfinished topics.`,
           command: `odradek topic describe ${topics[0]}`,
         },
       ];
