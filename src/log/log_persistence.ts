@@ -178,7 +178,10 @@ export class LogPersistence {
    * @throws {DiskError}
    */
   async storeClosed(): Promise<void> {
-    if (this.#closed.length === 0) return;
+    const { active, count } = this.#parts.segments;
+    // A recovery stores the files of the segments that it checks, but leaves the recovery point below them.
+    const closedEnd = count > 1 ? active.baseOffset : this.#recoveryPoint;
+    if (this.#closed.length === 0 && closedEnd <= this.#recoveryPoint) return;
     const closed = this.#closed;
     this.#closed = [];
     if ((await this.#parts.durability.awaitSynced()) !== undefined) return;
@@ -189,6 +192,7 @@ export class LogPersistence {
     }
     await this.#storeEpochs();
     await this.#syncDirectory();
+    this.#recoveryPoint = maxOffset(this.#recoveryPoint, closedEnd);
     for (const { segment, endOffset } of closed) {
       segment.releaseIndexes();
       this.#recoveryPoint = maxOffset(this.#recoveryPoint, endOffset);

@@ -69,6 +69,7 @@ async function deleteReleased(core: LogCore, keeperFor: KeeperOfSegments | undef
     endOffset <= core.highWatermark &&
     // The leader epochs and the producer snapshot at its end are stored then.
     endOffset <= persistence.recoveryPoint;
+  await persistence.storeClosed();
   if (!isReleased(segments.first)) return 0;
   await core.markTiered(true);
   // The tier lacks records that were cut before their segment was copied.
