@@ -57,14 +57,14 @@ export class TwoSites {
   #standby: Site;
 
   constructor(
-    world: World,
+    [world, standby]: readonly [World, World],
     { profile, random }: { readonly profile: Profile; readonly random: SeededRandom },
   ) {
     this.#world = world;
     this.#profile = profile;
     this.#random = random;
     this.#primary = new Site('east', world);
-    this.#standby = new Site('west', world.addSite('west'));
+    this.#standby = new Site('west', standby);
   }
 
   async run(chaosMs: number): Promise<void> {

@@ -108,6 +108,7 @@ export class Simulation {
   readonly #workload: Workload;
   readonly #truth: TruthInvariant;
   readonly #shape: string;
+  readonly #defaultMinIsr: number;
   readonly #disaster: Disaster | undefined;
   isInChaos = true;
 
@@ -121,6 +122,7 @@ export class Simulation {
     this.#random = new SeededRandom(options.seed);
     const cluster = drawCluster(options.profile, this.#random.fork());
     this.#shape = cluster.shape;
+    this.#defaultMinIsr = cluster.defaultMinIsr;
     this.world = new World(
       { ...cluster.world, seed: options.seed },
       {
@@ -193,14 +195,22 @@ export class Simulation {
     const { profile, chaosMs = profile.chaosMs } = this.#options;
     // The length of the faults decides when the switches happen, so a run can't be cut at its failure.
     this.isInChaos = false;
-    const sites = new TwoSites(this.world, { profile, random: this.#random.fork() });
+    const { world } = this;
+    const standby = world.addSite('west', (node, process) => ofStandby.opened(node, process));
+    const ofStandby: Invariants = new Invariants(standby, { defaultMinIsr: this.#defaultMinIsr });
+    world.time.afterEvent = () => {
+      this.#invariants.check();
+      ofStandby.check();
+    };
+    const sites = new TwoSites([world, standby], { profile, random: this.#random.fork() });
     await sites.run(chaosMs);
+    this.#invariants.checkTables();
+    ofStandby.checkTables();
+    if (world.violation !== undefined) throw world.violation;
     return { ...this.#report([], []), ...sites.counts };
   }
 
   #opened(node: WorldNode, process: BrokerProcess): void {
-    // The invariants expect that a cluster's own clients and coordinators have written all of its batches.
-    if (this.#options.profile.hasStandby === true) return;
     const invariants = this.#disaster?.isMember(node) === true ? this.#recovered! : this.#invariants;
     invariants.opened(node, process);
   }

@@ -52,6 +52,8 @@ export class World {
   /** By node: settings from its last rolling restart. */
   readonly #extraProperties = new Map<number, readonly string[]>();
   readonly #options: WorldOptions;
+  /** The world that keeps the violation for all sites. */
+  readonly #first: World;
 
   /** @param site set for a further cluster, which shares the time, the network and the trace of the first */
   constructor(
@@ -62,6 +64,7 @@ export class World {
     this.time = site?.first.time ?? new SimulatedTime();
     this.trace = site?.first.trace ?? new WorldTrace(this.time);
     this.#options = options;
+    this.#first = site?.first ?? this;
     this.random = site?.first.random.fork() ?? new SeededRandom(options.seed);
     this.store = new SimulatedStore(new SimulatedClock(this.time), new SeededRandom(options.seed));
     this.network =
@@ -91,15 +94,15 @@ export class World {
         diskCapacityBytes: options.diskCapacityBytes,
         watch: (node, process) => watcher.processOpened(node, process),
         ended: (node, failure) => watcher.processEnded(node, failure),
-        broken: (node, error) => (site?.first ?? this).fail(`${node.name} threw`, error),
+        broken: (node, error) => this.fail(`${node.name} threw`, error),
       });
     });
   }
 
   /** Adds a cluster of the same shape, whose nodes must not end by themselves. */
-  addSite(name: string): World {
+  addSite(name: string, processOpened: WorldWatcher['processOpened']): World {
     const watcher: WorldWatcher = {
-      processOpened: () => {},
+      processOpened,
       processEnded: (node, failure) => this.fail(`${node.name} ended by itself: ${failure}`),
     };
     return new World(this.#options, watcher, { name, first: this });
@@ -107,7 +110,7 @@ export class World {
 
   /** Reports a violation. The run ends after the current event. */
   fail(text: string, cause?: unknown): void {
-    this.violation ??= new Error(cause instanceof Error ? `${text}: ${cause.stack}` : text, { cause });
+    this.#first.violation ??= new Error(cause instanceof Error ? `${text}: ${cause.stack}` : text, { cause });
   }
 
   get controllers(): readonly WorldNode[] {
