@@ -29,6 +29,7 @@ export const TIER_MUTANTS: readonly Mutant[] = [
     file: 'tier/catalog/extents.ts',
     find: 'minOffset(epochEnd, ends.get(segment.epochs[at]!.leaderEpoch) ?? epochEnd)',
     replace: 'segment.endOffset',
+    profile: 'forks',
   },
   {
     name: 'tier-trusts-store',
@@ -65,4 +66,4 @@ export const TIER_MUTANTS: readonly Mutant[] = [
     find: 'if (state >= SegmentState.deleting) return true;',
     replace: 'if (state >= SegmentState.deleting) return false;',
   },
-].map(mutant => ({ ...mutant, profile: 'tier' }));
+].map(mutant => ({ profile: 'tier', ...mutant }));

@@ -5,6 +5,7 @@ import { RESTORE_PROFILE } from '../restore/restore_scenario.ts';
 import { FULL_DISKS } from '../scenarios/full_disks.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 import { WRONG_CLOCKS } from '../scenarios/wrong_clocks.ts';
+import { FORKS } from '../tier/forks.ts';
 import { TIER } from '../tier/tier_scenario.ts';
 
 /** The faults. A profile says how probable each is. */
@@ -500,6 +501,15 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     hasTransactions: true,
     hasShares: true,
     scenario: TIER,
+  },
+  /** Tiered topics, with unclean elections that lose records which the store has. */
+  forks: {
+    ...BASE,
+    shapes: [[0, 1, 3]],
+    chaosMs: 60_000,
+    faultEveryMs: [10_000],
+    weights: [{}, { 'power cut': 3, pause: 1, partition: 1 }],
+    scenario: FORKS,
   },
   /** One topic fills the disks, and no node may exit. */
   space: {

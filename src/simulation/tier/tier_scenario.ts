@@ -16,11 +16,20 @@ const TIERED = {
   'local.retention.bytes': '1',
   'internal.segment.bytes': '4096',
 };
+export const FORKED = 'forked';
+/** With write caching a power cut also loses tiered records. */
+const LOSSY = {
+  'min.insync.replicas': '1',
+  'unclean.leader.election.enable': 'true',
+  'write.caching': 'true',
+};
 const VALUE = Buffer.alloc(900);
 /** At least the size of a batch with one {@link VALUE}. */
 const BATCH_BYTES = 1_000;
 const RETENTION_BYTES = 30_000;
 const PRODUCER = { lingerMs: 0, maxBlockMs: 3_000, deliveryTimeoutMs: 5_000 };
+/** The number of readers that now and then ask each replica at once. */
+const CROWD = 10;
 const CLEAN_WITHIN_MS = 55_000;
 
 /**
@@ -29,7 +38,7 @@ const CLEAN_WITHIN_MS = 55_000;
  * uploads and deletions, let two leaders upload, and take the catalog away. There are three more topics:
  *
  * - `bounded` has a retention by size, which must not cut too much;
- * - `forked` loses tiered records in unclean elections;
+ * - `forked` loses tiered records in unclean elections, which forks.ts provokes;
  * - `reborn` is deleted and created again, and must leave no objects.
  */
 export const TIER: Scenario = {
@@ -74,7 +83,7 @@ class TierRun {
       'retention.bytes': `${RETENTION_BYTES}`,
       'local.retention.bytes': '15000',
     });
-    void this.#write('forked', { 'min.insync.replicas': '1', 'unclean.leader.election.enable': 'true' });
+    void this.#write(FORKED, LOSSY);
     void this.#deleteAgainAndAgain();
     for (let step = 0; !isOver(); step++) {
       if (step % 16 === 0) world.store.faults = this.#drawFaults();
@@ -140,9 +149,11 @@ class TierRun {
 
   #inspect(): void {
     const { random, world } = this.#context;
+    const isCrowded = random.chance(0.03);
     for (const { config, isLeader, log, topic } of this.#replicas) {
       if (!config.remoteStorageEnable) continue;
-      if (random.chance(0.3)) void this.#audit.checkRead(log, random);
+      const readers = isCrowded ? CROWD : Number(random.chance(0.3));
+      for (let reader = 0; reader < readers; reader++) void this.#audit.checkRead(log, random);
       if (topic !== 'bounded' && topic !== 'reborn') this.#audit.checkWhole(log);
       if (topic !== 'bounded' || !isLeader || log.logStartOffset === 0n) continue;
       // An earlier leader may have counted a few records that were never committed.
