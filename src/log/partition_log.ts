@@ -50,9 +50,9 @@ import { Segment } from './segments/segment.ts';
 import type { SegmentEnvironment } from './segments/segment_environment.ts';
 import { type ReplacementOptions, SegmentReplacement } from './segments/segment_replacement.ts';
 import type { BatchChunks, ReadBounds } from './segments/tail_cache.ts';
-import { abortedTransactions, offsetForTimestamp, readRemote } from './tiering/both_parts.ts';
+import { abortedTransactions, type Found, offsetForTimestamp, readRemote } from './tiering/both_parts.ts';
 import { LogTiering } from './tiering/log_tiering.ts';
-import { type FoundTimestamp, findMaxTimestamp, findTimestamp, type Lookup } from './timestamp_lookup.ts';
+import { findMaxTimestamp, findTimestamp, type Lookup } from './timestamp_lookup.ts';
 
 /**
  * The log of one partition, in Kafka's files. Appends, and reads of recent records, are synchronous. Methods that wait
@@ -479,10 +479,7 @@ export class PartitionLog {
    * Finds the first record whose timestamp is `timestamp` or later; undefined if there is none.
    * @returns INVALID_RECORD, CORRUPT_MESSAGE or MESSAGE_TOO_LARGE if a batch can't be read; KAFKA_STORAGE_ERROR
    */
-  async offsetForTimestamp(
-    timestamp: bigint,
-    tierTimeoutMs?: number,
-  ): Promise<FoundTimestamp | undefined | Failure> {
+  async offsetForTimestamp(timestamp: bigint, tierTimeoutMs?: number): Promise<Found> {
     const findLocal = () => this.#find(range => findTimestamp(this.#core.segments, timestamp, range));
     return offsetForTimestamp(this.#core, timestamp, findLocal, tierTimeoutMs);
   }
@@ -491,7 +488,7 @@ export class PartitionLog {
    * Finds the first record with the largest timestamp (KIP-734); undefined if no record has one. Fails as
    * {@link offsetForTimestamp} does.
    */
-  async maxTimestamp(): Promise<FoundTimestamp | undefined | Failure> {
+  async maxTimestamp(): Promise<Found> {
     return this.#find(range => findMaxTimestamp(this.#core.segments, range));
   }
 

@@ -11,7 +11,7 @@ import type { Remote } from './remote_part.ts';
 /* Questions that the tier or the local segments answer. The border between them may rise while one is under way. */
 
 type Aborted = readonly AbortedTransaction[] | Failure;
-type Found = FoundTimestamp | undefined | Failure;
+export type Found = FoundTimestamp | undefined | Failure;
 
 export function readRemote(core: LogCore, startOffset: Offset, bounds: ReadBounds): Remote<LogRead> {
   return core.remote?.read(startOffset, bounds) ?? noTier(core);
