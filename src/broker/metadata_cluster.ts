@@ -1,3 +1,4 @@
+import { hasCapability } from '../metadata/capabilities.ts';
 import { isActive } from '../metadata/image/broker_registration.ts';
 import type { ClusterImage } from '../metadata/image/cluster_image.ts';
 import { type Impairment, isKeptOut, severityOf } from '../metadata/impairments.ts';
@@ -44,6 +45,11 @@ export class MetadataCluster implements ReplicaCluster {
 
   isAlive(id: NodeId): boolean {
     return this.#broker(id)?.fenced === false;
+  }
+
+  supportsTier(id: NodeId): boolean {
+    const broker = this.#broker(id);
+    return broker !== undefined && hasCapability(broker, 'tiered.storage');
   }
 
   endpoint(id: NodeId): Endpoint | undefined {

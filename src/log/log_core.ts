@@ -22,6 +22,7 @@ import type { SegmentEnvironment } from './segments/segment_environment.ts';
 import { SegmentList } from './segments/segment_list.ts';
 import { LogTail } from './segments/tail_cache.ts';
 import type { TaskSlots } from './task_slots.ts';
+import { writeMarkedStart } from './tiering/marked_start.ts';
 import { type RemotePart, TIERED_MARK } from './tiering/remote_part.ts';
 
 /**
@@ -69,6 +70,7 @@ export class LogCore {
   remote: RemotePart | undefined;
   /** Whether the directory has the {@link TIERED_MARK}. */
   isMarkedTiered: boolean;
+  #markedStart: Offset | undefined;
   /** The active segment is closed this much earlier than `segment.ms` says. */
   rollJitterMs = 0;
 
@@ -92,6 +94,7 @@ export class LogCore {
     this.logStartOffset = loaded.logStartOffset;
     this.highWatermark = this.localLogStartOffset;
     this.isMarkedTiered = loaded.isMarkedTiered;
+    this.#markedStart = loaded.markedStart;
     this.durability = new Durability(this, services.clock, loaded.recoveryPoint);
     this.persistence = new LogPersistence(this, loaded);
     this.deletion = new SegmentDeletion(services.clock, error => this.fail(error));
@@ -115,14 +118,16 @@ export class LogCore {
     return this.logStartOffset < this.segments.first.baseOffset;
   }
 
-  /** Creates or removes the {@link TIERED_MARK} durably. @throws {DiskError} */
+  /** Creates, updates or removes the {@link TIERED_MARK} durably. @throws {DiskError} */
   async markTiered(isTiered: boolean): Promise<void> {
-    if (this.isMarkedTiered === isTiered) return;
+    const start = isTiered ? this.logStartOffset : undefined;
+    if (this.isMarkedTiered === isTiered && this.#markedStart === start) return;
     const { disk } = this.services;
-    const path = `${this.directory}/${TIERED_MARK}`;
-    if (isTiered) disk.open(path, 'create').close();
-    else disk.remove(path);
-    await disk.syncDirectory(this.directory);
+    if (start === undefined) {
+      disk.remove(`${this.directory}/${TIERED_MARK}`);
+      await disk.syncDirectory(this.directory);
+    } else await writeMarkedStart(disk, this.directory, start);
+    this.#markedStart = start;
     this.isMarkedTiered = isTiered;
   }
 

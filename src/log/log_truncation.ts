@@ -125,6 +125,7 @@ export class LogTruncation {
     core.tail.truncateTo(offset);
     core.epochs.truncateFromEnd(offset);
     await core.persistence.truncated(offset);
+    if (core.isMarkedTiered) await core.markTiered(true);
     if (producers.isEmpty && !hasSnapshot) {
       producers.clear(offset);
     } else {

@@ -1,6 +1,7 @@
 import {
   api,
   array,
+  bool,
   int8,
   int16,
   int32,
@@ -21,6 +22,7 @@ import {
 
 /** A high number, because Kafka numbers its own tags from 0. */
 const EXPIRED_TAG = 10_090;
+const HAS_TIER_TAG = 10_375;
 /** Tells quorums with the same cluster id apart (raft/founding_mark.ts). */
 const FOUNDING_ID = { nullable: '12+', default: null, ignorable: true, tag: 10_350 } as const;
 
@@ -136,6 +138,8 @@ export const FetchResponse = message(
       { tag: 0 },
     ),
     foundingId: string('12+', FOUNDING_ID),
+    /** Odradek's own field, for followers: the leader has tiered storage, even if its registration does not say so. */
+    hasTier: bool('12+', { default: false, ignorable: true, tag: HAS_TIER_TAG }),
   },
 );
 export type FetchResponse = MessageOf<typeof FetchResponse>;

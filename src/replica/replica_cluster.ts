@@ -14,6 +14,8 @@ export interface ReplicaCluster {
   fullReplicas(partition: PartitionState): readonly NodeId[];
   /** Whether the broker is not fenced. */
   isAlive(id: NodeId): boolean;
+  /** Whether the broker's registration shows a release with tiered storage. */
+  supportsTier(id: NodeId): boolean;
   /** The address for other brokers; undefined when it is unknown. */
   endpoint(id: NodeId): Endpoint | undefined;
   /** The broker's rack; null when it has none. */

@@ -14,6 +14,7 @@ import { FetchWarnings } from './fetch_warnings.ts';
 import { type FetchPosition, FollowedPartition, isSamePosition } from './followed_partition.ts';
 import { FollowerSession } from './follower_session.ts';
 import type { Partition } from './partition.ts';
+import type { ReplicaCluster } from './replica_cluster.ts';
 import type { ReplicationThrottle } from './replication_throttle.ts';
 import { startAfterTier } from './start_after_tier.ts';
 import type { TopicStatistics } from './topic_statistics.ts';
@@ -23,6 +24,7 @@ export interface ReplicaFetcherOptions {
   /** The epoch of this broker's registration; -1 while it has none. */
   readonly brokerEpoch: () => BrokerEpoch;
   readonly leader: NodeId;
+  readonly cluster: ReplicaCluster;
   /** The leader's address; undefined while it is unknown. */
   readonly endpoint: () => Endpoint | undefined;
   /** The connection of this fetcher alone: fetches may wait long at the leader, and are interrupted by closing it. */
@@ -102,6 +104,8 @@ export class ReplicaFetcher {
   #interruptedMs = Number.NEGATIVE_INFINITY;
   /** The number of failed requests in a row. */
   #failures = 0;
+  /** The leader's word in its last response. */
+  #leaderHasTier = false;
   #wake: (() => void) | undefined;
   #isClosed = false;
 
@@ -323,6 +327,7 @@ export class ReplicaFetcher {
     if (!failed(response) && failure === undefined) {
       if (this.#failures > 0) logger.info('Replicas are fetched again', { leader });
       this.#failures = 0;
+      this.#leaderHasTier = response.hasTier;
       await this.#handleResponse(response);
       this.#session.answered(response.sessionId);
       if (!this.#session.isOpen) this.#forgetSession();
@@ -455,7 +460,7 @@ export class ReplicaFetcher {
       records,
       isLent: this.#options.buffers?.owns(records) === true,
       highWatermark: asOffset(data.highWatermark),
-      logStartOffset: asOffset(data.logStartOffset),
+      logStartOffset: this.#knowsStart(partition) ? asOffset(data.logStartOffset) : log.logStartOffset,
     });
     if (failed(appended)) {
       this.#delay(followed, appended);
@@ -469,6 +474,12 @@ export class ReplicaFetcher {
     if (appended instanceof Promise) this.#busy(followed, followed.durableAfter(appended));
     else if (log.durableOffset < log.endOffset) this.#busy(followed, log.awaitDurable(log.endOffset));
     else this.#changed.add(followed);
+  }
+
+  /** Whether the leader knows the log start. A release without tiered storage reports its first local record instead. */
+  #knowsStart({ config }: Partition): boolean {
+    const { cluster, leader } = this.#options;
+    return !config.remoteStorageEnable || this.#leaderHasTier || cluster.supportsTier(leader);
   }
 
   /**
@@ -556,6 +567,12 @@ export class ReplicaFetcher {
     const earliest = await this.#leaderOffset(followed, EARLIEST);
     if (failed(earliest)) return earliest;
     if (earliest <= log.endOffset) return undefined;
+    if (!this.#knowsStart(partition)) {
+      return new Failure(
+        Errors.UNSUPPORTED_VERSION,
+        'The leader runs a release without tiered storage, and lacks the records that this follower needs: upgrade it',
+      );
+    }
     this.#options.logger.warn(
       'The log of the leader starts after the end of this follower, which deletes its records and continues there',
       {

@@ -3,12 +3,10 @@ import type { NodeId } from '../model/ids.ts';
 import { NO_NODE } from '../model/ids.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { Partition, Role } from './partition.ts';
-import type { ReplicaCluster } from './replica_cluster.ts';
 import { ReplicaFetcher, type ReplicaFetcherOptions } from './replica_fetcher.ts';
 
 export interface ReplicaFetchersOptions
   extends Omit<ReplicaFetcherOptions, 'leader' | 'endpoint' | 'peers' | 'buffers'> {
-  readonly cluster: ReplicaCluster;
   /** Creates the connection of one fetcher, with the memory for its responses. */
   readonly newPeers: (buffers: BufferPool | undefined) => PeerClient;
 }

@@ -48,7 +48,14 @@ function hasSilentError(value: unknown): boolean {
 }
 
 /** Fields that only Odradek has, and that Kafka's clients ignore. */
-const OWN_FIELDS = new Set(['foundingId', 'importAnswer', 'mirrorAnswer', 'process', 'remoteSize']);
+const OWN_FIELDS = new Set([
+  'foundingId',
+  'hasTier',
+  'importAnswer',
+  'mirrorAnswer',
+  'process',
+  'remoteSize',
+]);
 
 /** Leaves out what Kafka 4.3.1 does not know: newer settings, Odradek's own settings, and newer versions. */
 function withoutNewer(ours: unknown, kafkas: unknown): unknown {

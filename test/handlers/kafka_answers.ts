@@ -37,6 +37,7 @@ const VARYING: ReadonlySet<string> = new Set([
   'errorMessage',
   'expired',
   'foundingId',
+  'hasTier',
   'batchIndexErrorMessage',
   'finalizedFeaturesEpoch',
   'host',

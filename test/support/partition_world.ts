@@ -50,6 +50,10 @@ export class FakeCluster implements ReplicaCluster {
     return asBrokerEpoch(this.epochs.get(id) ?? 7n);
   }
 
+  supportsTier(): boolean {
+    return true;
+  }
+
   fullReplicas(): [] {
     return [];
   }

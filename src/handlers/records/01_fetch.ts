@@ -112,7 +112,7 @@ export async function handleFetch(
     });
     const response = respond(session, fetched, context, services);
     if (session.idle !== undefined) restIdle(session.idle, fetched, operation.targets, follower);
-    return response;
+    return settings.remoteLogStorageSystemEnable ? { ...response, hasTier: true } : response;
   }
   const fetchedBytes = fetched.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const throttleTimeMs = quotas.fetched(fetchedBytes, context);

@@ -112,6 +112,7 @@ export class DirectoryOffsets {
 
   /** Stores the log start offset, so that deleted records stay deleted. @throws {DiskError} */
   async storeLogStart(name: string, log: PartitionLog): Promise<void> {
+    if (log.tiering.isMarked) await log.tiering.updateMark();
     // A truncation under way may have set a limit below the new log start offset.
     if (this.#limits.has(name)) await this.liftLimitAfter(name, () => log.checkpoint());
     await this.store(OffsetFile.logStarts);

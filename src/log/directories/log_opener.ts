@@ -133,7 +133,9 @@ export class LogOpener {
     }
     unopenedLogs.delete(name);
     directory.logs.set(name, log);
-    return log;
+    // The mark of a tiered log has overruled the stored start, which would count again once more segments are remote.
+    if (log.logStartOffset >= offsets.of(name).logStartOffset) return log;
+    return (await directory.attempt(() => offsets.storeLogStart(name, log))) ?? log;
   }
 
   /** Finds out whether the log is complete. @param stored its offsets as stored at the start @throws {DiskError} */

@@ -20,6 +20,7 @@ import { ProducerState } from '../producers/producer_state.ts';
 import { scanHeadersNow } from '../segments/batch_scan.ts';
 import { Segment } from '../segments/segment.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
+import { readMarkedStart } from '../tiering/marked_start.ts';
 import { TIERED_MARK } from '../tiering/remote_part.ts';
 import { CACHING_MARK } from './caching_mark.ts';
 import { FAILED_SYNC_MARK } from './failed_sync_mark.ts';
@@ -64,6 +65,7 @@ export interface LoadedLog {
   /** Whether the log has the mark of a log that may lack acknowledged records. */
   readonly isMarkedIncomplete: boolean;
   readonly isMarkedTiered: boolean;
+  readonly markedStart?: Offset | undefined;
   readonly wasCaching: boolean;
   /** The losses that earlier processes have found, and the segments in which they knew of holes. */
   readonly losses: readonly Loss[];
@@ -122,10 +124,12 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     hasStaleSnapshots: repaired !== undefined,
   });
   let producers = isClean ? undefined : await recovery.run();
-  const localStart = maxOffset(options.logStartOffset, segments[0]?.baseOffset ?? options.logStartOffset);
+  const markedStart = files.names.has(TIERED_MARK) ? readMarkedStart(disk, directory) : undefined;
+  const storedStart = confirmedStart(options, segments, markedStart);
+  const localStart = maxOffset(storedStart, segments[0]?.baseOffset ?? storedStart);
   // Kafka leaves no mark.
   const isTiered = files.names.has(TIERED_MARK) || options.config.remoteStorageEnable === true;
-  const logStartOffset = isTiered ? options.logStartOffset : localStart;
+  const logStartOffset = isTiered ? storedStart : localStart;
   if (segments.length > 0 && segments.at(-1)!.endOffset < logStartOffset) {
     producers = await recovery.deleteAll(logStartOffset);
   }
@@ -154,11 +158,22 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     hadFailedSync,
     isMarkedIncomplete: files.names.has(INCOMPLETE_MARK),
     isMarkedTiered: files.names.has(TIERED_MARK),
+    markedStart,
     wasCaching,
     losses: lossesIn(files.names),
     markedSegments,
     report: recovery.report,
   };
+}
+
+/** A stored start inside the local segments gives up the whole tier, so the mark has to confirm it (`marked_start.ts`). */
+function confirmedStart(
+  { config, logStartOffset: stored }: LoadOptions,
+  segments: readonly Segment[],
+  marked: Offset | undefined,
+): Offset {
+  if (marked === undefined || config.remoteStorageEnable !== true) return stored;
+  return stored >= (segments[0]?.baseOffset ?? stored) ? minOffset(stored, marked) : stored;
 }
 
 /**

@@ -14,6 +14,7 @@ import {
 import { LogFile, type OpenFiles } from '../files/open_files.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
+import { TIERED_MARK } from '../tiering/remote_part.ts';
 
 /*
  * The files that a process may leave in a log's directory besides the log: those that were being written or deleted,
@@ -69,6 +70,7 @@ function isHalfWritten(name: string): boolean {
   const target = name.slice(0, -TEMPORARY_SUFFIX.length);
   return (
     target === EXPIRY_FILE ||
+    target === TIERED_MARK ||
     target === LEADER_EPOCH_FILE ||
     target === PARTITION_METADATA_FILE ||
     parseSegmentFileName(target)?.suffix === FileSuffix.producerSnapshot

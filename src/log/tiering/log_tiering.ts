@@ -35,6 +35,16 @@ export class LogTiering {
     this.#core.remote = remote;
   }
 
+  get isMarked(): boolean {
+    return this.#core.isMarkedTiered;
+  }
+
+  /** Stores the log start offset in the mark, if the log still has one. A disk error fails the log. */
+  async updateMark(): Promise<void> {
+    const core = this.#core;
+    await core.exclusively(() => core.markTiered(core.isMarkedTiered));
+  }
+
   /** The segments that have records from the log start offset on. */
   localSegments(): Promise<LocalSegment[] | Failure> {
     const core = this.#core;
