@@ -53,7 +53,11 @@ const MAX_NAMED = 5;
 export function judgeHealth(facts: HealthFacts): Health {
   const { problems } = judgeCluster(facts, Infinity);
   const judged = problems.flatMap(problem =>
-    textsOf(problem, facts).map(text => ({ verdict: problem.status, what: problem.name, text })),
+    [...new Set(textsOf(problem, facts))].map(text => ({
+      verdict: problem.status,
+      what: problem.name,
+      text,
+    })),
   );
   const reasons = [...judged, ...reportedReasons(facts)];
   const status = worstStatus(reasons.map(({ verdict }) => verdict));
@@ -84,6 +88,9 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
     case 'BrokerTooOld':
       return problem.subjects.map(
         ({ id }) =>
+          facts.reported?.find(
+            ({ subjects, what }) => what === 'BrokerTooOld' && subjects.includes(String(id)),
+          )?.text ??
           `Broker ${id} is fenced: it is down, or has lost the controller. Start it, or look into its log. If it will not come back, "odradek broker unregister ${id}" removes it.`,
       );
     case 'BrokerUnreachable':

@@ -11,6 +11,7 @@ import {
   uint16,
   uuid,
 } from '../protocol/schema.ts';
+import { NODE_RELEASE } from './node_release.ts';
 
 /* Asks a voter of the quorum for its vote (KIP-595). Pre-votes since version 2 (KIP-996). */
 
@@ -32,6 +33,8 @@ export const VoteRequest = message(
         preVote: bool('2+'),
       }),
     }),
+    /** Sent only while the cluster uses features that older releases lack. */
+    release: NODE_RELEASE,
   },
 );
 export type VoteRequest = MessageOf<typeof VoteRequest>;

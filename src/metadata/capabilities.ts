@@ -40,8 +40,7 @@ const CAPABILITIES = {
   imports: { title: 'restores and mirrors', isImplied: () => false },
   'tiered.storage': {
     title: 'tiered storage',
-    // Only Kafka has so low a metadata.version.
-    isImplied: node => highestLevel(node, METADATA_VERSION_FEATURE) < FIRST_RELEASE_METADATA_VERSION,
+    isImplied: isKafka,
   },
   trash: { title: 'a trash', isImplied: () => false },
 } satisfies Record<string, CapabilityFacts>;
@@ -95,6 +94,11 @@ export function hasCapability(node: CapableNode, capability: Capability): boolea
 
 /** The highest metadata.version of Odradek's first release: 4.4-IV2. */
 const FIRST_RELEASE_METADATA_VERSION = 33;
+
+/** Only Kafka has so low a metadata.version. */
+export function isKafka(node: CapableNode): boolean {
+  return highestLevel(node, METADATA_VERSION_FEATURE) < FIRST_RELEASE_METADATA_VERSION;
+}
 
 /**
  * The first release claims feature levels that it does not implement. Their combination identifies it: Kafka and later

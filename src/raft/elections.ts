@@ -83,12 +83,18 @@ export class Elections {
       case 'resigned':
         return this.#advanceResigned(state, nowMs);
       case 'follower':
-        return this.#startElectionAt(
-          state.fetchDeadlineMs + (state.leaderGone ? 0 : this.#place(state.leaderId) * TURN_MS),
-        );
+        return this.#advanceFollower(state, nowMs);
       case 'leader':
         return NEVER;
     }
+  }
+
+  #advanceFollower({ fetchDeadlineMs, leaderGone, leaderId }: FollowerState, nowMs: number): number {
+    if (leaderGone) return this.#startElectionAt(fetchDeadlineMs);
+    const { olderVoters, quorum } = this.#core;
+    const place = this.#place(leaderId);
+    const challenges = olderVoters.startsChallenge({ epoch: quorum.epoch, leaderId, place }, nowMs);
+    return this.#startElectionAt(challenges ? nowMs : fetchDeadlineMs + place * TURN_MS);
   }
 
   #startElectionAt(deadlineMs: number): number {

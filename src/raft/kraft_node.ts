@@ -28,6 +28,7 @@ import { ListenerFeed } from './listener_feed.ts';
 import type { MetadataLog } from './metadata_log.ts';
 import type { QuorumContext } from './metadata_partition.ts';
 import type { LeaderAndEpoch, MetadataQuorum, QuorumListener, SnapshotId } from './metadata_quorum.ts';
+import { OlderVoters, type VoterReleases } from './older_voters.ts';
 import { type CorePorts, QuorumCore } from './quorum_core.ts';
 import type { QuorumIdentity } from './quorum_identity.ts';
 import { QuorumLeadership } from './quorum_leadership.ts';
@@ -64,6 +65,7 @@ export interface KraftNodeOptions {
   readonly mayReplaceVoter?: () => boolean;
   /** A controller asks to become a voter while there are fewer than this. */
   readonly wantedVoters?: () => number;
+  readonly releases?: VoterReleases;
   /** The known reason why the node finds no leader. */
   readonly whyLeaderless?: () => string | undefined;
   /** Asked when a peer has another cluster id: whether that shows a mistake in this node's settings. */
@@ -215,6 +217,7 @@ export class KraftNode implements MetadataQuorum {
         log,
         store,
         founding: parts.founding,
+        olderVoters: new OlderVoters(options.releases, settings),
         localVoter,
         listenerName,
         clusterId: identity.clusterId,
@@ -482,6 +485,11 @@ export class KraftNode implements MetadataQuorum {
   /** The condition that a node without data or without a leader waits for; undefined for none. */
   get waitsFor(): string | undefined {
     return this.#formation.waitsFor ?? this.#whyLeaderless?.();
+  }
+
+  /** Set while this node follows a leader whose release is too old: the text after "Controller 3 runs". */
+  get whyLeaderTooOld(): string | undefined {
+    return this.#core.whyLeaderTooOld;
   }
 
   get highWatermark(): Offset | undefined {

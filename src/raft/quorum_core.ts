@@ -14,6 +14,7 @@ import type { Endpoint, PeerSender } from '../peers/peer_sender.ts';
 import type { ProcessIdentity } from '../peers/who_answers.ts';
 import type { ElectionStore } from './election_store.ts';
 import type { FoundingMark } from './founding_mark.ts';
+import type { OlderVoters } from './older_voters.ts';
 import { type PeerPorts, PeerRequests } from './peer_requests.ts';
 import type { QuorumSettings } from './quorum_settings.ts';
 import type { QuorumState, RoleState } from './quorum_state.ts';
@@ -63,6 +64,7 @@ export class QuorumCore {
   readonly log: RaftLog;
   readonly store: ElectionStore;
   readonly founding: FoundingMark;
+  readonly olderVoters: OlderVoters;
   readonly requests: PeerRequests;
   /** This node as a voter; without endpoints when it is not a controller. */
   readonly localVoter: Voter;
@@ -86,6 +88,7 @@ export class QuorumCore {
       log: RaftLog;
       store: ElectionStore;
       founding: FoundingMark;
+      olderVoters: OlderVoters;
       localVoter: Voter;
       listenerName: string;
       clusterId: string | undefined;
@@ -102,6 +105,7 @@ export class QuorumCore {
     this.log = parts.log;
     this.store = parts.store;
     this.founding = parts.founding;
+    this.olderVoters = parts.olderVoters;
     this.localVoter = parts.localVoter;
     this.listenerName = parts.listenerName;
     this.clusterId = parts.clusterId;
@@ -124,6 +128,11 @@ export class QuorumCore {
 
   get voters(): VoterSet {
     return this.log.history.voters;
+  }
+
+  get whyLeaderTooOld(): string | undefined {
+    const { epoch, leaderId } = this.quorum;
+    return leaderId === this.local.id ? undefined : this.olderVoters.whyTooOld(leaderId, epoch);
   }
 
   /** The address for requests to a voter. A move counts until the log has another address. */

@@ -178,7 +178,8 @@ export class QuorumLeadership {
       });
     }
     if (this.#resignAsked || nowMs >= deadlineMs) {
-      this.#core.transition((quorum, now) => quorum.toResigned(leader.successors, now));
+      const successors = this.#core.olderVoters.orderSuccessors(leader.successors);
+      this.#core.transition((quorum, now) => quorum.toResigned(successors, now));
       this.#core.wake();
       return nowMs;
     }

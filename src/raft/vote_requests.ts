@@ -49,7 +49,7 @@ export class VoteRequests {
     if (partition.replicaEpoch < quorum.epoch) {
       return this.#response(Errors.FENCED_LEADER_EPOCH, false, context);
     }
-    const isGranted = this.#decide(partition);
+    const isGranted = this.#decide(partition, request);
     return this.#response(Errors.NONE, isGranted, context);
   }
 
@@ -69,8 +69,8 @@ export class VoteRequests {
     return isForOther ? Errors.INVALID_VOTER_KEY : undefined;
   }
 
-  #decide(partition: RequestPartition): boolean {
-    const { quorum, log, logger } = this.#core;
+  #decide(partition: RequestPartition, { release }: VoteRequest): boolean {
+    const { quorum, log, logger, olderVoters, voters } = this.#core;
     const candidate = replicaKey(partition.replicaId, partition.replicaDirectoryId);
     const candidateEnd = {
       offset: asOffset(partition.lastOffset),
@@ -78,8 +78,14 @@ export class VoteRequests {
     };
     const isPreVote = partition.preVote;
     const isLogUpToDate = compareOffsetAndEpoch(candidateEnd, log.end) >= 0;
+    const wantedEpoch = partition.replicaEpoch + (isPreVote ? 1 : 0);
+    if (voters.get(candidate.id) !== undefined) olderVoters.noteCandidate(candidate.id, wantedEpoch, release);
+    const isTooOld = isPreVote && olderVoters.whyTooOld(candidate.id, wantedEpoch) !== undefined;
+    const isChallenge = isPreVote && isLogUpToDate && !isTooOld && this.#core.whyLeaderTooOld !== undefined;
     const isGranted =
-      candidate.id !== quorum.local.id && quorum.canGrantVote(candidate, { isLogUpToDate, isPreVote });
+      candidate.id !== quorum.local.id &&
+      (isChallenge || quorum.canGrantVote(candidate, { isLogUpToDate, isPreVote })) &&
+      !(isTooOld && olderVoters.mayWithhold(candidateEnd, log.end, this.#core.now()));
     if (isGranted && !isPreVote && quorum.canVote) {
       this.#core.transition((state, nowMs) => state.toVoted(candidate, nowMs));
     }
@@ -88,6 +94,7 @@ export class VoteRequests {
       epoch: partition.replicaEpoch,
       isPreVote,
       isLogUpToDate,
+      ...(isTooOld && { isTooOld }),
     };
     logger.info(isGranted ? 'vote granted' : 'vote refused', fields);
     return isGranted;
@@ -113,7 +120,9 @@ export class VoteRequests {
   ask(voter: Voter, isPreVote: boolean, handle: (isGranted: boolean | undefined) => void): void {
     const core = this.#core;
     const { epoch, offset } = core.log.end;
+    const release = core.olderVoters.announced;
     const request = {
+      ...(release && { release }),
       clusterId: core.clusterId ?? null,
       voterId: voter.key.id,
       topics: metadataTopics({

@@ -210,7 +210,10 @@ test('a node of another cluster stops with a clear failure', async () => {
     /node \d belongs to the cluster AAAAAAAAAAAAAAAAAAAABQ, .* correct controller.quorum.voters/,
   );
   const request = { clusterId: OTHER_CLUSTER, topics: [] };
-  const answer = await world.leader!.node.handleVote({ ...request, voterId: -1 }, { version: 2 });
+  const answer = await world.leader!.node.handleVote(
+    { ...request, voterId: -1, release: { version: '', capabilities: [] } },
+    { version: 2 },
+  );
   assert.equal(answer.errorCode, Errors.INCONSISTENT_CLUSTER_ID);
   await world.leader!.node.handleEndQuorumEpoch({ ...request, leaderEndpoints: [] }, { version: 1 });
 });

@@ -1,4 +1,6 @@
+import { voterReleases } from '../../controller/nodes/older_brokers.ts';
 import type { LogDirectories } from '../../log/directories/log_directories.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { MetadataPublisher } from '../../metadata/metadata_publisher.ts';
 import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { type Failure, failed } from '../../model/failure.ts';
@@ -63,6 +65,7 @@ export async function openMetadata(
   const quorum = await KraftNode.open({
     ...options,
     wantedVoters: (): number => RECOVERY_STATE.read(metadata.image.configs).voterCount,
+    releases: voterReleases((): MetadataImage => metadata.image),
     whyLeaderless: (): string | undefined => search.problem,
     isMisconfigured: (endpoint): Promise<boolean> => search.isMisconfigured(endpoint),
   });

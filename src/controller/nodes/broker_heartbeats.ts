@@ -16,14 +16,14 @@ import { type Decision, separately } from '../decision.ts';
 import { PartitionChanger } from '../partitions/partition_changer.ts';
 import { loseDirectories, registrationChange } from './broker_transitions.ts';
 import { checkRelease, learnRelease } from './node_releases.ts';
-import { whyTooOld } from './older_brokers.ts';
+import { releaseProblem } from './older_brokers.ts';
 
 /*
  * The states of a broker (KIP-631, KIP-841):
  *
  *     fenced         → unfenced        the broker has read its own registration and does not ask to stay fenced
  *                    → shutdown now    the broker asks to shut down
- *     unfenced       → fenced          the broker asks to be fenced
+ *     unfenced       → fenced          the broker asks to be fenced, or its release is too old
  *                    → shutting down   the broker asks to shut down and leads partitions
  *                    → shutdown now    the broker asks to shut down and leads none
  *     shutting down  → shutdown now    the broker leads none, and all active brokers have read who the new leaders are
@@ -68,19 +68,17 @@ export function heartbeat(
   const metadataOffset = asOffset(request.currentMetadataOffset);
   const hasReadRegistration = metadataOffset >= broker.registeredAt;
   const before = brokerState(context, broker);
+  // An older controller may have dropped the release from the registration, or unfenced a broker that is too old.
+  const release = releaseFromRecord(request.release) ?? broker.release;
+  const tooOld = releaseProblem(context.image, { ...broker, release });
   const after = nextBrokerState(before, {
-    wantsFence: request.wantFence,
+    wantsFence: request.wantFence || (before === 'unfenced' && tooOld !== undefined),
     wantsShutDown: request.wantShutDown,
     hasReadRegistration,
     leadsPartitions: () => context.image.topics.hasLeader(broker.id),
     newLeadersKnown: () => areNewLeadersKnown(context, broker),
   });
-  // An older controller may have dropped the release from the registration.
-  const tooOld =
-    before === 'fenced' && after === 'unfenced'
-      ? whyTooOld(context.image, { ...broker, release: releaseFromRecord(request.release) ?? broker.release })
-      : undefined;
-  if (tooOld !== undefined) {
+  if (tooOld !== undefined && after === 'unfenced') {
     // The error makes the broker register again. The answer to that names the reason.
     return new Failure(Errors.STALE_BROKER_EPOCH, `Broker ${broker.id} runs ${tooOld}`);
   }

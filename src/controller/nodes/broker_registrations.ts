@@ -100,8 +100,10 @@ export function registerBroker(
   return {
     ...separately(response, records),
     proposed: () => {
-      if (staysFenced) liveness.end(id);
-      else liveness.begin(id, epoch);
+      if (staysFenced) {
+        liveness.end(id);
+        context.handover.fence([id], 'its release is too old');
+      } else liveness.begin(id, epoch);
       if (outdated.size > 0) context.survey.begin();
     },
   };

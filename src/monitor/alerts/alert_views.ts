@@ -73,6 +73,7 @@ export function nodeAlertView(
   if (http !== undefined) secured.push(http);
   return {
     nodeId: parts.nodeId,
+    whyLeaderTooOld: parts.quorum.whyLeaderTooOld,
     leaderId: evidence.controllerId,
     directories: parts.directories.describe().map(({ path, failure, space }) => {
       if (space === undefined) return { path, failure: failure?.message, space: undefined };

@@ -62,6 +62,7 @@ export interface HangingTransaction {
 export interface NodeAlertView extends BackupView, MemoryView, SicknessView {
   readonly nodeId: number;
   readonly leaderId: number | undefined;
+  readonly whyLeaderTooOld?: string | undefined;
   readonly directories: readonly DirectoryView[];
   readonly machine?: MachineView;
   readonly tier?: TierView;
@@ -97,6 +98,23 @@ export const NO_ACTIVE_CONTROLLER: Rule<Pick<NodeAlertView, 'leaderId' | 'nodeId
 /** The rules about one node. */
 export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
   NO_ACTIVE_CONTROLLER,
+  {
+    // The rules about the cluster run on the active controller, whose release lacks this one.
+    name: 'ControllerTooOld',
+    setting: 'controller.too.old',
+    health: 'yellow',
+    find: ({ leaderId, nodeId, whyLeaderTooOld }) =>
+      whyLeaderTooOld === undefined
+        ? []
+        : [
+            {
+              labels: { broker: String(nodeId) },
+              value: 1,
+              summary: `Controller ${leaderId} is active, and runs ${whyLeaderTooOld}. It lets older brokers serve, which hide remote records and take writes to read-only topics. Upgrade all older nodes now.`,
+              command: 'odradek cluster quorum',
+            },
+          ],
+  },
   {
     name: 'OfflineLogDirectory',
     setting: 'offline.log.directory',

@@ -49,6 +49,11 @@ export const ALERT_RULES = {
     forMs: 10 * SECOND_MS,
     when: 'the quorum has no leader',
   },
+  'controller.too.old': {
+    severity: 'critical',
+    forMs: 10 * SECOND_MS,
+    when: 'the active controller runs a release without a feature that is in use',
+  },
   'writes.stalled': {
     severity: 'critical',
     forMs: 10 * SECOND_MS,

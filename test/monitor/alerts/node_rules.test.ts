@@ -65,6 +65,11 @@ interface Case {
 }
 
 const TABLE: readonly Case[] = [
+  {
+    rule: 'ControllerTooOld',
+    view: { leaderId: 3, whyLeaderTooOld: 'an older release' },
+    summary: /^Controller 3 is active, and runs an older release\./,
+  },
   { rule: 'NoActiveController', view: { leaderId: undefined }, summary: /^The quorum has no leader/ },
   ...[undefined, '/d/t-0/7-8.lost'].map(lostFile => ({
     rule: 'DamagedRecords',
