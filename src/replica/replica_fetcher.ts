@@ -1,5 +1,5 @@
 import { Fetch, type FetchResponse } from '../messages/01_fetch.ts';
-import { ListOffsets } from '../messages/02_list_offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../messages/02_list_offsets.ts';
 import type { BufferPool } from '../model/buffer_pool.ts';
 import { type ErrorCode, Errors, errorText } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
@@ -44,8 +44,6 @@ type PartitionData = MessageOf<typeof FetchResponse>['responses'][number]['parti
 const MIN_FETCH_VERSION = 15;
 /** The first version that returns the start of the leader's local log, whatever is in tiered storage. */
 const MIN_LIST_OFFSETS_VERSION = 8;
-const LATEST = -1n;
-const EARLIEST = -2n;
 const NO_RECORDS = Buffer.alloc(0);
 /** The next fetch leaves out partitions that take longer than this to sync or truncate their logs. */
 const STRAGGLER_MS = 25;
@@ -551,7 +549,7 @@ export class ReplicaFetcher {
   /** Handles OFFSET_OUT_OF_RANGE: the leader's log ends before the end of this one, or starts after it. */
   async #findValidOffset(followed: FollowedPartition): Promise<Failure | undefined> {
     const { log, partition } = followed;
-    const latest = await this.#leaderOffset(followed, LATEST);
+    const latest = await this.#leaderOffset(followed, LATEST_TIMESTAMP);
     if (failed(latest)) return latest;
     const facts = { partition: partition.name, endOffset: log.endOffset, highWatermark: log.highWatermark };
     if (latest < log.endOffset) {
@@ -564,7 +562,7 @@ export class ReplicaFetcher {
       );
       return await followed.truncateTo(latest);
     }
-    const earliest = await this.#leaderOffset(followed, EARLIEST);
+    const earliest = await this.#leaderOffset(followed, EARLIEST_TIMESTAMP);
     if (failed(earliest)) return earliest;
     if (earliest <= log.endOffset) return undefined;
     if (!this.#knowsStart(partition)) {
