@@ -17,6 +17,8 @@ interface Seen {
   readonly isLeader: boolean;
   readonly hasEnded: boolean;
   readonly truncationCount: number;
+  /** The leader epochs of a leader's log; none of a follower's. */
+  readonly epochs: readonly EpochEntry[];
 }
 
 const UNSEEN: Seen = {
@@ -27,6 +29,7 @@ const UNSEEN: Seen = {
   isLeader: false,
   hasEnded: false,
   truncationCount: 0,
+  epochs: [],
 };
 
 /** A replica of a process. `seen` and `ledger` are undefined while its log is being opened. */
@@ -132,6 +135,7 @@ export class PartitionInvariants {
       isLeader,
       hasEnded,
       truncationCount,
+      epochs: isLeader ? [...partition.log!.leaderEpochs] : [],
     };
     const known = ledger.durable.get(node.id) ?? 0n;
     // The log reports what is being truncated as durable until the truncation is done.
@@ -149,7 +153,7 @@ export class PartitionInvariants {
     if (!isLeader) return;
     noteRemovals(replica);
     if (!before.isLeader || leaderEpoch > before.leaderEpoch) this.#checkNewLeader(node, partition, ledger);
-    if (highWatermark > before.highWatermark) this.#checkCommitted(node, partition, ledger);
+    if (highWatermark > before.highWatermark) this.#checkCommitted(node, partition, { before, ledger });
     this.#options.leaderChanged(node, partition);
   }
 
@@ -289,7 +293,11 @@ export class PartitionInvariants {
   }
 
   /** The leader has raised its high watermark. */
-  #checkCommitted(node: WorldNode, partition: Partition, ledger: Ledger): void {
+  #checkCommitted(
+    node: WorldNode,
+    partition: Partition,
+    { before, ledger }: { readonly before: Seen; readonly ledger: Ledger },
+  ): void {
     if (partition.leaderEpoch < ledger.firstEpoch) return;
     const log = partition.log!;
     const { highWatermark } = log;
@@ -299,7 +307,9 @@ export class PartitionInvariants {
       end: minimum(highWatermark, ledger.committedEnd),
     });
     if (highWatermark > ledger.committedEnd) {
-      const added = lineage(log.leaderEpochs, ledger.committedEnd, highWatermark);
+      // An import may commit records and delete them, with their epochs, in one event. Followers still have them.
+      const deleted = before.epochs.filter(({ startOffset }) => startOffset < log.logStartOffset);
+      const added = lineage([...deleted, ...log.leaderEpochs], ledger.committedEnd, highWatermark);
       for (const piece of added) {
         if (ledger.epochs.at(-1)?.leaderEpoch !== piece.leaderEpoch) ledger.epochs.push(piece);
       }

@@ -52,7 +52,7 @@ class Follower {
     if (end > 3n) this.ledger.epochs.push({ leaderEpoch, startOffset: asOffset(3n) });
   }
 
-  async open(): Promise<void> {
+  async open({ isLeader = false } = {}): Promise<void> {
     const log = await this.world.open();
     this.log = log;
     const partition = {
@@ -62,7 +62,8 @@ class Follower {
       log,
       config: log.config,
       leaderEpoch: NEW_EPOCH,
-      isLeader: false,
+      isLeader,
+      isr: [],
     } as unknown as Partition;
     this.#process = { services: { replicas: { partitions: () => [partition] } } } as unknown as BrokerProcess;
     this.invariants.opened(this.node, this.#process);
@@ -157,4 +158,17 @@ test('a log that fails during a truncation may be truncated, and one that is clo
   await closed.lose();
   await closed.restart();
   assert.deepEqual(closed.failures, ['events-0 at node-1 ends at 0, but was synced up to 5']);
+});
+
+test('the ledger has the epochs of records that a leader commits and deletes in one event', async () => {
+  const replica = await Follower.start();
+  replica.world.kill();
+  await replica.open({ isLeader: true });
+  replica.log.setHighWatermark(asOffset(5n));
+  ok(replica.log.incrementLogStartOffset(asOffset(4n)));
+  replica.check();
+  assert.deepEqual(replica.ledger.epochs, [
+    { leaderEpoch: 0, startOffset: 0n },
+    { leaderEpoch: OLD_EPOCH, startOffset: 3n },
+  ]);
 });
