@@ -1,9 +1,7 @@
-import { failed } from '../../model/failure.ts';
-import { asPartitionIndex } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import type { Scenario, ScenarioContext } from '../scenarios/scenario.ts';
 import { SimulatedClock } from '../simulated_clock.ts';
-import type { WorldNode } from '../world/world_node.ts';
+import { ledLog } from './led_log.ts';
 import { FORKED, TIER } from './tier_scenario.ts';
 
 /** The longest wait for a step, which other faults may prevent. */
@@ -32,9 +30,9 @@ async function forkRepeatedly({ isOver, random, world }: ScenarioContext): Promi
     while (!holds() && !isOver() && world.time.nowMs < endMs);
   };
   const untilNewRecordsAreTiered = () => {
-    const ends = brokers.map(node => ledLog(node)?.endOffset ?? 0n);
+    const ends = brokers.map(node => ledLog(node, FORKED)?.endOffset ?? 0n);
     return until(() =>
-      brokers.some(node => ends.every(end => (ledLog(node)?.localLogStartOffset ?? 0n) > end)),
+      brokers.some(node => ends.every(end => (ledLog(node, FORKED)?.localLogStartOffset ?? 0n) > end)),
     );
   };
   await untilNewRecordsAreTiered();
@@ -53,12 +51,6 @@ async function forkRepeatedly({ isOver, random, world }: ScenarioContext): Promi
     world.trace.note('world', 'fork', { node: stale.id });
     for (const node of others) node.kill();
     stale.start();
-    await until(() => ledLog(stale) !== undefined);
+    await until(() => ledLog(stale, FORKED) !== undefined);
   }
-}
-
-/** The node's log of the forked topic, if it is the leader. */
-function ledLog({ isServing, services }: WorldNode) {
-  const replica = isServing ? services?.replicas.partition(FORKED, asPartitionIndex(0)) : undefined;
-  return replica === undefined || failed(replica) || !replica.isLeader ? undefined : replica.log;
 }

@@ -9,6 +9,7 @@ import type { Partition } from '../../replica/partition.ts';
 import { ensureTopic, type Scenario, type ScenarioContext } from '../scenarios/scenario.ts';
 import type { StoreFaults } from '../store/simulated_store.ts';
 import { ClientMachine } from '../workload/client_machine.ts';
+import { ledLog } from './led_log.ts';
 import { TierAudit } from './tier_audit.ts';
 
 const TIERED = {
@@ -30,6 +31,7 @@ const RETENTION_BYTES = 30_000;
 const PRODUCER = { lingerMs: 0, maxBlockMs: 3_000, deliveryTimeoutMs: 5_000 };
 /** The number of readers that now and then ask each replica at once. */
 const CROWD = 10;
+const OVERTAKE_MS = 6_000;
 const CLEAN_WITHIN_MS = 55_000;
 
 /**
@@ -98,6 +100,8 @@ class TierRun {
     const faults: StoreFaults[] = [
       { delayMs: () => 3_000 * random.fraction() },
       { delayMs: operation => (operation === 'get' && random.chance(0.05) ? 35_000 : 0) },
+      this.#overtakenUpload(),
+      this.#overtakenUpload(),
       { throttleChance: 0.3 },
       { lostAnswerChance: 0.3 },
       { wrongBodyChance: 0.1 },
@@ -108,6 +112,27 @@ class TierRun {
     const drawn = faults[random.below(2 * faults.length)] ?? {};
     world.trace.note('world', 'store', { faults: Object.keys(drawn) });
     return drawn;
+  }
+
+  /** Pauses a leader as it sends the last object of a segment, so that its successor uploads the same offsets. */
+  #overtakenUpload(): StoreFaults {
+    const { isOver, world } = this.#context;
+    const pauseLeader = () => {
+      const node = world.brokers.find(each => ledLog(each, 'bounded') !== undefined);
+      if (node === undefined || isOver()) return;
+      const { clock } = node.process!;
+      world.trace.note('world', 'pause', { node: node.id });
+      clock.pause();
+      world.time.schedule(OVERTAKE_MS, () => clock.resume());
+    };
+    return {
+      delayMs: (operation, key) => {
+        if (operation !== 'put' || !/^bounded-.*manifest$/.test(key)) return 0;
+        world.store.faults = {};
+        world.time.schedule(0, pauseLeader);
+        return 0;
+      },
+    };
   }
 
   async #tier(name: string): Promise<void> {
