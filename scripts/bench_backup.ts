@@ -1,6 +1,7 @@
 /*
  * npm run bench:backup [-- OPTIONS]: the cost of a backup at a fixed rate of writes, and the rate of its restore beside
- * that of plain downloads. Six partitions, acks=all, records of 1 KB.
+ * that of plain downloads. Six partitions, acks=all, records of 100 KB. Small batches would use up two cores, and
+ * then grow to make room for the backup, which hides its CPU time.
  */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -18,7 +19,7 @@ import { withBackup } from '../src/cli/open_backup.ts';
 import { parseCount } from '../src/cli/parse.ts';
 import { describeBackup } from '../src/client/admin/backup.ts';
 import { ClusterClient } from '../src/client/cluster_client.ts';
-import { orThrow } from '../src/simulation/backup/point_contents.ts';
+import { orThrow } from '../src/model/failure.ts';
 import { realPorts } from '../test/support/real_broker.ts';
 import { S3_ENVIRONMENT, startS3Server } from '../test/support/s3_servers.ts';
 import { until } from '../test/support/until.ts';
@@ -38,7 +39,7 @@ const USAGE = `npm run bench:backup [-- OPTIONS]
 const PROGRAM = path.join(import.meta.dirname, '../bin/odradek');
 const TOPIC = 'bench';
 const PARTITIONS = 6;
-const RECORD_BYTES = 1_000;
+const RECORD_BYTES = 100_000;
 const WARM_UP_SECONDS = 10;
 const PARALLEL_DOWNLOADS = 6;
 

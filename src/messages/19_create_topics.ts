@@ -8,6 +8,7 @@ import {
   int32,
   type MessageOf,
   message,
+  records,
   string,
   uuid,
 } from '../protocol/schema.ts';
@@ -34,8 +35,8 @@ export const CreateTopicsRequest = message(
     }),
     timeoutMs: int32('0+', { default: 60000 }),
     validateOnly: bool('1+', { default: false }),
-    /** Odradek's own: see imports/import_calls.ts. */
-    importCall: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: IMPORT_CALL_TAG }),
+    /** Odradek's own: see imports/import_calls.ts. As `records`, it is sent without a copy. */
+    importCall: records('5+', { nullable: '5+', default: null, ignorable: true, tag: IMPORT_CALL_TAG }),
   },
 );
 export type CreateTopicsRequest = MessageOf<typeof CreateTopicsRequest>;

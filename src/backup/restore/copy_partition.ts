@@ -38,7 +38,7 @@ export async function copyPartition(
   let chunks: Buffer[] = [];
   let sizeBytes = 0;
   const send = async (upTo = 0n): Promise<Failure | undefined> => {
-    const records = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
+    const [records, sentBytes] = [chunks, sizeBytes];
     chunks = [];
     sizeBytes = 0;
     const call = {
@@ -54,7 +54,7 @@ export async function copyPartition(
     const answer = await callImports(client, call, { target, lane });
     if (failed(answer)) return cannot(answer);
     fromOffset = answer.endOffset;
-    copied(records.length);
+    copied(sentBytes);
     return obstacle();
   };
   const unknown = state === 'unfinished' ? await send() : undefined;

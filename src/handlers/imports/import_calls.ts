@@ -19,12 +19,13 @@ export type ImportUses = Services<
 
 /** Each seal reads a batch, and keeps a file open until its fsync. */
 const SEALS_AT_ONCE = 32;
+const NO_BYTES = Buffer.alloc(0);
 
 type Answer = Promise<ImportAnswer | Failure>;
 
 /** Answers a call about imported topics (`messages/imports/import_calls.ts`). */
 export async function handleImportCall(
-  call: Buffer,
+  [call = NO_BYTES]: readonly Buffer[],
   context: RequestContext,
   services: ImportUses,
 ): Promise<MessageInput<typeof CreateTopics.response>> {
@@ -102,7 +103,8 @@ async function addUsers(
 async function append(request: ImportRequest, services: ImportUses): Answer {
   const partition = findPartition(request.topic, request.index, services);
   if (failed(partition)) return partition;
-  const failure = await importBatches(partition, { ...request, isLast: request.endOffset > 0n });
+  const [records = NO_BYTES] = request.records;
+  const failure = await importBatches(partition, { ...request, records, isLast: request.endOffset > 0n });
   return failure ?? { endOffset: partition.log!.highWatermark };
 }
 

@@ -8,6 +8,7 @@ import {
   type MessageInput,
   type MessageOf,
   message,
+  records,
   string,
   uuid,
 } from '../../protocol/schema.ts';
@@ -36,7 +37,7 @@ export const ImportRequest = message(
   {
     operation: string('0+'),
     owner: string('0+'),
-    records: bytes('0+'),
+    records: records('0+'),
     topic: string('0+', { tag: 0 }),
     topicId: uuid('0+', { tag: 1 }),
     partitionCount: int32('0+', { tag: 2 }),

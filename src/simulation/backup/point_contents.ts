@@ -1,17 +1,12 @@
 import type { BackupStore } from '../../backup/format/backup_store.ts';
 import { type PointPartition, type RestorePoint, readPartition } from '../../backup/read/restore_point.ts';
-import { type Failure, failed } from '../../model/failure.ts';
+import { orThrow } from '../../model/failure.ts';
 import { readControlRecord } from '../../records/control_records.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
 import { readRecords } from '../../records/read_records.ts';
 import type { Record } from '../../records/record.ts';
 
 const MAX_BATCH_BYTES = 16 * 1024 ** 2;
-
-export function orThrow<T>(result: T | Failure): T {
-  if (failed(result)) throw new Error(result.message);
-  return result;
-}
 
 /** The records that a reader of committed records gets from a topic after a restore, partition by partition. */
 export async function committedRecords(
