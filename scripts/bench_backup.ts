@@ -31,6 +31,7 @@ import { Report } from './bench/report.ts';
 
 const USAGE = `npm run bench:backup [-- OPTIONS]
   --s3         SeaweedFS on this machine (needs weed in the PATH), instead of a folder
+  --aside      SeaweedFS keeps its data in memory and gets only idle CPU time (Linux)
   --nodes N    nodes of each cluster (3)
   --rate N     MB a second (10)
   --seconds N  the time of the measured load (30)
@@ -54,6 +55,7 @@ function readOptions() {
     const { values } = parseArgs({
       options: {
         s3: { type: 'boolean' },
+        aside: { type: 'boolean', default: false },
         help: { type: 'boolean' },
         nodes: text,
         rate: text,
@@ -68,7 +70,8 @@ function readOptions() {
     const count = (name: 'nodes' | 'rate' | 'seconds' | 'times', byDefault: number) =>
       orThrow(parseCount(values[name] ?? String(byDefault), `--${name}`));
     return {
-      s3: values.s3,
+      s3: values.s3 || values.aside,
+      isAside: values.aside,
       nodes: count('nodes', 3),
       rate: count('rate', 10),
       seconds: count('seconds', 30),
@@ -177,7 +180,7 @@ async function measureRestore(cluster: BenchCluster, url: string, bytes: number)
 
 await inFolder(folder, async () => {
   Object.assign(process.env, S3_ENVIRONMENT);
-  const s3 = options.s3 ? await startS3Server('weed') : undefined;
+  const s3 = options.s3 ? await startS3Server('weed', options) : undefined;
   const url = s3?.url ?? pathToFileURL(path.join(folder, 'backup')).href;
   try {
     for (let round = 1; round <= options.times; round++) {

@@ -68,11 +68,14 @@ export function skipWithout(program: Program): string | false {
   return isInstalled || process.env.ODRADEK_TEST_S3 === 'required' ? false : `${program} is not installed`;
 }
 
-export async function startS3Server(program: Program): Promise<S3Server> {
+/** @param isAside whether to take only idle CPU time and no disk, to stand in for another machine. Needs Linux */
+export async function startS3Server(program: Program, { isAside = false } = {}): Promise<S3Server> {
   process.env.AWS_EC2_METADATA_DISABLED = 'true';
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-s3-'));
+  const folder = fs.mkdtempSync(path.join(isAside ? '/dev/shm' : os.tmpdir(), 'odradek-s3-'));
   const ports = await freePorts(WEED_PORTS.length);
-  const child = spawn(program, ARGUMENTS[program](folder, ports), {
+  const [file, ...args] = [...(isAside ? ['chrt', '--idle', '0'] : []), program];
+  const child = spawn(file!, [...args, ...ARGUMENTS[program](folder, ports)], {
+    detached: isAside,
     cwd: folder,
     env: { ...process.env, ...S3_ENVIRONMENT, TMPDIR: folder },
     stdio: ['ignore', 'ignore', 'pipe'],
@@ -82,6 +85,9 @@ export async function startS3Server(program: Program): Promise<S3Server> {
     output = (output + chunk).slice(-2_000);
   });
   await once(child, 'spawn');
+  // Linux shares the cores among sessions before it looks at the priorities of their processes.
+  const session = `/proc/${child.pid}/autogroup`;
+  if (isAside && fs.existsSync(session)) fs.writeFileSync(session, '19');
   const exited = once(child, 'exit');
   const kill = () => child.kill('SIGKILL');
   process.once('exit', kill);

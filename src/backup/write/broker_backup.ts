@@ -25,6 +25,8 @@ export class BrokerBackup implements LogHolds {
   #timer: Timer | undefined;
   /** One copy runs at a time, which bounds the memory when the store hangs. */
   #isCopying = false;
+  /** The first round runs at full speed. */
+  #lastRoundBytes = Infinity;
 
   constructor(parts: BackupParts) {
     this.#parts = parts;
@@ -94,13 +96,14 @@ export class BrokerBackup implements LogHolds {
   }
 
   async #copy(cut: LocalCut, request: BackupRequest): Promise<BackupAnswer | Failure> {
-    const copier = new LogCopier(this.#parts, cut, request.headSequence + 1);
+    const copier = new LogCopier(this.#parts, cut, request.headSequence + 1, this.#lastRoundBytes);
     this.#isCopying = true;
     const copies = await copier.copy(request.chains, () => this.#checkSameStore(request));
     this.#isCopying = false;
     cut.close();
     if (failed(copies)) return copies;
     this.uploadedBytes += copier.packs.addedBytes;
+    this.#lastRoundBytes = copier.packs.addedBytes;
     return { copies };
   }
 

@@ -3,11 +3,13 @@ import type { ChainState, Extent } from '../../messages/backup/backup_manifest.t
 import { type Failure, failed } from '../../model/failure.ts';
 import { asOffset, maxOffset, type Offset } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
+import { wait } from '../../model/wait.ts';
 import { crc32c } from '../../records/crc32c.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { chainKey } from '../format/chain.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
+import { copyPauseMs } from './copy_pace.ts';
 import type { LocalCut, PartitionCut } from './local_cut.ts';
 import { PackWriter } from './pack_writer.ts';
 
@@ -31,15 +33,19 @@ export class LogCopier {
   readonly #parts: BackupParts;
   readonly #cut: LocalCut;
   readonly #pacer: Pacer;
+  readonly #lastRoundBytes: number;
+  readonly #startedMs: number;
   readonly #deadlineMs: number;
   #maxBytes = Infinity;
 
-  constructor(parts: BackupParts, cut: LocalCut, sequence: number) {
+  constructor(parts: BackupParts, cut: LocalCut, sequence: number, lastRoundBytes: number) {
+    this.#lastRoundBytes = lastRoundBytes;
+    this.#startedMs = parts.clock.monotonicMs();
     this.#parts = parts;
     this.#cut = cut;
     this.packs = new PackWriter(parts, sequence);
     this.#pacer = new Pacer(parts.clock, { workMs: 2, restMs: 1 });
-    this.#deadlineMs = parts.clock.monotonicMs() + Math.max(MAX_COPY_MS, parts.node.current.backupIntervalMs);
+    this.#deadlineMs = this.#startedMs + Math.max(MAX_COPY_MS, parts.node.current.backupIntervalMs);
   }
 
   /** @param checkStore runs first, unless there is nothing to do */
@@ -123,7 +129,7 @@ export class LogCopier {
       if (read.last !== undefined)
         await this.packs.add(extents, read.chunks, { startOffset: offset, endOffset: next });
       offset = next;
-      await this.#pacer.turn();
+      await this.#pause();
     }
     log.expiry.noteCopy('backup', offset, this.#parts.clock.monotonicMs());
     if (extents.length === 0 && offset !== state.endOffset) lastCrc = 0;
@@ -161,6 +167,17 @@ export class LogCopier {
     // A cluster that was started from old copies of its disks uses its leader epochs a second time.
     const read = await this.#read(cut, asOffset(state.endOffset - 1n), 1);
     return failed(read) ? read : read.last?.crc === state.lastCrc;
+  }
+
+  #pause(): Promise<void> {
+    const { clock, node } = this.#parts;
+    const pauseMs = copyPauseMs({
+      copiedBytes: this.packs.addedBytes,
+      elapsedMs: clock.monotonicMs() - this.#startedMs,
+      lastRoundBytes: this.#lastRoundBytes,
+      intervalMs: node.current.backupIntervalMs,
+    });
+    return pauseMs > 0 ? wait(clock, pauseMs) : this.#pacer.turn();
   }
 
   #interruption({ leaderEpoch, partition }: PartitionCut): Failure | undefined {
