@@ -68,7 +68,7 @@ export class LogCore {
   durableListener: ((offset: Offset) => void) | undefined;
   startListener: (() => void) | undefined;
   remote: RemotePart | undefined;
-  /** Whether the directory has the {@link TIERED_MARK}. */
+  /** Whether the directory has the {@link TIERED_MARK}, or is getting it. */
   isMarkedTiered: boolean;
   #markedStart: Offset | undefined;
   /** The active segment is closed this much earlier than `segment.ms` says. */
@@ -122,6 +122,8 @@ export class LogCore {
   async markTiered(isTiered: boolean): Promise<void> {
     const start = isTiered ? this.logStartOffset : undefined;
     if (this.isMarkedTiered === isTiered && this.#markedStart === start) return;
+    // The flag comes first: a log start that rises during the write has to update the mark, too.
+    this.isMarkedTiered ||= isTiered;
     const { disk } = this.services;
     if (start === undefined) {
       disk.remove(`${this.directory}/${TIERED_MARK}`);
