@@ -1,10 +1,8 @@
 /* The parts of AWS's SDK that the S3 store uses. This file is loaded at the first request. */
-import { createHash } from 'node:crypto';
+import { createHash, webcrypto } from 'node:crypto';
 import process from 'node:process';
-import { types } from 'node:util';
 import { S3Client } from '@aws-sdk/client-s3';
 import type { S3Location } from '../../model/object_store.ts';
-import { realTimers } from '../real_timers.ts';
 
 export {
   AbortMultipartUploadCommand,
@@ -23,7 +21,6 @@ const DEFAULT_REGION = 'us-east-1';
 const CONNECT_TIMEOUT_MS = 10_000;
 /** The time without a byte after which a connection counts as dead. */
 const SILENCE_TIMEOUT_MS = 30_000;
-const HASH_STEP_BYTES = 256 * 1024;
 
 interface HttpRequest {
   readonly headers: Record<string, string>;
@@ -65,20 +62,14 @@ export async function createClient({
           headers['content-md5'] = createHash('md5')
             .update(body as string)
             .digest('base64');
-        } else if (types.isUint8Array(body)) headers['x-amz-content-sha256'] = await sha256InSteps(body);
+        } else if (ArrayBuffer.isView(body)) {
+          // The SDK would compute the hash on the event loop.
+          const hash = await webcrypto.subtle.digest('SHA-256', body as Uint8Array<ArrayBuffer>);
+          headers['x-amz-content-sha256'] = Buffer.from(hash).toString('hex');
+        }
         return next(call);
       },
     { step: 'build' },
   );
   return client;
-}
-
-/** The SDK would hash a whole object in one turn of the event loop, and WebCrypto would copy it in one. */
-async function sha256InSteps(bytes: Uint8Array): Promise<string> {
-  const hash = createHash('sha256');
-  for (let at = 0; at < bytes.length; at += HASH_STEP_BYTES) {
-    if (at > 0) await new Promise(resolve => realTimers.setImmediate(resolve));
-    hash.update(bytes.subarray(at, at + HASH_STEP_BYTES));
-  }
-  return hash.digest('hex');
 }
