@@ -156,6 +156,11 @@ test('a failing disk does not pass for a segment without aborts', async t => {
     if (path.endsWith(TRANSACTION_INDEX)) throw new DiskError('EIO', path, 'input/output error');
     return sizeOf(path);
   });
+  const open = world.disk.open.bind(world.disk);
+  t.mock.method(world.disk, 'open', (...[path, mode]: Parameters<typeof open>) => {
+    if (path.endsWith(TRANSACTION_INDEX)) throw new DiskError('EIO', path, 'input/output error');
+    return open(path, mode);
+  });
   assert.equal(
     refused(await world.run(log.abortedTransactions(at(0), at(2)))).code,
     Errors.KAFKA_STORAGE_ERROR,

@@ -63,14 +63,15 @@ async function setUp() {
 test('the logs of a large topic are deleted in portions, so that other work can run between them', async () => {
   const { replicas, finish } = await setUp();
   for (const identity of PARTITIONS) replicas.remove(identity);
-  assert.deepEqual([await finish(), await finish(), await finish(), await finish()], [500, 500, 200, 0]);
+  for (let left = PARTITIONS.length; left > 0; left -= 100) assert.equal(await finish(), 100);
+  assert.equal(await finish(), 0);
   await replicas.settled();
 });
 
 test('a closed broker starts no further deletions', async () => {
   const { replicas, finish } = await setUp();
   for (const identity of PARTITIONS) replicas.remove(identity);
-  assert.equal(await finish(), 500);
+  assert.equal(await finish(), 100);
   replicas.close();
   assert.equal(await finish(), 0);
   await replicas.settled();

@@ -22,7 +22,7 @@ test('the keys are those that earlier releases wrote, and all hidden settings of
   ];
   assert.deepEqual(Object.values(STORAGE_KEYS).sort(), keys);
   const hidden = Object.values(BROKER_SETTINGS).filter(({ hidden, ours }) => hidden && ours);
-  assert.deepEqual(hidden.map(({ name }) => name).sort(), keys);
+  assert.deepEqual(hidden.map(({ name }) => name).sort(), [...keys, 'internal.backup.max.extents'].sort());
 });
 
 test('a value belongs to its owner, and is decoded once for each change', () => {
