@@ -82,7 +82,9 @@ function reportedReasons({ reported = [] }: HealthFacts): HealthReason[] {
 function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[] {
   switch (problem.name) {
     case 'NoActiveController':
-      return ['The quorum has no leader, so the cluster cannot change. Start the controllers that are down.'];
+      return [
+        'The quorum has no leader, so the cluster cannot change. Start the controllers that are down. If all of them run, their leader may only be too busy to answer: try again.',
+      ];
     case 'BrokersDown':
     case 'BrokerDown':
     case 'BrokerTooOld':

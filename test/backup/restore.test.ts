@@ -208,5 +208,8 @@ test('a restore warns of a topic that was itself still being restored', async ()
   const topic = { topic: 'half', owner: 'restore:1', partitionCount: 1, replicationFactor: 1 };
   ok(await world.use(client => callImports(client, { operation: 'create', ...topic })));
   await world.saved();
-  assert.match(String(ok(await restore(world, { topics: new Map([['half', 'copy']]) }))), /still copying/);
+  assert.match(
+    String(ok(await restore(world, { topics: new Map([['half', 'copy']]) }))),
+    /still copying half\./,
+  );
 });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LogRestore } from '../../src/log/trash/log_restore.ts';
 import { groupBy } from '../../src/model/group_by.ts';
-import { TrashWorld } from './trash_world.ts';
+import { ok, TrashWorld } from './trash_world.ts';
 
 const PARTITIONS = 100;
 
@@ -26,3 +27,14 @@ for (const isAway of [false, true]) {
       assert.ok(length <= PARTITIONS / 2, `${length} logs in one turn`);
   });
 }
+
+test('a restore counts the partitions whose logs are not open in time', async t => {
+  const world = await TrashWorld.start(1);
+  await world.create('orders');
+  await world.write('orders', 0, 5);
+  await world.delete('orders');
+  assert.equal(ok(await world.restore('orders')).unservedCount, 0);
+  await world.delete('orders');
+  t.mock.method(LogRestore.prototype, 'adopt', () => new Promise(() => {}));
+  assert.equal(ok(await world.restore('orders')).unservedCount, 2);
+});

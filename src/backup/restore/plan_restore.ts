@@ -227,7 +227,10 @@ function* warningsOn(
     yield `The cluster keeps its own ${namesOf(skipped)}. Transactions that also wrote there are restored only in part.`;
   const partial = copied.filter(({ source }) => source.isImporting);
   if (partial.length > 0)
-    yield `At this restore point, a restore or a mirror was still copying ${namesOf(partial)}. Records, offsets and parts of transactions may be missing.`;
+    yield `At this restore point, a restore or a mirror was still copying ${listed(
+      partial.map(({ source }) => source.name),
+      MAX_NAMED,
+    )}. Records, offsets and parts of transactions may be missing.`;
   const brokers = client.metadata.brokers.size;
   const thinner = copied.filter(({ replicationFactor }) => replicationFactor > brokers);
   if (thinner.length > 0)

@@ -56,7 +56,9 @@ export const topicRestore: Action<[name: string], Options> = async (
   return undefined;
 };
 
-function* notesOn({ item, otherItems, partitions, topic }: RestoredTopic): Iterable<string> {
+function* notesOn({ item, otherItems, partitions, topic, unservedCount }: RestoredTopic): Iterable<string> {
+  if (unservedCount > 0)
+    yield `Clients can't use ${counted(unservedCount, 'partition')} yet. Brokers need a while to open many logs: wait until "odradek cluster health" is green.`;
   const withOpen = partitions.filter(each => each.abortedTransactions > 0).length;
   if (withOpen > 0)
     yield `Transactions that were still open in ${counted(withOpen, 'partition')} are aborted there.`;

@@ -1,6 +1,6 @@
 import { DeleteTopics } from '../../messages/20_delete_topics.ts';
 import type { TrashCall, TrashResponse } from '../../messages/trash/trash_calls.ts';
-import { Errors } from '../../model/error_codes.ts';
+import { Errors, isRetriable } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import type { TrashItem } from '../../model/trash_item.ts';
@@ -30,6 +30,8 @@ export interface RestoredTopic {
   readonly item: TrashItem;
   /** The number of other items of the old topic that are still in the trash. */
   readonly otherItems: number;
+  /** The number of partitions whose leaders did not serve them yet when the wait ended. */
+  readonly unservedCount: number;
   readonly partitions: readonly {
     readonly partition: number;
     readonly startOffset: bigint;
@@ -120,7 +122,7 @@ export async function restoreTopic(
     if (failed(answer)) return answer;
     const [restored] = answer.restored;
     if (restored !== undefined) {
-      await untilServed(client, target, restored.partitions.length);
+      const unservedCount = await untilServed(client, target, restored.partitions.length);
       const partitions = restored.partitions.map(
         ({ index, startOffset, endOffset, abortedTransactions, problem }) => ({
           partition: index,
@@ -130,18 +132,25 @@ export async function restoreTopic(
           problem: problem || null,
         }),
       );
-      return { topic: target, item, otherItems: trash.items.length - 1, partitions };
+      return { topic: target, item, otherItems: trash.items.length - 1, unservedCount, partitions };
     }
     await wait(client.ports.clock, POLL_MS);
   }
 }
 
-/** Waits until the leaders answer. The topic exists even if they don't, or if the client may not ask them. */
-async function untilServed(client: ClusterClient, topic: string, partitionCount: number): Promise<void> {
+/**
+ * Waits until the leaders answer. The topic exists even if they don't, or if the client may not ask them.
+ * @returns the number of partitions that are not served yet
+ */
+async function untilServed(client: ClusterClient, topic: string, partitionCount: number): Promise<number> {
   client.forgetTopic(topic);
   const partitions = Array.from({ length: partitionCount }, (_, index) => ({
     topic,
     partition: asPartitionIndex(index),
   }));
-  await findLogBounds(client, partitions, { isolationLevel: 'read_uncommitted', timeoutMs: SERVING_MS });
+  const bounds = await findLogBounds(client, partitions, {
+    isolationLevel: 'read_uncommitted',
+    timeoutMs: SERVING_MS,
+  });
+  return [...bounds.values()].filter(each => failed(each) && isRetriable(each.code)).length;
 }
