@@ -39,8 +39,7 @@ import {
 import { deleteOldSegments } from './old_segments.ts';
 import { PartitionLogger } from './partition_logger.ts';
 import type { ProducerEntry } from './producers/producer_entry.ts';
-import type { OpenTransaction } from './producers/producer_state.ts';
-import type { FirstBatch, TransactionGuard, TransactionProtocol } from './producers/transaction_guards.ts';
+import type { OpenTransaction, ProducerGate } from './producers/producer_state.ts';
 import { clearFailedSync, markFailedSync } from './recovery/failed_sync_mark.ts';
 import { type LoadedLog, loadLog } from './recovery/log_loader.ts';
 import type { RecoveryReport } from './recovery/recovery.ts';
@@ -281,13 +280,9 @@ export class PartitionLog {
     this.#core.durability.request();
   }
 
-  /**
-   * To be called before a batch of a transaction is appended.
-   * @returns what {@link appendAsLeader} needs for the batch: `open` if the transaction is open in this partition, or
-   *   else a guard, which the coordinator has to confirm first; INVALID_PRODUCER_EPOCH
-   */
-  beginTransaction(batch: FirstBatch, protocol: TransactionProtocol): TransactionGuard | 'open' | Failure {
-    return this.#core.producers.beginTransaction(batch, protocol);
+  /** The producer state, for the questions of a leader before it appends. */
+  get producerGate(): ProducerGate {
+    return this.#core.producers;
   }
 
   /** @returns a promise if the next append should wait, because too many files are open until their fsync */
@@ -304,8 +299,7 @@ export class PartitionLog {
    *   KAFKA_STORAGE_ERROR; nothing was appended then
    */
   appendAsLeader(records: Buffer, options: LeaderAppendOptions): Appended | Failure {
-    const appended = this.#appender.appendAsLeader(records, options);
-    return failed(appended) ? this.#core.damage.excuse(appended) : appended;
+    return this.#appender.appendAsLeader(records, options);
   }
 
   /**

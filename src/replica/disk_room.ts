@@ -1,8 +1,7 @@
 import type { WriteKind } from '../log/space/directory_room.ts';
-import { Errors } from '../model/error_codes.ts';
-import { Failure } from '../model/failure.ts';
 import { splitBatches } from '../records/split_batches.ts';
 import type { PartitionState } from './partition_state.ts';
+import { Refusal } from './refusal.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 
 /**
@@ -13,11 +12,11 @@ export function fullFollowerFailure(
   cluster: ReplicaCluster,
   state: PartitionState,
   minIsr: number,
-): Failure | undefined {
+): Refusal | undefined {
   const full = cluster.fullReplicas(state);
   if (full.length === 0 || state.isr.filter(id => !full.includes(id)).length >= minIsr) return undefined;
-  return new Failure(
-    Errors.KAFKA_STORAGE_ERROR,
+  return new Refusal(
+    'follower_disk_full',
     `The disk of broker ${full.join(' and of broker ')} is full, so fewer than min.insync.replicas (${minIsr}) replicas have room: nothing was written. "odradek logdirs" shows the disks; writes resume when they have room.`,
   );
 }

@@ -26,6 +26,7 @@ import type { RecordBatch } from '../records/record_batch.ts';
 import { whyReadOnly } from '../settings/import_mark.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
 import { AcknowledgedEnd } from './acknowledged_end.ts';
+import { type Admission, writeKindOf } from './admission.ts';
 import { CommitWaiters } from './commit_waiters.ts';
 import { fetchedWriteKind, fullFollowerFailure } from './disk_room.ts';
 import type { FollowerFetch, FollowerProgress } from './follower_progress.ts';
@@ -33,6 +34,7 @@ import type { IsrChange } from './isr_change.ts';
 import { type LeaderMoment, PartitionLeadership } from './partition_leadership.ts';
 import { assertSuccession, type PartitionState } from './partition_state.ts';
 import { type ProduceOptions, ProduceQueue } from './produce_queue.ts';
+import { Refusal } from './refusal.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 
 /** Notified when a partition may have more records. `progressed` must not throw. */
@@ -59,6 +61,7 @@ export interface PartitionEnvironment {
   readonly clock: Clock;
   readonly cluster: ReplicaCluster;
   readonly batchThread: BatchThread;
+  readonly admission: Admission;
   /** `replica.lag.time.max.ms` */
   readonly maxLagMs: () => number;
   /** `broker.session.timeout.ms`: a broker that has been silent for longer counts as gone. */
@@ -122,6 +125,7 @@ export class Partition {
   #role: Role = NONE;
   /** Set exactly while this broker leads. */
   #leadership: PartitionLeadership | undefined;
+  #tookOverMs = -Infinity;
   #isTruncating = false;
   /** Set from the first append with acks=0 or acks=1 until this broker stops leading. */
   #acknowledged: AcknowledgedEnd | undefined;
@@ -170,6 +174,11 @@ export class Partition {
   /** Undefined unless this broker leads. */
   get leadership(): PartitionLeadership | undefined {
     return this.#leadership;
+  }
+
+  /** The monotonic time at which this broker took the partition over; -Infinity if it is the first leader. */
+  get tookOverMs(): number {
+    return this.#tookOverMs;
   }
 
   /** All replicas. The first one is the preferred leader. */
@@ -237,7 +246,8 @@ export class Partition {
     const leadership = this.#leadership;
     this.#leadership = undefined;
     leadership?.wakeFollowers();
-    if (role.kind === 'leading') this.#lead(role.epoch, leadership);
+    if (role.kind === 'leading')
+      this.#lead(role.epoch, leadership, before.kind === 'leading' ? before.epoch : -1);
     else if (leadership !== undefined) this.#stopLeading();
     else this.#notify('committed');
     this.#environment.roleChanged(this, before);
@@ -251,7 +261,9 @@ export class Partition {
     return { kind: 'following', leader, epoch };
   }
 
-  #lead(epoch: LeaderEpoch, before: PartitionLeadership | undefined): void {
+  #lead(epoch: LeaderEpoch, before: PartitionLeadership | undefined, lastLedEpoch: number): void {
+    // Another broker may have led in an epoch that this one has skipped.
+    if (epoch !== lastLedEpoch + 1) this.#tookOverMs = this.#environment.clock.monotonicMs();
     this.#log!.beginLeaderEpoch(epoch);
     this.#leadership = new PartitionLeadership(this.#state!, this.#moment(), this.#environment, before);
     this.#settleMinIsr();
@@ -338,13 +350,13 @@ export class Partition {
    * @returns NOT_LEADER_OR_FOLLOWER, which makes clients look for the leader elsewhere; undefined when it is not
    *   isolated
    */
-  isolationFailure(): Failure | undefined {
+  isolationFailure(): Refusal | undefined {
     const { isControllerSilent, sessionTimeoutMs } = this.#environment;
     if (this.#leadership === undefined || !isControllerSilent()) return undefined;
     const silent = this.#leadership.silentReplica(sessionTimeoutMs(), this.#moment());
     if (silent === undefined) return undefined;
-    return new Failure(
-      Errors.NOT_LEADER_OR_FOLLOWER,
+    return new Refusal(
+      'isolated',
       `This broker hears neither from the controller nor from broker ${silent}, an in-sync replica of ${this.name}: ` +
         'another broker may lead by now. Refresh the metadata from other brokers.',
     );
@@ -388,10 +400,10 @@ export class Partition {
         );
   }
 
-  /** Admits the first batch of a producer's transaction, as the leader: see {@link PartitionLog.beginTransaction}. */
+  /** Begins a producer's transaction, as the leader: see {@link PartitionLog.producerGate}. */
   beginTransaction(batch: FirstBatch, protocol: TransactionProtocol): TransactionGuard | 'open' | Failure {
-    const log = this.readOnlyFailure() ?? this.leaderLog();
-    return failed(log) ? log : log.beginTransaction(batch, protocol);
+    const log = this.#environment.admission.admit(this, { origin: 'client' });
+    return failed(log) ? log : log.producerGate.beginTransaction(batch, protocol);
   }
 
   /**
@@ -400,18 +412,20 @@ export class Partition {
    * @returns as {@link append}
    */
   produce(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
-    this.#produces ??= new ProduceQueue(
-      (each, { requiredAcks, budget, isChecked, transaction }) =>
+    const { admission, batchThread } = this.#environment;
+    this.#produces ??= new ProduceQueue({
+      append: (each, { requiredAcks, budget, isChecked, transaction }) =>
         this.append(each, { requiredAcks, budget, isChecked, transaction, origin: 'client' }),
-      this.#environment.batchThread,
-    );
+      answered: (each, failure) => admission.answered(this.name, each, failure),
+      thread: batchThread,
+    });
     return this.#produces.append(batch, options);
   }
 
   /**
    * Appends a batch as the leader.
    * @param requiredAcks -1 when all in-sync replicas must have the batch
-   * @returns a failure of {@link leaderLog} or of the log; NOT_ENOUGH_REPLICAS for acks=all
+   * @returns a {@link Refusal}, or the log's failure for an invalid batch
    */
   append(
     batch: RecordBatch,
@@ -424,16 +438,9 @@ export class Partition {
       transaction,
     }: ProduceOptions & { readonly origin: 'client' | 'coordinator' },
   ): Appended | Failure {
-    const log = this.isolationFailure() ?? this.readOnlyFailure() ?? this.leaderLog();
+    const { admission } = this.#environment;
+    const log = admission.admit(this, { origin, requiredAcks, batch, transaction });
     if (failed(log)) return log;
-    const writeKind = mayUseReserve(this.topic) ? 'internal' : origin === 'client' ? 'new' : undefined;
-    // The error of this broker's own disk comes first, because it names the directory.
-    const refusal = writeKind !== 'new' || log.isDiskFull ? undefined : this.fullFollowerFailure();
-    if (refusal !== undefined) return refusal;
-    const missing = requiredAcks === -1 ? this.underMinIsr() : undefined;
-    if (missing !== undefined) {
-      return new Failure(Errors.NOT_ENOUGH_REPLICAS, `${missing}: nothing was written`);
-    }
     const appended = log.appendAsLeader(batch.buffer, {
       leaderEpoch: this.leaderEpoch,
       budget,
@@ -441,9 +448,9 @@ export class Partition {
       markerProtocol,
       origin,
       transaction,
-      writeKind,
+      writeKind: writeKindOf(this.topic, origin),
     });
-    if (failed(appended)) return appended;
+    if (failed(appended)) return admission.appendFailed(log, appended);
     if (requiredAcks !== -1) {
       this.#acknowledged ??= new AcknowledgedEnd(log, this.#environment.clock);
       this.#acknowledged.advance();
@@ -460,23 +467,24 @@ export class Partition {
   }
 
   /** Says why the leader refuses writes while the topic is restored or mirrored. */
-  readOnlyFailure(): Failure | undefined {
+  readOnlyFailure(): Refusal | undefined {
     const { importMark } = this.#config;
     if (importMark === undefined || !this.isLeader) return undefined;
-    // Clients retry the first error, and give up at the second.
-    const code = importMark.state === 'sealing' ? Errors.NOT_ENOUGH_REPLICAS : Errors.POLICY_VIOLATION;
-    return new Failure(code, whyReadOnly(this.topic, importMark));
+    return new Refusal(
+      importMark.state === 'sealing' ? 'sealing' : 'read_only',
+      whyReadOnly(this.topic, importMark),
+    );
   }
 
   /** Appends batches that have their offsets and the current leader epoch already, as the leader. */
   appendImported(records: Buffer): Failure | undefined {
-    const log = this.isolationFailure() ?? this.fullFollowerFailure() ?? this.leaderLog();
+    const { admission } = this.#environment;
+    const log = admission.admit(this, { origin: 'import', requiredAcks: -1 });
     if (failed(log)) return log;
-    const missing = this.underMinIsr();
-    if (missing !== undefined) return new Failure(Errors.NOT_ENOUGH_REPLICAS, missing);
-    const appended = log.appendAsFollower(records, { leaderEpoch: this.leaderEpoch, writeKind: 'new' });
+    const writeKind = writeKindOf(this.topic, 'import');
+    const appended = log.appendAsFollower(records, { leaderEpoch: this.leaderEpoch, writeKind });
     this.#announceAppend(log);
-    return failed(appended) ? appended : undefined;
+    return failed(appended) ? admission.appendFailed(log, appended) : undefined;
   }
 
   /** Deletes the committed records below `offset` durably, as the leader. */
@@ -486,7 +494,7 @@ export class Partition {
   }
 
   /** Says that too few replicas have room on their disks for new records; undefined if enough have. */
-  fullFollowerFailure(): Failure | undefined {
+  fullFollowerFailure(): Refusal | undefined {
     return this.#state && fullFollowerFailure(this.#environment.cluster, this.#state, this.#minIsr());
   }
 

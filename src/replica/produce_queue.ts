@@ -5,13 +5,12 @@ import { type Failure, failed } from '../model/failure.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { LargeBatchFailure, type ValidationBudget } from '../records/validate_records.ts';
-import { TemporaryRefusals } from './temporary_refusals.ts';
 
 export interface ProduceOptions extends TransactionAppend {
   /** -1 when all in-sync replicas must have the batch. */
   readonly requiredAcks: number;
   /** For a transactional batch: checks that the partition belongs to the transaction. */
-  readonly admit?: (() => Admission | Promise<Admission>) | undefined;
+  readonly verify?: (() => Verified | Promise<Verified>) | undefined;
   /** The log whose budget of open files the batch waits for. */
   readonly log?: Pick<PartitionLog, 'awaitFileBudget'> | undefined;
   /** How much may be validated on the event loop. {@link LargeBatchFailure} is returned for larger batches. */
@@ -19,9 +18,14 @@ export interface ProduceOptions extends TransactionAppend {
   readonly isChecked?: boolean | undefined;
 }
 
-type Admission = TransactionGuard | 'open' | Failure;
+type Verified = TransactionGuard | 'open' | Failure;
 
-type Append = (batch: RecordBatch, options: ProduceOptions) => Appended | Failure;
+interface ProduceQueueOptions {
+  readonly append: (batch: RecordBatch, options: ProduceOptions) => Appended | Failure;
+  /** Called once for each batch, before the next one has its turn. The failure is undefined if it was appended. */
+  readonly answered: (batch: RecordBatch, failure: Failure | undefined) => void;
+  readonly thread: BatchThread;
+}
 
 /**
  * Appends clients' batches to a partition in the order of their arrival. A batch is appended at once, unless an earlier
@@ -29,34 +33,36 @@ type Append = (batch: RecordBatch, options: ProduceOptions) => Appended | Failur
  * Waiting batches are part of requests, whose memory is limited.
  */
 export class ProduceQueue {
-  readonly #append: Append;
-  readonly #thread: BatchThread;
+  readonly #options: ProduceQueueOptions;
   /** The last waiting batch; undefined when none waits. */
   #last: Promise<unknown> | undefined;
 
-  constructor(append: Append, thread: BatchThread) {
-    const refused = new TemporaryRefusals();
-    this.#append = (batch, options) => refused.answer(batch, append(batch, options));
-    this.#thread = thread;
+  constructor(options: ProduceQueueOptions) {
+    this.#options = options;
   }
 
   append(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
     const appended =
       this.#last === undefined
-        ? this.#admit(batch, options)
-        : this.#last.then(() => this.#admit(batch, options));
-    return appended instanceof Promise ? this.#wait(appended) : appended;
+        ? this.#verify(batch, options)
+        : this.#last.then(() => this.#verify(batch, options));
+    return appended instanceof Promise ? this.#wait(batch, appended) : this.#answer(batch, appended);
   }
 
-  #admit(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
-    const admission = options.admit?.();
-    if (admission === undefined) return this.#appendInTurn(batch, options);
+  #answer(batch: RecordBatch, result: Appended | Failure): Appended | Failure {
+    this.#options.answered(batch, failed(result) ? result : undefined);
+    return result;
+  }
+
+  #verify(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
+    const verified = options.verify?.();
+    if (verified === undefined) return this.#appendInTurn(batch, options);
     const { requiredAcks, budget, log } = options;
-    const admitted = (transaction: Admission) =>
+    const proceed = (transaction: Verified) =>
       failed(transaction)
         ? transaction
         : this.#appendInTurn(batch, { requiredAcks, budget, log, transaction });
-    return admission instanceof Promise ? admission.then(admitted) : admitted(admission);
+    return verified instanceof Promise ? verified.then(proceed) : proceed(verified);
   }
 
   #appendInTurn(
@@ -73,14 +79,14 @@ export class ProduceQueue {
     batch: RecordBatch,
     options: ProduceOptions,
   ): Appended | Failure | Promise<Appended | Failure> {
-    const appended = this.#append(batch, options);
+    const appended = this.#options.append(batch, options);
     return appended instanceof LargeBatchFailure ? this.#check(batch, options, appended) : appended;
   }
 
-  #wait(appended: Promise<Appended | Failure>): Promise<Appended | Failure> {
+  #wait(batch: RecordBatch, appended: Promise<Appended | Failure>): Promise<Appended | Failure> {
     const done = appended.then(result => {
       if (this.#last === done) this.#last = undefined;
-      return result;
+      return this.#answer(batch, result);
     });
     this.#last = done;
     return done;
@@ -91,9 +97,9 @@ export class ProduceQueue {
     { budget: _, ...options }: ProduceOptions,
     { rules }: LargeBatchFailure,
   ): Promise<Appended | Failure> {
-    const checked = await this.#thread.validate(batch, rules);
+    const checked = await this.#options.thread.validate(batch, rules);
     if (failed(checked)) return checked;
     await options.log?.awaitFileBudget();
-    return this.#append(checked, { ...options, isChecked: true });
+    return this.#options.append(checked, { ...options, isChecked: true });
   }
 }

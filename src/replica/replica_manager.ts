@@ -7,6 +7,7 @@ import type { Clock, Logger, Timer } from '../model/ports.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
+import { Admission } from './admission.ts';
 import { FollowerWaits } from './follower_waits.ts';
 import { type AlterPartitionPort, IsrChangeSender } from './isr_change_sender.ts';
 import type { LogIdentity, LogStore } from './log_store.ts';
@@ -60,6 +61,7 @@ export class ReplicaManager {
   readonly #fetchers: ReplicaFetchers;
   /** Limits the rate at which this broker sends records to throttled replicas. */
   readonly leaderThrottle: ReplicationThrottle;
+  readonly admission: Admission;
   readonly topicStatistics = new TopicStatistics();
   /** By topic name, then index. */
   readonly #topics = new Map<string, Map<PartitionIndex, Partition>>();
@@ -82,6 +84,7 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     const { nodeId, clock, cluster, settings } = options;
     this.#options = options;
+    this.admission = new Admission(clock, cluster);
     this.leaderThrottle = new ReplicationThrottle({ clock, settings, side: 'leader' });
     this.#isrChangeSender = new IsrChangeSender(options);
     this.#fetchers = new ReplicaFetchers({
@@ -94,6 +97,7 @@ export class ReplicaManager {
       clock,
       cluster,
       batchThread: options.batchThread,
+      admission: this.admission,
       maxLagMs: () => settings().replicaLagTimeMaxMs,
       sessionTimeoutMs: options.sessionTimeoutMs ?? (() => settings().brokerSessionTimeoutMs),
       isControllerSilent: options.isControllerSilent,

@@ -3,10 +3,9 @@ import { test } from 'node:test';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { MAX_PARTITION_PRODUCERS, ProducerBudget } from '../../src/log/producers/producer_budget.ts';
 import { ProducerState } from '../../src/log/producers/producer_state.ts';
-import { isRetriable } from '../../src/model/error_codes.ts';
 import { asOffset } from '../../src/model/ids.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
-import { append, batchOf, EPOCH, from, LogWorld, markerOf, NOW, ok, refused } from '../support/log_world.ts';
+import { append, batchOf, EPOCH, from, LogWorld, markerOf, NOW, ok } from '../support/log_world.ts';
 
 const IDLE_MS = 10_000;
 /** After this time an idle producer has been looked at. */
@@ -26,13 +25,14 @@ const send = (log: PartitionLog, id: number, sequence = 0) =>
 const fill = (log: PartitionLog, ...producers: number[]) => producers.map(id => ok(send(log, id)));
 const ids = (log: PartitionLog) => Array.from(log.producers, ({ producerId }) => Number(producerId));
 
-test('a full budget refuses only new producers of clients, however old the timestamps are', async () => {
+test('a full budget has no room for a new producer but takes markers and copies, however old the timestamps are', async () => {
   const { budget, log, world } = await open(2);
   fill(log, 1, 2);
   await world.time.advance(IDLE_MS - 1);
-  const { code, message } = refused(send(log, 3));
-  assert.ok(isRetriable(code));
-  assert.match(message, /remembers 2 producers, and producer.state.max.entries allows 2/);
+  assert.match(
+    log.producerGate.askForRoom()!,
+    /remembers 2 producers, and producer.state.max.entries allows 2/,
+  );
   assert.equal(ok(send(log, 1)).isDuplicate, true);
   ok(send(log, 2, 1));
   append(log, batchOf('without a producer id'));
@@ -59,21 +59,6 @@ test('the longest idle producers of all partitions go first, but none with an op
   assert.deepEqual([...ids(log), ...ids(other)], [1, 2, 5, 6]);
   await world.run(other.close());
   assert.equal(budget.usage.count, 2);
-});
-
-test('a batch does not overtake a refused one when room becomes free', async () => {
-  for (const [first, second] of [
-    [0, 1],
-    [0x7fffffff, 0],
-  ]) {
-    const { log, world } = await open(1);
-    fill(log, 1);
-    refused(send(log, 2, first));
-    await world.time.advance(EVICTED_MS);
-    assert.match(refused(send(log, 2, second)).message, /send a refused batch again first/);
-    ok(send(log, 2, first));
-    ok(send(log, 2, second));
-  }
 });
 
 test('after a restart, producers are as old as the last write of their log', async () => {
@@ -117,7 +102,7 @@ test('one partition has a limit of its own', async () => {
     state.apply(batch);
     batch.buffer.writeInt32BE(next, 47);
   }
-  assert.match(refused(state.check(batch, 'client')).message, /the partition remembers 200000/);
+  assert.match(state.askForRoom()!, /the partition remembers 200000/);
   await world.time.advance(EVICTED_MS);
   assert.equal(state.count, MAX_PARTITION_PRODUCERS / 2);
 });

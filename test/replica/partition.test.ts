@@ -108,7 +108,7 @@ test('requests to a closed partition fail with its reason, also those that were 
   partition.close(reason);
   assert.equal(commit.result, 'KAFKA_STORAGE_ERROR: the disk is gone');
   assert.equal(partition.leaderLog(), reason);
-  assert.equal(partition.append(producerBatch(), ALL), reason);
+  assert.equal(String(partition.append(producerBatch(), ALL)), String(reason));
 });
 
 test('acks=all needs min.insync.replicas, but at most the number of replicas', async () => {

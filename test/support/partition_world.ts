@@ -10,6 +10,7 @@ import {
   type NodeId,
 } from '../../src/model/ids.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
+import { Admission } from '../../src/replica/admission.ts';
 import type { IsrChange } from '../../src/replica/isr_change.ts';
 import { Partition } from '../../src/replica/partition.ts';
 import type { PartitionState } from '../../src/replica/partition_state.ts';
@@ -45,6 +46,8 @@ export class FakeCluster implements ReplicaCluster {
   readonly inactive = new Set<number>();
   readonly fenced = new Set<number>();
   readonly racks = new Map<number, string>();
+  full: NodeId[] = [];
+  brokerCount = 3;
 
   brokerEpoch(id: NodeId): BrokerEpoch {
     return asBrokerEpoch(this.epochs.get(id) ?? 7n);
@@ -54,8 +57,8 @@ export class FakeCluster implements ReplicaCluster {
     return true;
   }
 
-  fullReplicas(): [] {
-    return [];
+  fullReplicas(): NodeId[] {
+    return this.full;
   }
 
   isKeptOut(): boolean {
@@ -86,6 +89,7 @@ export class PartitionWorld extends LogWorld {
   log!: PartitionLog;
 
   readonly cluster = new FakeCluster();
+  readonly admission = new Admission(this.clock, this.cluster);
   maxLagMs = 30_000;
   isControllerSilent = false;
   /** The changes of the in-sync replicas that the partition requested. */
@@ -103,6 +107,7 @@ export class PartitionWorld extends LogWorld {
       clock: this.clock,
       cluster: this.cluster,
       batchThread: new SimulatedBatchThread(this.clock),
+      admission: this.admission,
       maxLagMs: () => this.maxLagMs,
       sessionTimeoutMs: () => SESSION_TIMEOUT_MS,
       isControllerSilent: () => this.isControllerSilent,

@@ -5,11 +5,12 @@ import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex, asUuid, type Offset, offsetAfter } from '../../model/ids.ts';
 import { MAX_CHECKED_AT_ONCE_BYTES } from '../../model/limits.ts';
-import { isInternalTopic } from '../../model/topic_name.ts';
+import { isInternalTopic, topicNameProblem } from '../../model/topic_name.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { checkProducedRecords } from '../../records/check_produced.ts';
 import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
 import { InvalidRecordsFailure, type ValidationBudget } from '../../records/validate_records.ts';
+import { type Admission, nameById } from '../../replica/admission.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { NoResponse } from '../api_handler.ts';
 import { type Access, accessOf } from '../authorization/access.ts';
@@ -102,7 +103,11 @@ export function handleProduce(
         countProduced(outcome, records?.[0]?.length ?? 0, services.replicas.topicStatistics);
         return settle(outcome, { topic, index });
       };
-      const outcome = failed(name) ? name : appendTo(name, index, records, append);
+      const outcome = !failed(name)
+        ? appendTo(name, index, records, append)
+        : name.code === Errors.UNKNOWN_TOPIC_ID
+          ? refuseAbsent(name, { partition: nameById(topic.topicId, index), records }, append)
+          : name;
       results.push(outcome instanceof Promise ? outcome.then(settled) : settled(outcome));
     }
   }
@@ -175,7 +180,10 @@ function appendTo(
     return new Failure(Errors.INVALID_REQUIRED_ACKS, `acks ${acks} is not -1 (all), 0 or 1`);
   }
   const partition = findPartition(topic, index, services);
-  if (failed(partition)) return partition;
+  if (failed(partition)) {
+    const name = topicNameProblem(topic) === undefined ? `${topic}-${index}` : undefined;
+    return refuseAbsent(partition, { partition: name, records }, { context, services });
+  }
   const batch = checkProducedRecords(records?.[0] ?? EMPTY, context.apiVersion);
   if (failed(batch)) return batch;
   if (isInternalTopic(topic) && context.clientId !== ADMIN_CLIENT_ID) {
@@ -190,57 +198,75 @@ function appendTo(
       'The record batch is transactional, but the request has no transactional id',
     );
   }
-  const admission =
+  const verify =
     batch.isTransactional && transactionalId !== null
-      ? () => admit(partition, batch, transactionalId, { context, services })
+      ? () => verifyTransaction(partition, batch, transactionalId, { context, services })
       : undefined;
-  const appended = partition.produce(batch, {
-    requiredAcks: acks,
-    budget,
-    admit: admission,
-    log: partition.log,
-  });
+  const appended = partition.produce(batch, { requiredAcks: acks, budget, verify, log: partition.log });
   return appended instanceof Promise
     ? appended.then(each => outcomeOf(each, partition))
     : outcomeOf(appended, partition);
 }
 
+/**
+ * Refuses the records of a partition that has no replica here. It may have one when the producer's next batch arrives.
+ * @param partition undefined if no partition can have this name
+ */
+function refuseAbsent(
+  failure: Failure,
+  {
+    partition,
+    records,
+  }: { readonly partition: string | undefined; readonly records: readonly Buffer[] | null },
+  { context, services }: Pick<AppendContext, 'context' | 'services'>,
+): Failure {
+  const { admission } = services.replicas;
+  const refusal = admission.unavailable(failure);
+  const batch = checkProducedRecords(records?.[0] ?? EMPTY, context.apiVersion);
+  if (partition !== undefined && !failed(batch)) admission.answered(partition, batch, refusal);
+  return refusal;
+}
+
 /** Makes sure that the partition belongs to the producer's transaction. */
-function admit(
+function verifyTransaction(
   partition: Partition,
   { baseSequence, producerEpoch, producerId }: RecordBatch,
   transactionalId: string,
   { context: { apiVersion }, services }: Pick<AppendContext, 'context' | 'services'>,
-): Admission | Promise<Admission> {
+): Verified | Promise<Verified> {
   const protocol = apiVersion >= FIRST_VERSION_OF_V2 ? 'v2' : 'v1';
   const write = { baseSequence, producerEpoch, producerId, transactionalId, protocol } as const;
-  const forProducer = (admission: Admission) =>
-    failed(admission)
-      ? new Failure(errorForProducer(admission.code, apiVersion), admission.message)
-      : admission;
-  const admission = admitTransaction(partition, write, services);
-  return admission instanceof Promise ? admission.then(forProducer) : forProducer(admission);
+  const forProducer = (verified: Verified) =>
+    failed(verified) ? failureForProducer(verified, apiVersion, services.replicas.admission) : verified;
+  const verified = admitTransaction(partition, write, services);
+  return verified instanceof Promise ? verified.then(forProducer) : forProducer(verified);
 }
 
-type Admission = TransactionGuard | 'open' | Failure;
+type Verified = TransactionGuard | 'open' | Failure;
 
-/** The error for a producer whose partition the transaction coordinator refused or could not check. */
-function errorForProducer(code: ErrorCode, apiVersion: number): ErrorCode {
+/** The failure for a producer whose partition the transaction coordinator refused or could not check. */
+function failureForProducer(failure: Failure, apiVersion: number, admission: Admission): Failure {
+  const { code, message } = failure;
   switch (code) {
     case Errors.PRODUCER_FENCED:
-      return Errors.INVALID_PRODUCER_EPOCH;
+      return new Failure(Errors.INVALID_PRODUCER_EPOCH, message);
     case Errors.TRANSACTION_ABORTABLE:
-      return apiVersion < FIRST_VERSION_WITH_ABORTABLE ? Errors.INVALID_TXN_STATE : code;
+      return apiVersion < FIRST_VERSION_WITH_ABORTABLE
+        ? new Failure(Errors.INVALID_TXN_STATE, message)
+        : failure;
     case Errors.CONCURRENT_TRANSACTIONS:
-      return apiVersion < FIRST_VERSION_OF_V2 ? Errors.NOT_ENOUGH_REPLICAS : code;
+      return admission.refuse(
+        apiVersion < FIRST_VERSION_OF_V2 ? 'transaction_unverified' : 'transaction_ending',
+        message,
+      );
     case Errors.COORDINATOR_LOAD_IN_PROGRESS:
     case Errors.COORDINATOR_NOT_AVAILABLE:
     case Errors.NOT_COORDINATOR:
     case Errors.NETWORK_EXCEPTION:
     case Errors.REQUEST_TIMED_OUT:
-      return Errors.NOT_ENOUGH_REPLICAS;
+      return admission.refuse('transaction_unverified', message);
     default:
-      return code;
+      return failure;
   }
 }
 

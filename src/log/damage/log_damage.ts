@@ -1,4 +1,4 @@
-import { type ErrorCode, Errors } from '../../model/error_codes.ts';
+import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../../model/ids.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
@@ -181,10 +181,10 @@ export class LogDamage {
     return hasTransactions ? this.#waiting(place) : undefined;
   }
 
-  /** Makes the refusal of a producer's sequence number retriable while its previous batch may be a damaged one. */
-  excuse(refusal: Failure): Failure {
-    const place = refusal.code === Errors.OUT_OF_ORDER_SEQUENCE_NUMBER ? this.#unreplayed : undefined;
-    return place === undefined ? refusal : this.#waiting(place, Errors.KAFKA_STORAGE_ERROR);
+  /** Says that a producer's last batch may be a damaged one, so that its next one seems to leave a gap. */
+  get producersRefusal(): Failure | undefined {
+    const place = this.#unreplayed;
+    return place && this.#waiting(place);
   }
 
   /** A place whose records are missing from the producer state, and may still be repaired. */
@@ -192,9 +192,9 @@ export class LogDamage {
     return this.places.find(({ state, wasSkippedByReplay }) => wasSkippedByReplay && state !== 'skipped');
   }
 
-  #waiting({ segment, hole }: DamagedPlace, code: ErrorCode = Errors.REPLICA_NOT_AVAILABLE): Failure {
+  #waiting({ segment, hole }: DamagedPlace): Failure {
     return new Failure(
-      code,
+      Errors.REPLICA_NOT_AVAILABLE,
       `${segment.file.path} is damaged at ${offsetsText(hole)}, and waits for the records of another replica: try again`,
     );
   }

@@ -1,14 +1,12 @@
-import type { Failure } from '../../model/failure.ts';
 import type { ProducerId } from '../../model/ids.ts';
 import type { ProducerEntry } from './producer_entry.ts';
-import type { FirstBatch } from './transaction_guards.ts';
 
 /** The node's budget, as an account sees it. */
 interface Budget {
   /** The monotonic time, rounded up to whole seconds, which take no memory of their own in a map. */
   nowSeconds(): number;
   counted(account: ProducerAccount, change: number): void;
-  admit(account: ProducerAccount, batch: FirstBatch): Failure | undefined;
+  askForRoom(account: ProducerAccount): string | undefined;
 }
 
 export interface AccountOptions {
@@ -59,9 +57,9 @@ export class ProducerAccount {
     return this.#writtenSeconds.values().next().value ?? Infinity;
   }
 
-  /** @returns a retriable failure if the first batch of a producer has to wait */
-  admit(batch: FirstBatch): Failure | undefined {
-    return this.#budget.admit(this, batch);
+  /** @returns why a new producer has to wait */
+  askForRoom(): string | undefined {
+    return this.#budget.askForRoom(this);
   }
 
   /** @param isLive whether the next writes are new records, as on a leader or an in-sync follower */

@@ -1,10 +1,6 @@
-import { Errors } from '../../model/error_codes.ts';
-import { Failure } from '../../model/failure.ts';
 import type { Clock, Timer } from '../../model/ports.ts';
 import type { ProducerAccount } from './producer_account.ts';
 import { isExpired } from './producer_entry.ts';
-import { RefusedBatches } from './refused_batches.ts';
-import type { FirstBatch } from './transaction_guards.ts';
 
 /** The limit of one partition, whose producers are written to a snapshot in one step. */
 export const MAX_PARTITION_PRODUCERS = 200_000;
@@ -48,7 +44,6 @@ export class ProducerBudget {
   readonly #options: ProducerBudgetOptions;
   /** The accounts that have producers. */
   readonly #accounts = new Set<ProducerAccount>();
-  readonly #refused = new RefusedBatches();
   #count = 0;
   #refusals = 0;
   #evictions = 0;
@@ -107,29 +102,15 @@ export class ProducerBudget {
     this.#nextShedCount = OVERFLOW_STEP * this.#count;
   }
 
-  admit({ count, name }: ProducerAccount, batch: FirstBatch): Failure | undefined {
-    const nowMs = this.#options.clock.monotonicMs();
+  /** @returns why a partition has no room for a new producer, which counts as a refusal */
+  askForRoom({ count }: ProducerAccount): string | undefined {
     const limit = this.#options.limit();
-    // Every client retries this error, and knows that nothing was written.
-    const refusal = (why: string) =>
-      new Failure(
-        Errors.NOT_ENOUGH_REPLICAS,
-        `Producer ${batch.producerId} can't start to write to ${name} yet: ${why}`,
-      );
-    if (this.#refused.hasEarlier(name, batch, nowMs))
-      return refusal('it has to send a refused batch again first');
-    if (this.#count < limit && count < MAX_PARTITION_PRODUCERS) {
-      this.#refused.delete(name, batch);
-      return undefined;
-    }
-    this.#refused.add(name, batch, nowMs);
+    if (this.#count < limit && count < MAX_PARTITION_PRODUCERS) return undefined;
     this.#refusals++;
-    this.#refusedMs = nowMs;
-    const full =
-      this.#count < limit
-        ? `the partition remembers ${count} producers, which is its limit`
-        : `the broker remembers ${this.#count} producers, and producer.state.max.entries allows ${limit}`;
-    return refusal(`${full}. Try again later, and reuse producers instead of creating new ones`);
+    this.#refusedMs = this.#options.clock.monotonicMs();
+    return this.#count < limit
+      ? `the partition remembers ${count} producers, which is its limit`
+      : `the broker remembers ${this.#count} producers, and producer.state.max.entries allows ${limit}`;
   }
 
   /** Looks for idle producers soon. To be called when the limit has changed. */

@@ -11,6 +11,14 @@ const MAX_SEQUENCE = 0x7fffffff;
 /** The largest epoch. A marker can't have a higher one than the transaction that it ends. */
 const MAX_EPOCH = 0x7fff;
 
+/**
+ * The relation of a batch to what a log knows of its producer.
+ * - `continues`: it is the next batch, a duplicate, or one of an old epoch. The log's answer is final.
+ * - `gap`: the log would refuse its sequence number.
+ * - `unknown`: the log does not know the producer, and would take any sequence number.
+ */
+export type SequenceFit = 'continues' | 'gap' | 'unknown';
+
 export function findDuplicate(entry: ProducerEntry, batch: RecordBatch): RememberedBatch | undefined {
   if (entry.epoch !== batch.producerEpoch) return undefined;
   const { lastSequence, lastOffsetDelta } = batch;

@@ -13,10 +13,17 @@ import type { EndTransactionMarker } from '../../records/control_records.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { type AccountOptions, inLogOrder, ProducerAccount } from './producer_account.ts';
 import { MAX_PARTITION_PRODUCERS } from './producer_budget.ts';
-import { checkEpoch, checkMarkerEpoch, checkSequence, findDuplicate } from './producer_checks.ts';
+import {
+  checkEpoch,
+  checkMarkerEpoch,
+  checkSequence,
+  findDuplicate,
+  type SequenceFit,
+} from './producer_checks.ts';
 import { isExpired, type ProducerEntry, type RememberedBatch } from './producer_entry.ts';
 import {
   type FirstBatch,
+  type TransactionAppend,
   type TransactionGuard,
   TransactionGuards,
   type TransactionProtocol,
@@ -60,6 +67,11 @@ interface CompletedTransaction {
   readonly isAborted: boolean;
 }
 
+export type ProducerGate = Pick<
+  ProducerState,
+  'askForRoom' | 'beginTransaction' | 'fitOf' | 'knowsAllProducers'
+>;
+
 export class ProducerState {
   readonly #producers = new Map<ProducerId, ProducerEntry>();
   /**
@@ -73,10 +85,13 @@ export class ProducerState {
   readonly #guards = new TransactionGuards();
   /** Set while this is the state of an open log of a node. */
   #account: ProducerAccount | undefined;
+  /** The number of producers that were added since offset 0; Infinity if the state did not begin there. */
+  #addedCount: number;
   /** The state includes all batches below this offset. */
   endOffset: Offset;
 
   constructor(endOffset: Offset) {
+    this.#addedCount = endOffset === 0n ? 0 : Infinity;
     this.endOffset = endOffset;
   }
 
@@ -108,6 +123,11 @@ export class ProducerState {
     return this.#producers.size;
   }
 
+  /** Whether no producer that has written to the log is forgotten. A state from a snapshot can't tell. */
+  get knowsAllProducers(): boolean {
+    return this.#addedCount === this.#producers.size;
+  }
+
   get isEmpty(): boolean {
     return this.#producers.size === 0 && this.#unreplicated.length === 0;
   }
@@ -129,13 +149,27 @@ export class ProducerState {
     for (const entry of open) this.#open.set(entry.transactionFirstOffset!, entry.producerId);
   }
 
+  /** @param transaction as for {@link checkTransaction} */
+  fitOf(batch: RecordBatch, transaction: TransactionAppend['transaction']): SequenceFit {
+    const entry = this.#producers.get(batch.producerId);
+    if (entry === undefined)
+      return mustStartAtZero(transaction) && batch.baseSequence > 0 ? 'gap' : 'unknown';
+    if (batch.producerEpoch < entry.epoch || findDuplicate(entry, batch) !== undefined) return 'continues';
+    return checkSequence(entry, batch) === undefined ? 'continues' : 'gap';
+  }
+
+  /** Asks the node's budget for room for one more producer. @returns why there is none */
+  askForRoom(): string | undefined {
+    return this.#account?.askForRoom();
+  }
+
   /**
    * Checks a batch that has a producer id and is not a marker.
    * @returns the earlier batch if this one is a duplicate; undefined if it may be appended
    */
   check(batch: RecordBatch, origin: AppendOrigin): RememberedBatch | Failure | undefined {
     const entry = this.#producers.get(batch.producerId);
-    if (entry === undefined) return origin === 'client' ? this.#account?.admit(batch) : undefined;
+    if (entry === undefined) return undefined;
     if (origin === 'client') {
       const duplicate = findDuplicate(entry, batch);
       if (duplicate !== undefined) return duplicate;
@@ -175,7 +209,7 @@ export class ProducerState {
     if (this.#isOpen(batch)) return undefined;
     const refused = this.#guards.check(batch, guard === 'open' ? undefined : guard);
     if (refused !== undefined || guard === 'open') return refused;
-    if (guard.protocol === 'v1' || this.#producers.has(batch.producerId) || batch.baseSequence <= 0)
+    if (!mustStartAtZero(guard) || this.#producers.has(batch.producerId) || batch.baseSequence <= 0)
       return undefined;
     return new Failure(
       Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -326,6 +360,7 @@ export class ProducerState {
     for (const [offset, producerId] of other.#open) this.#open.set(offset, producerId);
     this.#unreplicated.push(...other.#unreplicated);
     this.#firstUnreplicated = other.#firstUnreplicated;
+    this.#addedCount = other.#addedCount;
     this.#account?.recount();
   }
 
@@ -340,6 +375,7 @@ export class ProducerState {
     this.#open.clear();
     this.#unreplicated.length = 0;
     this.#firstUnreplicated = undefined;
+    this.#addedCount = endOffset === 0n ? 0 : Infinity;
     this.endOffset = endOffset;
   }
 
@@ -357,6 +393,7 @@ export class ProducerState {
       if (this.#producers.size - this.#open.size >= MAX_PARTITION_PRODUCERS + SURPLUS_PRODUCERS)
         this.#forgetEarliest();
       this.#producers.set(producerId, entry);
+      this.#addedCount++;
     }
     this.#account?.written(producerId);
     return entry;
@@ -374,4 +411,9 @@ export class ProducerState {
       if (transactionFirstOffset === undefined) this.#producers.delete(producerId);
     this.#account?.recount();
   }
+}
+
+/** In v2 each transaction has an epoch of its own, so even a forgotten producer starts with the sequence number 0. */
+function mustStartAtZero(transaction: TransactionAppend['transaction']): boolean {
+  return typeof transaction === 'object' && transaction.protocol === 'v2';
 }

@@ -1,7 +1,7 @@
-import { counter, gauge, type MetricFamily } from '../metric.ts';
+import { counter, counters, gauge, type MetricFamily } from '../metric.ts';
 import type { NodeSource } from '../scrape_source.ts';
 
-/** Metrics of the producer budget, and of clients that had to wait. */
+/** Metrics of refused batches, of the producer budget, and of clients that had to wait. */
 export function* overloadMetrics({ parts }: NodeSource): Iterable<MetricFamily> {
   yield counter(
     {
@@ -9,6 +9,13 @@ export function* overloadMetrics({ parts }: NodeSource): Iterable<MetricFamily> 
       help: "Clients' requests that waited for a later turn of a busy event loop.",
     },
     parts.listeners.turns.waits,
+  );
+  yield counters(
+    {
+      name: 'odradek_refused_batches',
+      help: 'Batches that a partition could not take at the time, by reason.',
+    },
+    Array.from(parts.replicas.admission.counts, ([reason, value]) => ({ labels: { reason }, value })),
   );
   const usage = parts.directories.producerUsage;
   if (usage === undefined) return;

@@ -21,9 +21,9 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'overtake-refused-batch',
     bug: "a producer's second batch is written although its first was refused",
-    file: 'log/producers/producer_budget.ts',
-    find: 'this.#refused.add(name, batch, nowMs);',
-    replace: '',
+    file: 'replica/admission.ts',
+    find: 'damage, refusedBatch, producerBudget, missingBatch',
+    replace: 'damage, producerBudget',
     profile: 'producers',
   },
   {

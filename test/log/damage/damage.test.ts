@@ -16,6 +16,7 @@ import {
   ok,
   shown,
 } from '../../support/log_world.ts';
+import { PartitionWorld, producerBatch, stateOf } from '../../support/partition_world.ts';
 
 const config = { segmentBytes: 700, indexIntervalBytes: 100 };
 const FIRST = '00000000000000000000.log';
@@ -111,7 +112,7 @@ test('lost batches are kept in a file and skipped, and stay known after a restar
 });
 
 test('a producer whose last batch is damaged goes on after the repair', async () => {
-  const world = new LogWorld();
+  const world = new PartitionWorld();
   let log = await world.open();
   for (const sequence of [0, 1]) append(log, batchOf('a', from(1n, sequence)));
   await world.time.advance(100);
@@ -119,10 +120,10 @@ test('a producer whose last batch is damaged goes on after the repair', async ()
   world.kill();
   flip(world, last, 65);
   log = await world.open();
-  const refused = log.appendAsLeader(batchOf('a', from(1n, 2)), {
-    leaderEpoch: log.latestLeaderEpoch!,
-    origin: 'client',
-  });
+  const partition = world.newPartition();
+  partition.apply(stateOf({ leaderEpoch: log.latestLeaderEpoch! }));
+  partition.opened(log);
+  const refused = await partition.produce(producerBatch(from(1n, 2)), { requiredAcks: -1 });
   assert.equal(failed(refused) && refused.code, Errors.KAFKA_STORAGE_ERROR);
   await world.run(log.repair.overwrite(log.damage.places[0]!, [last]));
   assert.equal(append(log, batchOf('a', from(1n, 2))).firstOffset, 2n);

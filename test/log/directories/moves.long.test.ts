@@ -176,7 +176,7 @@ test('producers and their transactions continue after a move', async () => {
   append(log, opened());
   // The first batch of another producer is on its way while the log moves.
   const first = { producerId: asProducerId(8n), producerEpoch: asProducerEpoch(0), baseSequence: 0 };
-  const transaction = ok(log.beginTransaction(first, 'v2'));
+  const transaction = ok(log.producerGate.beginTransaction(first, 'v2'));
   await world.durable(log);
   log.setHighWatermark(log.endOffset);
   assert.equal(await move(world, '/b'), undefined);
