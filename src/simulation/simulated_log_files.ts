@@ -4,12 +4,25 @@ import { SimulatedDirectory } from './simulated_namespace.ts';
 
 const LOG_FILE = /^\d{20}\.log$/;
 
+export interface SegmentFile {
+  /** The offset in its name. */
+  readonly baseOffset: bigint;
+  readonly file: SimulatedFile;
+}
+
 /** The log files of a directory, in order. */
-export function logFilesOf(disk: SimulatedDisk, directory: string): SimulatedFile[] {
+export function segmentFilesOf(disk: SimulatedDisk, directory: string): SegmentFile[] {
   const entry = disk.namespace.find(directory);
   if (!(entry instanceof SimulatedDirectory)) return [];
   const names = [...entry.entries.keys()].filter(name => LOG_FILE.test(name)).sort();
-  return names.map(name => entry.entries.get(name)).filter(file => file instanceof SimulatedFile);
+  return names.flatMap(name => {
+    const file = entry.entries.get(name);
+    return file instanceof SimulatedFile ? { baseOffset: BigInt(name.slice(0, -'.log'.length)), file } : [];
+  });
+}
+
+export function logFilesOf(disk: SimulatedDisk, directory: string): SimulatedFile[] {
+  return segmentFilesOf(disk, directory).map(({ file }) => file);
 }
 
 /** Whether all log files of a directory are on the disk itself, so that a power failure would leave them. */

@@ -48,6 +48,8 @@ export class SimulatedNamespace {
   readonly ignoresCase: boolean;
   /** Oldest first. */
   readonly #unsynced = new Set<Change>();
+  /** Number of calls of {@link change}. */
+  changeCount = 0;
 
   constructor(modifiedMs: number, { ignoresCase }: { readonly ignoresCase: boolean }) {
     this.ignoresCase = ignoresCase;
@@ -128,6 +130,7 @@ export class SimulatedNamespace {
       unsyncedDirectories: new Set(rebindings.map(({ directory }) => directory)),
     };
     this.#unsynced.add(change);
+    this.changeCount++;
     for (const { directory, name, entry } of rebindings) {
       bind(directory.entries, name, entry);
       directory.unsynced.set(this.#keyOf(name), change);

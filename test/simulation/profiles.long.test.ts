@@ -25,6 +25,6 @@ testProfile('tables', [5], 60);
 testProfile('recovery', [1], 10);
 testProfile('ruins', [2, 4], 10);
 testProfile('tier', [1], 20);
-testProfile('forks', [2], 20);
+testProfile('forks', [1, 2], 20);
 testProfile('space', [1], 10);
 testProfile('clocks', [1, 4], 25);

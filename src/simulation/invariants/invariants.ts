@@ -4,6 +4,7 @@ import type { WorldNode } from '../world/world_node.ts';
 import { DamageInvariants } from './damage_invariants.ts';
 import { EligibilityInvariants } from './eligibility_invariants.ts';
 import { Ledgers } from './ledger.ts';
+import { LogStartInvariants } from './log_start/log_start_invariants.ts';
 import { MetadataInvariants } from './metadata_invariants.ts';
 import { PartitionInvariants } from './partition_invariants.ts';
 import { QuorumInvariants } from './quorum_invariants.ts';
@@ -38,9 +39,11 @@ export class Invariants {
     this.#eligibility = new EligibilityInvariants(world, ledgers);
     this.#transactions = new TransactionInvariants(fail, ledgers);
     this.#tables = new TableInvariants(fail);
+    const starts = new LogStartInvariants(world);
     this.#partitions = new PartitionInvariants({
       fail,
       ledgers,
+      visited: (node, partition, ledger) => starts.check(node, partition, ledger),
       changed: (node, partition) => this.#tables.check(node, partition),
       shrank: (node, partition) => this.#eligibility.replicaShrank(node, partition),
       leaderChanged: (node, partition) => this.#transactions.checkLeader(node, partition),

@@ -6,6 +6,8 @@ export interface Truncation {
   readonly logStartOffset: bigint;
   /** The epoch of the leader whose log the follower adopts. */
   readonly leaderEpoch: number;
+  /** Whether that leader has the follower's next record only in the tier, so that the follower has to drop its log. */
+  readonly isBehindTier: boolean;
 }
 
 /** The history of a partition, which its replicas must not contradict. */
@@ -13,8 +15,13 @@ export interface Ledger {
   readonly name: string;
   /** The offset after the last record that a leader reported as committed. */
   committedEnd: bigint;
-  /** The highest log start offset or expiry mark of any leader. A follower that ends below it starts over. */
+  /**
+   * The highest log start offset or expiry mark of any leader that `log_start/` has found rightful. A follower that ends
+   * below it starts over.
+   */
   deletedEnd: bigint;
+  /** By leader epoch: the end of the records that its leader has left to the tier, and that were found in the store. */
+  readonly tieredEnds: Map<number, bigint>;
   /** The leader epochs of the committed records, from the start of the log. */
   epochs: EpochEntry[];
   /**
@@ -61,6 +68,7 @@ export class Ledgers {
         name,
         committedEnd: 0n,
         deletedEnd: 0n,
+        tieredEnds: new Map(),
         epochs: [],
         epochsLearned: [],
         firstEpoch: 0,

@@ -51,6 +51,8 @@ interface Watched {
 interface PartitionInvariantsOptions {
   readonly fail: (text: string) => void;
   readonly ledgers: Ledgers;
+  /** Called for each open replica after each event of its node. Retention and compaction change no other offsets. */
+  readonly visited: (node: WorldNode, partition: Partition, ledger: Ledger) => void;
   /** The offsets or the role of a replica have changed. */
   readonly changed: (node: WorldNode, partition: Partition) => void;
   /** A replica was opened, or has fewer records than before. */
@@ -94,8 +96,9 @@ export class PartitionInvariants {
     if (watched.isStale) this.#collect(watched);
     else if (++watched.checks % CHECKS_PER_REVIEW === 0) this.#review(node, watched);
     for (const replica of watched.replicas) {
-      noteRemovals(replica);
       if (hasChanged(replica)) this.#checkReplica(node, replica);
+      const { partition, ledger } = replica;
+      if (ledger !== undefined && partition.log !== undefined) this.#options.visited(node, partition, ledger);
     }
   }
 
@@ -151,7 +154,6 @@ export class PartitionInvariants {
     if (durableOffset > before.durableOffset && !isDamaged) this.#checkOnDisk(node, partition);
     this.#options.changed(node, partition);
     if (!isLeader) return;
-    noteRemovals(replica);
     if (!before.isLeader || leaderEpoch > before.leaderEpoch) this.#checkNewLeader(node, partition, ledger);
     if (highWatermark > before.highWatermark) this.#checkCommitted(node, partition, { before, ledger });
     this.#options.leaderChanged(node, partition);
@@ -365,12 +367,6 @@ export class PartitionInvariants {
   }
 }
 
-/** Retention and compaction remove records of a leader without a change of its other offsets. */
-function noteRemovals({ partition: { isLeader, log }, ledger }: Replica): void {
-  if (!isLeader || ledger === undefined) return;
-  ledger.deletedEnd = maximum(ledger.deletedEnd, maximum(log!.logStartOffset, log!.expiry.endOffset));
-}
-
 function noteLoss({ lost, leaders }: Ledger, { id }: WorldNode): void {
   lost.set(id, Math.max(-1, ...leaders.keys()));
 }
@@ -379,12 +375,14 @@ function noteLoss({ lost, leaders }: Ledger, { id }: WorldNode): void {
  * A truncation has started, is done, or ended because its log failed. Until it is done the log shows its earlier
  * state.
  */
-function noteTruncation({ id }: WorldNode, { log, leaderEpoch }: Partition, { truncations }: Ledger): void {
-  const { truncationCount, failure, leaderEpochs, logStartOffset } = log!;
+function noteTruncation({ id }: WorldNode, { log, leaderEpoch }: Partition, ledger: Ledger): void {
+  const { truncationCount, failure, leaderEpochs, logStartOffset, endOffset } = log!;
+  const { tieredEnds, truncations } = ledger;
   // The count rises when a truncation starts and when it ends. If it fails, the files may be truncated or not.
   const isUnderWay = truncationCount % 2 === 1;
   if (isUnderWay || (failure !== undefined && !truncations.has(id))) {
-    truncations.set(id, { epochs: [...leaderEpochs], logStartOffset, leaderEpoch });
+    const isBehindTier = endOffset < (tieredEnds.get(leaderEpoch) ?? 0n);
+    truncations.set(id, { epochs: [...leaderEpochs], logStartOffset, leaderEpoch, isBehindTier });
   } else if (failure === undefined) {
     truncations.delete(id);
   }
@@ -394,6 +392,8 @@ function noteTruncation({ id }: WorldNode, { log, leaderEpoch }: Partition, { tr
 function synced(known: bigint, truncation: Truncation, ledger: Ledger): bigint | undefined {
   // A follower deletes all its records if the log of its leader starts after them, or if later tombstones have expired.
   if (known < ledger.deletedEnd) return undefined;
+  // It does the same to continue after the tier.
+  if (truncation.isBehindTier) return undefined;
   // An empty log may start again before its start offset, inside of the first batch that its leader has.
   return known <= truncation.logStartOffset ? undefined : minimum(known, keptEnd(truncation, ledger));
 }

@@ -134,6 +134,8 @@ export class TwoSites {
 
   /** Creates or reverses the mirror, and waits until it has all topics. */
   async #connect(turn: number): Promise<void> {
+    for (const { name } of TOPICS)
+      this.#standby.world.starts.noteCopy(name, { starts: this.#primary.world.starts, topic: name });
     // A throttle keeps the copy behind.
     const call = {
       mirror: MIRROR,

@@ -9,6 +9,7 @@ import { MIRROR_MUTANTS } from './mirror_mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { OVERLOAD_MUTANTS } from './overload_mutants.ts';
 import { RECOVERY_MUTANTS } from './recovery_mutants.ts';
+import { RETENTION_MUTANTS } from './retention_mutants.ts';
 import { SICKNESS_MUTANTS } from './sickness_mutants.ts';
 import { TIER_MUTANTS } from './tier_mutants.ts';
 import { TRANSACTION_MUTANTS } from './transaction_mutants.ts';
@@ -326,6 +327,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TRANSACTION_MUTANTS,
   ...GROUP_MUTANTS,
   ...COMPACTION_MUTANTS,
+  ...RETENTION_MUTANTS,
   ...DAMAGE_MUTANTS,
   ...MIRROR_MUTANTS,
   ...UNDO_MUTANTS,

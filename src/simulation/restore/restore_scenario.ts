@@ -79,7 +79,7 @@ class RestoreOperator {
   }
 
   async run(): Promise<void> {
-    const { isOver, random } = this.#context;
+    const { isOver, random, world } = this.#context;
     while (!isOver() || this.#restores.length === 0) {
       await wait(this.#machine.clock, MAX_PAUSE_MS * random.fraction());
       const point = await loadRestorePoint(this.#store());
@@ -89,6 +89,7 @@ class RestoreOperator {
         names: new Map(TOPICS.map(name => [name, `${name}${this.#restores.length}`])),
       };
       this.#restores.push(restore);
+      for (const [topic, name] of restore.names) world.starts.noteCopy(name, { starts: world.starts, topic });
       const intruding = this.#writeEarly(restore.names.get('journal')!);
       while (!(await this.#attempt(restore))) await wait(this.#machine.clock, RETRY_MS);
       await intruding;

@@ -2,28 +2,17 @@ import type { PartitionLog } from '../../log/partition_log.ts';
 import { failed } from '../../model/failure.ts';
 import { asOffset } from '../../model/ids.ts';
 import type { SeededRandom } from '../seeded_random.ts';
-import { batchesIn, type StoredBatch } from '../stored_batches.ts';
+import { batchesIn, remoteSegmentsOf, type StoredBatch } from '../stored_batches.ts';
 import type { World } from '../world/world.ts';
 
 /** Compares the replicas with the objects in the store, without the catalog. */
 export class TierAudit {
   readonly #world: World;
-  readonly #parsed = new WeakMap<object, readonly StoredBatch[]>();
   readonly #checkedStarts = new WeakMap<PartitionLog, bigint>();
   readCount = 0;
 
   constructor(world: World) {
     this.#world = world;
-  }
-
-  /** The batches of each remote segment of a log. */
-  segmentsOf({ partition, topic, topicId }: PartitionLog): (readonly StoredBatch[])[] {
-    const folder = `/${topic}-${topicId}/${partition}/`;
-    return [...this.#world.store.objects].flatMap(([url, object]) => {
-      if (!url.endsWith('.log') || !url.includes(folder)) return [];
-      if (!this.#parsed.has(object)) this.#parsed.set(object, [...batchesIn(object.bytes)]);
-      return [this.#parsed.get(object)!];
-    });
   }
 
   /** A log without retention starts at 0, and the store has each batch that the disk lacks. */
@@ -33,7 +22,9 @@ export class TierAudit {
       this.#world.fail(`A replica of ${name} has given up the records below ${log.logStartOffset}`);
     if (this.#checkedStarts.get(log) === log.localLogStartOffset) return;
     this.#checkedStarts.set(log, log.localLogStartOffset);
-    const own = this.segmentsOf(log).flatMap(batches => batches.filter(batch => belongsTo(log, batch)));
+    const own = remoteSegmentsOf(this.#world.store, log).flatMap(batches =>
+      batches.filter(batch => belongsTo(log, batch)),
+    );
     const ends = new Map(own.map(({ baseOffset, lastOffset }) => [baseOffset, lastOffset + 1n]));
     let offset = 0n;
     while (ends.has(offset)) offset = ends.get(offset)!;

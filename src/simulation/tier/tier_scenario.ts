@@ -8,6 +8,7 @@ import { wait } from '../../model/wait.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { ensureTopic, type Scenario, type ScenarioContext } from '../scenarios/scenario.ts';
 import type { StoreFaults } from '../store/simulated_store.ts';
+import { remoteSegmentsOf } from '../stored_batches.ts';
 import { ClientMachine } from '../workload/client_machine.ts';
 import { ledLog } from './led_log.ts';
 import { TierAudit } from './tier_audit.ts';
@@ -204,7 +205,8 @@ class TierRun {
     const replicas = this.#replicas.filter(({ config }) => config.remoteStorageEnable);
     for (const { log, name, topic } of replicas) {
       if (topic === 'bounded') {
-        if (this.#audit.segmentsOf(log).some(batches => batches.at(-1)!.lastOffset < log.logStartOffset))
+        const remote = remoteSegmentsOf(this.#context.world.store, log);
+        if (remote.some(batches => batches.at(-1)!.lastOffset < log.logStartOffset))
           return 'expired segments are still in the store';
         if (Number(log.endOffset - log.logStartOffset) * VALUE.length > 2 * RETENTION_BYTES)
           return 'retention is not applied';

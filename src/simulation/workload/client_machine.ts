@@ -1,4 +1,4 @@
-import { ClusterClient } from '../../client/cluster_client.ts';
+import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { Clock } from '../../model/ports.ts';
 import { SimulatedClock } from '../simulated_clock.ts';
 import type { SimulatedSockets } from '../simulated_host.ts';
@@ -6,6 +6,7 @@ import { TraceLogger } from '../world/trace_logger.ts';
 import type { World } from '../world/world.ts';
 import type { GroupWitness } from './groups/group_witness.ts';
 import { WitnessedClient } from './groups/witnessed_client.ts';
+import { SimulatedClient } from './simulated_client.ts';
 
 /** Short timeouts, so that much happens in little time. */
 const TIMEOUTS = {
@@ -38,7 +39,7 @@ export class ClientMachine {
     witness?: GroupWitness,
     requestTimeoutMs = TIMEOUTS.requestTimeoutMs,
   ): ClusterClient {
-    const { trace, random, bootstrapServers } = this.#world;
+    const { trace, random, bootstrapServers, starts } = this.#world;
     const options = {
       ports: {
         clock: this.clock,
@@ -50,6 +51,8 @@ export class ClientMachine {
       clientId,
       timeouts: { ...TIMEOUTS, requestTimeoutMs },
     };
-    return witness === undefined ? new ClusterClient(options) : new WitnessedClient(options, witness);
+    return witness === undefined
+      ? new SimulatedClient(options, starts)
+      : new WitnessedClient(options, witness);
   }
 }

@@ -1,6 +1,7 @@
 import type { Failure } from '../../model/failure.ts';
 import type { Endpoint } from '../../peers/peer_sender.ts';
 import type { BrokerProcess } from '../broker_process.ts';
+import { RightfulStarts } from '../invariants/log_start/rightful_starts.ts';
 import { SeededRandom } from '../seeded_random.ts';
 import { SimulatedClock } from '../simulated_clock.ts';
 import { SimulatedNetwork } from '../simulated_network.ts';
@@ -47,6 +48,8 @@ export class World {
   readonly network: SimulatedNetwork;
   readonly store: SimulatedStore;
   readonly nodes: readonly WorldNode[];
+  /** Learns from the clients of this cluster what they want deleted. */
+  readonly starts: RightfulStarts = new RightfulStarts(this);
   /** The first violation of an invariant. It ends the run. */
   violation: Error | undefined;
   /** By node: settings from its last rolling restart. */

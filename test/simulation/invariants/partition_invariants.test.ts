@@ -28,6 +28,7 @@ class Follower {
     fail: text => this.failures.push(text),
     ledgers: this.ledgers,
     leaderChanged: () => {},
+    visited: () => {},
     changed: () => {},
     shrank: () => {},
   });
@@ -128,6 +129,31 @@ test('a truncation need not keep what a later leader has committed', async () =>
   await follower.beginTruncation(3n);
   await follower.restart();
   assert.deepEqual(follower.failures, []);
+});
+
+test('a follower may drop its log only if its own leader has the next record in the tier alone', async () => {
+  const lost = ['events-0 at node-1 ends at 0, but was synced up to 5'];
+  const cases = [
+    [NEW_EPOCH, 6n, []],
+    [NEW_EPOCH, 5n, lost],
+    [OLD_EPOCH, 6n, lost],
+  ] as const;
+  for (const [leaderEpoch, tieredEnd, failures] of cases) {
+    const follower = await Follower.start();
+    follower.commit(8n, OLD_EPOCH);
+    follower.ledger.tieredEnds.set(leaderEpoch, tieredEnd);
+    await follower.beginTruncation(0n);
+    await follower.restart();
+    assert.deepEqual(follower.failures, failures);
+  }
+});
+
+test('a follower behind the tier must keep its log until it begins to drop it', async () => {
+  const follower = await Follower.start();
+  follower.ledger.tieredEnds.set(NEW_EPOCH, 6n);
+  await follower.lose();
+  await follower.restart();
+  assert.deepEqual(follower.failures, ['events-0 at node-1 ends at 0, but was synced up to 5']);
 });
 
 test('after a truncation everything that it left must be there', async () => {

@@ -1,0 +1,109 @@
+import type { Partition } from '../../../replica/partition.ts';
+import { segmentFilesOf } from '../../simulated_log_files.ts';
+import { remoteSegmentsOf } from '../../stored_batches.ts';
+import type { World } from '../../world/world.ts';
+import type { WorldNode } from '../../world/world_node.ts';
+import type { Ledger } from '../ledger.ts';
+import type { Rights } from './rightful_starts.ts';
+
+/** A replica of a process, after the last event of that process. */
+interface Seen {
+  readonly rights: Rights;
+  config: Partition['config'] | undefined;
+  /** The number of changes of names on its disk. */
+  changeCount: number;
+  localStart: bigint;
+}
+
+/**
+ * No replica starts above the highest rightful start (`rightful_starts.ts`), and no leader below an offset that
+ * DeleteRecords has confirmed. What a leader has removed enters the ledger only after these checks.
+ */
+export class LogStartInvariants {
+  readonly #world: World;
+  readonly #seen = new WeakMap<Partition, Seen>();
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** Runs for each open replica after each event of its node. */
+  check(node: WorldNode, partition: Partition, ledger: Ledger): void {
+    const { starts } = this.#world;
+    const { config, isLeader } = partition;
+    const log = partition.log!;
+    let seen = this.#seen.get(partition);
+    if (seen === undefined) {
+      seen = { rights: starts.of(partition), config: undefined, changeCount: -1, localStart: 0n };
+      this.#seen.set(partition, seen);
+    }
+    const { rights } = seen;
+    starts.noteClock(node);
+    if (seen.config !== config) rights.noteSettings(config);
+    seen.config = config;
+    if (isLeader && log.highWatermark > rights.committedEnd) rights.committedEnd = log.highWatermark;
+    if (!this.#hasRemovedRightfully(node, partition, rights)) return;
+    const { changeCount } = node.disk.namespace;
+    if (seen.changeCount !== changeCount) rights.files.set(node.id, segmentFilesOf(node.disk, log.directory));
+    seen.changeCount = changeCount;
+    if (log.logStartOffset >= rights.deleted.offset) rights.deleted.missedBy.delete(node.id);
+    if (!isLeader) return;
+    this.#noteFenced(node, partition, rights);
+    this.#checkLeader(node, partition, rights);
+    for (const end of [log.logStartOffset, log.expiry.endOffset])
+      if (end > ledger.deletedEnd) ledger.deletedEnd = end;
+    this.#noteTier(partition, seen, ledger);
+  }
+
+  #hasRemovedRightfully(node: WorldNode, partition: Partition, rights: Rights): boolean {
+    const { logStartOffset, expiry, directory } = partition.log!;
+    if (logStartOffset <= rights.start && expiry.endOffset <= rights.expiryEnd) return true;
+    const origin = node.services!.metadata.image.configs.trash.originOf(partition.topicId);
+    this.#world.starts.derive(rights, segmentFilesOf(node.disk, directory), origin?.topicId);
+    const replica = `${partition.name} at ${node.name}`;
+    if (logStartOffset > rights.start) {
+      this.#world.fail(
+        `${replica} starts at ${logStartOffset}, but requests and settings allow deletions only up to ${rights.start}`,
+      );
+    } else if (expiry.endOffset > rights.expiryEnd) {
+      this.#world.fail(
+        `${replica} has expired tombstones or markers up to ${expiry.endOffset}, but they are due only up to ${rights.expiryEnd}`,
+      );
+    } else return true;
+    return false;
+  }
+
+  #noteFenced({ services }: WorldNode, { replicas }: Partition, { fencedAtMs }: Rights): void {
+    const { brokers } = services!.metadata.image.cluster;
+    for (const id of replicas)
+      if (brokers.get(id)?.fenced !== false) fencedAtMs.set(id, this.#world.time.nowMs);
+  }
+
+  #checkLeader(node: WorldNode, { leaderEpoch, log, name }: Partition, rights: Rights): void {
+    const { logStartOffset } = log!;
+    const { deleted, leaderStarts } = rights;
+    if (logStartOffset > (leaderStarts.get(leaderEpoch) ?? -1n))
+      leaderStarts.set(leaderEpoch, logStartOffset);
+    if (logStartOffset >= deleted.offset || leaderEpoch < deleted.leaderEpoch) return;
+    // DeleteRecords does not wait for a fenced broker, which may stay eligible and lead with its old start.
+    if (deleted.missedBy.has(node.id)) {
+      deleted.offset = logStartOffset;
+      return;
+    }
+    this.#world.fail(
+      `${node.name} leads ${name} in epoch ${leaderEpoch} from offset ${logStartOffset}, but DeleteRecords has removed ` +
+        `the records before ${deleted.offset} in epoch ${deleted.leaderEpoch}`,
+    );
+  }
+
+  /** A leader's local log start counts if the store has the record before it. */
+  #noteTier({ leaderEpoch, log }: Partition, seen: Seen, { tieredEnds }: Ledger): void {
+    const { localLogStartOffset: end, logStartOffset } = log!;
+    if (end === logStartOffset || (end === seen.localStart && tieredEnds.has(leaderEpoch))) return;
+    seen.localStart = end;
+    const isStored = remoteSegmentsOf(this.#world.store, log!).some(batches =>
+      batches.some(({ baseOffset, lastOffset }) => baseOffset < end && end <= lastOffset + 1n),
+    );
+    tieredEnds.set(leaderEpoch, isStored ? end : (tieredEnds.get(leaderEpoch) ?? 0n));
+  }
+}
