@@ -20,6 +20,7 @@ import {
 import { Tally } from '../src/simulation/run/tally.ts';
 
 import { runMutants, runSample } from './mutants/run_mutants.ts';
+import { type SweepRequest, sweepFiles } from './sim_files.ts';
 
 const TRANSCRIPT_LINES = 60;
 const MAX_NODES = 7;
@@ -35,7 +36,17 @@ const USAGE = `npm run sim [-- OPTIONS]
   --until-found     ends with the first that is found, as it is
   --json            the report as JSON
   --mutants [NAME…] puts deliberate bugs into the code, one at a time, and shows that each is found
-  --sample-mutants KEY  the same for three bugs that most seeds find, chosen by KEY`;
+  --sample-mutants KEY  the same for three bugs that most seeds find, chosen by KEY
+
+npm run sim -- --files [WORD…] [OPTIONS]
+  damages each kind of file on one disk in each way. WORDs select trials by their names, as in
+  last/kill/partition/.log/middle/removed. A single trial shows its trace if it fails.
+  --list            prints the names only
+  --seed N          where files are cut and flipped, and which trials a sample has (1)
+  --sample N        so many trials, drawn by the seed
+  --shard I/N       one of N parts. Each of 3 parts has every file and fault in every shape and at every moment
+  --jobs N          processes that share the trials (1)
+  --topic NAME      spares the folders of the other topics`;
 
 interface Asked {
   readonly seeds: Iterable<number>;
@@ -69,6 +80,12 @@ function readOptions() {
         chaos: { type: 'string' },
         history: { type: 'string' },
         json: { type: 'boolean', default: false },
+        files: { type: 'boolean', default: false },
+        list: { type: 'boolean', default: false },
+        sample: { type: 'string' },
+        shard: { type: 'string' },
+        jobs: { type: 'string' },
+        topic: { type: 'string' },
       },
     });
   } catch (error) {
@@ -76,12 +93,47 @@ function readOptions() {
   }
 }
 
-function ask(): Asked {
-  const { values, positionals } = readOptions();
+type Options = ReturnType<typeof readOptions>;
+
+function askSweep({ values, positionals }: Options): SweepRequest {
+  const whole = (option: string, text: string, lowest = 1): number => {
+    const value = Number(text);
+    if (!/^\d{1,6}$/.test(text) || value < lowest)
+      misused(`--${option} is a whole number from ${lowest} to 999999, not ${text}`);
+    return value;
+  };
+  const [index = 0, count = 0] =
+    /^(\d+)\/(\d+)$/
+      .exec(values.shard ?? '1/1')
+      ?.slice(1)
+      .map(Number) ?? [];
+  if (index < 1 || index > count) misused(`--shard is a part like 1/3, not ${values.shard}`);
+  return {
+    words: positionals,
+    seed: whole('seed', values.seed ?? '1', 0),
+    sampleSize: values.sample === undefined ? undefined : whole('sample', values.sample),
+    shard: { index, count },
+    jobs: whole('jobs', values.jobs ?? '1'),
+    topic: values.topic,
+    onlyLists: values.list,
+  };
+}
+
+async function ask(): Promise<Asked> {
+  const options = readOptions();
+  const { values, positionals } = options;
   if (values.help) {
     console.log(USAGE);
     process.exit(0);
   }
+  if (values.files) {
+    const hasPassed = await sweepFiles(askSweep(options));
+    // A pipe may not have taken the last lines yet.
+    await new Promise(resolve => process.stdout.write('', resolve));
+    process.exit(hasPassed ? 0 : 1);
+  }
+  const ofSweep = (['list', 'sample', 'shard', 'jobs', 'topic'] as const).find(name => values[name]);
+  if (ofSweep !== undefined) misused(`--${ofSweep} needs --files`);
   if (values.mutants) process.exit(runMutants(positionals) ? 0 : 1);
   const key = values['sample-mutants'];
   if (key !== undefined) process.exit(runSample(key) ? 0 : 1);
@@ -189,7 +241,7 @@ function tellFailure(
   console.error(`Again: npm run sim -- --profile ${profileName}${size} --seed ${seed}${chaos}`);
 }
 
-const asked = ask();
+const asked = await ask();
 const tally = new Tally();
 for (const seed of asked.seeds) {
   const before = process.cpuUsage();

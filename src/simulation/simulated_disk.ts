@@ -117,8 +117,13 @@ export class SimulatedDisk {
     const { capacityBytes, random, readMs, syncMs, time } = this;
     const { ignoresCase } = this.namespace;
     const disk = new SimulatedDisk({ time, random, capacityBytes, syncMs, readMs, ignoresCase });
-    copyEntries(this.namespace.root, disk.namespace.root, file => disk.retain(file));
+    disk.fillFrom(this);
     return disk;
+  }
+
+  /** Makes this empty disk a {@link copy} of another one, which may belong to another world. */
+  fillFrom(source: SimulatedDisk): void {
+    copyEntries(source.namespace.root, this.namespace.root, file => this.retain(file));
   }
 
   /** Flips one bit of a stored file, in the cache and on the disk. */

@@ -1,5 +1,3 @@
-/* Other releases, Kafka's tools and operators' scripts find files by these names. Add to the lists, but never rename. */
-
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
@@ -10,68 +8,8 @@ import { DirectoriesWorld, identityOf } from '../support/directories_world.ts';
 import { append, batchOf, ok } from '../support/log_world.ts';
 import { SingleNode } from '../support/single_node.ts';
 import { TrashWorld } from '../trash/trash_world.ts';
+import { ALL_NAMES, NAMES, OTHER_NAMES, patternOf } from './file_names.ts';
 import { missing, RELEASES, readFixture } from './releases.ts';
-
-/** The names in log directories, as the manual writes them. */
-const NAMES = [
-  '.lock',
-  '.kafka_cleanshutdown',
-  '.last-change',
-  '.reserve',
-  '.trusted-time',
-  'meta.properties',
-  'cleaner-offset-checkpoint',
-  'log-start-offset-checkpoint',
-  'recovery-point-offset-checkpoint',
-  'replication-offset-checkpoint',
-  '__cluster_metadata-0/',
-  'quorum-state',
-  '*.checkpoint',
-  '*.checkpoint.part',
-  'TOPIC-NUMBER',
-  '*-delete',
-  '*-future',
-  '*-stray',
-  '*.log',
-  '*.index',
-  '*.timeindex',
-  '*.txnindex',
-  '*.snapshot',
-  '*.deleted',
-  '*.cleaned',
-  '*.swap',
-  '*.tmp',
-  'leader-epoch-checkpoint',
-  'partition.metadata',
-  '.failed-sync',
-  '.incomplete',
-  '.synced',
-  '.set-stray',
-  '.trash',
-  '.restoring',
-  '*.cut',
-];
-
-/** The names that only real processes write, or that are only read, by the module that has them. */
-const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
-  cli: ['.http-port', 'brokers', 'ca.pem', 'ca.key'],
-  cluster: ['broker-', 'dev.pid'],
-  io: ['.lock', '.lock-'],
-  log: ['.damaged', '.write-caching', '.set-aside', '.checked', '.keep', '.tiered'],
-  monitor: ['.probe'],
-  recovery: ['.recovery', '.superseded', 'before-recovery-'],
-  raft: ['.founding-', 'repair.part', 'repair.ready', 'bootstrap.checkpoint'],
-};
-
-function patternOf(name: string): string {
-  if (name === '__cluster_metadata-0') return `${name}/`;
-  return name
-    .replace(/^\d+-\d+-\d+(?=\.cut$)/, '*')
-    .replace(/^.*(?=\.(tmp|deleted|cleaned|swap)$)/, '*')
-    .replace(/^\d{20}(-\d{10})?(?=\.)/, '*')
-    .replace(/^\w+-\d+\.[0-9a-f]{32}(?=-)/, '*')
-    .replace(/^\w+-\d+$/, 'TOPIC-NUMBER');
-}
 
 /** Notes the names below the log directories of a disk. */
 function note(seen: Set<string>, disk: SimulatedDisk): undefined {
@@ -159,13 +97,7 @@ test('the names that releases wrote are listed', () => {
   const paths = RELEASES.map(readFixture).flatMap(({ killed, stopped }) =>
     Object.keys({ ...killed, ...stopped }),
   );
-  assert.deepEqual(
-    missing(paths.flatMap(path => path.split('/')).map(patternOf), [
-      ...NAMES,
-      ...Object.values(OTHER_NAMES).flat(),
-    ]),
-    [],
-  );
+  assert.deepEqual(missing(paths.flatMap(path => path.split('/')).map(patternOf), ALL_NAMES), []);
 });
 
 test('the other names are unchanged in the sources', () => {

@@ -8,7 +8,7 @@ import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 
 /** A node's answers at `/health/ready`, `/api/v1/health` and `/api/v1/alerts`. */
-interface NodeReport {
+export interface NodeReport {
   readonly isReady: boolean;
   readonly health: Health;
   readonly firing: readonly Alert[];
@@ -25,7 +25,7 @@ const CALM_MS = 330_000;
 const CALM_READ_EVERY_MS = 10_000;
 
 /** Alerts about the workload's consumers, which really stop and fall behind. */
-const ABOUT_CLIENTS = /^(ConsumerGroup|Group|ShareRecords)/;
+export const ABOUT_CLIENTS = /^(ConsumerGroup|Group|ShareRecords)/;
 /** Alerts that report the events of the last ten minutes. */
 const ABOUT_THE_PAST: ReadonlySet<string> = new Set(['ControllerElectionsTooMany', 'UncleanLeaderElection']);
 
@@ -111,7 +111,7 @@ async function findProblem(nodes: readonly WorldNode[], check: ReportCheck): Pro
   return undefined;
 }
 
-async function readReport({ name, process }: WorldNode): Promise<NodeReport> {
+export async function readReport({ name, process }: WorldNode): Promise<NodeReport> {
   const app = await process!.node.httpApp();
   const read = async <Body>(path: string): Promise<Body> => {
     const response = await app.request(path);

@@ -1,0 +1,89 @@
+import type { Trial } from './trial.ts';
+
+/* All exemptions of the file sweep. */
+
+const SHORT_LIVED = 'exists only for some milliseconds, between two steps of the node';
+const REAL_PROCESSES = 'only real processes write it, outside of the disk port';
+const AFTER_DAMAGE = 'appears only after a first fault, and a trial has one';
+const AFTER_RECOVERY =
+  'only `odradek cluster recover` leads to it, which the profiles `recovery` and `ruins` test';
+const ONLY_READ = 'only Apache Kafka or an earlier release writes it';
+const TWO_DIRECTORIES = 'needs a second log directory, and simulated nodes have one';
+const AFTER_MOVE = 'needs a replica that was moved or deleted while its broker was away';
+
+/** The listed names that no trial finds on a disk, with the reason. */
+export const NEVER_FOUND: Readonly<Record<string, string>> = {
+  '*.checkpoint.part': SHORT_LIVED,
+  '*.cleaned': SHORT_LIVED,
+  '*.swap': SHORT_LIVED,
+  '*.tmp': SHORT_LIVED,
+  '*.deleted': 'a start removes such files unread, and the nodes of a trial have just started',
+  '.restoring': 'exists only while a topic is restored from the trash',
+  '.http-port': REAL_PROCESSES,
+  '.lock-': REAL_PROCESSES,
+  brokers: REAL_PROCESSES,
+  'broker-': REAL_PROCESSES,
+  'ca.pem': REAL_PROCESSES,
+  'ca.key': REAL_PROCESSES,
+  'dev.pid': REAL_PROCESSES,
+  '.failed-sync': AFTER_DAMAGE,
+  '.incomplete': AFTER_DAMAGE,
+  '.damaged': AFTER_DAMAGE,
+  'repair.part': AFTER_DAMAGE,
+  'repair.ready': AFTER_DAMAGE,
+  '.keep': AFTER_RECOVERY,
+  '.recovery': AFTER_RECOVERY,
+  '.superseded': AFTER_RECOVERY,
+  'before-recovery-': AFTER_RECOVERY,
+  '.checked': ONLY_READ,
+  '.set-aside': ONLY_READ,
+  'bootstrap.checkpoint': ONLY_READ,
+  '*-future': TWO_DIRECTORIES,
+  '.probe': TWO_DIRECTORIES,
+  '*-stray': AFTER_MOVE,
+  '.set-stray': AFTER_MOVE,
+  '.founding-': 'needs a configured cluster id',
+  '.write-caching': 'needs `write.caching`, with which one disk may lose acknowledged records',
+};
+
+export interface Refusal {
+  readonly applies: (trial: Trial) => boolean;
+  readonly reason: string;
+  /** The operator's answer, after which the whole verdict applies. A single node's trial ends with the refusal. */
+  readonly remedy: 'restart' | 'restore the file';
+}
+
+const isMetadataLog = ({ target }: Trial) =>
+  target.place === 'metadata' && (target.isFolder || ['*.log', '*.checkpoint'].includes(target.name));
+
+/** The trials in which the victim may end by itself, or refuse to serve. */
+export const REFUSALS: readonly Refusal[] = [
+  {
+    applies: ({ target }) => target.name === 'meta.properties',
+    reason:
+      'the directory seems to be that of another node or cluster, or an empty one (docs/operations/replace.md)',
+    remedy: 'restore the file',
+  },
+  {
+    applies: trial => isMetadataLog(trial) && trial.shape === 'single',
+    reason: 'no other controller can give the metadata (docs/concepts/damage.md)',
+    remedy: 'restore the file',
+  },
+  {
+    applies: trial => isMetadataLog(trial) && trial.timing === 'running',
+    reason:
+      'a running node that reads damaged metadata stops, and repairs it at its next start (docs/concepts/damage.md)',
+    remedy: 'restart',
+  },
+];
+
+/** The losses of a single replica that nothing tells from a torn write. Trials avoid them, so all others must be reported. */
+export const LIKE_TORN_WRITES = {
+  /** A log notes an fsync in `.synced` up to this much later. The last writes before the damage are older. */
+  newestWritesMs: 1_000,
+  /**
+   * A partition's folder that goes back by one round of writes takes its `.synced` along, and without a clean stop no
+   * checkpoint has those writes yet. So many of the newest copies of a folder are not used then.
+   */
+  newestFolderCopies: 2,
+};

@@ -1,0 +1,113 @@
+import type { Alert } from '../../console/api/alerts.ts';
+import { ABOUT_CLIENTS, type NodeReport, readReport } from '../run/reported_health.ts';
+import type { Finding } from './errand.ts';
+import { topicAt } from './find_targets.ts';
+import type { TrialPlan } from './replicated_trial.ts';
+import { firstOf, type SampleCluster, SETTLE_MS } from './sample_cluster.ts';
+import { isCompacted } from './sample_reader.ts';
+import { MAINTENANCE_MS } from './sample_topics.ts';
+import type { TrialScene } from './trial_scene.ts';
+
+/** Alerts that need no duration have fired after this time. */
+const ALERTED_MS = 11_000;
+const REPORT_EVERY_MS = 2_000;
+
+/**
+ * The verdict for one replica. No wrong record is served. If records or offsets of a partition are missing or unavailable,
+ * health is not green and an alert names the partition. If nothing is lost, nothing is reported.
+ */
+export class SingleTrial {
+  readonly #scene: TrialScene;
+  readonly #cluster: SampleCluster;
+  readonly #plan: TrialPlan;
+  /** The topics whose records were damaged, and not only files that can be rebuilt. */
+  readonly #hit: readonly string[];
+  #hasRefused = false;
+
+  constructor(scene: TrialScene, plan: TrialPlan) {
+    this.#scene = scene;
+    this.#cluster = scene.cluster;
+    this.#plan = plan;
+    this.#hit = plan.damages.flatMap(({ path }) => (/(\.log|-\d+)$/.test(path) && topicAt(path)) || []);
+    scene.cluster.victimEnded = () => {
+      this.#hasRefused = plan.refusal !== undefined;
+      return this.#hasRefused;
+    };
+  }
+
+  /** @throws the first violation */
+  async run(): Promise<void> {
+    const [scene, cluster] = [this.#scene, this.#cluster];
+    const { victim, world } = cluster;
+    scene.inflict(this.#plan.damages);
+    if (scene.setting.timing === 'running') {
+      // The node may serve from its memory what its disk has lost.
+      await this.#judge('Before the restart', this.#hit);
+      await scene.takeDownLater(this.#plan.random);
+    }
+    this.#hasRefused = false;
+    victim.start();
+    await world.runUntil(() => victim.isServing || this.#hasRefused, 2 * SETTLE_MS);
+    if (!victim.isServing && this.#plan.refusal !== undefined) return;
+    await cluster.start([victim]);
+    // A reader can't tell lost records from compacted or expired ones.
+    const mayHide = (topic: string) =>
+      isCompacted(cluster, topic) ||
+      cluster.topics.some(({ kind, name }) => name === topic && kind === 'aging');
+    await this.#judge('After the restart', this.#hit.filter(mayHide));
+  }
+
+  /** @param doubtful the topics for which a loss may be reported although clients have found none */
+  async #judge(when: string, doubtful: readonly string[]): Promise<void> {
+    const cluster = this.#cluster;
+    const { time } = cluster.world;
+    const startMs = time.nowMs;
+    // A lookup may pass over lost records, but not because of an index.
+    const isWrong = ({ kind, topics }: Finding) =>
+      kind === 'wrong' || (kind === 'late' && !topics.some(topic => this.#hit.includes(topic)));
+    const findings: Finding[] = [];
+    for (const visit of [{ reads: 'quickly' }, { writes: true }, { reads: 'thoroughly' }] as const) {
+      findings.push(...(await this.#scene.visit(visit, { isFatal: isWrong })));
+      const wrong = findings.find(isWrong);
+      if (wrong !== undefined) throw new Error(`${when}, wrong: ${wrong.text}`);
+      if ('writes' in visit) await cluster.sleep(MAINTENANCE_MS);
+    }
+    await cluster.sleep(Math.max(0, startMs + ALERTED_MS - time.nowMs));
+    for (const endMs = time.nowMs + SETTLE_MS; ; await cluster.sleep(REPORT_EVERY_MS)) {
+      if (this.#hasRefused) return;
+      const report = cluster.victim.isServing ? await readReport(cluster.victim) : undefined;
+      const problem =
+        report === undefined ? 'the node does not serve' : misreport(report, findings, doubtful);
+      if (problem === undefined) return;
+      if (time.nowMs >= endMs) throw new Error(`${when}, ${problem}`);
+    }
+  }
+}
+
+function misreport(
+  { firing, health }: NodeReport,
+  findings: readonly Finding[],
+  doubtful: readonly string[],
+): string | undefined {
+  const alerts = firing.filter(({ name }) => !ABOUT_CLIENTS.test(name));
+  const unreported = firstOf(findings, finding => {
+    const isReported = health.status !== 'green' && alerts.some(alert => tellsOf(alert, finding));
+    return isReported
+      ? undefined
+      : `not reported (health is ${health.status}), ${finding.kind}: ${finding.text}`;
+  });
+  if (unreported !== undefined) return unreported;
+  const harmed = [...doubtful, ...findings.flatMap(({ topics }) => topics)];
+  const needless = alerts.find(({ labels: { topic } }) =>
+    topic === undefined ? harmed.length === 0 : !harmed.includes(topic),
+  );
+  if (needless !== undefined) return `false alarm: ${needless.name}: ${needless.text}`;
+  if (harmed.length > 0 || health.status === 'green') return undefined;
+  return `false alarm: health is ${health.status}: ${health.reasons.find(({ status }) => status !== 'green')?.text}`;
+}
+
+/** An alert about the whole node explains why a partition is unavailable, but not that it lacks records. */
+function tellsOf({ labels: { topic }, text }: Alert, { kind, topics }: Finding): boolean {
+  if (topic !== undefined) return topics.includes(topic);
+  return kind === 'unavailable' || topics.some(each => text.includes(each));
+}

@@ -1,0 +1,80 @@
+/*
+ * Other releases, Kafka's tools and operators' scripts find files by these names. Add to the lists, but never rename.
+ * The simulator's file sweep damages each of them that it finds on a disk (`npm run sim -- --files`).
+ */
+
+/** The names in log directories, as the manual writes them. */
+export const NAMES = [
+  '.lock',
+  '.kafka_cleanshutdown',
+  '.last-change',
+  '.reserve',
+  '.trusted-time',
+  'meta.properties',
+  'cleaner-offset-checkpoint',
+  'log-start-offset-checkpoint',
+  'recovery-point-offset-checkpoint',
+  'replication-offset-checkpoint',
+  '__cluster_metadata-0/',
+  'quorum-state',
+  '*.checkpoint',
+  '*.checkpoint.part',
+  'TOPIC-NUMBER',
+  '*-delete',
+  '*-future',
+  '*-stray',
+  '*.log',
+  '*.index',
+  '*.timeindex',
+  '*.txnindex',
+  '*.snapshot',
+  '*.deleted',
+  '*.cleaned',
+  '*.swap',
+  '*.tmp',
+  'leader-epoch-checkpoint',
+  'partition.metadata',
+  '.failed-sync',
+  '.incomplete',
+  '.synced',
+  '.set-stray',
+  '.trash',
+  '.restoring',
+  '*.cut',
+];
+
+/** The names that only real processes write, or that are only read, by the module that has them. */
+export const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
+  cli: ['.http-port', 'brokers', 'ca.pem', 'ca.key'],
+  cluster: ['broker-', 'dev.pid'],
+  io: ['.lock', '.lock-'],
+  log: [
+    '.damaged',
+    '.write-caching',
+    '.set-aside',
+    '.checked',
+    '.keep',
+    '.tiered',
+    'deletion-expiry-checkpoint',
+  ],
+  monitor: ['.probe'],
+  recovery: ['.recovery', '.superseded', 'before-recovery-'],
+  raft: ['.founding-', 'repair.part', 'repair.ready', 'bootstrap.checkpoint'],
+};
+
+export function patternOf(name: string): string {
+  if (name === '__cluster_metadata-0') return `${name}/`;
+  return name
+    .replace(/^\d+-\d+-\d+(?=\.cut$)/, '*')
+    .replace(/^.*(?=\.(tmp|deleted|cleaned|swap)$)/, '*')
+    .replace(/^\d{20}(-\d{10})?(?=\.)/, '*')
+    .replace(/^\w+-\d+\.[0-9a-f]{32}(?=-)/, '*')
+    .replace(/^\w+-\d+$/, 'TOPIC-NUMBER');
+}
+
+export const ALL_NAMES: readonly string[] = [...new Set([...NAMES, ...Object.values(OTHER_NAMES).flat()])];
+
+/** The entry of the lists for a name on a disk; its pattern if there is none. An entry that ends in `-` is a prefix. */
+export function listedName(name: string): string {
+  return ALL_NAMES.find(each => each.endsWith('-') && name.startsWith(each)) ?? patternOf(name);
+}

@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { crc32c } from '../../src/records/crc32c.ts';
+import { inflict } from '../../src/simulation/files/file_faults.ts';
+import type { Outcome } from '../../src/simulation/files/file_sweep.ts';
+import { segmentFilesOf } from '../../src/simulation/simulated_log_files.ts';
+import { batchesIn } from '../../src/simulation/stored_batches.ts';
+import type { WorldNode } from '../../src/simulation/world/world_node.ts';
+
+/* Faults that no product could hide, to show that the verdicts of the file sweep can fail. */
+
+const FOLDER = '/data/plain1-0';
+const CRC_AT = 17;
+const CHECKED_FROM = 21;
+
+export function assertPassed({ transcript, violation }: Outcome): void {
+  if (violation !== undefined) assert.fail(`${transcript().slice(-40).join('\n')}\n${violation}`);
+}
+
+/** Removes the second segment of `plain1`. */
+export function removeSegment({ disk }: WorldNode): void {
+  const path = `${FOLDER}/${String(segmentFilesOf(disk, FOLDER)[1]!.baseOffset).padStart(20, '0')}.log`;
+  inflict(disk, [{ path, text: 'removed', apply: mount => mount.remove(path) }]);
+}
+
+/** Changes a value in the second segment of `plain1`, and corrects the checksum. */
+export function forgeValue({ disk }: WorldNode): void {
+  const { file } = segmentFilesOf(disk, FOLDER)[1]!;
+  const [first] = batchesIn(file.read(0, file.sizeBytes));
+  const batch = file.read(0, first!.sizeBytes);
+  batch.write('owe', batch.indexOf('pay'));
+  batch.writeUInt32BE(crc32c(batch.subarray(CHECKED_FROM)), CRC_AT);
+  disk.alter(file, each => each.write(0, batch));
+}
+
+/** Leaves the file with which a broker remembers lost records. */
+export function claimLoss({ disk }: WorldNode): void {
+  const path = `${FOLDER}/${'30'.padStart(20, '0')}-${'33'.padStart(20, '0')}.lost`;
+  inflict(disk, [{ path, text: 'created', apply: mount => mount.open(path, 'create') }]);
+}
