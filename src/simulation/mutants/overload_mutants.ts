@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs in the budget for producers. */
+/** Bugs in the budget for producers, and in the order of their batches. */
 export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'evict-recent-producer',
@@ -22,9 +22,16 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     name: 'overtake-refused-batch',
     bug: "a producer's second batch is written although its first was refused",
     file: 'replica/admission.ts',
-    find: 'damage, refusedBatch, producerBudget, missingBatch',
+    find: 'damage, refusedBatch, producerBudget',
     replace: 'damage, producerBudget',
     profile: 'producers',
+  },
+  {
+    name: 'overtake-at-new-leader',
+    bug: "a producer's second batch is written although a former leader refused its first",
+    file: 'replica/admission.ts',
+    find: 'producerBudget, missingBatch]',
+    replace: 'producerBudget]',
   },
   {
     name: 'producers-never-evicted',

@@ -1,5 +1,6 @@
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { Clock } from '../../model/ports.ts';
+import { watchBatchOrder } from '../invariants/order_invariant.ts';
 import { SimulatedClock } from '../simulated_clock.ts';
 import type { SimulatedSockets } from '../simulated_host.ts';
 import { TraceLogger } from '../world/trace_logger.ts';
@@ -51,8 +52,9 @@ export class ClientMachine {
       clientId,
       timeouts: { ...TIMEOUTS, requestTimeoutMs },
     };
-    return witness === undefined
-      ? new SimulatedClient(options, starts)
-      : new WitnessedClient(options, witness);
+    const client =
+      witness === undefined ? new SimulatedClient(options, starts) : new WitnessedClient(options, witness);
+    watchBatchOrder(client, text => this.#world.fail(text));
+    return client;
   }
 }

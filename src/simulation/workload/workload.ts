@@ -9,6 +9,7 @@ import type { SeededRandom } from '../seeded_random.ts';
 import type { World } from '../world/world.ts';
 import { Administrator } from './administrator.ts';
 import { ClientMachine } from './client_machine.ts';
+import { EagerProducers } from './eager_producers.ts';
 import { EpochProber } from './epoch_prober.ts';
 import { GroupReader } from './group_reader.ts';
 import { GroupWorkload } from './groups/group_workload.ts';
@@ -69,6 +70,7 @@ export class Workload {
   readonly #seenByGroup = new Map<string, Set<number>>();
   #prober: EpochProber | undefined;
   #passing: PassingProducers | undefined;
+  #eager: EagerProducers | undefined;
   #operators: readonly UndoOperator[] = [];
   #values = 0;
   /** How often each operation of the administrator succeeded. */
@@ -189,6 +191,14 @@ export class Workload {
     if (profile.probesEpochs === true) this.#prober = new EpochProber(world, this.#machine(1), random.fork());
     if (profile.hasPassingProducers === true)
       this.#passing = new PassingProducers(world, this.#machine(0), random.fork());
+    const unread = this.topics.find(({ name }) => name === 'cached');
+    if (unread !== undefined)
+      this.#eager = new EagerProducers({
+        world,
+        machine: this.#machine(1),
+        random: random.fork(),
+        topic: unread.name,
+      });
     for (const topic of this.topics) {
       if (topic.isInTransactions) continue;
       for (let index = 0; index < (topic.isRead ? WRITERS_PER_TOPIC : 1); index++) {
@@ -305,6 +315,7 @@ export class Workload {
       this.#administrator.end(),
       this.#prober?.end(),
       this.#passing?.end(),
+      this.#eager?.end(),
       ...this.#operators.map(operator => operator.end()),
       this.#transactions?.endWriting(),
       this.#tables?.endWriting(),
