@@ -18,7 +18,9 @@ from table_application import EVENTS, PARTITIONS, TABLE, TOMBSTONES_S, TableAppl
 
 PATIENCE_S = 180
 REPLICAS = 3
+TWO_IN_SYNC = {"min.insync.replicas": "2"}
 COMPACTED = {
+    **TWO_IN_SYNC,
     "cleanup.policy": "compact",
     "segment.ms": "2000",
     "min.cleanable.dirty.ratio": "0.01",
@@ -98,8 +100,8 @@ def is_table_complete():
 
 until(lambda: len(admin.list_topics(timeout=10).brokers) == REPLICAS, "all brokers are registered")
 new_topics = [
-    NewTopic(cold_readers.TOPIC, width, REPLICAS),
-    NewTopic(EVENTS, len(PARTITIONS), REPLICAS),
+    NewTopic(cold_readers.TOPIC, width, REPLICAS, config=TWO_IN_SYNC),
+    NewTopic(EVENTS, len(PARTITIONS), REPLICAS, config=TWO_IN_SYNC),
     NewTopic(TABLE, len(PARTITIONS), REPLICAS, config=COMPACTED),
 ]
 for created in admin.create_topics(new_topics, request_timeout=PATIENCE_S).values():

@@ -70,7 +70,6 @@ function makeNode(id: number): NodeProcess {
     'controller.listener.names=CONTROLLER',
     'http.listeners=',
     `log.dirs=${join(folder, `data${id}`)}`,
-    'min.insync.replicas=2',
     'auto.create.topics.enable=false',
     'log.cleaner.backoff.ms=1000',
   ];

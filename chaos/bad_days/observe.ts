@@ -158,7 +158,8 @@ async function makeScene(running: Running): Promise<Scene> {
     witness,
     client,
     busyMs,
-    async create(name, leaders, configs = {}) {
+    async create(name, leaders, own = {}) {
+      const configs = { 'min.insync.replicas': '2', ...own };
       const assignments = leaders.map(leader => [...new Set([leader, ...nodes])].map(({ id }) => id));
       const topic = { name, assignments, configs, partitionCount: -1, replicationFactor: -1 };
       orThrow(orThrow(await createTopics(client, [topic]))[0]?.failure ?? (await client.waitForTopic(name)));

@@ -134,7 +134,6 @@ function settingsOf({ id, ports, dataFolder }: SickNode, place: Place): string[]
     `http.listeners=http://${HOST}:${ports.http}`,
     `alerts.webhook.urls=${place.webhook}`,
     `log.dirs=${dataFolder}`,
-    'min.insync.replicas=2',
     'auto.create.topics.enable=false',
     ...(place.settings ?? []),
   ];

@@ -12,8 +12,11 @@
   "http.listeners" (printf "%s://:9080" (include "odradek.scheme" .))
   "log.dirs" "/var/lib/kafka/data/logs"
   "default.replication.factor" (min 3 .Values.replicas)
-  "min.insync.replicas" (ternary 2 1 (ge (int .Values.replicas) 3))
 -}}
+{{- /* A 1 would count as the operator's choice, and outlast the growth of the cluster. */ -}}
+{{- if ge (int .Values.replicas) 3 -}}
+{{- $_ := set $settings "min.insync.replicas" 2 -}}
+{{- end -}}
 {{- if .Values.tls.existingSecret -}}
 {{- $settings = merge $settings (dict
   "ssl.keystore.type" "PEM"
