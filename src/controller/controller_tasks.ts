@@ -8,6 +8,7 @@ import { WantedSizes } from './healing/disk_reports.ts';
 import { SelfHealing } from './healing/self_healing.ts';
 import { balanceLeaders, type ElectionRound, electUncleanLeaders } from './partitions/leader_elections.ts';
 import { removeExpiredTokens } from './security/delegation_tokens.ts';
+import { reviewOffsetsMinIsr } from './topics/offsets_min_isr.ts';
 
 /** The longest time between two session checks. A check that comes late shows that this process was paused. */
 const MAX_SESSION_CHECK_MS = 100;
@@ -18,6 +19,7 @@ const SURVEY_INTERVAL_MS = 500;
 /** Pause between two rounds of automatic elections. */
 const ELECTION_PAUSE_MS = 1000;
 const TRASH_SWEEP_MS = 1000;
+const OFFSETS_REVIEW_MS = 500;
 
 /** The periodic tasks of the active controller, for the time of one leadership. */
 export class ControllerTasks {
@@ -44,6 +46,7 @@ export class ControllerTasks {
     this.#scheduleSurvey();
     this.#scheduleTokenSweep();
     this.#scheduleTrashSweep();
+    this.#scheduleOffsetsReview();
   }
 
   /** Why replicas of dead brokers are not rebuilt; undefined when nothing prevents it. */
@@ -164,6 +167,14 @@ export class ControllerTasks {
       const records = this.#active.trash.sweep(this.#active);
       if (records.length > 0) this.#run(() => atomically(undefined, records));
       this.#scheduleTrashSweep();
+    });
+  }
+
+  #scheduleOffsetsReview(): void {
+    this.#schedule('offsets', OFFSETS_REVIEW_MS, () => {
+      const records = reviewOffsetsMinIsr(this.#active);
+      if (records.length > 0) this.#run(() => separately(undefined, records));
+      this.#scheduleOffsetsReview();
     });
   }
 

@@ -122,11 +122,10 @@ function alterOne(
   );
   records.push(...trash.settingsChanged(resource, changes));
   const isForAll = resourceType === ConfigResourceType.BROKER && resourceName === '';
-  if (isForAll && changes.some(change => change.name === MIN_ISR_CONFIG)) {
-    records.push(...minIsrWasSet(context));
-  }
+  const minIsr = changes.find(change => change.name === MIN_ISR_CONFIG);
+  if (isForAll && minIsr !== undefined) records.push(...minIsrWasSet(context, minIsr.value));
   // The eligible replicas were chosen with the old min.insync.replicas.
-  if (hasElr(context) && changes.some(change => change.name === MIN_ISR_CONFIG)) {
+  if (hasElr(context) && minIsr !== undefined) {
     const topicName = resourceType === ConfigResourceType.TOPIC ? resourceName : '';
     records.push(metadataRecord('ClearElrRecord', 0, { topicName }));
   }

@@ -7,7 +7,12 @@ import { Failure, failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
 import type { NodeId } from '../../model/ids.ts';
 import { MAX_METADATA_BATCH_RECORDS } from '../../model/limits.ts';
-import { CLUSTER_METADATA_TOPIC, isInternalTopic, topicNameProblem } from '../../model/topic_name.ts';
+import {
+  CLUSTER_METADATA_TOPIC,
+  GROUP_OFFSETS_TOPIC,
+  isInternalTopic,
+  topicNameProblem,
+} from '../../model/topic_name.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { newTopicConfigs } from '../../settings/check_changes.ts';
@@ -21,6 +26,7 @@ import type { StepRules } from '../request_steps.ts';
 import { checkReplicas } from './manual_assignment.ts';
 import type { ChargeMutations } from './mutation_charge.ts';
 import { newPartitions, placePartitions } from './new_partitions.ts';
+import { newOffsetsMinIsr } from './offsets_min_isr.ts';
 import { checkTierChange } from './tier_rules.ts';
 import { defaultMinIsr, defaultReplicationFactor } from './topic_defaults.ts';
 import { MIN_ISR_CONFIG } from './topic_policies.ts';
@@ -145,7 +151,9 @@ function createTopic(
   const replicasOf = request.assignments.length > 0 ? assigned(context, request) : placed(context, request);
   if (failed(replicasOf)) return replicasOf;
   const isByDefault = request.assignments.length === 0 && request.replicationFactor === BY_DEFAULT;
-  const minIsr = isByDefault ? defaultMinIsr(context, replicasOf[0]!.length) : undefined;
+  const isOffsets = name === GROUP_OFFSETS_TOPIC && !asked.has(MIN_ISR_CONFIG);
+  const given = isOffsets ? newOffsetsMinIsr(context, replicasOf) : undefined;
+  const minIsr = given?.minIsr ?? (isByDefault ? defaultMinIsr(context, replicasOf[0]!.length) : undefined);
   const configs =
     minIsr === undefined || asked.has(MIN_ISR_CONFIG)
       ? asked
@@ -160,6 +168,7 @@ function createTopic(
       metadataRecord('TopicRecord', 0, { name, topicId }),
       ...configRecords(name, configs),
       ...partitions,
+      ...(given?.records ?? []),
     ],
     response: {
       name,

@@ -37,7 +37,7 @@ export const REPLICATION_SETTINGS = table({
     update: 'cluster-wide',
     ours: true,
     hidden: true,
-    doc: 'Written by the controller that creates a cluster: the defaults of new topics that depend on the size of the cluster.',
+    doc: 'Written by the controller: the defaults of topics that depend on the size of the cluster.',
   }),
   'broker.demotion.enable': boolean(true, {
     importance: 'medium',
@@ -56,7 +56,7 @@ export const REPLICATION_SETTINGS = table({
     atLeast: 1,
     importance: 'high',
     update: 'cluster-wide',
-    doc: 'Number of in-sync replicas that a partition needs before it accepts records with acks=all.',
+    doc: 'Number of in-sync replicas that a partition needs before it accepts records with acks=all. If this is not set, __consumer_offsets gets 2 when it has three replicas.',
   }),
   'replica.lag.time.max.ms': long(30_000, {
     atLeast: 1,
