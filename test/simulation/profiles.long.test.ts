@@ -23,6 +23,8 @@ testProfile('stranded', [2, 7], 8);
 testProfile('anytime', [1], 25);
 testProfile('tables', [5], 60);
 testProfile('recovery', [1], 10);
+// The survivor's coordinator loads a decision whose markers are still missing.
+testProfile('recovery', [2], 20);
 testProfile('ruins', [2, 4], 10);
 testProfile('tier', [1], 20);
 testProfile('forks', [1, 2], 20);

@@ -1,4 +1,5 @@
 import { partitionOf } from '../../coordinator/partition_of.ts';
+import { orThrow } from '../../model/failure.ts';
 import type { ProducerId } from '../../model/ids.ts';
 import { TRANSACTION_STATE_TOPIC } from '../../model/topic_name.ts';
 import type { Partition } from '../../replica/partition.ts';
@@ -12,8 +13,8 @@ interface Decision {
   readonly startedMs: number;
   /** The partition of __transaction_state that gets the decision. */
   readonly ledger: Ledger;
-  /** The end of its committed records before the decision. */
-  readonly committedEnd: bigint;
+  /** The decision is not committed while the committed records end below this offset. */
+  readonly leastEnd: bigint;
 }
 
 interface Open {
@@ -56,8 +57,12 @@ export class TransactionInvariants {
         const decisions = this.#decisionsAbout(producerId);
         if (decisions.some(each => each.startedMs === startedMs)) continue;
         const topic = services!.metadata.image.topics.byName(TRANSACTION_STATE_TOPIC)!;
-        const ledger = this.#ledgers.find(topic.id, partitionOf(id, topic.partitions.length))!;
-        decisions.push({ startedMs, ledger, committedEnd: ledger.committedEnd });
+        const index = partitionOf(id, topic.partitions.length);
+        const ledger = this.#ledgers.find(topic.id, index)!;
+        // A shard shows only what is in its log. After a recovery, all of that may be committed when it is first seen.
+        const { log } = orThrow(services!.replicas.partition(topic.name, index));
+        const isCommitted = log!.endOffset === ledger.committedEnd;
+        decisions.push({ startedMs, ledger, leastEnd: ledger.committedEnd + (isCommitted ? 0n : 1n) });
       }
     }
   }
@@ -98,7 +103,7 @@ export class TransactionInvariants {
       // Imported markers and those of a seal have no coordinator here. Its producer with that id is another one.
       if (config.importMark !== undefined) continue;
       const decision = this.#decisionsAbout(producerId)[decisionCount];
-      if (decision !== undefined && decision.ledger.committedEnd === decision.committedEnd)
+      if (decision !== undefined && decision.ledger.committedEnd < decision.leastEnd)
         this.#fail(
           `${name} has a marker for producer ${producerId}, whose coordinator has not committed the decision`,
         );
