@@ -87,3 +87,9 @@ export const LIKE_TORN_WRITES = {
    */
   newestFolderCopies: 2,
 };
+
+/** By file: the alert that its damage may raise on a single node although nothing is lost. */
+export const FAIR_ALERTS: Readonly<Record<string, string>> = {
+  // A later time in the file can't be told from a clock that has gone back. The alert reports no loss.
+  '.trusted-time': 'ClockInDoubt',
+};

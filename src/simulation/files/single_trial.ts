@@ -1,6 +1,7 @@
 import type { Alert } from '../../console/api/alerts.ts';
 import { ABOUT_CLIENTS, type NodeReport, readReport } from '../run/reported_health.ts';
 import type { Finding } from './errand.ts';
+import { FAIR_ALERTS } from './exemptions.ts';
 import { topicAt } from './find_targets.ts';
 import type { TrialPlan } from './replicated_trial.ts';
 import { firstOf, type SampleCluster, SETTLE_MS } from './sample_cluster.ts';
@@ -57,6 +58,20 @@ export class SingleTrial {
     await this.#judge('After the restart', this.#hit.filter(mayHide));
   }
 
+  /** The node's report, without an alert that is fair after this damage. */
+  async #readReport(): Promise<NodeReport> {
+    const report = await readReport(this.#cluster.victim);
+    const fair = this.#plan.damages.map(({ path }) => FAIR_ALERTS[path.slice(path.lastIndexOf('/') + 1)]);
+    const reasons = report.health.reasons.filter(({ what }) => !fair.includes(what));
+    const isExcused =
+      reasons.length < report.health.reasons.length && reasons.every(({ status }) => status === 'green');
+    return {
+      ...report,
+      health: { ...report.health, reasons, status: isExcused ? 'green' : report.health.status },
+      firing: report.firing.filter(({ name }) => !fair.includes(name)),
+    };
+  }
+
   /** @param doubtful the topics for which a loss may be reported although clients have found none */
   async #judge(when: string, doubtful: readonly string[]): Promise<void> {
     const cluster = this.#cluster;
@@ -75,7 +90,7 @@ export class SingleTrial {
     await cluster.sleep(Math.max(0, startMs + ALERTED_MS - time.nowMs));
     for (const endMs = time.nowMs + SETTLE_MS; ; await cluster.sleep(REPORT_EVERY_MS)) {
       if (this.#hasRefused) return;
-      const report = cluster.victim.isServing ? await readReport(cluster.victim) : undefined;
+      const report = cluster.victim.isServing ? await this.#readReport() : undefined;
       const problem =
         report === undefined ? 'the node does not serve' : misreport(report, findings, doubtful);
       if (problem === undefined) return;
