@@ -61,6 +61,7 @@ export class LogPersistence {
   #isUnnamed: boolean;
   /** Whether the name of the newest segment is not synced yet. */
   #isNewestUnnamed = false;
+  #rollCount = 0;
 
   constructor(
     parts: PersistedParts,
@@ -126,6 +127,7 @@ export class LogPersistence {
     this.#closed.push({ segment, endOffset, producers: encodeProducerSnapshot(producers.producers) });
     this.#checkpointedBytes = 0;
     this.#isNewestUnnamed = true;
+    this.#rollCount++;
     this.renamed();
   }
 
@@ -148,21 +150,18 @@ export class LogPersistence {
     const syncs = await Promise.allSettled([
       syncInOrder(files),
       path === undefined ? undefined : syncFile(this.#parts.environment.disk, path),
-      hasNames ? this.#syncNames() : undefined,
+      hasNames ? this.#syncDirectory() : undefined,
     ]);
     for (const sync of syncs) if (sync.status === 'rejected') throw sync.reason;
     // Last, so that a crash leaves either a whole log or none.
     await this.#nameDirectory();
   }
 
-  async #syncNames(): Promise<void> {
-    await this.#syncDirectory();
-    if (!this.#hasUnsyncedNames) this.#isNewestUnnamed = false;
-  }
-
   async #syncDirectory(): Promise<void> {
     const { disk, directory } = this.#parts.environment;
+    const rollCount = this.#rollCount;
     await disk.syncDirectory(directory);
+    if (rollCount === this.#rollCount) this.#isNewestUnnamed = false;
   }
 
   async #nameDirectory(): Promise<void> {

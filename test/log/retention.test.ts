@@ -171,3 +171,22 @@ test('retention keeps records that are appended and rolled at any step of its ch
     assert.ok(log.logStartOffset <= 1n, `after ${steps} steps`);
   }
 });
+
+test('a log with write caching goes on closing segments after retention has emptied it', async () => {
+  const world = new LogWorld();
+  const log = await world.open({ config: { writeCaching: true, retentionMs: 2_000, segmentMs: 1_000 } });
+  const write = async () => {
+    append(log, batchOf('a', { timestamp: BigInt(world.clock.nowMs()) }));
+    await world.durable(log);
+    log.setHighWatermark(log.endOffset);
+  };
+  await write();
+  await world.time.advance(3_000);
+  assert.equal(await world.run(log.deleteOldSegments()), 1);
+  for (let count = 0; count < 10; count++) {
+    await world.time.advance(600);
+    await write();
+  }
+  ok(await world.run(log.deleteOldSegments()));
+  assert.ok(log.logStartOffset > 1n, `the log starts at ${log.logStartOffset}`);
+});
