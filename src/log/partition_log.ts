@@ -8,7 +8,6 @@ import {
   type PartitionIndex,
   type Uuid,
 } from '../model/ids.ts';
-import { Pacer } from '../model/pacer.ts';
 import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { acceptFollowerBatches } from './append_checks.ts';
@@ -24,17 +23,15 @@ import { LogAppender } from './log_appender.ts';
 import type { LogConfig } from './log_config.ts';
 import { LogCore } from './log_core.ts';
 import { copyState } from './log_exchange.ts';
-import { findCachedRange, isMissingFile, readSegments } from './log_reader.ts';
+import { LogReads } from './log_reads.ts';
 import { LogTruncation } from './log_truncation.ts';
-import {
-  type Appended,
-  emptyRead,
-  type FollowerAppendOptions,
-  type LeaderAppendOptions,
-  type LogRead,
-  type LogServices,
-  type OpenLogOptions,
-  withMore,
+import type {
+  Appended,
+  FollowerAppendOptions,
+  LeaderAppendOptions,
+  LogRead,
+  LogServices,
+  OpenLogOptions,
 } from './log_types.ts';
 import { deleteOldSegments } from './old_segments.ts';
 import { PartitionLogger } from './partition_logger.ts';
@@ -48,10 +45,9 @@ import { baseOffsetAt, lastOffsetAt } from './segments/batch_headers.ts';
 import { Segment } from './segments/segment.ts';
 import type { SegmentEnvironment } from './segments/segment_environment.ts';
 import { type ReplacementOptions, SegmentReplacement } from './segments/segment_replacement.ts';
-import type { BatchChunks, ReadBounds } from './segments/tail_cache.ts';
-import { abortedTransactions, type Found, offsetForTimestamp, readRemote } from './tiering/both_parts.ts';
+import type { ReadBounds } from './segments/tail_cache.ts';
+import { abortedTransactions, type Found, offsetForTimestamp } from './tiering/both_parts.ts';
 import { LogTiering } from './tiering/log_tiering.ts';
-import { findMaxTimestamp, findTimestamp, type Lookup } from './timestamp_lookup.ts';
 
 /**
  * The log of one partition, in Kafka's files. Appends, and reads of recent records, are synchronous. Methods that wait
@@ -68,6 +64,7 @@ export class PartitionLog {
   #core: LogCore;
   #appender: LogAppender;
   #truncation: LogTruncation;
+  readonly #reads = new LogReads(() => this.#core);
   /** The report of the recovery when the log was opened. */
   readonly recoveryReport: RecoveryReport;
   /** Whether the log had the mark of a log that may lack acknowledged records when it was opened. */
@@ -368,105 +365,17 @@ export class PartitionLog {
 
   /**
    * Reads batches, from the one that contains `startOffset` on, or from the next one. Recent batches and most ranges
-   * are returned at once, others with a promise. The caller must not change their memory.
+   * are returned at once, others with a promise. Those from the disk are verified. The caller must not change their memory.
    * @returns OFFSET_OUT_OF_RANGE if the offset is neither in the log nor its end; REPLICA_NOT_AVAILABLE while the log
-   *   is being truncated; CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR
+   *   is being truncated, and at damaged records; CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR
    */
   read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
-    const { damage, tail, endOffset, logStartOffset, name } = this.#core;
-    const refused = this.#readRefusal();
-    if (refused !== undefined) return refused;
-    if (startOffset < logStartOffset || startOffset > endOffset) {
-      return new Failure(
-        Errors.OFFSET_OUT_OF_RANGE,
-        `Offset ${startOffset} is not in ${name}, which has the offsets ${logStartOffset} to ${endOffset}`,
-      );
-    }
-    const upTo = minOffset(bounds.upTo, endOffset);
-    if (startOffset >= upTo) return emptyRead(startOffset);
-    const { maxBytes, minOneBatch, maxRangeBytes, isUrgent } = bounds;
-    const bounded = { maxBytes, upTo, minOneBatch, maxRangeBytes, isUrgent };
-    if (startOffset < this.localLogStartOffset) return readRemote(this.#core, startOffset, bounded);
-    const cached = tail.read(startOffset, bounded);
-    if (cached !== undefined) return withMore(cached, bounded);
-    const place = damage.placeFrom(startOffset);
-    if (place !== undefined && place.hole.offset <= startOffset) {
-      const filler = damage.readAt(place, startOffset, bounded);
-      return failed(filler) ? filler : withMore(filler, bounded);
-    }
-    if (place !== undefined || damage.isUnchecked(startOffset))
-      return this.#readFromDisk(startOffset, { ...bounded, maxRangeBytes: 0 });
-    return this.#readCachedRange(startOffset, bounded) ?? this.#readFromDisk(startOffset, bounded);
+    return this.#reads.read(startOffset, bounds);
   }
 
   /** Like {@link read}, but also below the log start offset, as long as the segments exist. */
-  async readDeleted(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {
-    const { logStartOffset, segments } = this.#core;
-    const isKept = () => startOffset >= segments.first.baseOffset && this.#readRefusal() === undefined;
-    if (startOffset >= logStartOffset || !isKept()) return this.read(startOffset, bounds);
-    const found = await this.#stable(() => readSegments(segments, startOffset, bounds));
-    if (found === 'changed' || !isKept()) return this.read(startOffset, bounds);
-    return failed(found) ? found : withMore(found, bounds);
-  }
-
-  #readCachedRange(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | undefined {
-    try {
-      const found = findCachedRange(this.#core.segments, startOffset, bounds);
-      return found && withMore(found, bounds);
-    } catch (error) {
-      return this.#core.fail(error);
-    }
-  }
-
-  async #readFromDisk(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {
-    const core = this.#core;
-    let found: BatchChunks | Failure | undefined;
-    const { damage } = core;
-    const { foundCount } = damage;
-    const upTo = minOffset(bounds.upTo, damage.placeFrom(startOffset)?.hole.offset ?? bounds.upTo);
-    const intact = upTo === bounds.upTo ? bounds : { ...bounds, upTo };
-    const result = await this.#stable(async () => {
-      found = await readSegments(core.segments, startOffset, intact);
-      if (failed(found) || damage.isUnchecked(startOffset)) await damage.check(startOffset, found, intact);
-      return damage.foundCount === foundCount ? found : 'changed';
-    });
-    if (result === 'changed') {
-      if (found !== undefined && !failed(found)) found.range?.release();
-      return this.read(startOffset, bounds);
-    }
-    if (failed(result)) return result;
-    // A compacted log may have only a gap between the offset and a damaged place.
-    const isAtDamage = result.sizeBytes === 0 && bounds.minOneBatch && upTo < bounds.upTo;
-    return isAtDamage ? this.read(upTo, bounds) : withMore(result, bounds);
-  }
-
-  #readRefusal(): Failure | undefined {
-    const { failure, isTruncating, name } = this.#core;
-    if (failure !== undefined || !isTruncating) return failure;
-    return new Failure(
-      Errors.REPLICA_NOT_AVAILABLE,
-      `${name} is being truncated to follow its leader: try again`,
-    );
-  }
-
-  /** Runs a task that reads segments. Returns `changed` if they were truncated, replaced or deleted meanwhile. */
-  async #stable<T>(task: () => Promise<T>): Promise<T | Failure | 'changed'> {
-    const core = this.#core;
-    const { truncationCount } = core;
-    const { removalCount } = core.segments;
-    try {
-      const result = await task();
-      return core === this.#core && core.truncationCount === truncationCount ? result : 'changed';
-    } catch (error) {
-      if (!isMissingFile(error)) return core.fail(error);
-      const hasChanged = () =>
-        core !== this.#core ||
-        core.truncationCount !== truncationCount ||
-        core.segments.removalCount !== removalCount;
-      // A running replacement may have deleted the files of segments that are still in the list.
-      if (!hasChanged()) await core.exclusively(async () => {});
-      return hasChanged() ? 'changed' : core.fail(error);
-    }
+  readDeleted(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {
+    return this.#reads.readDeleted(startOffset, bounds);
   }
 
   /**
@@ -474,7 +383,7 @@ export class PartitionLog {
    * @returns INVALID_RECORD, CORRUPT_MESSAGE or MESSAGE_TOO_LARGE if a batch can't be read; KAFKA_STORAGE_ERROR
    */
   async offsetForTimestamp(timestamp: bigint, tierTimeoutMs?: number): Promise<Found> {
-    const findLocal = () => this.#find(range => findTimestamp(this.#core.segments, timestamp, range));
+    const findLocal = () => this.#reads.findTimestamp(timestamp);
     return offsetForTimestamp(this.#core, timestamp, findLocal, tierTimeoutMs);
   }
 
@@ -483,18 +392,7 @@ export class PartitionLog {
    * {@link offsetForTimestamp} does.
    */
   async maxTimestamp(): Promise<Found> {
-    return this.#find(range => findMaxTimestamp(this.#core.segments, range));
-  }
-
-  async #find<T>(find: (lookup: Lookup) => Promise<T | Failure>): Promise<T | Failure> {
-    for (;;) {
-      const refused = this.#readRefusal();
-      if (refused !== undefined) return refused;
-      const { localLogStartOffset: startOffset, endOffset } = this.#core;
-      const pacer = new Pacer(this.#core.services.clock);
-      const found = await this.#stable(() => find({ startOffset, endOffset, pacer }));
-      if (found !== 'changed') return found;
-    }
+    return this.#reads.findMaxTimestamp();
   }
 
   /**
@@ -512,16 +410,7 @@ export class PartitionLog {
 
   /** The {@link abortedTransactions} whose markers are in local segments. */
   localAborts(startOffset: Offset, endOffset: Offset): Promise<readonly AbortedTransaction[] | Failure> {
-    return this.#find(async ({ pacer }) => {
-      const { transactionsRefusal } = this.#core.damage;
-      if (transactionsRefusal !== undefined) return transactionsRefusal;
-      const found: AbortedTransaction[] = [];
-      for (const segment of this.#core.segments.withAbortsFrom(startOffset)) {
-        if (segment.transactionIndex().collect(startOffset, endOffset, found)) break;
-        if (pacer.step()) await pacer.rest();
-      }
-      return found;
-    });
+    return this.#reads.abortedTransactions(startOffset, endOffset);
   }
 
   /** The leader epochs of the log, in rising order. The last one may have no records yet. */

@@ -1,13 +1,13 @@
-import { Failure } from '../model/failure.ts';
-import { asOffset, type LeaderEpoch, maxOffset, minOffset, type Offset } from '../model/ids.ts';
+import { Failure, failed } from '../model/failure.ts';
+import { type LeaderEpoch, maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { MAX_RECORD_BYTES } from '../model/limits.ts';
 import type { Pacer } from '../model/pacer.ts';
 import { eachRecord } from '../records/read_records.ts';
 import { NO_TIMESTAMP } from '../records/record.ts';
 import { RecordBatch } from '../records/record_batch.ts';
-import { readSegments } from './log_reader.ts';
 import { batchSizeAt, maxTimestampAt } from './segments/batch_headers.ts';
 import type { SegmentList } from './segments/segment_list.ts';
+import type { BatchChunks, ReadBounds } from './segments/tail_cache.ts';
 
 /** Reads start small, since the index leads near the record, and grow. */
 const FIRST_READ_BYTES = 1024;
@@ -25,9 +25,13 @@ interface SearchRange {
   readonly endOffset: Offset;
 }
 
-/** The offsets of the log, and the pacer for reading many indexes. */
+/** The offsets of the log, and the means to read it. */
 export interface Lookup extends SearchRange {
+  /** Paces the reading of many indexes. */
   readonly pacer: Pacer;
+  read(offset: Offset, bounds: ReadBounds): BatchChunks | Failure | Promise<BatchChunks | Failure>;
+  /** Refuses a result while records before it wait for a repair: no index may know their timestamps. */
+  refusalBelow(offset: Offset): Failure | undefined;
 }
 
 /**
@@ -42,21 +46,18 @@ export async function findTimestamp(
   for await (const segment of segments.timesFrom(range.startOffset).reaching(timestamp, range.pacer)) {
     const largest = segment.knownLargestTimestamp ?? (await segment.largestTimestamp());
     if (largest.timestamp < timestamp) continue;
-    const index = await segment.timeIndex();
-    const indexed = index.lookup(timestamp);
-    // The batch that an entry names is too early itself.
-    const from = indexed > segment.baseOffset ? asOffset(indexed + 1n) : indexed;
+    const from = await segment.offsetBefore(timestamp);
     const startOffset = maxOffset(from, range.startOffset);
     const endOffset = minOffset(segment.endOffset, range.endOffset);
     const found = await search(
-      segments,
+      range,
       { startOffset, endOffset },
       maxTimestamp => maxTimestamp >= timestamp,
       record => record.timestamp >= timestamp && record.offset >= range.startOffset,
     );
-    if (found !== undefined) return found;
+    if (found !== undefined) return failed(found) ? found : (range.refusalBelow(found.offset) ?? found);
   }
-  return undefined;
+  return range.refusalBelow(range.endOffset);
 }
 
 /**
@@ -75,9 +76,10 @@ export async function findMaxTimestamp(
     largest = last.timestamp;
     offset = last.offset;
   }
-  if (offset === undefined) return undefined;
+  const refusal = range.refusalBelow(range.endOffset);
+  if (offset === undefined || refusal !== undefined) return refusal;
   return search(
-    segments,
+    range,
     { startOffset: offset, endOffset: range.endOffset },
     maxTimestamp => maxTimestamp === largest,
     record => record.timestamp === largest,
@@ -88,7 +90,7 @@ export async function findMaxTimestamp(
  * The first record for which `isWanted` is true. Batches are skipped if `mayHold` is false for their largest timestamp.
  */
 async function search(
-  segments: SegmentList,
+  log: Pick<Lookup, 'read'>,
   range: SearchRange,
   mayHold: (maxTimestamp: bigint) => boolean,
   isWanted: (record: { readonly timestamp: bigint; readonly offset: Offset }) => boolean,
@@ -100,7 +102,7 @@ async function search(
     maxBytes = Math.min(16 * maxBytes, MAX_READ_BYTES)
   ) {
     const bounds = { maxBytes, upTo: range.endOffset, minOneBatch: true };
-    const read = await readSegments(segments, startOffset, bounds);
+    const read = await log.read(startOffset, bounds);
     if (read instanceof Failure) return read;
     if (read.sizeBytes === 0) return undefined;
     for (const chunk of read.chunks) {

@@ -45,7 +45,9 @@ export interface FetchBounds {
   readonly idle?: IdleTargets | undefined;
   /** Whether consumers may read from followers (KIP-392). */
   readonly mayReadFollowers: boolean;
-  /** Whether records may be returned as parts of files. */
+  /** Whether records are verified only at their first read. */
+  readonly isTrusting?: boolean;
+  /** Whether such records may be returned as parts of files. */
   readonly sendsFiles: boolean;
   /**
    * Whether partitions are skipped once the response is full. The reader's session puts them first in the next fetch.
@@ -406,6 +408,7 @@ export class FetchOperation implements AppendWatcher {
       upTo: this.#visibleEnd(log),
       minOneBatch: this.#sizeBytes === 0,
       isUrgent: this.#bounds.follower !== undefined,
+      isTrusting: this.#bounds.isTrusting,
       maxRangeBytes: this.#mayHaveRange() ? Math.min(maxBytes, this.#bounds.maxBytes - this.#sizeBytes) : 0,
     });
   }

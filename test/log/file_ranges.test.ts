@@ -28,6 +28,7 @@ const boundsUpTo = (upTo: Offset) => ({
   maxBytes: MAX_BYTES,
   upTo,
   minOneBatch: true,
+  isTrusting: true,
   maxRangeBytes: MAX_BYTES,
 });
 

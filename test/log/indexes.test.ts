@@ -110,7 +110,7 @@ test('a time index finds where to start for a timestamp, before and after a trun
         }
         const check = (): void => {
           const expected = model.findLast(entry => entry.timestamp < BigInt(wanted))?.offset ?? BASE;
-          assert.equal(index.lookup(BigInt(wanted)), expected);
+          assert.equal(index.lookup(BigInt(wanted)).offset, expected);
           const parsed = TimeIndex.parse(
             BASE,
             Buffer.concat([index.content(), Buffer.alloc(120)]),

@@ -291,7 +291,9 @@ test('parts of files need no memory, so many readers get all that they want', as
   }
   await world.time.advance(50);
   const targets = [1, 2, 3].map(() => ({ want: want({ maxBytes: 400_000 }), partition }));
-  const readers = Array.from({ length: 50 }, () => fetch(targets, { sendsFiles: true, maxBytes: 1_000_000 }));
+  const readers = Array.from({ length: 50 }, () =>
+    fetch(targets, { isTrusting: true, sendsFiles: true, maxBytes: 1_000_000 }),
+  );
   await world.time.runUntil(() => readers.every(({ result }) => result !== undefined), { limitMs: 1_000 });
   for (const { result } of readers) {
     const sizes = result!.map(({ sizeBytes }) => sizeBytes);

@@ -150,7 +150,7 @@ const VALUES = [
   'gzip',
   'LogAppendTime',
 ];
-const OTHER_VALUES = ['warning', 'off', '10.0.0.1:2', '{}'];
+const OTHER_VALUES = ['warning', 'first', 'off', '10.0.0.1:2', '{}'];
 /** Settings whose values depend on other settings. */
 const TOGETHER =
   /^(listeners|listener\.security\.protocol\.map|cordoned\.log\.dirs|sasl\..*|group\..*\.assignment\.interval\.ms)$/;

@@ -85,6 +85,9 @@ export async function handleFetch(
   };
   const targets = targetsOf(session.partitions, context, options);
   const maxBytes = Math.min(request.maxBytes, settings.fetchMaxBytes, limitBytes);
+  // Followers refuse a batch with a wrong checksum, and would ask for it for ever. They also read up to the end of the log,
+  // where records may be truncated before they are sent from a file.
+  const isTrusting = follower === undefined && settings.logVerifyReads === 'first';
   const bounds = {
     minBytes: Math.min(request.minBytes, maxBytes),
     maxBytes,
@@ -92,8 +95,8 @@ export async function handleFetch(
     isReadCommitted: follower === undefined && request.isolationLevel === READ_COMMITTED,
     follower,
     idle: follower && idleTargets(session, context, options),
-    // Followers read up to the end of the log, where records may be truncated before they are sent.
-    sendsFiles: follower === undefined && context.client.sendsFiles === true,
+    isTrusting,
+    sendsFiles: isTrusting && context.client.sendsFiles === true,
     mayReadFollowers: follower === undefined && context.apiVersion >= FIRST_VERSION_WITH_RACKS,
     // Every partition of a follower must be read: its fetch offset says what the follower has.
     mayLeaveOut: follower === undefined && session.isIncremental,

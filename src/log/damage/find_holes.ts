@@ -159,8 +159,8 @@ class HoleSearch {
       const bytes = await this.#bytesAt(start, BATCH_OVERHEAD_BYTES);
       const last = bytes.length - BATCH_OVERHEAD_BYTES;
       if (last < 0) return undefined;
-      for (let at = 0; at <= last; at++) {
-        if (bytes[at + MAGIC_POSITION] !== CURRENT_MAGIC) continue;
+      const magics = bytes.subarray(MAGIC_POSITION, MAGIC_POSITION + last + 1);
+      for (let at = magics.indexOf(CURRENT_MAGIC); at >= 0; at = magics.indexOf(CURRENT_MAGIC, at + 1)) {
         const offset = baseOffsetAt(bytes, at);
         if (offset <= this.#offset || offset >= limitOffset) continue;
         const batch = await this.#batchAt(start + at);

@@ -1,7 +1,6 @@
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../../model/ids.ts';
-import { intactBatches } from '../../records/intact_batches.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { fillerOf, type Hole, offsetsText } from '../files/holes.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
@@ -15,7 +14,9 @@ import type { SegmentEnvironment } from '../segments/segment_environment.ts';
 import type { SegmentList } from '../segments/segment_list.ts';
 import type { BatchChunks, ReadBounds } from '../segments/tail_cache.ts';
 import type { Loss } from './damage_files.ts';
+import type { CheckedBatch } from './find_holes.ts';
 import { findHoles } from './find_holes.ts';
+import { verifyRead } from './verify_read.ts';
 
 /** The parts of a log that {@link LogDamage} needs. */
 interface WatchedLog {
@@ -55,8 +56,8 @@ export interface DamagedPlace {
 }
 
 /**
- * The damage of an open log: finds it, and keeps it from readers. The start checks only the end of a log, so older
- * records are checked when they are read, until a reader or a scrub has seen their whole segment.
+ * The damage of an open log: finds it, and keeps it from readers. The start checks only the end of a log, so records
+ * are checked when they are read.
  */
 export class LogDamage {
   readonly #core: WatchedLog;
@@ -171,6 +172,12 @@ export class LogDamage {
     return { chunks: [buffer], sizeBytes: buffer.length, nextOffset: endOffset, isReusable: false };
   }
 
+  /** Refuses an answer that damaged records below `offset` might change. */
+  refusalBelow(offset: Offset): Failure | undefined {
+    const place = this.places.find(({ state }) => state !== 'skipped');
+    return place !== undefined && place.hole.offset < offset ? this.#waiting(place) : undefined;
+  }
+
   /** Refuses to list aborted transactions while a damaged batch may be the start or the end of one. */
   get transactionsRefusal(): Failure | undefined {
     const place = this.#unreplayed;
@@ -199,7 +206,7 @@ export class LogDamage {
     );
   }
 
-  /** Whether a read from this offset has to be checked, so that it can't be sent straight from the file. */
+  /** Whether this process has neither written nor verified the records from this offset on. */
   isUnchecked(offset: Offset): boolean {
     const segment = offset < this.#uncheckedEnd ? this.#core.segments.floor(offset) : undefined;
     if (segment === undefined || segment.isInspected) return false;
@@ -207,45 +214,47 @@ export class LogDamage {
   }
 
   /**
-   * Checks the result of a read, and inspects its segment if it looks damaged.
+   * Verifies the result of a read, and inspects its segment if it looks damaged.
+   * @returns the result, unless its batches must not be used
    * @throws {DiskError}
    */
-  async check(startOffset: Offset, read: BatchChunks | Failure, bounds: ReadBounds): Promise<void> {
-    const { segments } = this.#core;
+  async check(
+    startOffset: Offset,
+    read: BatchChunks | Failure,
+    bounds: ReadBounds,
+  ): Promise<BatchChunks | Failure> {
+    const { config, epochs, segments } = this.#core;
     const first = segments.floor(startOffset) ?? segments.first;
-    if (!failed(read) && this.#looksIntact(startOffset, read, bounds)) {
+    const { minOneBatch } = bounds;
+    const isCompacted = config.cleanupPolicy.compact;
+    const verdict = failed(read)
+      ? 'corrupt'
+      : await verifyRead(read, { startOffset, minOneBatch, isCompacted, epochs, segments });
+    if (verdict === 'intact' && !failed(read)) {
       if (startOffset <= first.checkedOffset)
         first.checkedOffset = maxOffset(first.checkedOffset, read.nextOffset);
-      return;
+      return read;
     }
-    const meetsDamage = () => (this.placeFrom(startOffset)?.hole.offset ?? bounds.upTo) < bounds.upTo;
+    const { foundCount } = this;
     // Readers of the same damage share one inspection.
     while (this.#inspecting !== undefined) await this.#inspecting;
     const inspecting = (async () => {
       // A read that starts in a gap may have come from the next segment.
-      for (const segment of [first, segments.after(first)]) {
-        if (segment === undefined || meetsDamage()) return;
-        if (failed(read) || !segment.isInspected) await this.inspect(segment);
+      const next = !failed(read) && read.nextOffset <= first.endOffset ? undefined : segments.after(first);
+      for (const segment of [first, next]) {
+        if (segment === undefined || this.foundCount !== foundCount) return;
+        await this.inspect(segment);
       }
     })().finally(() => {
       this.#inspecting = undefined;
     });
     this.#inspecting = inspecting.catch(() => {});
     await inspecting;
-  }
-
-  #looksIntact(startOffset: Offset, { chunks }: BatchChunks, { minOneBatch }: ReadBounds): boolean {
-    const { config, epochs } = this.#core;
-    const batches = intactBatches(chunks);
-    if (failed(batches)) return false;
-    if (batches.length === 0) return !minOneBatch;
-    let expected = minOffset(startOffset, batches[0]!.baseOffset);
-    for (const { baseOffset, nextOffset, partitionLeaderEpoch } of batches) {
-      if (config.cleanupPolicy.compact ? baseOffset < expected : baseOffset !== expected) return false;
-      if ((epochs.epochAt(baseOffset) ?? partitionLeaderEpoch) !== partitionLeaderEpoch) return false;
-      expected = nextOffset;
-    }
-    return true;
+    if (failed(read) || verdict === 'unusual') return read;
+    return new Failure(
+      Errors.REPLICA_NOT_AVAILABLE,
+      `${first.file.path} returned damaged bytes at offset ${startOffset}: try again`,
+    );
   }
 
   /**
@@ -271,26 +280,36 @@ export class LogDamage {
     const before = file.holes;
     const isStale = () =>
       core.failure !== undefined || core.truncationCount !== truncationCount || segment.isDeleted;
-    const found = await findHoles({
-      read: async (position, length) => {
-        if (isStale()) return Buffer.alloc(0);
-        const bytes = await file.readStored(position, length);
-        await pace?.(length);
-        return bytes;
+    let expected = baseOffset;
+    let oddCount = 0;
+    const visit = ({ offset, endOffset, leaderEpoch }: CheckedBatch) => {
+      if (offset !== expected || (core.epochs.epochAt(offset) ?? leaderEpoch) !== leaderEpoch) oddCount++;
+      expected = endOffset;
+    };
+    const found = await findHoles(
+      {
+        read: async (position, length) => {
+          if (isStale()) return Buffer.alloc(0);
+          const bytes = await file.readStored(position, length);
+          await pace?.(length);
+          return bytes;
+        },
+        sizeBytes,
+        baseOffset,
+        writtenOffset: endOffset,
+        limitOffset: endOffset,
+        gaps: core.config.cleanupPolicy.compact ? 'usual' : 'unusual',
+        epochAt: offset => core.epochs.epochAt(offset),
       },
-      sizeBytes,
-      baseOffset,
-      writtenOffset: endOffset,
-      limitOffset: endOffset,
-      gaps: core.config.cleanupPolicy.compact ? 'usual' : 'unusual',
-      epochAt: offset => core.epochs.epochAt(offset),
-    }).catch(error => {
+      visit,
+    ).catch(error => {
       if (isMissingFile(error) && isStale()) return [];
       throw error;
     });
     // If the holes have changed, a repair or another inspection was faster.
     if (isStale() || file.holes !== before) return false;
     segment.isInspected = true;
+    segment.isIrregular = oddCount + Number(expected !== endOffset) > found.length;
     const contains = (outer: Hole, inner: Hole) =>
       outer.position <= inner.position && inner.endPosition <= outer.endPosition;
     const added = found.filter(hole => !before.some(known => contains(known, hole)));

@@ -80,9 +80,9 @@ export class TimeIndex {
     };
   }
 
-  /** The offset from which to search for `timestamp`: all records before it are earlier. */
-  lookup(timestamp: bigint): Offset {
-    return this.#decode(this.entries.floor((bytes, at) => int64At(bytes, at) < timestamp)).offset;
+  /** The last entry before `timestamp`: all records up to its offset are earlier. */
+  lookup(timestamp: bigint): TimestampOffset {
+    return this.#decode(this.entries.floor((bytes, at) => int64At(bytes, at) < timestamp));
   }
 
   /** Adds an entry if its timestamp is above that of the last one. */

@@ -58,6 +58,8 @@ export class Segment {
   #uncachedBytes = 0;
   /** Whether this process has searched the whole file for damage. */
   isInspected = false;
+  /** Whether the last search found gaps between batches, or leader epochs that the log does not know. */
+  isIrregular = false;
   /** Reads have found the batches below this offset intact. */
   checkedOffset: Offset;
   /** Called when the indexes were rebuilt, which may change the largest timestamp and the aborts. */
@@ -341,6 +343,27 @@ export class Segment {
     return index instanceof Promise ? index.then(keep) : keep(index);
   }
 
+  /** The offset from which to search for a timestamp: all records before it are earlier. @throws {DiskError} */
+  async offsetBefore(timestamp: bigint): Promise<Offset> {
+    const entry = (await this.timeIndex()).lookup(timestamp);
+    if (entry.offset === this.baseOffset) return this.baseOffset;
+    // The index has no checksum, so the batch that an entry names has to confirm it.
+    let named: bigint | undefined;
+    scanHeadersNow(
+      this.file,
+      this.#rangeFrom((await this.offsetIndex()).lookup(entry.offset)),
+      (chunk, at) => {
+        if (lastOffsetAt(chunk, at) >= entry.offset) named = maxTimestampAt(chunk, at);
+        return named === undefined;
+      },
+    );
+    return named === entry.timestamp ? offsetAfter(entry.offset, 1) : this.baseOffset;
+  }
+
+  #rangeFrom(from: number) {
+    return { from, to: this.#sizeBytes, minOffset: this.baseOffset, endOffset: this.endOffset };
+  }
+
   /** The largest timestamp of the first batch; undefined in an empty segment. @throws {DiskError} */
   get firstTimestamp(): bigint | undefined {
     if (this.#sizeBytes === 0) return undefined;
@@ -376,12 +399,7 @@ export class Segment {
 
   #cutFor(offset: Offset, index: OffsetIndex) {
     let endOffset = offset;
-    const range = {
-      from: index.lookup(offset),
-      to: this.#sizeBytes,
-      minOffset: this.baseOffset,
-      endOffset: this.endOffset,
-    };
+    const range = this.#rangeFrom(index.lookup(offset));
     const { endPosition, problem } = scanHeadersNow(this.file, range, (chunk, at) => {
       if (lastOffsetAt(chunk, at) < offset) return true;
       endOffset = minOffset(offset, baseOffsetAt(chunk, at));
@@ -405,6 +423,23 @@ export class Segment {
     );
   }
 
+  /**
+   * Whether a gap at `offset` is real: the batches that a search skips before it are intact, and the two after it do not
+   * overlap.
+   * @throws {DiskError}
+   */
+  async isIntactAround(offset: Offset): Promise<boolean> {
+    const range = this.#rangeFrom((await this.offsetIndex()).lookup(offset));
+    const after: number[] = [];
+    const headers = scanHeadersNow(this.file, range, (chunk, at, position) => {
+      if (lastOffsetAt(chunk, at) >= offset) after.push(position);
+      return after.length < 2;
+    });
+    if (headers.problem !== undefined) return false;
+    const skipped = { ...range, to: after[0] ?? range.to };
+    return (await scanBatches(this.file, skipped, { verify: true }, () => {})).problem === undefined;
+  }
+
   async #loadAll(): Promise<SegmentIndexes> {
     return new SegmentIndexes(await this.offsetIndex(), await this.timeIndex(), this.transactionIndex(), {
       persisted: 'all',
@@ -413,8 +448,7 @@ export class Segment {
 
   #largestFrom(from: number, before: TimestampOffset): TimestampOffset {
     let largest = before;
-    const range = { from, to: this.#sizeBytes, minOffset: this.baseOffset, endOffset: this.endOffset };
-    scanHeadersNow(this.file, range, (chunk, at) => {
+    scanHeadersNow(this.file, this.#rangeFrom(from), (chunk, at) => {
       const timestamp = maxTimestampAt(chunk, at);
       if (timestamp > largest.timestamp) largest = { timestamp, offset: lastOffsetAt(chunk, at) };
       return true;

@@ -76,7 +76,9 @@ export interface ReadBounds {
   readonly upTo: Offset;
   /** Whether the first batch is returned even if it is larger than `maxBytes`. */
   readonly minOneBatch: boolean;
-  /** Set if the reader takes a {@link BatchChunks.range}: the limit for it. It needs no memory. */
+  /** Set if batches that this process has written or verified need not be verified again. */
+  readonly isTrusting?: boolean | undefined;
+  /** Set if a trusting reader takes a {@link BatchChunks.range}: the limit for it. It needs no memory. */
   readonly maxRangeBytes?: number | undefined;
   /** Set for followers, the quorum and coordinators, which must not wait behind consumers of old records. */
   readonly isUrgent?: boolean | undefined;

@@ -44,6 +44,12 @@ export const LOG_SETTINGS = table({
     update: 'cluster-wide',
     doc: 'How long readers wait at damaged records while a replica that may have them is away. After this time they skip the records.',
   }),
+  'log.verify.reads': oneOf(['all', 'first'], 'all', {
+    ours: true,
+    importance: 'medium',
+    update: 'cluster-wide',
+    doc: 'Which reads of consumers from a segment are verified. all: each one, since librdkafka and kafkajs check no checksums by default. first: only the first read of records from before the start; later ones cost less CPU, because Linux sends them straight from the file. Reads of followers, coordinators and backups are always verified.',
+  }),
   'log.scrub.interval.ms': long(604_800_000, {
     atLeast: 0,
     ours: true,

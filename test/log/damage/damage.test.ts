@@ -14,6 +14,7 @@ import {
   LogWorld,
   markerOf,
   ok,
+  refused,
   shown,
 } from '../../support/log_world.ts';
 import { PartitionWorld, producerBatch, stateOf } from '../../support/partition_world.ts';
@@ -255,4 +256,32 @@ test('records that an earlier release wrote after a truncation are no damage, al
   world.put('.synced', mark);
   const { damage, endOffset, latestLeaderEpoch } = await world.open({ config });
   assert.deepEqual([damage.needsCare, endOffset, latestLeaderEpoch], [false, 21n, 3]);
+});
+
+for (const compact of [false, true]) {
+  test(`a bit that flips after its batch was read is never served${compact ? ' from a compacted log' : ''}`, async () => {
+    for (const index of [0, 3, 5, 10]) {
+      for (const byte of [0, 5, 7, 8, 10, 11, 12, 15, 16, 18, 23, 26, 35, 50, 70]) {
+        const { world, batches } = await stopped(true);
+        const log = await world.open({
+          config: { ...config, cleanupPolicy: { compact, delete: true } },
+          isClean: true,
+        });
+        for (const segment of log.segments) await world.run(log.damage.inspect(segment));
+        assert.deepEqual(await readable(world, log), bytesOf(batches));
+        flip(world, batches[index]!, byte);
+        const what = `batch ${index}, byte ${byte}`;
+        assert.deepEqual(await readable(world, log, batches[index]!.baseOffset), [], what);
+        assert.deepEqual(await readable(world, log), bytesOf(batches.slice(0, index)), what);
+        assert.ok(log.damage.isWaiting, what);
+      }
+    }
+  });
+}
+
+test('a lookup by time does not pass damaged records', async () => {
+  const { world, batches } = await stopped(true);
+  flip(world, batches[0]!, 36);
+  const log = await world.open({ config, isClean: true });
+  assert.equal(refused(await world.run(log.offsetForTimestamp(0n))).code, Errors.REPLICA_NOT_AVAILABLE);
 });

@@ -1,0 +1,171 @@
+import { Errors } from '../model/error_codes.ts';
+import { Failure, failed } from '../model/failure.ts';
+import type { Offset } from '../model/ids.ts';
+import { minOffset } from '../model/ids.ts';
+import { Pacer } from '../model/pacer.ts';
+import { intactBatches } from '../records/intact_batches.ts';
+import type { AbortedTransaction } from './indexes/transaction_index.ts';
+import type { LogCore } from './log_core.ts';
+import { findCachedRange, isMissingFile, readSegments } from './log_reader.ts';
+import type { LogRead } from './log_types.ts';
+import { emptyRead, withMore } from './log_types.ts';
+import type { BatchChunks, ReadBounds } from './segments/tail_cache.ts';
+import type { Found } from './tiering/both_parts.ts';
+import { readRemote } from './tiering/both_parts.ts';
+import type { Lookup } from './timestamp_lookup.ts';
+import { findMaxTimestamp, findTimestamp } from './timestamp_lookup.ts';
+
+/** The reads of a log: see {@link PartitionLog}. A read starts again if its segments change under it. */
+export class LogReads {
+  /** The log's state. It is replaced when the log moves to another log directory. */
+  readonly #current: () => LogCore;
+
+  constructor(current: () => LogCore) {
+    this.#current = current;
+  }
+
+  read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
+    const core = this.#current();
+    const { damage, tail, endOffset, logStartOffset, name } = core;
+    const refused = this.#refusal();
+    if (refused !== undefined) return refused;
+    if (startOffset < logStartOffset || startOffset > endOffset) {
+      return new Failure(
+        Errors.OFFSET_OUT_OF_RANGE,
+        `Offset ${startOffset} is not in ${name}, which has the offsets ${logStartOffset} to ${endOffset}`,
+      );
+    }
+    const upTo = minOffset(bounds.upTo, endOffset);
+    if (startOffset >= upTo) return emptyRead(startOffset);
+    const { maxBytes, minOneBatch, maxRangeBytes, isUrgent, isTrusting } = bounds;
+    const bounded = { maxBytes, upTo, minOneBatch, maxRangeBytes, isUrgent, isTrusting };
+    if (startOffset < core.localLogStartOffset) return readRemote(core, startOffset, bounded);
+    const cached = tail.read(startOffset, bounded);
+    if (cached !== undefined) return withMore(cached, bounded);
+    const place = damage.placeFrom(startOffset);
+    if (place !== undefined && place.hole.offset <= startOffset) {
+      const filler = damage.readAt(place, startOffset, bounded);
+      return failed(filler) ? filler : withMore(filler, bounded);
+    }
+    if (isTrusting !== true || place !== undefined || damage.isUnchecked(startOffset))
+      return this.#readFromDisk(startOffset, verifying(bounded));
+    return this.#readCachedRange(startOffset, bounded) ?? this.#readFromDisk(startOffset, bounded);
+  }
+
+  async readDeleted(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {
+    const { logStartOffset, segments } = this.#current();
+    const isKept = () => startOffset >= segments.first.baseOffset && this.#refusal() === undefined;
+    if (startOffset >= logStartOffset || !isKept()) return this.read(startOffset, bounds);
+    const found = await this.#stable(() => readSegments(segments, startOffset, bounds));
+    if (found === 'changed' || !isKept()) return this.read(startOffset, bounds);
+    // Nothing repairs deleted records, so damaged ones count as gone.
+    if (failed(found) ? found.code === Errors.CORRUPT_MESSAGE : failed(intactBatches(found.chunks)))
+      return this.read(startOffset, bounds);
+    return failed(found) ? found : withMore(found, bounds);
+  }
+
+  #readCachedRange(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | undefined {
+    const core = this.#current();
+    try {
+      const found = findCachedRange(core.segments, startOffset, bounds);
+      return found && withMore(found, bounds);
+    } catch (error) {
+      return core.fail(error);
+    }
+  }
+
+  async #readFromDisk(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {
+    const { damage, segments } = this.#current();
+    let found: BatchChunks | Failure | undefined;
+    const { foundCount } = damage;
+    const upTo = minOffset(bounds.upTo, damage.placeFrom(startOffset)?.hole.offset ?? bounds.upTo);
+    const intact = upTo === bounds.upTo ? bounds : { ...bounds, upTo };
+    const result = await this.#stable(async () => {
+      found = await readSegments(segments, startOffset, intact);
+      const isTrusted = bounds.isTrusting === true && !failed(found);
+      const checked = isTrusted ? found : await damage.check(startOffset, found, intact);
+      return damage.foundCount === foundCount ? checked : 'changed';
+    });
+    if (result === 'changed') {
+      if (found !== undefined && !failed(found)) found.range?.release();
+      return this.read(startOffset, bounds);
+    }
+    if (failed(result)) return result;
+    // A compacted log may have only a gap between the offset and a damaged place.
+    const isAtDamage = result.sizeBytes === 0 && bounds.minOneBatch && upTo < bounds.upTo;
+    return isAtDamage ? this.read(upTo, bounds) : withMore(result, bounds);
+  }
+
+  #refusal(): Failure | undefined {
+    const { failure, isTruncating, name } = this.#current();
+    if (failure !== undefined || !isTruncating) return failure;
+    return new Failure(
+      Errors.REPLICA_NOT_AVAILABLE,
+      `${name} is being truncated to follow its leader: try again`,
+    );
+  }
+
+  /** Runs a task that reads segments. Returns `changed` if they were truncated, replaced or deleted meanwhile. */
+  async #stable<T>(task: () => Promise<T>): Promise<T | Failure | 'changed'> {
+    const core = this.#current();
+    const { truncationCount } = core;
+    const { removalCount } = core.segments;
+    const isTruncated = () => core !== this.#current() || core.truncationCount !== truncationCount;
+    try {
+      const result = await task();
+      return isTruncated() ? 'changed' : result;
+    } catch (error) {
+      if (!isMissingFile(error)) return core.fail(error);
+      const hasChanged = () => isTruncated() || core.segments.removalCount !== removalCount;
+      // A running replacement may have deleted the files of segments that are still in the list.
+      if (!hasChanged()) await core.exclusively(async () => {});
+      return hasChanged() ? 'changed' : core.fail(error);
+    }
+  }
+
+  findTimestamp(timestamp: bigint): Promise<Found> {
+    return this.#find(lookup => findTimestamp(this.#current().segments, timestamp, lookup));
+  }
+
+  findMaxTimestamp(): Promise<Found> {
+    return this.#find(lookup => findMaxTimestamp(this.#current().segments, lookup));
+  }
+
+  abortedTransactions(startOffset: Offset, endOffset: Offset): Promise<AbortedTransaction[] | Failure> {
+    return this.#find(async ({ pacer }) => {
+      const { damage, segments } = this.#current();
+      const { transactionsRefusal } = damage;
+      if (transactionsRefusal !== undefined) return transactionsRefusal;
+      const found: AbortedTransaction[] = [];
+      for (const segment of segments.withAbortsFrom(startOffset)) {
+        if (segment.transactionIndex().collect(startOffset, endOffset, found)) break;
+        if (pacer.step()) await pacer.rest();
+      }
+      return found;
+    });
+  }
+
+  async #find<T>(find: (lookup: Lookup) => Promise<T | Failure>): Promise<T | Failure> {
+    for (;;) {
+      const refused = this.#refusal();
+      if (refused !== undefined) return refused;
+      const { damage, localLogStartOffset: startOffset, endOffset, services } = this.#current();
+      const found = await this.#stable(() =>
+        find({
+          startOffset,
+          endOffset,
+          pacer: new Pacer(services.clock),
+          read: (offset, bounds) => this.readDeleted(offset, bounds),
+          refusalBelow: offset => damage.refusalBelow(offset),
+        }),
+      );
+      const hasMoved = failed(found) && this.#current().localLogStartOffset !== startOffset;
+      if (found !== 'changed' && !hasMoved) return found;
+    }
+  }
+}
+
+/** The bounds of a read whose batches pass through memory, to be verified. */
+function verifying({ maxBytes, upTo, minOneBatch, isUrgent }: ReadBounds): ReadBounds {
+  return { maxBytes, upTo, minOneBatch, maxRangeBytes: 0, isUrgent, isTrusting: false };
+}
