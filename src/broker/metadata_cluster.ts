@@ -1,4 +1,4 @@
-import { hasCapability } from '../metadata/capabilities.ts';
+import { hasCapability, hearsObjections } from '../metadata/capabilities.ts';
 import { isActive } from '../metadata/image/broker_registration.ts';
 import type { ClusterImage } from '../metadata/image/cluster_image.ts';
 import { type Impairment, isKeptOut, severityOf } from '../metadata/impairments.ts';
@@ -54,6 +54,10 @@ export class MetadataCluster implements ReplicaCluster {
   supportsTier(id: NodeId): boolean {
     const broker = this.#broker(id);
     return broker !== undefined && hasCapability(broker, 'tiered.storage');
+  }
+
+  hearsObjections(): boolean {
+    return hearsObjections(this.#options.cluster());
   }
 
   endpoint(id: NodeId): Endpoint | undefined {

@@ -25,6 +25,7 @@ import { type DescribeDisks, DiskReports } from './healing/disk_reports.ts';
 import { BrokerLiveness } from './nodes/broker_liveness.ts';
 import { ParkedResponses } from './parked_responses.ts';
 import { DamagedReplicas } from './partitions/damaged_replicas.ts';
+import { LogDisputes } from './partitions/log_disputes.ts';
 import { LogSurvey } from './partitions/log_survey.ts';
 import { PartitionHandover } from './partitions/partition_handover.ts';
 import { firstAdminNote } from './security/first_admin.ts';
@@ -80,6 +81,7 @@ export class ActiveController implements ControllerContext {
   readonly image: MetadataImage;
   readonly liveness: BrokerLiveness;
   readonly survey: LogSurvey;
+  readonly disputes: LogDisputes;
   readonly damaged = new DamagedReplicas();
   readonly demotions: Demotions;
   readonly handover: PartitionHandover;
@@ -105,6 +107,7 @@ export class ActiveController implements ControllerContext {
     this.liveness = new BrokerLiveness(options.clock, this.settings.brokerSessionTimeoutMs);
     this.trash = new TrashControl(options.clock);
     this.survey = new LogSurvey(options.clock);
+    this.disputes = new LogDisputes(options.clock);
     this.demotions = new Demotions(options.clock, options.logger);
     this.handover = new PartitionHandover(this, options.clock, options.logger);
     for (const broker of this.image.cluster.brokers.values()) {

@@ -1,4 +1,5 @@
 import { metadataRecord } from '../metadata/metadata_record.ts';
+import { groupBy } from '../model/group_by.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { Clock, Logger, Timer } from '../model/ports.ts';
 import type { ActiveController } from './active_controller.ts';
@@ -7,6 +8,7 @@ import { atomically, separately } from './decision.ts';
 import { WantedSizes } from './healing/disk_reports.ts';
 import { SelfHealing } from './healing/self_healing.ts';
 import { balanceLeaders, type ElectionRound, electUncleanLeaders } from './partitions/leader_elections.ts';
+import type { Settlement } from './partitions/log_disputes.ts';
 import { removeExpiredTokens } from './security/delegation_tokens.ts';
 import { reviewOffsetsMinIsr } from './topics/offsets_min_isr.ts';
 
@@ -14,12 +16,20 @@ import { reviewOffsetsMinIsr } from './topics/offsets_min_isr.ts';
 const MAX_SESSION_CHECK_MS = 100;
 /** A check that is later than this means that the process was paused. Shorter delays come from a busy event loop. */
 const PAUSE_MS = 100;
-/** Time between two elections by log length (`log_survey.ts`). */
+/** Time between two elections by comparison of logs (`log_survey.ts`, `log_disputes.ts`). */
 const SURVEY_INTERVAL_MS = 500;
 /** Pause between two rounds of automatic elections. */
 const ELECTION_PAUSE_MS = 1000;
 const TRASH_SWEEP_MS = 1000;
 const OFFSETS_REVIEW_MS = 500;
+
+const MAX_LOGGED_PARTITIONS = 10;
+
+const SETTLEMENTS: Readonly<Record<Settlement['outcome'], string>> = {
+  replaced: 'replaced leaders that lack committed records',
+  forked: 'histories have forked: the leaders stay, and the other branches go to the trash',
+  unfounded: 'leaders go on after a comparison of logs',
+};
 
 /** The periodic tasks of the active controller, for the time of one leadership. */
 export class ControllerTasks {
@@ -143,13 +153,30 @@ export class ControllerTasks {
 
   #scheduleSurvey(): void {
     this.#schedule('survey', SURVEY_INTERVAL_MS, () => {
+      if (!this.#active.disputes.isEmpty) this.#settleDisputes();
       if (this.#active.survey.isDue) {
-        this.#elect('elected the replicas with the longest logs', context => ({
+        this.#elect('elected the replicas with the best logs', context => ({
           records: context.survey.round(context),
           hasMore: false,
         }));
       }
       this.#scheduleSurvey();
+    });
+  }
+
+  #settleDisputes(): void {
+    this.#run(context => {
+      const settled = context.disputes.round(context);
+      for (const [outcome, ofOutcome] of groupBy(settled, each => each.outcome)) {
+        const partitions = ofOutcome
+          .slice(0, MAX_LOGGED_PARTITIONS)
+          .map(each => `${each.partition} (leader ${each.leader})`);
+        this.#logger.warn(SETTLEMENTS[outcome], { partitions, count: ofOutcome.length });
+      }
+      return separately(
+        undefined,
+        settled.map(({ record }) => record),
+      );
     });
   }
 

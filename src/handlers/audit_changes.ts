@@ -4,7 +4,7 @@ import type { RequestContext } from './request_context.ts';
 
 interface Changes {
   readonly subject: AuditEvent['subject'];
-  readonly operation: 'CREATE' | 'ALTER' | 'DELETE' | 'DELETE_RECORDS' | 'PURGE' | 'RESTORE';
+  readonly operation: 'CREATE' | 'ALTER' | 'DELETE' | 'DELETE_RECORDS' | 'ACCEPT_LOSS' | 'PURGE' | 'RESTORE';
   /** Type and name of each changed resource: `User:alice`. */
   readonly resources: readonly string[];
   readonly context: RequestContext;

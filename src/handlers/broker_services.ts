@@ -12,6 +12,7 @@ import type { Api, MessageInput, MessageOf } from '../protocol/schema.ts';
 import type { KraftNode } from '../raft/kraft_node.ts';
 import type { FetchMemory } from '../replica/fetch_memory.ts';
 import type { FetchSessions } from '../replica/fetch_sessions.ts';
+import type { ReplicaRepair } from '../replica/repair/replica_repair.ts';
 import type { ReplicaCluster } from '../replica/replica_cluster.ts';
 import type { ReplicaManager } from '../replica/replica_manager.ts';
 import type { Audit } from '../security/audit.ts';
@@ -103,6 +104,7 @@ export interface BrokerServices extends FeatureServices {
   readonly cluster: ReplicaCluster;
   /** The partitions that have a replica on this broker. */
   readonly replicas: ReplicaManager;
+  readonly repair: ReplicaRepair;
   readonly controller: ControllerChannel;
   readonly peerLiveness: PeerLiveness;
   /** Undefined on a node that is not a controller. */

@@ -13,6 +13,7 @@ interface DurabilityOwner {
   readonly endOffset: Offset;
   readonly syncSlots: TaskSlots;
   readonly syncedMark: { synced(): void };
+  readonly listing: { synced(): void };
   readonly cachingMark: {
     readonly isCaching: boolean;
     /** Makes the records durable that were appended before the call. @throws {DiskError} */
@@ -172,6 +173,7 @@ export class Durability {
     this.#syncedOffset = maxOffset(this.#syncedOffset, offset);
     const { cachingMark, config, endOffset, syncedMark } = this.#owner;
     syncedMark.synced();
+    this.#owner.listing.synced();
     this.#isHeld = cachingMark.isCaching && Number(endOffset - this.#syncedOffset) >= config.flushMessages;
     const durable = cachingMark.isCaching && !this.#isHeld ? endOffset : this.#syncedOffset;
     const rose = durable > this.#durableOffset;

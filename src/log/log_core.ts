@@ -7,10 +7,12 @@ import { LogDamage } from './damage/log_damage.ts';
 import { SyncedMark } from './damage/synced_mark.ts';
 import { Durability } from './durability.ts';
 import { FileState } from './files/file_names.ts';
+import { DamagedIndex } from './indexes/damaged_index.ts';
+import { LogListing } from './inventory/log_listing.ts';
 import type { LeaderEpochs } from './leader_epochs.ts';
 import type { LogConfig } from './log_config.ts';
 import { LogPersistence } from './log_persistence.ts';
-import type { LogServices, OpenLogOptions } from './log_types.ts';
+import type { LogServices, OpenLogOptions, StartReason } from './log_types.ts';
 import { assertOffsetOrder } from './offset_order.ts';
 import type { ProducerState } from './producers/producer_state.ts';
 import { CachingMark } from './recovery/caching_mark.ts';
@@ -24,6 +26,12 @@ import { LogTail } from './segments/tail_cache.ts';
 import type { TaskSlots } from './task_slots.ts';
 import { writeMarkedStart } from './tiering/marked_start.ts';
 import { type RemotePart, TIERED_MARK } from './tiering/remote_part.ts';
+
+/** See `inventory/file_watch.ts`. */
+export interface WatchedFiles {
+  ensureFolder(): boolean;
+  review(): Promise<void>;
+}
 
 /**
  * The state of one log. The classes that append to it, truncate it and delete from it share this object. Other modules
@@ -47,11 +55,16 @@ export class LogCore {
   readonly tail: LogTail;
   readonly expiry: DeletionExpiry = new DeletionExpiry(this);
   readonly syncedMark: SyncedMark = new SyncedMark(this);
+  readonly listing: LogListing = new LogListing(this);
   readonly cachingMark: CachingMark;
+  /** Set right after the construction. */
+  fileWatch!: WatchedFiles;
   readonly damage: LogDamage;
   config: LogConfig;
   /** Records below are deleted. Never above the high watermark. */
   logStartOffset: Offset;
+  /** The reason for which the log start last rose in this process. */
+  startReason: StartReason | 'the stored log start' = 'the stored log start';
   /** Records below are on all in-sync replicas. Falls only if the log is truncated below it. */
   highWatermark: Offset;
   /** The offset of the next record. */
@@ -146,11 +159,17 @@ export class LogCore {
   }
 
   /**
-   * Fails the log for good after a disk error. Other errors are bugs and are rethrown.
-   * @returns the failure that the log answers from now on
+   * Fails the log for good after a disk error. A damaged index only fails the call, since it is being rebuilt. Other errors
+   * are bugs and are rethrown.
+   * @returns the failure to answer
    */
   fail(error: unknown): Failure {
     if (!(error instanceof DiskError)) throw error;
+    if (error instanceof DamagedIndex && !this.isTruncating)
+      return (
+        this.failure ??
+        new Failure(Errors.KAFKA_STORAGE_ERROR, `${error.message}. It is being rebuilt: try again.`)
+      );
     markFailedSync(this.environment.disk, this.directory);
     if (this.failure !== undefined) return this.failure;
     const failure = new Failure(
@@ -184,7 +203,11 @@ export class LogCore {
   /** Runs a task on the log's files, after the tasks before it, unless the log has ended by then. */
   async exclusively<T>(task: () => Promise<T>): Promise<T | Failure> {
     try {
-      return await this.persistence.exclusively(async () => this.failure ?? (await task()));
+      return await this.persistence.exclusively(async () => {
+        if (this.failure !== undefined) return this.failure;
+        this.fileWatch.ensureFolder();
+        return await task();
+      });
     } catch (error) {
       return this.fail(error);
     }
@@ -200,19 +223,28 @@ export class LogCore {
     return true;
   }
 
-  /** Raises the log start offset. */
-  startAt(offset: Offset): void {
+  /** Raises the log start offset. Only a truncation changes it in another way. */
+  startAt(offset: Offset, reason: StartReason): void {
+    const isOwn = reason === 'DeleteRecords' || reason.startsWith('retention.');
+    this.environment.logger[isOwn ? 'info' : 'debug']('raised the log start', {
+      from: this.logStartOffset,
+      to: offset,
+      reason,
+    });
+    this.startReason = reason;
     this.logStartOffset = offset;
     assertOffsetOrder(this);
     this.epochs.truncateFromStart(offset);
     this.tail.dropBefore(offset);
     this.persistence.startedAt(offset);
+    this.listing.changed();
     this.startListener?.();
   }
 
   /** Closes the active segment, and starts a new one at `baseOffset`. @throws {DiskError} */
   roll(baseOffset: Offset): Segment {
     const { active } = this.segments;
+    this.fileWatch.ensureFolder();
     active.complete();
     active.endOffset = baseOffset;
     const segment = Segment.create(this.environment, baseOffset, { createdMs: this.services.clock.nowMs() });
@@ -239,18 +271,23 @@ export class LogCore {
   }
 
   /** Removes segments from the log. Their files are deleted later. @throws {DiskError} */
-  removeSegments(segments: readonly Segment[]): void {
+  removeSegments(segments: readonly Segment[], reason: string): void {
     this.segments.remove(new Set(segments));
-    for (const segment of segments) this.deleteFiles(segment);
+    for (const segment of segments) this.deleteFiles(segment, { reason });
     this.persistence.forgetSnapshots(new Set(segments.map(segment => segment.baseOffset)));
   }
 
   /** Has the files of a segment deleted later. The caller removes the segment from the log. @throws {DiskError} */
-  deleteFiles(segment: Segment, options: { readonly keepSnapshot?: boolean } = {}): void {
+  deleteFiles(segment: Segment, options: { readonly reason: string; readonly keepSnapshot?: boolean }): void {
     segment.rename(FileState.deleted, options);
     this.deletion.schedule(segment, this.config.fileDeleteDelayMs);
     this.persistence.renamed();
     const { baseOffset, endOffset, sizeBytes } = segment;
-    this.environment.logger.info('deleted a segment', { baseOffset, endOffset, bytes: sizeBytes });
+    this.environment.logger.info('deleted a segment', {
+      baseOffset,
+      endOffset,
+      bytes: sizeBytes,
+      reason: options.reason,
+    });
   }
 }

@@ -24,6 +24,7 @@ interface PersistedParts {
   readonly epochs: LeaderEpochs;
   readonly producers: ProducerState;
   readonly durability: Durability;
+  readonly listing: { changed(): void };
   /** Offsets of the producer snapshots on the disk, in rising order. */
   readonly snapshots: Offset[];
 }
@@ -121,6 +122,14 @@ export class LogPersistence {
     this.#isStored = false;
   }
 
+  /** To be called when the log's folder was made again. The next checkpoint stores all that it can. */
+  folderLost(): void {
+    this.#parts.snapshots.length = 0;
+    this.#epochsVersion = undefined;
+    this.#isUnnamed = true;
+    this.renamed();
+  }
+
   /** To be called when the active segment was closed, and a new one started at `endOffset`. */
   rolled(segment: Segment, endOffset: Offset): void {
     const { producers } = this.#parts;
@@ -196,6 +205,7 @@ export class LogPersistence {
       segment.releaseIndexes();
       this.#recoveryPoint = maxOffset(this.#recoveryPoint, endOffset);
     }
+    this.#parts.listing.changed();
   }
 
   /**
@@ -230,6 +240,7 @@ export class LogPersistence {
     await this.#nameDirectory();
     this.#checkpointedBytes = sizeBytes;
     this.#recoveryPoint = maxOffset(this.#recoveryPoint, endOffset);
+    this.#parts.listing.changed();
     return undefined;
   }
 

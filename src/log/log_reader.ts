@@ -1,7 +1,6 @@
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { asOffset, type Offset } from '../model/ids.ts';
-import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import type { OffsetIndex } from './indexes/offset_index.ts';
 import { emptyRead } from './log_types.ts';
@@ -214,9 +213,4 @@ async function collect(
   }
   const nextOffset = asOffset(lastOffsetAt(buffer, last) + 1n);
   return { chunks: [buffer.subarray(at, end)], sizeBytes: end - at, nextOffset, isReusable: true };
-}
-
-/** Whether an error means that a segment was removed while it was read. The reader starts again then. */
-export function isMissingFile(error: unknown): boolean {
-  return error instanceof DiskError && error.code === 'ENOENT';
 }

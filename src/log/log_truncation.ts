@@ -1,12 +1,24 @@
 import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { minOffset, type Offset } from '../model/ids.ts';
+import { replayFrom } from './damage/replay.ts';
 import { lowerSyncedMark } from './damage/synced_mark.ts';
 import type { LogCore } from './log_core.ts';
 import { assertOffsetOrder } from './offset_order.ts';
 import { loadProducers } from './producers/producer_loader.ts';
 import { Segment } from './segments/segment.ts';
 import type { LocalStart } from './tiering/remote_part.ts';
+
+/** Keeps the records that a truncation removes. Its failures are its own, and stop nothing. */
+export interface BranchKeeper {
+  /** Takes the synced file of a segment away before it returns. */
+  take(segment: Segment): Promise<unknown>;
+  /** Copies the batches of a segment from the cut on. */
+  copyEnd(
+    segment: Segment,
+    cut: { readonly endPosition: number; readonly endOffset: Offset },
+  ): Promise<unknown>;
+}
 
 /**
  * Truncates a log: see {@link PartitionLog}. Segments are deleted one after the other, the last one first. So a crash
@@ -19,7 +31,8 @@ export class LogTruncation {
     this.#core = core;
   }
 
-  truncateTo(offset: Offset): Promise<Failure | undefined> {
+  /** @param keeper takes the records that the log gives up */
+  truncateTo(offset: Offset, keeper?: BranchKeeper): Promise<Failure | undefined> {
     const core = this.#core;
     return this.#truncating(async () => {
       if (offset >= core.endOffset) {
@@ -28,17 +41,22 @@ export class LogTruncation {
       }
       // The producer state inside the tier is unknown, so such a log is copied again from its start.
       if (offset < core.segments.first.baseOffset)
-        return this.#deleteAll(minOffset(offset, core.logStartOffset));
+        return this.#deleteAll(minOffset(offset, core.logStartOffset), keeper);
       const last = core.segments.floor(offset)!;
+      if (!last.hasUsableAborts) await replayFrom(core, last.baseOffset, { isAlone: true });
       // A damaged header would make the search for the offset end too early.
       if (!(await last.isIntactBefore(offset))) await core.damage.findHolesOf(last);
-      await this.#prepare(await last.endAfterTruncation(offset));
+      await this.#prepare((await last.cutAt(offset)).endOffset);
       while (core.segments.active.baseOffset > offset) {
         const { active } = core.segments;
-        core.removeSegments([active]);
+        if (keeper !== undefined) await active.file.sync();
+        const taken = keeper?.take(active);
+        core.removeSegments([active], 'the log is truncated');
+        await taken;
         await core.services.disk.syncDirectory(core.directory);
       }
       const { active } = core.segments;
+      await keeper?.copyEnd(active, await active.cutAt(offset));
       await active.truncateTo(offset);
       await active.file.sync();
       core.logStartOffset = minOffset(core.logStartOffset, active.endOffset);
@@ -85,22 +103,26 @@ export class LogTruncation {
   async #prepare(offset: Offset): Promise<void> {
     await this.#core.durability.pause();
     await this.#core.options.owner.lowerRecoveryPoint(offset);
+    await this.#core.listing.limitTo(offset);
     await lowerSyncedMark(this.#core.services.disk, this.#core.directory, offset);
   }
 
-  async #deleteAll(offset: Offset): Promise<void> {
-    this.#replaceSegments(await this.#deleteFiles(offset), offset);
+  async #deleteAll(offset: Offset, keeper?: BranchKeeper): Promise<void> {
+    this.#replaceSegments(await this.#deleteFiles(offset, keeper), offset);
     this.#core.epochs.clear();
     this.#core.logStartOffset = offset;
     await this.#end(offset);
   }
 
-  async #deleteFiles(offset: Offset): Promise<readonly Segment[]> {
+  async #deleteFiles(offset: Offset, keeper?: BranchKeeper): Promise<readonly Segment[]> {
     const { segments, services } = this.#core;
     await this.#prepare(minOffset(offset, segments.first.baseOffset));
     const old = [...segments.all];
     for (const segment of old.reverse()) {
-      this.#core.deleteFiles(segment);
+      if (keeper !== undefined) await segment.file.sync();
+      const taken = keeper?.take(segment);
+      this.#core.deleteFiles(segment, { reason: 'the log starts over' });
+      await taken;
       await services.disk.syncDirectory(this.#core.directory);
     }
     this.#core.persistence.forgetSnapshots(new Set(old.map(({ baseOffset }) => baseOffset)));
@@ -140,6 +162,7 @@ export class LogTruncation {
       producers.replicated(core.highWatermark);
     }
     core.durability.truncated(offset);
+    core.listing.truncated();
     assertOffsetOrder(core);
   }
 }

@@ -1,3 +1,4 @@
+import type { ListedLog } from '../messages/storage/inventory.ts';
 import type { LeaderEpoch, Offset, PartitionIndex, Uuid } from '../model/ids.ts';
 import type { Clock, Disk, DiskError, Logger, Random } from '../model/ports.ts';
 import type { ValidationBudget } from '../records/validate_records.ts';
@@ -7,12 +8,16 @@ import type { LogConfig } from './log_config.ts';
 import type { ProducerBudget } from './producers/producer_budget.ts';
 import type { AppendOrigin } from './producers/producer_state.ts';
 import type { TransactionAppend } from './producers/transaction_guards.ts';
+import type { Segment } from './segments/segment.ts';
 import type { BatchChunks, ReadBounds, TailCache } from './segments/tail_cache.ts';
 import type { DirectoryRoom, WriteKind } from './space/directory_room.ts';
 
-/** The offsets from which a backup still needs a log as it is; undefined where it sets no limit. */
-export interface LogHolds {
+/** A feature that needs records for longer than their topic's settings keep them. */
+export interface HoldSource {
+  readonly name: string;
+  /** The offset from which a leader keeps a log's records and their local files; undefined for no limit. */
   retentionLimit(log: { readonly topic: string }): Offset | undefined;
+  /** The offset from which a log is not compacted; undefined for no limit. */
   compactionLimit(log: object): Offset | undefined;
 }
 
@@ -28,7 +33,8 @@ export interface LogServices {
   /** The budgets of a running node. Logs that a command opens have none. */
   readonly producerBudget?: ProducerBudget;
   readonly compactionBytes?: number;
-  readonly holds?: () => LogHolds | undefined;
+  /** The features that hold records. Each adds itself when it starts. */
+  readonly holds?: HoldSource[];
 }
 
 /** The log directory that a log belongs to, as the log sees it. */
@@ -48,6 +54,17 @@ export interface LogOwner {
   lowerRecoveryPoint(offset: Offset): Promise<void>;
   /** Called at each sync, when records became durable, or may be acknowledged without that. */
   changed?(): void;
+  /** Called when the log has more to list in the inventory. */
+  listingChanged?(): void;
+  /** Resolves when the inventory on the disk has the log's present entry. If it rejects with a DiskError, the log fails. */
+  storeListing?(): Promise<void>;
+  /**
+   * Called before the records below an offset are deleted.
+   * @returns a function that takes the file of each deleted segment, if they go to the trash
+   */
+  keeperOf?(endOffset: Offset): Promise<SegmentKeeper | undefined>;
+  /** Called for a file that is not as this broker has left it. */
+  fileDamaged?(path: string, problem: string): void;
 }
 
 export interface OpenLogOptions {
@@ -66,6 +83,8 @@ export interface OpenLogOptions {
   readonly logStartOffset: Offset;
   /** The stored high watermark. */
   readonly highWatermark: Offset;
+  /** The log's entry in an inventory that counts. */
+  readonly listed?: ListedLog | undefined;
   /**
    * `producer.id.expiration.ms`: producers that were idle for this long are forgotten. It is read whenever it is needed,
    * since it may change while the log is open.
@@ -133,3 +152,20 @@ export function withMore(read: BatchChunks, { upTo, minOneBatch }: ReadBounds): 
   const { chunks, range, sizeBytes, nextOffset, isReusable } = read;
   return { chunks, range, sizeBytes, nextOffset, isReusable, hasMore: !isEnd && nextOffset < upTo };
 }
+
+/** The reason for which a log start rises. */
+export type StartReason =
+  | 'retention.ms'
+  | 'retention.bytes'
+  | 'DeleteRecords'
+  /** A follower, or a copy for another log directory, follows the log that it copies. */
+  | 'the start of the copied log'
+  | 'the start of the imported log'
+  /** The records are no longer needed to load a state. */
+  | 'a snapshot'
+  | 'tiered storage is switched off'
+  /** An earlier leader has raised the start, and deleted remote segments. */
+  | 'deleted remote segments';
+
+/** Takes the file of a deleted segment. */
+export type SegmentKeeper = (segment: Segment) => Promise<unknown>;

@@ -1,13 +1,7 @@
+import type { ListedLog } from '../messages/storage/inventory.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
-import {
-  asOffset,
-  type LeaderEpoch,
-  minOffset,
-  type Offset,
-  type PartitionIndex,
-  type Uuid,
-} from '../model/ids.ts';
+import { asOffset, type LeaderEpoch, type Offset, type PartitionIndex, type Uuid } from '../model/ids.ts';
 import { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { acceptFollowerBatches } from './append_checks.ts';
@@ -18,12 +12,14 @@ import { awaitFileBudget } from './files/file_budget.ts';
 import { FileState, PARTITION_METADATA_FILE } from './files/file_names.ts';
 import { findTopicId, writePartitionMetadata } from './files/partition_metadata.ts';
 import type { AbortedTransaction } from './indexes/transaction_index.ts';
+import { FileWatch } from './inventory/file_watch.ts';
 import type { EpochEnd, EpochEntry } from './leader_epochs.ts';
 import { LogAppender } from './log_appender.ts';
 import type { LogConfig } from './log_config.ts';
 import { LogCore } from './log_core.ts';
 import { copyState } from './log_exchange.ts';
 import { LogReads } from './log_reads.ts';
+import type { BranchKeeper } from './log_truncation.ts';
 import { LogTruncation } from './log_truncation.ts';
 import type {
   Appended,
@@ -32,15 +28,17 @@ import type {
   LogRead,
   LogServices,
   OpenLogOptions,
+  StartReason,
 } from './log_types.ts';
-import { deleteOldSegments } from './old_segments.ts';
 import { PartitionLogger } from './partition_logger.ts';
 import type { ProducerEntry } from './producers/producer_entry.ts';
 import type { OpenTransaction, ProducerGate } from './producers/producer_state.ts';
 import { clearFailedSync, markFailedSync } from './recovery/failed_sync_mark.ts';
 import { type LoadedLog, loadLog } from './recovery/log_loader.ts';
 import type { RecoveryReport } from './recovery/recovery.ts';
-import type { KeeperOfSegments } from './retention.ts';
+import type { TierView } from './retention/holds.ts';
+import { LogRetention } from './retention/log_retention.ts';
+import type { RetentionPlan } from './retention/retention_plan.ts';
 import { baseOffsetAt, lastOffsetAt } from './segments/batch_headers.ts';
 import { Segment } from './segments/segment.ts';
 import type { SegmentEnvironment } from './segments/segment_environment.ts';
@@ -98,6 +96,7 @@ export class PartitionLog {
     const { disk, clock, files, indexCache } = services;
     const { directory } = options;
     let core: LogCore | undefined;
+    let fileWatch: FileWatch | undefined;
     const environment: SegmentEnvironment = {
       disk,
       files,
@@ -107,6 +106,9 @@ export class PartitionLog {
       indexIntervalBytes: () => (core?.config ?? options.config).indexIntervalBytes,
       askForSync: () => core?.durability.request(),
       diskFailed: error => core?.fail(error),
+      fileDamaged: (path, problem) => options.owner.fileDamaged?.(path, problem),
+      indexDamaged: (baseOffset, error) => fileWatch?.rebuildIndexes(baseOffset, error),
+      segmentMissing: baseOffset => fileWatch?.recreate(baseOffset) === true,
     };
     try {
       const isNew = !disk.exists(directory);
@@ -115,8 +117,9 @@ export class PartitionLog {
       if (failed(topicId)) return topicId;
       const loaded = await loadLog(environment, {
         clock,
-        isNew,
-        isClean: options.isClean,
+        isNew: isNew && options.listed === undefined,
+        isClean: options.isClean && !isNew,
+        listed: options.listed,
         config: options.config,
         highWatermark: options.highWatermark,
         recoveryPoint: options.recoveryPoint,
@@ -124,6 +127,8 @@ export class PartitionLog {
         producerIdExpirationMs: options.producerIdExpirationMs(),
       });
       core = new LogCore(services, options, environment, loaded);
+      fileWatch = new FileWatch(core);
+      core.fileWatch = fileWatch;
       if (!isNew) core.expiry.load();
       if (core.hasRemoteRecords) await core.markTiered(true);
       if (topicId.isToBeWritten)
@@ -217,16 +222,6 @@ export class PartitionLog {
    */
   get lastStableOffset(): Offset {
     return this.#core.lastStableOffset;
-  }
-
-  /** Retention keeps the records from here on. They wait for a backup on the leader, while its disk has room. */
-  get retentionLimit(): Offset {
-    const { highWatermark, options, services } = this.#core;
-    const held =
-      this.isFollower || options.owner.room?.isLow === true
-        ? undefined
-        : services.holds?.()?.retentionLimit(this);
-    return minOffset(highWatermark, held ?? highWatermark);
   }
 
   /** The open transaction that started first. Consumers with `read_committed` wait for its end. */
@@ -347,7 +342,7 @@ export class PartitionLog {
       const appended = this.#appender.appendAccepted(accepted);
       if (failed(appended)) return appended;
       this.#core.setHighWatermark(logStartOffset);
-      return this.incrementLogStartOffset(logStartOffset);
+      return this.incrementLogStartOffset(logStartOffset, 'the start of the copied log');
     });
   }
 
@@ -473,7 +468,7 @@ export class PartitionLog {
    * their segments. An offset below the log start offset is ignored.
    * @returns OFFSET_OUT_OF_RANGE above the high watermark
    */
-  incrementLogStartOffset(offset: Offset): Failure | undefined {
+  incrementLogStartOffset(offset: Offset, reason: StartReason): Failure | undefined {
     const { failure, highWatermark, logStartOffset, name } = this.#core;
     if (failure !== undefined) return failure;
     if (offset > highWatermark) {
@@ -482,26 +477,30 @@ export class PartitionLog {
         `Records of ${name} can't be deleted up to offset ${offset}: the high watermark is ${highWatermark}`,
       );
     }
-    if (offset > logStartOffset) this.#core.startAt(offset);
+    if (offset > logStartOffset) this.#core.startAt(offset, reason);
     return undefined;
   }
 
   /**
    * Deletes the oldest segments as `retention.ms` and `retention.bytes` demand, and those below the log start offset.
-   * Nothing at or above the high watermark is deleted. The files are removed after `file.delete.delay.ms`.
+   * Nothing is deleted that a hold keeps (`retention/holds.ts`). The files are removed after `file.delete.delay.ms`.
    * @returns how many segments were deleted
    */
-  deleteOldSegments(keeperFor?: KeeperOfSegments): Promise<number | Failure> {
-    const core = this.#core;
-    return core.exclusively(() => deleteOldSegments(core, this, keeperFor));
+  deleteOldSegments(tier?: TierView): Promise<number | Failure> {
+    return new LogRetention(this, this.#core, tier).apply();
+  }
+
+  /** The plan that {@link deleteOldSegments} would carry out now. */
+  planRetention(tier: TierView): Promise<RetentionPlan | Failure> {
+    return new LogRetention(this, this.#core, tier).plan();
   }
 
   /**
    * Truncates the log so that it ends at `offset`, or before the batch that contains `offset`. Durable when the promise
    * resolves. If `offset` is past the end of the log, only leader epochs without records are removed.
    */
-  truncateTo(offset: Offset): Promise<Failure | undefined> {
-    return this.#truncation.truncateTo(offset);
+  truncateTo(offset: Offset, keeper?: BranchKeeper): Promise<Failure | undefined> {
+    return this.#truncation.truncateTo(offset, keeper);
   }
 
   /** Deletes all records, so that the log starts and ends at `offset`. Durable when the promise resolves. */
@@ -545,6 +544,16 @@ export class PartitionLog {
 
   get damage(): LogDamage {
     return this.#core.damage;
+  }
+
+  /** The log's entry for the inventory. */
+  listed(): ListedLog | undefined {
+    return this.#core.listing.entry();
+  }
+
+  /** Makes files again that were removed or cut under the log. */
+  reviewFiles(): Promise<void> {
+    return this.#core.fileWatch.review();
   }
 
   get repair(): LogRepair {

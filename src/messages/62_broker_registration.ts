@@ -17,6 +17,7 @@ import { NODE_RELEASE } from './node_release.ts';
 
 /** High numbers, because Kafka numbers its own tags from 0. */
 const WHOLE_LOGS_TAG = 10_000;
+const SHORT_LOGS_TAG = 10_300;
 const LAST_CHANGES_TAG = 10_001;
 const OUTDATED_DIRECTORIES_TAG = 10_001;
 const KNOWS_TRANSACTIONS_TAG = 10_030;
@@ -51,6 +52,12 @@ export const BrokerRegistrationRequest = message(
       '0+',
       { topicId: uuid('0+'), partitions: array('0+', 'int32') },
       { tag: WHOLE_LOGS_TAG },
+    ),
+    /** Odradek's own field: the logs that end before records which were on their disk. */
+    shortLogs: array(
+      '0+',
+      { topicId: uuid('0+'), partitions: array('0+', 'int32') },
+      { tag: SHORT_LOGS_TAG },
     ),
     /**
      * Odradek's own field: for each log directory, how far the broker had read the metadata log when records last

@@ -22,7 +22,29 @@ const MACHINE_TAG = 10_070;
 const CONDITION_TAG = 10_120;
 const DAMAGED_LOGS_TAG = 10_160;
 
+const DISPUTES_TAG = 10_300;
+
 export const MAX_REPORTED_DAMAGED_LOGS = 1_000;
+
+/** A heartbeat and its response name so many disputed partitions. The others follow when those are settled. */
+export const MAX_REPORTED_DISPUTES = 1_000;
+
+/** A log, as `log/log_comparison.ts` needs it. Older releases send no tagged fields. */
+const LOG_SUMMARY = {
+  /** The epoch of the last record; -1 without one. */
+  leaderEpoch: int32('0+'),
+  endOffset: int64('0+'),
+  highWatermark: int64('0+', { tag: 0 }),
+  epochs: array('0+', { leaderEpoch: int32('0+'), startOffset: int64('0+') }, { tag: 1 }),
+  /** The end of records that the log has lost after its present end, unless the operator has accepted that; else 0. */
+  lostEnd: int64('0+', { tag: 2 }),
+} as const;
+
+const DISPUTED_PARTITION = {
+  topicId: uuid('0+'),
+  partitionIndex: int32('0+'),
+  disputedEpoch: int32('0+'),
+} as const;
 
 export const BrokerHeartbeatRequest = message(
   { name: 'BrokerHeartbeatRequest', key: 63, versions: '0-2', flexible: '0+' },
@@ -41,12 +63,7 @@ export const BrokerHeartbeatRequest = message(
       '0+',
       {
         topicId: uuid('0+'),
-        partitions: array('0+', {
-          partitionIndex: int32('0+'),
-          /** The epoch of the last record; -1 without one. */
-          leaderEpoch: int32('0+'),
-          endOffset: int64('0+'),
-        }),
+        partitions: array('0+', { partitionIndex: int32('0+'), ...LOG_SUMMARY }),
       },
       { tag: LOG_ENDS_TAG },
     ),
@@ -60,6 +77,12 @@ export const BrokerHeartbeatRequest = message(
     release: NODE_RELEASE,
     /** Odradek's own field: the replicas that wait for a repair, and lead only if no other one can. */
     damagedLogs: array('0+', { topicId: uuid('0+'), partitionIndex: int32('0+') }, { tag: DAMAGED_LOGS_TAG }),
+    /** Odradek's own field: the replicas that have stopped because a leader's log is disputed, with their logs. */
+    disputes: array(
+      '0+',
+      { ...DISPUTED_PARTITION, objects: bool('0+'), ...LOG_SUMMARY },
+      { tag: DISPUTES_TAG },
+    ),
     /** Odradek's own field: the evidence from which the controller decides about demotions. */
     condition: struct(
       '0+',
@@ -98,6 +121,8 @@ export const BrokerHeartbeatResponse = message(
       { topicId: uuid('0+'), partitions: array('0+', 'int32') },
       { tag: LOG_ENDS_TAG },
     ),
+    /** Odradek's own field: the replicas that have to stop and report their logs, because another one objects. */
+    disputed: array('0+', DISPUTED_PARTITION, { tag: DISPUTES_TAG }),
   },
 );
 export type BrokerHeartbeatResponse = MessageOf<typeof BrokerHeartbeatResponse>;

@@ -38,6 +38,7 @@ const CAPABILITIES = {
   backup: { title: 'backups', isImplied: () => false },
   demotion: { title: 'demotion of impaired brokers', isImplied: () => false },
   imports: { title: 'restores and mirrors', isImplied: () => false },
+  objections: { title: "objections to a leader's log", isImplied: () => false },
   'tiered.storage': {
     title: 'tiered storage',
     isImplied: isKafka,
@@ -82,6 +83,11 @@ export function findIncapableNode(
   const missing = scope.voterIds.find(id => !controllers.has(id));
   if (missing === undefined) return undefined;
   return `Controller ${missing} has not registered, and may not support ${title}: start it first`;
+}
+
+/** Whether a replica that objects to its leader's log gets a decision. Every node has a part in that. */
+export function hearsObjections(cluster: ClusterImage): boolean {
+  return findIncapableNode(cluster, 'objections', { voterIds: [] }) === undefined;
 }
 
 export function titleOf(capability: Capability): string {

@@ -142,7 +142,7 @@ export class PartitionMetadataLog implements MetadataLog {
 
   deleteBefore(offset: Offset): Failure | undefined {
     this.#log.setHighWatermark(offset);
-    const failure = this.#log.incrementLogStartOffset(offset);
+    const failure = this.#log.incrementLogStartOffset(offset, 'a snapshot');
     if (failure === undefined) void this.#log.deleteOldSegments();
     return failure;
   }

@@ -1,9 +1,9 @@
+import { bestLogFirst } from '../log/log_comparison.ts';
 import { ELIGIBLE_LEADER_REPLICAS_FEATURE } from '../metadata/features.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { LeaderRecoveryState, PartitionRegistration } from '../metadata/image/partition_registration.ts';
 import { asLeaderEpoch, NO_NODE, type NodeId, type Uuid } from '../model/ids.ts';
 import { isReservedUuid } from '../model/uuid.ts';
-import { compareOffsetAndEpoch } from '../raft/offset_and_epoch.ts';
 import type { SurvivingLog, Survivor } from './survivor.ts';
 
 /** Added to the epochs of the quorum and of all partitions: the lost nodes may have used higher ones than are known. */
@@ -82,9 +82,13 @@ export function planPartition(facts: PartitionFacts): {
 /** The replicas that have all committed records. */
 const completeIn = ({ isr, elr }: PartitionRegistration): NodeId[] => [...isr, ...elr];
 
-/** Prefers a log that is known to be complete; then the one with the latest epoch, then the longest. */
+/** Prefers a log that is known to be complete; then the best one. */
 function chooseLog(facts: PartitionFacts): Choice | undefined {
-  const ranked = facts.found.toSorted((one, other) => compareOffsetAndEpoch(other.log.end, one.log.end));
+  const ranked = bestLogFirst(facts.found, ({ log }) => ({
+    ...log.committed,
+    leaderEpoch: log.end.epoch,
+    endOffset: log.end.offset,
+  }));
   const best = ranked.find(replica => riskOf(facts, replica) === undefined) ?? ranked[0];
   return (
     best && { leader: { id: best.node.nodeId, directory: best.log.directoryId }, risk: riskOf(facts, best) }

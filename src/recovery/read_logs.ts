@@ -7,6 +7,7 @@ import { FileState, FileSuffix, LEADER_EPOCH_FILE, parseSegmentFileName } from '
 import { LogFile, OpenFiles } from '../log/files/open_files.ts';
 import { storedTopicId } from '../log/files/partition_metadata.ts';
 import { LEADER_EPOCH_FORMAT } from '../log/leader_epochs.ts';
+import { MAX_SUMMARIZED_EPOCHS } from '../log/log_comparison.ts';
 import { decodeProducerSnapshot } from '../log/producers/producer_snapshot.ts';
 import { CACHING_MARK } from '../log/recovery/caching_mark.ts';
 import { INCOMPLETE_MARK } from '../log/recovery/incomplete_mark.ts';
@@ -14,7 +15,7 @@ import { type ScanResult, scanBatches } from '../log/segments/batch_scan.ts';
 import { TIERED_MARK } from '../log/tiering/remote_part.ts';
 import { readManifest } from '../log/trash/trash_folder.ts';
 import { failed } from '../model/failure.ts';
-import { asOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
+import { asOffset, minOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
 import type { Disk } from '../model/ports.ts';
 import { topicNameProblem } from '../model/topic_name.ts';
 import { readBytes } from '../raft/repair/install_copy.ts';
@@ -83,6 +84,10 @@ export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Pr
       topicId,
       directoryId: id,
       end,
+      committed: {
+        highWatermark: minOffset(end.offset, highWatermarks.get(name) ?? asOffset(0n)),
+        epochs: epochs.slice(-MAX_SUMMARIZED_EPOCHS),
+      },
       highestEpoch: Math.max(end.epoch, epochs.at(-1)?.leaderEpoch ?? 0),
       highestProducerId: highest([producerId, ...(await snapshotProducerIds(disk, folder))]),
       modifiedMs: segments.length === 0 ? 0 : disk.modifiedMs(segments.at(-1)!.path),

@@ -15,6 +15,7 @@ import { partitionName } from '../log/directories/partition_name.ts';
 import { KEEP_MARK } from '../log/directories/stray_logs.ts';
 import { readText, writeFileDurably } from '../log/files/durable_file.ts';
 import { TEMPORARY_SUFFIX } from '../log/files/file_names.ts';
+import { forgetMissingLogs } from '../log/inventory/inventory.ts';
 import { removeTrashMarks } from '../log/trash/trash_folder.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
@@ -224,6 +225,8 @@ export class StoppedNode {
     await writeFileDurably(disk, `${folder}/${snapshotName(snapshot.id)}`, Buffer.concat([...batches]));
     for (const { id, path } of own.directories) {
       const meta = { ...newMetaProperties(this.id, id), clusterId };
+      // The report has named these losses, and the operator has accepted it.
+      await forgetMissingLogs(disk, path);
       await writeFileDurably(disk, `${path}/${META_PROPERTIES_FILE}`, formatMetaProperties(meta));
     }
     disk.remove(journalPath(this.directory));

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { InternalTopic } from '../coordinator/coordinator_kinds.ts';
+import type { LogSummary } from '../log/log_comparison.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import type { NodeId, PartitionIndex, Uuid } from '../model/ids.ts';
@@ -56,6 +57,8 @@ export interface SurvivingLog {
   readonly directoryId: Uuid;
   /** The end offset, and the leader epoch of the last batch. */
   readonly end: OffsetAndEpoch;
+  /** The stored high watermark and leader epochs. The reports of earlier releases lack them. */
+  readonly committed?: Pick<LogSummary, 'highWatermark' | 'epochs'>;
   /** The highest leader epoch, also one without records. */
   readonly highestEpoch: number;
   readonly highestProducerId: bigint;

@@ -1,7 +1,22 @@
 import { CopyGuard } from '../log/compaction/deletion_expiry.ts';
+import { offsetsText } from '../log/files/holes.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
+import type { LocalStart } from '../log/tiering/remote_part.ts';
+import { assert } from '../model/assert.ts';
+import { Errors } from '../model/error_codes.ts';
 import type { Failure } from '../model/failure.ts';
-import { asLeaderEpoch, asOffset, minOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
+import { failed } from '../model/failure.ts';
+import {
+  asLeaderEpoch,
+  asOffset,
+  maxOffset,
+  minOffset,
+  type Offset,
+  UNKNOWN_LEADER_EPOCH,
+} from '../model/ids.ts';
+import type { Logger } from '../model/ports.ts';
+import type { Disputes } from './disputes.ts';
+import type { LogStore } from './log_store.ts';
 import type { Partition, Role } from './partition.ts';
 
 /** The position from which a follower fetches a partition, with the field names of the request. */
@@ -19,6 +34,13 @@ export interface FetchPosition {
  */
 type FollowedStatus = 'ready' | 'busy' | 'delayed' | 'throttled';
 
+/** The parts of a broker that keep a follower from losing committed records. */
+export interface RecordGuardians {
+  readonly disputes: Pick<Disputes, 'judge' | 'settled'>;
+  readonly logs: Pick<LogStore, 'takeBranch'>;
+  readonly logger: Logger;
+}
+
 /** A partition that this broker follows, for as long as it has the same role. */
 export class FollowedPartition {
   readonly partition: Partition;
@@ -34,8 +56,11 @@ export class FollowedPartition {
   /** When to fetch it again, while it is `delayed`. */
   dueMs = 0;
 
-  constructor(partition: Partition) {
+  readonly #guardians: RecordGuardians;
+
+  constructor(partition: Partition, guardians: RecordGuardians) {
     this.partition = partition;
+    this.#guardians = guardians;
     this.role = partition.role;
   }
 
@@ -91,12 +116,53 @@ export class FollowedPartition {
     return minOffset(own.leaderEpoch < 0 ? asOffset(endOffset) : ends, log.endOffset);
   }
 
+  /** Removes the records from `offset` on. Committed ones stay if the follower may object, and else go to the trash. */
   async truncateTo(offset: Offset): Promise<Failure | undefined> {
-    return await this.partition.truncateTo(this.role, offset);
+    const { log, partition, role } = this;
+    const { disputes, logger, logs } = this.#guardians;
+    const isCommitted = offset < log.highWatermark && (await hasCommittedFrom(log, offset));
+    if (isCommitted !== true)
+      return failed(isCommitted) ? isCommitted : await partition.truncateTo(role, offset);
+    const current = partition.followedLog(role);
+    if (failed(current)) return current;
+    const verdict = disputes.judge(partition, offset);
+    if (verdict === 'objects') return undefined;
+    const offsets = { offset: maxOffset(offset, log.logStartOffset), endOffset: log.highWatermark };
+    const branch = await logs.takeBranch(log, offsets.offset);
+    if (failed(branch)) return branch;
+    if (verdict === 'forked') await log.repair.keepFork(offsets);
+    logger.warn('A follower gives up committed records, because its leader has others or none', {
+      partition: partition.name,
+      offsets: offsetsText(offsets),
+      isInTrash: branch !== undefined,
+    });
+    const failure = await partition.truncateTo(role, offset, branch);
+    await branch?.finish();
+    return failure;
   }
 
-  async startOverAt(offset: Offset): Promise<Failure | undefined> {
-    return await this.partition.startOverAt(this.role, offset);
+  /** Deletes all records and continues at the start of the leader's log, which has only later ones. */
+  startOverAt(offset: Offset): Promise<Failure | undefined> {
+    return this.partition.truncate(this.role, log => {
+      assert(
+        offset >= log.endOffset,
+        `${this.partition.name} starts over at offset ${offset}, before its end ${log.endOffset}`,
+      );
+      return log.truncateFullyAndStartAt(offset);
+    });
+  }
+
+  /** Deletes all records, to copy the leader's log again: tombstones or markers that this one lacks have expired. */
+  copyAgain(leaderStart: Offset): Promise<Failure | undefined> {
+    return this.partition.truncate(this.role, log => log.truncateFullyAndStartAt(leaderStart));
+  }
+
+  /** Deletes all records, and continues after those that the leader has moved to tiered storage. */
+  async startAfterTier(start: LocalStart, leaderStart: Offset): Promise<Failure | undefined> {
+    const failure = await this.partition.truncate(this.role, log =>
+      log.tiering.startAfter(start, leaderStart),
+    );
+    return failure ?? (await this.partition.storeLogStart(this.log));
   }
 }
 
@@ -109,4 +175,28 @@ export function isSamePosition(left: FetchPosition | undefined, right: FetchPosi
     left.logStartOffset === right.logStartOffset &&
     left.currentLeaderEpoch === right.currentLeaderEpoch
   );
+}
+
+/** Whether a log has an intact, committed batch from `offset` on. Records in tiered storage count. */
+async function hasCommittedFrom(log: PartitionLog, offset: Offset): Promise<boolean | Failure> {
+  for (let from = maxOffset(offset, log.logStartOffset); from < log.highWatermark; ) {
+    if (from < log.localLogStartOffset) return true;
+    const hole = log.damage.placeFrom(from)?.hole;
+    if (hole !== undefined && hole.offset <= from) {
+      from = hole.endOffset;
+      continue;
+    }
+    const { foundCount } = log.damage;
+    const read = await log.read(from, {
+      maxBytes: 0,
+      upTo: log.highWatermark,
+      minOneBatch: true,
+      isUrgent: true,
+    });
+    if (!failed(read)) return read.sizeBytes > 0;
+    const next = log.damage.placeFrom(from)?.hole.endOffset;
+    if (next === undefined || read.code !== Errors.REPLICA_NOT_AVAILABLE) return read;
+    if (log.damage.foundCount === foundCount) from = next;
+  }
+  return false;
 }

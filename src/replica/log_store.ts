@@ -1,6 +1,7 @@
 import type { PartitionLog } from '../log/partition_log.ts';
+import type { BranchFolder } from '../log/trash/branch_folder.ts';
 import type { Failure } from '../model/failure.ts';
-import type { PartitionIndex, Uuid } from '../model/ids.ts';
+import type { Offset, PartitionIndex, Uuid } from '../model/ids.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
 
 export interface LogIdentity {
@@ -23,4 +24,6 @@ export interface LogStore {
   deleteLog(identity: LogIdentity): Promise<Failure | undefined>;
   /** Stores the start of a log durably: records before it stay deleted after a crash. */
   storeLogStart(log: PartitionLog): Promise<Failure | undefined>;
+  /** Prepares the trash for committed records that a follower gives up. @returns undefined if it does not take them */
+  takeBranch(log: PartitionLog, startOffset: Offset): Promise<BranchFolder | Failure | undefined>;
 }

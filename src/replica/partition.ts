@@ -1,3 +1,4 @@
+import type { BranchKeeper } from '../log/log_truncation.ts';
 import type { Appended } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import type {
@@ -5,7 +6,6 @@ import type {
   TransactionGuard,
   TransactionProtocol,
 } from '../log/producers/transaction_guards.ts';
-import type { LocalStart } from '../log/tiering/remote_part.ts';
 import { assert } from '../model/assert.ts';
 import { counted } from '../model/counted.ts';
 import { Errors } from '../model/error_codes.ts';
@@ -73,6 +73,8 @@ export interface PartitionEnvironment {
   readonly isControllerSilent: () => boolean;
   /** Called when the partition has a new role. */
   readonly roleChanged: (partition: Partition, before: Role) => void;
+  /** Whether the replica must neither lead nor follow now. Its log is open. */
+  readonly standsAside: (partition: Partition, state: PartitionState) => boolean;
   /** Stores the start of a log durably. */
   readonly storeLogStart: (log: PartitionLog) => Promise<Failure | undefined>;
   /** Sends a change of the in-sync replicas. {@link Partition.isrAnswered} gets the result. */
@@ -118,7 +120,6 @@ export class Partition {
   readonly #environment: PartitionEnvironment;
   #config: TopicSettings;
   #log: PartitionLog | undefined;
-  /** The latest state from the metadata. */
   #state: PartitionState | undefined;
   /** Why the partition can't be used; undefined while it can. */
   #offline: Failure | undefined;
@@ -161,6 +162,11 @@ export class Partition {
   /** Whether the partition can't be used until this broker is restarted. */
   get isOffline(): boolean {
     return this.#offline !== undefined || this.#log?.failure !== undefined;
+  }
+
+  /** The latest state from the metadata. */
+  get state(): PartitionState | undefined {
+    return this.#state;
   }
 
   get leaderEpoch(): LeaderEpoch {
@@ -235,6 +241,11 @@ export class Partition {
     this.#proposeIsr(this.#leadership.expand(moment));
   }
 
+  /** To be called when the replica has begun or ended to stand aside (`disputes.ts`). */
+  reviewRole(): void {
+    this.#takeRole();
+  }
+
   /** Begins the role that the metadata has for this broker, if possible. @returns whether it is a new role */
   #takeRole(): boolean {
     const before = this.#role;
@@ -257,6 +268,8 @@ export class Partition {
   #dueRole(): Role {
     if (this.#offline !== undefined || this.#log === undefined || this.#state === undefined) return NONE;
     const { leader, leaderEpoch: epoch } = this.#state;
+    if (this.#environment.standsAside(this, this.#state))
+      return { kind: 'following', leader: NO_NODE, epoch };
     if (leader === this.#environment.nodeId) return { kind: 'leading', epoch };
     return { kind: 'following', leader, epoch };
   }
@@ -490,7 +503,10 @@ export class Partition {
   /** Deletes the committed records below `offset` durably, as the leader. */
   async startAt(offset: Offset): Promise<Failure | undefined> {
     const log = this.leaderLog();
-    return failed(log) ? log : (log.incrementLogStartOffset(offset) ?? (await this.#storeLogStart(log)));
+    return failed(log)
+      ? log
+      : (log.incrementLogStartOffset(offset, 'the start of the imported log') ??
+          (await this.storeLogStart(log)));
   }
 
   /** Says that too few replicas have room on their disks for new records; undefined if enough have. */
@@ -667,13 +683,13 @@ export class Partition {
   async #beginWith(role: Role, fetched: FetchedRecords): Promise<Failure | undefined> {
     const records = fetched.isLent === true ? Buffer.from(fetched.records) : fetched.records;
     const { leaderEpoch } = this;
-    const failure = await this.#truncate(role, log => log.beginWith(records, { leaderEpoch }));
+    const failure = await this.truncate(role, log => log.beginWith(records, { leaderEpoch }));
     if (failure !== undefined) return failure;
     const log = this.followedLog(role);
     if (failed(log)) return log;
     // The log now starts inside its first batch, so its start has to be stored. Before, it followed from the files.
     const appended = await this.#append(log, { ...fetched, records: NO_RECORDS });
-    return appended ?? (await this.#storeLogStart(log));
+    return appended ?? (await this.storeLogStart(log));
   }
 
   #append(
@@ -704,8 +720,8 @@ export class Partition {
       this.#notify('committed');
     }
     if (logStartOffset <= log.logStartOffset) return undefined;
-    const failure = log.incrementLogStartOffset(logStartOffset);
-    if (failure === undefined) return this.#storeLogStart(log);
+    const failure = log.incrementLogStartOffset(logStartOffset, 'the start of the copied log');
+    if (failure === undefined) return this.storeLogStart(log);
     return failure.code === Errors.OFFSET_OUT_OF_RANGE ? undefined : failure;
   }
 
@@ -718,51 +734,32 @@ export class Partition {
    * Stores the new log start before the next fetch reports it: the leader then counts the records as deleted, so they
    * must not come back if this broker leads next.
    */
-  async #storeLogStart(log: PartitionLog): Promise<Failure | undefined> {
+  async storeLogStart(log: PartitionLog): Promise<Failure | undefined> {
     // If the start were stored before the batch that it lies in, a crash could lose that batch.
     return (await log.awaitDurable(log.endOffset)) ?? (await this.#environment.storeLogStart(log));
   }
 
   /**
-   * Removes a follower's records from `offset` on. Only an unclean election can take committed records back, and it
-   * leaves no follower in sync.
+   * Removes a follower's records from `offset` on. An in-sync follower never gives up committed records: it objects, or
+   * stops its node while older nodes would not hear that.
    */
-  truncateTo(role: Role, offset: Offset): Promise<Failure | undefined> {
-    return this.#truncate(role, log => {
+  truncateTo(role: Role, offset: Offset, keeper?: BranchKeeper): Promise<Failure | undefined> {
+    return this.truncate(role, log => {
       const isInSync = this.isr.includes(this.#environment.nodeId);
       assert(
-        offset >= log.highWatermark || !isInSync || !this.#isHighWatermarkCertain,
+        offset >= log.highWatermark ||
+          !isInSync ||
+          !this.#isHighWatermarkCertain ||
+          this.#environment.cluster.hearsObjections(),
         `${this.name} would lose the committed offsets ${offset} to ${log.highWatermark - 1n} without an unclean ` +
           `election, because its leader, broker ${this.leader}, lacks them. Copy ${log.directory} before this node starts again.`,
       );
-      return log.truncateTo(offset);
+      return log.truncateTo(offset, keeper);
     });
-  }
-
-  /** Deletes all records of a follower and continues at the start of the leader's log, which has only later ones. */
-  startOverAt(role: Role, offset: Offset): Promise<Failure | undefined> {
-    return this.#truncate(role, log => {
-      assert(
-        offset >= log.endOffset,
-        `${this.name} starts over at offset ${offset}, before its end ${log.endOffset}`,
-      );
-      return log.truncateFullyAndStartAt(offset);
-    });
-  }
-
-  /** Deletes all records of a follower that has missed expired tombstones or markers, to copy the leader's log again. */
-  copyAgain(role: Role, leaderStart: Offset): Promise<Failure | undefined> {
-    return this.#truncate(role, log => log.truncateFullyAndStartAt(leaderStart));
-  }
-
-  /** Deletes all records of a follower, and continues after those that the leader has moved to tiered storage. */
-  async startAfterTier(role: Role, start: LocalStart, leaderStart: Offset): Promise<Failure | undefined> {
-    const failure = await this.#truncate(role, log => log.tiering.startAfter(start, leaderStart));
-    return failure ?? (await this.#storeLogStart(this.#log!));
   }
 
   /** Runs a task that truncates a follower's log. @returns the result of the task */
-  async #truncate(
+  async truncate(
     role: Role,
     task: (log: PartitionLog) => Promise<Failure | undefined>,
   ): Promise<Failure | undefined> {

@@ -86,7 +86,7 @@ export class PartitionCoordinatorLog {
 
   deleteBefore(index: PartitionIndex, offset: Offset): Failure | undefined {
     const log = this.#leaderLog(index);
-    return failed(log) ? log : log.incrementLogStartOffset(offset);
+    return failed(log) ? log : log.incrementLogStartOffset(offset, 'a snapshot');
   }
 
   maxBatchBytes(index: PartitionIndex): number {

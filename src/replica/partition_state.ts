@@ -14,6 +14,10 @@ export interface PartitionState {
   readonly directories?: readonly Uuid[];
   /** In-sync replicas. */
   readonly isr: readonly NodeId[];
+  /** Eligible leader replicas. */
+  readonly elr?: readonly NodeId[];
+  /** No committed records were given up after this leader epoch began. */
+  readonly cleanSinceEpoch?: LeaderEpoch;
 }
 
 /** Asserts that leader epochs only rise, and that each has one leader. */

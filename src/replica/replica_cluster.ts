@@ -18,6 +18,8 @@ export interface ReplicaCluster {
   isAlive(id: NodeId): boolean;
   /** Whether the broker's registration shows a release with tiered storage. */
   supportsTier(id: NodeId): boolean;
+  /** Whether all nodes take part in settling an objection to a leader's log. */
+  hearsObjections(): boolean;
   /** The address for other brokers; undefined when it is unknown. */
   endpoint(id: NodeId): Endpoint | undefined;
   /** The broker's rack; null when it has none. */

@@ -4,13 +4,14 @@ import type { BufferPool } from '../model/buffer_pool.ts';
 import { type ErrorCode, Errors, errorText } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asOffset, type BrokerEpoch, type NodeId, type Offset } from '../model/ids.ts';
-import type { Clock, Logger, Timer } from '../model/ports.ts';
+import type { Clock, Timer } from '../model/ports.ts';
 import { isInternalTopic } from '../model/topic_name.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
 import type { MessageOf } from '../protocol/schema.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import { FetchWarnings } from './fetch_warnings.ts';
+import type { RecordGuardians } from './followed_partition.ts';
 import { type FetchPosition, FollowedPartition, isSamePosition } from './followed_partition.ts';
 import { FollowerSession } from './follower_session.ts';
 import type { Partition } from './partition.ts';
@@ -19,7 +20,7 @@ import type { ReplicationThrottle } from './replication_throttle.ts';
 import { startAfterTier } from './start_after_tier.ts';
 import type { TopicStatistics } from './topic_statistics.ts';
 
-export interface ReplicaFetcherOptions {
+export interface ReplicaFetcherOptions extends RecordGuardians {
   readonly nodeId: NodeId;
   /** The epoch of this broker's registration; -1 while it has none. */
   readonly brokerEpoch: () => BrokerEpoch;
@@ -32,7 +33,6 @@ export interface ReplicaFetcherOptions {
   /** The memory of the large responses of {@link peers}. It is used again when their records are appended. */
   readonly buffers: BufferPool | undefined;
   readonly clock: Clock;
-  readonly logger: Logger;
   readonly settings: () => BrokerSettings;
   readonly throttle: ReplicationThrottle;
   readonly topicStatistics: TopicStatistics;
@@ -120,7 +120,7 @@ export class ReplicaFetcher {
   /** Starts to fetch the partition in its current role, from the end of its log. */
   add(partition: Partition): void {
     this.remove(partition);
-    const followed = new FollowedPartition(partition);
+    const followed = new FollowedPartition(partition, this.#options);
     this.#followed.set(partition, followed);
     const before = this.#removed.get(partition);
     if (before !== undefined) {
@@ -466,6 +466,7 @@ export class ReplicaFetcher {
     }
     followed.errors = 0;
     followed.offsetSearches = 0;
+    this.#options.disputes.settled(partition);
     const { throttle, nodeId, topicStatistics } = this.#options;
     if (records.length > 0) topicStatistics.add(partition.topic, 'replicationBytesIn', records.length);
     if (throttle.isLimited && throttle.concerns(partition, nodeId)) throttle.record(records.length);
@@ -485,7 +486,7 @@ export class ReplicaFetcher {
    * @returns whether the records have to be fetched again
    */
   #handleExpired(followed: FollowedPartition, { expired, logStartOffset }: PartitionData): boolean {
-    const { guard, log, partition, role } = followed;
+    const { guard, log, partition } = followed;
     const endOffset = asOffset(expired.endOffset);
     const step = guard.check(log, { endOffset, count: expired.count });
     if (step === 'inherit') {
@@ -495,7 +496,7 @@ export class ReplicaFetcher {
         'A follower copies its log again, because tombstones or markers that it lacks have expired: see delete.retention.ms',
         { partition: partition.name, endOffset: log.endOffset, expiredBelow: endOffset },
       );
-      this.#busy(followed, partition.copyAgain(role, asOffset(logStartOffset)));
+      this.#busy(followed, followed.copyAgain(asOffset(logStartOffset)));
     }
     return step !== 'append';
   }
@@ -513,7 +514,7 @@ export class ReplicaFetcher {
     const { log, partition } = followed;
     const end = followed.endBeforeDivergence(divergence);
     // After a restart the logs often differ only in a leader epoch without records.
-    if (end < log.endOffset) {
+    if (end < log.endOffset && end >= log.highWatermark) {
       this.#options.logger.info('Removing records of a follower that its leader does not have', {
         partition: partition.name,
         records: log.endOffset - end,
@@ -553,13 +554,10 @@ export class ReplicaFetcher {
     if (failed(latest)) return latest;
     const facts = { partition: partition.name, endOffset: log.endOffset, highWatermark: log.highWatermark };
     if (latest < log.endOffset) {
-      this.#options.logger.warn(
-        'The log of the leader is shorter than the log of this follower: truncating it',
-        {
-          ...facts,
-          latest,
-        },
-      );
+      this.#options.logger.warn('The log of the leader is shorter than the log of this follower', {
+        ...facts,
+        latest,
+      });
       return await followed.truncateTo(latest);
     }
     const earliest = await this.#leaderOffset(followed, EARLIEST_TIMESTAMP);

@@ -8,6 +8,7 @@ import type { BatchThread } from '../records/batch_thread.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
 import { Admission } from './admission.ts';
+import { Disputes } from './disputes.ts';
 import { FollowerWaits } from './follower_waits.ts';
 import { type AlterPartitionPort, IsrChangeSender } from './isr_change_sender.ts';
 import type { LogIdentity, LogStore } from './log_store.ts';
@@ -36,6 +37,8 @@ export interface ReplicaManagerOptions {
   /** The silence after which this broker may be replaced; by default `broker.session.timeout.ms`. */
   readonly sessionTimeoutMs?: () => number;
   readonly alterPartition: AlterPartitionPort;
+  /** Called when the controller has to learn of a dispute. */
+  readonly disputed?: () => void;
   /** Called when the log of a replica is open. */
   readonly opened: (partition: Partition) => void;
   /** Called when this broker starts or stops leading a partition, or leads it in a new epoch. */
@@ -62,6 +65,7 @@ export class ReplicaManager {
   /** Limits the rate at which this broker sends records to throttled replicas. */
   readonly leaderThrottle: ReplicationThrottle;
   readonly admission: Admission;
+  readonly disputes: Disputes;
   readonly topicStatistics = new TopicStatistics();
   /** By topic name, then index. */
   readonly #topics = new Map<string, Map<PartitionIndex, Partition>>();
@@ -87,8 +91,10 @@ export class ReplicaManager {
     this.admission = new Admission(clock, cluster);
     this.leaderThrottle = new ReplicationThrottle({ clock, settings, side: 'leader' });
     this.#isrChangeSender = new IsrChangeSender(options);
+    this.disputes = new Disputes({ ...options, changed: () => options.disputed?.() });
     this.#fetchers = new ReplicaFetchers({
       ...options,
+      disputes: this.disputes,
       throttle: new ReplicationThrottle({ clock, settings, side: 'follower' }),
       topicStatistics: this.topicStatistics,
     });
@@ -102,6 +108,7 @@ export class ReplicaManager {
       sessionTimeoutMs: options.sessionTimeoutMs ?? (() => settings().brokerSessionTimeoutMs),
       isControllerSilent: options.isControllerSilent,
       roleChanged: (partition, before) => this.#roleChanged(partition, before),
+      standsAside: (partition, state) => this.disputes.standsAside(partition, state),
       storeLogStart: log => options.logs.storeLogStart(log),
       changeIsr: (partition, change) => this.#isrChangeSender.submit(partition, change),
     };
@@ -109,8 +116,10 @@ export class ReplicaManager {
   }
 
   #roleChanged(partition: Partition, before: Role): void {
-    if (partition.isLeader) this.#led.add(partition);
-    else this.#led.delete(partition);
+    if (partition.isLeader) {
+      this.#led.add(partition);
+      this.disputes.settled(partition);
+    } else this.#led.delete(partition);
     if (partition.role.kind === 'following' || before.kind === 'following') {
       this.#fetchers.roleChanged(partition);
     }

@@ -27,7 +27,7 @@ export async function startAfterTier(
   followed: FollowedPartition,
   leader: Leader,
 ): Promise<Failure | undefined> {
-  const { log, partition, role } = followed;
+  const { log } = followed;
   const { remote } = log.tiering;
   if (remote === undefined) return cannot('tiered storage is off at this broker');
   const isEmpty = log.localLogStartOffset === log.endOffset;
@@ -50,7 +50,7 @@ export async function startAfterTier(
     if (failed(end)) return end;
     if (end < start.offset) continue;
     const state = await start.load();
-    return failed(state) ? state : partition.startAfterTier(role, state, logStartOffset);
+    return failed(state) ? state : followed.startAfterTier(state, logStartOffset);
   }
   return cannot(`no remote segment of its log reaches offset ${wanted}`);
 }

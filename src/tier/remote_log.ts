@@ -52,7 +52,6 @@ export class RemoteLog implements RemotePart {
   readonly #log: PartitionLog;
   #extents: { readonly key: string; readonly value: Extents } | undefined;
   #failedRead: { readonly message: string; readonly atMs: number } | undefined;
-  #released = { offset: asOffset(0n), truncationCount: 0 };
   work: RemoteStatus['work'] = { pendingBytes: 0, pendingSegments: 0, problem: undefined };
 
   constructor(shared: ReadParts, log: PartitionLog) {
@@ -116,16 +115,6 @@ export class RemoteLog implements RemotePart {
       work: this.work,
       readProblem: isRecent ? this.#failedRead!.message : undefined,
     };
-  }
-
-  /** Lets the log delete its local copies below `offset`, unless it is truncated first. */
-  release(offset: Offset): void {
-    this.#released = { offset, truncationCount: this.#log.truncationCount };
-  }
-
-  get releasedOffset(): Offset {
-    const { offset, truncationCount } = this.#released;
-    return truncationCount === this.#log.truncationCount ? offset : asOffset(0n);
   }
 
   get fetchWaitMs(): number {

@@ -2,7 +2,7 @@ import type { PartitionLog } from '../log/partition_log.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
-import type { NodeId, Offset } from '../model/ids.ts';
+import type { NodeId } from '../model/ids.ts';
 import type { ObjectStore } from '../model/object_store.ts';
 import type { Clock, Logger, Random } from '../model/ports.ts';
 import type { Endpoint, PeerSender } from '../peers/peer_sender.ts';
@@ -24,9 +24,6 @@ export interface TierParts {
   readonly caughtUp: () => Promise<boolean>;
   readonly createCatalogTopic: () => Promise<unknown>;
   readonly storeLogStart: (log: PartitionLog) => Promise<Failure | undefined>;
-  readonly deleteOldSegments: (log: PartitionLog) => Promise<unknown>;
-  /** Tells the trash that retention is about to raise the log start. */
-  readonly beforeExpiry: (log: PartitionLog, offset: Offset) => void;
   /** Whether a cut of the log is on its way to the catalog of the trash. */
   readonly isCutPending: (log: PartitionLog) => boolean;
   readonly isStopped: () => boolean;

@@ -1,5 +1,7 @@
 import type { DiskThrottle } from '../log/directories/disk_throttle.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
+import type { TierView } from '../log/retention/holds.ts';
+import { isExpired } from '../log/retention/retention_plan.ts';
 import type { TaskSlots } from '../log/task_slots.ts';
 import type { LocalSegment } from '../log/tiering/log_tiering.ts';
 import { isRestorable } from '../metadata/image/trash_image.ts';
@@ -14,7 +16,7 @@ import { SegmentUpload, type UploadPlan } from './objects/segment_upload.ts';
 import { type ReadParts, RemoteLog } from './remote_log.ts';
 import { deleteObjects, deleteSegments } from './segment_deletion.ts';
 import { unavailable } from './tier_parts.ts';
-import { dueEnd, expiredEnd, isExpired, localLimits, wholeLog } from './tier_retention.ts';
+import { dueEnd, localLimits, remoteSegments } from './tier_retention.ts';
 
 /** Uploads that have not caught up for this long are a problem, even if none fails. */
 const MAX_BEHIND_MS = 30 * 60_000;
@@ -139,12 +141,10 @@ export class TieredReplica {
     const log = this.#log;
     await pacer.turn();
     await this.#forgetDeletedTier();
-    const { truncationCount } = log;
-    const local = await log.tiering.localSegments();
-    if (failed(local) || !this.#isOpen || log.truncationCount !== truncationCount) return undefined;
-    if (this.#leads) this.#raiseStart(local, parts.clock.trustedNowMs());
-    void this.#run('release', () => this.#release(local));
-    if (this.#shared.mayExpire()) await parts.deleteOldSegments(log);
+    if (!this.#isOpen) return undefined;
+    if (this.#leads) log.incrementLogStartOffset(this.#firstAvailable(), 'deleted remote segments');
+    if (this.#shared.mayExpire()) await log.deleteOldSegments(this.#view({ mayExpire: true }));
+    void this.#run('release', () => this.#release());
     // The start of a tiered log does not follow from its files.
     const start = log.logStartOffset;
     if (start === this.#storedStart || !this.#isOpen) return undefined;
@@ -158,24 +158,24 @@ export class TieredReplica {
     const log = this.#log;
     const isDue = () => this.#isOpen && this.#isSwitchedOff && log.logStartOffset < log.localLogStartOffset;
     if (isDue() && (await this.#shared.parts.caughtUp()) && isDue())
-      log.incrementLogStartOffset(log.localLogStartOffset);
+      log.incrementLogStartOffset(log.localLogStartOffset, 'tiered storage is switched off');
   }
 
-  #raiseStart(local: readonly LocalSegment[], nowMs: number | undefined): void {
+  /** The facts for the log's retention. They hold until the log is truncated. */
+  #view({ mayExpire = false, needsRoom = false, storedEnd = asOffset(0n) }): TierView {
     const log = this.#log;
-    const { config } = this.#partition;
-    log.incrementLogStartOffset(this.#firstAvailable());
-    if (!config.cleanupPolicy.delete || this.#isSwitchedOff || !this.#shared.mayExpire()) return;
-    const segments = wholeLog(
-      this.#remote.extents.from(log.logStartOffset),
-      local,
-      log.segments[0]!.baseOffset,
-    );
-    const expired = minOffset(expiredEnd(segments, config, nowMs), log.retentionLimit);
-    const start = segments.findLast(({ endOffset }) => endOffset <= expired)?.endOffset;
-    if (start === undefined || start <= log.logStartOffset) return;
-    this.#shared.parts.beforeExpiry(log, start);
-    log.incrementLogStartOffset(start);
+    const { truncationCount } = log;
+    const isCurrent = () => this.#isOpen && log.truncationCount === truncationCount;
+    const mayRelease = () =>
+      isCurrent() && this.#partition.config.remoteStorageEnable && !log.tiering.lacksProducers;
+    return {
+      remote: () =>
+        remoteSegments(this.#remote.extents.from(log.logStartOffset), log.segments[0]!.baseOffset),
+      localLimits: needsRoom ? { retentionMs: -1, retentionBytes: 0 } : localLimits(this.#partition.config),
+      mayExpire: () => mayExpire && isCurrent() && this.#leads,
+      storedEnd: () => (mayRelease() ? storedEnd : asOffset(0n)),
+      needsRoom,
+    };
   }
 
   /** An earlier leader may have raised the start while this replica was down. Missing entries alone don't prove that. */
@@ -192,22 +192,9 @@ export class TieredReplica {
       .reduce(minOffset, minOffset(localLogStartOffset, proven));
   }
 
-  /** The end of the local segments that may be deleted, if the store has them. */
-  #releasableEnd(local: readonly LocalSegment[]): Offset {
-    const log = this.#log;
-    const { config } = this.#partition;
-    const expired = expiredEnd(local, localLimits(config), this.#shared.parts.clock.trustedNowMs());
-    // Only a closed segment can be copied and deleted.
-    if (expired === log.endOffset && !config.remoteLogCopyDisable) log.roll();
-    // A backup should not depend on the store of the tier.
-    const unwanted = this.needsRoom ? log.endOffset : minOffset(expired, log.retentionLimit);
-    const limit = minOffset(unwanted, this.#tieredEnd);
-    return log.segments.findLast(({ baseOffset }) => baseOffset <= limit)?.baseOffset ?? asOffset(0n);
-  }
-
   /** The catalog is not enough: this broker may have another store than the leader, or the store may have lost objects. */
-  async #release(local: readonly LocalSegment[]): Result {
-    const { parts, reviewSlots } = this.#shared;
+  async #release(): Result {
+    const { reviewSlots } = this.#shared;
     const log = this.#log;
     const { localLogStartOffset, truncationCount } = log;
     const isCurrent = () =>
@@ -217,9 +204,14 @@ export class TieredReplica {
       const state = await this.#remote.producersAt(localLogStartOffset);
       return failed(state) ? state : log.tiering.restoreProducers(state, truncationCount);
     }
-    let end = this.#releasableEnd(local);
     const { needsRoom } = this;
     this.needsRoom = false;
+    const plan = await log.planRetention(this.#view({ needsRoom, storedEnd: this.#tieredEnd }));
+    if (failed(plan) || !isCurrent()) return undefined;
+    // Only a closed segment can be copied and deleted.
+    if (plan.unwantedEnd === log.endOffset && !needsRoom && !this.#partition.config.remoteLogCopyDisable)
+      log.roll();
+    let end = plan.releasedEnd;
     let failure: Failure | undefined;
     for (const { segment, startOffset } of this.#remote.extents.from(localLogStartOffset)) {
       if (maxOffset(startOffset, localLogStartOffset) >= end || !isCurrent()) break;
@@ -227,10 +219,8 @@ export class TieredReplica {
       if (failure !== undefined) end = startOffset;
     }
     await reviewSlots.run(async () => {
-      if (!isCurrent() || log.tiering.lacksProducers) return;
-      this.#remote.release(end);
-      if (end > localLogStartOffset) await parts.deleteOldSegments(log);
-      this.#remote.release(asOffset(0n));
+      if (!isCurrent()) return;
+      if (end > localLogStartOffset) await log.deleteOldSegments(this.#view({ needsRoom, storedEnd: end }));
       if (needsRoom && this.#isOpen) log.removeDeletedFiles();
     });
     return (
@@ -279,7 +269,10 @@ export class TieredReplica {
     const hasHole = (log.damage.placeFrom(startOffset)?.hole.offset ?? next.endOffset) < next.endOffset;
     if (log.damage.isWaiting || (hasHole && partition.isr.length < partition.replicas.length))
       return unavailable('The log has damaged records, and waits for another replica to repair them');
-    return await this.#makePlan(startOffset, next);
+    // The remote segment expires by this time.
+    const latestMs = await log.tiering.confirmedLatestMs(startOffset);
+    if (latestMs === undefined || failed(latestMs)) return latestMs;
+    return await this.#makePlan(startOffset, { ...next, latestMs });
   }
 
   async #makePlan(

@@ -10,7 +10,9 @@ import {
   type TrashEntry,
   type TrashImage,
 } from '../metadata/image/trash_image.ts';
+import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
+import type { LeaderEpoch } from '../model/ids.ts';
 import {
   asLeaderEpoch,
   asPartitionIndex,
@@ -29,6 +31,13 @@ import type { TrashParts } from './trash_parts.ts';
 
 /** The changes within this time share a review. */
 const REVIEW_DELAY_MS = 100;
+
+/** The answers of an older controller to a call that it does not know. */
+const UNKNOWN_CALL: ReadonlySet<number> = new Set([
+  Errors.UNSUPPORTED_VERSION,
+  Errors.RESOURCE_NOT_FOUND,
+  Errors.INVALID_REQUEST,
+]);
 
 /** Makes the trash on this broker's disks follow the catalog in the metadata. */
 export class TrashKeeper implements TrashPolicy {
@@ -100,6 +109,19 @@ export class TrashKeeper implements TrashPolicy {
     const entryId = this.#catalog.overlapping(cut).findLast(isRestorable)?.id;
     if (entryId === undefined && !this.#cuts.isPending(cut)) return undefined;
     return { entryId: entryId ?? ZERO_UUID, isNewCut: false };
+  }
+
+  async listBranch({ partition: index, topicId }: PartitionLog): ReturnType<TrashPolicy['listBranch']> {
+    const { askController, caughtUp, image, nodeId: brokerId } = this.#parts;
+    const partition = topicId && image().topics.byId(topicId)?.partitions[index];
+    if (topicId === undefined || partition === undefined) return undefined;
+    const entryId = branchId(topicId, index, partition.cleanSinceEpoch);
+    const cuts = [{ topicId, index, cutStart: 0n, cutEnd: 0n }];
+    const answer = await askController({ operation: 'branch', entryId, brokerId, cuts });
+    if (failed(answer)) return UNKNOWN_CALL.has(answer.code) ? undefined : answer;
+    await caughtUp();
+    const entry = this.#catalog.byId(entryId);
+    return entry?.state === 'kept' ? { entryId, name: entry.topic } : undefined;
   }
 
   filled(): void {
@@ -187,4 +209,12 @@ export class TrashKeeper implements TrashPolicy {
       return entries.some(isRestorable) || (entries.length === 0 && owner?.kind === 'lowered');
     });
   }
+}
+
+/** The id of the branch that a partition gave up in a leader epoch. It is the same at all replicas. */
+function branchId(topicId: Uuid, index: PartitionIndex, epoch: LeaderEpoch): Uuid {
+  const bytes = Buffer.from(topicId, 'base64url');
+  bytes.writeInt32BE(bytes.readInt32BE(8) ^ (index + 1), 8);
+  bytes.writeInt32BE(bytes.readInt32BE(12) ^ epoch, 12);
+  return asUuid(bytes.toString('base64url'));
 }

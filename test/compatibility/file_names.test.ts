@@ -43,7 +43,7 @@ async function exerciseLogs(seen: Set<string>): Promise<void> {
   }
   await world.time.advance(90_000);
   const trimmed = await world.log();
-  ok(trimmed.incrementLogStartOffset(trimmed.endOffset));
+  ok(trimmed.incrementLogStartOffset(trimmed.endOffset, 'DeleteRecords'));
   ok(await world.run(world.directories.moveLog('events', identityOf().index, '/b')));
   await world.delete({ index: 1 });
   await world.time.advance(1_000);

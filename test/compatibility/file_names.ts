@@ -7,8 +7,11 @@
 export const NAMES = [
   '.lock',
   '.kafka_cleanshutdown',
+  '.inventory',
+  '.inventory-generation',
   '.last-change',
   '.reserve',
+  '.scrub',
   '.trusted-time',
   'meta.properties',
   'cleaner-offset-checkpoint',

@@ -231,7 +231,7 @@ class CrashRun {
   }
 
   startLater(): void {
-    this.good(this.log.incrementLogStartOffset(this.log.highWatermark));
+    this.good(this.log.incrementLogStartOffset(this.log.highWatermark, 'DeleteRecords'));
     this.logStart = maxOffset(this.logStart, this.log.logStartOffset);
   }
 

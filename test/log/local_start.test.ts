@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RemotePart } from '../../src/log/tiering/remote_part.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { asLeaderEpoch, asOffset } from '../../src/model/ids.ts';
 import { append, batchOf, from, LogWorld, ok, refused } from '../support/log_world.ts';
@@ -17,8 +16,14 @@ async function tiered(world: LogWorld) {
   }
   log.setHighWatermark(log.endOffset);
   assert.equal(ok(await world.run(log.deleteOldSegments())), 0, 'nothing is in the tier yet');
-  log.tiering.remote = { releasedOffset: asOffset(7n) } as RemotePart;
-  assert.equal(ok(await world.run(log.deleteOldSegments())), 2);
+  const tier = {
+    remote: () => [],
+    localLimits: { retentionMs: -1, retentionBytes: 0 },
+    mayExpire: () => false,
+    storedEnd: () => asOffset(7n),
+    needsRoom: false,
+  };
+  assert.equal(ok(await world.run(log.deleteOldSegments(tier))), 2);
   return log;
 }
 

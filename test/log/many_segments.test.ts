@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { TRANSACTION_INDEX_ENTRY_BYTES } from '../../src/log/indexes/abort_digest.ts';
 import { PAGE_ENTRIES } from '../../src/log/indexes/index_pages.ts';
-import { TRANSACTION_INDEX_ENTRY_BYTES } from '../../src/log/indexes/transaction_index.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { Segment } from '../../src/log/segments/segment.ts';
 import { Errors } from '../../src/model/error_codes.ts';
@@ -88,7 +88,7 @@ test('lookups agree with a model through rolls, truncations, deletions and resta
     } else if (choice === 11) {
       first = Math.min(pairs.length - 1, first + below(6));
       log.setHighWatermark(at(2 * first));
-      ok(log.incrementLogStartOffset(at(2 * first)));
+      ok(log.incrementLogStartOffset(at(2 * first), 'DeleteRecords'));
       if (below(2) === 0) ok(await world.run(log.deleteOldSegments()));
     }
     const start = first + below(pairs.length - first);

@@ -90,15 +90,15 @@ test('records can be deleted up to the high watermark, and the next run deletes 
   const world = new LogWorld();
   const log = await filled(world, 12);
   log.updateConfig({ ...log.config, cleanupPolicy: { compact: true, delete: false } });
-  assert.equal(log.incrementLogStartOffset(asOffset(7n)), undefined);
-  assert.equal(log.incrementLogStartOffset(asOffset(5n)), undefined);
+  assert.equal(log.incrementLogStartOffset(asOffset(7n), 'DeleteRecords'), undefined);
+  assert.equal(log.incrementLogStartOffset(asOffset(5n), 'DeleteRecords'), undefined);
   assert.equal(log.logStartOffset, 7n);
   const below = refused(log.read(asOffset(6n), { maxBytes: 1000, upTo: log.endOffset, minOneBatch: true }));
   assert.equal(ERROR_NAMES.get(below.code), 'OFFSET_OUT_OF_RANGE');
   assert.equal((await world.batches(log)).length, 5);
   assert.equal(await remove(world, log), 2);
   assert.equal(log.segmentCount, 2);
-  const above = refused(log.incrementLogStartOffset(asOffset(13n)));
+  const above = refused(log.incrementLogStartOffset(asOffset(13n), 'DeleteRecords'));
   assert.equal(ERROR_NAMES.get(above.code), 'OFFSET_OUT_OF_RANGE');
   assert.deepEqual(
     log.leaderEpochs.map(entry => entry.startOffset),

@@ -29,7 +29,7 @@ test('a timestamp lookup finds the first record that is not earlier, with any co
         }
         log.setHighWatermark(log.endOffset);
         const start = BigInt(Math.min(logStart, records.length - 1));
-        ok(log.incrementLogStartOffset(asOffset(start)));
+        ok(log.incrementLogStartOffset(asOffset(start), 'DeleteRecords'));
         if (isReopened) log = await world.reopen(log, { config, logStartOffset: asOffset(start) });
         for (let probe = -30; probe < batches.length * 20 + 70; probe += 7) {
           const wanted = NOW - 100_000n + BigInt(probe);

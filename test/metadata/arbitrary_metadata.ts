@@ -161,7 +161,12 @@ export const metadataRecords: fc.Arbitrary<MetadataRecord[]> = fc
     ...parts.topics.flatMap(({ partitions, ...value }) => [
       metadataRecord('TopicRecord', 0, value),
       ...partitions.map((fields, partitionId) =>
-        metadataRecord('PartitionRecord', 2, { partitionId, topicId: value.topicId, ...fields }),
+        metadataRecord('PartitionRecord', 2, {
+          partitionId,
+          topicId: value.topicId,
+          cleanSinceEpoch: -1,
+          ...fields,
+        }),
       ),
     ]),
     ...parts.configs,

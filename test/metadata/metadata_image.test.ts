@@ -85,6 +85,7 @@ function topicRecords(): MetadataRecord[] {
     metadataRecord('FeatureLevelRecord', 0, { name: 'metadata.version', featureLevel: 30 }),
     metadataRecord('TopicRecord', 0, { name: 'a.b', topicId: TOPIC }),
     metadataRecord('PartitionRecord', 2, {
+      cleanSinceEpoch: -1,
       partitionId: 0,
       topicId: TOPIC,
       replicas: [1, 2, 3],

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertOffsetOrder } from '../../src/log/offset_order.ts';
 import { asLeaderEpoch, asNodeId, asOffset } from '../../src/model/ids.ts';
+import type { RecordGuardians } from '../../src/replica/followed_partition.ts';
+import { FollowedPartition } from '../../src/replica/followed_partition.ts';
 import { ok } from '../support/log_world.ts';
 import { NODE, PartitionWorld, producerBatch, stateOf } from '../support/partition_world.ts';
 
@@ -50,7 +52,10 @@ test('a follower truncates committed records after an unclean election', async (
 
 test('a follower does not start over inside its log, and a leader truncates nothing', async () => {
   const { partition } = await follower();
-  await assert.rejects(partition.startOverAt(partition.role, asOffset(1n)), /before its end 4/);
+  await assert.rejects(
+    new FollowedPartition(partition, {} as RecordGuardians).startOverAt(asOffset(1n)),
+    /before its end 4/,
+  );
   const leader = await new PartitionWorld().leading();
   await assert.rejects(leader.truncateTo(leader.role, asOffset(0n)), /truncated by its leader/);
 });

@@ -208,7 +208,7 @@ test('a deletion of records is acknowledged when all replicas have deleted them'
   await world.until(() => sent.every(acknowledged), 'acknowledged');
   await world.time.advance(5_000);
   const log = world.machine(1).log();
-  assert.equal(log.incrementLogStartOffset(7n as never), undefined);
+  assert.equal(log.incrementLogStartOffset(7n as never, 'DeleteRecords'), undefined);
   let isDone = false;
   world
     .machine(1)
@@ -231,7 +231,7 @@ test('the log of a new replica starts where the log of its leader starts', async
     world
       .machine(1)
       .log()
-      .incrementLogStartOffset(6n as never),
+      .incrementLogStartOffset(6n as never, 'DeleteRecords'),
     undefined,
   );
   await world.time.run(world.machine(3).start());

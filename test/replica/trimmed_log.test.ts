@@ -119,7 +119,7 @@ test('a new replica finds a valid offset although the start of the log moves fas
   await world.time.advance(50);
   world.reassign([2, 3, 4]);
   for (let offset = 40n; offset < 500n; offset++) {
-    assert.equal(leader.log().incrementLogStartOffset(asOffset(offset)), undefined);
+    assert.equal(leader.log().incrementLogStartOffset(asOffset(offset), 'DeleteRecords'), undefined);
     await world.time.advance(0.5);
   }
   await world.until(inSync(world, 4), 'it is in sync', 5_000);

@@ -1,9 +1,12 @@
 import { type CloseReport, LogDirectories } from '../../src/log/directories/log_directories.ts';
 import type { LogIdentity } from '../../src/log/directories/log_placement.ts';
+import type { AssignedTopicId } from '../../src/log/directories/log_table.ts';
+import type { RegisteredProcess } from '../../src/log/inventory/inventory.ts';
 import type { LogConfig } from '../../src/log/log_config.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import type { Failure } from '../../src/model/failure.ts';
 import { asBrokerEpoch, asOffset, asPartitionIndex, asUuid } from '../../src/model/ids.ts';
+import { randomUuid, ZERO_UUID } from '../../src/model/uuid.ts';
 import { type BrokerSettings, resolveBrokerSettings } from '../../src/settings/broker_settings.ts';
 import type { CrashMode } from '../../src/simulation/simulated_file.ts';
 import { DEFAULT_CONFIG, LogWorld, ok, type WorldOptions } from './log_world.ts';
@@ -32,6 +35,9 @@ export class DirectoriesWorld extends LogWorld {
   fatals: Failure[] = [];
   moved: PartitionLog[] = [];
   metadataOffset = asOffset(0n);
+  /** The last registration in the metadata. Without one, no inventory counts. */
+  registered: RegisteredProcess | undefined;
+  #incarnationId = ZERO_UUID;
 
   constructor(properties: Readonly<Record<string, string>> = {}, options: WorldOptions = {}) {
     super(options);
@@ -46,10 +52,13 @@ export class DirectoriesWorld extends LogWorld {
     this.failures = [];
     this.fatals = [];
     this.moved = [];
+    this.#incarnationId = randomUuid(this.services.random);
     const opened = await this.run(
       LogDirectories.open(this.services, {
         settings: this.settings,
         directoryFailed: (directory, failure) => this.failures.push({ directory, failure }),
+        incarnationId: this.#incarnationId,
+        lastRegistered: () => this.registered,
         metadataOffset: () => this.metadataOffset,
         moved: log => this.moved.push(log),
         marked: () => {},
@@ -64,6 +73,16 @@ export class DirectoriesWorld extends LogWorld {
     const directories = ok(await this.tryStart());
     directories.start();
     return directories;
+  }
+
+  /** Registers the running process, as a broker does when it has opened its logs. */
+  async register(assigned: AssignedTopicId = () => TOPIC_ID): Promise<void> {
+    await this.run(this.directories.setAsideStrays(assigned, () => 'fragile'));
+    this.registered = {
+      incarnationId: this.#incarnationId,
+      epoch: asBrokerEpoch((this.registered?.epoch ?? 0n) + 1n),
+    };
+    await this.run(this.directories.registered());
   }
 
   tryLog(
@@ -113,7 +132,7 @@ export class DirectoriesWorld extends LogWorld {
 
   /** The names in a directory, except for the files that every log directory has. */
   list(directory: string): readonly string[] {
-    const everywhere = ['.lock', '.last-change'];
+    const everywhere = ['.lock', '.last-change', '.inventory', '.inventory-generation'];
     return this.disk.list(directory).filter(name => !everywhere.includes(name));
   }
 

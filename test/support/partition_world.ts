@@ -53,6 +53,10 @@ export class FakeCluster implements ReplicaCluster {
     return asBrokerEpoch(this.epochs.get(id) ?? 7n);
   }
 
+  hearsObjections(): boolean {
+    return false;
+  }
+
   supportsTier(): boolean {
     return true;
   }
@@ -113,6 +117,7 @@ export class PartitionWorld extends LogWorld {
       isControllerSilent: () => this.isControllerSilent,
       roleChanged: () => {},
       storeLogStart: async () => undefined,
+      standsAside: () => false,
       changeIsr: (_partition, change) => this.isrChanges.push(change),
     });
   }

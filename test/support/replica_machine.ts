@@ -32,6 +32,7 @@ import {
   type Offset,
   type Uuid,
 } from '../../src/model/ids.ts';
+import { ZERO_UUID } from '../../src/model/uuid.ts';
 import { wait } from '../../src/model/wait.ts';
 import { API_TABLE } from '../../src/node/features/all_features.ts';
 import { PeerClient } from '../../src/peers/peer_client.ts';
@@ -149,6 +150,8 @@ export class ReplicaMachine {
     const directories = await LogDirectories.open(logServices, {
       settings: node,
       directoryFailed: (directory, failure) => this.replicas.directoryFailed(directory, failure),
+      incarnationId: ZERO_UUID,
+      lastRegistered: () => ({ incarnationId: ZERO_UUID, epoch: asBrokerEpoch(-1n) }),
       metadataOffset: () => this.image.lastOffset,
       moved: () => {},
       marked: () => {},

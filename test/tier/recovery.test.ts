@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { acceptLoss, listLosses } from '../../src/client/admin/losses.ts';
 import { deleteTopics } from '../../src/client/admin/topics.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import { readLogs } from '../../src/recovery/read_logs.ts';
@@ -57,6 +58,9 @@ test('a rebuilt catalog keeps its partition count, by which segments are found',
 test('records that the catalog has lost are not skipped', async () => {
   const ruins = await without(`/data/${CATALOG}-0`, `/data/${CATALOG}-1`);
   await ruins.start(1);
+  const client = ruins.connect();
+  for (const loss of ok(await ruins.world.time.run(listLosses(client))))
+    ok(await ruins.world.time.run(acceptLoss(client, loss)));
   await ruins.write('orders', 'later');
   await ruins.until(() => logOf(ruins, 'orders').localLogStartOffset === 2n);
   await ruins.world.time.advance(2_000);

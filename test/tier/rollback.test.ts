@@ -61,7 +61,7 @@ async function raiseLeaderStart(world: TierWorld, { isOlder }: { readonly isOlde
   // A fetch that is waiting still has the earlier settings.
   await world.time.advance(1_000);
   const log = world.replica(2).log!;
-  log.incrementLogStartOffset(log.localLogStartOffset);
+  log.incrementLogStartOffset(log.localLogStartOffset, 'DeleteRecords');
 }
 
 for (const isOlder of [true, false]) {

@@ -1,4 +1,4 @@
-import type { LogHolds } from '../../log/log_types.ts';
+import type { HoldSource } from '../../log/log_types.ts';
 import type { BackupAnswer, BackupRequest, BackupStatus } from '../../messages/backup/backup_calls.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -13,7 +13,7 @@ import { LogCopier } from './log_copier.ts';
 import { StatusKeeper } from './status_keeper.ts';
 
 /** A broker's part in the backup: it answers the coordinator's calls, and may be the coordinator. */
-export class BrokerBackup implements LogHolds {
+export class BrokerBackup implements HoldSource {
   readonly keeper: StatusKeeper;
   uploadedBytes = 0;
   readonly #parts: BackupParts;
@@ -22,6 +22,7 @@ export class BrokerBackup implements LogHolds {
   readonly #savedEnds = new WeakMap<object, Offset>();
   #cut: LocalCut | undefined;
   /** Closes a cut whose coordinator is gone. */
+  readonly name = 'the backup';
   #timer: Timer | undefined;
   /** One copy runs at a time, which bounds the memory when the store hangs. */
   #isCopying = false;

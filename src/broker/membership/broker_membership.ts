@@ -6,6 +6,7 @@ import {
   type BrokerCondition,
   BrokerHeartbeat,
   type BrokerHeartbeatRequest,
+  type BrokerHeartbeatResponse,
   MAX_REPORTED_DAMAGED_LOGS,
 } from '../../messages/63_broker_heartbeat.ts';
 import { FEATURES } from '../../metadata/features.ts';
@@ -43,6 +44,8 @@ interface BrokerMembershipOptions {
   readonly previousBrokerEpoch: () => BrokerEpoch;
   /** The logs that still have all acknowledged records, even after an unclean shutdown. */
   readonly wholeLogs: () => Iterable<Pick<PartitionLog, 'topicId' | 'partition'>>;
+  /** The logs that end before records which were on their disk. */
+  readonly shortLogs: () => Iterable<Pick<PartitionLog, 'topicId' | 'partition'>>;
   /** The last change of each log directory. The controller detects disks that were restored to an earlier state. */
   readonly lastChanges: () => readonly DirectoryChange[];
   /** The end offsets of the logs of these partitions. */
@@ -60,6 +63,9 @@ interface BrokerMembershipOptions {
   /** The evidence from which the controller decides about demotions. */
   readonly condition: () => BrokerCondition;
   readonly damagedLogs: () => BrokerHeartbeatRequest['damagedLogs'];
+  readonly disputes: () => BrokerHeartbeatRequest['disputes'];
+  /** Called with the partitions whose replicas have to stop and report their logs. */
+  readonly disputed: (partitions: BrokerHeartbeatResponse['disputed']) => void;
   readonly lease: SessionLease;
   readonly rivals: RivalWatch;
   /** Called when the broker cannot continue. */
@@ -200,6 +206,7 @@ export class BrokerMembership {
       logDirs: this.#options.directories,
       previousBrokerEpoch: this.#options.previousBrokerEpoch(),
       wholeLogs: byTopic(this.#options.wholeLogs()),
+      shortLogs: byTopic(this.#options.shortLogs()),
       lastChanges: this.#options.lastChanges(),
       knowsTransactions: true,
       release: this.#options.release,
@@ -286,6 +293,7 @@ export class BrokerMembership {
         condition: this.#options.condition(),
         damagedLogs: this.#options.damagedLogs().slice(0, MAX_REPORTED_DAMAGED_LOGS),
         logEnds: logEnds(this.#wantedLogEnds),
+        disputes: this.#options.disputes(),
       },
       REQUEST_TIMEOUT_MS,
     );
@@ -295,6 +303,7 @@ export class BrokerMembership {
     else {
       if (this.#heardMs !== undefined) this.#heardMs = sentMs;
       this.#answered(response);
+      this.#options.disputed(response.disputed);
       const isAsked = response.wantedLogEnds.length > 0 && this.#wantedLogEnds.length === 0;
       this.#wantedLogEnds = response.wantedLogEnds;
       if (this.#hasNews) this.#hurry();

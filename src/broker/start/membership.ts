@@ -2,7 +2,9 @@ import type { PartitionHealth } from '../../log/directories/stray_logs.ts';
 import { brokerRelease } from '../../metadata/capabilities.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import type { TopicsImage } from '../../metadata/image/topics_image.ts';
+import { failed } from '../../model/failure.ts';
 import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
+import { asPartitionIndex, asUuid } from '../../model/ids.ts';
 import { BrokerMembership } from '../membership/broker_membership.ts';
 import { logEndsOf } from '../membership/log_ends.ts';
 import { LostData, mayLead } from '../membership/lost_data.ts';
@@ -57,6 +59,15 @@ export function makeMembership(
     directories: directories.onlineDirectoryIds,
     previousBrokerEpoch: () => directories.previousBrokerEpoch,
     wholeLogs: () => [...directories.wholeLogs()].filter(log => mayLead(log, metadata.image, nodeId)),
+    shortLogs: () => directories.shortLogs(),
+    disputes: () => replicas.disputes.reports(),
+    disputed: partitions => {
+      for (const each of partitions) {
+        const topic = metadata.image.topics.byId(asUuid(each.topicId));
+        const partition = topic && replicas.partition(topic.name, asPartitionIndex(each.partitionIndex));
+        if (partition !== undefined && !failed(partition)) replicas.disputes.join(partition, each);
+      }
+    },
     lastChanges: () => directories.lastChanges,
     logEnds: wanted => logEndsOf(directories.logs(), wanted),
     controller: channel,

@@ -1,4 +1,5 @@
 import { coordinatorKindOf } from '../../coordinator/coordinator_kinds.ts';
+import { ScrubFile } from '../../log/damage/scrub_file.ts';
 import { AlterPartition } from '../../messages/56_alter_partition.ts';
 import { impairmentsIn } from '../../metadata/impairments.ts';
 import { PeerClient } from '../../peers/peer_client.ts';
@@ -83,6 +84,7 @@ export function makeReplication(
     isControllerSilent: () => lease.isExpired(),
     sessionTimeoutMs: () => lease.timeoutMs(),
     alterPartition: request => channel.send(AlterPartition, request, ALTER_PARTITION_TIMEOUT_MS),
+    disputed: () => late.broker.ifSet?.membership.sendHeartbeat(),
     opened: partition => {
       reports.opened(partition);
       scrub.repair.watch(partition);
@@ -96,6 +98,7 @@ export function makeReplication(
   const scrub = new ReplicaScrub({
     nodeId,
     partitions: () => replicas.partitions(),
+    file: new ScrubFile(ports.disk, directories.metadataDirectory),
     leaderDamaged: () => late.broker.ifSet?.membership.sendHeartbeat(),
     cluster,
     peers,

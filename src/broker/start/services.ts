@@ -45,6 +45,7 @@ export function makeServices(
     directories,
     cluster,
     replicas,
+    repair: parts.scrub.repair,
     controller,
     peerLiveness: neighbours,
     get heartbeatListener() {

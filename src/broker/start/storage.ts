@@ -35,13 +35,15 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
     random,
     logger: loggers.of('log'),
     files: new OpenFiles(disk),
-    holds: () => late.opened.ifSet?.services.backup,
+    holds: [],
     ...logMemory(context),
   };
   const directories = await LogDirectories.open(logServices, {
     settings: node,
     directoryFailed: (directory, failure) =>
       late.opened.ifSet?.services.replicas.directoryFailed(directory, failure),
+    incarnationId: context.incarnationId,
+    lastRegistered: () => late.opened.value.services.metadata.image.cluster.brokers.get(node.current.nodeId),
     metadataOffset: () => late.opened.value.services.metadata.image.lastOffset,
     moved: ({ topic, partition: index }) => {
       const { reports, services } = late.opened.value;

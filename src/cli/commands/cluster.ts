@@ -60,6 +60,18 @@ export function declareCluster(program: Command, session: Session): void {
   );
   runs(
     session,
+    withConsent(withConnection(cluster.command('accept-loss')))
+      .description('let partitions go on without damaged or lost records that no running replica has')
+      .option('-t, --topic <topic[:partitions]>', 'the partitions; may be repeated', collect, [])
+      .option('--all', 'all partitions with a loss'),
+    async () =>
+      asksFirst((await import('../actions/cluster_accept_loss.ts')).clusterAcceptLoss, {
+        question: 'Go on without these records?',
+        actsUnasked: true,
+      }),
+  );
+  runs(
+    session,
     withConsent(withConnection(cluster.command('reassign')))
       .description('reassign partitions to other brokers, or change the replication factor')
       .option('-t, --topic <topic[:partitions]>', 'the partitions; may be repeated', collect, [])

@@ -6,7 +6,7 @@ import { asPartitionIndex } from '../../model/ids.ts';
 import type { TrashItem } from '../../model/trash_item.ts';
 import { wait } from '../../model/wait.ts';
 import { trashAnswerIn, trashRequest } from '../../peers/trash_call.ts';
-import type { ClusterClient } from '../cluster_client.ts';
+import type { ClusterClient, Target } from '../cluster_client.ts';
 import { findLogBounds } from '../log_bounds.ts';
 
 interface Trash {
@@ -55,8 +55,13 @@ const POLL_MS = 100;
 /** The time that a restore waits for the leaders of the new topic. */
 const SERVING_MS = 10_000;
 
-async function ask(client: ClusterClient, call: TrashCall, what: string): Promise<TrashResponse | Failure> {
-  const response = await client.request('controller', DeleteTopics, trashRequest(call), {
+export async function ask(
+  client: ClusterClient,
+  call: TrashCall,
+  what: string,
+  target: Target = 'controller',
+): Promise<TrashResponse | Failure> {
+  const response = await client.request(target, DeleteTopics, trashRequest(call), {
     timeoutMs: Math.max(CALL_TIMEOUT_MS, client.timeouts.apiTimeoutMs),
     attemptTimeoutMs: CALL_TIMEOUT_MS,
     errorOf: each => {

@@ -106,6 +106,7 @@ export function heartbeat(
     isFenced,
     shouldShutDown: after === 'shutdown now',
     wantedLogEnds: context.survey.missingFrom(broker),
+    disputed: context.disputes.exchange(context, broker.id, request.disputes),
   };
   const proposed = () => {
     if (isFenced) context.handover.fence([broker.id]);

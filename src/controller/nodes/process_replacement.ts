@@ -79,7 +79,7 @@ function findOutdated(
 
 /**
  * Compares a log with what its replica had acknowledged before the broker stopped: `whole` has everything, `incomplete`
- * may lack records, `outdated` was restored to an earlier state.
+ * may lack records, `outdated` lacks some for certain: it was restored to an earlier state, or is short.
  */
 type AssessLog = (place: PartitionPlace) => 'whole' | 'incomplete' | 'outdated';
 
@@ -97,7 +97,9 @@ function assessLogs(
   existing: BrokerRegistration | undefined,
   outdated: ReadonlySet<Uuid>,
 ): AssessLog {
-  const whole = new Map(request.wholeLogs.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
+  const byTopic = (logs: BrokerRegistrationRequest['wholeLogs']) =>
+    new Map(logs.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
+  const [whole, short] = [byTopic(request.wholeLogs), byTopic(request.shortLogs)];
   const hasAllDirectories =
     existing?.directories.every(directory => request.logDirs.includes(directory)) === true;
   const hasSomeDirectory =
@@ -113,7 +115,10 @@ function assessLogs(
     const isInPlace = isUnassigned
       ? hasAllDirectories
       : directory !== undefined && request.logDirs.includes(directory);
-    return isInPlace && whole.get(topic.id)?.has(index) === true ? 'whole' : 'incomplete';
+    if (isInPlace && whole.get(topic.id)?.has(index) === true) return 'whole';
+    return short.get(topic.id)?.has(index) === true && partition.replicas.length > 1
+      ? 'outdated'
+      : 'incomplete';
   };
 }
 

@@ -1,3 +1,5 @@
+import type { LogSummary } from '../../log/log_comparison.ts';
+import { bestLogFirst } from '../../log/log_comparison.ts';
 import type { BrokerHeartbeatRequest } from '../../messages/63_broker_heartbeat.ts';
 import { type BrokerRegistration, isActive } from '../../metadata/image/broker_registration.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
@@ -15,7 +17,7 @@ import { wait } from '../../model/wait.ts';
 import type { MetadataView } from '../metadata_view.ts';
 import { PartitionChanger, type PartitionPlace } from './partition_changer.ts';
 
-/** After this time without a leader, the partition is led by the longest log among the available replicas. */
+/** After this time without a leader, the partition is led by the best log among the available replicas. */
 const WAIT_FOR_ABSENT_MS = 30_000;
 /** An unclean election waits this long for log ends: two heartbeats at Kafka's interval, and a margin. */
 const WAIT_FOR_REPORTS_MS = 5_000;
@@ -23,12 +25,11 @@ const CHECK_REPORTS_MS = 100;
 /** The log ends for a requested election are kept this long, since a large one is decided in steps. */
 const KEEP_COMPARED_MS = 30_000;
 
-interface LogEnd {
+interface LogEnd extends LogSummary {
   /** The epoch of the broker that reported it. */
   readonly brokerEpoch: BrokerEpoch;
-  /** The leader epoch of the last record. */
-  readonly leaderEpoch: number;
-  readonly endOffset: bigint;
+  /** The end of the records that the log has lost after its end; 0 if there are none. */
+  readonly lostEnd: bigint;
 }
 
 interface Surveyed {
@@ -40,17 +41,18 @@ interface Surveyed {
   readonly ends: Map<NodeId, LogEnd>;
 }
 
-/** Whether the replica with the longest log has to lead the partition: see {@link LogSurvey}. */
+/** Whether the replica with the best log has to lead the partition: see {@link LogSurvey}. */
 function needsSurvey({ hasLeader, isr, elr, lastKnownElr }: PartitionRegistration): boolean {
   return !hasLeader && lastKnownElr.length > 1 && isr.length + elr.length === 0;
 }
 
 /**
- * Elects leaders for partitions whose last in-sync replica came back with a disk from an earlier state. Replicas that
- * had left the in-sync replicas before may have more records than it has now. So the controller asks the brokers, in
- * its responses to their heartbeats, where their logs end. It elects the replica with the latest leader epoch, and
- * among equal ones the longest log. Only the active controller has this state, in memory: a new one asks again.
- * Unclean elections with several candidates use the same comparison.
+ * Elects leaders for partitions whose last in-sync replica came back with a disk from an earlier state, or without the end
+ * of its log. Replicas that had left the in-sync replicas before may have more records than it has now. So the controller
+ * asks the brokers, in its responses to their heartbeats, about their logs, and elects the best one
+ * (`log/log_comparison.ts`). If that ends before records which a replica knows it has lost, the partition waits: for an
+ * absent replica, or for the operator to accept the loss. Only the active controller has this state, in memory: a new one
+ * asks again. Unclean elections with several candidates use the same comparison.
  */
 export class LogSurvey {
   readonly #clock: Clock;
@@ -77,7 +79,9 @@ export class LogSurvey {
     const topics = new Map<Uuid, number[]>();
     let count = 0;
     for (const { topicId, index, replicas, ends } of this.#partitions.values()) {
-      if (!replicas.includes(id) || ends.get(id)?.brokerEpoch === epoch) continue;
+      const end = ends.get(id);
+      // A loss ends when the operator accepts it.
+      if (!replicas.includes(id) || (end?.brokerEpoch === epoch && end.lostEnd === 0n)) continue;
       if (count++ === MAX_REPORTED_REPLICAS) break;
       const indexes = topics.get(topicId) ?? [];
       topics.set(topicId, indexes);
@@ -89,9 +93,9 @@ export class LogSurvey {
   /** Stores the log ends that a broker reports. */
   addReport({ id, epoch }: BrokerRegistration, { logEnds }: BrokerHeartbeatRequest): void {
     for (const { topicId, partitions } of logEnds) {
-      for (const { partitionIndex, leaderEpoch, endOffset } of partitions) {
+      for (const { partitionIndex, ...summary } of partitions) {
         const surveyed = this.#partitions.get(keyOf(topicId as Uuid, asPartitionIndex(partitionIndex)));
-        surveyed?.ends.set(id, { brokerEpoch: epoch, leaderEpoch, endOffset });
+        surveyed?.ends.set(id, { brokerEpoch: epoch, ...summary });
       }
     }
   }
@@ -109,14 +113,17 @@ export class LogSurvey {
       const place = { topic, index, partition };
       const candidates = changer.uncleanCandidates(place);
       if (candidates.length === 0 && !needsSurvey(partition)) return;
-      const waitedMs = nowMs - this.#survey(place).sinceMs;
+      const { ends, sinceMs } = this.#survey(place);
+      const waitedMs = nowMs - sinceMs;
       const ranked = this.rank(context, place);
       let record: MetadataRecord | undefined;
       if (candidates.length > 0) {
         if (waitedMs >= WAIT_FOR_REPORTS_MS || candidates.every(id => ranked.includes(id)))
           record = changer.change(place, { uncleanOrder: ranked });
       } else if (ranked.length >= (waitedMs >= WAIT_FOR_ABSENT_MS ? 1 : partition.replicas.length)) {
-        record = changer.change(place, { leader: ranked[0]! });
+        const { endOffset } = ends.get(ranked[0]!)!;
+        if ([...ends.values()].every(({ lostEnd }) => lostEnd <= endOffset))
+          record = changer.change(place, { leader: ranked[0]!, history: 'kept' });
       }
       if (record === undefined) left.add(key);
       else records.push(record);
@@ -150,17 +157,15 @@ export class LogSurvey {
     }
   }
 
-  /** The active replicas whose log ends are known, the longest log first. */
+  /** The active replicas whose log ends are known, the best log first. */
   rank({ image }: MetadataView, place: PartitionPlace): NodeId[] {
     const ends = this.#known(place)?.ends;
-    return place.partition.replicas
-      .flatMap(id => {
-        const broker = image.cluster.brokers.get(id);
-        const end = ends?.get(id);
-        return isActive(broker) && end?.brokerEpoch === broker.epoch ? [{ id, end }] : [];
-      })
-      .sort(({ end: a }, { end: b }) => b.leaderEpoch - a.leaderEpoch || Number(b.endOffset - a.endOffset))
-      .map(({ id }) => id);
+    const known = place.partition.replicas.flatMap(id => {
+      const broker = image.cluster.brokers.get(id);
+      const end = ends?.get(id);
+      return isActive(broker) && end?.brokerEpoch === broker.epoch ? [{ id, end }] : [];
+    });
+    return bestLogFirst(known, ({ end }) => end).map(({ id }) => id);
   }
 
   /** Log ends are outdated once the partition has had another leader. */

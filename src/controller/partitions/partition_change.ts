@@ -32,7 +32,7 @@ import { asNodeId, NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '
  * 4. Begin a new leader epoch if the leader changes or a replica leaves the assignment.
  *
  * A last leader that has lost its disk is forgotten, where Kafka elects it with an empty log. If its disk was restored
- * to an earlier state, the replica with the longest log leads (`log_survey.ts`).
+ * to an earlier state, or has lost the end of its log, the replica with the best log leads (`log_survey.ts`).
  */
 
 /**
@@ -50,6 +50,11 @@ export interface PartitionTarget {
   readonly leaderRecoveryState?: LeaderRecoveryState;
   /** A replica to elect for its log, even if it was not in sync. */
   readonly leader?: NodeId;
+  /**
+   * Begins a new leader epoch in any case. With `kept`, replicas may go on objecting to a leader that lacks their committed
+   * records, even after an unclean election. With `given up` they may not.
+   */
+  readonly history?: 'kept' | 'given up';
   /** Replicas that an unclean election tries before the others. */
   readonly uncleanOrder?: readonly NodeId[];
   /** The new log directory of a replica. */
@@ -118,6 +123,7 @@ export function partitionChange(input: PartitionChangeInput): MetadataRecord | u
       change.leader = partition.leader;
     }
   }
+  setHistory(input, change, elected);
   setLastKnownLeader(input, change);
   setAssignment(input, change, { replicas, removing, adding });
   setRecoveryState(input, change, elected);
@@ -144,6 +150,7 @@ function unchanged({ topicId, index }: PartitionChangeInput): Change {
     directories: null,
     eligibleLeaderReplicas: null,
     lastKnownElr: null,
+    cleanSinceEpoch: -1,
   };
 }
 
@@ -241,6 +248,18 @@ function lastKnownLeader(input: PartitionChangeInput, eligibleCount: number): No
     return undefined;
   }
   return canLead(last) ? last : undefined;
+}
+
+function setHistory(
+  { election, partition, target }: PartitionChangeInput,
+  change: Change,
+  elected: Elected,
+): void {
+  if (target.history !== undefined) change.leader = elected.leader;
+  // Nobody has chosen to give records up when the only replica leads again.
+  const isChosen = elected.isUnclean && (partition.replicas.length > 1 || election === 'unclean');
+  const isKept = target.history === undefined ? !isChosen : target.history === 'kept';
+  if (change.leader !== NO_LEADER_CHANGE && isKept) change.cleanSinceEpoch = partition.cleanSinceEpoch;
 }
 
 function setLastKnownLeader(

@@ -1,3 +1,4 @@
+import { compareRanks, rankOf } from '../../log/log_comparison.ts';
 import type { CopyReport } from '../../messages/trash/trash_calls.ts';
 import type { TrashPartition } from '../../messages/trash/trash_entry.ts';
 import type { NodeId } from '../../model/ids.ts';
@@ -17,16 +18,11 @@ export interface Choice {
 const NO_COPY: Choice = { best: [], problem: 'no copy is left' };
 
 /**
- * Chooses among the logs of a deleted partition: the latest leader epoch wins, then the longest log. Such a log has all
- * committed records of every other. So it is complete if any replica that was in sync still has all that it had.
+ * Chooses among the logs of a deleted partition: the best one has all committed records of every other. So it
+ * is complete if any replica that was in sync still has all that it had.
  */
 export function chooseLog({ inSync }: TrashPartition, copies: readonly HeldCopy[]): Choice {
-  const best = bestOf(copies, copy => [
-    copy.leaderEpoch,
-    copy.endOffset,
-    Number(copy.isWhole),
-    copy.openTransactions,
-  ]);
+  const best = bestOf(copies, copy => [...rankOf(copy, copies), Number(copy.isWhole), copy.openTransactions]);
   if (best.length === 0) return NO_COPY;
   const { endOffset } = best[0]!;
   if (copies.some(({ highWatermark }) => highWatermark > endOffset)) {
@@ -62,13 +58,8 @@ export function chooseCut({ cutStart, cutEnd }: TrashPartition, copies: readonly
 /** The copies with the highest rank. Earlier numbers of a rank count more. */
 function bestOf(
   copies: readonly HeldCopy[],
-  rankOf: (copy: HeldCopy) => readonly (number | bigint)[],
+  rank: (copy: HeldCopy) => readonly (number | bigint)[],
 ): HeldCopy[] {
-  const compare = (one: HeldCopy, other: HeldCopy): number => {
-    const [left, right] = [rankOf(one), rankOf(other)];
-    const at = left.findIndex((value, position) => value !== right[position]);
-    if (at < 0) return 0;
-    return left[at]! > right[at]! ? 1 : -1;
-  };
-  return copies.filter(copy => copies.every(other => compare(copy, other) >= 0));
+  const [highest = []] = copies.map(rank).sort(compareRanks);
+  return copies.filter(copy => compareRanks(rank(copy), highest) === 0);
 }

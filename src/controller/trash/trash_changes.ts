@@ -30,6 +30,9 @@ const MERGED_CUTS_MS = 3_600_000;
 /** The number of topics whose former retention one change of the cluster's defaults stores. They share its batch. */
 const MAX_LOWERED_TOPICS = 3_000;
 
+/** So much of a topic's name leaves room for the suffix of a branch. */
+const MAX_BRANCH_STEM = 219;
+
 export const NO_OFFSETS = {
   cutStart: 0n,
   cutEnd: 0n,
@@ -75,6 +78,39 @@ export class TrashChanges {
       partitions,
       brokers,
     });
+  }
+
+  /**
+   * Lists a branch of a partition's history that a replica has to give up. It is kept as a deleted topic of one partition,
+   * which all replicas with that branch share.
+   */
+  keepBranch(
+    topic: TopicImage,
+    { index, id, brokerId }: { index: number; id: string; brokerId: number },
+  ): MetadataRecord[] {
+    const partition = topic.partitions[index];
+    if (!this.#isOn || partition === undefined) return [];
+    const known = this.#trash.byId(id);
+    const inSync = known?.partitions[0]?.inSync ?? [];
+    if (known !== undefined && (known.state !== 'kept' || inSync.includes(brokerId))) return [];
+    const name = `${topic.name.slice(0, MAX_BRANCH_STEM)}.branch-${index}-${partition.cleanSinceEpoch}`;
+    const maxMessageBytes = topicSettings(this.#context.settings, this.#configsOf(topic)).maxMessageBytes;
+    const configs = {
+      'cleanup.policy': 'delete',
+      'retention.ms': '-1',
+      'retention.bytes': '-1',
+      'max.message.bytes': String(maxMessageBytes),
+    };
+    return this.#trash.recordsToStore({
+      ...(known ?? this.#newEntry('topic', { id, name })),
+      branchOf: topic.name,
+      partitionCount: 1,
+      leaderEpoch: partition.leaderEpoch,
+      configs: Object.entries(configs).map(([key, value]) => ({ name: key, value })),
+      partitions: [
+        { index: 0, replicas: [...partition.replicas], inSync: [...inSync, brokerId], ...NO_OFFSETS },
+      ],
+    })!;
   }
 
   /** Has the logs of a deleted topic erased, with all records that were cut from it. */
@@ -224,6 +260,7 @@ export class TrashChanges {
       brokers: [],
       target: '',
       targetId: ZERO_UUID,
+      branchOf: '',
     };
   }
 }

@@ -40,6 +40,7 @@ export class TrashControl {
   decide(context: ControllerContext, request: TrashRequest): Decision<TrashAnswer> | Failure {
     const { operation, entryId, target, targetId } = request;
     if (operation === 'cut') return atomically({}, listCuts(context, request));
+    if (operation === 'branch') return atomically({}, listBranch(context, request));
     const entry = context.image.configs.trash.byId(entryId);
     if (operation === 'remove' && entry === undefined) return atomically({});
     if (entry?.state === 'restored' && entry.target === target) {
@@ -103,6 +104,16 @@ function listCuts(context: ControllerContext, { cuts }: TrashRequest): MetadataR
     const topic = context.image.topics.byId(asUuid(topicId));
     return topic === undefined ? [] : changes.keepCuts(topic, ofTopic);
   });
+}
+
+function listBranch(
+  context: ControllerContext,
+  { brokerId, cuts: [cut], entryId }: TrashRequest,
+): MetadataRecord[] {
+  const topic = cut && context.image.topics.byId(asUuid(cut.topicId));
+  return topic === undefined
+    ? []
+    : new TrashChanges(context).keepBranch(topic, { index: cut!.index, id: entryId, brokerId });
 }
 
 function lifetimeMs({ settings }: ControllerContext, { kind, state }: TrashEntry): number {

@@ -87,7 +87,7 @@ async function deleteBefore(
   }
   await services.trash.cuts.beforeCut(log, before);
   const stillLed = partition.leaderLog();
-  const refused = failed(stillLed) ? stillLed : log.incrementLogStartOffset(before);
+  const refused = failed(stillLed) ? stillLed : log.incrementLogStartOffset(before, 'DeleteRecords');
   if (refused !== undefined) return refused;
   // Stored before the response, so that deleted records do not come back after a crash.
   const failure = await services.directories.storeLogStart(log);

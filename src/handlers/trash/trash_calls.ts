@@ -1,6 +1,7 @@
 import { notInTrash } from '../../controller/trash/trash_control.ts';
 import type { DeleteTopics } from '../../messages/20_delete_topics.ts';
 import { type TrashAnswer, TrashRequest, TrashResponse } from '../../messages/trash/trash_calls.ts';
+import type { TrashEntry } from '../../metadata/image/trash_image.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
@@ -9,8 +10,10 @@ import { auditChanges } from '../audit_changes.ts';
 import { type Access, accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
 import type { RequestContext } from '../request_context.ts';
+import type { LossUses } from './loss_calls.ts';
+import { acceptLoss, listLosses } from './loss_calls.ts';
 
-export type TrashUses = Services<'audit' | 'authorizer' | 'controller' | 'trash'>;
+export type TrashUses = Services<'audit' | 'authorizer' | 'controller' | 'trash'> & LossUses;
 
 type Answer = Promise<TrashAnswer | Failure>;
 
@@ -29,7 +32,7 @@ export async function handleTrashCall(
 
 async function atController(request: TrashRequest, context: RequestContext, services: TrashUses): Answer {
   // Only a broker without a trash forwards the call of a client.
-  if (['list', 'restore', 'purge'].includes(request.operation)) {
+  if (['list', 'restore', 'purge', 'losses', 'accept'].includes(request.operation)) {
     return new Failure(
       Errors.UNSUPPORTED_VERSION,
       'A broker runs a release without a trash: upgrade it first',
@@ -56,6 +59,10 @@ async function atBroker(request: TrashRequest, context: RequestContext, services
       return await restore(request, context, services);
     case 'purge':
       return await purge(entryId, context, services);
+    case 'losses':
+      return listLosses(context, services);
+    case 'accept':
+      return await acceptLoss(request, context, services);
     case 'measure':
       return access.check('CLUSTER_ACTION Cluster') ?? (await trash.local.measure());
     case 'prepare':
@@ -63,6 +70,11 @@ async function atBroker(request: TrashRequest, context: RequestContext, services
     default:
       return new Failure(Errors.INVALID_REQUEST, 'A broker does not answer this call about the trash');
   }
+}
+
+/** The topic whose permissions apply to an entry. */
+function ownerOf({ branchOf, topic }: TrashEntry): string {
+  return branchOf === '' ? topic : branchOf;
 }
 
 function checkDelete(access: Access, topic: string): Failure | undefined {
@@ -75,8 +87,8 @@ async function restore(request: TrashRequest, context: RequestContext, services:
   if (entry === undefined) return notInTrash();
   const access = accessOf(context, services);
   const denied =
-    access.check('READ Topic', entry.topic) ??
-    checkDelete(access, entry.topic) ??
+    access.check('READ Topic', ownerOf(entry)) ??
+    checkDelete(access, ownerOf(entry)) ??
     (access.allows('CREATE Cluster') ? undefined : access.check('CREATE Topic', target));
   const answer = denied ?? (await services.trash.restore(request));
   if (!failed(answer) && answer.isPending !== true) {
@@ -90,7 +102,7 @@ async function purge(entryId: string, context: RequestContext, services: TrashUs
   const entry = await services.trash.find(entryId);
   if (entry === undefined) return notInTrash();
   const answer =
-    checkDelete(accessOf(context, services), entry.topic) ?? (await services.trash.purge(entryId));
+    checkDelete(accessOf(context, services), ownerOf(entry)) ?? (await services.trash.purge(entryId));
   if (!failed(answer))
     auditChanges(services.audit, {
       context,

@@ -1,5 +1,5 @@
 import { minOffset, type Offset } from '../../model/ids.ts';
-import type { LogHolds } from '../log_types.ts';
+import type { HoldSource } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { Segment } from '../segments/segment.ts';
 
@@ -26,7 +26,7 @@ export async function findCleanableRange(
   log: PartitionLog,
   cleanedUpTo: Offset | undefined,
   nowMs: number,
-  holds?: LogHolds,
+  holds: readonly HoldSource[] = [],
 ): Promise<CleanableRange | undefined> {
   const closed = log.closedSegments;
   const last = closed.at(-1);
@@ -34,7 +34,7 @@ export async function findCleanableRange(
   const firstDirty = firstDirtyOf(log, cleanedUpTo, last.endOffset);
   const dirty = closed.filter(segment => segment.endOffset > firstDirty);
   const end = minOffset(await endOf(log, dirty, nowMs), log.lastStableOffset);
-  const limit = minOffset(end, holds?.compactionLimit(log) ?? end);
+  const limit = holds.reduce((least, source) => minOffset(least, source.compactionLimit(log) ?? least), end);
   const compactable = dirty.filter(segment => segment.endOffset <= limit);
   if (compactable.length === 0) return undefined;
   const cleanBytes = sizeOf(closed.filter(segment => segment.endOffset <= firstDirty));

@@ -3,9 +3,10 @@ import { Failure, failed } from '../../model/failure.ts';
 import type { Offset, ProducerId } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
+import { isMissingFile } from '../files/open_files.ts';
+import { DamagedIndex } from '../indexes/damaged_index.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import type { AbortedTransaction } from '../indexes/transaction_index.ts';
-import { isMissingFile } from '../log_reader.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { Segment } from '../segments/segment.ts';
 import { BatchCleaning } from './batch_cleaning.ts';
@@ -83,6 +84,7 @@ export class LogCompaction {
       for (const segment of this.#segments) await damage.inspect(segment);
       return damage.foundCount > this.#damageCount ? this.#stopped(result.message) : result;
     } catch (error) {
+      if (error instanceof DamagedIndex) return new Failure(Errors.OPERATION_NOT_ATTEMPTED, error.message);
       // Segments can be deleted while they are read.
       const interruption = isMissingFile(error) ? (this.#interruption() ?? this.#deletion()) : undefined;
       if (interruption === undefined) throw error;

@@ -9,14 +9,19 @@ import type { LogFile } from '../files/open_files.ts';
  * - `.damaged` has the base offsets of the segments with holes, one a line. A start inspects these segments.
  * - `<first offset>-<end offset>.lost` has the bytes of records that could not be repaired. An alert fires until the
  *   operator removes it.
+ * - `<first offset>-<end offset>.forked` is empty. The replica has given up these committed records, because its leader
+ *   had committed others at their offsets. An alert fires for it in the same way.
  */
 
 export const DAMAGED_MARK = '.damaged';
-const LOSS_NAME = /^(\d{20})-(\d{20})\.lost$/;
+const LOSS_NAME = /^(\d{20})-(\d{20})\.(lost|forked)$/;
 const COPY_BYTES = 1024 * 1024;
 
 /** The offsets of records that are missing from a log. */
-export type Loss = Pick<Hole, 'offset' | 'endOffset'>;
+export interface Loss extends Pick<Hole, 'offset' | 'endOffset'> {
+  /** Whether the log has other records at these offsets. */
+  readonly isFork?: boolean;
+}
 
 /** @throws {DiskError} */
 export function readDamagedSegments(disk: Disk, directory: string): Offset[] {
@@ -35,15 +40,17 @@ export async function writeDamagedSegments(
   else await writeFileDurably(disk, path, `${bases.join('\n')}\n`);
 }
 
-export function lossPath(directory: string, { offset, endOffset }: Loss): string {
-  return `${directory}/${String(offset).padStart(20, '0')}-${String(endOffset).padStart(20, '0')}.lost`;
+export function lossPath(directory: string, { offset, endOffset, isFork }: Loss): string {
+  return `${directory}/${String(offset).padStart(20, '0')}-${String(endOffset).padStart(20, '0')}.${isFork ? 'forked' : 'lost'}`;
 }
 
 /** The losses that the names in a log's directory stand for. */
 export function lossesIn(names: Iterable<string>): Loss[] {
   return [...names].flatMap(name => {
     const match = LOSS_NAME.exec(name);
-    return match ? [{ offset: asOffset(BigInt(match[1]!)), endOffset: asOffset(BigInt(match[2]!)) }] : [];
+    if (match === null) return [];
+    const offsets = { offset: asOffset(BigInt(match[1]!)), endOffset: asOffset(BigInt(match[2]!)) };
+    return match[3] === 'forked' ? { ...offsets, isFork: true } : offsets;
   });
 }
 
@@ -56,9 +63,9 @@ export async function keepLostBytes(
   const file = disk.open(lossPath(directory, lost), 'create');
   try {
     for (let at = lost.position; at < lost.endPosition; at += COPY_BYTES) {
-      file.write(at - lost.position, [
-        await source.readStored(at, Math.min(COPY_BYTES, lost.endPosition - at)),
-      ]);
+      const bytes = await source.readStored(at, Math.min(COPY_BYTES, lost.endPosition - at));
+      // The zeros that stand for a missing segment would only fill the disk.
+      if (!bytes.equals(Buffer.alloc(bytes.length))) file.write(at - lost.position, [bytes]);
     }
     await file.sync();
   } finally {

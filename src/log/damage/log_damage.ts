@@ -1,11 +1,11 @@
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { maxOffset, minOffset, type Offset } from '../../model/ids.ts';
+import { asOffset, maxOffset, minOffset, type Offset } from '../../model/ids.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { fillerOf, type Hole, offsetsText } from '../files/holes.ts';
+import { isMissingFile } from '../files/open_files.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
 import type { LogConfig } from '../log_config.ts';
-import { isMissingFile } from '../log_reader.ts';
 import type { LogServices } from '../log_types.ts';
 import type { ProducerState } from '../producers/producer_state.ts';
 import type { LoadedLog } from '../recovery/log_loader.ts';
@@ -27,6 +27,8 @@ interface WatchedLog {
   readonly epochs: LeaderEpochs;
   readonly producers: ProducerState;
   readonly logStartOffset: Offset;
+  readonly localLogStartOffset: Offset;
+  readonly endOffset: Offset;
   readonly truncationCount: number;
   readonly isTruncating: boolean;
   readonly failure: Failure | undefined;
@@ -67,7 +69,9 @@ export class LogDamage {
   #inspecting: Promise<unknown> | undefined;
   /** The losses that have a file. */
   losses: readonly Loss[];
-  /** The losses at the end of the log that this start found. A follower gets these records again by replication. */
+  /** The branches that were given up, and have a file. */
+  forks: readonly Loss[];
+  /** The losses that reached past the end of the log when it was opened. A follower gets these records again by replication. */
   readonly cutLosses: Set<Loss>;
   /** The number of places that were found since the log was opened. */
   foundCount = 0;
@@ -83,8 +87,13 @@ export class LogDamage {
   constructor(core: WatchedLog, { segments, recoveryPoint, losses, markedSegments, report }: LoadedLog) {
     this.#core = core;
     this.#uncheckedEnd = recoveryPoint;
-    this.cutLosses = new Set(report.loss && [report.loss]);
-    this.losses = [...losses, ...this.cutLosses];
+    const { loss } = report;
+    this.forks = losses.filter(({ isFork }) => isFork);
+    const isEarlier = (each: Loss) =>
+      !each.isFork && (each.offset !== loss?.offset || each.endOffset !== loss.endOffset);
+    const earlier = losses.filter(isEarlier);
+    this.losses = loss === undefined ? earlier : [...earlier, loss];
+    this.cutLosses = new Set(this.losses.filter(({ endOffset }) => endOffset > segments.at(-1)!.endOffset));
     this.markedSegments = markedSegments;
     for (const segment of segments) this.#add(segment, segment.file.holes, true);
     if (this.places.length === 0) return;
@@ -114,6 +123,19 @@ export class LogDamage {
     return this.places.some(({ state }) => state !== 'skipped');
   }
 
+  /** The end of the records that were on the disk after the log's present end; 0 if there are none, or that was accepted. */
+  get lostEnd(): Offset {
+    const ends = this.losses.filter(loss => this.cutLosses.has(loss)).map(({ endOffset }) => endOffset);
+    return ends.filter(end => end > this.#core.endOffset).reduce(maxOffset, asOffset(0n));
+  }
+
+  /** Whether the log has lost all its local records. As a leader it would give out their offsets again. */
+  get isLost(): boolean {
+    return (
+      this.losses.length > 0 && this.lostEnd > 0n && this.#core.endOffset === this.#core.localLogStartOffset
+    );
+  }
+
   endFirstRepair(): void {
     this.firstRepair?.end();
     this.firstRepair = undefined;
@@ -121,7 +143,7 @@ export class LogDamage {
 
   /** Whether the repair has something to do or to watch. */
   get needsCare(): boolean {
-    const count = this.#places.length + this.losses.length + this.markedSegments.length;
+    const count = this.#places.length + this.losses.length + this.forks.length + this.markedSegments.length;
     return count > 0 || this.firstRepair !== undefined;
   }
 

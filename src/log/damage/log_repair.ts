@@ -4,10 +4,11 @@ import { intactBatches } from '../../records/intact_batches.ts';
 import { BATCH_OVERHEAD_BYTES, type RecordBatch } from '../../records/record_batch.ts';
 import { segmentBatches } from '../compaction/segment_batches.ts';
 import { SegmentWriter } from '../compaction/segment_writer.ts';
+import { writeFileDurably } from '../files/durable_file.ts';
 import { FileState } from '../files/file_names.ts';
 import { fillerOf, type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
+import { isMissingFile } from '../files/open_files.ts';
 import type { LogCore } from '../log_core.ts';
-import { isMissingFile } from '../log_reader.ts';
 import { Segment } from '../segments/segment.ts';
 import { SegmentReplacement } from '../segments/segment_replacement.ts';
 import { keepLostBytes, type Loss, lossPath, writeDamagedSegments } from './damage_files.ts';
@@ -16,6 +17,9 @@ import { correctedMarker, substitutesFor } from './lost_markers.ts';
 import { replayFrom } from './replay.ts';
 
 const COPY_BYTES = 1024 * 1024;
+
+/** The batches of a hole. Those of a large one arrive while they are written. */
+export type HoleBatches = readonly RecordBatch[] | AsyncIterable<RecordBatch | 'interrupted'>;
 
 /** The changes to a log's files that repair damage or accept it. One runs at a time. A disk error fails the log. */
 export class LogRepair {
@@ -29,7 +33,9 @@ export class LogRepair {
   async updateFiles(): Promise<void> {
     const { damage, directory, services } = this.#core;
     await this.#exclusively(async () => {
-      damage.losses = damage.losses.filter(loss => services.disk.exists(lossPath(directory, loss)));
+      const isThere = (loss: Loss) => services.disk.exists(lossPath(directory, loss));
+      damage.losses = damage.losses.filter(isThere);
+      damage.forks = damage.forks.filter(isThere);
       await this.#markSegments();
     });
   }
@@ -72,6 +78,8 @@ export class LogRepair {
       const { file } = segment;
       file.write(hole.position, [Buffer.concat(batches.map(({ buffer }) => buffer))]);
       await file.sync();
+      segment.confirmedTimestamp = undefined;
+      this.#core.listing.changed();
       if (!isWhole) {
         const leaderEpoch = this.#core.epochs.epochAt(offset) ?? hole.leaderEpoch;
         place.hole = { ...hole, position, offset, leaderEpoch };
@@ -91,7 +99,7 @@ export class LogRepair {
    * hole, as after a compaction. A hole without batches becomes a filler.
    * @returns whether that was possible now
    */
-  async rewrite(segment: Segment, repairs: ReadonlyMap<Hole, readonly RecordBatch[]>): Promise<boolean> {
+  async rewrite(segment: Segment, repairs: ReadonlyMap<Hole, HoleBatches>): Promise<boolean> {
     const core = this.#core;
     const { truncationCount: truncations, damage, environment, services } = core;
     const { holes } = segment.file;
@@ -164,6 +172,28 @@ export class LogRepair {
     return isKept === true;
   }
 
+  /** Reports committed records that the log gives up for those of its leader, until the operator accepts that. */
+  async keepFork(offsets: Pick<Loss, 'offset' | 'endOffset'>): Promise<void> {
+    const { damage, directory, services } = this.#core;
+    const fork = { ...offsets, isFork: true };
+    await this.#exclusively(async () => {
+      await writeFileDurably(services.disk, lossPath(directory, fork), '');
+      damage.forks = [...damage.forks.filter(each => lossPath('', each) !== lossPath('', fork)), fork];
+    });
+    damage.listener?.();
+  }
+
+  /** Removes the files of all losses and forks, because the operator has accepted them. */
+  async accept(): Promise<void> {
+    const { damage, directory, services } = this.#core;
+    await this.#exclusively(async () => {
+      for (const loss of [...damage.losses, ...damage.forks]) services.disk.remove(lossPath(directory, loss));
+      await services.disk.syncDirectory(directory);
+      damage.losses = [];
+      damage.forks = [];
+    });
+  }
+
   /** Removes the file of a loss whose records are back in the log. */
   async forget(loss: Loss): Promise<void> {
     await this.#exclusively(async () => this.#forgetLosses(each => each === loss));
@@ -208,8 +238,8 @@ async function whileRepairing<T>(places: readonly DamagedPlace[], task: () => Pr
 async function copySegment(
   segment: Segment,
   copy: Segment,
-  repairs: ReadonlyMap<Hole, readonly RecordBatch[]>,
-): Promise<boolean> {
+  repairs: ReadonlyMap<Hole, HoleBatches>,
+): Promise<boolean | 'interrupted'> {
   const writer = new SegmentWriter(copy, COPY_BYTES);
   let from = 0;
   for (const hole of [...segment.file.holes, undefined]) {
@@ -221,7 +251,10 @@ async function copySegment(
       for (const batch of batches) writer.add(batch);
     }
     if (hole === undefined) break;
-    for (const batch of repairs.get(hole) ?? [fillerOf(hole)]) writer.add(batch);
+    for await (const batch of repairs.get(hole) ?? [fillerOf(hole)]) {
+      if (batch === 'interrupted') return batch;
+      writer.add(batch);
+    }
     from = hole.endPosition;
   }
   for (const aborted of segment.transactionIndex().transactions) writer.keepAborted(aborted);

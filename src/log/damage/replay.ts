@@ -9,23 +9,30 @@ import type { ProducerState } from '../producers/producer_state.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import type { Segment } from '../segments/segment.ts';
 
+interface ReplayOptions {
+  /** The producer state at the start of the first segment, in place of its snapshot. */
+  readonly known?: ProducerState;
+  /** Whether only the indexes of the first segment are wrong, so that later segments need no replay. */
+  readonly isAlone?: boolean;
+}
+
 /**
  * Rebuilds the indexes, the producer state and its snapshots from the segment with `offset` on, after records were
  * repaired that the recovery had to skip. Appends go on meanwhile. To be run exclusively. After an error the log has
  * failed, and the next start does the work.
- * @param known the producer state at the start of that segment, in place of its snapshot
  */
-export async function replayFrom(core: LogCore, offset: Offset, known?: ProducerState): Promise<void> {
+export async function replayFrom(core: LogCore, offset: Offset, options: ReplayOptions = {}): Promise<void> {
   for (const place of core.damage.places) place.substitutes = undefined;
   try {
     await core.persistence.storeClosed();
-    await replay(core, core.segments.floor(offset) ?? core.segments.first, known);
+    await replay(core, core.segments.floor(offset) ?? core.segments.first, options);
+    core.listing.changed();
   } catch (error) {
     core.fail(error);
   }
 }
 
-async function replay(core: LogCore, first: Segment, known: ProducerState | undefined): Promise<void> {
+async function replay(core: LogCore, first: Segment, { known, isAlone }: ReplayOptions): Promise<void> {
   const { environment, segments, snapshots, persistence } = core;
   const producers =
     known ??
@@ -38,6 +45,7 @@ async function replay(core: LogCore, first: Segment, known: ProducerState | unde
     }));
   const bases = new Set(segments.all.map(({ baseOffset }) => baseOffset));
   const stale = new Set(snapshots.filter(offset => offset > first.baseOffset && !bases.has(offset)));
+  if (isAlone === true) stale.clear();
   for (const offset of stale) environment.disk.remove(snapshotPath(environment, offset));
   persistence.forgetSnapshots(stale);
   for (let segment: Segment | undefined = first; segment !== undefined; ) {
@@ -52,7 +60,7 @@ async function replay(core: LogCore, first: Segment, known: ProducerState | unde
       const content = encodeProducerSnapshot(producers.producers);
       await writeFile(environment.disk, snapshotPath(environment, next.baseOffset), content);
     }
-    segment = next;
+    segment = isAlone === true ? undefined : next;
   }
   persistence.renamed();
   await environment.disk.syncDirectory(core.directory);

@@ -1,4 +1,11 @@
-import { asLeaderEpoch, type LeaderEpoch, maxOffset, minOffset, type Offset } from '../../model/ids.ts';
+import {
+  asLeaderEpoch,
+  type LeaderEpoch,
+  maxOffset,
+  minOffset,
+  type Offset,
+  offsetAfter,
+} from '../../model/ids.ts';
 import { BATCH_OVERHEAD_BYTES } from '../../records/record_batch.ts';
 import { type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
 import type { EpochEntry } from '../leader_epochs.ts';
@@ -16,6 +23,10 @@ interface SyncedEvidence {
   readonly highWatermark: Offset;
   readonly logStartOffset: Offset;
   readonly isCompacted: boolean;
+  /** Whether the inventory shows that synced records are missing at the end. */
+  readonly isCut: boolean;
+  /** Whether the inventory shows that the log does not end in a gap. */
+  readonly endsWithBatch: boolean;
 }
 
 /** The part of a log that is known to have been on the disk, while the log is loaded. No crash can have torn it. */
@@ -48,9 +59,15 @@ export class SyncedPart {
    * compacted log, which may have been truncated in a gap.
    */
   lossAfter(offset: Offset, { hasBytes }: { readonly hasBytes: boolean }): Loss | undefined {
-    const { mark, checkpoint, logStartOffset, isCompacted } = this.#evidence;
+    const { mark, checkpoint, logStartOffset, isCompacted, isCut, endsWithBatch } = this.#evidence;
+    if (isCut)
+      return {
+        offset,
+        endOffset: maxOffset(this.endOffset, offsetAfter(maxOffset(offset, logStartOffset), 1)),
+      };
     const endOffset = hasBytes ? this.endOffset : maxOffset(mark.offset, checkpoint.offset);
-    const isLost = endOffset > maxOffset(offset, logStartOffset) && (hasBytes || !isCompacted);
+    const isLost =
+      endOffset > maxOffset(offset, logStartOffset) && (hasBytes || !isCompacted || endsWithBatch);
     return isLost ? { offset, endOffset } : undefined;
   }
 

@@ -1,4 +1,5 @@
 import { asOffset, minOffset, type Offset } from '../../model/ids.ts';
+import type { Inventory } from '../inventory/inventory.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import {
   type CheckpointServices,
@@ -15,6 +16,7 @@ interface DirectoryContent {
   readonly unopenedLogs: ReadonlyMap<string, unknown>;
   /** Copies of logs that are moving to this directory, by the name of the log. */
   readonly futureLogs: ReadonlyMap<string, PartitionLog>;
+  readonly inventory: Pick<Inventory, 'forget' | 'store' | 'unopened'>;
 }
 
 /** The stored offsets of a log: see OpenLogOptions. */
@@ -62,14 +64,14 @@ export class DirectoryOffsets {
   }
 
   #collect(file: OffsetFile, stored: PartitionOffsets): PartitionOffsets {
-    const { unopenedLogs, futureLogs, logs } = this.#content;
+    const { unopenedLogs, futureLogs, inventory, logs } = this.#content;
     const offsets = new Map<string, Offset>();
     const set = (name: string, offset: Offset | undefined): void => {
       if (offset === undefined) return;
       const limit = this.#limits.get(name);
       offsets.set(name, limit === undefined ? offset : minOffset(offset, limit.offset));
     };
-    for (const name of unopenedLogs.keys()) set(name, stored.get(name));
+    for (const name of [...unopenedLogs.keys(), ...inventory.unopened]) set(name, stored.get(name));
     for (const [name, arriving] of this.#arriving)
       set(name, this.#valueOf(file, name, { durableOffset: arriving.recoveryPoint, ...arriving }));
     for (const [name, log] of futureLogs) set(name, this.#valueOf(file, name, log));
@@ -115,7 +117,7 @@ export class DirectoryOffsets {
     if (log.tiering.isMarked) await log.tiering.updateMark();
     // A truncation under way may have set a limit below the new log start offset.
     if (this.#limits.has(name)) await this.liftLimitAfter(name, () => log.checkpoint());
-    await this.store(OffsetFile.logStarts);
+    await Promise.all([this.#content.inventory.store(name), this.store(OffsetFile.logStarts)]);
   }
 
   /** @throws {DiskError} */
@@ -156,12 +158,13 @@ export class DirectoryOffsets {
   }
 
   /**
-   * Removes all offsets stored under the name of a log that is about to be created: they belong to a deleted log.
+   * Removes all that is stored under the name of a log that is about to be created: they belong to a deleted log.
    * @throws {DiskError}
    */
   async forget(name: string): Promise<void> {
     this.#limits.delete(name);
     this.#cleaned.delete(name);
+    await this.#content.inventory.forget(name);
     for (const checkpoint of this.#checkpoints.values()) {
       if (checkpoint.largest(name) !== undefined) await checkpoint.store();
     }

@@ -6,7 +6,7 @@ import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import { type CleanableRange, findCleanableRange } from '../compaction/cleanable.ts';
 import { LogCompaction } from '../compaction/log_compaction.ts';
 import { SECRET_BYTES } from '../compaction/sip_hash.ts';
-import type { LogHolds } from '../log_types.ts';
+import type { HoldSource } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { isOutOfSpace } from '../space/reserve_file.ts';
 import { DiskThrottle } from './disk_throttle.ts';
@@ -16,7 +16,7 @@ import { RepeatedTask } from './repeated_task.ts';
 
 interface LogCleanerOptions {
   readonly clock: Clock;
-  readonly holds?: () => LogHolds | undefined;
+  readonly holds?: readonly HoldSource[];
   readonly random: Random;
   readonly logger: Logger;
   readonly settings: { readonly current: BrokerSettings };
@@ -112,7 +112,7 @@ export class LogCleaner {
     // With a clock in doubt, no record counts as older than `min.compaction.lag.ms`.
     const nowMs = this.#options.clock.trustedNowMs() ?? 0;
     const cleanable = await directory.attempt(() =>
-      findCleanableRange(log, directory.offsets.cleanedUpTo(name), nowMs, this.#options.holds?.()),
+      findCleanableRange(log, directory.offsets.cleanedUpTo(name), nowMs, this.#options.holds),
     );
     if (cleanable === undefined || failed(cleanable)) return undefined;
     const { dirtyRatio, isOverdue } = cleanable;

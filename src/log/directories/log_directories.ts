@@ -11,14 +11,17 @@ import {
 import { Pacer } from '../../model/pacer.ts';
 import type { DirectorySpace, DiskError } from '../../model/ports.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
+import type { DamagedFile } from '../inventory/damaged_files.ts';
+import type { RegisteredProcess } from '../inventory/inventory.ts';
 import type { LogConfig } from '../log_config.ts';
-import type { LogServices } from '../log_types.ts';
+import type { HoldSource, LogServices } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { ProducerUsage } from '../producers/producer_budget.ts';
 import { markFailedSync } from '../recovery/failed_sync_mark.ts';
 import { DirectoryRoom } from '../space/directory_room.ts';
 import { SpaceWatch } from '../space/space_watch.ts';
 import { TaskSlots } from '../task_slots.ts';
+import type { BranchFolder } from '../trash/branch_folder.ts';
 import { ChangeMarks } from './change_marks.ts';
 import { LogCleaner } from './log_cleaner.ts';
 import { type LogDirectory, METADATA_LOG } from './log_directory.ts';
@@ -38,6 +41,10 @@ interface LogDirectoriesOptions {
    * @param directory its path
    */
   readonly directoryFailed: (directory: string, failure: Failure) => void;
+  /** New with each start of the process. */
+  readonly incarnationId: Uuid;
+  /** This broker's last registration. It is asked for when the metadata has caught up, before this process registers. */
+  readonly lastRegistered: () => RegisteredProcess | undefined;
   /** How far this node has read the metadata log. */
   readonly metadataOffset: () => Offset;
   /** Called when a log has moved to another log directory. */
@@ -130,11 +137,17 @@ export class LogDirectories {
     this.#forMetadata = forMetadata;
     this.#marks = new ChangeMarks({ ...services, ...options });
     const changed = (directory: LogDirectory) => this.#marks.changed(directory);
-    const { moved } = options;
-    this.#table = new LogTable(services, { settings, directories: forLogs, pacer, changed, moved });
+    const { lastRegistered, moved } = options;
+    this.#table = new LogTable(services, {
+      settings,
+      directories: forLogs,
+      pacer,
+      changed,
+      moved,
+      lastRegistered,
+    });
     this.#maintenance = new LogMaintenance({
       ...services,
-      trash: this.#table.trash,
       settings,
       directories: forLogs,
       pacer,
@@ -168,24 +181,27 @@ export class LogDirectories {
   ): Promise<LogDirectories | Failure> {
     const { nodeId, logDirs, metadataLogDir, emptyLogDirs, roles, quorumVoters } = options.settings.current;
     let opened: LogDirectories | undefined;
-    const directories = await openDirectories(services, {
-      nodeId,
-      logDirs,
-      metadataLogDir,
-      refusesEmpty: emptyLogDirs === 'refuse',
-      needsMetadataLog:
-        emptyLogDirs !== 'accept' && roles.includes('controller') && quorumVoters.length === 1,
-      roomOf: path =>
-        new DirectoryRoom({
-          ...services,
-          path,
-          settings: options.settings,
-          shrunk: () => opened?.space.reviewSoon(),
-        }),
-      failed: (directory, failure) => {
-        if (opened !== undefined) opened.#failed(directory, failure);
+    const directories = await openDirectories(
+      { ...services, incarnationId: options.incarnationId },
+      {
+        nodeId,
+        logDirs,
+        metadataLogDir,
+        refusesEmpty: emptyLogDirs === 'refuse',
+        needsMetadataLog:
+          emptyLogDirs !== 'accept' && roles.includes('controller') && quorumVoters.length === 1,
+        roomOf: path =>
+          new DirectoryRoom({
+            ...services,
+            path,
+            settings: options.settings,
+            shrunk: () => opened?.space.reviewSoon(),
+          }),
+        failed: (directory, failure) => {
+          if (opened !== undefined) opened.#failed(directory, failure);
+        },
       },
-    });
+    );
     if (failed(directories)) return directories;
     opened = new LogDirectories(services, options, directories);
     return opened;
@@ -266,6 +282,13 @@ export class LogDirectories {
     }
   }
 
+  /** The open logs that end before records which were on their disk. */
+  *shortLogs(): Iterable<PartitionLog> {
+    for (const { logs, shortLogs } of this.#directories) {
+      for (const log of logs.values()) if (shortLogs.has(log)) yield log;
+    }
+  }
+
   /**
    * To be called when the cluster knows which logs are complete. Resolves when the marks of the incomplete ones are
    * removed.
@@ -284,6 +307,13 @@ export class LogDirectories {
   get lastChanges(): readonly DirectoryChange[] {
     return this.#directories.flatMap(({ isOnline, id, lastChange }) =>
       isOnline && id !== undefined ? [{ directory: id, offset: lastChange }] : [],
+    );
+  }
+
+  /** For each log directory with files that were found damaged lately, the first of them. */
+  get damagedFiles(): readonly (DamagedFile & { readonly count: number; readonly logDirectory: string })[] {
+    return this.#directories.flatMap(({ damagedFiles: { recent }, path }) =>
+      recent ? [{ ...recent, logDirectory: path }] : [],
     );
   }
 
@@ -392,11 +422,14 @@ export class LogDirectories {
     return failed(directory) ? directory : this.#table.moves.move(partitionName(topic, index), directory);
   }
 
-  /** Applies retention to one log now. */
-  deleteOldSegments(log: PartitionLog): Promise<number | Failure> {
-    return log.deleteOldSegments(end =>
-      this.trash.logs.takeSegments(this.#directoryOf(log.directory)!, log, end),
-    );
+  /** See {@link LogTrash.takeBranch}. */
+  takeBranch(log: PartitionLog, startOffset: Offset): Promise<BranchFolder | Failure | undefined> {
+    return this.#table.trash.takeBranch(this.#directoryOf(log.directory)!, log, startOffset);
+  }
+
+  /** Lets a feature keep records from retention and compaction. */
+  addHold(source: HoldSource): void {
+    this.#services.holds?.push(source);
   }
 
   /**

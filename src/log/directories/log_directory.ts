@@ -10,6 +10,9 @@ import {
   type Logger,
 } from '../../model/ports.ts';
 import { readText, writeFileDurably } from '../files/durable_file.ts';
+import { DamagedFiles } from '../inventory/damaged_files.ts';
+import type { InventoryServices, RegisteredProcess } from '../inventory/inventory.ts';
+import { Inventory } from '../inventory/inventory.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { clearIncomplete } from '../recovery/incomplete_mark.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
@@ -31,9 +34,7 @@ import {
 } from './partition_name.ts';
 import { SharedTask } from './shared_task.ts';
 
-interface LogDirectoryOptions {
-  readonly disk: Disk;
-  readonly logger: Logger;
+interface LogDirectoryOptions extends InventoryServices {
   readonly path: string;
   readonly room: DirectoryRoom;
   /** Called once, when the directory goes offline. */
@@ -57,6 +58,9 @@ export class LogDirectory {
   #isNew = false;
   #cleanShutdown: CleanShutdown | undefined;
   #offsets: DirectoryOffsets | undefined;
+  readonly inventory: Inventory;
+  /** The files that were not as this broker had left them. */
+  readonly damagedFiles: DamagedFiles;
   readonly #sync = new SharedTask(() => this.#disk.syncDirectory(this.path));
   /** The open logs, by name. */
   readonly logs = new Map<string, PartitionLog>();
@@ -84,7 +88,7 @@ export class LogDirectory {
   isSlow = false;
   /** Whether a log of the directory could not be opened or closed, so that the next start has to check the logs. */
   hasUncheckedLogs = false;
-  /** Whether a log has lost records since its broker closed it, because the disk did not keep them. */
+  /** Whether a log may have lost records since its broker closed it, because the disk did not keep them. */
   hasDamagedLogs = false;
   /**
    * The open logs that may lack records acknowledged before the start. Each has a mark on the disk until the cluster
@@ -95,13 +99,18 @@ export class LogDirectory {
   lastChange: Offset = NEVER_CHANGED;
   /** The logs that have all records acknowledged before the start. */
   readonly wholeLogs = new WeakSet<PartitionLog>();
+  /** The logs that ended before records which were on the disk when they were opened. */
+  readonly shortLogs = new WeakSet<PartitionLog>();
 
-  constructor({ disk, logger, path, room, failed }: LogDirectoryOptions) {
+  constructor(options: LogDirectoryOptions) {
+    const { clock, disk, logger, path, room, failed } = options;
     this.#disk = disk;
     this.#logger = logger.with({ directory: path });
     this.path = path;
     this.room = room;
     this.#failed = failed;
+    this.inventory = new Inventory(options, this);
+    this.damagedFiles = new DamagedFiles(clock, logger);
   }
 
   /** Why the directory is offline; undefined if it is online. */
@@ -204,6 +213,7 @@ export class LogDirectory {
       path: error.path,
       error: error.message,
     });
+    this.inventory.stop();
     this.release();
     this.#failed(this, failure);
     return failure;
@@ -270,6 +280,7 @@ export class LogDirectory {
   async findLogs(): Promise<Failure | undefined> {
     return this.attempt(async () => {
       this.#cleanShutdown = await consumeCleanShutdown(this.#disk, this.path);
+      await this.inventory.read(this.#cleanShutdown);
       this.lastChange = await loadLastChange(this.#disk, this.path);
       const names = this.#disk.list(this.path);
       if (this.#findsOtherSpelling(names)) this.#spellings = new Map();
@@ -281,6 +292,12 @@ export class LogDirectory {
       await removeCheckedMark(this.#disk, this.path);
       return undefined;
     });
+  }
+
+  /** Decides whether the inventory counts. To be called before a log is opened or deleted. */
+  confirm(lastRegistered: () => RegisteredProcess | undefined): void {
+    if (this.inventory.isConfirmed) return;
+    if (this.inventory.confirm(lastRegistered()).isShutdownStale) this.#cleanShutdown = undefined;
   }
 
   /** Whether there are logs that the last process may have left damaged. */
@@ -356,6 +373,16 @@ export class LogDirectory {
    * @throws {DiskError}
    */
   async setAside(name: string, kind: Exclude<PartitionDirectoryKind, 'log'>, uuid: Uuid): Promise<string> {
+    await this.inventory.forget(name);
+    return await this.renameFolder(name, kind, uuid);
+  }
+
+  /** Like {@link setAside}, for a folder that is not the one which the inventory lists. @throws {DiskError} */
+  async renameFolder(
+    name: string,
+    kind: Exclude<PartitionDirectoryKind, 'log'>,
+    uuid: Uuid,
+  ): Promise<string> {
     assert(
       this.occupantOf(name) === undefined,
       `${name} is set aside, but its directory belongs to another log`,
@@ -402,7 +429,9 @@ export class LogDirectory {
   async markClosed(brokerEpoch: BrokerEpoch): Promise<boolean> {
     const marked = await this.attempt(async () => {
       await this.offsets.storeAll();
-      if (this.#isUnchecked) return false;
+      const isClean = !this.#isUnchecked;
+      await this.inventory.close(isClean ? brokerEpoch : undefined);
+      if (!isClean) return false;
       await writeCleanShutdown(this.#disk, this.path, brokerEpoch);
       return true;
     });

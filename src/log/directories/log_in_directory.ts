@@ -1,6 +1,7 @@
 import type { Offset } from '../../model/ids.ts';
 import type { DiskError } from '../../model/ports.ts';
-import type { LogOwner } from '../log_types.ts';
+import type { LogOwner, SegmentKeeper } from '../log_types.ts';
+import type { PartitionLog } from '../partition_log.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
 import type { LogDirectory } from './log_directory.ts';
 
@@ -9,6 +10,12 @@ export interface LogHooks {
   readonly changed: (directory: LogDirectory) => void;
   /** Called before a log of the directory is truncated. Resolves when it may be truncated. */
   readonly beforeTruncation: (directory: LogDirectory, name: string, offset: Offset) => Promise<void>;
+  /** See {@link LogOwner.keeperOf}. */
+  readonly keeperOf: (
+    directory: LogDirectory,
+    log: PartitionLog,
+    endOffset: Offset,
+  ) => Promise<SegmentKeeper | undefined>;
 }
 
 /**
@@ -50,6 +57,23 @@ export class OwnerOfLog implements LogOwner {
   async lowerRecoveryPoint(offset: Offset): Promise<void> {
     await this.#hooks.beforeTruncation(this.#directory, this.#name, offset);
     await this.#directory.offsets.limitTo(this.#name, offset);
+  }
+
+  listingChanged(): void {
+    this.#directory.inventory.changed(this.#name);
+  }
+
+  storeListing(): Promise<void> {
+    return this.#directory.inventory.store(this.#name);
+  }
+
+  async keeperOf(endOffset: Offset): Promise<SegmentKeeper | undefined> {
+    const log = this.#directory.logs.get(this.#name);
+    return log && (await this.#hooks.keeperOf(this.#directory, log, endOffset));
+  }
+
+  fileDamaged(path: string, problem: string): void {
+    this.#directory.damagedFiles.add(path, problem);
   }
 
   changed(): void {

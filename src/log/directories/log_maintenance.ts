@@ -3,7 +3,6 @@ import type { Pacer } from '../../model/pacer.ts';
 import type { Clock, Logger } from '../../model/ports.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { PartitionLog } from '../partition_log.ts';
-import type { LogTrash } from '../trash/log_trash.ts';
 import type { LogDirectory } from './log_directory.ts';
 import { OffsetFile } from './offset_checkpoint.ts';
 import { RepeatedTask } from './repeated_task.ts';
@@ -13,7 +12,6 @@ interface LogMaintenanceOptions {
   readonly logger: Logger;
   readonly settings: { readonly current: BrokerSettings };
   readonly pacer: Pacer;
-  readonly trash: LogTrash;
   readonly directories: readonly LogDirectory[];
 }
 
@@ -25,12 +23,18 @@ const MAX_UNCHECKED_BYTES = 512 * 1024 ** 2;
 /** Time between two looks at the size of new records. */
 const LOOK_INTERVAL_MS = 1_000;
 
-/** Periodic work on all logs: checkpoints, retention, and the expiry of producers. */
+/** The files of logs are compared with what the logs have written: about so many segments at a time, this often. */
+const REVIEWED_SEGMENTS = 1_000;
+const REVIEW_INTERVAL_MS = 10_000;
+
+/** Periodic work on all logs: checkpoints, retention, the expiry of producers, and the review of their files. */
 export class LogMaintenance {
   readonly #options: LogMaintenanceOptions;
   #tasks: readonly RepeatedTask[] = [];
   /** The tasks that depend on the date. */
   #datedTasks: readonly RepeatedTask[] = [];
+  /** The logs that the present round of reviews has not reached. */
+  #unreviewed: PartitionLog[] = [];
   #isStopping = false;
 
   constructor(options: LogMaintenanceOptions) {
@@ -56,6 +60,12 @@ export class LogMaintenance {
     this.#tasks = [
       ...this.#datedTasks,
       checkpoints,
+      new RepeatedTask({
+        clock: this.#options.clock,
+        delayMs: REVIEW_INTERVAL_MS,
+        intervalMs: () => REVIEW_INTERVAL_MS,
+        task: () => this.#reviewFiles(),
+      }),
       new RepeatedTask({
         clock: this.#options.clock,
         // After a start the clients come first.
@@ -105,10 +115,8 @@ export class LogMaintenance {
   async deleteOldSegments(): Promise<void> {
     const startedMs = this.#options.clock.monotonicMs();
     let segments = 0;
-    await this.#eachLog(async (log, directory) => {
-      const deleted = await log.deleteOldSegments(end =>
-        this.#options.trash.takeSegments(directory, log, end),
-      );
+    await this.#eachLog(async log => {
+      const deleted = await log.deleteOldSegments();
       if (!failed(deleted)) segments += deleted;
     });
     if (segments === 0) return;
@@ -120,11 +128,24 @@ export class LogMaintenance {
   async freeSpace(low: LogDirectory): Promise<void> {
     await this.#eachLog(async (log, directory) => {
       if (directory !== low) return;
-      // An active segment would keep its space although all its records are deleted.
-      if (log.logStartOffset === log.endOffset && !log.isTruncating) log.roll();
-      if (!failed(await log.deleteOldSegments(end => this.#options.trash.takeSegments(directory, log, end))))
-        log.removeDeletedFiles();
+      if (!failed(await log.deleteOldSegments())) log.removeDeletedFiles();
     });
+  }
+
+  async #reviewFiles(): Promise<void> {
+    const { directories, pacer } = this.#options;
+    if (this.#unreviewed.length === 0)
+      this.#unreviewed = directories.flatMap(({ logs }) => [...logs.values()]);
+    for (let count = 0; count < REVIEWED_SEGMENTS && !this.#isStopping; ) {
+      const log = this.#unreviewed.pop();
+      if (log === undefined) break;
+      count += log.segmentCount;
+      if (log.failure === undefined) await log.reviewFiles();
+      await pacer.turn();
+    }
+    // This writes the inventory again if it is gone.
+    for (const directory of directories)
+      if (!this.#isStopping) await directory.attempt(() => directory.inventory.store());
   }
 
   async #expireProducers(): Promise<void> {

@@ -179,7 +179,7 @@ export class LogMove {
   async #raiseStart(): Promise<Failure | undefined> {
     const { log, name, to } = this.#options;
     const copy = this.#copy;
-    const failure = copy.incrementLogStartOffset(log.logStartOffset);
+    const failure = copy.incrementLogStartOffset(log.logStartOffset, 'the start of the copied log');
     if (failure !== undefined) return failure;
     return (await to.attempt(() => to.offsets.storeLogStart(name, copy))) ?? undefined;
   }
@@ -245,6 +245,7 @@ export class LogMove {
     from.logs.delete(name);
     to.futureLogs.delete(name);
     to.logs.set(name, log);
+    to.inventory.changed(name);
     if (from.wholeLogs.has(log)) to.wholeLogs.add(log);
     this.#state = 'moved';
     return true;

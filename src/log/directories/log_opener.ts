@@ -11,6 +11,7 @@ import { markIncomplete } from '../recovery/incomplete_mark.ts';
 import { TailCache } from '../segments/tail_cache.ts';
 import { TaskSlots } from '../task_slots.ts';
 import type { StoredOffsets } from './directory_offsets.ts';
+import { findListed, storedOffsetsOf } from './listed_folder.ts';
 import { LoadProgress } from './load_progress.ts';
 import type { LogDirectory } from './log_directory.ts';
 import { type LogHooks, OwnerOfLog } from './log_in_directory.ts';
@@ -60,11 +61,11 @@ export class LogOpener {
   readonly #producerIdExpirationMs = (): number => this.#settings.current.producerIdExpirationMs;
   #isStopped = false;
 
-  constructor({ services, settings, pacer, changed, beforeTruncation }: LogOpenerOptions) {
+  constructor({ services, settings, pacer, changed, beforeTruncation, keeperOf }: LogOpenerOptions) {
     this.#services = services;
     this.#settings = settings;
     this.#pacer = pacer;
-    this.#hooks = { changed, beforeTruncation };
+    this.#hooks = { changed, beforeTruncation, keeperOf };
   }
 
   /**
@@ -103,9 +104,11 @@ export class LogOpener {
         `The log ${name} is not opened: the broker is shutting down`,
       );
     }
-    const { offsets, unopenedLogs } = directory;
-    const isNew = !unopenedLogs.has(name);
-    const stored = offsets.of(name);
+    const { inventory, offsets, unopenedLogs } = directory;
+    const listed = await directory.attempt(() => findListed(this.#services, directory, { name, topicId }));
+    if (failed(listed)) return listed;
+    const isNew = listed === undefined && !unopenedLogs.has(name);
+    const stored = storedOffsetsOf(directory, name, listed);
     if (isNew) {
       const failure = await directory.attempt(() => offsets.forget(name));
       if (failure !== undefined) return failure;
@@ -117,25 +120,27 @@ export class LogOpener {
       topicId,
       config,
       isClean: directory.wasCleanShutdown && !isNew,
-      ...offsets.of(name),
+      listed,
+      ...(isNew ? offsets.of(name) : stored),
     });
     if (failed(log)) return log;
     if (directory.wasCleanShutdown && isDamaged(log)) directory.hasDamagedLogs = true;
     const failure = await directory.attempt(async () => {
       await this.#checkWhole(directory, log, stored);
+      unopenedLogs.delete(name);
+      directory.logs.set(name, log);
+      inventory.changed(name);
       // Stored offsets above the end of a log that lost records would apply to the next records written there.
       await offsets.lowerTo(name, log.endOffset);
+      const hasShrunk = log.recoveryPoint < (listed?.recoveryPoint ?? 0n) || isDamaged(log);
+      if (hasShrunk) await inventory.store();
+      // The inventory or the mark of a tiered log has overruled the stored start, which would count again without them.
+      if (log.logStartOffset < offsets.of(name).logStartOffset) await offsets.storeLogStart(name, log);
       return undefined;
     });
-    if (failure !== undefined) {
-      log.directoryFailed(failure);
-      return failure;
-    }
-    unopenedLogs.delete(name);
-    directory.logs.set(name, log);
-    // The mark of a tiered log has overruled the stored start, which would count again once more segments are remote.
-    if (log.logStartOffset >= offsets.of(name).logStartOffset) return log;
-    return (await directory.attempt(() => offsets.storeLogStart(name, log))) ?? log;
+    if (failure === undefined) return log;
+    log.directoryFailed(failure);
+    return failure;
   }
 
   /** Finds out whether the log is complete. @param stored its offsets as stored at the start @throws {DiskError} */
@@ -143,11 +148,13 @@ export class LogOpener {
     const { incompleteLogs, wholeLogs, isNew } = directory;
     // The cluster does not know of any replica in a new directory.
     if (incompleteLogs === undefined || isNew) return;
-    if (!log.isMarkedIncomplete && isWhole(log, stored, directory)) {
+    if (isShort(log, stored)) directory.shortLogs.add(log);
+    else if (!log.isMarkedIncomplete && isWhole(log, directory)) {
       wholeLogs.add(log);
       return;
     }
     incompleteLogs.add(log);
+    directory.hasDamagedLogs = true;
     if (!log.isMarkedIncomplete) await markIncomplete(this.#services.disk, log.directory);
   }
 
@@ -223,19 +230,22 @@ export class LogOpener {
 }
 
 /**
- * Whether a log has all acknowledged records. Without write caching, records are synced before they are acknowledged.
- * So a crash can damage only the end of the log, above the stored high watermark and recovery point. If records below
- * them are missing, the disk is damaged. A log without files and stored offsets had not been created yet when the
- * process ended.
+ * Whether a log lacks records that were on the disk. A crash can damage only the end of a log, above the stored high
+ * watermark and recovery point. A log without files and stored offsets had not been created yet when the process ended.
  */
-function isWhole(
-  log: PartitionLog,
+function isShort(
+  { damage, endOffset, isMarkedIncomplete, recoveryReport }: PartitionLog,
   { highWatermark, recoveryPoint }: StoredOffsets,
+): boolean {
+  const hasLoss = recoveryReport.loss !== undefined || (isMarkedIncomplete && damage.lostEnd > 0n);
+  return hasLoss || endOffset < highWatermark || endOffset < recoveryPoint;
+}
+
+/** Whether a log that is not short has all acknowledged records. Without write caching, they were synced first. */
+function isWhole(
+  { config, recoveryReport, wasCaching }: PartitionLog,
   { wasCleanShutdown }: LogDirectory,
 ): boolean {
-  const { config, endOffset, recoveryReport, wasCaching } = log;
-  if (endOffset < highWatermark || endOffset < recoveryPoint) return false;
-  if (recoveryReport.loss !== undefined) return false;
   if (wasCleanShutdown) return recoveryReport.reason === undefined;
   // Earlier releases leave no mark of write caching.
   return !wasCaching && !config.writeCaching;

@@ -5,6 +5,8 @@ import type { Pacer } from '../../model/pacer.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import { findTopicId } from '../files/partition_metadata.ts';
+import type { RegisteredProcess } from '../inventory/inventory.ts';
+import { bestLogFirst, summaryOf } from '../log_comparison.ts';
 import type { LogConfig } from '../log_config.ts';
 import type { LogServices } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
@@ -33,6 +35,7 @@ interface LogTableOptions {
   readonly changed: (directory: LogDirectory) => void;
   /** Called when a log has moved to another log directory. */
   readonly moved: (log: PartitionLog) => void;
+  readonly lastRegistered: () => RegisteredProcess | undefined;
 }
 
 const NOT_ASSIGNED = 'the metadata does not assign it to this broker';
@@ -58,7 +61,8 @@ export class LogTable {
     this.#options = options;
     this.#directories = directories;
     const beforeTruncation: LogMoves['beforeTruncation'] = (...cut) => this.moves.beforeTruncation(...cut);
-    this.#opener = new LogOpener({ ...options, services, beforeTruncation });
+    const keeperOf: LogTrash['takeSegments'] = (...cut) => this.trash.takeSegments(...cut);
+    this.#opener = new LogOpener({ ...options, services, beforeTruncation, keeperOf });
     this.#removal = new DirectoryRemoval(services, pacer);
     const parts = { ...options, tasks: this.#tasks, removal: this.#removal, opener: this.#opener };
     this.#strays = new StrayLogs(services, parts);
@@ -103,6 +107,7 @@ export class LogTable {
 
   /** See LogDirectories. */
   open(identity: LogIdentity, config: LogConfig): Promise<PartitionLog | Failure> {
+    this.#confirm();
     const name = partitionName(identity.topic, identity.index);
     const open = () => this.#tasks.run(name, () => this.#open(name, identity, config));
     const adoption = this.trash.policy?.adoptionOf(identity.topicId, identity.index);
@@ -110,6 +115,10 @@ export class LogTable {
     // A broker that has missed the deletion still has the log under its former name.
     const former = partitionName(adoption.formerTopic, identity.index);
     return this.#tasks.run(former, () => this.#trashUnopened(former)).then(open);
+  }
+
+  #confirm(): void {
+    for (const directory of this.#directories) directory.confirm(this.#options.lastRegistered);
   }
 
   async #trashUnopened(name: string): Promise<void> {
@@ -131,6 +140,10 @@ export class LogTable {
       const partition = { kind: 'log', topic, index } as const;
       const log = await this.#opener.open(directory, { name, partition, topicId, config });
       directory.creating.delete(name);
+      // The log may have been moved to this directory by hand.
+      if (!failed(log))
+        for (const other of this.#online(each => isMissing(each, name)))
+          await other.attempt(() => other.inventory.forget(name));
       if (!failed(log) || log.code !== Errors.INCONSISTENT_TOPIC_ID) return log;
       const notAside = await this.#setAside(directory, name, log.message);
       if (notAside !== undefined) return notAside;
@@ -163,6 +176,8 @@ export class LogTable {
     const { topicId } = identity;
     const lost = this.#directories.find(each => !each.isOnline && hadLog(each, name, topicId));
     if (lost?.failure !== undefined) return lost.failure;
+    const [listing] = this.#online(directory => directory.inventory.listed(name)?.topicId === topicId);
+    if (listing !== undefined) return listing.reserveName(name) ?? listing;
     const isRestored = this.trash.policy?.adoptionOf(topicId, identity.index) !== undefined;
     const adopted = isRestored && !this.#isClosing ? await this.restore.adopt(name, identity) : undefined;
     if (adopted !== undefined) return adopted;
@@ -233,6 +248,7 @@ export class LogTable {
 
   /** See LogDirectories. */
   async setAsideStrays(assignedTopicId: AssignedTopicId, healthOf: HealthOf): Promise<void> {
+    this.#confirm();
     const tasks: Promise<unknown>[] = [];
     for (const directory of this.#online(() => true)) {
       for (const [name, { topic, index }] of directory.unopenedLogs) {
@@ -245,6 +261,10 @@ export class LogTable {
       }
     }
     await Promise.all(tasks);
+    // The inventory has to name this process before it registers.
+    await Promise.all(
+      this.#directories.map(each => each.attempt(() => storeInventory(each, assignedTopicId))),
+    );
     this.#strays.start(healthOf);
     for (const directory of this.#online(({ wasCleanShutdown }) => !wasCleanShutdown))
       void this.#checkStrayLogs(directory);
@@ -252,6 +272,7 @@ export class LogTable {
 
   /** See LogDirectories. */
   delete({ topic, index, topicId }: LogIdentity): Promise<Failure | undefined> {
+    this.#confirm();
     const name = partitionName(topic, index);
     return this.#tasks.run(name, () => this.#delete(name, topicId));
   }
@@ -294,6 +315,21 @@ export class LogTable {
   }
 }
 
+/** Whether the directory's inventory lists a log whose folder is not there. */
+function isMissing(directory: LogDirectory, name: string): boolean {
+  return directory.inventory.listed(name) !== undefined && !directory.hasLog(name);
+}
+
+/** Stores the inventory without the missing logs that this broker no longer needs. @throws {DiskError} */
+async function storeInventory(directory: LogDirectory, assignedTopicId: AssignedTopicId): Promise<void> {
+  const { inventory } = directory;
+  const unneeded = [...inventory.unopened].filter(name => {
+    const { topic, index } = parsePartitionDirectory(name)!;
+    return isMissing(directory, name) && assignedTopicId(topic, index) !== inventory.listed(name)?.topicId;
+  });
+  await Promise.all([...unneeded.map(name => inventory.forget(name)), inventory.store()]);
+}
+
 function reuse(log: PartitionLog, { topicId }: LogIdentity, config: LogConfig): PartitionLog | Failure {
   if (log.topicId !== topicId) {
     return new Failure(
@@ -316,8 +352,7 @@ const rank = ({ id }: LogDirectory, directoryId: Uuid | undefined): number => (i
 /** Whether a log has later records than another log of the same partition. */
 function isAhead(log: PartitionLog | undefined, other: PartitionLog | undefined): boolean {
   if (log === undefined || other === undefined) return log !== undefined;
-  const [epoch, otherEpoch] = [log.lastRecordEpoch ?? -1, other.lastRecordEpoch ?? -1];
-  return epoch === otherEpoch ? log.endOffset > other.endOffset : epoch > otherEpoch;
+  return bestLogFirst([other, log], summaryOf)[0] === log;
 }
 
 /** Whether an offline directory had the log when it failed, as far as is known. */

@@ -1,8 +1,9 @@
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import type { NodeId } from '../../model/ids.ts';
-import type { Clock, Disk, Logger, Random } from '../../model/ports.ts';
+import type { Disk, Random } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
+import type { InventoryServices } from '../inventory/inventory.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
 import { freeAtStart } from '../space/free_at_start.ts';
 import { LogDirectory, METADATA_LOG } from './log_directory.ts';
@@ -31,11 +32,8 @@ export interface OpenedDirectories {
   readonly forMetadata: LogDirectory;
 }
 
-interface Ports {
-  readonly clock: Clock;
-  readonly disk: Disk;
+interface Ports extends InventoryServices {
   readonly random: Random;
-  readonly logger: Logger;
 }
 
 /**

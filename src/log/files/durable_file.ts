@@ -1,4 +1,5 @@
 import type { Disk } from '../../model/ports.ts';
+import { DiskError } from '../../model/ports.ts';
 import { TEMPORARY_SUFFIX } from './file_names.ts';
 
 /* Small files that are read and replaced as a whole. */
@@ -43,4 +44,14 @@ export async function writeFile(disk: Disk, path: string, content: string | Buff
 export async function writeFileDurably(disk: Disk, path: string, content: string | Buffer): Promise<void> {
   await writeFile(disk, path, content);
   await disk.syncDirectory(path.slice(0, path.lastIndexOf('/')));
+}
+
+/** Runs a task on a file that the log can do without. @returns undefined after a disk error */
+export function ignoringDiskErrors<T>(task: () => T): T | undefined {
+  try {
+    return task();
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    return undefined;
+  }
 }

@@ -34,6 +34,9 @@ export const PARTITION_METADATA_FILE = 'partition.metadata';
 /** Suffix of a file that is being written, and then renamed. */
 export const TEMPORARY_SUFFIX = '.tmp';
 
+/** Suffix of a segment that was found in a log's directory, but is not part of the log. */
+export const FOREIGN_SUFFIX = '.foreign';
+
 const OFFSET_DIGITS = 20;
 const NAME_PATTERN =
   /^(\d{20})(\.log|\.index|\.timeindex|\.txnindex|\.snapshot)(\.deleted|\.cleaned|\.swap)?$/;

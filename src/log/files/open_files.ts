@@ -98,6 +98,11 @@ export class OpenFiles {
   }
 }
 
+interface FileOwner {
+  /** Called if the file is missing when it is opened. @returns whether it was made again */
+  recreateFile(): boolean;
+}
+
 const NO_HOLES: readonly Hole[] = [];
 
 /** A segment's log file. It is open only while it is used, or if it was used recently. */
@@ -118,8 +123,15 @@ export class LogFile {
   /** The known damage, in order. Reads cover it, except for {@link readStored} and {@link range}. */
   holes = NO_HOLES;
 
+  /** The size of the file when its last sync began. */
+  syncedBytes = 0;
+  readonly #owner: FileOwner | undefined;
+  /** Handles of a file that no longer has the path. They are closed when no operation is running. */
+  #replaced: DiskFile[] | undefined;
+
   /** @param askForSync called when the file should be synced soon, so that it can be closed */
-  constructor(files: OpenFiles, path: string, askForSync: () => void) {
+  constructor(files: OpenFiles, path: string, askForSync: () => void, owner?: FileOwner) {
+    this.#owner = owner;
     this.#files = files;
     this.#path = path;
     this.#askForSync = askForSync;
@@ -150,6 +162,7 @@ export class LogFile {
   /** Counts the content of the file as unsynced, because the process that wrote it may not have synced it. */
   markUnsynced(): void {
     this.#writes++;
+    this.syncedBytes = 0;
   }
 
   #opened(mode: OpenMode = 'write'): DiskFile {
@@ -158,6 +171,9 @@ export class LogFile {
     if (this.#handle === undefined) {
       this.#running++;
       try {
+        this.#handle = this.#files.open(this, mode);
+      } catch (error) {
+        if (!isMissingFile(error) || mode !== 'write' || this.#owner?.recreateFile() !== true) throw error;
         this.#handle = this.#files.open(this, mode);
       } finally {
         this.#running--;
@@ -179,6 +195,7 @@ export class LogFile {
   truncate(sizeBytes: number): void {
     const handle = this.#opened();
     this.#writes++;
+    this.syncedBytes = Math.min(this.syncedBytes, sizeBytes);
     handle.truncate(sizeBytes);
     if (this.holes.length > 0) this.holes = this.holes.filter(({ position }) => position < sizeBytes);
   }
@@ -238,9 +255,11 @@ export class LogFile {
     if (!this.isUnsynced) return;
     const handle = this.#opened();
     const writes = this.#writes;
+    const { sizeBytes } = handle;
     this.#running++;
     try {
       await handle.sync(isDeferred);
+      if (writes > this.#syncedWrites) this.syncedBytes = Math.min(sizeBytes, handle.sizeBytes);
       this.#syncedWrites = Math.max(this.#syncedWrites, writes);
     } finally {
       this.#ended();
@@ -250,6 +269,20 @@ export class LogFile {
   /** To be called when the file was renamed. An open handle stays valid. */
   renamed(path: string): void {
     this.#path = path;
+  }
+
+  /** To be called when another file has taken the path. The next use opens that one. */
+  replaced(): void {
+    if (this.#handle === undefined) return;
+    this.#replaced = [...(this.#replaced ?? []), this.#handle];
+    this.#handle = undefined;
+    this.#files.closed(this);
+    if (this.#running === 0) this.#closeReplaced();
+  }
+
+  #closeReplaced(): void {
+    for (const handle of this.#replaced ?? []) handle.close();
+    this.#replaced = undefined;
   }
 
   /** Closes the handle. The next use opens the file again. No operation may be running. */
@@ -263,6 +296,7 @@ export class LogFile {
 
   #ended(): void {
     this.#running--;
+    if (this.#replaced !== undefined && this.#running === 0) this.#closeReplaced();
     if (this.#isAbandoned && this.#running === 0) this.close();
     this.#files.closeIdle();
   }
@@ -273,4 +307,9 @@ export class LogFile {
     this.#isAbandoned = true;
     if (this.#running === 0) this.close();
   }
+}
+
+/** Whether an error means that a segment was removed while it was read. The reader starts again then. */
+export function isMissingFile(error: unknown): boolean {
+  return error instanceof DiskError && error.code === 'ENOENT';
 }

@@ -45,9 +45,13 @@ export function findTopicId(disk: Disk, directory: string, given: Uuid | undefin
   const stored = storedTopicId(disk, directory);
   if (stored === undefined && given !== undefined) return { id: given, isToBeWritten: true };
   if (stored === given || given === undefined) return { id: stored, isToBeWritten: false };
+  return otherTopic(directory, stored, given);
+}
+
+export function otherTopic(directory: string, storedId: string | undefined, wantedId: Uuid): Failure {
   return new Failure(
     Errors.INCONSISTENT_TOPIC_ID,
-    `The log in ${directory} belongs to the topic with id ${stored}, not to the one with id ${given}`,
+    `The log in ${directory} belongs to the topic with id ${storedId}, not to the one with id ${wantedId}`,
   );
 }
 

@@ -2,15 +2,13 @@ import type { Offset } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
 import { NO_TIMESTAMP } from '../../records/record.ts';
 import { FileSuffix } from '../files/file_names.ts';
+import type { AbortDigest } from './abort_digest.ts';
+import { TRANSACTION_INDEX_ENTRY_BYTES } from './abort_digest.ts';
 import type { EntryBuffer } from './entry_buffer.ts';
 import type { IndexPages } from './index_pages.ts';
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES, OffsetIndex } from './offset_index.ts';
 import { TIME_INDEX_ENTRY_BYTES, TimeIndex, type TimestampOffset } from './time_index.ts';
-import {
-  type AbortedTransaction,
-  TRANSACTION_INDEX_ENTRY_BYTES,
-  TransactionIndex,
-} from './transaction_index.ts';
+import { type AbortedTransaction, TransactionIndex } from './transaction_index.ts';
 
 /** The fields of a batch that the indexes need. */
 export interface IndexedBatch {
@@ -173,10 +171,14 @@ export class SegmentIndexes {
    * if it has entries.
    * @throws {DiskError}
    */
-  async persist(disk: Disk, pathOf: (suffix: FileSuffix) => string): Promise<void> {
+  async persist(
+    disk: Disk,
+    segment: { path(suffix: FileSuffix): string; abortDigest: AbortDigest },
+  ): Promise<void> {
     for (const file of this.#files) {
       if (!file.isStale && file.index.count === file.persisted) continue;
-      const path = pathOf(file.suffix);
+      const path = segment.path(file.suffix);
+      if (file.suffix === FileSuffix.transactionIndex) segment.abortDigest = this.transactions.digest;
       if (file.suffix === FileSuffix.transactionIndex && file.index.count === 0) {
         disk.remove(path);
         file.isStale = false;

@@ -3,12 +3,21 @@ import { DiskError, type DiskFile } from '../../model/ports.ts';
 import { NO_TIMESTAMP } from '../../records/record.ts';
 import { FileSuffix } from '../files/file_names.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
+import type { AbortDigest } from './abort_digest.ts';
+import {
+  ABORT_PAGE_BYTES,
+  extendDigest,
+  hasPages,
+  NO_ABORTS,
+  TRANSACTION_INDEX_ENTRY_BYTES,
+} from './abort_digest.ts';
+import { DamagedIndex } from './damaged_index.ts';
 import { IndexSlot } from './index_cache.ts';
 import { IndexPages, PAGE_ENTRIES } from './index_pages.ts';
 import { OFFSET_INDEX_ENTRY_BYTES, OffsetIndex } from './offset_index.ts';
 import { SegmentIndexes } from './segment_indexes.ts';
 import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from './time_index.ts';
-import { TRANSACTION_INDEX_ENTRY_BYTES, TransactionIndex } from './transaction_index.ts';
+import { TransactionIndex } from './transaction_index.ts';
 
 /** The offset index of a segment up to this size may have no entries. */
 const MAX_UNINDEXED_BYTES = 16 * 1024 * 1024;
@@ -16,8 +25,10 @@ const MAX_UNINDEXED_BYTES = 16 * 1024 * 1024;
 const READ_NOW_BYTES = 64 * 1024;
 /** The approximate memory of an index besides its entries. */
 const INDEX_OVERHEAD_BYTES = 64;
-/** Entries per read when a whole transaction index is checked. */
-const CHECKED_AT_ONCE = 4096;
+/** Pages per read when a whole transaction index is checked. */
+const CHECKED_AT_ONCE = 8;
+
+const CHANGED_ENTRIES = 'entries are missing or have changed';
 
 interface CachedIndex {
   readonly memoryBytes: number;
@@ -39,6 +50,8 @@ interface IndexedSegment {
   readonly endOffset: Offset;
   readonly sizeBytes: number;
   readonly firstTimestamp: bigint | undefined;
+  readonly confirmedTimestamp: bigint | undefined;
+  readonly abortDigest: AbortDigest;
   path(suffix: FileSuffix): string;
 }
 
@@ -107,7 +120,7 @@ export class StoredIndexes {
       if (typeof index !== 'string' && index.count === to - from) return content;
       const problem = typeof index === 'string' ? index : 'entries are missing';
       const path = this.#segment.path(suffix);
-      if (suffix === FileSuffix.transactionIndex) throw corruptIndex(path, problem);
+      if (suffix === FileSuffix.transactionIndex) throw this.damaged(suffix, problem);
       if (!isReported) logger.warn('cannot use a page of an index', { path, firstEntry: from, problem });
       isReported = true;
       return undefined;
@@ -119,7 +132,9 @@ export class StoredIndexes {
     const { disk } = this.#environment;
     const { suffix, entryBytes } = format;
     const path = this.#segment.path(suffix);
-    const pagedCount = disk.exists(path) ? disk.fileSizeBytes(path) / entryBytes - PAGE_ENTRIES : 0;
+    const storedCount = () => (disk.exists(path) ? disk.fileSizeBytes(path) / entryBytes : 0);
+    const count = suffix === FileSuffix.transactionIndex ? this.#segment.abortDigest.count : storedCount();
+    const pagedCount = count - PAGE_ENTRIES;
     if (pagedCount <= 0 || !Number.isInteger(pagedCount)) return undefined;
     // The entry before the end is read only to validate the next one.
     const index = format.parse(this.#contentNow(suffix, (pagedCount - 1) * entryBytes));
@@ -161,8 +176,25 @@ export class StoredIndexes {
 
   /** Undefined if the file is missing or corrupt. @throws {DiskError} */
   timeIndex(): TimeIndex | Promise<TimeIndex | undefined> {
-    const cached = this.#environment.indexCache.get(this.#times);
-    return cached ?? this.#open(this.#times, this.#timeFormat, () => this.#hasTimestamps);
+    const { indexCache, logger } = this.#environment;
+    const cached = indexCache.get(this.#times);
+    if (cached !== undefined) return cached;
+    const checked = (index: TimeIndex | undefined) => {
+      const problem = index && this.#endProblem(index);
+      if (problem === undefined) return index;
+      logger.warn('cannot use an index', { path: this.#segment.path(FileSuffix.timeIndex), problem });
+      indexCache.drop(this.#times);
+      return undefined;
+    };
+    const opened = this.#open(this.#times, this.#timeFormat, () => this.#hasTimestamps);
+    return opened instanceof Promise ? opened.then(checked) : (checked(opened) ?? Promise.resolve(undefined));
+  }
+
+  /** The last entry of a complete time index has the largest timestamp. A cut file is valid otherwise. */
+  #endProblem({ last }: TimeIndex): string | undefined {
+    const { confirmedTimestamp = last.timestamp } = this.#segment;
+    if (confirmedTimestamp === last.timestamp) return undefined;
+    return `it ends at the timestamp ${last.timestamp}, but the batches at ${confirmedTimestamp}`;
   }
 
   get #hasTimestamps(): boolean {
@@ -171,14 +203,15 @@ export class StoredIndexes {
 
   /**
    * Without a file, the index is empty.
-   * @throws {DiskError} also if it is corrupt: it was valid when the log was opened, and only recovery can rebuild it
+   * @throws {DiskError} a {@link DamagedIndex} if it has changed since the log was opened
    */
   transactionIndex(): TransactionIndex {
     const cached = this.#environment.indexCache.get(this.#transactions);
     if (cached !== undefined) return cached;
     const format = this.#transactionFormat;
     const index = this.#openEnd(format) ?? format.parse(this.#contentNow(format.suffix));
-    if (typeof index === 'string') throw corruptIndex(this.#segment.path(format.suffix), index);
+    if (typeof index === 'string') throw this.damaged(format.suffix, index);
+    index.digest = this.#segment.abortDigest;
     this.#put(this.#transactions, index);
     return index;
   }
@@ -254,23 +287,44 @@ export class StoredIndexes {
     if (typeof offsets === 'string' || typeof times === 'string' || typeof transactions === 'string') {
       return [offsets, times, transactions].filter(each => typeof each === 'string').join('; ');
     }
+    transactions.digest = this.#segment.abortDigest;
+    const problem = this.#endProblem(times);
+    if (problem !== undefined) return problem;
     return new SegmentIndexes(offsets, times, transactions, {
       bytesSinceEntry: sizeBytes - offsets.lastPosition,
       persisted: 'all',
     });
   }
 
-  /** The problem with the transaction index; undefined if it is valid or does not exist. @throws {DiskError} */
-  get transactionIndexProblem(): string | undefined {
+  /**
+   * Checks the transaction index when the log is opened.
+   * @param known the digest of its first entries
+   * @returns the digest of the file, or what is wrong with it
+   * @throws {DiskError}
+   */
+  checkAborts(known = NO_ABORTS): AbortDigest | string {
     const { suffix, entryBytes, parse } = this.#transactionFormat;
-    const length = CHECKED_AT_ONCE * entryBytes;
-    // Reads overlap by one entry, so that each is compared with the one before it.
-    for (let position = 0; ; position += length - entryBytes) {
-      const content = this.#contentNow(suffix, position, length);
+    let digest = NO_ABORTS;
+    for (let firstPage = 0; ; firstPage += CHECKED_AT_ONCE) {
+      // Reads overlap by one entry, so that each is compared with the one before it.
+      const length = CHECKED_AT_ONCE * ABORT_PAGE_BYTES;
+      const content = this.#storedBytes(suffix, firstPage * ABORT_PAGE_BYTES, length + entryBytes);
       const index = parse(content);
       if (typeof index === 'string') return index;
-      if (content.length < length) return undefined;
+      const pages = content.subarray(0, length);
+      const knownBytes = known.count * entryBytes - firstPage * ABORT_PAGE_BYTES;
+      const range = { firstPage, endPage: firstPage + CHECKED_AT_ONCE };
+      if (knownBytes > 0 && !hasPages(known, pages.subarray(0, knownBytes), range)) return CHANGED_ENTRIES;
+      digest = extendDigest(digest, pages);
+      if (content.length <= length && knownBytes <= length) return digest;
     }
+  }
+
+  /** Reports an index that has changed since the log was opened, so that it is rebuilt. @returns the error to throw */
+  damaged(suffix: FileSuffix, problem: string): DamagedIndex {
+    const error = new DamagedIndex(this.#segment.path(suffix), problem);
+    this.#environment.indexDamaged(this.#segment.baseOffset, error);
+    return error;
   }
 
   /** Undefined if the segment has no such file. A failing disk is not taken for that. @throws {DiskError} */
@@ -287,7 +341,29 @@ export class StoredIndexes {
     return undefined;
   }
 
+  /** A part of an index file. That of a transaction index is verified. */
   #contentNow(suffix: FileSuffix, position = 0, length = Infinity): Buffer {
+    if (suffix !== FileSuffix.transactionIndex) return this.#storedBytes(suffix, position, length);
+    const { abortDigest } = this.#segment;
+    const sizeBytes = abortDigest.count * TRANSACTION_INDEX_ENTRY_BYTES;
+    const end = Math.min(position + length, sizeBytes);
+    if (end <= position) return Buffer.alloc(0);
+    const pages = {
+      firstPage: Math.floor(position / ABORT_PAGE_BYTES),
+      endPage: Math.ceil(end / ABORT_PAGE_BYTES),
+    };
+    const from = pages.firstPage * ABORT_PAGE_BYTES;
+    const bytes = this.#storedBytes(
+      suffix,
+      from,
+      Math.min(pages.endPage * ABORT_PAGE_BYTES, sizeBytes) - from,
+    );
+    if (!hasPages(abortDigest, bytes, pages)) throw this.damaged(suffix, CHANGED_ENTRIES);
+    // A copy, so that the cache does not keep the neighbouring pages.
+    return Buffer.from(bytes.subarray(position - from, end - from));
+  }
+
+  #storedBytes(suffix: FileSuffix, position: number, length: number): Buffer {
     const file = this.#openFile(suffix);
     if (file === undefined) return Buffer.alloc(0);
     try {
@@ -296,9 +372,4 @@ export class StoredIndexes {
       file.close();
     }
   }
-}
-
-/** The error for an index that was valid when the log was opened and is corrupt now. The disk can't be trusted. */
-export function corruptIndex(path: string, problem: string): DiskError {
-  return new DiskError('EIO', path, `An index of ${path} became corrupt while the log was open: ${problem}`);
 }

@@ -1,6 +1,8 @@
 import { asOffset, asProducerId, type Offset, type ProducerId } from '../../model/ids.ts';
 import { int64At, setInt64At } from '../../records/header_fields.ts';
+import { digestOfPages, extendDigest, NO_ABORTS, TRANSACTION_INDEX_ENTRY_BYTES } from './abort_digest.ts';
 import { type Entry, EntryBuffer } from './entry_buffer.ts';
+import { PAGE_ENTRIES } from './index_pages.ts';
 
 /*
  * `.txnindex`: the aborted transactions whose marker is in the segment, in the order of the markers. Entries of 34
@@ -8,7 +10,6 @@ import { type Entry, EntryBuffer } from './entry_buffer.ts';
  * abort. A segment without aborted transactions has no such file.
  */
 
-export const TRANSACTION_INDEX_ENTRY_BYTES = 34;
 const VERSION = 0;
 const PRODUCER_ID_AT = 2;
 const FIRST_OFFSET_AT = 10;
@@ -27,6 +28,8 @@ export interface AbortedTransaction {
 /** No entry may be skipped, so methods throw a `DiskError` if they need a page that is damaged. */
 export class TransactionIndex {
   readonly entries: EntryBuffer;
+  /** The checksums of all entries. Whoever makes an index of a file sets those of the file. */
+  digest = NO_ABORTS;
 
   constructor(entries = new EntryBuffer(TRANSACTION_INDEX_ENTRY_BYTES)) {
     this.entries = entries;
@@ -81,11 +84,21 @@ export class TransactionIndex {
     setInt64At(bytes, at + FIRST_OFFSET_AT, firstOffset);
     setInt64At(bytes, at + LAST_OFFSET_AT, lastOffset);
     setInt64At(bytes, at + LAST_STABLE_OFFSET_AT, lastStableOffset);
+    this.digest = extendDigest(this.digest, bytes.subarray(at, at + TRANSACTION_INDEX_ENTRY_BYTES));
   }
 
   /** Removes the transactions whose marker is at `offset` or later. */
   truncateTo(offset: Offset): void {
-    this.entries.truncateAfter(this.#lastBefore(offset));
+    const last = this.#lastBefore(offset);
+    const count = (last?.number ?? -1) + 1;
+    if (count === this.count) return;
+    let digest = digestOfPages(this.digest, Math.floor(count / PAGE_ENTRIES));
+    for (let number = digest.count; number < count; number++) {
+      const { bytes, at } = this.entries.get(number)!;
+      digest = extendDigest(digest, bytes.subarray(at, at + TRANSACTION_INDEX_ENTRY_BYTES));
+    }
+    this.digest = digest;
+    this.entries.truncateAfter(last);
   }
 
   /**

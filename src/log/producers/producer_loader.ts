@@ -1,5 +1,5 @@
 import { asOffset, type Offset } from '../../model/ids.ts';
-import type { Clock } from '../../model/ports.ts';
+import type { Clock, Disk } from '../../model/ports.ts';
 import { FileSuffix, segmentFileName } from '../files/file_names.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import type { Segment } from '../segments/segment.ts';
@@ -70,13 +70,7 @@ function fromSnapshot(
   const firstOffset = segments[0]?.baseOffset ?? endOffset;
   for (const offset of snapshots.filter(each => each >= firstOffset && each <= endOffset).reverse()) {
     const path = snapshotPath(environment, offset);
-    const file = disk.open(path, 'read');
-    let entries: ReturnType<typeof decodeProducerSnapshot>;
-    try {
-      entries = decodeProducerSnapshot(file.readNow(0, file.sizeBytes));
-    } finally {
-      file.close();
-    }
+    const entries = readSnapshot(disk, path);
     if (typeof entries !== 'string') {
       const state = new ProducerState(offset);
       const nowMs = clock.trustedNowMs();
@@ -115,4 +109,15 @@ export async function removeStaleSnapshots(
     if (offset > endOffset) isMisleading = true;
   }
   if (isMisleading) await disk.syncDirectory(directory);
+}
+
+/** @returns what is wrong if the file can't be used @throws {DiskError} */
+function readSnapshot(disk: Disk, path: string): ReturnType<typeof decodeProducerSnapshot> {
+  if (!disk.exists(path)) return 'it is missing';
+  const file = disk.open(path, 'read');
+  try {
+    return decodeProducerSnapshot(file.readNow(0, file.sizeBytes));
+  } finally {
+    file.close();
+  }
 }

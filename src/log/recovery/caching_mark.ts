@@ -29,6 +29,11 @@ export class CachingMark {
     return this.#log.config.writeCaching && this.#state === 'durable';
   }
 
+  /** To be called when the log's folder was made again. */
+  lost(): void {
+    this.#state = 'absent';
+  }
+
   /** Syncs the log, and makes the mark follow the setting. @throws {DiskError} */
   sync(): Promise<void> {
     const { config, persistence } = this.#log;

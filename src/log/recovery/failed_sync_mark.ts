@@ -1,4 +1,5 @@
-import { type Disk, DiskError } from '../../model/ports.ts';
+import type { Disk } from '../../model/ports.ts';
+import { ignoringDiskErrors } from '../files/durable_file.ts';
 
 /*
  * `.failed-sync`: marks a log whose disk failed, in the log's directory. After a failed sync the operating system may
@@ -17,12 +18,4 @@ export function markFailedSync(disk: Disk, directory: string): void {
 /** To be called when the log is on the disk. If the mark can't be removed, the next start has a little more work. */
 export function clearFailedSync(disk: Disk, directory: string): void {
   ignoringDiskErrors(() => disk.remove(`${directory}/${FAILED_SYNC_MARK}`));
-}
-
-function ignoringDiskErrors(task: () => void): void {
-  try {
-    task();
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-  }
 }

@@ -1,4 +1,6 @@
-import { asOffset, maxOffset, minOffset, type Offset, offsetAfter } from '../../model/ids.ts';
+import type { ListedLog, ListedSegment } from '../../messages/storage/inventory.ts';
+import { failed } from '../../model/failure.ts';
+import { asLeaderEpoch, asOffset, maxOffset, minOffset, type Offset, offsetAfter } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
 import { DAMAGED_MARK, type Loss, lossesIn, readDamagedSegments } from '../damage/damage_files.ts';
 import { lowerSyncedMark, NOTHING_SYNCED, readSyncedMark } from '../damage/synced_mark.ts';
@@ -8,11 +10,14 @@ import {
   FileState,
   FileSuffix,
   LEADER_EPOCH_FILE,
+  PARTITION_METADATA_FILE,
   parseSegmentFileName,
   type SegmentFileName,
   segmentFileName,
 } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
+import { MAY_HAVE_GROWN, UNCONFIRMED_TIMESTAMP } from '../inventory/log_listing.ts';
+import { restoreSegments, segmentSizes } from '../inventory/restore_segments.ts';
 import { LEADER_EPOCH_FORMAT, LeaderEpochs } from '../leader_epochs.ts';
 import type { LogConfig } from '../log_config.ts';
 import { loadProducers, removeStaleSnapshots, snapshotPath } from '../producers/producer_loader.ts';
@@ -41,6 +46,7 @@ interface LoadOptions {
   readonly logStartOffset: Offset;
   /** The stored high watermark. */
   readonly highWatermark: Offset;
+  readonly listed: ListedLog | undefined;
   readonly config: LogConfig;
   readonly producerIdExpirationMs: number;
 }
@@ -79,12 +85,12 @@ export interface LoadedLog {
  * @throws {DiskError}
  */
 export async function loadLog(environment: SegmentEnvironment, options: LoadOptions): Promise<LoadedLog> {
-  const { clock } = options;
+  const { clock, listed } = options;
   if (options.isNew) return newLog(environment, options);
-  const files = await findFiles(environment, clock.nowMs());
+  const files = await findFiles(environment, options);
   const { segments, snapshots } = files;
   const hadFailedSync = files.names.has(FAILED_SYNC_MARK);
-  const { epochs, areKnown } = loadEpochs(environment, files);
+  const { epochs, areKnown, areStored } = loadEpochs(environment, files, listed);
   const { disk, directory } = environment;
   const wasCaching = files.names.has(CACHING_MARK);
   const mark = readSyncedMark(disk, directory);
@@ -96,22 +102,27 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     highWatermark: wasCaching || options.config.writeCaching ? asOffset(0n) : options.highWatermark,
     logStartOffset: options.logStartOffset,
     isCompacted: options.config.cleanupPolicy.compact,
+    isCut: files.isCut,
+    endsWithBatch: listed?.isTruncated === false,
   });
   const markedSegments = files.names.has(DAMAGED_MARK) ? readDamagedSegments(disk, directory) : [];
   const repaired = await inspectMarked(segments, markedSegments, synced);
   const corrupt =
     areKnown || segments.every(segment => segment.sizeBytes === 0)
-      ? firstCorruptSegment(environment, files)
+      ? firstCorruptSegment(environment, files, options)
       : segments[0];
   const firstToCheck = segments.find(segment => segment === corrupt || segment === repaired);
   const isClean =
     options.isClean &&
     !hadFailedSync &&
+    !files.isCut &&
     firstToCheck === undefined &&
-    (await isEndIntact(environment, files, synced));
-  const trustedOffset = options.isClean
-    ? (segments.at(-1)?.baseOffset ?? options.logStartOffset)
-    : options.recoveryPoint;
+    (await isEndIntact(environment, files, synced)) &&
+    (listed === undefined || listed.recoveryPoint === segments.at(-1)?.endOffset);
+  if (!isClean && (segments.at(-1)?.sizeBytes ?? 0) > 0) segments.at(-1)!.forgetEnd();
+  const lastBase = segments.at(-1)?.baseOffset ?? options.logStartOffset;
+  const closedEnd = listed === undefined ? lastBase : minOffset(lastBase, options.recoveryPoint);
+  const trustedOffset = options.isClean ? closedEnd : options.recoveryPoint;
   const recoveryPoint = minOffset(trustedOffset, firstToCheck?.baseOffset ?? trustedOffset);
   const recovery = new Recovery(environment, {
     ...options,
@@ -125,7 +136,8 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
   });
   let producers = isClean ? undefined : await recovery.run();
   const markedStart = files.names.has(TIERED_MARK) ? readMarkedStart(disk, directory) : undefined;
-  const storedStart = confirmedStart(options, segments, markedStart);
+  const storedStart =
+    listed === undefined ? confirmedStart(options, segments, markedStart) : options.logStartOffset;
   const localStart = maxOffset(storedStart, segments[0]?.baseOffset ?? storedStart);
   // Kafka leaves no mark.
   const isTiered = files.names.has(TIERED_MARK) || options.config.remoteStorageEnable === true;
@@ -154,7 +166,7 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     snapshots,
     logStartOffset,
     recoveryPoint: isClean ? endOffset : maxOffset(minOffset(recoveryPoint, endOffset), localStart),
-    isStored: isClean && !isNew && endOffset > 0n,
+    isStored: isClean && areStored && !isNew && endOffset > 0n,
     hadFailedSync,
     isMarkedIncomplete: files.names.has(INCOMPLETE_MARK),
     isMarkedTiered: files.names.has(TIERED_MARK),
@@ -219,12 +231,27 @@ interface LogFiles {
   /** Offsets of the producer snapshots, in rising order. */
   readonly snapshots: Offset[];
   readonly names: ReadonlySet<string>;
+  /** The segments that the inventory lists, by base offset. */
+  readonly listed: ReadonlyMap<bigint, ListedSegment>;
+  /** Whether the inventory shows that synced records are missing at the end. */
+  readonly isCut: boolean;
 }
 
 /** Finds the files of a log. Removes index files that have no log file. */
-async function findFiles(environment: SegmentEnvironment, createdMs: number): Promise<LogFiles> {
+async function findFiles(environment: SegmentEnvironment, options: LoadOptions): Promise<LogFiles> {
   const { disk, files, directory, logger } = environment;
-  const names = await settleTemporaryFiles(disk, files, directory, logger);
+  let names = await settleTemporaryFiles(disk, files, directory, logger);
+  let sizes = segmentSizes(environment, names);
+  const isCompacted = options.config.cleanupPolicy.compact;
+  const restored =
+    options.listed && (await restoreSegments(environment, { listed: options.listed, sizes, isCompacted }));
+  if (restored?.hasChanged === true) {
+    await disk.syncDirectory(directory);
+    names = disk.list(directory);
+    sizes = segmentSizes(environment, names);
+  }
+  const listed = new Map(options.listed?.segments.map(segment => [segment.baseOffset, segment]));
+  const createdMs = options.clock.nowMs();
   const found: SegmentFileName[] = [];
   for (const name of names) {
     const parsed = parseSegmentFileName(name);
@@ -232,17 +259,26 @@ async function findFiles(environment: SegmentEnvironment, createdMs: number): Pr
   }
   const offsetsOf = (suffix: FileSuffix): Offset[] =>
     found.filter(file => file.suffix === suffix).map(({ offset }) => offset);
-  const bases = offsetsOf(FileSuffix.log);
+  const bases = [...sizes.keys()];
   const segments = bases.map((baseOffset, index) => {
-    const sizeBytes = disk.fileSizeBytes(`${directory}/${segmentFileName(baseOffset, FileSuffix.log)}`);
+    const sizeBytes = sizes.get(baseOffset)!;
     // The end of the last segment is not known yet.
     const bound = sizeBytes === 0 ? baseOffset : offsetAfter(baseOffset, MAX_RELATIVE_OFFSET + 1);
-    return new Segment(environment, {
+    const segment = new Segment(environment, {
       baseOffset,
       endOffset: bases[index + 1] ?? bound,
       sizeBytes,
       createdMs,
     });
+    const entry = listed.get(baseOffset);
+    const isComplete = entry !== undefined && (entry.endOffset !== MAY_HAVE_GROWN || options.isClean);
+    if (
+      isComplete &&
+      entry.latestTimestamp !== UNCONFIRMED_TIMESTAMP &&
+      Number(entry.sizeBytes) === sizeBytes
+    )
+      segment.confirmedTimestamp = entry.latestTimestamp;
+    return segment;
   });
   const known = new Set(bases);
   for (const { offset, suffix } of found) {
@@ -251,42 +287,81 @@ async function findFiles(environment: SegmentEnvironment, createdMs: number): Pr
     logger.warn('removed an index without a log', { path });
     disk.remove(path);
   }
-  return { segments, snapshots: offsetsOf(FileSuffix.producerSnapshot), names: new Set(names) };
+  const snapshots = offsetsOf(FileSuffix.producerSnapshot);
+  return { segments, snapshots, names: new Set(names), listed, isCut: restored?.isCut === true };
 }
 
 function hasFile({ names }: LogFiles, segment: Segment, suffix: FileSuffix): boolean {
   return names.has(segmentFileName(segment.baseOffset, suffix));
 }
 
-/** The stored leader epochs, and whether they could be read. */
+/**
+ * The leader epochs, whether they are known, and whether their file has them. The file has no checksum, so the
+ * inventory's copy counts where there is one.
+ */
 function loadEpochs(
-  { disk, directory, logger }: SegmentEnvironment,
-  { names }: LogFiles,
-): { readonly epochs: LeaderEpochs; readonly areKnown: boolean } {
-  if (!names.has(LEADER_EPOCH_FILE)) return { epochs: new LeaderEpochs(), areKnown: false };
-  const entries = readCheckpoint(disk, `${directory}/${LEADER_EPOCH_FILE}`, LEADER_EPOCH_FORMAT);
-  if (Array.isArray(entries)) return { epochs: new LeaderEpochs(entries), areKnown: true };
-  if (entries !== undefined) {
-    logger.warn('rebuilding the leader epochs from the log', { problem: entries.message });
+  environment: SegmentEnvironment,
+  { names, segments }: LogFiles,
+  listed: ListedLog | undefined,
+): { readonly epochs: LeaderEpochs; readonly areKnown: boolean; readonly areStored: boolean } {
+  const { disk, directory, logger } = environment;
+  const path = `${directory}/${LEADER_EPOCH_FILE}`;
+  const entries = names.has(LEADER_EPOCH_FILE) ? readCheckpoint(disk, path, LEADER_EPOCH_FORMAT) : undefined;
+  const stored = new LeaderEpochs(Array.isArray(entries) ? entries : []);
+  const knownEnd = maxOffset(asOffset(listed?.recoveryPoint ?? 0n), asOffset(listed?.localStartOffset ?? 0n));
+  // A log that has started again after the tier has epochs that the inventory does not know yet.
+  if (listed === undefined || (segments[0]?.baseOffset ?? 0n) > knownEnd) {
+    if (failed(entries))
+      logger.warn('rebuilding the leader epochs from the log', { problem: entries.message });
+    return { epochs: stored, areKnown: Array.isArray(entries), areStored: true };
   }
-  return { epochs: new LeaderEpochs(), areKnown: false };
+  const epochs = new LeaderEpochs(
+    listed.epochs.map(each => ({
+      leaderEpoch: asLeaderEpoch(each.leaderEpoch),
+      startOffset: asOffset(each.startOffset),
+    })),
+  );
+  const textOf = (each: LeaderEpochs) => {
+    each.truncateFromStart(asOffset(listed.startOffset));
+    each.truncateFromEnd(knownEnd);
+    return each.entries.map(LEADER_EPOCH_FORMAT.encode).join();
+  };
+  const areStored = textOf(stored) === textOf(epochs);
+  if (!areStored && !listed.isTruncated && names.has(PARTITION_METADATA_FILE))
+    environment.fileDamaged(path, 'it does not have the leader epochs of the log');
+  return { epochs, areKnown: true, areStored };
 }
 
 /**
  * The first segment whose transaction index is corrupt or may be missing. Recovery rebuilds the index from there, together
  * with the producer state.
  */
-function firstCorruptSegment({ logger }: SegmentEnvironment, files: LogFiles): Segment | undefined {
+function firstCorruptSegment(
+  environment: SegmentEnvironment,
+  files: LogFiles,
+  { isClean, recoveryPoint }: LoadOptions,
+): Segment | undefined {
   return files.segments.find(segment => {
+    const entry = files.listed.get(segment.baseOffset);
+    const known = entry && { count: entry.abortCount, checksums: entry.abortChecksums };
+    const hasIndex = hasFile(files, segment, FileSuffix.offsetIndex);
     if (!hasFile(files, segment, FileSuffix.transactionIndex)) {
       // Only segments with aborts have the file. But if the offset index was deleted, this one may have gone with it.
-      const isSuspect = segment.sizeBytes > 0 && !hasFile(files, segment, FileSuffix.offsetIndex);
-      if (!isSuspect) segment.markWithoutAborts();
-      return isSuspect;
+      if (segment.sizeBytes > 0 && !hasIndex) return true;
+      if ((known?.count ?? 0) === 0) {
+        segment.markWithoutAborts();
+        return false;
+      }
     }
-    const problem = segment.stored.transactionIndexProblem;
-    if (problem === undefined) return false;
-    logger.warn('cannot use an index', { path: segment.path(FileSuffix.transactionIndex), problem });
+    const digest = segment.stored.checkAborts(known);
+    if (typeof digest !== 'string') {
+      segment.abortDigest = digest;
+      return false;
+    }
+    const path = segment.path(FileSuffix.transactionIndex);
+    // Above the recovery point a crash may have interrupted a write of the file.
+    if (isClean || segment.endOffset <= recoveryPoint) environment.fileDamaged(path, digest);
+    environment.logger.warn('cannot use an index', { path, problem: digest });
     return true;
   });
 }

@@ -4,9 +4,10 @@ import { NO_TIMESTAMP } from '../../records/record.ts';
 import { BATCH_OVERHEAD_BYTES } from '../../records/record_batch.ts';
 import { FileState, FileSuffix, segmentFileName } from '../files/file_names.ts';
 import { LogFile } from '../files/open_files.ts';
-import { OffsetIndex } from '../indexes/offset_index.ts';
+import { NO_ABORTS } from '../indexes/abort_digest.ts';
+import { MAX_RELATIVE_OFFSET, OffsetIndex } from '../indexes/offset_index.ts';
 import { type IndexedBatch, SegmentIndexes } from '../indexes/segment_indexes.ts';
-import { corruptIndex, StoredIndexes } from '../indexes/stored_indexes.ts';
+import { StoredIndexes } from '../indexes/stored_indexes.ts';
 import { TimeIndex, type TimestampOffset } from '../indexes/time_index.ts';
 import type { TransactionIndex } from '../indexes/transaction_index.ts';
 import { baseOffsetAt, lastOffsetAt, maxTimestampAt } from './batch_headers.ts';
@@ -56,6 +57,13 @@ export class Segment {
   #firstTimestamp: bigint | undefined;
   /** The system was told to drop the bytes before this position from its cache. */
   #uncachedBytes = 0;
+  /** The checksums of the transaction index's file. */
+  abortDigest = NO_ABORTS;
+  /**
+   * The largest timestamp according to the batches themselves; -1 if none has one. Undefined if only the time index tells
+   * it. Retention relies on nothing else.
+   */
+  confirmedTimestamp: bigint | undefined;
   /** Whether this process has searched the whole file for damage. */
   isInspected = false;
   /** Whether the last search found gaps between batches, or leader epochs that the log does not know. */
@@ -76,7 +84,14 @@ export class Segment {
     this.endOffset = endOffset;
     this.#sizeBytes = sizeBytes;
     this.createdMs = createdMs;
-    this.file = new LogFile(environment.files, this.path(FileSuffix.log), () => environment.askForSync());
+    this.file = new LogFile(
+      environment.files,
+      this.path(FileSuffix.log),
+      () => environment.askForSync(),
+      this,
+    );
+    this.file.syncedBytes = sizeBytes;
+    if (sizeBytes === 0) this.confirmedTimestamp = NO_TIMESTAMP;
   }
 
   /**
@@ -99,6 +114,16 @@ export class Segment {
 
   get sizeBytes(): number {
     return this.#sizeBytes;
+  }
+
+  /** The size of the part that is on the disk. */
+  get syncedBytes(): number {
+    return this.file.syncedBytes;
+  }
+
+  /** Called if the file is missing when it is opened. @returns whether it was made again @throws {DiskError} */
+  recreateFile(): boolean {
+    return this.#state === FileState.live && this.#environment.segmentMissing(this.baseOffset);
   }
 
   /** Whether there may be a {@link range} of at most `maxBytes`. */
@@ -153,9 +178,15 @@ export class Segment {
 
   #readIndexesNow(): SegmentIndexes {
     const indexes = this.stored.readNow({ onlyEnds: true });
-    if (typeof indexes === 'string') throw corruptIndex(this.path(FileSuffix.log), indexes);
+    if (typeof indexes === 'string') throw this.stored.damaged(FileSuffix.timeIndex, indexes);
     this.stored.drop();
     return indexes;
+  }
+
+  /** To be called before the last segment of a log is recovered. Its end is not known until then. */
+  forgetEnd(): void {
+    this.endOffset = offsetAfter(this.baseOffset, MAX_RELATIVE_OFFSET + 1);
+    this.confirmedTimestamp = undefined;
   }
 
   /**
@@ -172,10 +203,11 @@ export class Segment {
     this.onReindexed?.();
   }
 
-  /** Removes invalid bytes from the end of the file. Not durable yet. @throws {DiskError} */
+  /** Removes bytes from the end of the file. Not durable yet. @throws {DiskError} */
   truncateFile(position: number): void {
     this.file.truncate(position);
     this.#sizeBytes = position;
+    this.confirmedTimestamp = position === 0 ? NO_TIMESTAMP : undefined;
   }
 
   /**
@@ -192,6 +224,7 @@ export class Segment {
     for (const { lastOffset, maxTimestamp, sizeBytes, position: within } of batches) {
       indexes.add({ lastOffset, maxTimestamp, sizeBytes, position: position + within }, interval);
       this.endOffset = offsetAfter(lastOffset, 1);
+      if (maxTimestamp > (this.confirmedTimestamp ?? maxTimestamp)) this.confirmedTimestamp = maxTimestamp;
     }
   }
 
@@ -212,7 +245,7 @@ export class Segment {
 
   /** Writes the index files and syncs them, but not their names in the directory. @throws {DiskError} */
   async persistIndexes(): Promise<void> {
-    await this.#indexes?.persist(this.#environment.disk, suffix => this.path(suffix));
+    await this.#indexes?.persist(this.#environment.disk, this);
     if (this.#indexes !== undefined) this.stored.release(this.#indexes);
   }
 
@@ -257,6 +290,12 @@ export class Segment {
     const stored = this.stored.transactionIndex();
     this.#hasNoAborts = stored.count === 0;
     return stored;
+  }
+
+  /** Whether the whole transaction index can be read. @throws {DiskError} */
+  get hasUsableAborts(): boolean {
+    const { abortDigest } = this;
+    return abortDigest.count === 0 || typeof this.stored.checkAborts(abortDigest) !== 'string';
   }
 
   /** To be called when the log is opened, if the segment has no transaction index. */
@@ -319,7 +358,7 @@ export class Segment {
     const isOutdated = () =>
       this.isGrowing || this.#generation !== generation || this.#sizeBytes !== sizeBytes;
     if (isOutdated()) return indexes;
-    if (!this.isDeleted) await indexes.persist(disk, suffix => this.path(suffix));
+    if (!this.isDeleted) await indexes.persist(disk, this);
     if (isOutdated()) return indexes;
     this.stored.keep(indexes);
     this.#largestTimestamp = indexes.largestTimestamp;
@@ -384,17 +423,16 @@ export class Segment {
     this.#indexes = indexes;
     this.#stored?.drop();
     const { endPosition, endOffset } = this.#cutFor(offset, indexes.offsets);
-    this.file.truncate(endPosition);
-    this.#sizeBytes = endPosition;
+    this.truncateFile(endPosition);
     this.endOffset = endOffset;
     this.#largestTimestamp = undefined;
     if (endPosition === 0) this.#firstTimestamp = undefined;
     indexes.truncateTo(endOffset, (from, before) => this.#largestFrom(from, before));
   }
 
-  /** The offset at which {@link truncateTo} would let the segment end. @throws {DiskError} */
-  async endAfterTruncation(offset: Offset): Promise<Offset> {
-    return this.#cutFor(offset, await this.offsetIndex()).endOffset;
+  /** The place at which {@link truncateTo} would let the segment end. @throws {DiskError} */
+  async cutAt(offset: Offset): Promise<{ readonly endPosition: number; readonly endOffset: Offset }> {
+    return this.#cutFor(offset, await this.offsetIndex());
   }
 
   #cutFor(offset: Offset, index: OffsetIndex) {

@@ -45,7 +45,9 @@ export class SegmentReplacement {
       assert(!old.includes(core.segments.active), 'the active segment is compacted');
       const leaderEpoch = core.epochs.latest?.leaderEpoch ?? UNKNOWN_LEADER_EPOCH;
       if (expiredEnd !== undefined) await core.expiry.raise({ endOffset: expiredEnd, leaderEpoch });
-      await this.#swap(old, cleaned, { hasExpired: expiredEnd !== undefined });
+      await core.listing.without(old, () =>
+        this.#swap(old, cleaned, { hasExpired: expiredEnd !== undefined }),
+      );
       return undefined;
     });
     return result;
@@ -68,7 +70,8 @@ export class SegmentReplacement {
     // A producer snapshot stays if a new segment starts at its offset: it describes the log before that offset.
     const bases = new Set(cleaned.map(segment => segment.baseOffset));
     const isReplaced = (segment: Segment): boolean => bases.has(segment.baseOffset);
-    for (const segment of old) this.#core.deleteFiles(segment, { keepSnapshot: isReplaced(segment) });
+    for (const segment of old)
+      this.#core.deleteFiles(segment, { reason: 'it was replaced', keepSnapshot: isReplaced(segment) });
     persistence.forgetSnapshots(
       new Set(old.filter(segment => !isReplaced(segment)).map(segment => segment.baseOffset)),
     );

@@ -1,12 +1,13 @@
 import type { Failure } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
 import { replayFrom } from '../damage/replay.ts';
+import { isMissingFile } from '../files/open_files.ts';
 import type { LogCore } from '../log_core.ts';
-import { isMissingFile } from '../log_reader.ts';
 import { LogTruncation } from '../log_truncation.ts';
 import { loadProducers } from '../producers/producer_loader.ts';
 import { encodeProducerSnapshot } from '../producers/producer_snapshot.ts';
 import type { ProducerState } from '../producers/producer_state.ts';
+import { confirmAge, confirmedLatestMs, latestMsOf } from '../retention/segment_age.ts';
 import { lastOffsetAt } from '../segments/batch_headers.ts';
 import { scanHeadersNow } from '../segments/batch_scan.ts';
 import type { LocalStart, RemotePart } from './remote_part.ts';
@@ -51,15 +52,25 @@ export class LogTiering {
     return core.exclusively(async () => {
       const found: LocalSegment[] = [];
       for (const segment of [...core.segments.all]) {
-        const { baseOffset, endOffset, file, sizeBytes } = segment;
+        const { baseOffset, endOffset, sizeBytes } = segment;
         if (sizeBytes === 0 || endOffset <= core.logStartOffset) continue;
-        const { timestamp } = segment.knownLargestTimestamp ?? (await segment.largestTimestamp());
-        const latestMs =
-          timestamp >= 0n ? Number(timestamp) : Math.floor(core.services.disk.modifiedMs(file.path));
-        found.push({ baseOffset, endOffset, sizeBytes, latestMs });
+        const timestamp = segment.confirmedTimestamp ?? (await segment.largestTimestamp()).timestamp;
+        found.push({ baseOffset, endOffset, sizeBytes, latestMs: latestMsOf(core, segment, timestamp) });
       }
       return found;
     });
+  }
+
+  /** The time of the latest record in the segment that contains `offset`, by its batches. Undefined if that is not known now. */
+  async confirmedLatestMs(offset: Offset): Promise<number | Failure | undefined> {
+    const core = this.#core;
+    const segment = core.segments.floor(offset) ?? core.segments.first;
+    try {
+      await confirmAge(core, segment);
+      return confirmedLatestMs(core, segment);
+    } catch (error) {
+      return isMissingFile(error) ? undefined : core.fail(error);
+    }
   }
 
   /** The bytes from the batch that contains `offset` to the end of its segment. */
@@ -120,7 +131,7 @@ export class LogTiering {
       if (core.truncationCount !== truncationCount || endOffset !== core.segments.first.baseOffset)
         return undefined;
       const snapshot = encodeProducerSnapshot(producers);
-      await replayFrom(core, endOffset, state);
+      await replayFrom(core, endOffset, { known: state });
       if (core.failure === undefined) await core.persistence.storeStart(endOffset, snapshot);
       return core.failure;
     });

@@ -17,8 +17,6 @@ export type Remote<T> = T | Failure | Promise<T | Failure>;
 
 /** The records of a log in tiered storage (KIP-405). Readers get them below the local log start offset. */
 export interface RemotePart {
-  /** Local segments below this offset are in the tier, and local retention no longer wants them. */
-  readonly releasedOffset: Offset;
   /** Whether followers have to copy remote records, because no remote segment has the state that they could start with. */
   readonly servesFollowers: boolean;
   /** `remote.fetch.max.wait.ms` */

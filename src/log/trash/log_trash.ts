@@ -9,9 +9,10 @@ import type { KeyedTasks } from '../directories/keyed_tasks.ts';
 import type { LogDirectory } from '../directories/log_directory.ts';
 import { parsePartitionDirectory, partitionName, suffixedName } from '../directories/partition_name.ts';
 import { storedTopicId } from '../files/partition_metadata.ts';
+import type { SegmentKeeper } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
-import type { KeeperOfSegments } from '../retention.ts';
 import { TaskSlots } from '../task_slots.ts';
+import { BranchFolder } from './branch_folder.ts';
 import type { TrashServices } from './detached_log.ts';
 import { cutFileName, removeTrashMarks, segmentFiles, TrashFolder, writeManifest } from './trash_folder.ts';
 import type { DiskStanding, TrashPolicy } from './trash_policy.ts';
@@ -248,12 +249,29 @@ export class LogTrash {
     return true;
   }
 
-  /** See {@link KeeperOfSegments}. */
+  /**
+   * Prepares the trash for the committed records that a follower gives up from an offset on.
+   * @returns undefined if it does not take them; a failure if it is worth trying again
+   */
+  async takeBranch(
+    directory: LogDirectory,
+    log: PartitionLog,
+    startOffset: Offset,
+  ): Promise<BranchFolder | Failure | undefined> {
+    const listed = await this.policy?.listBranch(log);
+    if (listed === undefined || failed(listed)) return listed;
+    return await BranchFolder.open({ disk: this.#services.disk, trash: this, directory }, log, {
+      ...listed,
+      startOffset,
+    });
+  }
+
+  /** See `LogOwner.keeperOf`. */
   async takeSegments(
     directory: LogDirectory,
     log: PartitionLog,
     endOffset: Offset,
-  ): ReturnType<KeeperOfSegments> {
+  ): Promise<SegmentKeeper | undefined> {
     const cut = this.policy?.cutOf(log, endOffset);
     if (cut === undefined) return undefined;
     const { disk } = this.#services;

@@ -1,6 +1,8 @@
+import type { Failure } from '../../model/failure.ts';
 import type { LeaderEpoch, Offset, PartitionIndex, Uuid } from '../../model/ids.ts';
 import type { LogDirectory } from '../directories/log_directory.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import type { Branch } from './branch_folder.ts';
 
 /** The state of a log directory, compared with what the controller knew of it at a deletion. */
 export type DiskStanding =
@@ -39,6 +41,11 @@ export interface TrashPolicy {
     log: PartitionLog,
     endOffset: Offset,
   ): { readonly entryId: string; readonly isNewCut: boolean } | undefined;
+  /**
+   * Lists the branch of a log that its follower gives up.
+   * @returns its entry; undefined if the trash does not take it; a failure if the controller does not answer
+   */
+  listBranch(log: PartitionLog): Promise<Omit<Branch, 'startOffset'> | Failure | undefined>;
   /** Called when the trash has grown. */
   filled(): void;
 }

@@ -18,6 +18,8 @@ export const PartitionRecord = message(
     directories: array('1+', 'uuid'),
     eligibleLeaderReplicas: array('2+', 'int32', { nullable: '2+', default: null, tag: 1 }),
     lastKnownElr: array('2+', 'int32', { nullable: '2+', default: null, tag: 2 }),
+    /** Odradek's own field: see `PartitionRegistration.cleanSinceEpoch`. -1 stands for the leader epoch. */
+    cleanSinceEpoch: int32('0+', { default: -1, tag: 10_300 }),
   },
 );
 export type PartitionRecord = MessageOf<typeof PartitionRecord>;

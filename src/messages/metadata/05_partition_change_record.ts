@@ -16,6 +16,8 @@ export const PartitionChangeRecord = message(
     directories: array('1+', 'uuid', { nullable: '1+', default: null, tag: 8 }),
     eligibleLeaderReplicas: array('2+', 'int32', { nullable: '2+', default: null, tag: 6 }),
     lastKnownElr: array('2+', 'int32', { nullable: '2+', default: null, tag: 7 }),
+    /** Odradek's own field: see `PartitionRegistration.cleanSinceEpoch`. It comes with each new leader epoch; -1 stands for that epoch. */
+    cleanSinceEpoch: int32('0+', { default: -1, tag: 10_300 }),
   },
 );
 export type PartitionChangeRecord = MessageOf<typeof PartitionChangeRecord>;

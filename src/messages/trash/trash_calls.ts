@@ -22,6 +22,8 @@ type Operation =
   | 'list'
   | 'restore'
   | 'purge'
+  | 'losses'
+  | 'accept'
   // Between brokers.
   | 'measure'
   | 'prepare'
@@ -30,7 +32,8 @@ type Operation =
   | 'commit'
   | 'cancel'
   | 'remove'
-  | 'cut';
+  | 'cut'
+  | 'branch';
 
 /** The checked copies of an entry's partitions, by broker. */
 const REPORTS = {
@@ -65,6 +68,9 @@ export const TrashRequest = message(
       { topicId: uuid('0+'), index: int32('0+'), cutStart: int64('0+'), cutEnd: int64('0+') },
       { tag: 5 },
     ),
+    brokerId: int32('0+', { tag: 6 }),
+    /** The partition of `target` whose losses are accepted. */
+    index: int32('0+', { tag: 7 }),
   },
 );
 export type TrashRequest = MessageOf<typeof TrashRequest>;
@@ -107,6 +113,12 @@ export const TrashResponse = message(
     ),
     /** The time for which the trash keeps what is deleted now; 0 if it keeps nothing. */
     retentionMs: int64('0+', { tag: 8 }),
+    /** The records that the replicas of a broker lack. */
+    losses: array(
+      '0+',
+      { topic: string('0+'), index: int32('0+'), state: string('0+'), offsets: string('0+') },
+      { tag: 9 },
+    ),
   },
 );
 export type TrashResponse = MessageOf<typeof TrashResponse>;

@@ -47,6 +47,8 @@ export const TrashEntryValue = message(
     /** The topic that a restore creates. Each attempt has another id. */
     target: string('0+'),
     targetId: uuid('0+'),
+    /** The topic whose permissions apply, if the entry is a branch of one of its partitions. */
+    branchOf: string('0+', { tag: 0 }),
   },
 );
 export type TrashEntryValue = MessageOf<typeof TrashEntryValue>;

@@ -42,6 +42,11 @@ export interface PartitionFields {
   readonly leaderEpoch: LeaderEpoch;
   /** Counts every change of the partition. */
   readonly partitionEpoch: number;
+  /**
+   * No committed records were given up after this leader epoch began: every leader must have those that were written
+   * since. By default the present epoch, because Kafka and older releases don't keep it.
+   */
+  readonly cleanSinceEpoch?: LeaderEpoch | undefined;
 }
 
 /** A partition in the metadata. Immutable: each change creates a new one. */
@@ -57,6 +62,7 @@ export class PartitionRegistration implements PartitionFields {
   readonly leaderRecoveryState: LeaderRecoveryState;
   readonly leaderEpoch: LeaderEpoch;
   readonly partitionEpoch: number;
+  readonly cleanSinceEpoch: LeaderEpoch;
 
   constructor(fields: PartitionFields) {
     assert(
@@ -74,6 +80,7 @@ export class PartitionRegistration implements PartitionFields {
     this.leaderRecoveryState = fields.leaderRecoveryState;
     this.leaderEpoch = fields.leaderEpoch;
     this.partitionEpoch = fields.partitionEpoch;
+    this.cleanSinceEpoch = fields.cleanSinceEpoch ?? fields.leaderEpoch;
   }
 
   static fromRecord(record: MetadataRecordValue<'PartitionRecord'>): PartitionRegistration {
@@ -89,6 +96,7 @@ export class PartitionRegistration implements PartitionFields {
       leaderRecoveryState: asRecoveryState(record.leaderRecoveryState),
       leaderEpoch: asLeaderEpoch(record.leaderEpoch),
       partitionEpoch: record.partitionEpoch,
+      cleanSinceEpoch: record.cleanSinceEpoch < 0 ? undefined : asLeaderEpoch(record.cleanSinceEpoch),
     });
   }
 
@@ -99,6 +107,7 @@ export class PartitionRegistration implements PartitionFields {
   merge(change: MetadataRecordValue<'PartitionChangeRecord'>): PartitionRegistration {
     const replicas = (change.replicas as NodeId[] | null) ?? this.replicas;
     const leaderChanges = change.leader !== NO_LEADER_CHANGE;
+    const named = change.cleanSinceEpoch < 0 ? undefined : asLeaderEpoch(change.cleanSinceEpoch);
     return new PartitionRegistration({
       replicas,
       directories: this.#directoriesAfter(change, replicas),
@@ -114,6 +123,7 @@ export class PartitionRegistration implements PartitionFields {
           : asRecoveryState(change.leaderRecoveryState),
       leaderEpoch: leaderChanges ? asLeaderEpoch(this.leaderEpoch + 1) : this.leaderEpoch,
       partitionEpoch: this.partitionEpoch + 1,
+      cleanSinceEpoch: leaderChanges ? named : this.cleanSinceEpoch,
     });
   }
 
@@ -131,6 +141,7 @@ export class PartitionRegistration implements PartitionFields {
       leaderRecoveryState: this.leaderRecoveryState,
       leaderEpoch: this.leaderEpoch,
       partitionEpoch: this.partitionEpoch,
+      cleanSinceEpoch: this.cleanSinceEpoch === this.leaderEpoch ? -1 : this.cleanSinceEpoch,
       directories: withDirectories ? [...this.directories] : [],
       eligibleLeaderReplicas: withElr && this.elr.length > 0 ? [...this.elr] : null,
       lastKnownElr: withElr && this.lastKnownElr.length > 0 ? [...this.lastKnownElr] : null,

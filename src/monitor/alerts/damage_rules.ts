@@ -1,6 +1,8 @@
-import { lossPath } from '../../log/damage/damage_files.ts';
-import { offsetsText } from '../../log/files/holes.ts';
+import type { LogDirectories } from '../../log/directories/log_directories.ts';
+import { NO_NODE } from '../../model/ids.ts';
 import type { Partition } from '../../replica/partition.ts';
+import type { ReplicaLoss } from '../../replica/repair/replica_losses.ts';
+import { lossesOf } from '../../replica/repair/replica_losses.ts';
 import type { Finding } from './alert.ts';
 import type { Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
@@ -8,33 +10,28 @@ import { shellWord } from './shell_word.ts';
 /** A node has an alert for each of this many damaged replicas, and counts the others. */
 const MAX_NAMED_REPLICAS = 20;
 
-/** The first damaged place of a replica. */
-export interface DamagedReplica {
+/** The worst damage of a replica. */
+export interface DamagedReplica extends ReplicaLoss {
   readonly topic: string;
   readonly partition: number;
   readonly logDirectory: string;
-  readonly isLeader: boolean;
-  /** `offsets 7 to 9` */
-  readonly offsets: string;
-  /** The file with the bytes of lost records; undefined while readers wait for a repair. */
-  readonly lostFile: string | undefined;
+  /** Whether clients of the partition wait because of it. */
+  readonly stopsClients: boolean;
 }
 
-export function damagedReplicas(partitions: Iterable<Partition>): DamagedReplica[] {
+export function damagedReplicas(partitions: Iterable<Partition>, nodeId: number): DamagedReplica[] {
   const found: DamagedReplica[] = [];
-  for (const { log, topic, index, isLeader } of partitions) {
-    if (log === undefined || !log.damage.needsCare) continue;
-    const { damage, directory } = log;
-    const waiting = damage.places.find(({ state }) => state !== 'skipped')?.hole;
-    const first = waiting ?? damage.losses[0];
-    if (first === undefined) continue;
+  for (const partition of partitions) {
+    const { log, topic, index, isLeader, leader } = partition;
+    const loss = log?.damage.needsCare === true ? lossesOf(partition)[0] : undefined;
+    if (log === undefined || loss === undefined) continue;
+    const hasNoOtherLeader = leader === nodeId || leader === NO_NODE;
     found.push({
+      ...loss,
       topic,
       partition: index,
-      logDirectory: directory.slice(0, directory.lastIndexOf('/')),
-      isLeader,
-      offsets: offsetsText(first),
-      lostFile: waiting === undefined ? lossPath(directory, first) : undefined,
+      logDirectory: log.directory.slice(0, log.directory.lastIndexOf('/')),
+      stopsClients: loss.state === 'waiting' ? isLeader : loss.state === 'cut' && hasNoOtherLeader,
     });
   }
   return found;
@@ -43,6 +40,7 @@ export function damagedReplicas(partitions: Iterable<Partition>): DamagedReplica
 export const DAMAGE_RULES: readonly Rule<{
   readonly nodeId: number;
   readonly damagedReplicas: readonly DamagedReplica[];
+  readonly damagedFiles: LogDirectories['damagedFiles'];
 }>[] = [
   {
     name: 'DamagedRecords',
@@ -50,29 +48,48 @@ export const DAMAGE_RULES: readonly Rule<{
     health: 'yellow',
     find: ({ nodeId, damagedReplicas }) => ({
       first: damagedReplicas
-        .toSorted((left, right) => Number(stopsReaders(right)) - Number(stopsReaders(left)))
+        .toSorted((left, right) => Number(right.stopsClients) - Number(left.stopsClients))
         .slice(0, MAX_NAMED_REPLICAS)
         .map(replica => findingOf(nodeId, replica)),
       more: Math.max(0, damagedReplicas.length - MAX_NAMED_REPLICAS),
     }),
   },
+  {
+    name: 'DamagedFiles',
+    setting: 'damaged.files',
+    find: ({ nodeId, damagedFiles }) =>
+      damagedFiles.map(({ count, logDirectory, path, problem }) => ({
+        labels: { broker: String(nodeId), logDirectory },
+        value: count,
+        summary:
+          `Node ${nodeId} found ${path} damaged: ${problem}.${count > 1 ? ` Its log names ${count - 1} more.` : ''} ` +
+          'It repairs what other files or replicas have. Check the disk, and whether a program or person changes its files.',
+        command: 'odradek cluster health',
+      })),
+  },
 ];
 
-function stopsReaders({ isLeader, lostFile }: DamagedReplica): boolean {
-  return isLeader && lostFile === undefined;
-}
-
 function findingOf(nodeId: number, replica: DamagedReplica): Finding {
-  const { topic, partition, logDirectory, offsets, lostFile } = replica;
-  const state =
-    lostFile === undefined
-      ? 'Readers of this replica wait there until another replica gives the records: start the brokers of the other replicas.'
-      : `No other replica has given the records, so readers miss them. Check the disk; to accept the loss, remove ${lostFile}.`;
+  const { topic, partition, logDirectory, offsets, path, state, stopsClients } = replica;
+  const name = `${topic}-${partition}`;
+  const summaries: Record<ReplicaLoss['state'], string> = {
+    waiting: `${name} is damaged at ${offsets} in ${path} of node ${nodeId}. Readers of this replica wait there until another replica gives the records: start the brokers of the other replicas.`,
+    cut: `${name} has lost ${offsets} from the end of its log in ${logDirectory} of node ${nodeId}. ${
+      stopsClients
+        ? 'No running replica has them, so the partition waits: start the brokers of the other replicas, put the files back, or accept the loss.'
+        : 'It copies them again from its leader.'
+    }`,
+    lost: `${name} is damaged at ${offsets} in ${logDirectory} of node ${nodeId}. No other replica has given the records, so readers miss them. Check the disk; to accept the loss, run the command or remove ${path}.`,
+    forked: `The history of ${name} has forked: its leader had lost records, and has committed others since. Node ${nodeId} has given up the acknowledged ${offsets}. "odradek topic trash" lists them as a branch of ${topic} while the trash keeps them: restore that, and then accept the loss.`,
+  };
+  const isRepaired = state === 'waiting' || (state === 'cut' && !stopsClients);
   return {
     labels: { broker: String(nodeId), logDirectory, topic, partition: String(partition) },
     value: 1,
-    summary: `${topic}-${partition} is damaged at ${offsets} in ${logDirectory} of node ${nodeId}. ${state}`,
-    command: `odradek topic describe ${shellWord(topic)}`,
-    health: stopsReaders(replica) ? 'red' : 'yellow',
+    summary: summaries[state],
+    command: isRepaired
+      ? `odradek topic describe ${shellWord(topic)}`
+      : `odradek cluster accept-loss -t ${shellWord(`${topic}:${partition}`)}`,
+    health: stopsClients ? 'red' : 'yellow',
   };
 }

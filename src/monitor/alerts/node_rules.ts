@@ -1,3 +1,4 @@
+import type { LogDirectories } from '../../log/directories/log_directories.ts';
 import type { MirrorReport } from '../../messages/mirror/mirror_calls.ts';
 import { counted } from '../../model/counted.ts';
 import type { FirstOfMany } from '../first_of_many.ts';
@@ -67,6 +68,7 @@ export interface NodeAlertView extends BackupView, MemoryView, SicknessView {
   readonly machine?: MachineView;
   readonly tier?: TierView;
   readonly damagedReplicas: readonly DamagedReplica[];
+  readonly damagedFiles: LogDirectories['damagedFiles'];
   readonly mirrors: readonly MirrorReport[];
   readonly idleFraction: number;
   /** The 95th percentile of each API, without the time that fetches wait for records. */

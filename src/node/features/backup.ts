@@ -48,6 +48,7 @@ export const BACKUP: Feature<'backup', 'transactions'> = {
       peers.close();
       objects.close();
     };
+    directories.addHold(backup);
     return { services: { backup }, metrics: () => backupMetrics(backup), stop };
   },
 };

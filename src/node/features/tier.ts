@@ -43,8 +43,6 @@ export const TIER: Feature<never, 'autoTopics' | 'trash'> = {
       caughtUp: () => channel.caughtUp(),
       createCatalogTopic: () => autoTopics.create([REMOTE_METADATA_TOPIC]),
       storeLogStart: log => directories.storeLogStart(log),
-      deleteOldSegments: log => directories.deleteOldSegments(log),
-      beforeExpiry: (log, offset) => directories.trash.logs.policy?.cutOf(log, offset),
       isCutPending: ({ partition, topicId }) => trash.cuts.isPending({ topicId: topicId!, index: partition }),
       isStopped: () => isStopped,
     });

@@ -18,6 +18,8 @@ const CONSUMER = -1;
 interface Source {
   readonly peers: PeerSender;
   readonly endpoint: Endpoint;
+  /** Whether the other replica leads. */
+  readonly isLeader: boolean;
   readonly partition: Partition;
   /** The search ends once the batches have this size. */
   readonly maxBytes: number;
@@ -28,28 +30,60 @@ interface Source {
 /** A replica that is `behind` can't serve the offsets yet. One that `lacks` them has no intact records of their epoch. One that is `damaged` there waits for a repair itself, or is being truncated. */
 export type NoBatches = 'unreachable' | 'behind' | 'damaged' | 'lacks';
 
+interface PeerBatches {
+  readonly batches: readonly RecordBatch[];
+  /** The offset from which the rest of the hole has to be fetched; undefined if there is none. */
+  readonly nextOffset: Offset | undefined;
+}
+
 /** Fetches the committed batches of a hole from another replica, leader or not. */
 export async function peerBatches(
   source: Source,
-  hole: Hole,
-): Promise<{ readonly batches: readonly RecordBatch[]; readonly isComplete: boolean } | NoBatches> {
+  hole: Pick<Hole, 'offset' | 'endOffset'>,
+): Promise<PeerBatches | NoBatches> {
   const log = source.partition.log!;
   const batches: RecordBatch[] = [];
   let sizeBytes = 0;
   let previousEnd = hole.offset;
   while (sizeBytes < source.maxBytes) {
     const fetched = await fetchFrom(source, maxOffset(previousEnd, log.logStartOffset));
-    if (typeof fetched === 'string') return fetched;
+    // The start of a hole may be at this replica, and the rest at another.
+    if (typeof fetched === 'string')
+      return batches.length === 0 ? fetched : { batches, nextOffset: previousEnd };
     for (const { batch, isAborted } of fetched) {
       const fit = fitOf(batch, log, { offset: previousEnd, endOffset: hole.endOffset });
       if (fit === 'wrong') return 'lacks';
       if (fit === 'ours' && !isAborted) batches.push(batch);
       sizeBytes += batch.sizeBytes;
       previousEnd = batch.nextOffset;
-      if (previousEnd >= hole.endOffset) return { batches, isComplete: true };
+      if (previousEnd >= hole.endOffset) return { batches, nextOffset: undefined };
     }
   }
-  return { batches, isComplete: false };
+  return { batches, nextOffset: previousEnd };
+}
+
+/** Fetches a hole from an offset on, and keeps nothing. @returns undefined if the replica has all of it */
+export async function checkRest(
+  source: Source,
+  { endOffset }: Hole,
+  from: Offset | undefined,
+): Promise<NoBatches | undefined> {
+  for (let offset = from; offset !== undefined; ) {
+    const found = await peerBatches(source, { offset, endOffset });
+    if (typeof found === 'string') return found;
+    offset = found.nextOffset;
+  }
+  return undefined;
+}
+
+/** The batches of a hole, fetched while they are used. */
+export async function* streamBatches(source: Source, hole: Hole): AsyncIterable<RecordBatch | 'interrupted'> {
+  for (let offset: Offset | undefined = hole.offset; offset !== undefined; ) {
+    const found: PeerBatches | NoBatches = await peerBatches(source, { offset, endOffset: hole.endOffset });
+    if (typeof found === 'string') return yield 'interrupted';
+    yield* found.batches;
+    offset = found.nextOffset;
+  }
 }
 
 /** Whether a batch belongs at the start of the rest of a hole. The same offset and leader epoch mean the same records. */
@@ -72,7 +106,7 @@ function fitOf(
 }
 
 async function fetchFrom(
-  { peers, endpoint, partition, dropsAborted }: Source,
+  { peers, endpoint, isLeader, partition, dropsAborted }: Source,
   fetchOffset: Offset,
 ): Promise<{ readonly batch: RecordBatch; readonly isAborted: boolean }[] | NoBatches> {
   const wanted = {
@@ -99,6 +133,8 @@ async function fetchFrom(
   const response = await peers.send(endpoint, Fetch, request, options);
   const answer = failed(response) ? undefined : response.responses[0]?.partitions[0];
   if (answer === undefined) return 'unreachable';
+  // A follower's hole goes when it follows its leader's log start, or truncates its log.
+  if (answer.errorCode === Errors.OFFSET_OUT_OF_RANGE && isLeader) return 'behind';
   if (answer.errorCode === Errors.OFFSET_OUT_OF_RANGE || answer.errorCode === Errors.CORRUPT_MESSAGE)
     return 'lacks';
   if (answer.errorCode === Errors.REPLICA_NOT_AVAILABLE) return 'damaged';

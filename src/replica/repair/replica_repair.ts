@@ -1,6 +1,8 @@
 import { lossPath } from '../../log/damage/damage_files.ts';
 import type { DamagedPlace } from '../../log/damage/log_damage.ts';
+import type { HoleBatches } from '../../log/damage/log_repair.ts';
 import type { Hole } from '../../log/files/holes.ts';
+import { offsetsText } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { Segment } from '../../log/segments/segment.ts';
 import type { NodeId } from '../../model/ids.ts';
@@ -10,7 +12,7 @@ import type { RecordBatch } from '../../records/record_batch.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { Partition } from '../partition.ts';
 import type { ReplicaCluster } from '../replica_cluster.ts';
-import { type NoBatches, peerBatches } from './peer_batches.ts';
+import { checkRest, type NoBatches, peerBatches, streamBatches } from './peer_batches.ts';
 
 export interface ReplicaRepairOptions {
   readonly nodeId: NodeId;
@@ -26,13 +28,13 @@ export interface ReplicaRepairOptions {
 /** The pause between two attempts while readers wait, and after they were let past the damage. */
 const RETRY_MS = 500;
 const LATE_RETRY_MS = 10_000;
+
+/** The pause while a follower copies the end of its log again. */
+const COPYING_RETRY_MS = 2_000;
 /** Other replicas with damage at the same offsets get this time to repair themselves. */
 const ALL_DAMAGED_MS = 5_000;
 /** Bytes that are fetched before they are written into a hole. */
 const STEP_BYTES = 16 * 1024 * 1024;
-/** The most that is fetched for a hole of a compacted log, whose batches are kept in memory until all are there. */
-const MAX_COMPACTED_BYTES = 256 * 1024 * 1024;
-
 /**
  * Repairs the damaged replicas of this broker with the batches of any other replica. Readers wait at a damaged place
  * until then, because they would lose records that still exist. They skip it once all other replicas lack the records too,
@@ -49,6 +51,8 @@ export class ReplicaRepair {
   /** Since when all other replicas lack the records of a place, or are damaged there too. */
   readonly #allDamagedMs = new WeakMap<DamagedPlace, number>();
   readonly #givenUp = new WeakSet<DamagedPlace>();
+  /** The partitions whose losses the operator accepts, with the callers that wait for the next round. */
+  readonly #accepting = new Map<Partition, (() => void)[]>();
 
   constructor(options: ReplicaRepairOptions) {
     this.#options = options;
@@ -73,6 +77,20 @@ export class ReplicaRepair {
       .sort((one, other) => Number(other.isLeader) - Number(one.isLeader));
   }
 
+  /** The partitions with damage, losses or forks. */
+  get damaged(): Partition[] {
+    return [...this.#damaged].filter(({ isOffline }) => !isOffline);
+  }
+
+  /** Goes on without the records of a partition that no running replica gives now. Resolves when that is done. */
+  accept(partition: Partition): Promise<void> {
+    return new Promise(resolve => {
+      this.#accepting.set(partition, [...(this.#accepting.get(partition) ?? []), resolve]);
+      this.#damaged.add(partition);
+      this.#schedule(0);
+    });
+  }
+
   /** To be called when the broker knows the current replicas of its partitions. */
   start(): void {
     if (this.#state === 'new') this.#state = 'idle';
@@ -94,12 +112,34 @@ export class ReplicaRepair {
     this.#state = 'repairing';
     this.#unreachable.clear();
     for (const partition of this.#damaged) {
+      const accepting = this.#accepting.get(partition);
+      this.#accepting.delete(partition);
+      if (!partition.isOffline && accepting !== undefined) await this.#accept(partition, partition.log!);
       if (!partition.isOffline) await this.#repairLog(partition, partition.log!);
+      for (const resolve of accepting ?? []) resolve();
       if (this.#state !== 'repairing') return;
       if (partition.isOffline || !partition.log!.damage.needsCare) this.#damaged.delete(partition);
     }
     this.#state = 'idle';
-    this.#schedule([...this.#damaged].some(({ log }) => log!.damage.isWaiting) ? RETRY_MS : LATE_RETRY_MS);
+    this.#schedule(this.#pauseMs);
+  }
+
+  get #pauseMs(): number {
+    const damages = [...this.#damaged].map(({ log }) => log!.damage);
+    if (this.#accepting.size > 0) return 0;
+    if (damages.some(({ isWaiting }) => isWaiting)) return RETRY_MS;
+    return damages.some(({ cutLosses }) => cutLosses.size > 0) ? COPYING_RETRY_MS : LATE_RETRY_MS;
+  }
+
+  async #accept(partition: Partition, { damage, repair }: PartitionLog): Promise<void> {
+    for (const segment of new Set(damage.places.map(({ segment }) => segment)))
+      await this.#repairSegment(partition, segment, { isLast: true });
+    const offsets = [...damage.losses, ...damage.forks].map(offsetsText);
+    await repair.accept();
+    this.#options.logger.warn('The operator has accepted the loss of records', {
+      partition: partition.name,
+      offsets,
+    });
   }
 
   async #repairLog(partition: Partition, log: PartitionLog): Promise<void> {
@@ -112,20 +152,23 @@ export class ReplicaRepair {
     }
     // A leader that can't give the records is no better than this replica, and may need it to commit anything.
     if (!damage.isWaiting || (asksLeader && !this.#unreachable.has(leader))) damage.endFirstRepair();
-    for (const loss of damage.losses) {
-      if (partition.isLeader) damage.cutLosses.delete(loss);
-      const isCopied = asksLeader && partition.isr.includes(this.#options.nodeId);
-      if (damage.cutLosses.has(loss) && isCopied) await repair.forget(loss);
+    const isCopied = asksLeader && partition.isr.includes(this.#options.nodeId);
+    for (const loss of damage.cutLosses) {
+      if (partition.isLeader || !damage.losses.includes(loss)) damage.cutLosses.delete(loss);
+      else if (isCopied) await repair.forget(loss);
     }
     await repair.updateFiles();
+    // A replica that has lost its log may lead once the operator has accepted that.
+    partition.reviewRole();
   }
 
-  async #repairSegment(partition: Partition, segment: Segment): Promise<void> {
+  /** @param isLast whether places are given up if this attempt fails */
+  async #repairSegment(partition: Partition, segment: Segment, { isLast = false } = {}): Promise<void> {
     const { damage, repair } = partition.log!;
     const places = () => damage.places.filter(place => place.segment === segment);
-    const misfits = new Map<Hole, readonly RecordBatch[]>();
+    const misfits = new Map<Hole, HoleBatches>();
     for (const place of places()) {
-      const batches = await this.#repairPlace(partition, place);
+      const batches = await this.#repairPlace(partition, place, isLast);
       if (batches !== undefined) misfits.set(place.hole, batches);
     }
     const isAccepted = ({ hole }: DamagedPlace) =>
@@ -143,7 +186,11 @@ export class ReplicaRepair {
   }
 
   /** @returns the batches of the place if they have another size than its hole */
-  async #repairPlace(partition: Partition, place: DamagedPlace): Promise<readonly RecordBatch[] | undefined> {
+  async #repairPlace(
+    partition: Partition,
+    place: DamagedPlace,
+    isLast: boolean,
+  ): Promise<HoleBatches | undefined> {
     const { nodeId, logger } = this.#options;
     const { repair } = partition.log!;
     const fields = fieldsOf(partition, place);
@@ -162,7 +209,7 @@ export class ReplicaRepair {
     if (place.state !== 'waiting') return undefined;
     if (await repair.overwrite(place, await repair.ownBatches(place)))
       logger.warn('Repaired damaged records without another replica', fields);
-    else if (this.#isHopeless(place, answers)) return await this.#giveUp(partition, place);
+    else if (isLast || this.#isHopeless(place, answers)) return await this.#giveUp(partition, place);
     return undefined;
   }
 
@@ -203,7 +250,7 @@ export class ReplicaRepair {
     id: NodeId,
     partition: Partition,
     place: DamagedPlace,
-  ): Promise<'repaired' | NoBatches | readonly RecordBatch[]> {
+  ): Promise<'repaired' | NoBatches | HoleBatches> {
     const { cluster, peers } = this.#options;
     const { config, repair } = partition.log!;
     const { compact } = config.cleanupPolicy;
@@ -211,21 +258,21 @@ export class ReplicaRepair {
     if (endpoint === undefined || !cluster.isAlive(id) || this.#unreachable.has(id)) return 'unreachable';
     const followerEnd = partition.leadership?.follower(id)?.endOffset ?? -1n;
     if (followerEnd >= 0n && followerEnd <= place.hole.offset) return 'lacks';
-    const maxBytes = compact ? MAX_COMPACTED_BYTES : STEP_BYTES;
-    const source = { peers, endpoint, partition, maxBytes, dropsAborted: false };
+    const isLeader = id === partition.leader;
+    const source = { peers, endpoint, isLeader, partition, maxBytes: STEP_BYTES, dropsAborted: false };
     while (this.#state === 'repairing') {
       const { hole } = place;
       const found = await peerBatches(source, hole);
       if (typeof found === 'string') return found;
-      if (!found.isComplete) {
-        if (compact || !(await repair.overwrite(place, found.batches))) return 'behind';
-        continue;
-      }
       const end = found.batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, hole.position);
-      if (end === hole.endPosition)
+      const isComplete = found.nextOffset === undefined;
+      if (isComplete && end === hole.endPosition)
         return (await repair.overwrite(place, found.batches)) ? 'repaired' : 'behind';
-      const misfit = compact ? await peerBatches({ ...source, dropsAborted: true }, hole) : found;
-      return typeof misfit === 'string' || !misfit.isComplete ? 'behind' : misfit.batches;
+      if (!isComplete && !compact && (await repair.overwrite(place, found.batches))) continue;
+      if (isComplete && !compact) return found.batches;
+      // The segment is written again, which is worth it only if this replica has the rest too.
+      const lacking = await checkRest(source, hole, found.nextOffset);
+      return lacking ?? streamBatches({ ...source, dropsAborted: compact }, hole);
     }
     return 'behind';
   }

@@ -102,7 +102,12 @@ export const ALERT_RULES = {
   'damaged.records': {
     severity: 'critical',
     forMs: 2 * SECOND_MS,
-    when: 'a replica has damaged records that are not repaired',
+    when: 'a replica lacks records that are not repaired, or has given some up in a fork',
+  },
+  'damaged.files': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'a file of a log directory was found missing, short or changed in the last hour',
   },
   'mirror.stopped': {
     severity: 'critical',

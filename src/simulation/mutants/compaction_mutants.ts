@@ -52,7 +52,7 @@ export const COMPACTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'retention-of-table',
     bug: 'retention deletes records of a topic that is only compacted',
-    file: 'log/retention.ts',
+    file: 'log/retention/log_retention.ts',
     find: 'config.cleanupPolicy.delete ?',
     replace: 'true ?',
     profile: 'tables',

@@ -12,7 +12,12 @@ const credulous = (name: string, what: string, file: string, before = ''): Mutan
 
 /** Bugs with wrong clocks and full disks. */
 export const MACHINE_MUTANTS: readonly Mutant[] = [
-  credulous('clock-deletes-records', 'retention deletes records', 'log/old_segments.ts', 'nowMs: '),
+  credulous(
+    'clock-deletes-records',
+    'retention deletes records',
+    'log/retention/log_retention.ts',
+    'nowMs: core.services.',
+  ),
   credulous('clock-expires-producers', 'producers expire', 'log/partition_log.ts', 'services.'),
   credulous('clock-drops-producers', 'a start drops producers', 'log/producers/producer_loader.ts'),
   credulous('clock-expires-tombstones', 'tombstones expire', 'log/compaction/log_compaction.ts'),

@@ -96,8 +96,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'skip-truncation',
     bug: 'a follower does not truncate what its leader does not have',
     file: 'replica/followed_partition.ts',
-    find: 'return await this.partition.truncateTo(this.role, offset);',
-    replace: 'void offset; return undefined;',
+    find: 'isCommitted : await partition.truncateTo(role, offset);',
+    replace: 'isCommitted : undefined;',
   },
   {
     name: 'epoch-ignored',
@@ -147,7 +147,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'name-not-synced',
     bug: 'the directory of a new segment is not synced',
     file: 'log/log_persistence.ts',
-    find: 'hasNames ? this.#syncNames() : undefined',
+    find: 'hasNames ? this.#syncDirectory() : undefined',
     replace: 'undefined',
   },
   {

@@ -1,5 +1,7 @@
 import type { Mutant } from './mutant.ts';
 
+const PLAN = 'log/retention/retention_plan.ts';
+
 export const RETENTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'trim-deletes-all',
@@ -20,40 +22,39 @@ export const RETENTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'time-one-more',
     bug: 'retention by time judges a segment by the one before it',
-    file: 'log/retention.ts',
-    find: 'function beforeTime({ nowMs, modifiedMs }: RetentionState, { retentionMs }: LogConfig): Test {\n  return async segment => {',
-    replace:
-      'function beforeTime({ nowMs, modifiedMs, segments }: RetentionState, { retentionMs }: LogConfig): Test {\n  return async own => {\n    const segment = segments[segments.indexOf(own) - 1] ?? own;',
+    file: PLAN,
+    find: '!isExpired(segment, limits, nowMs)',
+    replace: '!isExpired(segments[segments.indexOf(segment) - 1] ?? segment, limits, nowMs)',
     profile: 'tables',
   },
   {
     name: 'time-too-early',
     bug: 'retention by time deletes records a second early',
-    file: 'log/retention.ts',
-    find: 'BigInt(nowMs) - latest >',
-    replace: 'BigInt(nowMs) + 1_000n - latest >',
+    file: PLAN,
+    find: 'nowMs - latestMs > retentionMs',
+    replace: 'nowMs + 1_000 - latestMs > retentionMs',
     profile: 'tables',
   },
   {
     name: 'size-one-more',
     bug: 'retention by size also deletes the segment in which the limit lies',
-    file: 'log/retention.ts',
-    find: 'above < segment.sizeBytes',
-    replace: 'above <= 0',
+    file: PLAN,
+    find: 'leftBytes >= limits.retentionBytes',
+    replace: 'leftBytes + segment.sizeBytes > limits.retentionBytes',
     profile: 'tables',
   },
   {
     name: 'size-too-early',
     bug: 'retention by size begins at three quarters of the limit',
-    file: 'log/retention.ts',
-    find: 'sum + segment.sizeBytes, 0) - retentionBytes',
-    replace: 'sum + segment.sizeBytes, 0) - 0.75 * retentionBytes',
+    file: PLAN,
+    find: 'leftBytes >= limits.retentionBytes',
+    replace: 'leftBytes >= 0.75 * limits.retentionBytes',
     profile: 'tables',
   },
   {
     name: 'tier-size-one-more',
     bug: 'retention of a tiered log also deletes the segment in which the limit lies',
-    file: 'tier/tier_retention.ts',
+    file: PLAN,
     find: 'leftBytes >= limits.retentionBytes',
     replace: 'leftBytes + segment.sizeBytes > limits.retentionBytes',
     profile: 'tier',

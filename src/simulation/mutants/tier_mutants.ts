@@ -6,8 +6,8 @@ export const TIER_MUTANTS: readonly Mutant[] = [
     name: 'tier-deletes-uncopied',
     bug: 'local retention does not wait for the upload',
     file: 'tier/tiered_replica.ts',
-    find: 'minOffset(unwanted, this.#tieredEnd)',
-    replace: 'unwanted',
+    find: 'storedEnd: this.#tieredEnd }',
+    replace: 'storedEnd: log.endOffset }',
   },
   {
     name: 'tier-trusts-started',
@@ -20,8 +20,9 @@ export const TIER_MUTANTS: readonly Mutant[] = [
     name: 'tier-counts-twice',
     bug: 'retention counts a segment both on the disk and in the tier',
     file: 'tier/tier_retention.ts',
-    find: 'return [...remote, ...local];',
-    replace: 'return [...extents.map(({ segment }) => segment), ...local];',
+    find: 'localStart: Offset): RetainedSegment[] {',
+    replace:
+      'localStart: Offset): RetainedSegment[] {\n  localStart = extents.at(-1)?.endOffset ?? localStart;',
   },
   {
     name: 'tier-ignores-epochs',
@@ -49,8 +50,8 @@ export const TIER_MUTANTS: readonly Mutant[] = [
     name: 'tier-follower-cuts-start',
     bug: 'a new replica takes the local log start for the log start',
     file: 'replica/start_after_tier.ts',
-    find: '(role, state, logStartOffset)',
-    replace: '(role, state, state.offset)',
+    find: '(state, logStartOffset)',
+    replace: '(state, state.offset)',
   },
   {
     name: 'tier-sweeps-live-topic',

@@ -6,8 +6,8 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
     name: 'restore-worst-copy',
     bug: 'the shortest log in the trash leads the restored partition',
     file: 'controller/trash/choose_copies.ts',
-    find: 'compare(copy, other) >= 0',
-    replace: 'compare(copy, other) <= 0',
+    find: '.sort(compareRanks)',
+    replace: '.sort(compareRanks).reverse()',
   },
   {
     name: 'restore-trusts-any-copy',

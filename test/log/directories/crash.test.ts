@@ -115,7 +115,7 @@ class Machine {
       case 3: {
         const offset = asOffset(BigInt(this.below(Number(log!.highWatermark) + 1)));
         if (offset <= log!.logStartOffset) return;
-        ok(log!.incrementLogStartOffset(offset));
+        ok(log!.incrementLogStartOffset(offset, 'DeleteRecords'));
         partition.highestStart = offset;
         ok(await world.run(world.directories.storeLogStart(log!)));
         partition.startOffset = offset;

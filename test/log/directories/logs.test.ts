@@ -96,7 +96,7 @@ test('a topic can be created again as soon as it is deleted, and has no records 
   const first = await world.log();
   await fill(world, first, 5);
   first.setHighWatermark(asOffset(5n));
-  ok(first.incrementLogStartOffset(asOffset(4n)));
+  ok(first.incrementLogStartOffset(asOffset(4n), 'DeleteRecords'));
   ok(await world.run(world.directories.storeLogStart(first)));
   await world.time.advance(120_000);
   assert.match(world.text('/data/log-start-offset-checkpoint'), /events 0 4/);
@@ -380,7 +380,7 @@ test('a truncation lowers the stored offsets', async () => {
   const log = await world.log();
   await fill(world, log, 10);
   log.setHighWatermark(asOffset(10n));
-  ok(log.incrementLogStartOffset(asOffset(8n)));
+  ok(log.incrementLogStartOffset(asOffset(8n), 'DeleteRecords'));
   await world.time.advance(120_000);
   assert.match(world.text('/data/log-start-offset-checkpoint'), /events 0 8/);
   ok(await world.run(log.truncateFullyAndStartAt(asOffset(2n))));
@@ -398,7 +398,7 @@ test('a stored log start offset survives a crash', async () => {
   const log = await world.log();
   await fill(world, log, 10);
   log.setHighWatermark(asOffset(10n));
-  ok(log.incrementLogStartOffset(asOffset(6n)));
+  ok(log.incrementLogStartOffset(asOffset(6n), 'DeleteRecords'));
   assert.equal(await world.run(world.directories.storeLogStart(log)), undefined);
   world.crash();
   await world.start();

@@ -117,7 +117,7 @@ test('a move shows its lag, follows truncations, and ends when the log is moved 
 test('a move ends, whenever the log is truncated to before its start', async () => {
   for (let delayMs = 0; ; delayMs += 0.1) {
     const { world, log } = await begin(3);
-    ok(log.incrementLogStartOffset(asOffset(2n)));
+    ok(log.incrementLogStartOffset(asOffset(2n), 'DeleteRecords'));
     ok(await world.run(world.directories.storeLogStart(log)));
     await move(world, '/b');
     await world.time.advance(delayMs);
@@ -206,7 +206,7 @@ test('a log that starts in the middle of a batch can be moved, and so can an emp
   append(log, batchOf('v0', { count: 10 }), EPOCH);
   await write(world, log, 'v1');
   log.beginLeaderEpoch(asLeaderEpoch(9));
-  ok(log.incrementLogStartOffset(asOffset(4n)));
+  ok(log.incrementLogStartOffset(asOffset(4n), 'DeleteRecords'));
   assert.equal(await move(world, '/b'), undefined);
   await moved(world);
   assert.deepEqual([log.logStartOffset, log.endOffset, log.highWatermark], [4n, 11n, 11n]);
@@ -274,7 +274,7 @@ test('a crash at any moment of a move leaves one log, with all acknowledged reco
   for (let crashAt = 0; !hasMoved; crashAt += 1 + Math.floor(random.fraction() * 3)) {
     const { world, log } = await begin(30);
     // The last records are only in memory, and the log starts in the middle of a segment.
-    ok(log.incrementLogStartOffset(asOffset(3n)));
+    ok(log.incrementLogStartOffset(asOffset(3n), 'DeleteRecords'));
     ok(await world.run(world.directories.storeLogStart(log)));
     let written = 30;
     world.crashAfter(crashAt, crashAt % 3 === 0 ? 'drop-unsynced' : { random });

@@ -30,6 +30,7 @@ const HEALTHY: NodeAlertView = {
   hangingTransactions: { first: [], more: 0 },
   archivedRecords: [],
   damagedReplicas: [],
+  damagedFiles: [],
   mirrors: [],
 };
 const withTransaction = (transaction: Partial<HangingTransaction>): Partial<NodeAlertView> => ({
@@ -71,15 +72,49 @@ const TABLE: readonly Case[] = [
     summary: /^Controller 3 is active, and runs an older release\./,
   },
   { rule: 'NoActiveController', view: { leaderId: undefined }, summary: /^The quorum has no leader/ },
-  ...[undefined, '/d/t-0/7-8.lost'].map(lostFile => ({
+  ...(
+    [
+      [
+        'waiting',
+        '/d/t-0/0.log',
+        /^t-0 is damaged at offset 7 in \/d\/t-0\/0.log of node 2.*start the brokers/,
+      ],
+      ['lost', '/d/t-0/7-8.lost', /^t-0 is damaged at offset 7 in \/d of node 2.*\/d\/t-0\/7-8.lost/],
+      [
+        'cut',
+        '/d/t-0/7-8.lost',
+        /^t-0 has lost offset 7 from the end of its log in \/d of node 2.*accept the loss/,
+      ],
+      [
+        'forked',
+        '/d/t-0/7-8.forked',
+        /^The history of t-0 has forked.*Node 2 has given up the acknowledged offset 7/,
+      ],
+    ] as const
+  ).map(([state, path, summary]) => ({
     rule: 'DamagedRecords',
     view: {
       damagedReplicas: [
-        { topic: 't', partition: 0, logDirectory: '/d', isLeader: true, offsets: 'offset 7', lostFile },
+        {
+          topic: 't',
+          partition: 0,
+          logDirectory: '/d',
+          stopsClients: true,
+          offsets: 'offset 7',
+          state,
+          path,
+        },
       ],
     },
-    summary: new RegExp(`^t-0 is damaged at offset 7 in /d of node 2.*${lostFile ?? 'start the brokers'}`),
+    summary,
   })),
+  {
+    rule: 'DamagedFiles',
+    view: {
+      damagedFiles: [{ logDirectory: '/d', path: '/d/t-0/0.log', problem: 'it is missing', count: 3 }],
+    },
+    summary: /^Node 2 found \/d\/t-0\/0.log damaged: it is missing\. Its log names 2 more\./,
+  },
   {
     rule: 'OfflineLogDirectory',
     view: { directories: [{ path: '/d', failure: 'EIO. Check its disk.', space: undefined }] },

@@ -191,7 +191,7 @@ test('the ledger has the epochs of records that a leader commits and deletes in 
   replica.world.kill();
   await replica.open({ isLeader: true });
   replica.log.setHighWatermark(asOffset(5n));
-  ok(replica.log.incrementLogStartOffset(asOffset(4n)));
+  ok(replica.log.incrementLogStartOffset(asOffset(4n), 'DeleteRecords'));
   replica.check();
   assert.deepEqual(replica.ledger.epochs, [
     { leaderEpoch: 0, startOffset: 0n },

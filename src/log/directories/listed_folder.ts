@@ -1,0 +1,79 @@
+import type { ListedLog } from '../../messages/storage/inventory.ts';
+import type { Failure } from '../../model/failure.ts';
+import type { Offset, Uuid } from '../../model/ids.ts';
+import { asOffset } from '../../model/ids.ts';
+import { randomUuid } from '../../model/uuid.ts';
+import { writeFileDurably } from '../files/durable_file.ts';
+import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
+import { formatPartitionMetadata, otherTopic, storedTopicId } from '../files/partition_metadata.ts';
+import type { LogServices } from '../log_types.ts';
+import type { StoredOffsets } from './directory_offsets.ts';
+import type { LogDirectory } from './log_directory.ts';
+import { OffsetFile } from './offset_checkpoint.ts';
+
+/** Random topic ids differ in nearly all of their characters, and a damaged one in few. */
+const MAX_DAMAGED_CHARACTERS = 4;
+
+/**
+ * Finds a log's entry in the inventory, and makes sure that its folder, if there is one, is that of the entry.
+ * @returns undefined if the log is not listed; INCONSISTENT_TOPIC_ID if the folder is listed for another topic
+ * @throws {DiskError}
+ */
+export async function findListed(
+  { disk, random }: LogServices,
+  directory: LogDirectory,
+  { name, topicId }: { readonly name: string; readonly topicId: Uuid },
+): Promise<ListedLog | Failure | undefined> {
+  const { damagedFiles, inventory, unopenedLogs } = directory;
+  const listed = inventory.listed(name);
+  if (listed === undefined) return undefined;
+  const folder = directory.pathOf(name);
+  const isThere = unopenedLogs.has(name);
+  const storedId = isThere ? storedTopicId(disk, folder) : undefined;
+  if (listed.topicId !== topicId) {
+    if (isThere && storedId !== topicId) return otherTopic(folder, listed.topicId, topicId);
+    await inventory.forget(name);
+    return undefined;
+  }
+  if (!isThere || storedId === topicId) return listed;
+  const path = `${folder}/${PARTITION_METADATA_FILE}`;
+  const differences = [...(storedId ?? topicId)].filter((character, at) => character !== topicId[at]).length;
+  if (differences > MAX_DAMAGED_CHARACTERS) {
+    const renamed = await directory.renameFolder(name, 'stray', randomUuid(random));
+    damagedFiles.add(
+      path,
+      `it names the topic id ${storedId} instead of ${topicId}, so its folder was renamed to ${renamed}`,
+    );
+    return directory.reserveName(name) ?? listed;
+  }
+  if (listed.segments.length > 0) damagedFiles.add(path, `it does not have the topic id ${topicId}`);
+  await writeFileDurably(disk, path, formatPartitionMetadata(topicId));
+  return listed;
+}
+
+/** The stored offsets of a log. Kafka's checkpoint files have no checksums, so the inventory's copies count. */
+export function storedOffsetsOf(
+  directory: LogDirectory,
+  name: string,
+  listed: ListedLog | undefined,
+): StoredOffsets {
+  const stored = directory.offsets.of(name);
+  if (listed === undefined) return stored;
+  const offsets = {
+    highWatermark: stored.highWatermark,
+    logStartOffset: asOffset(listed.startOffset),
+    recoveryPoint: asOffset(listed.recoveryPoint),
+  };
+  // After a crash either copy may be the newer one.
+  if (!directory.wasCleanShutdown || listed.isTruncated) return offsets;
+  const report = (file: OffsetFile, found: Offset, expected: Offset) => {
+    if (found !== expected)
+      directory.damagedFiles.add(
+        directory.pathOf(file),
+        `it has offset ${found} for ${name} instead of ${expected}`,
+      );
+  };
+  report(OffsetFile.logStarts, stored.logStartOffset, offsets.logStartOffset);
+  report(OffsetFile.recoveryPoints, stored.recoveryPoint, offsets.recoveryPoint);
+  return offsets;
+}

@@ -1,0 +1,143 @@
+import type { Offset } from '../../model/ids.ts';
+import { Pacer } from '../../model/pacer.ts';
+import type { Disk } from '../../model/ports.ts';
+import { replayFrom } from '../damage/replay.ts';
+import { META_PROPERTIES_FILE } from '../directories/meta_properties.ts';
+import { SharedTask } from '../directories/shared_task.ts';
+import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
+import { isMissingFile } from '../files/open_files.ts';
+import { writePartitionMetadata } from '../files/partition_metadata.ts';
+import type { DamagedIndex } from '../indexes/damaged_index.ts';
+import type { LogCore, WatchedFiles } from '../log_core.ts';
+import type { Segment } from '../segments/segment.ts';
+import { resize, setAsideIfOutdated, sizeProblem } from './restore_segments.ts';
+
+/**
+ * Keeps the files of an open log in place. The log knows what they must be, so one that is removed or cut under it is
+ * made again: an index from the batches, a segment from zeros, which become a hole for the repair. The metadata log and
+ * logs in the trash have no inventory and no repair, and fail instead.
+ */
+export class FileWatch implements WatchedFiles {
+  readonly #core: LogCore;
+  /** The segments whose indexes are being rebuilt. */
+  #rebuilding: Set<Offset> | undefined;
+  /** The segments whose files have got zeros, and have not been searched for holes since. */
+  #unsearched: Set<Segment> | undefined;
+  #review: SharedTask | undefined;
+
+  constructor(core: LogCore) {
+    this.#core = core;
+  }
+
+  get #isActive(): boolean {
+    const { failure, options } = this.#core;
+    return failure === undefined && options.owner.storeListing !== undefined;
+  }
+
+  /** Makes the log's folder again if it is gone. @returns whether it is there @throws {DiskError} */
+  ensureFolder(): boolean {
+    const { directory, environment, options, persistence } = this.#core;
+    const { disk } = environment;
+    if (!this.#isActive || disk.exists(directory)) return this.#isActive;
+    // A volume that is gone must not be made again on the disk below it.
+    if (!disk.exists(`${directory.slice(0, directory.lastIndexOf('/'))}/${META_PROPERTIES_FILE}`))
+      return false;
+    environment.fileDamaged(directory, 'it is missing');
+    disk.makeDirectory(directory);
+    if (options.topicId !== undefined)
+      persistence.writtenAt(writePartitionMetadata(disk, directory, options.topicId));
+    persistence.folderLost();
+    this.#core.cachingMark.lost();
+    void this.review();
+    return true;
+  }
+
+  /** Makes the file of a segment again, with zeros. @returns whether that was possible @throws {DiskError} */
+  recreate(baseOffset: Offset): boolean {
+    const segment = this.#core.segments.floor(baseOffset);
+    if (segment?.baseOffset !== baseOffset || segment.isDeleted || !this.ensureFolder()) return false;
+    this.#restoreSize(segment, undefined);
+    void this.review();
+    return true;
+  }
+
+  #restoreSize(segment: Segment, foundBytes: number | undefined): void {
+    const { environment, persistence } = this.#core;
+    const { file, sizeBytes } = segment;
+    environment.fileDamaged(file.path, sizeProblem({ foundBytes, sizeBytes }));
+    resize(environment.disk, file.path, sizeBytes);
+    file.replaced();
+    persistence.renamed();
+    segment.isInspected = false;
+    this.#unsearched ??= new Set();
+    this.#unsearched.add(segment);
+  }
+
+  /** Rebuilds the indexes of a segment from its batches. */
+  rebuildIndexes(baseOffset: Offset, { path, problem }: DamagedIndex): void {
+    const core = this.#core;
+    this.#rebuilding ??= new Set();
+    if (this.#rebuilding.has(baseOffset)) return;
+    this.#rebuilding.add(baseOffset);
+    core.environment.logger.warn('rebuilding a damaged index', { path, problem });
+    void core.exclusively(async () => {
+      if (core.segments.floor(baseOffset)?.baseOffset === baseOffset)
+        await replayFrom(core, baseOffset, { isAlone: true });
+      this.#rebuilding!.delete(baseOffset);
+    });
+  }
+
+  /** Compares the names and sizes of the files with what the log has written. A disk error fails the log. */
+  review(): Promise<void> {
+    this.#review ??= new SharedTask(() => this.#reviewFiles());
+    return this.#review.run();
+  }
+
+  async #reviewFiles(): Promise<void> {
+    const core = this.#core;
+    await core.exclusively(() => this.#restoreFiles());
+    try {
+      for (const segment of this.#unsearched ?? []) {
+        this.#unsearched!.delete(segment);
+        await core.damage.inspect(segment);
+      }
+    } catch (error) {
+      core.fail(error);
+    }
+  }
+
+  async #restoreFiles(): Promise<void> {
+    const { config, directory, environment, options, persistence, segments, services } = this.#core;
+    const { disk } = environment;
+    if (!this.#isActive) return;
+    const pacer = new Pacer(services.clock);
+    for (const segment of [...segments.all]) {
+      const { baseOffset: offset, endOffset, file, sizeBytes } = segment;
+      const foundBytes = sizeOf(disk, file.path);
+      if (foundBytes !== sizeBytes) {
+        if (config.cleanupPolicy.compact && segment !== segments.active)
+          await setAsideIfOutdated(environment, {
+            path: file.path,
+            foundBytes,
+            sizeBytes,
+            offset,
+            endOffset,
+          });
+        this.#restoreSize(segment, foundBytes);
+      }
+      if (pacer.step()) await pacer.rest();
+    }
+    if (options.topicId !== undefined && !disk.exists(`${directory}/${PARTITION_METADATA_FILE}`))
+      persistence.writtenAt(writePartitionMetadata(disk, directory, options.topicId));
+  }
+}
+
+/** Undefined if the file is missing. @throws {DiskError} */
+function sizeOf(disk: Disk, path: string): number | undefined {
+  try {
+    return disk.fileSizeBytes(path);
+  } catch (error) {
+    if (!isMissingFile(error)) throw error;
+    return undefined;
+  }
+}

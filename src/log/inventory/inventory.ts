@@ -1,0 +1,220 @@
+import type { ListedLog } from '../../messages/storage/inventory.ts';
+import { assert } from '../../model/assert.ts';
+import type { BrokerEpoch, Uuid } from '../../model/ids.ts';
+import { Pacer } from '../../model/pacer.ts';
+import type { Clock, Disk, Logger, Timer } from '../../model/ports.ts';
+import type { CleanShutdown } from '../directories/clean_shutdown_file.ts';
+import { SharedTask } from '../directories/shared_task.ts';
+import { isOutOfSpace } from '../space/reserve_file.ts';
+import type { Commit } from './inventory_file.ts';
+import { InventoryFile } from './inventory_file.ts';
+
+/** A process of this broker, as the cluster's metadata has it. */
+export interface RegisteredProcess {
+  readonly incarnationId: Uuid;
+  readonly epoch: BrokerEpoch;
+}
+
+export interface InventoryServices {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** New with each start of the process. */
+  readonly incarnationId: Uuid;
+}
+
+/** The log directory, as its inventory sees it. */
+interface InventoryOwner {
+  readonly path: string;
+  readonly logs: ReadonlyMap<string, { listed(): ListedLog | undefined }>;
+  attempt(task: () => Promise<void>): Promise<unknown>;
+}
+
+/** Changes that nothing waits for share a write within this time. */
+const WRITE_DELAY_MS = 100;
+
+const NO_EPOCH = -1n;
+
+/**
+ * The list of what a log directory must contain. A start compares each log with it (`restore_segments.ts`).
+ *
+ * The list may lag behind files that are added, but is stored before one is deleted, replaced or cut. So a listed file
+ * that is missing or short is damage, after any crash. That holds only while nobody else uses the directory: Kafka and
+ * older releases don't keep the list. It therefore counts only if the broker's last registration is that of a process
+ * which kept it, and if no other process has left the mark of a clean shutdown.
+ *
+ *     found → confirmed   the metadata shows who had the directory last: the list counts, or starts empty
+ */
+export class Inventory {
+  readonly #services: InventoryServices;
+  readonly #owner: InventoryOwner;
+  readonly #file: InventoryFile;
+  readonly #write = new SharedTask(() => this.#writeChanges());
+  /** The logs that were listed at the start, and are not open yet. */
+  #unopened = new Map<string, ListedLog>();
+  #found: Commit | undefined;
+  #cleanShutdown: CleanShutdown | undefined;
+  /** The commit of the next write. Undefined until {@link confirm}. */
+  #commit: Commit | undefined;
+  #storedCommit: Commit | undefined;
+  readonly #changed = new Set<string>();
+  readonly #forgotten = new Set<string>();
+  #timer: Timer | undefined;
+  #isClosed = false;
+
+  constructor(services: InventoryServices, owner: InventoryOwner) {
+    this.#services = services;
+    this.#owner = owner;
+    this.#file = new InventoryFile(services.disk, owner.path);
+  }
+
+  /** @throws {DiskError} */
+  async read(cleanShutdown: CleanShutdown | undefined): Promise<void> {
+    const found = await this.#file.read(new Pacer(this.#services.clock));
+    this.#cleanShutdown = cleanShutdown;
+    if (typeof found === 'string') this.#discard(found);
+    else if (found !== undefined) {
+      this.#found = found.commit;
+      this.#unopened = found.logs;
+    }
+  }
+
+  get isConfirmed(): boolean {
+    return this.#commit !== undefined;
+  }
+
+  /** Whether the mark of a clean shutdown, if there is one, was written right after the inventory. */
+  get #explainsShutdown(): boolean {
+    const mark = this.#cleanShutdown;
+    const found = this.#found;
+    return (
+      mark === undefined || (found?.isClosed === true && found.brokerEpoch === (mark.brokerEpoch ?? NO_EPOCH))
+    );
+  }
+
+  /**
+   * Decides whether the list counts. To be called once, before a log is opened.
+   * @param last the broker's last registration in metadata that has caught up
+   * @returns whether the mark of a clean shutdown is left from before that registration, and means nothing
+   */
+  confirm(last: RegisteredProcess | undefined): { readonly isShutdownStale: boolean } {
+    const found = this.#found;
+    const isKept = last !== undefined && found?.incarnationIds.includes(last.incarnationId) === true;
+    const markEpoch = this.#cleanShutdown?.brokerEpoch;
+    const isShutdownStale = isKept && !found.isClosed && markEpoch !== undefined && markEpoch < last.epoch;
+    if (found !== undefined && !(isKept && (isShutdownStale || this.#explainsShutdown)))
+      this.#discard('a process that does not keep it has used the directory');
+    // If this process ends before it registers, the next one finds the same registration.
+    const incarnationIds = [
+      this.#services.incarnationId,
+      ...(last === undefined ? [] : [last.incarnationId]),
+    ];
+    this.#commit = { incarnationIds, isClosed: false, brokerEpoch: NO_EPOCH };
+    return { isShutdownStale };
+  }
+
+  #discard(why: string): void {
+    this.#services.logger.warn('rebuilding the inventory from the logs', { path: this.#file.path, why });
+    this.#found = undefined;
+    this.#unopened.clear();
+    this.#file.clear();
+  }
+
+  /** The entry of a log that is not open yet. */
+  listed(name: string): ListedLog | undefined {
+    assert(this.isConfirmed, `${this.#file.path} is used before it is confirmed`);
+    return this.#unopened.get(name);
+  }
+
+  /** The names of the listed logs that are not open yet. Their folders may be missing. */
+  get unopened(): Iterable<string> {
+    return this.#unopened.keys();
+  }
+
+  /** To be called when a log is open in the directory, and whenever it has more to list. It is stored soon. */
+  changed(name: string): void {
+    if (!this.#owner.logs.has(name)) return;
+    this.#unopened.delete(name);
+    this.#changed.add(name);
+    if (this.#isClosed) return;
+    this.#timer ??= this.#services.clock.startTimer(WRITE_DELAY_MS, () => {
+      this.#timer = undefined;
+      void this.#owner.attempt(() => this.store());
+    });
+  }
+
+  /** Stores all changes so far, and the present state of the named log. @throws {DiskError} */
+  store(name?: string): Promise<void> {
+    if (name !== undefined) this.changed(name);
+    return this.#write.run();
+  }
+
+  /** To be awaited before the folder with this name is renamed, or another one gets the name. @throws {DiskError} */
+  async forget(name: string): Promise<void> {
+    this.#unopened.delete(name);
+    const isListed = this.#changed.delete(name) || this.#file.has(name) || this.#forgotten.has(name);
+    if (!isListed) return;
+    this.#forgotten.add(name);
+    await this.#write.run();
+  }
+
+  async #writeChanges(): Promise<void> {
+    const commit = this.#commit;
+    if (commit === undefined) return;
+    const forgotten = [...this.#forgotten];
+    let updates = forgotten.map(name => this.#file.update(name, undefined)).join('');
+    const pacer = new Pacer(this.#services.clock);
+    for (const name of [...this.#changed]) {
+      if (!this.#changed.delete(name)) continue;
+      const log = this.#owner.logs.get(name);
+      if (log !== undefined) updates += this.#file.update(name, log.listed());
+      if (pacer.step()) await pacer.rest();
+    }
+    if (updates !== '' || commit !== this.#storedCommit || !this.#file.isInPlace)
+      await this.#writeFile(updates, commit);
+    for (const name of forgotten) this.#forgotten.delete(name);
+  }
+
+  async #writeFile(updates: string, commit: Commit): Promise<void> {
+    try {
+      await this.#file.write(updates, commit);
+      this.#storedCommit = commit;
+    } catch (error) {
+      if (!isOutOfSpace(error)) throw error;
+      // Deletions wait for this write, and only they free the disk. A missing inventory condemns no log.
+      await this.#file.remove();
+    }
+  }
+
+  /**
+   * To be called when the logs are closed. Stores their final state.
+   * @param brokerEpoch for the mark of a clean shutdown; undefined if none follows
+   * @throws {DiskError}
+   */
+  async close(brokerEpoch: BrokerEpoch | undefined): Promise<void> {
+    this.stop();
+    // The next start could not tell that the former mark was another process's.
+    if (!this.isConfirmed && !this.#explainsShutdown && this.#found !== undefined)
+      return await this.#file.remove();
+    const commit = this.#commit ?? this.#found;
+    if (commit === undefined) return;
+    this.#commit = { ...commit, isClosed: brokerEpoch !== undefined, brokerEpoch: brokerEpoch ?? NO_EPOCH };
+    for (const name of this.#owner.logs.keys()) this.changed(name);
+    await this.#write.run();
+  }
+
+  stop(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+  }
+}
+
+/** Takes the logs whose folders are gone off the inventory of a directory that no broker uses. @throws {DiskError} */
+export async function forgetMissingLogs(disk: Disk, directory: string): Promise<void> {
+  const file = new InventoryFile(disk, directory);
+  const found = await file.read();
+  if (found === undefined || typeof found === 'string') return;
+  const missing = [...found.logs.keys()].filter(name => !disk.exists(`${directory}/${name}`));
+  if (missing.length > 0)
+    await file.write(missing.map(name => file.update(name, undefined)).join(''), found.commit);
+}

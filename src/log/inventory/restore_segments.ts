@@ -1,0 +1,154 @@
+/*
+ * Compares the segments in a log's folder with its entry in the inventory, before the log is loaded. A closed segment
+ * that is missing or short is filled up with zeros. So its lost records become a hole, like those of any other damage,
+ * and keep their place until a replica gives them. A last segment is left short: the recovery reports that loss.
+ */
+
+import type { ListedLog, ListedSegment } from '../../messages/storage/inventory.ts';
+import type { Offset } from '../../model/ids.ts';
+import { asOffset } from '../../model/ids.ts';
+import type { Disk } from '../../model/ports.ts';
+import type { Loss } from '../damage/damage_files.ts';
+import { lossPath, readDamagedSegments, writeDamagedSegments } from '../damage/damage_files.ts';
+import {
+  FileState,
+  FileSuffix,
+  FOREIGN_SUFFIX,
+  parseSegmentFileName,
+  segmentFileName,
+} from '../files/file_names.ts';
+import { LogFile } from '../files/open_files.ts';
+import { scanBatches } from '../segments/batch_scan.ts';
+import type { SegmentEnvironment } from '../segments/segment_environment.ts';
+import { MAY_HAVE_GROWN } from './log_listing.ts';
+
+interface RestoredSegments {
+  /** Whether synced records are missing at the end of the log. */
+  readonly isCut: boolean;
+  /** Whether files were added to the folder, or taken from it. */
+  readonly hasChanged: boolean;
+}
+
+interface FoundFolder {
+  readonly listed: ListedLog;
+  readonly sizes: ReadonlyMap<Offset, number>;
+  readonly isCompacted: boolean;
+}
+
+/** The sizes of a folder's segment files, by base offset in rising order. @throws {DiskError} */
+export function segmentSizes(
+  { disk, directory }: SegmentEnvironment,
+  names: readonly string[],
+): Map<Offset, number> {
+  const sizes = new Map<Offset, number>();
+  for (const name of names) {
+    const parsed = parseSegmentFileName(name);
+    if (parsed?.state === FileState.live && parsed.suffix === FileSuffix.log)
+      sizes.set(parsed.offset, disk.fileSizeBytes(`${directory}/${name}`));
+  }
+  return sizes;
+}
+
+/** @throws {DiskError} */
+export async function restoreSegments(
+  environment: SegmentEnvironment,
+  { listed, sizes, isCompacted }: FoundFolder,
+): Promise<RestoredSegments> {
+  const { directory, disk } = environment;
+  const pathOf = (offset: bigint) => `${directory}/${segmentFileName(asOffset(offset), FileSuffix.log)}`;
+  const { segments } = listed;
+  if (sizes.size === 0) {
+    if (segments.length > 0) environment.fileDamaged(directory, 'all its segments are missing');
+    resize(disk, pathOf(segments[0]?.baseOffset ?? listed.localStartOffset), 0);
+    return { isCut: segments.length > 0, hasChanged: true };
+  }
+  const bases = [...sizes.keys()];
+  const foreign = basesInside(segments, bases);
+  for (const base of foreign) {
+    environment.fileDamaged(pathOf(base), 'it does not belong to the log, and was renamed');
+    disk.rename(pathOf(base), pathOf(base) + FOREIGN_SUFFIX);
+  }
+  const lastBase = bases.findLast(base => !foreign.includes(base)) ?? -1n;
+  const wrong = segments.filter(segment => {
+    const foundBytes = sizes.get(asOffset(segment.baseOffset)) ?? -1;
+    return segment.endOffset === MAY_HAVE_GROWN
+      ? foundBytes < segment.sizeBytes
+      : foundBytes !== Number(segment.sizeBytes);
+  });
+  const isEnd = ({ baseOffset, endOffset }: ListedSegment) =>
+    endOffset === MAY_HAVE_GROWN && baseOffset >= lastBase;
+  const damaged = wrong.filter(segment => !isEnd(segment)).map(({ baseOffset }) => asOffset(baseOffset));
+  // Once the sizes are right again, only this mark makes the next start look at the segments.
+  if (damaged.length > 0)
+    await writeDamagedSegments(disk, directory, [
+      ...new Set([...readDamagedSegments(disk, directory), ...damaged]),
+    ]);
+  for (const segment of wrong) {
+    const baseOffset = asOffset(segment.baseOffset);
+    const facts = {
+      path: pathOf(baseOffset),
+      foundBytes: sizes.get(baseOffset),
+      sizeBytes: Number(segment.sizeBytes),
+    };
+    environment.fileDamaged(facts.path, sizeProblem(facts));
+    const isClosed = segment.endOffset !== MAY_HAVE_GROWN;
+    if (isCompacted && isClosed)
+      await setAsideIfOutdated(environment, {
+        ...facts,
+        offset: baseOffset,
+        endOffset: asOffset(segment.endOffset),
+      });
+    resize(disk, facts.path, isEnd(segment) ? (facts.foundBytes ?? 0) : facts.sizeBytes);
+  }
+  // Without the empty segment after the closed ones, a log that ends in a gap would give out its last offsets again.
+  const closedEnd = segments.at(-1)?.endOffset ?? MAY_HAVE_GROWN;
+  if (closedEnd > lastBase) resize(disk, pathOf(closedEnd), 0);
+  const hasChanged = foreign.length + wrong.length > 0 || closedEnd > lastBase;
+  return { isCut: wrong.some(isEnd), hasChanged };
+}
+
+/** The base offsets that lie within a closed segment. Their files are left from before a compaction. */
+function basesInside(segments: readonly ListedSegment[], bases: readonly Offset[]): Offset[] {
+  let at = 0;
+  return bases.filter(base => {
+    while (at < segments.length && segments[at]!.endOffset <= base) at++;
+    return at < segments.length && segments[at]!.baseOffset < base;
+  });
+}
+
+interface WrongSize {
+  readonly path: string;
+  /** Undefined if the file is missing. */
+  readonly foundBytes: number | undefined;
+  readonly sizeBytes: number;
+}
+
+export function sizeProblem({ foundBytes, sizeBytes }: Omit<WrongSize, 'path'>): string {
+  return foundBytes === undefined ? 'it is missing' : `it has ${foundBytes} bytes instead of ${sizeBytes}`;
+}
+
+/**
+ * A compacted segment of another size that consists of whole batches may be a copy from before a compaction, with keys
+ * that are deleted by now. None of it is believed then: it becomes the file of a loss, until a repair removes that.
+ * @throws {DiskError}
+ */
+export async function setAsideIfOutdated(
+  { directory, disk, files }: SegmentEnvironment,
+  { path, foundBytes = 0, offset, endOffset }: WrongSize & Loss,
+): Promise<void> {
+  if (foundBytes === 0) return;
+  const file = new LogFile(files, path, () => {});
+  const range = { from: 0, to: foundBytes, minOffset: offset, endOffset };
+  const { problem } = await scanBatches(file, range, { verify: false }, () => {}).finally(() => file.close());
+  if (problem === undefined) disk.rename(path, lossPath(directory, { offset, endOffset }));
+}
+
+/** Creates the file if it is missing, and cuts it or fills it up with zeros. @throws {DiskError} */
+export function resize(disk: Disk, path: string, sizeBytes: number): void {
+  const file = disk.open(path, 'create');
+  try {
+    if (file.sizeBytes !== sizeBytes) file.truncate(sizeBytes);
+  } finally {
+    file.close();
+  }
+}

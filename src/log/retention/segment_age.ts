@@ -1,0 +1,49 @@
+/*
+ * The age of a segment. Its time index says which segments may be old, but has no checksum. So only the batches
+ * themselves confirm it: as they are appended, through the inventory, or by one scan.
+ */
+
+import { NO_TIMESTAMP } from '../../records/record.ts';
+import type { LogCore } from '../log_core.ts';
+import { scanBatches } from '../segments/batch_scan.ts';
+import type { Segment } from '../segments/segment.ts';
+
+/** Undefined unless the batches have confirmed the segment's largest timestamp. @throws {DiskError} */
+export function confirmedLatestMs(core: LogCore, segment: Segment): number | undefined {
+  const { confirmedTimestamp } = segment;
+  return confirmedTimestamp === undefined ? undefined : latestMsOf(core, segment, confirmedTimestamp);
+}
+
+/** The time of the last write counts if no record has a timestamp. @throws {DiskError} */
+export function latestMsOf({ services }: LogCore, { file }: Segment, timestamp: bigint): number {
+  return timestamp >= 0n ? Number(timestamp) : Math.floor(services.disk.modifiedMs(file.path));
+}
+
+/** Finds a segment's largest timestamp in its batches, unless they have confirmed it already. @throws {DiskError} */
+export async function confirmAge(core: LogCore, segment: Segment): Promise<void> {
+  if (segment.confirmedTimestamp !== undefined) return;
+  const { truncationCount } = core;
+  const { baseOffset: minOffset, file } = segment;
+  const { holes } = file;
+  let latest = NO_TIMESTAMP;
+  // The active segment may grow during the scan.
+  for (let from = 0; from < segment.sizeBytes; ) {
+    const range = { from, to: segment.sizeBytes, minOffset, endOffset: segment.endOffset };
+    const { problem } = await scanBatches(file, range, { verify: true }, ({ batch }) => {
+      if (batch.maxTimestamp > latest) latest = batch.maxTimestamp;
+    });
+    if (core.truncationCount !== truncationCount || file.holes !== holes) return;
+    if (problem !== undefined) return await core.damage.inspect(segment);
+    from = range.to;
+  }
+  if (holes.length === 0) segment.confirmedTimestamp = latest;
+  else {
+    // The damaged records are at most as young as the file.
+    const writtenMs = BigInt(latestMsOf(core, segment, NO_TIMESTAMP));
+    segment.confirmedTimestamp = latest > writtenMs ? latest : writtenMs;
+  }
+  core.listing.changed();
+  const isClosed = segment !== core.segments.active && !segment.isGrowing;
+  if (isClosed && holes.length === 0 && (await segment.largestTimestamp()).timestamp !== latest)
+    await core.exclusively(() => segment.rebuildIndexes());
+}
