@@ -58,6 +58,8 @@ interface BrokerMembershipOptions {
   readonly metadataOffset: () => Offset;
   /** The log directories that have failed since the registration. */
   readonly offlineDirectories: () => readonly Uuid[];
+  /** Resolves when no partition depends on log directories that this process lacks. */
+  readonly whenDispensable: () => Promise<void>;
   /** The process that is registered with this broker's id. */
   readonly registered: () => Registered | undefined;
   /** The evidence from which the controller decides about demotions. */
@@ -243,6 +245,7 @@ export class BrokerMembership {
       const error = failed(response) ? response.message : errorText(response.errorCode as never);
       logger.warn('The controller refused the registration of this broker: trying again', { error });
       await this.#pause(REGISTER_RETRY_MS);
+      await this.#options.whenDispensable();
     }
   }
 

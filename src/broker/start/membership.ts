@@ -76,6 +76,8 @@ export function makeMembership(
     heartbeatIntervalMs: () => node.current.brokerHeartbeatIntervalMs,
     metadataOffset: () => metadata.image.lastOffset,
     offlineDirectories: () => directories.offlineDirectoryIds,
+    // While the former process is still registered, it can become the last in-sync replica.
+    whenDispensable: () => lostData.whenReplaced(),
     registered: () => metadata.image.cluster.brokers.get(nodeId),
     rivals,
     fatal,
