@@ -41,8 +41,10 @@ export class SyncedPart {
   }
 
   epochAt(offset: Offset): LeaderEpoch | undefined {
-    const { mark, checkpoint } = this.#evidence;
-    return syncedEpochAt(checkpoint, offset) ?? syncedEpochAt(mark, offset);
+    const { mark, checkpoint, logStartOffset } = this.#evidence;
+    // The recovery point follows the log start without new stored epochs, so those may be outdated below the start.
+    const stored = offset < logStartOffset ? undefined : syncedEpochAt(checkpoint, offset);
+    return stored ?? syncedEpochAt(mark, offset);
   }
 
   /** The leader epochs that start inside a hole. */

@@ -130,6 +130,24 @@ test('a producer whose last batch is damaged goes on after the repair', async ()
   assert.equal(append(log, batchOf('a', from(1n, 2))).firstOffset, 2n);
 });
 
+test('a log start inside a batch of an epoch that was never stored is no damage', async () => {
+  const world = new LogWorld();
+  let log = await world.open();
+  append(log, batchOf('a'), asLeaderEpoch(1));
+  world.recoveryPoint = ok(await world.run(log.close()));
+  world.kill();
+  log = await world.open();
+  append(log, batchOf('b', { count: 2 }), asLeaderEpoch(2));
+  append(log, batchOf('c'), asLeaderEpoch(3));
+  await world.durable(log);
+  log.setHighWatermark(log.endOffset);
+  assert.equal(log.incrementLogStartOffset(asOffset(2n), 'DeleteRecords'), undefined);
+  world.recoveryPoint = log.recoveryPoint;
+  world.kill();
+  log = await world.open({ logStartOffset: asOffset(2n), highWatermark: asOffset(4n) });
+  assert.deepEqual([log.damage.foundCount, log.endOffset], [0, 4n]);
+});
+
 test('a large hole is repaired in steps', async () => {
   const { world, batches } = await stopped(false);
   world.put(FIRST, world.content(FIRST).fill(0, 0, 400));
