@@ -1,6 +1,7 @@
 import { electLeaders } from '../../client/admin/cluster.ts';
 import type { TopicPartition } from '../../client/topic_partition.ts';
 import { NO_NODE } from '../../model/ids.ts';
+import { isInternalTopic } from '../../model/topic_name.ts';
 import { wait } from '../../model/wait.ts';
 import type { SimulatedDisk } from '../simulated_disk.ts';
 import { ClientMachine } from '../workload/client_machine.ts';
@@ -20,7 +21,7 @@ const ELECTION_PAUSE_MS = 1_000;
 
 /**
  * Disks that machines have lost, and the operator who acts if one had the last in-sync replica of a partition. Only
- * topics with `min.insync.replicas=1` may need that.
+ * users' topics with `min.insync.replicas=1` may need that.
  */
 export class LostDisks {
   readonly #options: LostDisksOptions;
@@ -47,7 +48,8 @@ export class LostDisks {
     const disk = this.#disks.get(node);
     if (disk === undefined) return;
     const partitions = lostLastCopies(world, node);
-    if (partitions.length === 0 || partitions.some(({ minIsr }) => minIsr > 1)) return;
+    const isPromised = partitions.some(({ minIsr, topic }) => minIsr > 1 || isInternalTopic(topic));
+    if (partitions.length === 0 || isPromised) return;
     this.#disks.delete(node);
     world.trace.note('world', findsLostDisks ? 'mounts the lost disk' : 'accepts the lost disk', {
       node: node.id,

@@ -44,7 +44,8 @@ export class ProgressInvariants {
   async start(): Promise<void> {
     const { brokers, nodes } = this.#world;
     const client = this.#machine.connect(TOPIC);
-    const topic = { name: TOPIC, partitionCount: brokers.length, replicationFactor: 3, configs: {} };
+    const configs = { 'min.insync.replicas': '2' };
+    const topic = { name: TOPIC, partitionCount: brokers.length, replicationFactor: 3, configs };
     const created = await createTopics(client, [topic]);
     client.close();
     if (failed(created)) throw new Error(created.message);

@@ -66,4 +66,12 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     replace: '',
     profile: 'recovery',
   },
+  {
+    name: 'offsets-on-one-disk',
+    bug: '__consumer_offsets keeps min.insync.replicas=1',
+    file: 'controller/topics/offsets_min_isr.ts',
+    find: 'lasting >= MAX_DEFAULT_REPLICAS &&',
+    replace: 'false &&',
+    profile: 'stranded',
+  },
 ];

@@ -38,8 +38,10 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
       brokers,
       machines: profile.machines,
       properties: [
-        `default.replication.factor=${replicationFactor}`,
-        `min.insync.replicas=${defaultMinIsr}`,
+        // Three brokers get the same values by default, and a setting would hide a wrong default.
+        ...(replicationFactor < 3
+          ? [`default.replication.factor=${replicationFactor}`, `min.insync.replicas=${defaultMinIsr}`]
+          : []),
         `offsets.topic.replication.factor=${replicationFactor}`,
         'offsets.topic.num.partitions=3',
         `group.consumer.min.session.timeout.ms=${CONSUMER_SESSION_MS}`,
@@ -60,10 +62,8 @@ export function drawCluster(profile: Profile, random: SeededRandom): DrawnCluste
         `group.share.delivery.count.limit=${SHARE_DELIVERY_LIMIT}`,
         'group.share.initialize.retry.interval.ms=3000',
         `share.coordinator.state.topic.replication.factor=${replicationFactor}`,
-        `share.coordinator.state.topic.min.isr=${defaultMinIsr}`,
         'share.coordinator.state.topic.num.partitions=3',
         `transaction.state.log.replication.factor=${replicationFactor}`,
-        `transaction.state.log.min.isr=${defaultMinIsr}`,
         'transaction.state.log.num.partitions=3',
         'transaction.abort.timed.out.transaction.cleanup.interval.ms=2000',
         `metadata.log.max.record.bytes.between.snapshots=${pick([5_000, 50_000, 20_000_000])}`,
