@@ -21,6 +21,12 @@ export class AlertEngine {
     for (const alert of alerts) this.#alerts.set(alert.fingerprint, alert);
   }
 
+  /** To be called when the wall clock has jumped, so that no pending alert fires early or late. */
+  shift(jumpMs: number): void {
+    for (const alert of this.alerts.filter(({ state }) => state === 'pending'))
+      this.#alerts.set(alert.fingerprint, { ...alert, sinceMs: alert.sinceMs + jumpMs });
+  }
+
   /**
    * Updates the alerts to what the rules found now. Alerts of rules that are missing in `evaluations` are resolved.
    * @param nowMs wall clock

@@ -1,9 +1,13 @@
+import type { Clock } from '../../model/ports.ts';
 import type { Alert, Evaluation } from './alert.ts';
 import { AlertEngine } from './alert_engine.ts';
 import { mutedAlerts, Notifier, type NotifierSettings } from './notifier.ts';
 import type { Silence } from './silences.ts';
 import type { Sinks } from './sinks.ts';
 import type { AlertMemory } from './stored_state.ts';
+
+/** A smaller change of the wall clock between two steps is drift. */
+const MIN_JUMP_MS = 1_000;
 
 export interface PipelineOptions {
   /** Tells the sinks whose alerts they get: `cluster`, or a node. */
@@ -18,6 +22,8 @@ export class AlertPipeline {
   readonly #options: PipelineOptions;
   readonly #engine = new AlertEngine();
   readonly #notifier: Notifier;
+  /** The wall clock minus the monotonic one, at the last step. */
+  #originMs: number | undefined;
 
   constructor(options: PipelineOptions) {
     this.#options = options;
@@ -40,6 +46,14 @@ export class AlertPipeline {
     this.#notifier.restore(memory);
     const groups = [...memory.told, ...memory.telling].map(({ key }) => key);
     this.#options.sinks().takeOver(groups, memory.sinks ?? []);
+  }
+
+  /** To be called before each {@link step}, so that a jump of the wall clock fires no pending alert. */
+  readClock(clock: Pick<Clock, 'nowMs' | 'monotonicMs'>): void {
+    const originMs = clock.nowMs() - clock.monotonicMs();
+    const jumpMs = Math.round(originMs - (this.#originMs ?? originMs));
+    this.#originMs = originMs;
+    if (Math.abs(jumpMs) >= MIN_JUMP_MS) this.#engine.shift(jumpMs);
   }
 
   /** @param nowMs wall clock */

@@ -251,6 +251,7 @@ export class Alerting {
   #step(pipeline: AlertPipeline, evaluations: readonly Evaluation[]): void {
     const settings = notifierSettings(this.#settings);
     const { silences } = this.#store;
+    pipeline.readClock(this.#options.clock);
     pipeline.step(this.#options.clock.nowMs(), evaluations, { silences, settings });
   }
 

@@ -50,6 +50,7 @@ export class StartAlerts {
       sinks: () => this.#sinks!,
     });
     const leaderId = quorum.hasLiveLeader ? quorum.leaderAndEpoch.leaderId : undefined;
+    this.#pipeline.readClock(this.#options.clock);
     this.#pipeline.step(
       this.#options.clock.nowMs(),
       evaluate([NO_ACTIVE_CONTROLLER], { leaderId, nodeId }, settings),

@@ -137,6 +137,17 @@ test('an alert has the times when its problem was first and last found', () => {
   );
 });
 
+test('a jump of the clock does not shorten the wait of a pending alert', () => {
+  const engine = new AlertEngine();
+  const stateAt = (nowMs: number) => {
+    engine.step(nowMs, [evaluation(true, { forMs: 10 })]);
+    return engine.alerts[0]!.state;
+  };
+  stateAt(0);
+  engine.shift(5_000);
+  assert.deepEqual([stateAt(5_009), stateAt(5_010)], ['pending', 'firing']);
+});
+
 test('findings with different labels are different alerts', () => {
   const engine = new AlertEngine();
   const findings = ['a', 'b'].map(topic => ({ ...FINDING, labels: { topic } }));
