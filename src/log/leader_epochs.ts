@@ -3,6 +3,7 @@ import {
   asOffset,
   type LeaderEpoch,
   type Offset,
+  offsetAfter,
   UNKNOWN_LEADER_EPOCH,
   UNKNOWN_OFFSET,
 } from '../model/ids.ts';
@@ -122,4 +123,13 @@ export class LeaderEpochs {
     this.#entries.length = 0;
     this.#version++;
   }
+}
+
+/** The known epoch of a batch. It may begin below the log start, where no epochs are kept. */
+export function epochOfBatch(
+  epochs: Pick<LeaderEpochs, 'epochAt'>,
+  offset: Offset,
+  endOffset: Offset,
+): LeaderEpoch | undefined {
+  return epochs.epochAt(offset) ?? epochs.epochAt(offsetAfter(endOffset, -1));
 }

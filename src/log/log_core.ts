@@ -165,7 +165,7 @@ export class LogCore {
    */
   fail(error: unknown): Failure {
     if (!(error instanceof DiskError)) throw error;
-    if (error instanceof DamagedIndex && !this.isTruncating)
+    if (error instanceof DamagedIndex)
       return (
         this.failure ??
         new Failure(Errors.KAFKA_STORAGE_ERROR, `${error.message}. It is being rebuilt: try again.`)

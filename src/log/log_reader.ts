@@ -2,6 +2,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { asOffset, type Offset } from '../model/ids.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
+import { FileSuffix } from './files/file_names.ts';
 import type { OffsetIndex } from './indexes/offset_index.ts';
 import { emptyRead } from './log_types.ts';
 import { baseOffsetAt, batchSizeAt, isPlausibleHeaderAt, lastOffsetAt } from './segments/batch_headers.ts';
@@ -130,7 +131,13 @@ async function findInSegment(
 ): Promise<Found | Failure | undefined> {
   const index = await segment.offsetIndex();
   const found = await search(segment, startOffset, index.lookup(startOffset), bounds);
-  if (!(found instanceof Failure) || segment.isDeleted || segment.isGrowing) return found;
+  if (!(found instanceof Failure) || segment.isDeleted) return found;
+  if (segment.isGrowing) {
+    const walked = await search(segment, startOffset, 0, bounds);
+    if (!(walked instanceof Failure))
+      segment.stored.damaged(FileSuffix.offsetIndex, 'an entry points to no batch');
+    return walked;
+  }
   // The index may be corrupt. If the rebuilt index does not lead to a batch either, the log itself is corrupt.
   const rebuilt = await segment.rebuildIndexes();
   return search(segment, startOffset, rebuilt.offsets.lookup(startOffset), bounds);

@@ -1,8 +1,10 @@
 import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { minOffset, type Offset } from '../model/ids.ts';
+import { DiskError } from '../model/ports.ts';
 import { replayFrom } from './damage/replay.ts';
 import { lowerSyncedMark } from './damage/synced_mark.ts';
+import { DamagedIndex } from './indexes/damaged_index.ts';
 import type { LogCore } from './log_core.ts';
 import { assertOffsetOrder } from './offset_order.ts';
 import { loadProducers } from './producers/producer_loader.ts';
@@ -94,7 +96,12 @@ export class LogTruncation {
     assert(!core.isTruncating, `${core.directory} is truncated twice at the same time`);
     core.isTruncating = true;
     core.truncationCount++;
-    const result = await core.exclusively(task);
+    const result = await core.exclusively(() =>
+      task().catch(error => {
+        // A truncation can't be left half done, so the log fails.
+        throw error instanceof DamagedIndex ? new DiskError(error.code, error.path, error.message) : error;
+      }),
+    );
     core.truncationCount++;
     core.isTruncating = false;
     return failed(result) ? result : refill?.();

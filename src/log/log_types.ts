@@ -56,6 +56,8 @@ export interface LogOwner {
   changed?(): void;
   /** Called when the log has more to list in the inventory. */
   listingChanged?(): void;
+  /** Called after each fsync. */
+  synced?(): void;
   /** Resolves when the inventory on the disk has the log's present entry. If it rejects with a DiskError, the log fails. */
   storeListing?(): Promise<void>;
   /**
@@ -85,6 +87,8 @@ export interface OpenLogOptions {
   readonly highWatermark: Offset;
   /** The log's entry in an inventory that counts. */
   readonly listed?: ListedLog | undefined;
+  /** The offset up to which the log was synced, according to that inventory. */
+  readonly syncedEnd?: Offset;
   /**
    * `producer.id.expiration.ms`: producers that were idle for this long are forgotten. It is read whenever it is needed,
    * since it may change while the log is open.

@@ -120,6 +120,7 @@ export class PartitionLog {
         isNew: isNew && options.listed === undefined,
         isClean: options.isClean && !isNew,
         listed: options.listed,
+        syncedEnd: options.syncedEnd ?? asOffset(0n),
         config: options.config,
         highWatermark: options.highWatermark,
         recoveryPoint: options.recoveryPoint,
@@ -544,6 +545,11 @@ export class PartitionLog {
 
   get damage(): LogDamage {
     return this.#core.damage;
+  }
+
+  /** The records below are on the disk, also with `write.caching`. */
+  get syncedOffset(): Offset {
+    return this.#core.durability.syncedOffset;
   }
 
   /** The log's entry for the inventory. */

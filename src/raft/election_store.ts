@@ -1,8 +1,10 @@
+import { readText, writeFile } from '../log/files/durable_file.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { asLeaderEpoch, asNodeId } from '../model/ids.ts';
-import { type Disk, DiskError, type DiskFile } from '../model/ports.ts';
+import { type Disk, DiskError } from '../model/ports.ts';
 import { isUuid, ZERO_UUID } from '../model/uuid.ts';
+import { crc32c } from '../records/crc32c.ts';
 import { type ElectionState, type HardState, sameHardState } from './quorum_state.ts';
 import { directoryIdOrZero, replicaKey } from './replica_key.ts';
 import type { VoterSet } from './voter_set.ts';
@@ -11,9 +13,13 @@ import type { VoterSet } from './voter_set.ts';
  * The file `quorum-state` is one line of JSON, in version 0 of Kafka's format under kraft.version 0, else in version
  * 1. It is replaced atomically: the new content is written to a temporary file, synced and renamed, and the directory
  * is synced.
+ *
+ * `.vote` has the same line, and its checksum. Both are durable before the node acts on them, so either is enough. The
+ * later one counts: Kafka and older releases write only `quorum-state`.
  */
 
 const FILE_NAME = 'quorum-state';
+const COPY_NAME = '.vote';
 const NO_NODE = -1;
 
 /** The state to store, and what its format depends on. */
@@ -28,6 +34,8 @@ interface ElectionStoreEvents {
   /** The state that was saved last is durable. */
   durable(): void;
   failed(failure: Failure): void;
+  /** `quorum-state` is wrong, and its copy is used. */
+  damaged?(path: string, problem: string): void;
 }
 
 /**
@@ -55,17 +63,20 @@ export class ElectionStore {
   /**
    * The state that was stored last; undefined when there is none. After a crash the file may not be durable yet, so
    * save it again before acting on it.
-   * @returns KAFKA_STORAGE_ERROR when the file can't be read or is invalid
+   * @returns KAFKA_STORAGE_ERROR when the file can't be read, or is invalid and has no copy
    */
   load(): ElectionState | undefined | Failure {
     const path = `${this.#directory}/${FILE_NAME}`;
     try {
-      if (!this.#disk.exists(path)) return undefined;
-      const file = this.#disk.open(path, 'read');
-      const text = file.readNow(0, file.sizeBytes).toString('utf8');
-      file.close();
-      const election = parseElection(text);
-      if (typeof election !== 'string') return election;
+      const text = readText(this.#disk, path);
+      const election = text === undefined ? undefined : parseElection(text);
+      const copy = parseCopy(readText(this.#disk, `${this.#directory}/${COPY_NAME}`) ?? '');
+      if (typeof election !== 'string')
+        return copy && !(election && isLater(election, copy)) ? copy : election;
+      if (copy !== undefined) {
+        this.#events.damaged?.(path, election);
+        return copy;
+      }
       return new Failure(
         Errors.KAFKA_STORAGE_ERROR,
         `Cannot use ${path}: ${election}. Without it the node does not know how it voted: restore the file, or remove ` +
@@ -124,18 +135,12 @@ export class ElectionStore {
   }
 
   async #write(stored: StoredElection): Promise<void> {
-    const path = `${this.#directory}/${FILE_NAME}`;
-    const temporary = `${path}.tmp`;
-    let file: DiskFile | undefined;
-    try {
-      file = this.#disk.open(temporary, 'create');
-      file.truncate(0);
-      file.write(0, [Buffer.from(formatElection(stored), 'utf8')]);
-      await file.sync();
-    } finally {
-      file?.close();
-    }
-    this.#disk.rename(temporary, path);
+    const line = formatElection(stored);
+    const writes = await Promise.allSettled([
+      writeFile(this.#disk, `${this.#directory}/${FILE_NAME}`, line),
+      writeFile(this.#disk, `${this.#directory}/${COPY_NAME}`, withChecksum(line)),
+    ]);
+    for (const write of writes) if (write.status === 'rejected') throw write.reason;
     await this.#disk.syncDirectory(this.#directory);
     if (this.#isDirectoryDurable) return;
     // The directory itself may be new: unless its parent is synced, a crash may lose it with everything in it.
@@ -175,6 +180,21 @@ function formatElection({ election, kraftVersion, voters }: StoredElection): str
     currentVoters,
     data_version: 0,
   });
+}
+
+function withChecksum(line: string): string {
+  return `${line}\n${crc32c(Buffer.from(line))}\n`;
+}
+
+function parseCopy(text: string): ElectionState | undefined {
+  const election = text === withChecksum(text.split('\n', 1)[0]!) ? parseElection(text) : undefined;
+  return typeof election === 'string' ? undefined : election;
+}
+
+/** Whether a state has an epoch or a vote that another one lacks. */
+function isLater(state: HardState, other: HardState): boolean {
+  if (state.epoch !== other.epoch) return state.epoch > other.epoch;
+  return state.votedKey !== undefined && other.votedKey === undefined;
 }
 
 /** @returns the state, or what is wrong with the text */

@@ -89,6 +89,8 @@ export interface KraftNodeOptions {
   readonly ports: CorePorts & { readonly disk: Disk };
   /** Called when the node has stopped because its disk failed or its data contradicts the cluster's. */
   readonly fatal: (failure: Failure) => void;
+  /** Called for a file that was wrong, and is repaired. */
+  readonly fileDamaged?: (path: string, problem: string) => void;
 }
 
 /** The state of the quorum that monitoring reads. */
@@ -165,6 +167,7 @@ export class KraftNode implements MetadataQuorum {
     );
     const store = new ElectionStore(ports.disk, directory, {
       durable: () => node!.#advance(),
+      damaged: (path, problem) => options.fileDamaged?.(path, problem),
       failed: failure => node!.#fail(failure),
     });
     const election = store.load();

@@ -1,3 +1,6 @@
+import { ignoringDiskErrors } from '../log/files/durable_file.ts';
+import { PARTITION_METADATA_FILE } from '../log/files/file_names.ts';
+import { storedTopicId } from '../log/files/partition_metadata.ts';
 import type { LogConfig } from '../log/log_config.ts';
 import type { LogOwner, LogRead, LogServices } from '../log/log_types.ts';
 import { PartitionLog } from '../log/partition_log.ts';
@@ -11,6 +14,7 @@ import {
   type Offset,
 } from '../model/ids.ts';
 import { MAX_QUORUM_BATCH_BYTES } from '../model/limits.ts';
+import type { Disk } from '../model/ports.ts';
 import { damagedMetadata, metadataBatches } from './metadata_batches.ts';
 import type { MetadataLog } from './metadata_log.ts';
 import type { OffsetAndEpoch } from './offset_and_epoch.ts';
@@ -26,6 +30,8 @@ interface MetadataLogSettings {
   /** `metadata.log.segment.ms` */
   readonly segmentMs: number;
 }
+
+export type MetadataLogOwner = Pick<LogOwner, 'diskFailed' | 'fileDamaged'>;
 
 /** The metadata log in Kafka's file format, in the directory `__cluster_metadata-0`. */
 export class PartitionMetadataLog implements MetadataLog {
@@ -46,8 +52,9 @@ export class PartitionMetadataLog implements MetadataLog {
       directory,
       settings,
       owner,
-    }: { directory: string; settings: MetadataLogSettings; owner: Pick<LogOwner, 'diskFailed'> },
+    }: { directory: string; settings: MetadataLogSettings; owner: MetadataLogOwner },
   ): Promise<PartitionMetadataLog | Failure> {
+    ignoringDiskErrors(() => removeWrongTopicId(services.disk, metadataLogDirectory(directory), owner));
     const log = await PartitionLog.open(services, {
       directory: metadataLogDirectory(directory),
       topic: METADATA_TOPIC,
@@ -150,6 +157,14 @@ export class PartitionMetadataLog implements MetadataLog {
   async close(): Promise<void> {
     await this.#log.close();
   }
+}
+
+/** The topic id is the same in all clusters, so another one is damage. The log writes the file again. @throws {DiskError} */
+function removeWrongTopicId(disk: Disk, directory: string, owner: MetadataLogOwner): void {
+  if ((storedTopicId(disk, directory) ?? METADATA_TOPIC_ID) === METADATA_TOPIC_ID) return;
+  const path = `${directory}/${PARTITION_METADATA_FILE}`;
+  owner.fileDamaged?.(path, `it does not have the topic id ${METADATA_TOPIC_ID}`);
+  disk.remove(path);
 }
 
 /** The log's own directory, which also has `quorum-state` and the snapshots. */

@@ -20,6 +20,7 @@ export const NAMES = [
   'replication-offset-checkpoint',
   '__cluster_metadata-0/',
   'quorum-state',
+  '.vote',
   '*.checkpoint',
   '*.checkpoint.part',
   'TOPIC-NUMBER',

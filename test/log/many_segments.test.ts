@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TRANSACTION_INDEX_ENTRY_BYTES } from '../../src/log/indexes/abort_digest.ts';
+import { DamagedIndex } from '../../src/log/indexes/damaged_index.ts';
 import { PAGE_ENTRIES } from '../../src/log/indexes/index_pages.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { Segment } from '../../src/log/segments/segment.ts';
@@ -170,7 +171,7 @@ test('a failing disk does not pass for a segment without aborts', async t => {
 test('a removed segment does not pass for one without aborts', async () => {
   const segment = (await withAborts(1)).log.segments[0]!;
   segment.remove();
-  assert.throws(() => segment.transactionIndex(), { code: 'ENOENT' });
+  assert.throws(() => segment.transactionIndex(), DamagedIndex);
 });
 
 test('a rebuild that a truncation overtakes leaves the index files alone', async t => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Failure, failed } from '../../src/model/failure.ts';
+import { writeFile } from '../../src/log/files/durable_file.ts';
+import { type Failure, failed, orThrow } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asNodeId, asOffset } from '../../src/model/ids.ts';
 import { ElectionStore } from '../../src/raft/election_store.ts';
 import type { ElectionState } from '../../src/raft/quorum_state.ts';
@@ -113,7 +114,32 @@ test('a failure of the disk is reported, and nothing becomes durable', async () 
   assert.match(String(failures[0]), /^KAFKA_STORAGE_ERROR: Cannot write \/data\/log\/quorum-state/);
 });
 
-test('an invalid quorum-state stops the start', async () => {
+test('a node knows its vote as long as one of the two files has it', async () => {
+  const voted = election(7, 2);
+  const line = (epoch: number, votedId: number) =>
+    JSON.stringify({ leaderEpoch: epoch, votedId, data_version: 1 });
+  const cases: [name: string, text: string, epoch: number, votedId: number][] = [
+    ['quorum-state', '', 7, 2],
+    ['quorum-state', line(6, 3), 7, 2],
+    ['quorum-state', line(7, 3), 7, 2],
+    ['quorum-state', line(8, 3), 8, 3],
+    ['.vote', `${line(9, 3)}\n1\n`, 7, 2],
+  ];
+  for (const [name, text, ...expected] of cases) {
+    const { disk, time } = await makeDisk();
+    const damaged: string[] = [];
+    const events = { durable() {}, failed() {}, damaged: (path: string) => damaged.push(path) };
+    const store = new ElectionStore(disk, DIRECTORY, events);
+    store.save({ election: voted, kraftVersion: 1, voters: VoterSet.EMPTY });
+    await time.run(store.settled());
+    await time.run(writeFile(disk, `${DIRECTORY}/${name}`, text));
+    const loaded = orThrow(new ElectionStore(disk, DIRECTORY, events).load());
+    assert.deepEqual([loaded?.epoch, loaded?.votedKey?.id], expected, text);
+    assert.equal(damaged.length, text === '' ? 1 : 0);
+  }
+});
+
+test('an invalid quorum-state without a copy stops the start', async () => {
   const { disk } = await makeDisk();
   const cases: [string, RegExp][] = [
     ['', /it is not JSON/],

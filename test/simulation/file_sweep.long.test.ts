@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FileSweep, SETTINGS } from '../../src/simulation/files/file_sweep.ts';
+import { nameOf } from '../../src/simulation/files/trial.ts';
 import { ALL_NAMES, listedName } from '../compatibility/file_names.ts';
 import { assertPassed, forgeValue, removeSegment } from './planted_faults.ts';
 
@@ -49,3 +50,21 @@ test('three replicas fail if one that has not led differs', async () => {
   const { violation } = await sweep.runControl(ALL_STOPPED, ({ others }) => forgeValue(others[1]!));
   assert.match(violation!, /plain1 has batch \d+ .* at the victim, but batch/);
 });
+
+test('a sample of all trials passes', async () => {
+  for (const trial of await sweep.sample(40, [])) assertPassed(await sweep.run(trial));
+});
+
+for (const name of [
+  'last/kill/partition/.log/middle/flipped-header',
+  'last/kill/partition/folder/older',
+  'last/kill/metadata/partition.metadata/flipped',
+  'last/stop/metadata/quorum-state/cut',
+  'last/stop/partition/folder/removed',
+  'last/stop/root/log-start-offset-checkpoint/flipped',
+]) {
+  test(`${name} passes`, async () => {
+    const trials = await sweep.list(name.split('/'));
+    assertPassed(await sweep.run(trials.find(trial => nameOf(trial) === name)!));
+  });
+}

@@ -46,6 +46,7 @@ test('a single node fails for a loss without an alert', async () => {
   const { violation } = await sweep.runControl(SINGLE, ({ victim, world }) => {
     world.setProperties(victim.id, [
       'alert.damaged.records.severity=off',
+      'alert.damaged.files.severity=off',
       'alert.offline.partitions.severity=off',
     ]);
     removeSegment(victim);

@@ -4,6 +4,7 @@ import { failed } from '../../model/failure.ts';
 import type { Clock, Disk, Logger, Random } from '../../model/ports.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
 import type { KraftNodeOptions } from '../../raft/kraft_node.ts';
+import type { MetadataLogOwner } from '../../raft/partition_metadata_log.ts';
 import { metadataLogDirectory, PartitionMetadataLog } from '../../raft/partition_metadata_log.ts';
 import type { QuorumIdentity } from '../../raft/quorum_identity.ts';
 import type { QuorumSettings } from '../../raft/quorum_settings.ts';
@@ -28,11 +29,9 @@ interface QuorumParts {
   readonly isOwn: KraftNodeOptions['isOwn'];
   readonly missingData: Failure | undefined;
   readonly mayReplaceVoter: () => boolean;
-  readonly diskFailed: KraftDiskFailed;
+  readonly owner: MetadataLogOwner;
   readonly fatal: (failure: Failure) => void;
 }
-
-type KraftDiskFailed = Parameters<typeof PartitionMetadataLog.open>[1]['owner']['diskFailed'];
 
 /** Opens the metadata log, and derives the options of the quorum's part of this node from the settings. */
 export async function quorumOptions(parts: QuorumParts): Promise<KraftNodeOptions | Failure> {
@@ -40,7 +39,7 @@ export async function quorumOptions(parts: QuorumParts): Promise<KraftNodeOption
   const log = await PartitionMetadataLog.open(logServices, {
     directory,
     settings: { segmentBytes: settings.metadataLogSegmentBytes, segmentMs: settings.metadataLogSegmentMs },
-    owner: { diskFailed: parts.diskFailed },
+    owner: parts.owner,
   });
   if (failed(log)) return log;
   const ownPort = (name: string, port: number) => (port === 0 ? (listenerPorts.get(name) ?? 0) : port);
@@ -67,6 +66,7 @@ export async function quorumOptions(parts: QuorumParts): Promise<KraftNodeOption
     directory: metadataLogDirectory(directory),
     ports: { ...ports, peers, fetchPeers },
     fatal: parts.fatal,
+    fileDamaged: (path, problem) => parts.owner.fileDamaged?.(path, problem),
   };
 }
 

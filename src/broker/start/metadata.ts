@@ -58,7 +58,10 @@ export async function openMetadata(
     missingData,
     mayReplaceVoter: () =>
       !settings.roles.includes('broker') || late.broker.ifSet?.lostData.isReplaced === true,
-    diskFailed: error => directories.diskFailed(metadataDirectory, error),
+    owner: {
+      diskFailed: error => directories.diskFailed(metadataDirectory, error),
+      fileDamaged: (path, problem) => directories.fileDamaged(metadataDirectory, path, problem),
+    },
     fatal,
   });
   if (failed(options)) return options;

@@ -39,6 +39,7 @@ const NO_CHANGE = {
   directories: null,
   eligibleLeaderReplicas: null,
   lastKnownElr: null,
+  cleanSinceEpoch: -1,
 };
 
 /** The value that the topic gets at its creation, if it is due, and the records that note this. */

@@ -8,6 +8,7 @@ import {
   RecordBatch,
 } from '../../records/record_batch.ts';
 import type { Hole } from '../files/holes.ts';
+import { epochOfBatch } from '../leader_epochs.ts';
 import { baseOffsetAt, batchSizeAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
 
 /** Bytes per read. */
@@ -25,7 +26,7 @@ interface InspectedFile {
   readonly writtenOffset: Offset;
   /** All batches end below this offset. */
   readonly limitOffset: Offset;
-  /** Compaction leaves gaps between batches. They are `unusual` in a topic that may have been compacted earlier. */
+  /** Compaction leaves gaps between batches. If they are `unusual`, none is at {@link writtenOffset}. */
   readonly gaps: 'never' | 'unusual' | 'usual';
   epochAt(offset: Offset): LeaderEpoch | undefined;
 }
@@ -104,8 +105,9 @@ class HoleSearch {
     return `the batch has base offset ${batch.offset}; expected ${this.#offset}`;
   }
 
-  #epochProblem({ offset, leaderEpoch }: CheckedBatch, next: CheckedBatch | undefined): string | undefined {
-    const known = this.#file.epochAt(offset);
+  #epochProblem(batch: CheckedBatch, next: CheckedBatch | undefined): string | undefined {
+    const { leaderEpoch } = batch;
+    const known = epochOfBatch(this.#file, batch.offset, batch.endOffset);
     if (known === leaderEpoch) return undefined;
     if (known === undefined) {
       const lowest = this.#previous?.leaderEpoch ?? 0;
@@ -124,12 +126,13 @@ class HoleSearch {
     const lowest = this.#previous?.leaderEpoch ?? asLeaderEpoch(0);
     const stored = (await this.#headerAt(this.#position))?.partitionLeaderEpoch ?? lowest;
     const isInOrder = stored >= lowest && stored <= (next?.leaderEpoch ?? stored);
+    const endOffset = next?.offset ?? this.#file.writtenOffset;
     return {
       position: this.#position,
       endPosition: next?.position ?? this.#file.sizeBytes,
       offset: this.#offset,
-      endOffset: next?.offset ?? this.#file.writtenOffset,
-      leaderEpoch: this.#file.epochAt(this.#offset) ?? (isInOrder ? stored : lowest),
+      endOffset,
+      leaderEpoch: epochOfBatch(this.#file, this.#offset, endOffset) ?? (isInOrder ? stored : lowest),
       problem,
     };
   }

@@ -1,10 +1,12 @@
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { asOffset, maxOffset, minOffset, type Offset } from '../../model/ids.ts';
+import { asOffset, maxOffset, minOffset, type Offset, offsetAfter } from '../../model/ids.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
+import { FileSuffix } from '../files/file_names.ts';
 import { fillerOf, type Hole, offsetsText } from '../files/holes.ts';
 import { isMissingFile } from '../files/open_files.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
+import { epochOfBatch } from '../leader_epochs.ts';
 import type { LogConfig } from '../log_config.ts';
 import type { LogServices } from '../log_types.ts';
 import type { ProducerState } from '../producers/producer_state.ts';
@@ -32,6 +34,7 @@ interface WatchedLog {
   readonly truncationCount: number;
   readonly isTruncating: boolean;
   readonly failure: Failure | undefined;
+  readonly fileWatch: { review(): Promise<void> };
   exclusively(task: () => Promise<void>): Promise<unknown>;
 }
 
@@ -249,6 +252,10 @@ export class LogDamage {
     const first = segments.floor(startOffset) ?? segments.first;
     const { minOneBatch } = bounds;
     const isCompacted = config.cleanupPolicy.compact;
+    const last = failed(read) ? first : (segments.floor(offsetAfter(read.nextOffset, -1)) ?? first);
+    // A copy from before a compaction has valid batches, with keys that are deleted by now.
+    if (isCompacted && (first.hasOtherSize || (last !== first && last.hasOtherSize)))
+      await this.#core.fileWatch.review();
     const verdict = failed(read)
       ? 'corrupt'
       : await verifyRead(read, { startOffset, minOneBatch, isCompacted, epochs, segments });
@@ -289,8 +296,10 @@ export class LogDamage {
     if (core.isTruncating || !(await this.findHolesOf(segment, pace))) return;
     // Indexes that were rebuilt before the holes were known end at the first one.
     await core.exclusively(async () => {
-      if (!segment.isDeleted && !segment.isGrowing && segment !== core.segments.active)
-        await segment.rebuildIndexes();
+      if (segment.isDeleted) return;
+      if (!segment.isGrowing && segment !== core.segments.active) await segment.rebuildIndexes();
+      else if (segment.hasPartialIndexes)
+        segment.stored.damaged(FileSuffix.timeIndex, 'it was rebuilt from damaged batches');
     });
   }
 
@@ -305,7 +314,11 @@ export class LogDamage {
     let expected = baseOffset;
     let oddCount = 0;
     const visit = ({ offset, endOffset, leaderEpoch }: CheckedBatch) => {
-      if (offset !== expected || (core.epochs.epochAt(offset) ?? leaderEpoch) !== leaderEpoch) oddCount++;
+      if (
+        offset !== expected ||
+        (epochOfBatch(core.epochs, offset, endOffset) ?? leaderEpoch) !== leaderEpoch
+      )
+        oddCount++;
       expected = endOffset;
     };
     const found = await findHoles(

@@ -86,12 +86,17 @@ export class LogRepair {
         place.substitutes = undefined;
       }
       file.holes = file.holes.flatMap(each => (each !== hole ? [each] : isWhole ? [] : [place.hole]));
-      if (isWhole && place.wasSkippedByReplay)
-        await whileRepairing([place], () => replayFrom(this.#core, hole.offset));
+      if (isWhole) await whileRepairing([place], () => this.#reindex(place));
       this.#forgetLosses(loss => isWhole && loss.endOffset === hole.endOffset);
       return true;
     });
     return isDone === true;
+  }
+
+  /** The indexes and the producer state may have been rebuilt without the records of a hole. */
+  async #reindex({ hole, segment, wasSkippedByReplay }: DamagedPlace): Promise<void> {
+    if (wasSkippedByReplay) await replayFrom(this.#core, hole.offset);
+    else if (segment.hasPartialIndexes) await replayFrom(this.#core, hole.offset, { isAlone: true });
   }
 
   /**

@@ -92,6 +92,7 @@ async function replaySegment(
   }
   for (const place of core.damage.places) if (place.segment === segment) place.wasSkippedByReplay = true;
   segment.recovered(indexes, segment.endOffset);
+  segment.hasPartialIndexes = false;
   const next = core.segments.after(segment);
   if (next !== undefined) return next;
   producers.endOffset = core.endOffset;

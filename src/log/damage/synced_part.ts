@@ -23,6 +23,8 @@ interface SyncedEvidence {
   readonly highWatermark: Offset;
   readonly logStartOffset: Offset;
   readonly isCompacted: boolean;
+  /** The synced offset that the inventory has, outside of the log's folder. */
+  readonly listedEnd: Offset;
   /** Whether the inventory shows that synced records are missing at the end. */
   readonly isCut: boolean;
   /** Whether the inventory shows that the log does not end in a gap. */
@@ -35,9 +37,9 @@ export class SyncedPart {
   readonly #evidence: SyncedEvidence;
 
   constructor(evidence: SyncedEvidence) {
-    const { mark, checkpoint, highWatermark } = evidence;
+    const { mark, checkpoint, highWatermark, listedEnd } = evidence;
     this.#evidence = evidence;
-    this.endOffset = maxOffset(mark.offset, maxOffset(checkpoint.offset, highWatermark));
+    this.endOffset = [mark.offset, checkpoint.offset, highWatermark, listedEnd].reduce(maxOffset);
   }
 
   epochAt(offset: Offset): LeaderEpoch | undefined {
@@ -61,13 +63,15 @@ export class SyncedPart {
    * compacted log, which may have been truncated in a gap.
    */
   lossAfter(offset: Offset, { hasBytes }: { readonly hasBytes: boolean }): Loss | undefined {
-    const { mark, checkpoint, logStartOffset, isCompacted, isCut, endsWithBatch } = this.#evidence;
+    const { mark, checkpoint, listedEnd, logStartOffset, isCompacted, isCut, endsWithBatch } = this.#evidence;
     if (isCut)
       return {
         offset,
         endOffset: maxOffset(this.endOffset, offsetAfter(maxOffset(offset, logStartOffset), 1)),
       };
-    const endOffset = hasBytes ? this.endOffset : maxOffset(mark.offset, checkpoint.offset);
+    const endOffset = hasBytes
+      ? this.endOffset
+      : [mark.offset, checkpoint.offset, listedEnd].reduce(maxOffset);
     const isLost =
       endOffset > maxOffset(offset, logStartOffset) && (hasBytes || !isCompacted || endsWithBatch);
     return isLost ? { offset, endOffset } : undefined;
@@ -96,7 +100,7 @@ export class SyncedPart {
       baseOffset,
       writtenOffset: minOffset(this.endOffset, endOffset),
       limitOffset: endOffset,
-      gaps: this.#evidence.isCompacted ? 'usual' : 'unusual',
+      gaps: this.#evidence.isCompacted && !this.#evidence.endsWithBatch ? 'usual' : 'unusual',
       epochAt: offset => this.epochAt(offset),
     });
     const last = holes.at(-1);

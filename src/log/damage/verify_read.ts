@@ -3,6 +3,7 @@ import type { Offset } from '../../model/ids.ts';
 import { minOffset } from '../../model/ids.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
+import { epochOfBatch } from '../leader_epochs.ts';
 import type { SegmentList } from '../segments/segment_list.ts';
 import type { BatchChunks } from '../segments/tail_cache.ts';
 
@@ -29,13 +30,14 @@ export async function verifyRead(
   const last = batches.at(-1);
   if (last === undefined && !minOneBatch) return 'intact';
   const first = segments.floor(startOffset) ?? segments.first;
-  const source = (last && segments.floor(last.baseOffset)) ?? first;
+  // A read that starts in a gap may have come from a later segment.
+  const source = (last && segments.floor(batches[0]!.baseOffset)) ?? first;
   let expected = minOffset(startOffset, batches[0]?.baseOffset ?? startOffset);
   let followsGap = false;
   for (const { baseOffset, nextOffset, partitionLeaderEpoch: epoch } of batches) {
     if (baseOffset < expected || nextOffset > source.endOffset) return 'corrupt';
     followsGap = baseOffset > expected;
-    const hasOtherEpoch = (epochs.epochAt(baseOffset) ?? epoch) !== epoch;
+    const hasOtherEpoch = (epochOfBatch(epochs, baseOffset, nextOffset) ?? epoch) !== epoch;
     if ((hasOtherEpoch || (followsGap && !isCompacted)) && !source.isIrregular && !first.isIrregular)
       return 'unusual';
     expected = nextOffset;

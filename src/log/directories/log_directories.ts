@@ -254,6 +254,11 @@ export class LogDirectories {
     this.#all.find(({ path }) => path === normalizePath(directory))?.fail(error);
   }
 
+  /** Notes a wrong file that is not one of a partition. */
+  fileDamaged(directory: string, file: string, problem: string): void {
+    this.#all.find(({ path }) => path === normalizePath(directory))?.damagedFiles.add(file, problem);
+  }
+
   /** The deleted logs and segments that can be restored. */
   get trash() {
     return { logs: this.#table.trash, restore: this.#table.restore };
@@ -312,7 +317,7 @@ export class LogDirectories {
 
   /** For each log directory with files that were found damaged lately, the first of them. */
   get damagedFiles(): readonly (DamagedFile & { readonly count: number; readonly logDirectory: string })[] {
-    return this.#directories.flatMap(({ damagedFiles: { recent }, path }) =>
+    return this.#all.flatMap(({ damagedFiles: { recent }, path }) =>
       recent ? [{ ...recent, logDirectory: path }] : [],
     );
   }

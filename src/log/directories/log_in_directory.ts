@@ -63,6 +63,10 @@ export class OwnerOfLog implements LogOwner {
     this.#directory.inventory.changed(this.#name);
   }
 
+  synced(): void {
+    this.#directory.inventory.synced(this.#name);
+  }
+
   storeListing(): Promise<void> {
     return this.#directory.inventory.store(this.#name);
   }

@@ -121,6 +121,7 @@ export class LogOpener {
       config,
       isClean: directory.wasCleanShutdown && !isNew,
       listed,
+      syncedEnd: inventory.syncedEndOf(name),
       ...(isNew ? offsets.of(name) : stored),
     });
     if (failed(log)) return log;

@@ -134,7 +134,10 @@ function checkMetadataLog(
   online: readonly LogDirectory[],
   forMetadata: LogDirectory,
 ): Failure | undefined {
-  if (disk.exists(`${forMetadata.path}/${METADATA_LOG}`)) return undefined;
+  const folder = `${forMetadata.path}/${METADATA_LOG}`;
+  // A repair that was interrupted has the files in a folder of its own.
+  if (disk.exists(folder) && disk.list(folder).some(name => /\.(log|checkpoint|ready)$/.test(name)))
+    return undefined;
   const withLogs = online.find(
     ({ path, meta }) => meta?.clusterId !== undefined && findLog(disk, path) !== undefined,
   );

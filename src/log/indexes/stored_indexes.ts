@@ -335,9 +335,6 @@ export class StoredIndexes {
     } catch (error) {
       if (!(error instanceof DiskError && error.code === 'ENOENT')) throw error;
     }
-    // This throws if the whole segment was removed, which does not mean that it had no aborts.
-    if (suffix === FileSuffix.transactionIndex && this.#segment.sizeBytes > 0)
-      disk.fileSizeBytes(this.#segment.path(FileSuffix.log));
     return undefined;
   }
 

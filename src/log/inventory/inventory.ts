@@ -1,10 +1,12 @@
 import type { ListedLog } from '../../messages/storage/inventory.ts';
 import { assert } from '../../model/assert.ts';
-import type { BrokerEpoch, Uuid } from '../../model/ids.ts';
+import type { BrokerEpoch, Offset, Uuid } from '../../model/ids.ts';
+import { asOffset } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
 import type { Clock, Disk, Logger, Timer } from '../../model/ports.ts';
 import type { CleanShutdown } from '../directories/clean_shutdown_file.ts';
 import { SharedTask } from '../directories/shared_task.ts';
+import { ignoringDiskErrors } from '../files/durable_file.ts';
 import { isOutOfSpace } from '../space/reserve_file.ts';
 import type { Commit } from './inventory_file.ts';
 import { InventoryFile } from './inventory_file.ts';
@@ -26,12 +28,15 @@ export interface InventoryServices {
 /** The log directory, as its inventory sees it. */
 interface InventoryOwner {
   readonly path: string;
-  readonly logs: ReadonlyMap<string, { listed(): ListedLog | undefined }>;
+  readonly logs: ReadonlyMap<string, { listed(): ListedLog | undefined; readonly syncedOffset: Offset }>;
   attempt(task: () => Promise<void>): Promise<unknown>;
 }
 
 /** Changes that nothing waits for share a write within this time. */
 const WRITE_DELAY_MS = 100;
+
+/** The offsets of more logs are written less often, so that the cost stays small. */
+const SYNCED_DELAY_PER_LOG_MS = 0.1;
 
 const NO_EPOCH = -1n;
 
@@ -59,7 +64,13 @@ export class Inventory {
   #storedCommit: Commit | undefined;
   readonly #changed = new Set<string>();
   readonly #forgotten = new Set<string>();
+  /** How far the unopened logs were synced. */
+  #foundEnds = new Map<string, bigint>();
+  /** The open logs whose synced offsets are stored too. */
+  readonly #synced = new Set<string>();
+  #hasNewEnds = false;
   #timer: Timer | undefined;
+  #syncedTimer: Timer | undefined;
   #isClosed = false;
 
   constructor(services: InventoryServices, owner: InventoryOwner) {
@@ -76,6 +87,7 @@ export class Inventory {
     else if (found !== undefined) {
       this.#found = found.commit;
       this.#unopened = found.logs;
+      this.#foundEnds = new Map(found.syncedEnds.map(({ endOffset, name }) => [name, endOffset]));
     }
   }
 
@@ -117,6 +129,7 @@ export class Inventory {
     this.#services.logger.warn('rebuilding the inventory from the logs', { path: this.#file.path, why });
     this.#found = undefined;
     this.#unopened.clear();
+    this.#foundEnds.clear();
     this.#file.clear();
   }
 
@@ -124,6 +137,12 @@ export class Inventory {
   listed(name: string): ListedLog | undefined {
     assert(this.isConfirmed, `${this.#file.path} is used before it is confirmed`);
     return this.#unopened.get(name);
+  }
+
+  /** The offset up to which a log that is not open yet was synced at least. */
+  syncedEndOf(name: string): Offset {
+    // A further truncation of such a log may not change its entry, so no commit would void the offset.
+    return asOffset(this.listed(name)?.isTruncated === false ? (this.#foundEnds.get(name) ?? 0n) : 0n);
   }
 
   /** The names of the listed logs that are not open yet. Their folders may be missing. */
@@ -135,10 +154,23 @@ export class Inventory {
   changed(name: string): void {
     if (!this.#owner.logs.has(name)) return;
     this.#unopened.delete(name);
+    if (this.#foundEnds.delete(name)) this.synced(name);
     this.#changed.add(name);
     if (this.#isClosed) return;
     this.#timer ??= this.#services.clock.startTimer(WRITE_DELAY_MS, () => {
       this.#timer = undefined;
+      void this.#owner.attempt(() => this.store());
+    });
+  }
+
+  /** To be called after each fsync of an open log. */
+  synced(name: string): void {
+    this.#synced.add(name);
+    this.#hasNewEnds = true;
+    if (this.#isClosed || this.#syncedTimer !== undefined) return;
+    const delayMs = Math.max(WRITE_DELAY_MS, this.#synced.size * SYNCED_DELAY_PER_LOG_MS);
+    this.#syncedTimer = this.#services.clock.startTimer(delayMs, () => {
+      this.#syncedTimer = undefined;
       void this.#owner.attempt(() => this.store());
     });
   }
@@ -152,6 +184,8 @@ export class Inventory {
   /** To be awaited before the folder with this name is renamed, or another one gets the name. @throws {DiskError} */
   async forget(name: string): Promise<void> {
     this.#unopened.delete(name);
+    this.#foundEnds.delete(name);
+    this.#synced.delete(name);
     const isListed = this.#changed.delete(name) || this.#file.has(name) || this.#forgotten.has(name);
     if (!isListed) return;
     this.#forgotten.add(name);
@@ -170,9 +204,19 @@ export class Inventory {
       if (log !== undefined) updates += this.#file.update(name, log.listed());
       if (pacer.step()) await pacer.rest();
     }
-    if (updates !== '' || commit !== this.#storedCommit || !this.#file.isInPlace)
-      await this.#writeFile(updates, commit);
+    const isDue = updates !== '' || commit !== this.#storedCommit || !this.#file.isInPlace;
+    if (isDue) await this.#writeFile(updates, commit);
+    // The file on the disk is void or true, and the logs' own writes notice a failing disk.
+    if (isDue || this.#hasNewEnds) ignoringDiskErrors(() => this.#writeEnds());
     for (const name of forgotten) this.#forgotten.delete(name);
+  }
+
+  #writeEnds(): void {
+    this.#hasNewEnds = false;
+    const ends = [...this.#foundEnds].map(([name, endOffset]) => ({ name, endOffset }));
+    for (const name of this.#synced)
+      ends.push({ name, endOffset: this.#owner.logs.get(name)?.syncedOffset ?? 0n });
+    this.#file.writeGeneration(ends);
   }
 
   async #writeFile(updates: string, commit: Commit): Promise<void> {
@@ -206,6 +250,7 @@ export class Inventory {
   stop(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
+    this.#syncedTimer?.cancel();
   }
 }
 

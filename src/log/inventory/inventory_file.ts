@@ -3,11 +3,13 @@
  * changed, and then a commit, whose line starts with `=`. The last line of a log counts. The file is written again when
  * most of its lines are outdated.
  *
- * `.inventory-generation` has a copy of the last commit. It is overwritten after each write, without an fsync, so it
- * may lag but is never ahead. It shows that the inventory was cut between two lines, or replaced by an older copy.
+ * `.inventory-generation` has the number of the last commit, and the offsets up to which logs were synced since the start. It
+ * is overwritten without an fsync, so it may lag but is never ahead. It shows that the inventory was cut between two lines
+ * or replaced by an older copy, and that a log's folder was. A commit precedes each truncation, and voids the offsets.
  */
 
-import { InventoryCommit, ListedLog } from '../../messages/storage/inventory.ts';
+import type { SyncedEnd } from '../../messages/storage/inventory.ts';
+import { InventoryCommit, InventoryGeneration, ListedLog } from '../../messages/storage/inventory.ts';
 import type { Pacer } from '../../model/pacer.ts';
 import type { Disk } from '../../model/ports.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
@@ -20,9 +22,6 @@ const GENERATION_FILE = '.inventory-generation';
 
 const COMMIT_PREFIX = '=';
 
-/** The copy of the commit is padded to this size, so that it is overwritten whole, within one sector. */
-const GENERATION_BYTES = 128;
-
 /** Outdated lines may take this much, however small the inventory is. */
 const SLACK_BYTES = 64 * 1024;
 
@@ -32,6 +31,7 @@ export type Commit = Omit<InventoryCommit, 'generation'>;
 interface FoundInventory {
   readonly commit: Commit;
   readonly logs: Map<string, ListedLog>;
+  readonly syncedEnds: readonly SyncedEnd[];
 }
 
 /** The file of an {@link Inventory}. One call runs at a time. */
@@ -64,7 +64,8 @@ export class InventoryFile {
 
   /** @returns undefined if there is no file; what is wrong if it can't be used @throws {DiskError} */
   async read(pacer?: Pacer): Promise<FoundInventory | string | undefined> {
-    const copy = decodeChecked(InventoryCommit, readText(this.#disk, this.#generationPath) ?? '');
+    const [first = ''] = readText(this.#disk, this.#generationPath)?.split('\n', 1) ?? [];
+    const copy = decodeChecked(InventoryGeneration, first);
     this.#generation = copy?.generation ?? 0n;
     const text = readText(this.#disk, this.path);
     if (text === undefined) return undefined;
@@ -84,7 +85,7 @@ export class InventoryFile {
     if (commit === undefined || commit.generation < this.#generation) return 'its last lines are missing';
     this.#generation = commit.generation;
     for (const name of logs.keys()) this.#set(name, lines.get(name));
-    return { commit, logs };
+    return { commit, logs, syncedEnds: copy?.generation === commit.generation ? copy.syncedEnds : [] };
   }
 
   /** Drops all lines. The next write replaces the file. */
@@ -133,9 +134,15 @@ export class InventoryFile {
       this.#fileBytes = text.length;
     }
     this.#needsRewrite = false;
+  }
+
+  /** To be called after each {@link write}, and when logs were synced. Only the first line counts. @throws {DiskError} */
+  writeGeneration(syncedEnds: readonly SyncedEnd[]): void {
+    const line = encodeChecked(InventoryGeneration, { generation: this.#generation, syncedEnds });
     const copy = this.#disk.open(this.#generationPath, 'create');
     try {
-      copy.write(0, [Buffer.from(`${encoded.padEnd(GENERATION_BYTES - 1)}\n`)]);
+      copy.write(0, [Buffer.from(`${line}\n`)]);
+      if (copy.sizeBytes > line.length + 1) copy.truncate(line.length + 1);
     } finally {
       copy.close();
     }

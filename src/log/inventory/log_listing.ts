@@ -83,6 +83,7 @@ export class LogListing {
   /** To be called after each fsync of the log. */
   synced(): void {
     if (this.#awaitsSync) this.changed();
+    this.#log.options.owner.synced?.();
   }
 
   /** To be called when the log has more to list. */

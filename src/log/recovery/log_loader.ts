@@ -47,6 +47,7 @@ interface LoadOptions {
   /** The stored high watermark. */
   readonly highWatermark: Offset;
   readonly listed: ListedLog | undefined;
+  readonly syncedEnd: Offset;
   readonly config: LogConfig;
   readonly producerIdExpirationMs: number;
 }
@@ -102,6 +103,7 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     highWatermark: wasCaching || options.config.writeCaching ? asOffset(0n) : options.highWatermark,
     logStartOffset: options.logStartOffset,
     isCompacted: options.config.cleanupPolicy.compact,
+    listedEnd: options.syncedEnd,
     isCut: files.isCut,
     endsWithBatch: listed?.isTruncated === false,
   });

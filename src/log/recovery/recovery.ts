@@ -8,6 +8,7 @@ import { FileState } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import { SegmentIndexes } from '../indexes/segment_indexes.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
+import { epochOfBatch } from '../leader_epochs.ts';
 import { applyToProducers } from '../producers/batch_effects.ts';
 import { loadProducers, snapshotPath } from '../producers/producer_loader.ts';
 import { encodeProducerSnapshot } from '../producers/producer_snapshot.ts';
@@ -286,7 +287,7 @@ export class Recovery {
     const visit = ({ batch, position, sizeBytes }: ScannedBatch): void => {
       const { lastOffset, maxTimestamp, partitionLeaderEpoch, baseOffset } = batch;
       if (expected < synced.endOffset) {
-        const epoch = synced.epochAt(baseOffset) ?? partitionLeaderEpoch;
+        const epoch = epochOfBatch(synced, baseOffset, batch.nextOffset) ?? partitionLeaderEpoch;
         isSuspect ||= baseOffset !== expected || epoch !== partitionLeaderEpoch;
         expected = batch.nextOffset;
         if (expected <= synced.endOffset) syncedPosition = position + sizeBytes;

@@ -64,6 +64,8 @@ export class Segment {
    * it. Retention relies on nothing else.
    */
   confirmedTimestamp: bigint | undefined;
+  /** Whether the indexes were rebuilt without damaged batches. */
+  hasPartialIndexes = false;
   /** Whether this process has searched the whole file for damage. */
   isInspected = false;
   /** Whether the last search found gaps between batches, or leader epochs that the log does not know. */
@@ -119,6 +121,12 @@ export class Segment {
   /** The size of the part that is on the disk. */
   get syncedBytes(): number {
     return this.file.syncedBytes;
+  }
+
+  /** Whether another file has taken the path, or this one was cut. @throws {DiskError} */
+  get hasOtherSize(): boolean {
+    const { disk } = this.#environment;
+    return disk.exists(this.file.path) && disk.fileSizeBytes(this.file.path) !== this.#sizeBytes;
   }
 
   /** Called if the file is missing when it is opened. @returns whether it was made again @throws {DiskError} */
@@ -337,6 +345,7 @@ export class Segment {
     const interval = this.#environment.indexIntervalBytes();
     const sizeBytes = this.#sizeBytes;
     const generation = this.#generation;
+    const { holes } = this.file;
     const { problem, endPosition } = await scanBatches(
       this.file,
       { from: 0, to: sizeBytes, minOffset: this.baseOffset, endOffset: this.endOffset },
@@ -346,7 +355,10 @@ export class Segment {
         indexes.add({ lastOffset, maxTimestamp, position, sizeBytes }, interval);
       },
     );
+    // A repair or an inspection has changed what the file reads as.
+    if (this.file.holes !== holes) return await this.#rebuild();
     indexes.complete();
+    this.hasPartialIndexes = problem !== undefined || holes.length > 0;
     if (problem !== undefined) {
       logger.error('the log is corrupt below its recovery point', {
         path: this.file.path,

@@ -35,7 +35,11 @@ export class SegmentReplacement {
     assert(cleaned[0]?.baseOffset === old[0]?.baseOffset, 'a compaction must begin where its segments do');
     const result = await core.exclusively(async () => {
       const isGone = (segment: Segment) => segment.isDeleted || !core.segments.all.includes(segment);
-      if (core.truncationCount !== truncations || old.some(isGone)) {
+      const isStale = core.truncationCount !== truncations || old.some(isGone);
+      // Records from another file than the segment's own must not stay.
+      const isForeign = !isStale && old.some(segment => segment.hasOtherSize);
+      if (isForeign) void core.fileWatch.review();
+      if (isStale || isForeign) {
         for (const segment of cleaned) segment.remove();
         return new Failure(
           Errors.OPERATION_NOT_ATTEMPTED,

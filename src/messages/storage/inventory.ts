@@ -48,3 +48,14 @@ export const InventoryCommit = message(
   },
 );
 export type InventoryCommit = MessageOf<typeof InventoryCommit>;
+
+/** The file `.inventory-generation`. */
+export const InventoryGeneration = message(
+  { name: 'InventoryGeneration', versions: '0', flexible: '0+' },
+  {
+    generation: int64('0+'),
+    /** The offsets up to which logs were synced. They count only beside an inventory of this very generation. */
+    syncedEnds: array('0+', { name: string('0+'), endOffset: int64('0+') }),
+  },
+);
+export type SyncedEnd = MessageOf<typeof InventoryGeneration>['syncedEnds'][number];

@@ -9,7 +9,7 @@ import { endOf, type MetadataCopy } from './metadata_copy.ts';
 /*
  * Replaces the log and the snapshots in `__cluster_metadata-0`. The new files are written to the folder `repair.part`,
  * which is renamed to `repair.ready` when it is complete. While that exists, a start moves the old files to a folder
- * `damaged-N` and copies the new ones in. `quorum-state` stays, so the node remembers its vote.
+ * `damaged-N` and copies the new ones in. `quorum-state` and `.vote` stay, so the node remembers its vote.
  */
 
 const PART = 'repair.part';

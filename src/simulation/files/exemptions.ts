@@ -81,11 +81,6 @@ export const REFUSALS: readonly Refusal[] = [
 export const LIKE_TORN_WRITES = {
   /** A log notes an fsync in `.synced` up to this much later. The last writes before the damage are older. */
   newestWritesMs: 1_000,
-  /**
-   * A partition's folder that goes back by one round of writes takes its `.synced` along, and without a clean stop no
-   * checkpoint has those writes yet. So many of the newest copies of a folder are not used then.
-   */
-  newestFolderCopies: 2,
 };
 
 /** By file: the alert that its damage may raise on a single node although nothing is lost. */

@@ -1,7 +1,7 @@
 import process from 'node:process';
 import { crc32c } from '../../records/crc32c.ts';
 import { SeededRandom } from '../seeded_random.ts';
-import { LIKE_TORN_WRITES, REFUSALS } from './exemptions.ts';
+import { REFUSALS } from './exemptions.ts';
 import { type Damage, planDamage } from './file_faults.ts';
 import { pick } from './file_formats.ts';
 import { type FoundTarget, findTargets, topicAt } from './find_targets.ts';
@@ -122,11 +122,7 @@ export class FileSweep {
   ): { damages: Damage[]; random: SeededRandom } {
     const { seed, topic } = this.#options;
     const random = new SeededRandom(seed * 2 ** 32 + crc32c(Buffer.from(nameOf(trial))));
-    const hidesLoss = trial.shape === 'single' && trial.timing !== 'stop' && trial.target.isFolder;
-    const olderDisks = prepared.olderDisks.slice(
-      0,
-      hidesLoss ? -LIKE_TORN_WRITES.newestFolderCopies : undefined,
-    );
+    const { olderDisks } = prepared;
     const where = { disk: scene.cluster.victim.disk, olderDisks, random };
     const damages = paths
       .flatMap(path => planDamage(trial.fault, path, where) ?? [])

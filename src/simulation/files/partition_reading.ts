@@ -11,6 +11,7 @@ import { splitBatches } from '../../records/split_batches.ts';
 import type { Task } from './errand.ts';
 import type { LeaderRequests } from './leader_requests.ts';
 import { type PromisedLog, textOf, type WrittenRecord } from './promises.ts';
+import { BATCH_RECORDS } from './sample_writer.ts';
 
 const RETRY_MS = 100;
 const WHOLE_BYTES = 1_048_576;
@@ -22,6 +23,7 @@ const PROBE_EVERY = 4;
 interface ReadingOptions {
   readonly topic: string;
   readonly isCompacted: boolean;
+  readonly isTransactional: boolean;
   /** Undefined for an internal topic, of which only offsets and checksums are known. */
   readonly log: PromisedLog | undefined;
   readonly committedEnd: bigint;
@@ -105,7 +107,10 @@ export class PartitionReading {
   async #checkTime(timestamp: bigint, expected: bigint): Promise<void> {
     const found = (await this.#lookUp(timestamp)) ?? expected;
     const kind = found < 0n || found > expected ? 'late' : 'wrong';
-    if (found !== expected)
+    // A marker is written after its transaction has ended, so it can be later than the records of the next one.
+    const isMarker =
+      !this.#promised.some(({ offset }) => offset === found) && expected - found <= BATCH_RECORDS;
+    if (found !== expected && !(kind === 'wrong' && this.#options.isTransactional && isMarker))
       this.#task.found(kind, `a lookup by time gives offset ${found} instead of ${expected}`);
   }
 

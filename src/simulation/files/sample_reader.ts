@@ -36,6 +36,7 @@ export class SampleReader {
       const options = {
         topic,
         isCompacted: isCompacted(cluster, topic),
+        isTransactional: cluster.topics.some(({ kind, name }) => name === topic && kind === 'payments'),
         log: logs.get(topic),
         committedEnd: committedEnds.get(topic) ?? 0n,
         requests: this.#requests,

@@ -11,7 +11,7 @@ import { GROUPS, type Promises, textOf, type WrittenRecord } from './promises.ts
 import { PARTITION, type SampleCluster } from './sample_cluster.ts';
 import { DAY_MS, type SampleTopic } from './sample_topics.ts';
 
-const BATCH_RECORDS = 3;
+export const BATCH_RECORDS = 3;
 const PRODUCER = { lingerMs: 1 };
 const TRANSACTION_TIMEOUT_MS = 600_000;
 /** The records of `aging` in these first rounds have expired. That is one segment, and most of the next. */
@@ -102,7 +102,7 @@ export class SampleWriter {
   ): Promise<WrittenRecord[]> {
     const { clock } = this.#cluster.machine;
     const log = this.#promises.logs.get(topic.name)!;
-    // Each record is later than all before it, markers included, so that a lookup by time has one right answer.
+    // Each record is later than all before it, so that a lookup by time has one right answer.
     await wait(clock, BATCH_RECORDS);
     const ageMs = topic.kind === 'aging' && round < EXPIRED_ROUNDS ? 8 * DAY_MS : 0;
     const sends = Array.from({ length: BATCH_RECORDS }, async (_, index) => {

@@ -51,24 +51,26 @@ export class SingleTrial {
     await world.runUntil(() => victim.isServing || this.#hasRefused, 2 * SETTLE_MS);
     if (!victim.isServing && this.#plan.refusal !== undefined) return;
     await cluster.start([victim]);
-    // A reader can't tell lost records from compacted or expired ones.
+    // A reader can't tell lost records from compacted, expired or aborted ones, nor miss a marker.
     const mayHide = (topic: string) =>
       isCompacted(cluster, topic) ||
-      cluster.topics.some(({ kind, name }) => name === topic && kind === 'aging');
+      cluster.topics.some(({ kind, name }) => name === topic && (kind === 'aging' || kind === 'payments'));
     await this.#judge('After the restart', this.#hit.filter(mayHide));
   }
 
-  /** The node's report, without an alert that is fair after this damage. */
+  /** The node's report, without the alerts that name a damaged file, or are fair after this damage. */
   async #readReport(): Promise<NodeReport> {
     const report = await readReport(this.#cluster.victim);
     const fair = this.#plan.damages.map(({ path }) => FAIR_ALERTS[path.slice(path.lastIndexOf('/') + 1)]);
+    const namesDamage = (name: string, text: string) =>
+      name === 'DamagedFiles' && this.#plan.damages.some(({ path }) => text.includes(` found ${path}`));
     const reasons = report.health.reasons.filter(({ what }) => !fair.includes(what));
     const isExcused =
       reasons.length < report.health.reasons.length && reasons.every(({ status }) => status === 'green');
     return {
       ...report,
       health: { ...report.health, reasons, status: isExcused ? 'green' : report.health.status },
-      firing: report.firing.filter(({ name }) => !fair.includes(name)),
+      firing: report.firing.filter(({ name, text }) => !fair.includes(name) && !namesDamage(name, text)),
     };
   }
 

@@ -5,13 +5,26 @@ import type { WorldNode } from '../world/world_node.ts';
 
 export const METADATA_DIRECTORY = '/data/__cluster_metadata-0';
 
-/** A node joins the quorum only with an intact metadata log that has all records which it has received on that disk. */
+/**
+ * A node joins the quorum only with an intact metadata log that has all records which it has received on that disk. And no
+ * crash leaves files that the inventory takes for damaged.
+ */
 export class DamageInvariants {
   readonly #fail: (text: string) => void;
   readonly #receivedEnd = new WeakMap<SimulatedDisk, bigint>();
+  readonly #flipped = new Set<WorldNode>();
 
   constructor(fail: (text: string) => void) {
     this.#fail = fail;
+  }
+
+  bitFlipped(node: WorldNode): void {
+    this.#flipped.add(node);
+  }
+
+  check(node: WorldNode, { services }: BrokerProcess): void {
+    const [file] = this.#flipped.has(node) ? [] : services!.directories.damagedFiles;
+    if (file !== undefined) this.#fail(`${node.name} takes ${file.path} for damaged: ${file.problem}`);
   }
 
   opened({ disk, name }: WorldNode, process: BrokerProcess): void {

@@ -83,6 +83,7 @@ export class Invariants {
       if (process?.services === undefined || process.clock.lastEvent !== executedCount) continue;
       if (!this.#watched.has(process)) continue;
       this.#quorum.check(node, process);
+      this.#damage.check(node, process);
       this.#transactions.noteDecisions(process);
       this.#partitions.check(node, process);
     }
@@ -108,6 +109,7 @@ export class Invariants {
   }
 
   diskDamaged(node: WorldNode, topicId: string, index: number): void {
+    this.#damage.bitFlipped(node);
     this.#partitions.diskDamaged(node, topicId, index);
   }
 }

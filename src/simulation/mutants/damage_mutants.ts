@@ -27,6 +27,22 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     profile: 'headers',
   },
   {
+    name: 'listed-while-replaced',
+    bug: 'the inventory still names segments while compaction replaces them',
+    file: 'log/inventory/log_listing.ts',
+    find: 'this.#withdrawn = segments;',
+    replace: 'void segments;',
+    profile: 'tables',
+  },
+  {
+    name: 'listed-before-sync',
+    bug: 'the inventory names records that are not on the disk yet',
+    file: 'log/inventory/log_listing.ts',
+    find: 'BigInt(isWhole ? sizeBytes : syncedBytes)',
+    replace: 'BigInt(sizeBytes)',
+    profile: 'torn',
+  },
+  {
     name: 'metadata-cut',
     bug: 'the part of the metadata log before the damage counts as a repair',
     file: 'raft/repair/metadata_copy.ts',

@@ -425,6 +425,7 @@ test('the only controller does not start if log.dirs lacks the directory with th
   const [, b] = (await world.start()).onlineDirectoryIds;
   ok(await world.run(world.directories.identity.adoptClusterId(CLUSTER_ID)));
   world.disk.makeDirectory('/a/__cluster_metadata-0');
+  await world.write('/a/__cluster_metadata-0/00000000000000000000.log', '');
   await world.log({ directoryId: b! });
   await world.shutDown();
   world.configure({ ...node, 'log.dirs': '/b' });
