@@ -31,8 +31,9 @@ export async function ensureTopic(
   topic: { readonly name: string; readonly partitionCount: number; readonly configs: Record<string, string> },
 ): Promise<void> {
   const replicationFactor = Math.min(3, world.brokers.length);
+  const configs = { 'min.insync.replicas': String(Math.min(2, replicationFactor)), ...topic.configs };
   for (;;) {
-    const created = await createTopics(client, [{ ...topic, replicationFactor }]);
+    const created = await createTopics(client, [{ ...topic, replicationFactor, configs }]);
     const failure = failed(created) ? created : created[0]!.failure;
     if (failure === undefined || failure.code === Errors.TOPIC_ALREADY_EXISTS) return;
     await wait(clock, 500);
