@@ -2,10 +2,12 @@ import type { ListedLog } from '../../messages/storage/inventory.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { Offset, Uuid } from '../../model/ids.ts';
 import { asOffset } from '../../model/ids.ts';
+import type { Disk } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import { writeFileDurably } from '../files/durable_file.ts';
 import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
 import { formatPartitionMetadata, otherTopic, storedTopicId } from '../files/partition_metadata.ts';
+import { segmentSizes } from '../inventory/restore_segments.ts';
 import type { LogServices } from '../log_types.ts';
 import type { StoredOffsets } from './directory_offsets.ts';
 import type { LogDirectory } from './log_directory.ts';
@@ -35,6 +37,10 @@ export async function findListed(
     await inventory.forget(name);
     return undefined;
   }
+  if (storedId === topicId && isOutgrown(disk, directory, listed)) {
+    await inventory.forget(name);
+    return undefined;
+  }
   if (!isThere || storedId === topicId) return listed;
   const path = `${folder}/${PARTITION_METADATA_FILE}`;
   const differences = [...(storedId ?? topicId)].filter((character, at) => character !== topicId[at]).length;
@@ -49,6 +55,22 @@ export async function findListed(
   if (listed.segments.length > 0) damagedFiles.add(path, `it does not have the topic id ${topicId}`);
   await writeFileDurably(disk, path, formatPartitionMetadata(topicId));
   return listed;
+}
+
+/** Whether both the checkpoint and the segments show that another program has added records since the shutdown. @throws {DiskError} */
+function isOutgrown(
+  disk: Disk,
+  directory: LogDirectory,
+  { name, recoveryPoint, segments }: ListedLog,
+): boolean {
+  if (!directory.wasCleanShutdown || directory.offsets.of(name).recoveryPoint <= recoveryPoint) return false;
+  const folder = directory.pathOf(name);
+  const last = segments.at(-1);
+  return [...segmentSizes({ disk, directory: folder }, disk.list(folder))].some(([baseOffset, sizeBytes]) =>
+    baseOffset === last?.baseOffset
+      ? sizeBytes > last.sizeBytes
+      : baseOffset >= recoveryPoint && sizeBytes > 0,
+  );
 }
 
 /** The stored offsets of a log. Kafka's checkpoint files have no checksums, so the inventory's copies count. */

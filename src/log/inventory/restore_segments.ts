@@ -37,7 +37,7 @@ interface FoundFolder {
 
 /** The sizes of a folder's segment files, by base offset in rising order. @throws {DiskError} */
 export function segmentSizes(
-  { disk, directory }: SegmentEnvironment,
+  { disk, directory }: Pick<SegmentEnvironment, 'disk' | 'directory'>,
   names: readonly string[],
 ): Map<Offset, number> {
   const sizes = new Map<Offset, number>();

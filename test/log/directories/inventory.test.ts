@@ -246,6 +246,16 @@ test('an inventory that is missing, damaged or outdated condemns no log', async 
   }
 });
 
+test('a log to which another program has added records is neither reported nor read again', async () => {
+  const { world, bases } = await stopped();
+  const file = world.disk.open(pathOf(bases.at(-1)!, '.log'), 'write');
+  const added = Object.assign(new RecordBatch(batchOf('b')), { baseOffset: 18n, partitionLeaderEpoch: 2 });
+  file.write(file.sizeBytes, [added.buffer]);
+  await world.write('/data/recovery-point-offset-checkpoint', '0\n1\nevents 0 19\n');
+  const log = await started(world);
+  assert.deepEqual([log.endOffset, log.recoveryReport.checkedBytes, reported(world)], [19n, 0, []]);
+});
+
 test('no crash during deletions, compactions and truncations looks like damage', async () => {
   const work = async (world: DirectoriesWorld, log: PartitionLog) => {
     const { directories } = world;
