@@ -1,4 +1,8 @@
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
 import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { buildProgram } from '../../src/cli/program.ts';
 import { processTerminal } from '../../src/cli/terminal.ts';
 import { GROUP_SETTINGS } from '../../src/settings/tables/group.ts';
@@ -8,13 +12,21 @@ import { MonitoredNode } from '../support/monitored_node.ts';
 import { until } from '../support/until.ts';
 import { listInterfaces } from './interfaces.ts';
 import { missing, RELEASES, readFixture } from './releases.ts';
+import { SOURCE_SETTINGS, writeCopies } from './sample_copies.ts';
 import { sampleSettings, writeSample } from './sample_data.ts';
 
 test('the commands, flags, settings, routes, metrics, protocol versions and test API of all releases exist', async context => {
   const latest = RELEASES.at(-1)!;
-  const node = await MonitoredNode.start(...sampleSettings(latest));
-  context.after(() => node.stop());
+  const store = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-store-'));
+  const node = await MonitoredNode.start(...sampleSettings(latest, pathToFileURL(store).href));
+  const source = await MonitoredNode.start(...SOURCE_SETTINGS);
+  context.after(async () => {
+    await node.stop();
+    await source.stop();
+    fs.rmSync(store, { recursive: true, force: true, maxRetries: 3 });
+  });
   await writeSample(node, latest);
+  await writeCopies(node, source);
   const program = buildProgram({ terminal: { ...processTerminal(), program: 'odradek' }, exitCode: 0 });
   const settings = { broker: BROKER_SETTINGS, topic: TOPIC_SETTINGS, group: GROUP_SETTINGS };
   let lacking = [...new Set(RELEASES.flatMap(release => readFixture(release).interfaces))];

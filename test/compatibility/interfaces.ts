@@ -63,7 +63,10 @@ async function responseFields(node: MonitoredNode): Promise<string[]> {
     ];
   };
   const lines: string[] = [];
-  for (const path of ['topics', 'topics/orders', 'groups', 'groups/classic']) {
+  const ofCopies = node.app.routes.some(({ path }) => path === '/api/v1/trash')
+    ? ['topics/tiered', 'trash', 'backup', 'mirrors']
+    : [];
+  for (const path of ['topics', 'topics/orders', 'groups', 'groups/classic', ...ofCopies]) {
     lines.push(...fields(JSON.parse(await readPage(node, `/api/v1/${path}`)), `field /api/v1/${path} `));
   }
   return lines;

@@ -10,33 +10,43 @@ import path from 'node:path';
 import process from 'node:process';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
+import { commitOf } from '../../scripts/build_commit.ts';
 import type { MonitoredNode } from '../support/monitored_node.ts';
 import { until } from '../support/until.ts';
 import { listInterfaces, readPage } from './interfaces.ts';
-import { type Files, fixturePath, type ReleaseFixture } from './releases.ts';
+import { type Files, fixturePath, RELEASES_WITH_COPIES, type ReleaseFixture } from './releases.ts';
+import { finishCopies, readCopies, SOURCE_SETTINGS, writeCopies } from './sample_copies.ts';
 import { clientOf, readSample, sampleSettings, sender, writeSample } from './sample_data.ts';
 
 const [release, root] = process.argv.slice(2);
 assert.ok(release !== undefined && root !== undefined, 'usage: keep_release.ts RELEASE CHECKOUT');
+assert.ok(RELEASES_WITH_COPIES.includes(release), `add ${release} to RELEASES_WITH_COPIES first`);
+assert.ok(commitOf(root).startsWith(release), `${root} has the commit ${commitOf(root)}, not ${release}`);
 const load = (file: string) => import(pathToFileURL(path.resolve(root, `${file}.ts`)).href);
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-release-'));
+const temporary = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-release-'));
+const [data, store] = [`${temporary}/data`, `${temporary}/store`];
+/** The first two describe the machine. The third holds megabytes of random bytes. */
+const EMPTIED = ['.checked', '.lock', '.reserve'];
 
-function readFiles(): Files {
+function readFiles(folder: string): Files {
   const names = fs
     .readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter(name => fs.statSync(`${folder}/${name}`).isFile());
-  // These two describe the machine.
   const content = (name: string) =>
-    name === '.checked' || name === '.lock' ? '' : fs.readFileSync(`${folder}/${name}`, 'base64');
+    EMPTIED.includes(name) ? '' : fs.readFileSync(`${folder}/${name}`, 'base64');
   return Object.fromEntries(names.map(name => [name, content(name)]));
 }
 
-const node: MonitoredNode = await (await load('test/support/monitored_node')).MonitoredNode.start(
-  `log.dirs=${folder}`,
+const ReleasedNode: typeof MonitoredNode = (await load('test/support/monitored_node')).MonitoredNode;
+const node = await ReleasedNode.start(
+  `log.dirs=${data}`,
   'metadata.log.max.record.bytes.between.snapshots=1024',
-  ...sampleSettings(release),
+  ...sampleSettings(release, pathToFileURL(store).href),
 );
+const source = await ReleasedNode.start(...SOURCE_SETTINGS);
 await writeSample(node, release);
+await writeCopies(node, source);
+await finishCopies(node, data);
 await until(async () => /lag\w*\{[^}]*"classic"/.test(await readPage(node, '/metrics')), {
   what: 'the metrics of groups',
 });
@@ -52,10 +62,18 @@ const interfaces = await listInterfaces({
   },
 });
 const client = clientOf(node);
-const answers = await readSample(sender(client), release);
+const answers = [...(await readSample(sender(client), release)), ...(await readCopies(client))];
 client.close();
-const killed = readFiles();
+const [killed, killedObjects] = [readFiles(data), readFiles(store)];
 await node.stop();
-const fixture: ReleaseFixture = { interfaces, answers, killed, stopped: readFiles() };
+await source.stop();
+const fixture: ReleaseFixture = {
+  interfaces,
+  answers,
+  killed,
+  stopped: readFiles(data),
+  objects: { killed: killedObjects, stopped: readFiles(store) },
+  stoppedMs: Date.now(),
+};
 fs.writeFileSync(fixturePath(release), gzipSync(JSON.stringify(fixture, null, 1), { level: 9 }));
-fs.rmSync(folder, { recursive: true });
+fs.rmSync(temporary, { recursive: true });

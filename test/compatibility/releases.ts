@@ -4,10 +4,15 @@ import { gunzipSync } from 'node:zlib';
 
 /** The first release has no transactions, users or ACLs, and only classic groups. */
 export const FIRST_RELEASE = '932f649';
-export const RELEASES = [FIRST_RELEASE, '0867ca3'];
+/** The releases with a trash, tiered storage, backups and mirrors: see sample_copies.ts. */
+export const RELEASES_WITH_COPIES = ['769b36e'];
+export const RELEASES = [FIRST_RELEASE, '0867ca3', ...RELEASES_WITH_COPIES];
 
-/** The files of a log directory in base64, by their paths in it. */
+/** The files of a log directory, or the objects of a store, in base64, by their paths in it. */
 export type Files = Readonly<Record<string, string>>;
+
+export const ENDS = ['stopped', 'killed'] as const;
+export type End = (typeof ENDS)[number];
 
 export interface ReleaseFixture {
   /** See interfaces.ts. */
@@ -17,6 +22,10 @@ export interface ReleaseFixture {
   /** The log directory while the node ran, as a kill leaves it, and after its shutdown. */
   readonly killed: Files;
   readonly stopped: Files;
+  /** The object store of the tier and the backup at these two moments. */
+  readonly objects?: Readonly<Record<End, Files>>;
+  /** The time of the shutdown. The fixtures of 0.1.0 lack it. */
+  readonly stoppedMs?: number;
 }
 
 export const fixturePath = (release: string): string => `test/fixtures/releases/${release}.json.gz`;

@@ -41,7 +41,7 @@ import { ok } from '../support/log_world.ts';
 import type { MonitoredNode } from '../support/monitored_node.ts';
 import { realPorts } from '../support/real_broker.ts';
 import { until } from '../support/until.ts';
-import { FIRST_RELEASE } from './releases.ts';
+import { FIRST_RELEASE, RELEASES_WITH_COPIES } from './releases.ts';
 
 /** The password of the user ann. */
 export const PASSWORD = 'a sample password';
@@ -49,15 +49,27 @@ const TRANSACTIONS = ['committed', 'aborted', 'open'];
 const LONG_MS = 600_000;
 const MAX_BYTES = 1_000_000;
 
-export function sampleSettings(release: string): string[] {
+/** @param storeUrl the object store, for the releases that use one */
+export function sampleSettings(release: string, storeUrl: string): string[] {
   const common = [
     'offsets.topic.num.partitions=1',
     'group.initial.rebalance.delay.ms=0',
     'log.retention.ms=-1',
   ];
   if (release === FIRST_RELEASE) return common;
+  const copies = [
+    `backup.url=${storeUrl}/backup`,
+    'backup.interval.ms=1000',
+    `remote.log.storage.url=${storeUrl}/tier`,
+    'remote.log.storage.system.enable=true',
+    'remote.log.manager.task.interval.ms=200',
+    'rlmm.config.remote.log.metadata.topic.num.partitions=1',
+    'log.initial.task.delay.ms=0',
+    'log.retention.check.interval.ms=1000',
+  ];
   return [
     ...common,
+    ...(RELEASES_WITH_COPIES.includes(release) ? copies : []),
     'transaction.state.log.num.partitions=1',
     'share.coordinator.state.topic.num.partitions=1',
     'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -74,7 +86,7 @@ export function clientOf({ bootstrap }: MonitoredNode): ClusterClient {
 }
 
 /** One line for each value of a response, and for the length of each list. */
-function flatten(value: unknown, path: string): string[] {
+export function flatten(value: unknown, path: string): string[] {
   if (Buffer.isBuffer(value)) return [`${path}=${value.toString('base64')}`];
   if (typeof value !== 'object' || value === null) return [`${path}=${value}`];
   const lines = Object.entries(value).flatMap(([key, each]) => flatten(each, `${path}.${key}`));
@@ -98,12 +110,17 @@ export function sender(client: ClusterClient) {
 
 type Send = ReturnType<typeof sender>;
 
-/** Stores all kinds of data that the release knows. */
-export async function writeSample(node: MonitoredNode, release: string): Promise<void> {
-  const command = async (line: string, input?: string) => {
+/** Runs commands against a node. They must succeed. */
+export function commander(node: MonitoredNode) {
+  return async (line: string, input?: string): Promise<void> => {
     const { code, stderr } = await run([...line.split(' '), '-B', node.bootstrap], { input });
     assert.equal(code, 0, `${line}: ${stderr}`);
   };
+}
+
+/** Stores all kinds of data that the release knows, except those of sample_copies.ts. */
+export async function writeSample(node: MonitoredNode, release: string): Promise<void> {
+  const command = commander(node);
   await command('topic create orders -p 2 -c max.message.bytes=500000');
   for (const codec of ['none', 'gzip', 'snappy', 'lz4', 'zstd']) {
     await command(`produce orders -p 0 -K : -H codec=${codec} -z ${codec}`, 'a:1\nb:2\n');
@@ -244,6 +261,26 @@ export async function fetchSample(send: Send, isolationLevel: number) {
   return responses[0]!.partitions;
 }
 
+/** Reads the quotas, users and ACLs. */
+export async function readAccess(send: Send, release: string): Promise<string[]> {
+  const answers = {
+    quotas: (await send(DescribeClientQuotas, 1, { components: [], strict: false })).entries,
+    ...(release !== FIRST_RELEASE && {
+      users: await send(DescribeUserScramCredentials, 0, { users: null }),
+      acls: await send(DescribeAcls, 3, {
+        resourceTypeFilter: 1,
+        resourceNameFilter: null,
+        patternTypeFilter: 1,
+        principalFilter: null,
+        hostFilter: null,
+        operation: 1,
+        permissionType: 1,
+      }),
+    }),
+  };
+  return flatten(answers, 'sample');
+}
+
 /** Reads back what {@link writeSample} has stored. */
 export async function readSample(send: Send, release: string): Promise<string[]> {
   const isFirst = release === FIRST_RELEASE;
@@ -266,23 +303,12 @@ export async function readSample(send: Send, release: string): Promise<string[]>
       await setting(2, 'orders', 'max.message.bytes'),
       await setting(4, '', 'log.cleaner.backoff.ms'),
     ],
-    quotas: (await send(DescribeClientQuotas, 1, { components: [], strict: false })).entries,
     producers: await send(DescribeProducers, 0, { topics: [{ name: 'orders', partitionIndexes: [0, 1] }] }),
     classic: await send(DescribeGroups, 5, { groups: ['classic'], includeAuthorizedOperations: false }),
     offsets: await send(OffsetFetch, 7, { groupId: 'classic', topics: null, groups: [] }),
     ...(!isFirst && {
       committed: await fetchSample(send, 1),
       transactions: await send(DescribeTransactions, 0, { transactionalIds: TRANSACTIONS }),
-      users: await send(DescribeUserScramCredentials, 0, { users: null }),
-      acls: await send(DescribeAcls, 3, {
-        resourceTypeFilter: 1,
-        resourceNameFilter: null,
-        patternTypeFilter: 1,
-        principalFilter: null,
-        hostFilter: null,
-        operation: 1,
-        permissionType: 1,
-      }),
       groupSetting: await setting(32, 'share', 'share.auto.offset.reset'),
       consumer: await send(ConsumerGroupDescribe, 1, group('consumer')),
       streams: await send(StreamsGroupDescribe, 0, group('streams')),
@@ -292,5 +318,5 @@ export async function readSample(send: Send, release: string): Promise<string[]>
       }),
     }),
   };
-  return flatten(answers, 'sample');
+  return [...flatten(answers, 'sample'), ...(await readAccess(send, release))];
 }
