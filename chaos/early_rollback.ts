@@ -1,6 +1,6 @@
 /*
  * npm run chaos:rollback [-- --older PROGRAM] [--current PROGRAM]: an operator ignores the manual, and rolls combined nodes
- * back to the last release while one topic is tiered and another is mirrored. No remote record may be lost.
+ * back to 0.1.0 while one topic is tiered and another is mirrored. No remote record may be lost.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -41,7 +41,7 @@ process.once('exit', killAll);
 progress(`logs in ${folder}`);
 const { current } = values;
 const older =
-  values.older ?? (await buildRelease({ cache, logPath: `${folder}/setup.log`, progress }, 'last'));
+  values.older ?? (await buildRelease({ cache, logPath: `${folder}/setup.log`, progress }, 'second'));
 
 const STORE = `remote.log.storage.url=file://${folder}/tier`;
 const source = await BenchCluster.start(odradekEngine(current), 1, { folder: `${folder}/source` });

@@ -1,19 +1,22 @@
 /*
- * npm run chaos:upgrade [-- --from first|last] [--rounds N] [--keep] [--require-all]: three brokers of an earlier release
- * (by default the last) go to this build, one by one, and back, while librdkafka's clients are at work. No client may
- * get an error, and none may see an anomaly.
+ * npm run chaos:upgrade [-- --from first|second|last] [--rounds N] [--keep] [--require-all]: three brokers of an earlier
+ * release (by default the last) go to this build, one by one, and back, while librdkafka's clients are at work. No client
+ * may get an error or see an anomaly, and no node may report damage.
  */
 import { execFile } from 'node:child_process';
 import { parseArgs, promisify } from 'node:util';
-import { buildRelease, RELEASES } from '../conformance/runner/last_release.ts';
+import { buildRelease, RELEASES, type Release } from '../conformance/runner/last_release.ts';
 import { VERSION } from '../src/model/version.ts';
 import { BROKER_PORT, hostOf, type Program } from './chaos_cluster.ts';
+import { damageAlerts, damageInLog } from './damage_reports.ts';
 import { runSession, type Session, THIS_BUILD } from './session.ts';
 import { until } from './until.ts';
 
 const TO_CONVERGE_MS = 60_000;
 /** Records that must be acknowledged between two restarts, so that each mixture of releases does some work. */
 const WORK = 200;
+/** The version that `broker list` shows for a release's brokers. Those of 0.1.0 report none. */
+const VERSIONS: Readonly<Record<Release, string | null>> = { first: null, second: null, last: '0.2.0' };
 
 /** Restarts one broker with another program. @returns what is wrong; undefined when nothing is */
 async function exchange(
@@ -67,9 +70,10 @@ if (!Number.isInteger(rounds) || rounds < 1) {
   console.error('--rounds is a number from 1');
   process.exit(2);
 }
-const { from } = values;
-if (from !== 'first' && from !== 'last') {
-  console.error(`--from is first (${RELEASES.first}) or last (${RELEASES.last})`);
+const from = values.from as Release;
+if (!Object.hasOwn(RELEASES, from)) {
+  const choices = Object.entries(RELEASES).map(([name, commit]) => `${name} (${commit})`);
+  console.error(`--from is one of ${choices.join(', ')}`);
   process.exit(2);
 }
 
@@ -88,11 +92,14 @@ await runSession(
     results.set('all replicas are in sync at first', inSync ? undefined : 'they are not');
     const ways = [
       { to: 'this build', program: THIS_BUILD, version: VERSION },
-      { to: RELEASES[from], program: firstProgram, version: null },
+      { to: RELEASES[from], program: firstProgram, version: VERSIONS[from] },
     ];
+    const damage: string[] = [];
     for (let round = 1; round <= rounds; round++) {
       for (const { to, program, version } of ways) {
         for (const { id } of cluster.nodes) {
+          // A node forgets its alerts when it stops.
+          damage.push(...(await damageAlerts(session, id)));
           progress(`broker ${id} goes to ${to}`);
           const name = `broker ${id} goes to ${to}${rounds === 1 ? '' : ` (${round})`}`;
           results.set(name, await exchange(id, program, session));
@@ -100,6 +107,9 @@ await runSession(
         results.set(`the versions with ${to} (${round})`, await checkVersions(session, version));
       }
     }
+    for (const { id } of cluster.nodes)
+      damage.push(...(await damageAlerts(session, id)), ...damageInLog(session, id));
+    results.set('no node reports damage', damage.length === 0 ? undefined : damage.join('\n        '));
     return results;
   },
 );

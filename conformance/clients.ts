@@ -1,7 +1,7 @@
 /* The clients of the suite: how each one's program is built and started, and which of the common cases it can't do. */
 import { join } from 'node:path';
 import { COMMON_CASES, type CommonCase, LOGIN_CASES, SHARE_CASES, STREAMS_CASE } from './cases.ts';
-import { cases as fileCases } from './files/cases.ts';
+import { cases as fileCases, secondReleaseCases } from './files/cases.ts';
 import { cases as interopCases } from './interop/cases.ts';
 import { cases as javaToolCases, loginCases as javaToolLoginCases } from './java-tools/cases.ts';
 import { cases as commandCases, loginCases as commandLoginCases } from './odradek-cli/cases.ts';
@@ -23,6 +23,8 @@ import {
 export interface Client {
   readonly name: string;
   readonly cases: readonly string[];
+  /** Whether it runs only when --only names it. */
+  readonly isOptional?: boolean;
   /** Time that a case may take, where that is longer than usual. */
   readonly caseTimeoutMs?: number;
   /** For nodes with security: the cases about logins, and what the client needs for one. */
@@ -109,6 +111,19 @@ const files: Client = {
       CONFORMANCE_LAST_RELEASE: await buildRelease(workshop, 'last'),
     };
     return { file: process.execPath, args: ['--import', 'tsx', join(here, 'files/main.ts')], env };
+  },
+};
+
+/** It builds one more release, so it is left to `npm run test:long`. */
+const filesSecond: Client = {
+  ...files,
+  name: 'files-second',
+  cases: Object.keys(secondReleaseCases),
+  isOptional: true,
+  async prepare(workshop) {
+    const command = await files.prepare(workshop);
+    const env = { ...command.env, CONFORMANCE_SECOND_RELEASE: await buildRelease(workshop, 'second') };
+    return { ...command, env };
   },
 };
 
@@ -254,6 +269,7 @@ const prometheus: Client = {
 export const CLIENTS: readonly Client[] = [
   javaTools,
   files,
+  filesSecond,
   java,
   python('librdkafka', 'librdkafka', {
     cases: [

@@ -65,7 +65,7 @@ interface Selection {
 }
 
 /** The clients and cases that --only names, or all that fit; unknown names end the program. */
-function select({ only, brokers, security, bootstrap }: ReturnType<typeof readOptions>): Selection[] {
+function select({ only, brokers, security, bootstrap, list }: ReturnType<typeof readOptions>): Selection[] {
   if (!/^[1-9]$/.test(brokers)) {
     console.error(`--brokers: a number from 1 to 9, not ${brokers}`);
     process.exit(2);
@@ -83,7 +83,10 @@ function select({ only, brokers, security, bootstrap }: ReturnType<typeof readOp
       security === undefined
         ? cases
         : cases.filter(name => SECURED_CASES.has(name) || secured!.cases.includes(name));
-    return clients.map(client => ({ client, cases: fitting(few(client)) })).filter(hasCases);
+    return clients
+      .filter(({ isOptional }) => isOptional !== true || list)
+      .map(client => ({ client, cases: fitting(few(client)) }))
+      .filter(hasCases);
   }
   const wanted = only.split(',').map(name => name.trim());
   const known = new Set(

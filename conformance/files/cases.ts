@@ -18,6 +18,8 @@ const kafka = (): Engine => kafkaEngine(process.env['CONFORMANCE_CLASS_PATH']!);
 
 const lastRelease = (): Engine => odradekEngine(process.env['CONFORMANCE_LAST_RELEASE']!);
 
+const secondRelease = (): Engine => odradekEngine(process.env['CONFORMANCE_SECOND_RELEASE']!);
+
 /** The first release has no authorizer, and does not start with one. */
 const firstRelease = (): Engine => ({
   ...odradekEngine(process.env['CONFORMANCE_FIRST_RELEASE']!),
@@ -100,10 +102,28 @@ const afterMishaps = (other: () => Engine): Case =>
     await place.live(odradekEngine());
   }, WITHOUT_TRANSACTIONS);
 
+/** This build and an earlier release take turns on one directory. */
+const releaseCases = (name: string, release: () => Engine): Readonly<Record<string, Case>> => ({
+  [`${name}-release-opens-trash-and-recovery`]: afterMishaps(release),
+
+  [`open-what-the-${name}-release-left`]: inPlace(async place => {
+    await place.live(release());
+    await place.live(odradekEngine());
+    await place.live(release());
+    await place.live(odradekEngine());
+  }),
+
+  [`open-what-the-${name}-release-left-killed`]: inPlace(async place => {
+    await place.live(release(), node => node.kill());
+    await place.live(odradekEngine(), node => node.kill());
+    await place.live(release());
+  }),
+});
+
+export const secondReleaseCases = releaseCases('second', secondRelease);
+
 export const cases: Readonly<Record<string, Case>> = {
   'kafka-opens-trash-and-recovery': afterMishaps(kafkaAsItIs),
-
-  'last-release-opens-trash-and-recovery': afterMishaps(lastRelease),
 
   'dump-every-file': inPlace(async place => {
     await place.live(odradekEngine(), async (node, scenario) => {
@@ -148,18 +168,7 @@ export const cases: Readonly<Record<string, Case>> = {
     await place.live(kafkaAsItIs());
   }),
 
-  'open-what-the-last-release-left': inPlace(async place => {
-    await place.live(lastRelease());
-    await place.live(odradekEngine());
-    await place.live(lastRelease());
-    await place.live(odradekEngine());
-  }),
-
-  'open-what-the-last-release-left-killed': inPlace(async place => {
-    await place.live(lastRelease(), node => node.kill());
-    await place.live(odradekEngine(), node => node.kill());
-    await place.live(lastRelease());
-  }),
+  ...releaseCases('last', lastRelease),
 
   'open-what-the-first-release-left': inPlace(async place => {
     await place.live(firstRelease());

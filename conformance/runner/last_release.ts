@@ -3,9 +3,12 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { build, MissingTool, requireTool, TOOLS, type Workshop } from './toolchain.ts';
 
-/** The commits of earlier releases. This build must work beside each of them, and on their data. */
-export const RELEASES = { first: '932f649', last: '0867ca3' } as const;
-type Release = keyof typeof RELEASES;
+/**
+ * The commits of earlier releases: two builds of 0.1.0, and 0.2.0. This build must work beside each of them, and on
+ * their data. Only `last` changes with a new release.
+ */
+export const RELEASES = { first: '932f649', second: '0867ca3', last: '769b36e' } as const;
+export type Release = keyof typeof RELEASES;
 
 const repository = join(import.meta.dirname, '../..');
 
