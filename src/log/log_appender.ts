@@ -1,6 +1,7 @@
 import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
-import { type Offset, offsetAfter } from '../model/ids.ts';
+import type { LeaderEpoch } from '../model/ids.ts';
+import { maxOffset, minOffset, type Offset, offsetAfter } from '../model/ids.ts';
 import { NO_TIMESTAMP } from '../records/record.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import {
@@ -9,6 +10,7 @@ import {
   checkLeaderBatches,
   splitForSegments,
 } from './append_checks.ts';
+import { fillerOf } from './files/holes.ts';
 import { MAX_RELATIVE_OFFSET } from './indexes/offset_index.ts';
 import type { LogConfig } from './log_config.ts';
 import type { LogCore } from './log_core.ts';
@@ -25,6 +27,9 @@ const MAX_SEGMENT_BYTES = 0x7fffffff;
  * batches nobody notices these microseconds, and the second turn of the event loop costs CPU time.
  */
 const FULL_BATCH_BYTES = 64 * 1024;
+
+/** A larger loss is a damaged checkpoint, not records. It would take 512 segments to skip it. */
+const MAX_SKIPPED_OFFSETS = 2n ** 40n;
 
 /** Appends to a log: see {@link PartitionLog}. */
 export class LogAppender {
@@ -110,6 +115,25 @@ export class LogAppender {
       appended = appended === undefined ? part : { ...part, firstOffset: appended.firstOffset };
     }
     return appended;
+  }
+
+  /**
+   * Fills the lost offsets after the log's end with batches without records. A consumer that had read them would miss new
+   * records there.
+   */
+  skipLostOffsets(leaderEpoch: LeaderEpoch): Failure | undefined {
+    const core = this.#core;
+    const lostEnd = core.damage.losses.map(({ endOffset }) => endOffset).reduce(maxOffset, core.endOffset);
+    if (lostEnd - core.endOffset > MAX_SKIPPED_OFFSETS) return undefined;
+    while (core.endOffset < lostEnd) {
+      const offset = core.endOffset;
+      const endOffset = minOffset(lostEnd, offsetAfter(offset, MAX_RELATIVE_OFFSET));
+      const appended = this.appendAsFollower(fillerOf({ offset, endOffset, leaderEpoch }).buffer, {
+        leaderEpoch,
+      });
+      if (failed(appended)) return appended;
+    }
+    return undefined;
   }
 
   #admit(records: Buffer, writeKind: WriteKind | undefined): Failure | undefined {

@@ -31,6 +31,7 @@ import { type RemotePart, TIERED_MARK } from './tiering/remote_part.ts';
 export interface WatchedFiles {
   ensureFolder(): boolean;
   review(): Promise<void>;
+  recognize(segment: Segment): Promise<void>;
 }
 
 /**
@@ -137,7 +138,7 @@ export class LogCore {
     if (this.isMarkedTiered === isTiered && this.#markedStart === start) return;
     // The flag comes first: a log start that rises during the write has to update the mark, too.
     this.isMarkedTiered ||= isTiered;
-    const { disk } = this.services;
+    const { disk } = this.environment;
     if (start === undefined) {
       disk.remove(`${this.directory}/${TIERED_MARK}`);
       await disk.syncDirectory(this.directory);
@@ -244,7 +245,6 @@ export class LogCore {
   /** Closes the active segment, and starts a new one at `baseOffset`. @throws {DiskError} */
   roll(baseOffset: Offset): Segment {
     const { active } = this.segments;
-    this.fileWatch.ensureFolder();
     active.complete();
     active.endOffset = baseOffset;
     const segment = Segment.create(this.environment, baseOffset, { createdMs: this.services.clock.nowMs() });

@@ -55,7 +55,7 @@ export class LogTruncation {
         const taken = keeper?.take(active);
         core.removeSegments([active], 'the log is truncated');
         await taken;
-        await core.services.disk.syncDirectory(core.directory);
+        await core.environment.disk.syncDirectory(core.directory);
       }
       const { active } = core.segments;
       await keeper?.copyEnd(active, await active.cutAt(offset));
@@ -111,7 +111,7 @@ export class LogTruncation {
     await this.#core.durability.pause();
     await this.#core.options.owner.lowerRecoveryPoint(offset);
     await this.#core.listing.limitTo(offset);
-    await lowerSyncedMark(this.#core.services.disk, this.#core.directory, offset);
+    await lowerSyncedMark(this.#core.environment.disk, this.#core.directory, offset);
   }
 
   async #deleteAll(offset: Offset, keeper?: BranchKeeper): Promise<void> {
@@ -122,7 +122,7 @@ export class LogTruncation {
   }
 
   async #deleteFiles(offset: Offset, keeper?: BranchKeeper): Promise<readonly Segment[]> {
-    const { segments, services } = this.#core;
+    const { environment, segments } = this.#core;
     await this.#prepare(minOffset(offset, segments.first.baseOffset));
     const old = [...segments.all];
     for (const segment of old.reverse()) {
@@ -130,7 +130,7 @@ export class LogTruncation {
       const taken = keeper?.take(segment);
       this.#core.deleteFiles(segment, { reason: 'the log starts over' });
       await taken;
-      await services.disk.syncDirectory(this.#core.directory);
+      await environment.disk.syncDirectory(this.#core.directory);
     }
     this.#core.persistence.forgetSnapshots(new Set(old.map(({ baseOffset }) => baseOffset)));
     return old;

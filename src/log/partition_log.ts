@@ -13,6 +13,7 @@ import { FileState, PARTITION_METADATA_FILE } from './files/file_names.ts';
 import { findTopicId, writePartitionMetadata } from './files/partition_metadata.ts';
 import type { AbortedTransaction } from './indexes/transaction_index.ts';
 import { FileWatch } from './inventory/file_watch.ts';
+import { FolderDisk } from './inventory/folder_disk.ts';
 import type { EpochEnd, EpochEntry } from './leader_epochs.ts';
 import { LogAppender } from './log_appender.ts';
 import type { LogConfig } from './log_config.ts';
@@ -93,7 +94,8 @@ export class PartitionLog {
    * @returns KAFKA_STORAGE_ERROR if the disk fails; INCONSISTENT_TOPIC_ID
    */
   static async open(services: LogServices, options: OpenLogOptions): Promise<PartitionLog | Failure> {
-    const { disk, clock, files, indexCache } = services;
+    const { clock, files, indexCache } = services;
+    const disk = new FolderDisk(services.disk);
     const { directory } = options;
     let core: LogCore | undefined;
     let fileWatch: FileWatch | undefined;
@@ -130,6 +132,7 @@ export class PartitionLog {
       core = new LogCore(services, options, environment, loaded);
       fileWatch = new FileWatch(core);
       core.fileWatch = fileWatch;
+      disk.watch = fileWatch;
       if (!isNew) core.expiry.load();
       if (core.hasRemoteRecords) await core.markTiered(true);
       if (topicId.isToBeWritten)
@@ -293,6 +296,11 @@ export class PartitionLog {
    */
   appendAsLeader(records: Buffer, options: LeaderAppendOptions): Appended | Failure {
     return this.#appender.appendAsLeader(records, options);
+  }
+
+  /** See {@link LogAppender.skipLostOffsets}. Only for a log without other replicas, which might have the records. */
+  skipLostOffsets(leaderEpoch: LeaderEpoch): Failure | undefined {
+    return this.#appender.skipLostOffsets(leaderEpoch);
   }
 
   /**

@@ -15,7 +15,7 @@ import { partitionName } from '../log/directories/partition_name.ts';
 import { KEEP_MARK } from '../log/directories/stray_logs.ts';
 import { readText, writeFileDurably } from '../log/files/durable_file.ts';
 import { TEMPORARY_SUFFIX } from '../log/files/file_names.ts';
-import { forgetMissingLogs } from '../log/inventory/inventory.ts';
+import { carryInventoryOver } from '../log/inventory/inventory.ts';
 import { removeTrashMarks } from '../log/trash/trash_folder.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
@@ -36,7 +36,7 @@ import type { Configuration } from '../settings/configuration.ts';
 import { topicSettings } from '../settings/topic_settings.ts';
 import { BACKUP_PREFIX, backupPath, journalPath, supersededPath } from './marks.ts';
 import { readLogs, readTrashedLogs } from './read_logs.ts';
-import { readMetadata } from './read_metadata.ts';
+import { imageOf, readMetadata } from './read_metadata.ts';
 import {
   decodeInput,
   encodeInput,
@@ -223,10 +223,11 @@ export class StoppedNode {
     });
     const folder = metadataLogDirectory(this.directory);
     await writeFileDurably(disk, `${folder}/${snapshotName(snapshot.id)}`, Buffer.concat([...batches]));
+    const lastId = imageOf(own.metadata).cluster.brokers.get(this.id)?.incarnationId;
     for (const { id, path } of own.directories) {
       const meta = { ...newMetaProperties(this.id, id), clusterId };
-      // The report has named these losses, and the operator has accepted it.
-      await forgetMissingLogs(disk, path);
+      // The report has named the missing logs, and the operator has accepted it.
+      await carryInventoryOver(disk, path, lastId);
       await writeFileDurably(disk, `${path}/${META_PROPERTIES_FILE}`, formatMetaProperties(meta));
     }
     disk.remove(journalPath(this.directory));

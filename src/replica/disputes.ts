@@ -35,8 +35,6 @@ export class Disputes {
   readonly #options: DisputesOptions;
   /** The disputed leader epochs, and whether this follower has objected. */
   readonly #disputed = new Map<Partition, { readonly epoch: LeaderEpoch; readonly objects: boolean }>();
-  /** The followers that have objected since they last followed a leader without doing so. */
-  readonly #objectors = new WeakSet<Partition>();
   /** The leader epoch in which a replica was found to have lost its log. */
   readonly #lostIn = new WeakMap<Partition, LeaderEpoch>();
 
@@ -71,17 +69,17 @@ export class Disputes {
 
   /**
    * Decides about committed records that a follower is told to give up from an offset on.
-   * @returns `objects` if it keeps them and stands aside; `forked` if it had objected, and was overruled
+   * @returns `objects` if it keeps them and stands aside; `forked` if the controller has found a fork, and kept the leader
    */
   judge(partition: Partition, offset: Offset): 'objects' | 'forked' | 'yields' {
     const { cluster, logger, nodeId } = this.#options;
-    const { cleanSinceEpoch = partition.leaderEpoch, elr = [], isr, leader } = partition.state!;
+    const { cleanSinceEpoch = partition.leaderEpoch, elr = [], isForked, isr, leader } = partition.state!;
     const log = partition.log!;
     // An unclean election leaves no other replica in sync or eligible.
     const isCurrent =
       [...isr, ...elr].includes(nodeId) ||
       (log.leaderEpochAt(offsetAfter(log.highWatermark, -1)) ?? -1) >= cleanSinceEpoch;
-    if (!isCurrent || !cluster.hearsObjections()) return this.#objectors.has(partition) ? 'forked' : 'yields';
+    if (!isCurrent || !cluster.hearsObjections()) return isForked === true ? 'forked' : 'yields';
     logger.error(
       'The leader lacks committed records: this follower keeps them, and objects to the controller',
       {
@@ -90,15 +88,9 @@ export class Disputes {
         offsets: offsetsText({ offset, endOffset: log.highWatermark }),
       },
     );
-    this.#objectors.add(partition);
     this.#begin(partition, { objects: true });
     partition.reviewRole();
     return 'objects';
-  }
-
-  /** To be called when a replica leads, or its log agrees with its leader's. */
-  settled(partition: Partition): void {
-    this.#objectors.delete(partition);
   }
 
   /** Stops a replica, because another one objects to the log of their leader. */

@@ -36,7 +36,7 @@ type FollowedStatus = 'ready' | 'busy' | 'delayed' | 'throttled';
 
 /** The parts of a broker that keep a follower from losing committed records. */
 export interface RecordGuardians {
-  readonly disputes: Pick<Disputes, 'judge' | 'settled'>;
+  readonly disputes: Pick<Disputes, 'judge'>;
   readonly logs: Pick<LogStore, 'takeBranch'>;
   readonly logger: Logger;
 }
@@ -103,6 +103,18 @@ export class FollowedPartition {
   }
 
   /**
+   * Ends the report of records that were missing at the end of the log, once the leader has given them again.
+   * @param isLevel whether the leader has no more to give
+   */
+  async forgetCopiedLosses({ isLevel }: { readonly isLevel: boolean }): Promise<void> {
+    const { log } = this;
+    const { damage, endOffset, repair } = log;
+    const copied = [...damage.cutLosses].filter(loss => isLevel || loss.endOffset <= endOffset);
+    if (copied.length === 0 || log.isTruncating || failed(await log.awaitDurable(endOffset))) return;
+    for (const loss of copied) await repair.forget(loss);
+  }
+
+  /**
    * The last offset up to which two logs may be equal, after the leader has reported that they diverge (KIP-101,
    * KIP-279). The next fetch after the truncation shows whether they are.
    * @param epoch the leader's latest epoch that is not above the requested one
@@ -130,7 +142,7 @@ export class FollowedPartition {
     const offsets = { offset: maxOffset(offset, log.logStartOffset), endOffset: log.highWatermark };
     const branch = await logs.takeBranch(log, offsets.offset);
     if (failed(branch)) return branch;
-    if (verdict === 'forked') await log.repair.keepFork(offsets);
+    if (verdict === 'forked') await log.repair.report({ ...offsets, isFork: true });
     logger.warn('A follower gives up committed records, because its leader has others or none', {
       partition: partition.name,
       offsets: offsetsText(offsets),

@@ -393,7 +393,9 @@ export class Partition {
     const problem = this.#log?.failure ?? this.#checkEpoch(currentEpoch);
     if (problem !== undefined) return problem;
     if (this.#log !== undefined && isUsable) return this.#log;
-    const why = this.#log === undefined ? 'its log is still being opened' : `broker ${this.leader} leads it`;
+    const other =
+      this.#log?.damage.isLost === true ? 'it has lost its log' : `broker ${this.leader} leads it`;
+    const why = this.#log === undefined ? 'its log is still being opened' : other;
     return new Failure(
       Errors.NOT_LEADER_OR_FOLLOWER,
       `This broker does not lead ${this.name}: ${why}. Refresh the metadata and try again.`,
@@ -454,6 +456,9 @@ export class Partition {
     const { admission } = this.#environment;
     const log = admission.admit(this, { origin, requiredAcks, batch, transaction });
     if (failed(log)) return log;
+    const hasLostAlone = origin === 'client' && log.damage.losses.length > 0 && this.replicas.length === 1;
+    const unskipped = hasLostAlone ? log.skipLostOffsets(this.leaderEpoch) : undefined;
+    if (unskipped !== undefined) return unskipped;
     const appended = log.appendAsLeader(batch.buffer, {
       leaderEpoch: this.leaderEpoch,
       budget,

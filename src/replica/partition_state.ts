@@ -18,6 +18,8 @@ export interface PartitionState {
   readonly elr?: readonly NodeId[];
   /** No committed records were given up after this leader epoch began. */
   readonly cleanSinceEpoch?: LeaderEpoch;
+  /** Whether that epoch began with a fork. */
+  readonly isForked?: boolean;
 }
 
 /** Asserts that leader epochs only rise, and that each has one leader. */

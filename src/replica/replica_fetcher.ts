@@ -1,3 +1,4 @@
+import { openFillerIn } from '../log/files/holes.ts';
 import { Fetch, type FetchResponse } from '../messages/01_fetch.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../messages/02_list_offsets.ts';
 import type { BufferPool } from '../model/buffer_pool.ts';
@@ -466,7 +467,12 @@ export class ReplicaFetcher {
     }
     followed.errors = 0;
     followed.offsetSearches = 0;
-    this.#options.disputes.settled(partition);
+    const gap = openFillerIn(records);
+    if (gap !== undefined) void log.repair.report(gap);
+    if (log.damage.cutLosses.size > 0)
+      void followed.forgetCopiedLosses({
+        isLevel: records.length === 0 && log.endOffset >= data.highWatermark,
+      });
     const { throttle, nodeId, topicStatistics } = this.#options;
     if (records.length > 0) topicStatistics.add(partition.topic, 'replicationBytesIn', records.length);
     if (throttle.isLimited && throttle.concerns(partition, nodeId)) throttle.record(records.length);

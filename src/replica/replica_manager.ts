@@ -116,10 +116,8 @@ export class ReplicaManager {
   }
 
   #roleChanged(partition: Partition, before: Role): void {
-    if (partition.isLeader) {
-      this.#led.add(partition);
-      this.disputes.settled(partition);
-    } else this.#led.delete(partition);
+    if (partition.isLeader) this.#led.add(partition);
+    else this.#led.delete(partition);
     if (partition.role.kind === 'following' || before.kind === 'following') {
       this.#fetchers.roleChanged(partition);
     }

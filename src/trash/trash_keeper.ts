@@ -111,17 +111,23 @@ export class TrashKeeper implements TrashPolicy {
     return { entryId: entryId ?? ZERO_UUID, isNewCut: false };
   }
 
-  async listBranch({ partition: index, topicId }: PartitionLog): ReturnType<TrashPolicy['listBranch']> {
+  async listBranch(log: PartitionLog): ReturnType<TrashPolicy['listBranch']> {
+    const { partition: index, topicId } = log;
     const { askController, caughtUp, image, nodeId: brokerId } = this.#parts;
     const partition = topicId && image().topics.byId(topicId)?.partitions[index];
     if (topicId === undefined || partition === undefined) return undefined;
-    const entryId = branchId(topicId, index, partition.cleanSinceEpoch);
+    // Replicas share an entry until it is restored. One that returns later may have a longer branch.
+    const entryId = partition.replicas
+      .map((_, turn) => branchId(topicId, { index, epoch: partition.cleanSinceEpoch, turn }))
+      .find(id => (this.#catalog.byId(id)?.state ?? 'kept') === 'kept');
+    if (entryId === undefined) return undefined;
     const cuts = [{ topicId, index, cutStart: 0n, cutEnd: 0n }];
     const answer = await askController({ operation: 'branch', entryId, brokerId, cuts });
     if (failed(answer)) return UNKNOWN_CALL.has(answer.code) ? undefined : answer;
     await caughtUp();
     const entry = this.#catalog.byId(entryId);
-    return entry?.state === 'kept' ? { entryId, name: entry.topic } : undefined;
+    if (entry !== undefined && entry.state !== 'kept') return await this.listBranch(log);
+    return entry && { entryId, name: entry.topic };
   }
 
   filled(): void {
@@ -212,8 +218,12 @@ export class TrashKeeper implements TrashPolicy {
 }
 
 /** The id of the branch that a partition gave up in a leader epoch. It is the same at all replicas. */
-function branchId(topicId: Uuid, index: PartitionIndex, epoch: LeaderEpoch): Uuid {
+function branchId(
+  topicId: Uuid,
+  { index, epoch, turn }: { index: PartitionIndex; epoch: LeaderEpoch; turn: number },
+): Uuid {
   const bytes = Buffer.from(topicId, 'base64url');
+  bytes.writeInt32BE(bytes.readInt32BE(4) ^ turn, 4);
   bytes.writeInt32BE(bytes.readInt32BE(8) ^ (index + 1), 8);
   bytes.writeInt32BE(bytes.readInt32BE(12) ^ epoch, 12);
   return asUuid(bytes.toString('base64url'));

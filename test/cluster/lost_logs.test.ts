@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { acceptLoss, listLosses } from '../../src/client/admin/losses.ts';
+import { Producer } from '../../src/client/producer/producer.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
+import type { SimulatedMount } from '../../src/simulation/simulated_mount.ts';
 import { batchOf } from '../support/log_world.ts';
 import { numbered, ok, TrashWorld } from '../trash/trash_world.ts';
 
 const FOLDER = '/data/orders-0';
+const firstSegment = (folder: string) => `${folder}/${'0'.repeat(20)}.log`;
 
 const partitionOf = (world: TrashWorld, id: number) =>
   ok(world.machine(id).services!.replicas.partition('orders', asPartitionIndex(0)));
@@ -125,6 +128,31 @@ for (const isEmptied of [true, false]) {
   });
 }
 
+test('a replica that returns after a fork keeps and reports its longer branch, even if another was restored', async () => {
+  const world = await TrashWorld.start(3);
+  await world.create('orders');
+  await world.write('orders', 0, 20);
+  await stop(world, 3);
+  await world.write('orders', 20, 40);
+  await stop(world, 4, 2);
+  loseSilently(world);
+  await start(world, 2);
+  await world.write('orders', 100, 101);
+  await start(world, 3);
+  await world.until(() => stateOf(world).isr.length === 2);
+  await world.time.advance(2_000);
+  ok(await world.restore((await world.items())[0]!.topic, { as: 'shorter' }));
+  await acceptAll(world);
+  await start(world, 4);
+  await assertWhole(world, ['0=100']);
+  assert.deepEqual(await lossesIn(world), ['4: offsets 0 to 39']);
+  ok(await world.restore((await world.items())[0]!.topic, { as: 'longer' }));
+  assert.deepEqual(
+    [await world.read('shorter'), await world.read('longer')],
+    [numbered(0, 20), numbered(0, 40)],
+  );
+});
+
 test('a fork blocks nothing without a trash', async () => {
   const world = await TrashWorld.start(3, ['trash.retention.ms=0']);
   await world.create('orders');
@@ -182,9 +210,102 @@ test('the only replica takes no writes without its folder, also after restarts, 
     assert.deepEqual(await lossesIn(world), ['1: offsets 0 to 9']);
     await (count === 0 ? stop(world, 1) : acceptAll(world));
   }
-  await world.write('orders', 0, 1);
-  assert.deepEqual([await world.read('orders'), await lossesIn(world)], [numbered(0, 1), []]);
+  await world.write('orders', 10, 11);
+  assert.deepEqual([await world.read('orders'), await lossesIn(world)], [numbered(10, 11), []]);
 });
+
+test('the only replica does not give out the offsets of its lost last records again', async () => {
+  const world = await TrashWorld.start(1);
+  await world.create('orders');
+  await world.write('orders', 0, 10);
+  await stop(world, 1);
+  diskOf(world, 1)
+    .open(firstSegment(FOLDER), 'write')
+    .truncate(5 * 69);
+  await start(world, 1);
+  await world.write('orders', 10, 12);
+  await stop(world, 1);
+  await start(world, 1);
+  assert.deepEqual(await world.read('orders'), [...numbered(0, 5), ...numbered(10, 12)]);
+  assert.deepEqual(await lossesIn(world), ['1: offsets 5 to 9']);
+});
+
+test('a follower that has copied a gap reports it after its leader is repaired, until it is copied again', async () => {
+  const world = await TrashWorld.start(3, ['log.damage.wait.ms=2000']);
+  await world.create('orders');
+  await stop(world, 4);
+  await world.write('orders', 0, 40);
+  await stop(world, 3, 2);
+  diskOf(world, 2).remove(`${FOLDER}/${'14'.padStart(20, '0')}.log`);
+  await start(world, 2, 4);
+  await world.until(() => stateOf(world).isr.length === 2);
+  await start(world, 3);
+  await world.time.advance(15_000);
+  assert.deepEqual(await lossesIn(world), ['4: offsets 14 to 27']);
+  await stop(world, 4);
+  diskOf(world, 4).removeDirectory(FOLDER);
+  await start(world, 4);
+  await assertWhole(world, numbered(0, 40));
+  assert.deepEqual(await lossesIn(world), []);
+  await stop(world, 2, 3);
+  assert.deepEqual(await world.read('orders'), numbered(0, 40));
+});
+
+test('the repair of ten times as many missing segments reads about ten times as much', async () => {
+  const readsFor = async (count: number) => {
+    const world = await TrashWorld.start(3);
+    await world.create('orders');
+    await world.write('orders', 0, 14 * count);
+    await stop(world, 3);
+    const disk = diskOf(world, 3);
+    for (const name of disk
+      .list(FOLDER)
+      .filter(each => each.endsWith('.log'))
+      .slice(0, -1))
+      disk.remove(`${FOLDER}/${name}`);
+    let reads = 0;
+    world.machine(3).disk.faults = ({ kind, path }) => {
+      if (kind === 'read' && path.startsWith(FOLDER)) reads++;
+      return undefined;
+    };
+    await start(world, 3);
+    await world.until(() => stateOf(world).isr.length === 3 && !partitionOf(world, 3).log!.damage.needsCare);
+    return reads;
+  };
+  const [few, many] = [await readsFor(5), await readsFor(50)];
+  assert.ok(many < 15 * few, `${few} and ${many} reads`);
+});
+
+test('a replica that stops as soon as it has copied its lost log again reports no loss', async () => {
+  const world = await stopped();
+  diskOf(world, 2).removeDirectory(FOLDER);
+  await start(world, 3, 4);
+  await start(world, 2);
+  await world.until(() => stateOf(world).isr.length === 3);
+  await world.time.run(world.machine(2).stop());
+  await start(world, 2);
+  assert.deepEqual(await lossesIn(world), []);
+});
+
+for (const lost of ['first', 'second']) {
+  test(`a restored topic has all records although an absent replica had lost its ${lost} segment`, async () => {
+    const world = await TrashWorld.start(3);
+    await world.create('orders');
+    await world.write('orders', 0, 40);
+    await stop(world, 2);
+    const disk = diskOf(world, 2);
+    disk.remove(
+      `${FOLDER}/${disk.list(FOLDER).filter(name => name.endsWith('.log'))[lost === 'first' ? 0 : 1]}`,
+    );
+    await world.delete('orders');
+    await start(world, 2);
+    await world.time.advance(2_000);
+    ok(await world.restore('orders'));
+    await assertWhole(world, numbered(0, 40));
+    await stop(world, 4, 3);
+    assert.deepEqual(await world.read('orders'), numbered(0, 40));
+  });
+}
 
 test('a folder that is put back makes the only replica whole', async () => {
   const world = await TrashWorld.start(1);
@@ -199,6 +320,97 @@ test('a folder that is put back makes the only replica whole', async () => {
   await start(world, 1);
   assert.deepEqual([await world.read('orders'), await lossesIn(world)], [numbered(0, 40), []]);
 });
+
+for (const count of [10, 40]) {
+  test(`a folder with ${count} records that is copied over the empty one makes the only replica whole`, async () => {
+    const world = await TrashWorld.start(1);
+    await world.create('orders');
+    await world.write('orders', 0, count);
+    await world.trim('orders', 5n);
+    await stop(world, 1);
+    const disk = diskOf(world, 1);
+    disk.rename(FOLDER, '/found');
+    await start(world, 1);
+    await stop(world, 1);
+    for (const name of disk.list('/found')) disk.rename(`/found/${name}`, `${FOLDER}/${name}`);
+    await start(world, 1);
+    assert.deepEqual([await world.read('orders'), await lossesIn(world)], [numbered(5, count), []]);
+  });
+}
+
+test('a repair that does not fit on the disk waits for room, and nobody skips its records', async () => {
+  const world = await TrashWorld.start(3, ['log.damage.wait.ms=2000']);
+  await world.create('orders', { 'internal.segment.bytes': '2000000' });
+  await world.use(async client => {
+    const producer = new Producer(client, { lingerMs: 0 });
+    const record = {
+      topic: 'orders',
+      partition: asPartitionIndex(0),
+      key: null,
+      value: Buffer.alloc(100_000, 1),
+    };
+    for (let count = 0; count < 30; count++) ok(await producer.send(record));
+  });
+  await stop(world, 2);
+  const { disk } = world.machine(2);
+  diskOf(world, 2).remove(`${FOLDER}/${'0'.repeat(20)}.log`);
+  disk.capacityBytes = disk.usedBytes + 1_000_000;
+  await start(world, 2);
+  await world.time.advance(30_000);
+  const states = () => partitionOf(world, 2).log!.damage.places.map(({ state }) => state);
+  assert.deepEqual([world.machine(2).failures, states()], [[], ['waiting']]);
+  assert.notEqual(stateOf(world).leader, 2);
+  disk.capacityBytes = disk.initialCapacityBytes;
+  await world.until(() => states().length === 0);
+  assert.deepEqual(await lossesIn(world), []);
+});
+
+type Misplacement = (disk: SimulatedMount) => void;
+const MISPLACEMENTS: Readonly<Record<string, Misplacement>> = {
+  folder(disk) {
+    disk.removeDirectory(FOLDER);
+    disk.rename('/data/orders-1', FOLDER);
+  },
+  segment(disk) {
+    const [source, target] = ['/data/orders-1', FOLDER].map(folder =>
+      disk.open(firstSegment(folder), 'write'),
+    );
+    target!.truncate(0);
+    target!.write(0, [source!.readNow(0, source!.sizeBytes)]);
+  },
+};
+
+for (const [what, misplace] of Object.entries(MISPLACEMENTS)) {
+  for (const [size, prefix, isRunning] of [
+    ['the same', '', false],
+    ['another', 'other', false],
+    ['another', 'other', true],
+  ] as const) {
+    test(`another partition's ${what} of ${size} size is not believed by a ${isRunning ? 'running' : 'starting'} leader`, async () => {
+      const world = await TrashWorld.start(3);
+      await world.create('orders');
+      await world.write('orders', 0, 40);
+      await world.use(async client => {
+        const producer = new Producer(client, { lingerMs: 0 });
+        for (let at = 0; at < 40; at++) {
+          const value = Buffer.from(prefix + 'x'.repeat(String(at).length));
+          ok(await producer.send({ topic: 'orders', partition: asPartitionIndex(1), key: null, value }));
+        }
+      });
+      await stop(world, 4, 3, 2);
+      if (isRunning) await start(world, 2, 3, 4);
+      misplace(diskOf(world, 2));
+      if (!isRunning) await start(world, 2, 3, 4);
+      assert.deepEqual(await world.read('orders'), numbered(0, 40));
+      await world.time.advance(15_000);
+      await assertWhole(world, numbered(0, 40));
+      assert.notDeepEqual(world.machine(2).services!.directories.damagedFiles, []);
+      await stop(world, 4, 3, 2);
+      await start(world, 2);
+      assert.deepEqual([await world.read('orders'), await lossesIn(world)], [numbered(0, 40), []]);
+    });
+  }
+}
 
 test('a folder that is removed under its leader is repaired, and no node exits', async () => {
   const world = await TrashWorld.start(3);

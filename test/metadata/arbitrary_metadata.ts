@@ -165,6 +165,7 @@ export const metadataRecords: fc.Arbitrary<MetadataRecord[]> = fc
           partitionId,
           topicId: value.topicId,
           cleanSinceEpoch: -1,
+          isForked: false,
           ...fields,
         }),
       ),

@@ -86,6 +86,7 @@ function topicRecords(): MetadataRecord[] {
     metadataRecord('TopicRecord', 0, { name: 'a.b', topicId: TOPIC }),
     metadataRecord('PartitionRecord', 2, {
       cleanSinceEpoch: -1,
+      isForked: false,
       partitionId: 0,
       topicId: TOPIC,
       replicas: [1, 2, 3],

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { deleteTopics } from '../../src/client/admin/topics.ts';
 import { restoreTopic } from '../../src/client/admin/trash.ts';
 import { writeFileDurably } from '../../src/log/files/durable_file.ts';
+import { asPartitionIndex } from '../../src/model/ids.ts';
 import type { Disk } from '../../src/model/ports.ts';
 import { readBytes } from '../../src/raft/repair/install_copy.ts';
 import { seedCount } from '../support/sweep.ts';
@@ -298,4 +299,22 @@ test('logs in the trash are kept and named if the catalog is lost', async () => 
   await ruins.world.time.advance(40_000);
   ruins.kill(1);
   assert.match((await ruins.onDisk(1, disk => disk.list('/data'))).join(), /gone-0\.\w+-stray/);
+});
+
+test('the inventories count after a recovery, so a missing segment is noticed', async () => {
+  const ruins = new Ruins();
+  await ruins.start(1, 2, 3);
+  await ruins.create('orders', [1, 2, 3], { 'internal.segment.bytes': '1024' });
+  const values = Array.from({ length: 30 }, (_, at) => String(at));
+  for (const value of values) await ruins.write('orders', value);
+  await ruins.world.time.advance(2_000);
+  ruins.kill(1, 2, 3);
+  await ruins.onDisk(1, disk => disk.remove(`/data/orders-0/${SEGMENT}`));
+  await ruins.recover();
+  await ruins.start(1);
+  const { damage } = ok(ruins.services().replicas.partition('orders', asPartitionIndex(0))).log!;
+  assert.deepEqual(
+    damage.places.map(({ hole }) => hole.offset),
+    [0n],
+  );
 });

@@ -22,14 +22,14 @@ export function removeSegment({ disk }: WorldNode): void {
   inflict(disk, [{ path, text: 'removed', apply: mount => mount.remove(path) }]);
 }
 
-/** Changes a value in the second segment of `plain1`, and corrects the checksum. */
+/** Changes a value in the second segment of `plain1`, and corrects the checksum. The inventory knows that of the first batch. */
 export function forgeValue({ disk }: WorldNode): void {
   const { file } = segmentFilesOf(disk, FOLDER)[1]!;
-  const [first] = batchesIn(file.read(0, file.sizeBytes));
-  const batch = file.read(0, first!.sizeBytes);
+  const [first, second] = batchesIn(file.read(0, file.sizeBytes));
+  const batch = file.read(first!.sizeBytes, second!.sizeBytes);
   batch.write('owe', batch.indexOf('pay'));
   batch.writeUInt32BE(crc32c(batch.subarray(CHECKED_FROM)), CRC_AT);
-  disk.alter(file, each => each.write(0, batch));
+  disk.alter(file, each => each.write(first!.sizeBytes, batch));
 }
 
 /** Leaves the file with which a broker remembers lost records. */

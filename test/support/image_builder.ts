@@ -80,6 +80,7 @@ export class ImageBuilder {
     const { replicas, isr = replicas, leader = isr[0] ?? -1, leaderEpoch = 0, isRecovering = false } = facts;
     return this.record('PartitionRecord', {
       cleanSinceEpoch: -1,
+      isForked: false,
       partitionId: index,
       topicId,
       replicas: [...replicas],

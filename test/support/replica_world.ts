@@ -153,6 +153,7 @@ export class ReplicaWorld {
   #partitionRecord(index: number, replicas: readonly NodeId[]): MetadataRecord {
     return metadataRecord('PartitionRecord', 2, {
       cleanSinceEpoch: -1,
+      isForked: false,
       partitionId: index,
       topicId: TOPIC_ID,
       replicas: [...replicas],

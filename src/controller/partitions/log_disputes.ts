@@ -139,7 +139,7 @@ function settle(
   const leaving = new Set(followers.filter(id => uncovered.includes(id) || logOf(id).objects));
   const record = new PartitionChanger(context, { unclean: leaving }).change(
     place,
-    { isr: isr.filter(id => !leaving.has(id)), history: leaving.size > 0 ? 'given up' : 'kept' },
+    { isr: isr.filter(id => !leaving.has(id)), history: leaving.size > 0 ? 'forked' : 'kept' },
     'online',
   );
   return settled(leaving.size > 0 ? 'forked' : 'unfounded', record);

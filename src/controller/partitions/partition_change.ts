@@ -54,7 +54,7 @@ export interface PartitionTarget {
    * Begins a new leader epoch in any case. With `kept`, replicas may go on objecting to a leader that lacks their committed
    * records, even after an unclean election. With `given up` they may not.
    */
-  readonly history?: 'kept' | 'given up';
+  readonly history?: 'kept' | 'forked';
   /** Replicas that an unclean election tries before the others. */
   readonly uncleanOrder?: readonly NodeId[];
   /** The new log directory of a replica. */
@@ -137,7 +137,8 @@ function changeRecordVersion(metadataVersion: MetadataVersion): number {
   return hasDirectories(metadataVersion) ? 1 : 0;
 }
 
-function unchanged({ topicId, index }: PartitionChangeInput): Change {
+/** A change that only raises the partition epoch. */
+export function unchanged({ topicId, index }: Pick<PartitionChangeInput, 'topicId' | 'index'>): Change {
   return {
     partitionId: index,
     topicId,
@@ -151,6 +152,7 @@ function unchanged({ topicId, index }: PartitionChangeInput): Change {
     eligibleLeaderReplicas: null,
     lastKnownElr: null,
     cleanSinceEpoch: -1,
+    isForked: false,
   };
 }
 
@@ -260,6 +262,7 @@ function setHistory(
   const isChosen = elected.isUnclean && (partition.replicas.length > 1 || election === 'unclean');
   const isKept = target.history === undefined ? !isChosen : target.history === 'kept';
   if (change.leader !== NO_LEADER_CHANGE && isKept) change.cleanSinceEpoch = partition.cleanSinceEpoch;
+  change.isForked = target.history === 'forked';
 }
 
 function setLastKnownLeader(

@@ -1,14 +1,15 @@
 import { ELIGIBLE_LEADER_REPLICAS_FEATURE } from '../../metadata/features.ts';
-import { NO_LEADER_CHANGE, type PartitionRegistration } from '../../metadata/image/partition_registration.ts';
+import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { FORMER_MIN_ISR, RECOVERY_STATE, WANTED_REPLICAS } from '../../metadata/recovery_state.ts';
 import { topicConfigRecord } from '../../metadata/stored_record.ts';
-import type { NodeId } from '../../model/ids.ts';
+import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { WHOLE_CLUSTER } from '../../settings/storage.ts';
 import type { ControllerContext } from '../controller_context.ts';
+import { unchanged } from '../partitions/partition_change.ts';
 import { activeReplicas } from './manual_assignment.ts';
 import { hasMarker, MAX_DEFAULT_REPLICAS, MIN_ISR_OF_THREE, markerChanges } from './topic_defaults.ts';
 import { MIN_ISR_CONFIG } from './topic_policies.ts';
@@ -28,19 +29,6 @@ type Replicas = Pick<PartitionRegistration, 'replicas' | 'isr' | 'addingReplicas
 
 const { BROKER, TOPIC } = ConfigResourceType;
 const GIVEN = String(MIN_ISR_OF_THREE);
-/** The fields of a change that only raises the partition epoch. */
-const NO_CHANGE = {
-  isr: null,
-  leader: NO_LEADER_CHANGE,
-  replicas: null,
-  removingReplicas: null,
-  addingReplicas: null,
-  leaderRecoveryState: -1,
-  directories: null,
-  eligibleLeaderReplicas: null,
-  lastKnownElr: null,
-  cleanSinceEpoch: -1,
-};
 
 /** The value that the topic gets at its creation, if it is due, and the records that note this. */
 export function newOffsetsMinIsr(
@@ -90,8 +78,8 @@ function give(context: Context, { id, partitions }: TopicImage): MetadataRecord[
   return [
     ...markerChanges(context, { 'offsets.min.isr': true }),
     topicConfigRecord(GROUP_OFFSETS_TOPIC, MIN_ISR_CONFIG, GIVEN),
-    ...partitions.map((_, partitionId) =>
-      metadataRecord('PartitionChangeRecord', 0, { topicId: id, partitionId, ...NO_CHANGE }),
+    ...partitions.map((_, index) =>
+      metadataRecord('PartitionChangeRecord', 0, unchanged({ topicId: id, index: asPartitionIndex(index) })),
     ),
   ];
 }

@@ -36,7 +36,8 @@ export async function acceptLoss(
   const denied = accessOf(context, services).check('ALTER Cluster');
   const partition = services.repair.damaged.find(each => each.topic === target && each.index === index);
   if (denied !== undefined || partition === undefined) return denied ?? {};
-  await services.repair.accept(partition);
+  const failure = await services.repair.accept(partition);
+  if (failure !== undefined) return failure;
   auditChanges(services.audit, {
     context,
     subject: 'topics',

@@ -85,10 +85,9 @@ export class LogCompaction {
       return damage.foundCount > this.#damageCount ? this.#stopped(result.message) : result;
     } catch (error) {
       if (error instanceof DamagedIndex) return new Failure(Errors.OPERATION_NOT_ATTEMPTED, error.message);
-      // Segments can be deleted while they are read.
-      const interruption = isMissingFile(error) ? (this.#interruption() ?? this.#deletion()) : undefined;
-      if (interruption === undefined) throw error;
-      return interruption;
+      if (!isMissingFile(error)) throw error;
+      // Retention may delete segments while they are read, and a person may remove the output.
+      return this.#interruption() ?? this.#stopped('a file was deleted');
     } finally {
       damage.isCompacting = false;
     }
@@ -120,13 +119,6 @@ export class LogCompaction {
     const isTruncated = this.#log.isTruncating || this.#log.truncationCount !== this.#truncationCount;
     if (isTruncated) return this.#stopped('the log was truncated or moved');
     return this.#options.isStopping() ? this.#stopped('the broker is shutting down') : undefined;
-  }
-
-  /** Retention may delete segments while they are compacted. */
-  #deletion(): Failure | undefined {
-    return this.#segments.some(({ isDeleted }) => isDeleted)
-      ? this.#stopped('segments were deleted')
-      : undefined;
   }
 
   #stopped(reason: string): Failure {

@@ -34,7 +34,7 @@ interface WatchedLog {
   readonly truncationCount: number;
   readonly isTruncating: boolean;
   readonly failure: Failure | undefined;
-  readonly fileWatch: { review(): Promise<void> };
+  readonly fileWatch: { recognize(segment: Segment): Promise<void> };
   exclusively(task: () => Promise<void>): Promise<unknown>;
 }
 
@@ -82,6 +82,8 @@ export class LogDamage {
   listener: (() => void) | undefined;
   /** The segments that the file `.damaged` names. */
   markedSegments: readonly Offset[];
+  /** The first repaired place whose records the producer state still lacks. One replay serves many repairs. */
+  awaitsReplay: DamagedPlace | undefined;
   /** Set while the cleaner works on the log. A repair must not write segments of the same names then. */
   isCompacting = false;
   /** While set, the replica does not follow its leader, and so stays out of the in-sync replicas. */
@@ -188,12 +190,15 @@ export class LogDamage {
     // A follower that copies the filler must get the same leader epochs.
     const epochEnd = epochs.entries.find(entry => entry.startOffset > offset)?.startOffset ?? upTo;
     const endOffset = minOffset(minOffset(hole.endOffset, upTo), epochEnd);
-    const { buffer } = fillerOf({
-      ...hole,
-      offset,
-      endOffset,
-      leaderEpoch: epochs.epochAt(offset) ?? hole.leaderEpoch,
-    });
+    const { buffer } = fillerOf(
+      {
+        ...hole,
+        offset,
+        endOffset,
+        leaderEpoch: epochs.epochAt(offset) ?? hole.leaderEpoch,
+      },
+      { isOpen: true },
+    );
     return { chunks: [buffer], sizeBytes: buffer.length, nextOffset: endOffset, isReusable: false };
   }
 
@@ -221,7 +226,10 @@ export class LogDamage {
 
   /** A place whose records are missing from the producer state, and may still be repaired. */
   get #unreplayed(): DamagedPlace | undefined {
-    return this.places.find(({ state, wasSkippedByReplay }) => wasSkippedByReplay && state !== 'skipped');
+    return (
+      this.awaitsReplay ??
+      this.places.find(({ state, wasSkippedByReplay }) => wasSkippedByReplay && state !== 'skipped')
+    );
   }
 
   #waiting({ segment, hole }: DamagedPlace): Failure {
@@ -253,9 +261,8 @@ export class LogDamage {
     const { minOneBatch } = bounds;
     const isCompacted = config.cleanupPolicy.compact;
     const last = failed(read) ? first : (segments.floor(offsetAfter(read.nextOffset, -1)) ?? first);
-    // A copy from before a compaction has valid batches, with keys that are deleted by now.
-    if (isCompacted && (first.hasOtherSize || (last !== first && last.hasOtherSize)))
-      await this.#core.fileWatch.review();
+    // Another log's file has valid batches. So has a copy from before a compaction, with keys that are deleted by now.
+    for (const segment of new Set([first, last])) await this.#core.fileWatch.recognize(segment);
     const verdict = failed(read)
       ? 'corrupt'
       : await verifyRead(read, { startOffset, minOneBatch, isCompacted, epochs, segments });

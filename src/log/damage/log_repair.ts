@@ -11,6 +11,7 @@ import { isMissingFile } from '../files/open_files.ts';
 import type { LogCore } from '../log_core.ts';
 import { Segment } from '../segments/segment.ts';
 import { SegmentReplacement } from '../segments/segment_replacement.ts';
+import { isOutOfSpace } from '../space/reserve_file.ts';
 import { keepLostBytes, type Loss, lossPath, writeDamagedSegments } from './damage_files.ts';
 import type { DamagedPlace, Substitutes } from './log_damage.ts';
 import { correctedMarker, substitutesFor } from './lost_markers.ts';
@@ -29,22 +30,29 @@ export class LogRepair {
     this.#core = core;
   }
 
-  /** Stores which segments are damaged, and forgets the losses whose files the operator has removed. */
+  /** Completes earlier repairs, stores which segments are damaged, and forgets the losses whose files the operator has removed. */
   async updateFiles(): Promise<void> {
-    const { damage, directory, services } = this.#core;
+    const { damage, directory, environment } = this.#core;
     await this.#exclusively(async () => {
-      const isThere = (loss: Loss) => services.disk.exists(lossPath(directory, loss));
+      const isThere = (loss: Loss) => environment.disk.exists(lossPath(directory, loss));
       damage.losses = damage.losses.filter(isThere);
       damage.forks = damage.forks.filter(isThere);
+      await this.#replay();
       await this.#markSegments();
     });
   }
 
   async #markSegments(): Promise<void> {
-    const { damage, directory, services } = this.#core;
+    const { damage, directory, environment } = this.#core;
     const bases = [...new Set(damage.places.map(({ segment }) => segment.baseOffset))];
+    // A start replays the log from the first marked segment that has no holes.
+    if (damage.awaitsReplay !== undefined) {
+      const marked = new Set(damage.markedSegments);
+      if (bases.every(base => marked.has(base))) return;
+      bases.unshift(damage.awaitsReplay.segment.baseOffset);
+    }
     if (bases.join() === damage.markedSegments.join()) return;
-    await writeDamagedSegments(services.disk, directory, bases);
+    await writeDamagedSegments(environment.disk, directory, bases);
     damage.markedSegments = bases;
   }
 
@@ -58,6 +66,11 @@ export class LogRepair {
     const bytes = await this.#attempt(() => segment.file.readStored(hole.position, maxBytes));
     const batch = bytes && (reframed(bytes, hole) ?? correctedMarker(bytes, hole));
     return batch === undefined ? [] : [batch];
+  }
+
+  /** Whether the disk can take the records of a place. The hole of a missing file has no blocks yet. */
+  hasRoomFor({ hole }: DamagedPlace): boolean {
+    return this.#core.options.owner.makeRoom?.(hole.endPosition - hole.position) !== false;
   }
 
   /**
@@ -76,7 +89,14 @@ export class LogRepair {
       if (!this.#core.damage.places.includes(place)) return false;
       await this.#markSegments();
       const { file } = segment;
-      file.write(hole.position, [Buffer.concat(batches.map(({ buffer }) => buffer))]);
+      try {
+        file.write(hole.position, [Buffer.concat(batches.map(({ buffer }) => buffer))]);
+      } catch (error) {
+        if (!isOutOfSpace(error)) throw error;
+        await file.sync();
+        return false;
+      }
+      if (hole.position === 0) segment.firstChecksum = batches[0]!.crc;
       await file.sync();
       segment.confirmedTimestamp = undefined;
       this.#core.listing.changed();
@@ -94,9 +114,23 @@ export class LogRepair {
   }
 
   /** The indexes and the producer state may have been rebuilt without the records of a hole. */
-  async #reindex({ hole, segment, wasSkippedByReplay }: DamagedPlace): Promise<void> {
-    if (wasSkippedByReplay) await replayFrom(this.#core, hole.offset);
-    else if (segment.hasPartialIndexes) await replayFrom(this.#core, hole.offset, { isAlone: true });
+  async #reindex(place: DamagedPlace): Promise<void> {
+    const { damage } = this.#core;
+    const { hole, segment, wasSkippedByReplay } = place;
+    if (wasSkippedByReplay && (damage.awaitsReplay?.hole.offset ?? hole.offset) >= hole.offset)
+      damage.awaitsReplay = place;
+    const isNext = (each: DamagedPlace) => each.wasSkippedByReplay && each.state === 'waiting';
+    if (wasSkippedByReplay && !damage.places.some(isNext)) await this.#replay();
+    else if (wasSkippedByReplay || segment.hasPartialIndexes)
+      await replayFrom(this.#core, hole.offset, { isAlone: true });
+  }
+
+  /** Adds the records of all repairs so far to the producer state. To be run exclusively. */
+  async #replay(): Promise<void> {
+    const { damage } = this.#core;
+    if (damage.awaitsReplay === undefined) return;
+    await replayFrom(this.#core, damage.awaitsReplay.hole.offset);
+    damage.awaitsReplay = undefined;
   }
 
   /**
@@ -126,8 +160,10 @@ export class LogRepair {
       return whileRepairing(places, async () => {
         if (failed(await new SegmentReplacement(core).replace([segment], [copy], { truncations })))
           return false;
-        if (places.some(({ hole, wasSkippedByReplay }) => wasSkippedByReplay && repairs.has(hole)))
-          await core.exclusively(() => replayFrom(core, copy.baseOffset));
+        const skipped = places.find(
+          ({ hole, wasSkippedByReplay }) => wasSkippedByReplay && repairs.has(hole),
+        );
+        if (skipped !== undefined) await core.exclusively(() => this.#reindex(skipped));
         this.#forgetLosses(loss => repaired.some(({ hole }) => hole.endOffset === loss.endOffset));
         return true;
       });
@@ -138,6 +174,7 @@ export class LogRepair {
   /** The batches to {@link rewrite} a place with if its records are lost. Only one with `no markers` may be skipped. */
   async substitutes(place: DamagedPlace): Promise<Substitutes> {
     await this.#exclusively(async () => {
+      await this.#replay();
       if (this.#core.damage.places.includes(place))
         place.substitutes ??= await substitutesFor(this.#core, place);
     });
@@ -177,23 +214,24 @@ export class LogRepair {
     return isKept === true;
   }
 
-  /** Reports committed records that the log gives up for those of its leader, until the operator accepts that. */
-  async keepFork(offsets: Pick<Loss, 'offset' | 'endOffset'>): Promise<void> {
-    const { damage, directory, services } = this.#core;
-    const fork = { ...offsets, isFork: true };
+  /** Reports records that the log lacks without any damage of its own, until the operator accepts that. */
+  async report(loss: Loss): Promise<void> {
+    const { damage, directory, environment } = this.#core;
     await this.#exclusively(async () => {
-      await writeFileDurably(services.disk, lossPath(directory, fork), '');
-      damage.forks = [...damage.forks.filter(each => lossPath('', each) !== lossPath('', fork)), fork];
+      await writeFileDurably(environment.disk, lossPath(directory, loss), '');
+      const kind = loss.isFork === true ? 'forks' : 'losses';
+      damage[kind] = [...damage[kind].filter(each => lossPath('', each) !== lossPath('', loss)), loss];
     });
     damage.listener?.();
   }
 
   /** Removes the files of all losses and forks, because the operator has accepted them. */
   async accept(): Promise<void> {
-    const { damage, directory, services } = this.#core;
+    const { damage, directory, environment } = this.#core;
     await this.#exclusively(async () => {
-      for (const loss of [...damage.losses, ...damage.forks]) services.disk.remove(lossPath(directory, loss));
-      await services.disk.syncDirectory(directory);
+      for (const loss of [...damage.losses, ...damage.forks])
+        environment.disk.remove(lossPath(directory, loss));
+      await environment.disk.syncDirectory(directory);
       damage.losses = [];
       damage.forks = [];
     });
@@ -206,8 +244,8 @@ export class LogRepair {
   }
 
   #forgetLosses(isRepaired: (loss: Loss) => boolean): void {
-    const { damage, directory, services } = this.#core;
-    for (const loss of damage.losses.filter(isRepaired)) services.disk.remove(lossPath(directory, loss));
+    const { damage, directory, environment } = this.#core;
+    for (const loss of damage.losses.filter(isRepaired)) environment.disk.remove(lossPath(directory, loss));
     damage.losses = damage.losses.filter(loss => !isRepaired(loss));
   }
 

@@ -2,6 +2,7 @@ import { asLeaderEpoch, asOffset, type LeaderEpoch, minOffset, type Offset } fro
 import { type Clock, type Disk, DiskError, type Timer } from '../../model/ports.ts';
 import { crc32c } from '../../records/crc32c.ts';
 import { readCheckpoint } from '../files/checkpoint_file.ts';
+import { openIfThere } from '../files/durable_file.ts';
 import { LEADER_EPOCH_FILE } from '../files/file_names.ts';
 import { type EpochEntry, LEADER_EPOCH_FORMAT } from '../leader_epochs.ts';
 
@@ -13,10 +14,12 @@ import { type EpochEntry, LEADER_EPOCH_FORMAT } from '../leader_epochs.ts';
  * Only before a truncation is it lowered durably. It fits into one sector.
  *
  *     0 checksum uint32 · 4 offset int64 · 12 count int32 · 16 entries (leader epoch int32, start offset int64)
+ *
+ * The bytes after it belong to `inventory/folder_stamp.ts`.
  */
 
 export const SYNCED_MARK = '.synced';
-const MARK_BYTES = 512;
+export const MARK_BYTES = 512;
 const HEADER_BYTES = 16;
 const ENTRY_BYTES = 12;
 const MAX_ENTRIES = Math.floor((MARK_BYTES - HEADER_BYTES) / ENTRY_BYTES);
@@ -53,9 +56,8 @@ export function readSyncedMark(disk: Disk, directory: string): SyncedPoint {
 }
 
 function readStoredMark(disk: Disk, directory: string): SyncedPoint {
-  const path = `${directory}/${SYNCED_MARK}`;
-  if (!disk.exists(path)) return NOTHING_SYNCED;
-  const file = disk.open(path, 'read');
+  const file = openIfThere(disk, `${directory}/${SYNCED_MARK}`);
+  if (file === undefined) return NOTHING_SYNCED;
   try {
     const bytes = file.readNow(0, MARK_BYTES);
     if (bytes.length < MARK_BYTES || bytes.readUInt32BE(0) !== crc32c(bytes.subarray(4)))
@@ -89,7 +91,7 @@ export async function lowerSyncedMark(disk: Disk, directory: string, offset: Off
   const path = `${directory}/${SYNCED_MARK}`;
   if (!disk.exists(path)) return;
   const stored = readSyncedMark(disk, directory);
-  const file = disk.open(path, 'write');
+  const file = disk.open(path, 'create');
   try {
     // An empty file was left by a full disk. A mark that is low enough may be so only in the page cache.
     if (file.sizeBytes === 0) return;

@@ -7,6 +7,7 @@ import { randomUuid } from '../../model/uuid.ts';
 import { writeFileDurably } from '../files/durable_file.ts';
 import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
 import { formatPartitionMetadata, otherTopic, storedTopicId } from '../files/partition_metadata.ts';
+import { isForeignFolder } from '../inventory/foreign_segments.ts';
 import { segmentSizes } from '../inventory/restore_segments.ts';
 import type { LogServices } from '../log_types.ts';
 import type { StoredOffsets } from './directory_offsets.ts';
@@ -37,21 +38,25 @@ export async function findListed(
     await inventory.forget(name);
     return undefined;
   }
-  if (storedId === topicId && isOutgrown(disk, directory, listed)) {
+  if (storedId === topicId && (inventory.isOlderThanFolder(name) || isOutgrown(disk, directory, listed))) {
     await inventory.forget(name);
     return undefined;
   }
-  if (!isThere || storedId === topicId) return listed;
+  if (!isThere) return listed;
+  const setAside = async (path: string, problem: string) => {
+    const renamed = await directory.renameFolder(name, 'stray', randomUuid(random));
+    damagedFiles.add(path, `${problem}, so the folder was renamed to ${renamed}`);
+    return directory.reserveName(name) ?? listed;
+  };
   const path = `${folder}/${PARTITION_METADATA_FILE}`;
   const differences = [...(storedId ?? topicId)].filter((character, at) => character !== topicId[at]).length;
-  if (differences > MAX_DAMAGED_CHARACTERS) {
-    const renamed = await directory.renameFolder(name, 'stray', randomUuid(random));
-    damagedFiles.add(
-      path,
-      `it names the topic id ${storedId} instead of ${topicId}, so its folder was renamed to ${renamed}`,
-    );
-    return directory.reserveName(name) ?? listed;
-  }
+  if (differences > MAX_DAMAGED_CHARACTERS)
+    return await setAside(path, `it names the topic id ${storedId} instead of ${topicId}`);
+  const place = { disk, directory: folder };
+  const sizes = () => segmentSizes(place, disk.list(folder));
+  if (await isForeignFolder({ ...place, isClean: directory.wasCleanShutdown, sizes }, listed))
+    return await setAside(folder, 'it has other segments than those of the log');
+  if (storedId === topicId) return listed;
   if (listed.segments.length > 0) damagedFiles.add(path, `it does not have the topic id ${topicId}`);
   await writeFileDurably(disk, path, formatPartitionMetadata(topicId));
   return listed;
@@ -87,7 +92,8 @@ export function storedOffsetsOf(
     recoveryPoint: asOffset(listed.recoveryPoint),
   };
   // After a crash either copy may be the newer one.
-  if (!directory.wasCleanShutdown || listed.isTruncated) return offsets;
+  if (!directory.wasCleanShutdown || listed.isTruncated || directory.inventory.adopted.has(name))
+    return offsets;
   const report = (file: OffsetFile, found: Offset, expected: Offset) => {
     if (found !== expected)
       directory.damagedFiles.add(

@@ -68,7 +68,7 @@ export class OwnerOfLog implements LogOwner {
   }
 
   storeListing(): Promise<void> {
-    return this.#directory.inventory.store(this.#name);
+    return this.#directory.inventory.storeBeforeChange(this.#name);
   }
 
   async keeperOf(endOffset: Offset): Promise<SegmentKeeper | undefined> {

@@ -5,6 +5,7 @@ import type { Clock, Random } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import { wait } from '../../model/wait.ts';
 import { CopyGuard } from '../compaction/deletion_expiry.ts';
+import { offsetsText } from '../files/holes.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { DirectoryRemoval } from './directory_removal.ts';
 import { KeyedTasks } from './keyed_tasks.ts';
@@ -142,7 +143,7 @@ export class LogMove {
   async #step(): Promise<number | Failure> {
     const { log, from, name } = this.#options;
     const copy = this.#copy;
-    const failure = log.failure ?? copy.failure;
+    const failure = log.failure ?? copy.failure ?? lossRefusal(log, name);
     if (failure !== undefined) return failure;
     // The copy is truncated first. It must not follow the log's old offsets again before the log is truncated, too.
     if (log.isTruncating) {
@@ -290,5 +291,17 @@ export function noRoom({ path }: LogDirectory): Failure {
   return new Failure(
     Errors.KAFKA_STORAGE_ERROR,
     `The disk of the log directory ${path} has no room for the log. Free some space, then move the log again.`,
+  );
+}
+
+/** A copy would have neither the lost records nor their report. */
+export function lossRefusal({ damage, partition, topic }: PartitionLog, name: string): Failure | undefined {
+  const [loss] = [...damage.losses, ...damage.forks];
+  return (
+    loss &&
+    new Failure(
+      Errors.KAFKA_STORAGE_ERROR,
+      `The log ${name} is not moved while it reports the loss of ${offsetsText(loss)}. Wait for the repair, or run: odradek cluster accept-loss -t ${topic}:${partition}`,
+    )
   );
 }

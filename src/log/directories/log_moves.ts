@@ -12,7 +12,7 @@ import type { DirectoryRemoval } from './directory_removal.ts';
 import { DiskThrottle } from './disk_throttle.ts';
 import type { KeyedTasks } from './keyed_tasks.ts';
 import type { LogDirectory } from './log_directory.ts';
-import { hasRoomFor, LogMove, noRoom } from './log_move.ts';
+import { hasRoomFor, LogMove, lossRefusal, noRoom } from './log_move.ts';
 import type { LogOpener } from './log_opener.ts';
 import { parsePartitionDirectory, partitionName } from './partition_name.ts';
 
@@ -87,6 +87,8 @@ export class LogMoves {
     if (this.#isStopped) return new Failure(Errors.KAFKA_STORAGE_ERROR, 'The broker is shutting down');
     const { opener, removal } = this.#options;
     const log = from.logs.get(name)!;
+    const refusal = lossRefusal(log, name);
+    if (refusal !== undefined) return refusal;
     const turn = (bytes: number, isStopping: () => boolean) => this.#throttle.turn(bytes, isStopping);
     const move = new LogMove({ clock, random, opener, removal, name, log, from, to, turn });
     const failure = to.reserveName(name) ?? (await move.createCopy());

@@ -1,11 +1,22 @@
-import type { Disk } from '../../model/ports.ts';
+import type { Disk, DiskFile } from '../../model/ports.ts';
 import { DiskError } from '../../model/ports.ts';
 import { TEMPORARY_SUFFIX } from './file_names.ts';
+import { isMissingFile } from './open_files.ts';
 
 /* Small files that are read and replaced as a whole. */
 
 /** The largest file that is read. The largest ones are checkpoints, and those of a million partitions are smaller. */
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
+
+/** Opens a file for reading. @returns undefined if there is none @throws {DiskError} */
+export function openIfThere(disk: Disk, path: string): DiskFile | undefined {
+  try {
+    return disk.exists(path) ? disk.open(path, 'read') : undefined;
+  } catch (error) {
+    if (!isMissingFile(error)) throw error;
+    return undefined;
+  }
+}
 
 /**
  * Reads a whole small file.
@@ -13,8 +24,8 @@ const MAX_FILE_BYTES = 256 * 1024 * 1024;
  * @throws {DiskError}
  */
 export function readText(disk: Disk, path: string): string | undefined {
-  if (!disk.exists(path)) return undefined;
-  const file = disk.open(path, 'read');
+  const file = openIfThere(disk, path);
+  if (file === undefined) return undefined;
   try {
     return file.readNow(0, Math.min(file.sizeBytes, MAX_FILE_BYTES)).toString('utf8');
   } finally {

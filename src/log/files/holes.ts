@@ -26,16 +26,34 @@ export const MAX_REFRAMED_BYTES = 128 * 1024 * 1024;
 
 const LENGTH_POSITION = 8;
 const LAST_OFFSET_DELTA_POSITION = 23;
+const SEQUENCE_POSITION = 53;
 const RECORD_COUNT_POSITION = 57;
+/** Nobody reads the sequence number of a batch without a producer. */
+const OPEN_SEQUENCE = -2;
 
-/** A batch without records, timestamps or producer that takes readers to the end of a hole. */
-export function fillerOf({ offset, endOffset, leaderEpoch }: Hole): RecordBatch {
+/**
+ * A batch without records, timestamps or producer that takes readers to the end of a hole.
+ * @param isOpen whether nobody has accepted the loss yet, so that a follower has to report it too
+ */
+export function fillerOf(
+  { offset, endOffset, leaderEpoch }: Pick<Hole, 'offset' | 'endOffset' | 'leaderEpoch'>,
+  { isOpen = false } = {},
+): RecordBatch {
   const batch = new RecordBatch(Buffer.alloc(BATCH_OVERHEAD_BYTES, 0xff));
   setFraming(batch, offset, leaderEpoch);
   batch.buffer.writeInt32BE(Number(endOffset - offset) - 1, LAST_OFFSET_DELTA_POSITION);
   batch.buffer.writeInt32BE(0, RECORD_COUNT_POSITION);
+  if (isOpen) batch.buffer.writeInt32BE(OPEN_SEQUENCE, SEQUENCE_POSITION);
   batch.setTimestamp(-1n, 0);
   return batch;
+}
+
+/** The offsets of an open filler. It is always the only batch of its read. */
+export function openFillerIn(records: Buffer): Pick<Hole, 'offset' | 'endOffset'> | undefined {
+  if (records.length !== BATCH_OVERHEAD_BYTES) return undefined;
+  const batch = new RecordBatch(records);
+  const isOpen = isFiller(batch) && batch.baseSequence === OPEN_SEQUENCE;
+  return isOpen ? { offset: batch.baseOffset, endOffset: batch.nextOffset } : undefined;
 }
 
 export function isFiller({ recordCount, producerId, maxTimestamp }: RecordBatch): boolean {

@@ -1,5 +1,5 @@
 import { assert } from '../../model/assert.ts';
-import { type Disk, DiskError, type DiskFile, type FileRange, type OpenMode } from '../../model/ports.ts';
+import { type Disk, DiskError, type DiskFile, type FileRange } from '../../model/ports.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../model/topic_name.ts';
 import { TaskSlots } from '../task_slots.ts';
 import { coverHoles, type Hole } from './holes.ts';
@@ -58,8 +58,8 @@ export class OpenFiles {
   }
 
   /** @throws {DiskError} */
-  open(file: LogFile, mode: OpenMode): DiskFile {
-    const handle = this.#disk.open(file.path, mode);
+  open(file: LogFile): DiskFile {
+    const handle = this.#disk.open(file.path, 'write');
     this.#open.add(file);
     if (this.#open.size > this.#maxOpen) {
       this.closeIdle();
@@ -153,28 +153,22 @@ export class LogFile {
     if (this.isUnsynced) this.#askForSync();
   }
 
-  /** Creates the file, which must not exist. @throws {DiskError} */
-  create(): void {
-    this.#opened('create-new');
-    this.close();
-  }
-
   /** Counts the content of the file as unsynced, because the process that wrote it may not have synced it. */
   markUnsynced(): void {
     this.#writes++;
     this.syncedBytes = 0;
   }
 
-  #opened(mode: OpenMode = 'write'): DiskFile {
+  #opened(): DiskFile {
     // A file of another log may have this path by now.
     if (this.#isAbandoned) throw new DiskError('ENOENT', this.#path, `${this.#path} is no longer in use`);
     if (this.#handle === undefined) {
       this.#running++;
       try {
-        this.#handle = this.#files.open(this, mode);
+        this.#handle = this.#files.open(this);
       } catch (error) {
-        if (!isMissingFile(error) || mode !== 'write' || this.#owner?.recreateFile() !== true) throw error;
-        this.#handle = this.#files.open(this, mode);
+        if (!isMissingFile(error) || this.#owner?.recreateFile() !== true) throw error;
+        this.#handle = this.#files.open(this);
       } finally {
         this.#running--;
       }

@@ -1,6 +1,7 @@
 import type { Offset } from '../../model/ids.ts';
 import { DiskError, type DiskFile } from '../../model/ports.ts';
 import { NO_TIMESTAMP } from '../../records/record.ts';
+import { openIfThere } from '../files/durable_file.ts';
 import { FileSuffix } from '../files/file_names.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
 import type { AbortDigest } from './abort_digest.ts';
@@ -243,8 +244,8 @@ export class StoredIndexes {
     const { disk, logger } = this.#environment;
     const path = this.#segment.path(suffix);
     let problem = 'it is missing';
-    if (disk.exists(path)) {
-      const file = disk.open(path, 'read');
+    const file = openIfThere(disk, path);
+    if (file !== undefined) {
       try {
         const { sizeBytes } = file;
         const content =

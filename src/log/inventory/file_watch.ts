@@ -4,13 +4,14 @@ import type { Disk } from '../../model/ports.ts';
 import { replayFrom } from '../damage/replay.ts';
 import { META_PROPERTIES_FILE } from '../directories/meta_properties.ts';
 import { SharedTask } from '../directories/shared_task.ts';
-import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
+import { FileSuffix, PARTITION_METADATA_FILE, segmentFileName } from '../files/file_names.ts';
 import { isMissingFile } from '../files/open_files.ts';
 import { writePartitionMetadata } from '../files/partition_metadata.ts';
 import type { DamagedIndex } from '../indexes/damaged_index.ts';
 import type { LogCore, WatchedFiles } from '../log_core.ts';
 import type { Segment } from '../segments/segment.ts';
-import { resize, setAsideIfOutdated, sizeProblem } from './restore_segments.ts';
+import { originOf, setAsideForeign } from './foreign_segments.ts';
+import { resize, segmentSizes, setAsideIfOutdated, sizeProblem } from './restore_segments.ts';
 
 /**
  * Keeps the files of an open log in place. The log knows what they must be, so one that is removed or cut under it is
@@ -87,6 +88,18 @@ export class FileWatch implements WatchedFiles {
     });
   }
 
+  /** Has a segment's file restored before it is believed, if it is short or belongs to another log. @throws {DiskError} */
+  async recognize(segment: Segment): Promise<void> {
+    if (!this.#isActive) return;
+    if (!segment.isRecognized) await this.#compareFirstBatch(segment);
+    if (!segment.isRecognized || segment.hasOtherSize) await this.review();
+  }
+
+  async #compareFirstBatch(segment: Segment): Promise<void> {
+    const origin = await originOf(this.#core.environment.disk, segment.file.path, segment.firstChecksum);
+    segment.isRecognized = origin !== 'foreign';
+  }
+
   /** Compares the names and sizes of the files with what the log has written. A disk error fails the log. */
   review(): Promise<void> {
     this.#review ??= new SharedTask(() => this.#reviewFiles());
@@ -95,11 +108,17 @@ export class FileWatch implements WatchedFiles {
 
   async #reviewFiles(): Promise<void> {
     const core = this.#core;
-    await core.exclusively(() => this.#restoreFiles());
     try {
+      for (const segment of core.segments.all.filter(({ isRecognized }) => !isRecognized))
+        if (this.#isActive) await this.#compareFirstBatch(segment);
+      await core.exclusively(() => this.#restoreFiles());
       for (const segment of this.#unsearched ?? []) {
+        // A truncation interrupts the search.
+        while (!segment.isInspected && !segment.isDeleted && this.#isActive) {
+          await core.exclusively(async () => {});
+          await core.damage.inspect(segment);
+        }
         this.#unsearched!.delete(segment);
-        await core.damage.inspect(segment);
       }
     } catch (error) {
       core.fail(error);
@@ -112,6 +131,9 @@ export class FileWatch implements WatchedFiles {
     if (!this.#isActive) return;
     const pacer = new Pacer(services.clock);
     for (const segment of [...segments.all]) {
+      if (!segment.isRecognized || segment.hasOtherSize) await this.#compareFirstBatch(segment);
+      if (!segment.isRecognized) setAsideForeign(environment, segment.file.path);
+      segment.isRecognized = true;
       const { baseOffset: offset, endOffset, file, sizeBytes } = segment;
       const foundBytes = sizeOf(disk, file.path);
       if (foundBytes !== sizeBytes) {
@@ -127,8 +149,17 @@ export class FileWatch implements WatchedFiles {
       }
       if (pacer.step()) await pacer.rest();
     }
+    // Other files may have come with the wrong ones. The next start would take them for new segments.
+    if ((this.#unsearched?.size ?? 0) > 0) this.#setAsideStrangers();
     if (options.topicId !== undefined && !disk.exists(`${directory}/${PARTITION_METADATA_FILE}`))
       persistence.writtenAt(writePartitionMetadata(disk, directory, options.topicId));
+  }
+
+  #setAsideStrangers(): void {
+    const { directory, environment, segments } = this.#core;
+    for (const base of segmentSizes(environment, environment.disk.list(directory)).keys())
+      if (segments.floor(base)?.baseOffset !== base)
+        setAsideForeign(environment, `${directory}/${segmentFileName(base, FileSuffix.log)}`);
   }
 }
 

@@ -4,10 +4,12 @@ import type { BrokerEpoch, Offset, Uuid } from '../../model/ids.ts';
 import { asOffset } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
 import type { Clock, Disk, Logger, Timer } from '../../model/ports.ts';
+import { ZERO_UUID } from '../../model/uuid.ts';
 import type { CleanShutdown } from '../directories/clean_shutdown_file.ts';
 import { SharedTask } from '../directories/shared_task.ts';
 import { ignoringDiskErrors } from '../files/durable_file.ts';
 import { isOutOfSpace } from '../space/reserve_file.ts';
+import { readStamp, writeStamp } from './folder_stamp.ts';
 import type { Commit } from './inventory_file.ts';
 import { InventoryFile } from './inventory_file.ts';
 
@@ -15,6 +17,8 @@ import { InventoryFile } from './inventory_file.ts';
 export interface RegisteredProcess {
   readonly incarnationId: Uuid;
   readonly epoch: BrokerEpoch;
+  /** The ids of the log directories that it had. */
+  readonly directories?: readonly Uuid[];
 }
 
 export interface InventoryServices {
@@ -28,6 +32,7 @@ export interface InventoryServices {
 /** The log directory, as its inventory sees it. */
 interface InventoryOwner {
   readonly path: string;
+  readonly id: Uuid | undefined;
   readonly logs: ReadonlyMap<string, { listed(): ListedLog | undefined; readonly syncedOffset: Offset }>;
   attempt(task: () => Promise<void>): Promise<unknown>;
 }
@@ -39,6 +44,8 @@ const WRITE_DELAY_MS = 100;
 const SYNCED_DELAY_PER_LOG_MS = 0.1;
 
 const NO_EPOCH = -1n;
+/** Stands for the last process if a recovery has removed the broker's registration. */
+const NO_REGISTRATION = ZERO_UUID;
 
 /**
  * The list of what a log directory must contain. A start compares each log with it (`restore_segments.ts`).
@@ -58,10 +65,15 @@ export class Inventory {
   /** The logs that were listed at the start, and are not open yet. */
   #unopened = new Map<string, ListedLog>();
   #found: Commit | undefined;
+  #foundGeneration = 0n;
+  /** The generation of this process's last complete write. */
+  #storedGeneration = 0n;
   #cleanShutdown: CleanShutdown | undefined;
   /** The commit of the next write. Undefined until {@link confirm}. */
   #commit: Commit | undefined;
   #storedCommit: Commit | undefined;
+  /** The logs of {@link adopt}. The directory's checkpoints may not know them. */
+  readonly adopted = new Set<string>();
   readonly #changed = new Set<string>();
   readonly #forgotten = new Set<string>();
   /** How far the unopened logs were synced. */
@@ -86,6 +98,7 @@ export class Inventory {
     if (typeof found === 'string') this.#discard(found);
     else if (found !== undefined) {
       this.#found = found.commit;
+      this.#foundGeneration = this.#file.generation;
       this.#unopened = found.logs;
       this.#foundEnds = new Map(found.syncedEnds.map(({ endOffset, name }) => [name, endOffset]));
     }
@@ -111,16 +124,21 @@ export class Inventory {
    */
   confirm(last: RegisteredProcess | undefined): { readonly isShutdownStale: boolean } {
     const found = this.#found;
-    const isKept = last !== undefined && found?.incarnationIds.includes(last.incarnationId) === true;
+    const lastId = last?.incarnationId ?? NO_REGISTRATION;
+    // The directory may have been unmounted for a while. Whoever used it would have changed the mark.
+    const wasAway =
+      last?.directories?.length !== 0 &&
+      last?.directories?.some(id => id === this.#owner.id) === false &&
+      this.#cleanShutdown !== undefined &&
+      this.#explainsShutdown;
+    const isKept = found !== undefined && (found.incarnationIds.includes(lastId) || wasAway);
     const markEpoch = this.#cleanShutdown?.brokerEpoch;
-    const isShutdownStale = isKept && !found.isClosed && markEpoch !== undefined && markEpoch < last.epoch;
+    const isShutdownStale =
+      isKept && !found.isClosed && markEpoch !== undefined && markEpoch < (last?.epoch ?? NO_EPOCH);
     if (found !== undefined && !(isKept && (isShutdownStale || this.#explainsShutdown)))
       this.#discard('a process that does not keep it has used the directory');
     // If this process ends before it registers, the next one finds the same registration.
-    const incarnationIds = [
-      this.#services.incarnationId,
-      ...(last === undefined ? [] : [last.incarnationId]),
-    ];
+    const incarnationIds = [this.#services.incarnationId, ...(last !== undefined || isKept ? [lastId] : [])];
     this.#commit = { incarnationIds, isClosed: false, brokerEpoch: NO_EPOCH };
     return { isShutdownStale };
   }
@@ -181,6 +199,32 @@ export class Inventory {
     return this.#write.run();
   }
 
+  /** To be awaited before files of an open log are deleted, replaced or cut. @throws {DiskError} */
+  async storeBeforeChange(name: string): Promise<void> {
+    await this.store(name);
+    const { disk, incarnationId } = this.#services;
+    const stamp = { incarnationId, generation: this.#storedGeneration };
+    if (this.#owner.logs.has(name))
+      ignoringDiskErrors(() => writeStamp(disk, `${this.#owner.path}/${name}`, stamp));
+  }
+
+  /** Whether the folder of a log that is not open yet has been changed after the list that was found. @throws {DiskError} */
+  isOlderThanFolder(name: string): boolean {
+    if (this.#found?.isClosed !== false) return false;
+    const stamp = readStamp(this.#services.disk, `${this.#owner.path}/${name}`);
+    return (
+      stamp !== undefined &&
+      stamp.incarnationId === this.#found.incarnationIds[0] &&
+      stamp.generation > this.#foundGeneration
+    );
+  }
+
+  /** Lists a folder that was moved here by hand as its former directory did. */
+  adopt(listed: ListedLog): void {
+    this.#unopened.set(listed.name, listed);
+    this.adopted.add(listed.name);
+  }
+
   /** To be awaited before the folder with this name is renamed, or another one gets the name. @throws {DiskError} */
   async forget(name: string): Promise<void> {
     this.#unopened.delete(name);
@@ -223,6 +267,7 @@ export class Inventory {
     try {
       await this.#file.write(updates, commit);
       this.#storedCommit = commit;
+      this.#storedGeneration = this.#file.generation;
     } catch (error) {
       if (!isOutOfSpace(error)) throw error;
       // Deletions wait for this write, and only they free the disk. A missing inventory condemns no log.
@@ -254,12 +299,22 @@ export class Inventory {
   }
 }
 
-/** Takes the logs whose folders are gone off the inventory of a directory that no broker uses. @throws {DiskError} */
-export async function forgetMissingLogs(disk: Disk, directory: string): Promise<void> {
+/**
+ * Keeps the inventory of a directory that no broker uses valid for metadata without registrations. Takes the logs whose
+ * folders are gone off it.
+ * @param lastId the process of the broker's last registration in the former metadata
+ * @throws {DiskError}
+ */
+export async function carryInventoryOver(
+  disk: Disk,
+  directory: string,
+  lastId: Uuid | undefined,
+): Promise<void> {
   const file = new InventoryFile(disk, directory);
   const found = await file.read();
-  if (found === undefined || typeof found === 'string') return;
+  if (lastId === undefined || typeof found !== 'object' || !found.commit.incarnationIds.includes(lastId))
+    return;
   const missing = [...found.logs.keys()].filter(name => !disk.exists(`${directory}/${name}`));
-  if (missing.length > 0)
-    await file.write(missing.map(name => file.update(name, undefined)).join(''), found.commit);
+  const commit = { ...found.commit, incarnationIds: [NO_REGISTRATION] };
+  await file.write(missing.map(name => file.update(name, undefined)).join(''), commit);
 }

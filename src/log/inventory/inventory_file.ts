@@ -58,6 +58,11 @@ export class InventoryFile {
     return `${this.#directory}/${GENERATION_FILE}`;
   }
 
+  /** The generation of the last write that has begun. */
+  get generation(): bigint {
+    return this.#generation;
+  }
+
   has(name: string): boolean {
     return this.#lines.has(name);
   }

@@ -117,7 +117,7 @@ export class LogListing {
 }
 
 function listedSegment(segment: Segment, endOffset: bigint): ListedSegment {
-  const { abortDigest, baseOffset, confirmedTimestamp, sizeBytes, syncedBytes } = segment;
+  const { abortDigest, baseOffset, confirmedTimestamp, firstChecksum, sizeBytes, syncedBytes } = segment;
   const isWhole = endOffset !== MAY_HAVE_GROWN || syncedBytes === sizeBytes;
   return {
     baseOffset,
@@ -126,5 +126,6 @@ function listedSegment(segment: Segment, endOffset: bigint): ListedSegment {
     latestTimestamp: (isWhole ? confirmedTimestamp : undefined) ?? UNCONFIRMED_TIMESTAMP,
     abortCount: abortDigest.count,
     abortChecksums: [...abortDigest.checksums],
+    firstChecksum: BigInt(firstChecksum ?? -1),
   };
 }

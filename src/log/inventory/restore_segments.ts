@@ -10,16 +10,11 @@ import { asOffset } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
 import type { Loss } from '../damage/damage_files.ts';
 import { lossPath, readDamagedSegments, writeDamagedSegments } from '../damage/damage_files.ts';
-import {
-  FileState,
-  FileSuffix,
-  FOREIGN_SUFFIX,
-  parseSegmentFileName,
-  segmentFileName,
-} from '../files/file_names.ts';
+import { FileState, FileSuffix, parseSegmentFileName, segmentFileName } from '../files/file_names.ts';
 import { LogFile } from '../files/open_files.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
+import { firstChecksumOf, originOf, setAsideForeign } from './foreign_segments.ts';
 import { MAY_HAVE_GROWN } from './log_listing.ts';
 
 interface RestoredSegments {
@@ -52,21 +47,28 @@ export function segmentSizes(
 /** @throws {DiskError} */
 export async function restoreSegments(
   environment: SegmentEnvironment,
-  { listed, sizes, isCompacted }: FoundFolder,
+  { listed, sizes: found, isCompacted }: FoundFolder,
 ): Promise<RestoredSegments> {
   const { directory, disk } = environment;
   const pathOf = (offset: bigint) => `${directory}/${segmentFileName(asOffset(offset), FileSuffix.log)}`;
   const { segments } = listed;
-  if (sizes.size === 0) {
+  if (found.size === 0) {
     if (segments.length > 0) environment.fileDamaged(directory, 'all its segments are missing');
     resize(disk, pathOf(segments[0]?.baseOffset ?? listed.localStartOffset), 0);
     return { isCut: segments.length > 0, hasChanged: true };
   }
-  const bases = [...sizes.keys()];
+  const bases = [...found.keys()];
   const foreign = basesInside(segments, bases);
+  for (const segment of segments) {
+    const base = asOffset(segment.baseOffset);
+    const hasOtherSize = found.has(base) && found.get(base) !== Number(segment.sizeBytes);
+    if (hasOtherSize && (await originOf(disk, pathOf(base), firstChecksumOf(segment))) === 'foreign')
+      foreign.push(base);
+  }
+  const sizes = new Map(found);
   for (const base of foreign) {
-    environment.fileDamaged(pathOf(base), 'it does not belong to the log, and was renamed');
-    disk.rename(pathOf(base), pathOf(base) + FOREIGN_SUFFIX);
+    setAsideForeign(environment, pathOf(base));
+    sizes.delete(base);
   }
   const lastBase = bases.findLast(base => !foreign.includes(base)) ?? -1n;
   const wrong = segments.filter(segment => {
@@ -105,6 +107,27 @@ export async function restoreSegments(
   if (closedEnd > lastBase) resize(disk, pathOf(closedEnd), 0);
   const hasChanged = foreign.length + wrong.length > 0 || closedEnd > lastBase;
   return { isCut: wrong.some(isEnd), hasChanged };
+}
+
+/**
+ * Removes the empty segment that a start has made in place of a lost folder, if the folder's files were copied back
+ * beside it. It would hide the records of the segment in which the log starts.
+ * @returns whether there was one
+ * @throws {DiskError}
+ */
+export function removePlaceholder(
+  { directory, disk }: SegmentEnvironment,
+  {
+    sizes,
+    losses,
+    start,
+  }: { readonly sizes: FoundFolder['sizes']; readonly losses: readonly Loss[]; readonly start: Offset },
+): boolean {
+  const [first = start] = sizes.keys();
+  const isLost = losses.some(({ offset, endOffset }) => offset <= start && start < endOffset);
+  if (sizes.get(start) !== 0 || first >= start || !isLost) return false;
+  disk.remove(`${directory}/${segmentFileName(start, FileSuffix.log)}`);
+  return true;
 }
 
 /** The base offsets that lie within a closed segment. Their files are left from before a compaction. */

@@ -1,5 +1,6 @@
 import { asOffset, type Offset } from '../../model/ids.ts';
 import type { Clock, Disk } from '../../model/ports.ts';
+import { openIfThere } from '../files/durable_file.ts';
 import { FileSuffix, segmentFileName } from '../files/file_names.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import type { Segment } from '../segments/segment.ts';
@@ -113,8 +114,8 @@ export async function removeStaleSnapshots(
 
 /** @returns what is wrong if the file can't be used @throws {DiskError} */
 function readSnapshot(disk: Disk, path: string): ReturnType<typeof decodeProducerSnapshot> {
-  if (!disk.exists(path)) return 'it is missing';
-  const file = disk.open(path, 'read');
+  const file = openIfThere(disk, path);
+  if (file === undefined) return 'it is missing';
   try {
     return decodeProducerSnapshot(file.readNow(0, file.sizeBytes));
   } finally {

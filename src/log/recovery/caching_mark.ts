@@ -8,7 +8,7 @@ import type { Disk } from '../../model/ports.ts';
 export const CACHING_MARK = '.write-caching';
 
 interface CachingLog {
-  readonly services: { readonly disk: Disk };
+  readonly environment: { readonly disk: Disk };
   readonly directory: string;
   readonly config: { readonly writeCaching: boolean };
   readonly persistence: { renamed(): void; sync(): Promise<void> };
@@ -42,17 +42,17 @@ export class CachingMark {
   }
 
   async #change(wanted: 'absent' | 'durable'): Promise<void> {
-    const { services, directory, persistence } = this.#log;
+    const { environment, directory, persistence } = this.#log;
     const path = `${directory}/${CACHING_MARK}`;
     this.#state = 'unsynced';
     if (wanted === 'durable') {
-      services.disk.open(path, 'create').close();
+      environment.disk.open(path, 'create').close();
       persistence.renamed();
     }
     await persistence.sync();
     if (wanted === 'absent') {
-      services.disk.remove(path);
-      await services.disk.syncDirectory(directory);
+      environment.disk.remove(path);
+      await environment.disk.syncDirectory(directory);
     }
     this.#state = wanted;
   }

@@ -2,7 +2,7 @@ import type { ListedLog, ListedSegment } from '../../messages/storage/inventory.
 import { failed } from '../../model/failure.ts';
 import { asLeaderEpoch, asOffset, maxOffset, minOffset, type Offset, offsetAfter } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
-import { DAMAGED_MARK, type Loss, lossesIn, readDamagedSegments } from '../damage/damage_files.ts';
+import { DAMAGED_MARK, type Loss, lossesIn, lossPath, readDamagedSegments } from '../damage/damage_files.ts';
 import { lowerSyncedMark, NOTHING_SYNCED, readSyncedMark } from '../damage/synced_mark.ts';
 import { SyncedPart } from '../damage/synced_part.ts';
 import { readCheckpoint } from '../files/checkpoint_file.ts';
@@ -16,8 +16,9 @@ import {
   segmentFileName,
 } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
+import { firstChecksumOf } from '../inventory/foreign_segments.ts';
 import { MAY_HAVE_GROWN, UNCONFIRMED_TIMESTAMP } from '../inventory/log_listing.ts';
-import { restoreSegments, segmentSizes } from '../inventory/restore_segments.ts';
+import { removePlaceholder, restoreSegments, segmentSizes } from '../inventory/restore_segments.ts';
 import { LEADER_EPOCH_FORMAT, LeaderEpochs } from '../leader_epochs.ts';
 import type { LogConfig } from '../log_config.ts';
 import { loadProducers, removeStaleSnapshots, snapshotPath } from '../producers/producer_loader.ts';
@@ -160,6 +161,14 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
   }
   await removeStaleSnapshots(environment, snapshots, segments);
   if (mark.offset > endOffset) await lowerSyncedMark(disk, directory, endOffset);
+  // A log that was closed without these records has got them while no broker ran.
+  const isPutBack = (loss: Loss) =>
+    options.isClean &&
+    !loss.isFork &&
+    options.recoveryPoint <= maxOffset(loss.offset, logStartOffset) &&
+    loss.endOffset > logStartOffset &&
+    loss.endOffset <= endOffset;
+  for (const loss of lossesIn(files.names).filter(isPutBack)) disk.remove(lossPath(directory, loss));
   for (const { file } of segments) if (file.isIdle) file.close();
   return {
     segments,
@@ -174,7 +183,7 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     isMarkedTiered: files.names.has(TIERED_MARK),
     markedStart,
     wasCaching,
-    losses: lossesIn(files.names),
+    losses: lossesIn(files.names).filter(loss => !isPutBack(loss)),
     markedSegments,
     report: recovery.report,
   };
@@ -245,13 +254,18 @@ async function findFiles(environment: SegmentEnvironment, options: LoadOptions):
   let names = await settleTemporaryFiles(disk, files, directory, logger);
   let sizes = segmentSizes(environment, names);
   const isCompacted = options.config.cleanupPolicy.compact;
-  const restored =
-    options.listed && (await restoreSegments(environment, { listed: options.listed, sizes, isCompacted }));
-  if (restored?.hasChanged === true) {
+  const findAgain = async () => {
     await disk.syncDirectory(directory);
     names = disk.list(directory);
     sizes = segmentSizes(environment, names);
-  }
+  };
+  const start = options.logStartOffset;
+  const isStartListed = options.listed?.segments.some(({ baseOffset }) => baseOffset === start) === true;
+  if (!isStartListed && removePlaceholder(environment, { sizes, losses: lossesIn(names), start }))
+    await findAgain();
+  const restored =
+    options.listed && (await restoreSegments(environment, { listed: options.listed, sizes, isCompacted }));
+  if (restored?.hasChanged === true) await findAgain();
   const listed = new Map(options.listed?.segments.map(segment => [segment.baseOffset, segment]));
   const createdMs = options.clock.nowMs();
   const found: SegmentFileName[] = [];
@@ -273,6 +287,8 @@ async function findFiles(environment: SegmentEnvironment, options: LoadOptions):
       createdMs,
     });
     const entry = listed.get(baseOffset);
+    segment.firstChecksum = entry && sizeBytes > 0 ? firstChecksumOf(entry) : undefined;
+    segment.isRecognized = segment.firstChecksum === undefined;
     const isComplete = entry !== undefined && (entry.endOffset !== MAY_HAVE_GROWN || options.isClean);
     if (
       isComplete &&

@@ -162,6 +162,6 @@ export class LogRetention {
     core.tail.dropBefore(core.localLogStartOffset);
     await keep?.(segment);
     // Each deletion is durable before the next one, from the oldest segment on: a crash must not leave a gap in the log.
-    await core.services.disk.syncDirectory(core.directory);
+    await core.environment.disk.syncDirectory(core.directory);
   }
 }

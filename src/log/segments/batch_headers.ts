@@ -24,6 +24,10 @@ export function baseOffsetAt(buffer: Buffer, position: number): Offset {
   return asOffset(int64At(buffer, position));
 }
 
+export function checksumAt(buffer: Buffer, position: number): number {
+  return buffer.readUInt32BE(position + 17);
+}
+
 export function lastOffsetAt(buffer: Buffer, position: number): Offset {
   return asOffset(int64At(buffer, position) + BigInt(int32At(buffer, position + 23)));
 }

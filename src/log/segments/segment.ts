@@ -10,7 +10,7 @@ import { type IndexedBatch, SegmentIndexes } from '../indexes/segment_indexes.ts
 import { StoredIndexes } from '../indexes/stored_indexes.ts';
 import { TimeIndex, type TimestampOffset } from '../indexes/time_index.ts';
 import type { TransactionIndex } from '../indexes/transaction_index.ts';
-import { baseOffsetAt, lastOffsetAt, maxTimestampAt } from './batch_headers.ts';
+import { baseOffsetAt, checksumAt, lastOffsetAt, maxTimestampAt } from './batch_headers.ts';
 import { scanBatches, scanHeadersNow } from './batch_scan.ts';
 import type { SegmentEnvironment } from './segment_environment.ts';
 
@@ -64,6 +64,10 @@ export class Segment {
    * it. Retention relies on nothing else.
    */
   confirmedTimestamp: bigint | undefined;
+  /** The checksum of the first batch, which tells the file from those of other logs. Undefined if it is unknown. */
+  firstChecksum: number | undefined;
+  /** Whether this process has written the first batch, or has compared it with {@link firstChecksum}. */
+  isRecognized = true;
   /** Whether the indexes were rebuilt without damaged batches. */
   hasPartialIndexes = false;
   /** Whether this process has searched the whole file for damage. */
@@ -110,7 +114,7 @@ export class Segment {
     for (const suffix of SUFFIXES) {
       if (!isFirst && suffix !== FileSuffix.producerSnapshot) environment.disk.remove(segment.path(suffix));
     }
-    segment.file.create();
+    environment.disk.open(segment.file.path, 'create-new').close();
     return segment;
   }
 
@@ -216,6 +220,7 @@ export class Segment {
     this.file.truncate(position);
     this.#sizeBytes = position;
     this.confirmedTimestamp = position === 0 ? NO_TIMESTAMP : undefined;
+    if (position === 0) this.firstChecksum = undefined;
   }
 
   /**
@@ -228,7 +233,10 @@ export class Segment {
     this.file.write(position, [chunk]);
     this.#sizeBytes += chunk.length;
     const interval = this.#environment.indexIntervalBytes();
-    if (position === 0) this.#firstTimestamp = batches[0]?.maxTimestamp;
+    if (position === 0) {
+      this.#firstTimestamp = batches[0]?.maxTimestamp;
+      this.firstChecksum = checksumAt(chunk, 0);
+    }
     for (const { lastOffset, maxTimestamp, sizeBytes, position: within } of batches) {
       indexes.add({ lastOffset, maxTimestamp, sizeBytes, position: position + within }, interval);
       this.endOffset = offsetAfter(lastOffset, 1);

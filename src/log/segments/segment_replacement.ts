@@ -37,31 +37,33 @@ export class SegmentReplacement {
       const isGone = (segment: Segment) => segment.isDeleted || !core.segments.all.includes(segment);
       const isStale = core.truncationCount !== truncations || old.some(isGone);
       // Records from another file than the segment's own must not stay.
-      const isForeign = !isStale && old.some(segment => segment.hasOtherSize);
+      const isForeign = !isStale && old.some(segment => segment.hasOtherSize || !segment.isRecognized);
       if (isForeign) void core.fileWatch.review();
-      if (isStale || isForeign) {
+      const abandon = () => {
         for (const segment of cleaned) segment.remove();
         return new Failure(
           Errors.OPERATION_NOT_ATTEMPTED,
           `Segments of ${core.name} were deleted or truncated while they were compacted`,
         );
-      }
+      };
+      if (isStale || isForeign) return abandon();
       assert(!old.includes(core.segments.active), 'the active segment is compacted');
       const leaderEpoch = core.epochs.latest?.leaderEpoch ?? UNKNOWN_LEADER_EPOCH;
       if (expiredEnd !== undefined) await core.expiry.raise({ endOffset: expiredEnd, leaderEpoch });
-      await core.listing.without(old, () =>
+      const isDone = await core.listing.without(old, () =>
         this.#swap(old, cleaned, { hasExpired: expiredEnd !== undefined }),
       );
-      return undefined;
+      return isDone ? undefined : abandon();
     });
     return result;
   }
 
+  /** @returns false if somebody has removed a new segment's file */
   async #swap(
     old: readonly Segment[],
     cleaned: readonly Segment[],
     { hasExpired }: { readonly hasExpired: boolean },
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { segments, environment, persistence, tail } = this.#core;
     const { disk, directory } = environment;
     for (const segment of cleaned) {
@@ -69,6 +71,7 @@ export class SegmentReplacement {
       await segment.persistIndexes();
       await segment.file.sync();
     }
+    if (cleaned.some(({ file }) => !disk.exists(file.path))) return false;
     for (const segment of cleaned.toReversed()) segment.rename(FileState.swap);
     await disk.syncDirectory(directory);
     // A producer snapshot stays if a new segment starts at its offset: it describes the log before that offset.
@@ -86,5 +89,6 @@ export class SegmentReplacement {
     if (hasExpired) this.#core.expiry.count++;
     tail.dropBefore(old.at(-1)!.endOffset);
     for (const segment of cleaned) segment.releaseIndexes();
+    return true;
   }
 }

@@ -1,4 +1,5 @@
-import type { Disk, DiskError, DiskFile, FileRange } from '../../model/ports.ts';
+import type { Disk, DiskError, DiskFile, FileRange, OpenMode } from '../../model/ports.ts';
+import { WrappedDisk } from '../files/wrapped_disk.ts';
 import { isOutOfSpace, RESERVE_FILE, shrinkReserveFile } from './reserve_file.ts';
 
 /** @returns whether the call that failed may be tried again */
@@ -17,44 +18,39 @@ export function withReserveFiles(disk: Disk, directories: readonly string[]): Di
     const directory = innerFirst.find(each => path.startsWith(`${each}/`));
     return directory !== undefined && shrinkReserveFile(disk, directory, sizeBytes);
   };
-  const retrying = <T>(path: string, call: () => T): T => {
+  return new RetryingDisk(disk, makeRoom);
+}
+
+class RetryingDisk extends WrappedDisk {
+  readonly #makeRoom: MakeRoom;
+
+  constructor(disk: Disk, makeRoom: MakeRoom) {
+    super(disk);
+    this.#makeRoom = makeRoom;
+  }
+
+  #retrying<T>(path: string, call: () => T): T {
     for (;;) {
       try {
         return call();
       } catch (error) {
-        if (!makeRoom(error, path, 0)) throw error;
+        if (!this.#makeRoom(error, path, 0)) throw error;
       }
     }
-  };
-  return {
-    minRangeBytes: disk.minRangeBytes,
-    get maxKeptFiles() {
-      return disk.maxKeptFiles;
-    },
-    get parallelSyncs() {
-      return disk.parallelSyncs;
-    },
-    open: (path, mode) =>
-      new RetryingFile(
-        retrying(path, () => disk.open(path, mode)),
-        makeRoom,
-      ),
-    makeDirectory: path => retrying(path, () => disk.makeDirectory(path)),
-    rename: (from, to) => retrying(to, () => disk.rename(from, to)),
-    reuse: buffer => disk.reuse(buffer),
-    list: path => disk.list(path),
-    exists: path => disk.exists(path),
-    isDirectory: path => disk.isDirectory(path),
-    fileSizeBytes: path => disk.fileSizeBytes(path),
-    modifiedMs: path => disk.modifiedMs(path),
-    remove: path => disk.remove(path),
-    removeDirectory: path => disk.removeDirectory(path),
-    syncDirectory: path => disk.syncDirectory(path),
-    lockDirectory: path => disk.lockDirectory(path),
-    space: path => disk.space(path),
-    watchDirectory: (path, watcher) => disk.watchDirectory(path, watcher),
-    absolutePath: path => disk.absolutePath(path),
-  };
+  }
+
+  override open(path: string, mode: OpenMode): DiskFile {
+    const file = this.#retrying(path, () => this.inner.open(path, mode));
+    return new RetryingFile(file, this.#makeRoom);
+  }
+
+  override makeDirectory(path: string): void {
+    this.#retrying(path, () => this.inner.makeDirectory(path));
+  }
+
+  override rename(from: string, to: string): void {
+    this.#retrying(to, () => this.inner.rename(from, to));
+  }
 }
 
 class RetryingFile implements DiskFile {

@@ -1,3 +1,4 @@
+import { ListedLog } from '../../messages/storage/inventory.ts';
 import type { TrashManifest } from '../../messages/trash/trash_manifest.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import {
@@ -7,6 +8,7 @@ import {
   type ProducerEpoch,
   type ProducerId,
 } from '../../model/ids.ts';
+import { decodeChecked } from '../../records/checked_message.ts';
 import { buildControlBatch } from '../../records/control_records.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import { topicSettings } from '../../settings/topic_settings.ts';
@@ -25,9 +27,15 @@ export interface TrashServices extends LogServices {
 export function openDetachedLog(
   services: TrashServices,
   directory: string,
-  { index, recoveryPoint, startOffset }: Pick<TrashManifest, 'index' | 'recoveryPoint' | 'startOffset'>,
+  {
+    index,
+    listed = '',
+    recoveryPoint,
+    startOffset,
+  }: Pick<TrashManifest, 'index' | 'recoveryPoint' | 'startOffset'> & { readonly listed?: string },
 ): Promise<PartitionLog | Failure> {
   const { current } = services.settings;
+  const entry = decodeChecked(ListedLog, listed);
   return PartitionLog.open(
     { ...services, tailCache: new TailCache(0) },
     {
@@ -36,6 +44,7 @@ export function openDetachedLog(
       partition: asPartitionIndex(index),
       config: topicSettings(current, new Map()),
       isClean: false,
+      listed: entry?.recoveryPoint === recoveryPoint ? entry : undefined,
       recoveryPoint: asOffset(recoveryPoint),
       logStartOffset: asOffset(startOffset),
       highWatermark: asOffset(startOffset),

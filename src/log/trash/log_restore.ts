@@ -107,7 +107,7 @@ export class LogRestore {
       return undefined;
     const log = await openDetachedLog(this.#services, path, manifest);
     if (failed(log)) return log;
-    const hasHoles = log.segments.some(({ file }) => file.holes.length > 0);
+    const hasHoles = log.damage.losses.length > 0 || log.segments.some(({ file }) => file.holes.length > 0);
     const isWhole =
       manifest.isWhole && !hasHoles && log.endOffset >= manifest.endOffset && !log.isMarkedIncomplete;
     const failure = change?.(log);
@@ -123,6 +123,7 @@ export class LogRestore {
       recoveryPoint: closed,
       segmentCount,
       isWhole,
+      listed: '',
       sizeBytes: BigInt(log.sizeBytes),
     };
     await writeManifest(disk, path, folder.manifest);

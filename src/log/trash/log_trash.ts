@@ -1,11 +1,14 @@
+import { ListedLog } from '../../messages/storage/inventory.ts';
 import type { TrashManifest } from '../../messages/trash/trash_manifest.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../../model/ids.ts';
 import { DiskError } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
+import { encodeChecked } from '../../records/checked_message.ts';
 import type { DirectoryRemoval } from '../directories/directory_removal.ts';
 import type { KeyedTasks } from '../directories/keyed_tasks.ts';
+import { storedOffsetsOf } from '../directories/listed_folder.ts';
 import type { LogDirectory } from '../directories/log_directory.ts';
 import { parsePartitionDirectory, partitionName, suffixedName } from '../directories/partition_name.ts';
 import { storedTopicId } from '../files/partition_metadata.ts';
@@ -38,6 +41,7 @@ const EMPTY = {
   recoveryPoint: 0n,
   segmentCount: 0,
   isWhole: false,
+  listed: '',
 } as const;
 
 const keyOf = ({ topicId, index }: Pick<TrashManifest, 'topicId' | 'index'>): string => `${topicId}:${index}`;
@@ -224,7 +228,9 @@ export class LogTrash {
     const mark = async () => {
       removeTrashMarks(disk, path);
       if (fate === 'purged') return undefined;
-      const state = stateOf(directory, log ?? name, fate.standing);
+      const entry = log === undefined ? directory.inventory.listed(name) : log.listed();
+      const listed = entry?.topicId === topicId ? entry : undefined;
+      const state = stateOf(directory, log ?? { name, listed }, fate.standing);
       const files = segmentFiles(disk, path, END_OF_OFFSETS);
       const written = {
         ...state,
@@ -232,6 +238,7 @@ export class LogTrash {
         topicId,
         index: parsePartitionDirectory(name)!.index,
         isLog: true,
+        listed: listed === undefined ? '' : encodeChecked(ListedLog, listed),
         createdMs: BigInt(clock.nowMs()),
         sizeBytes: BigInt(files.reduce((sum, file) => sum + file.sizeBytes, 0)),
         segmentCount: files.filter(file => file.baseOffset < state.endOffset).length,
@@ -309,9 +316,13 @@ export class LogTrash {
 }
 
 /** The offsets of a deleted log. @param log its name, if it was not opened since the start */
-function stateOf(directory: LogDirectory, log: PartitionLog | string, standing: DiskStanding) {
-  if (typeof log === 'string') {
-    const { highWatermark, logStartOffset, recoveryPoint } = directory.offsets.of(log);
+function stateOf(
+  directory: LogDirectory,
+  log: PartitionLog | { readonly name: string; readonly listed: ListedLog | undefined },
+  standing: DiskStanding,
+) {
+  if (!('endOffset' in log)) {
+    const { highWatermark, logStartOffset, recoveryPoint } = storedOffsetsOf(directory, log.name, log.listed);
     const endOffset = maxOffset(highWatermark, recoveryPoint);
     return {
       startOffset: logStartOffset,

@@ -1,4 +1,4 @@
-import { array, int8, int32, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import { array, bool, int8, int32, type MessageOf, message, uuid } from '../../protocol/schema.ts';
 
 /* A new partition. */
 
@@ -20,6 +20,8 @@ export const PartitionRecord = message(
     lastKnownElr: array('2+', 'int32', { nullable: '2+', default: null, tag: 2 }),
     /** Odradek's own field: see `PartitionRegistration.cleanSinceEpoch`. -1 stands for the leader epoch. */
     cleanSinceEpoch: int32('0+', { default: -1, tag: 10_300 }),
+    /** Odradek's own field: see `PartitionRegistration.isForked`. */
+    isForked: bool('0+', { default: false, tag: 10_301 }),
   },
 );
 export type PartitionRecord = MessageOf<typeof PartitionRecord>;

@@ -1,4 +1,4 @@
-import { array, int8, int32, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import { array, bool, int8, int32, type MessageOf, message, uuid } from '../../protocol/schema.ts';
 
 /* The changed fields of a partition. */
 
@@ -18,6 +18,8 @@ export const PartitionChangeRecord = message(
     lastKnownElr: array('2+', 'int32', { nullable: '2+', default: null, tag: 7 }),
     /** Odradek's own field: see `PartitionRegistration.cleanSinceEpoch`. It comes with each new leader epoch; -1 stands for that epoch. */
     cleanSinceEpoch: int32('0+', { default: -1, tag: 10_300 }),
+    /** Odradek's own field: see `PartitionRegistration.isForked`. It counts if `cleanSinceEpoch` changes. */
+    isForked: bool('0+', { default: false, tag: 10_301 }),
   },
 );
 export type PartitionChangeRecord = MessageOf<typeof PartitionChangeRecord>;

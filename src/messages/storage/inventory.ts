@@ -28,6 +28,8 @@ export const ListedLog = message(
       /** The number of entries in the transaction index, and the checksum of each page of them. */
       abortCount: int32('0+'),
       abortChecksums: array('0+', 'int32'),
+      /** The checksum of the first batch; -1 if it is unknown. */
+      firstChecksum: int64('0+', { default: -1n, tag: 0 }),
     }),
   },
 );
@@ -48,6 +50,13 @@ export const InventoryCommit = message(
   },
 );
 export type InventoryCommit = MessageOf<typeof InventoryCommit>;
+
+/** The write of the inventory that preceded the last deletion or replacement of a log's files. */
+export const FolderStamp = message(
+  { name: 'FolderStamp', versions: '0', flexible: '0+' },
+  { incarnationId: uuid('0+'), generation: int64('0+') },
+);
+export type FolderStamp = MessageOf<typeof FolderStamp>;
 
 /** The file `.inventory-generation`. */
 export const InventoryGeneration = message(

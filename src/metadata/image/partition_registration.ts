@@ -47,6 +47,8 @@ export interface PartitionFields {
    * since. By default the present epoch, because Kafka and older releases don't keep it.
    */
   readonly cleanSinceEpoch?: LeaderEpoch | undefined;
+  /** Whether {@link cleanSinceEpoch} began with a fork, so that nobody has chosen to give records up. */
+  readonly isForked?: boolean;
 }
 
 /** A partition in the metadata. Immutable: each change creates a new one. */
@@ -63,6 +65,7 @@ export class PartitionRegistration implements PartitionFields {
   readonly leaderEpoch: LeaderEpoch;
   readonly partitionEpoch: number;
   readonly cleanSinceEpoch: LeaderEpoch;
+  readonly isForked: boolean;
 
   constructor(fields: PartitionFields) {
     assert(
@@ -81,6 +84,7 @@ export class PartitionRegistration implements PartitionFields {
     this.leaderEpoch = fields.leaderEpoch;
     this.partitionEpoch = fields.partitionEpoch;
     this.cleanSinceEpoch = fields.cleanSinceEpoch ?? fields.leaderEpoch;
+    this.isForked = fields.isForked ?? false;
   }
 
   static fromRecord(record: MetadataRecordValue<'PartitionRecord'>): PartitionRegistration {
@@ -97,6 +101,7 @@ export class PartitionRegistration implements PartitionFields {
       leaderEpoch: asLeaderEpoch(record.leaderEpoch),
       partitionEpoch: record.partitionEpoch,
       cleanSinceEpoch: record.cleanSinceEpoch < 0 ? undefined : asLeaderEpoch(record.cleanSinceEpoch),
+      isForked: record.isForked,
     });
   }
 
@@ -124,6 +129,7 @@ export class PartitionRegistration implements PartitionFields {
       leaderEpoch: leaderChanges ? asLeaderEpoch(this.leaderEpoch + 1) : this.leaderEpoch,
       partitionEpoch: this.partitionEpoch + 1,
       cleanSinceEpoch: leaderChanges ? named : this.cleanSinceEpoch,
+      isForked: leaderChanges && named === undefined ? change.isForked : this.isForked,
     });
   }
 
@@ -142,6 +148,7 @@ export class PartitionRegistration implements PartitionFields {
       leaderEpoch: this.leaderEpoch,
       partitionEpoch: this.partitionEpoch,
       cleanSinceEpoch: this.cleanSinceEpoch === this.leaderEpoch ? -1 : this.cleanSinceEpoch,
+      isForked: this.isForked,
       directories: withDirectories ? [...this.directories] : [],
       eligibleLeaderReplicas: withElr && this.elr.length > 0 ? [...this.elr] : null,
       lastKnownElr: withElr && this.lastKnownElr.length > 0 ? [...this.lastKnownElr] : null,

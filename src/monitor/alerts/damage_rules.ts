@@ -73,7 +73,7 @@ function findingOf(nodeId: number, replica: DamagedReplica): Finding {
   const { topic, partition, logDirectory, offsets, path, state, stopsClients } = replica;
   const name = `${topic}-${partition}`;
   const summaries: Record<ReplicaLoss['state'], string> = {
-    waiting: `${name} is damaged at ${offsets} in ${path} of node ${nodeId}. Readers of this replica wait there until another replica gives the records: start the brokers of the other replicas.`,
+    waiting: `${name} is damaged at ${offsets} in ${path} of node ${nodeId}. Readers of this replica wait there until another replica gives the records: start the brokers of the other replicas, and check that the disk has room.`,
     cut: `${name} has lost ${offsets} from the end of its log in ${logDirectory} of node ${nodeId}. ${
       stopsClients
         ? 'No running replica has them, so the partition waits: start the brokers of the other replicas, put the files back, or accept the loss.'

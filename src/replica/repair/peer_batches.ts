@@ -15,11 +15,20 @@ const FETCH_BYTES = 1024 * 1024;
 const MIN_FETCH_VERSION = 13;
 const CONSUMER = -1;
 
-interface Source {
+type Fetched = { readonly batch: RecordBatch; readonly isAborted: boolean }[] | NoBatches;
+
+/** Fetches at least one batch, from the one that has the offset on. */
+export type BatchFetcher = (offset: Offset, dropsAborted: boolean) => Promise<Fetched>;
+
+interface Peer extends Pick<Source, 'partition' | 'dropsAborted'> {
   readonly peers: PeerSender;
   readonly endpoint: Endpoint;
   /** Whether the other replica leads. */
   readonly isLeader: boolean;
+}
+
+interface Source {
+  readonly fetcher: BatchFetcher;
   readonly partition: Partition;
   /** The search ends once the batches have this size. */
   readonly maxBytes: number;
@@ -46,7 +55,7 @@ export async function peerBatches(
   let sizeBytes = 0;
   let previousEnd = hole.offset;
   while (sizeBytes < source.maxBytes) {
-    const fetched = await fetchFrom(source, maxOffset(previousEnd, log.logStartOffset));
+    const fetched = await source.fetcher(maxOffset(previousEnd, log.logStartOffset), source.dropsAborted);
     // The start of a hole may be at this replica, and the rest at another.
     if (typeof fetched === 'string')
       return batches.length === 0 ? fetched : { batches, nextOffset: previousEnd };
@@ -105,10 +114,20 @@ function fitOf(
   return rest.endOffset <= highWatermark ? 'unneeded' : 'wrong';
 }
 
-async function fetchFrom(
-  { peers, endpoint, isLeader, partition, dropsAborted }: Source,
+/** Tiered logs are not compacted, so aborted records are never left out. */
+export async function fetchFromTier({ tiering: { remote } }: PartitionLog, offset: Offset): Promise<Fetched> {
+  if (remote === undefined || failed(await remote.tieredEnd())) return 'unreachable';
+  const file = remote.files.find(({ baseOffset, endOffset }) => baseOffset <= offset && offset < endOffset);
+  const read = await file?.read(offset);
+  if (failed(read)) return 'unreachable';
+  if (read === undefined || read.sizeBytes === 0) return 'lacks';
+  return splitBatches(Buffer.concat(read.chunks)).batches.map(batch => ({ batch, isAborted: false }));
+}
+
+export async function fetchFromPeer(
+  { peers, endpoint, isLeader, partition, dropsAborted }: Peer,
   fetchOffset: Offset,
-): Promise<{ readonly batch: RecordBatch; readonly isAborted: boolean }[] | NoBatches> {
+): Promise<Fetched> {
   const wanted = {
     partition: partition.index,
     currentLeaderEpoch: -1,

@@ -5,6 +5,7 @@ import type { Hole } from '../../log/files/holes.ts';
 import { offsetsText } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { Segment } from '../../log/segments/segment.ts';
+import type { Failure } from '../../model/failure.ts';
 import type { NodeId } from '../../model/ids.ts';
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
@@ -12,7 +13,16 @@ import type { RecordBatch } from '../../records/record_batch.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { Partition } from '../partition.ts';
 import type { ReplicaCluster } from '../replica_cluster.ts';
-import { checkRest, type NoBatches, peerBatches, streamBatches } from './peer_batches.ts';
+import { acceptLostEnd } from './accept_lost_end.ts';
+import {
+  type BatchFetcher,
+  checkRest,
+  fetchFromPeer,
+  fetchFromTier,
+  type NoBatches,
+  peerBatches,
+  streamBatches,
+} from './peer_batches.ts';
 
 export interface ReplicaRepairOptions {
   readonly nodeId: NodeId;
@@ -35,8 +45,10 @@ const COPYING_RETRY_MS = 2_000;
 const ALL_DAMAGED_MS = 5_000;
 /** Bytes that are fetched before they are written into a hole. */
 const STEP_BYTES = 16 * 1024 * 1024;
+const TIER = 'the tier';
+
 /**
- * Repairs the damaged replicas of this broker with the batches of any other replica. Readers wait at a damaged place
+ * Repairs the damaged replicas of this broker with the batches of any other replica, or of the tier. Readers wait at a damaged place
  * until then, because they would lose records that still exist. They skip it once all other replicas lack the records too,
  * or after `log.damage.wait.ms`; the attempts go on until the operator accepts the loss. A place that may hide the end of
  * a transaction is never skipped (`log/damage/lost_markers.ts`).
@@ -47,12 +59,16 @@ export class ReplicaRepair {
   #state: 'new' | 'idle' | 'repairing' | 'stopped' = 'new';
   #timer: Timer | undefined;
   /** The brokers that did not answer in this round, so that each costs one timeout. */
-  readonly #unreachable = new Set<NodeId>();
+  readonly #unreachable = new Set<NodeId | typeof TIER>();
   /** Since when all other replicas lack the records of a place, or are damaged there too. */
   readonly #allDamagedMs = new WeakMap<DamagedPlace, number>();
+  /** The places whose records another replica had at the last attempt. Readers don't skip them. */
+  readonly #offered = new WeakSet<DamagedPlace>();
+  /** The places that were reported to need room. */
+  readonly #cramped = new WeakSet<DamagedPlace>();
   readonly #givenUp = new WeakSet<DamagedPlace>();
   /** The partitions whose losses the operator accepts, with the callers that wait for the next round. */
-  readonly #accepting = new Map<Partition, (() => void)[]>();
+  readonly #accepting = new Map<Partition, ((failure: Failure | undefined) => void)[]>();
 
   constructor(options: ReplicaRepairOptions) {
     this.#options = options;
@@ -83,7 +99,7 @@ export class ReplicaRepair {
   }
 
   /** Goes on without the records of a partition that no running replica gives now. Resolves when that is done. */
-  accept(partition: Partition): Promise<void> {
+  accept(partition: Partition): Promise<Failure | undefined> {
     return new Promise(resolve => {
       this.#accepting.set(partition, [...(this.#accepting.get(partition) ?? []), resolve]);
       this.#damaged.add(partition);
@@ -114,9 +130,10 @@ export class ReplicaRepair {
     for (const partition of this.#damaged) {
       const accepting = this.#accepting.get(partition);
       this.#accepting.delete(partition);
-      if (!partition.isOffline && accepting !== undefined) await this.#accept(partition, partition.log!);
+      const isAccepted = !partition.isOffline && accepting !== undefined;
+      const failure = isAccepted ? await this.#accept(partition, partition.log!) : undefined;
       if (!partition.isOffline) await this.#repairLog(partition, partition.log!);
-      for (const resolve of accepting ?? []) resolve();
+      for (const resolve of accepting ?? []) resolve(failure);
       if (this.#state !== 'repairing') return;
       if (partition.isOffline || !partition.log!.damage.needsCare) this.#damaged.delete(partition);
     }
@@ -131,15 +148,19 @@ export class ReplicaRepair {
     return damages.some(({ cutLosses }) => cutLosses.size > 0) ? COPYING_RETRY_MS : LATE_RETRY_MS;
   }
 
-  async #accept(partition: Partition, { damage, repair }: PartitionLog): Promise<void> {
+  async #accept(partition: Partition, log: PartitionLog): Promise<Failure | undefined> {
+    const { damage, repair } = log;
     for (const segment of new Set(damage.places.map(({ segment }) => segment)))
       await this.#repairSegment(partition, segment, { isLast: true });
     const offsets = [...damage.losses, ...damage.forks].map(offsetsText);
+    const failure = await acceptLostEnd(partition, log);
+    if (failure !== undefined) return failure;
     await repair.accept();
     this.#options.logger.warn('The operator has accepted the loss of records', {
       partition: partition.name,
       offsets,
     });
+    return undefined;
   }
 
   async #repairLog(partition: Partition, log: PartitionLog): Promise<void> {
@@ -181,7 +202,8 @@ export class ReplicaRepair {
     }
     for (const place of places()) {
       const waitedMs = this.#options.clock.monotonicMs() - place.foundMs;
-      if (waitedMs >= this.#options.settings().logDamageWaitMs) await this.#skip(partition, place);
+      if (waitedMs >= this.#options.settings().logDamageWaitMs && !this.#offered.has(place))
+        await this.#skip(partition, place);
     }
   }
 
@@ -195,10 +217,22 @@ export class ReplicaRepair {
     const { repair } = partition.log!;
     const fields = fieldsOf(partition, place);
     const answers = new Set<NoBatches>();
-    for (const source of new Set([...partition.isr, ...partition.replicas])) {
+    this.#offered.delete(place);
+    const tier = partition.config.remoteStorageEnable ? ([TIER] as const) : [];
+    for (const source of new Set([...partition.isr, ...partition.replicas, ...tier])) {
       if (source === nodeId) continue;
       const result = await this.#copyFrom(source, partition, place);
+      if (typeof result !== 'string' || result === 'no room') this.#offered.add(place);
       if (typeof result !== 'string') return result;
+      if (result === 'no room') {
+        if (!this.#cramped.has(place))
+          logger.error(
+            'Cannot repair damaged records, because they do not fit on the disk: make room, and the repair follows',
+            { ...fields, bytes: place.hole.endPosition - place.hole.position },
+          );
+        this.#cramped.add(place);
+        return undefined;
+      }
       if (result === 'repaired') {
         logger.warn('Repaired damaged records with those of another replica', { ...fields, source });
         return undefined;
@@ -246,24 +280,38 @@ export class ReplicaRepair {
     return !answers.has('damaged') || nowMs - sinceMs >= ALL_DAMAGED_MS;
   }
 
+  #fetcherOf(
+    id: NodeId | typeof TIER,
+    partition: Partition,
+    { hole }: DamagedPlace,
+  ): BatchFetcher | NoBatches {
+    const { cluster, peers } = this.#options;
+    if (this.#unreachable.has(id)) return 'unreachable';
+    if (id === TIER) return offset => fetchFromTier(partition.log!, offset);
+    const endpoint = cluster.endpoint(id);
+    if (endpoint === undefined || !cluster.isAlive(id)) return 'unreachable';
+    const followerEnd = partition.leadership?.follower(id)?.endOffset ?? -1n;
+    if (followerEnd >= 0n && followerEnd <= hole.offset) return 'lacks';
+    const peer = { peers, endpoint, isLeader: id === partition.leader, partition };
+    return (offset, dropsAborted) => fetchFromPeer({ ...peer, dropsAborted }, offset);
+  }
+
   async #copyFrom(
-    id: NodeId,
+    id: NodeId | typeof TIER,
     partition: Partition,
     place: DamagedPlace,
-  ): Promise<'repaired' | NoBatches | HoleBatches> {
-    const { cluster, peers } = this.#options;
+  ): Promise<'repaired' | 'no room' | NoBatches | HoleBatches> {
     const { config, repair } = partition.log!;
     const { compact } = config.cleanupPolicy;
-    const endpoint = cluster.endpoint(id);
-    if (endpoint === undefined || !cluster.isAlive(id) || this.#unreachable.has(id)) return 'unreachable';
-    const followerEnd = partition.leadership?.follower(id)?.endOffset ?? -1n;
-    if (followerEnd >= 0n && followerEnd <= place.hole.offset) return 'lacks';
-    const isLeader = id === partition.leader;
-    const source = { peers, endpoint, isLeader, partition, maxBytes: STEP_BYTES, dropsAborted: false };
+    const fetcher = this.#fetcherOf(id, partition, place);
+    if (typeof fetcher === 'string') return fetcher;
+    const source = { fetcher, partition, maxBytes: STEP_BYTES, dropsAborted: false };
     while (this.#state === 'repairing') {
       const { hole } = place;
-      const found = await peerBatches(source, hole);
+      const hasRoom = repair.hasRoomFor(place);
+      const found = await peerBatches(hasRoom ? source : { ...source, maxBytes: 1 }, hole);
       if (typeof found === 'string') return found;
+      if (!hasRoom) return 'no room';
       const end = found.batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, hole.position);
       const isComplete = found.nextOffset === undefined;
       if (isComplete && end === hole.endPosition)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { fillerOf, openFillerIn } from '../../../src/log/files/holes.ts';
 import type { PartitionLog } from '../../../src/log/partition_log.ts';
 import { Errors } from '../../../src/model/error_codes.ts';
 import { failed } from '../../../src/model/failure.ts';
@@ -109,7 +110,10 @@ test('lost batches are kept in a file and skipped, and stay known after a restar
   assert.deepEqual(shown(served.filter(batch => batch.recordCount === 2)), shown(batches.toSpliced(1, 2)));
   assert.ok(await world.run(log.repair.rewrite(place.segment, new Map())));
   assert.deepEqual(log.damage.places, []);
-  assert.deepEqual(bytesOf(await world.batches(log)), bytesOf(served));
+  const [open] = served.flatMap(({ buffer }) => openFillerIn(buffer) ?? []);
+  assert.deepEqual(open, { offset: 2n, endOffset: 6n });
+  const accepted = fillerOf({ ...open!, leaderEpoch: served[1]!.partitionLeaderEpoch });
+  assert.deepEqual(bytesOf(await world.batches(log)), bytesOf(served.with(1, accepted)));
 });
 
 test('a producer whose last batch is damaged goes on after the repair', async () => {

@@ -246,6 +246,64 @@ test('an inventory that is missing, damaged or outdated condemns no log', async 
   }
 });
 
+test("a copy of a running node whose inventory is older than a log's folder condemns nothing", async () => {
+  const { world, bases } = await stopped();
+  const before = await started(world, COMPACTED);
+  await world.time.advance(1_000);
+  const older = ['/data/.inventory', '/data/.inventory-generation'].map(
+    path => [path, world.text(path)] as const,
+  );
+  before.setHighWatermark(before.endOffset);
+  ok(before.incrementLogStartOffset(bases[1]!, 'DeleteRecords'));
+  await world.run(world.directories.runDatedTasks());
+  const batches = await world.batches(before);
+  world.kill();
+  for (const [path, text] of older) await world.write(path, text);
+  const log = await started(world, COMPACTED);
+  assert.deepEqual(
+    [shown(await world.batches(log)), log.damage.needsCare, reported(world)],
+    [shown(batches), false, []],
+  );
+});
+
+/** A stopped broker with two directories, and a log of several segments in the first. */
+async function stoppedWithTwo() {
+  const world = new DirectoriesWorld({ 'log.dirs': '/data,/other' });
+  const log = await started(world);
+  for (let index = 0; index < 18; index++) await write(world, log, batchOf('a', { valueBytes: 50 }));
+  const firstEnd = log.segments[0]!.endOffset;
+  await world.shutDown();
+  return { world, firstEnd };
+}
+
+for (const isWhole of [true, false]) {
+  test(`a folder that is moved by hand keeps its entry${isWhole ? '' : ', which shows a missing segment'}`, async () => {
+    const { world, firstEnd } = await stoppedWithTwo();
+    if (!isWhole) world.disk.remove(pathOf(0n, '.log'));
+    world.disk.rename(LOG_DIRECTORY, '/other/events-0');
+    const log = await started(world);
+    assert.deepEqual(
+      [holesOf(log), reported(world).length, log.endOffset],
+      isWhole ? [[], 0, 18n] : [[[0n, firstEnd]], 1, 18n],
+    );
+  });
+}
+
+test('the inventory of a directory that was away for one start still counts', async () => {
+  const { world, firstEnd } = await stoppedWithTwo();
+  world.registered = { incarnationId: TOPIC_ID, epoch: asBrokerEpoch(9n), directories: [OTHER_TOPIC_ID] };
+  world.disk.remove(pathOf(0n, '.log'));
+  assert.deepEqual(holesOf(await started(world)), [[0n, firstEnd]]);
+});
+
+test('a log is not moved to another directory while it reports a loss', async () => {
+  const { world } = await stoppedWithTwo();
+  world.disk.removeDirectory(LOG_DIRECTORY);
+  const log = await started(world);
+  const failure = await world.run(world.directories.moveLog('events', log.partition, '/other'));
+  assert.match(failure!.message, /offsets 0 to 17.*accept-loss -t events:0/);
+});
+
 test('a log to which another program has added records is neither reported nor read again', async () => {
   const { world, bases } = await stopped();
   const file = world.disk.open(pathOf(bases.at(-1)!, '.log'), 'write');
@@ -292,6 +350,61 @@ test('no crash during deletions, compactions and truncations looks like damage',
       );
     }
   }
+});
+
+test('a folder or a file that is removed at any moment fails no log directory', async () => {
+  const work = async ({ directories }: DirectoriesWorld, log: PartitionLog) => {
+    for (let count = 0; count < 8; count++) {
+      const batch = batchOf('b', { valueBytes: 50 });
+      log.appendAsLeader(batch, { leaderEpoch: asLeaderEpoch(5), origin: 'client' });
+      await log.awaitSynced();
+    }
+    log.setHighWatermark(log.endOffset);
+    log.incrementLogStartOffset(asOffset(7n), 'DeleteRecords');
+    await log.deleteOldSegments();
+    await directories.runDatedTasks();
+    await log.truncateTo(asOffset(24n));
+    await log.truncateFullyAndStartAt(asOffset(50n));
+  };
+  for (const isFolder of [true, false]) {
+    for (let operations = 0, left = -1; left < 0; operations++) {
+      const { world } = await stopped();
+      const log = await started(world, COMPACTED);
+      left = operations;
+      world.device.faults = ({ path }) => {
+        if (!path.startsWith(LOG_DIRECTORY) || left-- > 0) return undefined;
+        world.device.faults = undefined;
+        if (isFolder) world.disk.removeDirectory(LOG_DIRECTORY);
+        else if (path !== LOG_DIRECTORY) world.disk.remove(path);
+        return undefined;
+      };
+      await world.run(work(world, log));
+      await world.time.advance(11_000);
+      assert.deepEqual(
+        [world.failures.map(({ failure }) => failure.message), log.failure, log.endOffset],
+        [[], undefined, 50n],
+        `${isFolder ? 'the folder' : 'a file'} after ${operations} operations`,
+      );
+    }
+  }
+});
+
+test('a compaction whose output is removed keeps the old segments', async () => {
+  const { world } = await stopped();
+  const log = await started(world, COMPACTED);
+  log.setHighWatermark(log.endOffset);
+  world.device.faults = ({ kind, path }) => {
+    if (kind !== 'sync' || !path.endsWith('.log.cleaned')) return undefined;
+    world.device.faults = undefined;
+    world.disk.remove(path);
+    return undefined;
+  };
+  await world.run(world.directories.runDatedTasks());
+  await world.time.advance(11_000);
+  assert.deepEqual(
+    [world.device.faults, world.failures, holesOf(log), reported(world)],
+    [undefined, [], [], []],
+  );
 });
 
 test('a full disk takes the inventory away instead of stopping retention', async () => {

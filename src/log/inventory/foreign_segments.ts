@@ -1,0 +1,78 @@
+/*
+ * A segment's file says nothing about its partition, so the file of another one has valid batches at the expected
+ * offsets. The inventory tells them apart by the checksum of the first batch.
+ */
+
+import type { ListedLog, ListedSegment } from '../../messages/storage/inventory.ts';
+import { asOffset, type Offset } from '../../model/ids.ts';
+import type { Disk } from '../../model/ports.ts';
+import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
+import { openIfThere } from '../files/durable_file.ts';
+import { FileSuffix, FOREIGN_SUFFIX, segmentFileName } from '../files/file_names.ts';
+import { batchSizeAt, checksumAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
+import type { SegmentEnvironment } from '../segments/segment_environment.ts';
+
+/** A larger size in a header is taken for damage. */
+const MAX_FIRST_BATCH_BYTES = 100 * 1024 * 1024;
+
+export function firstChecksumOf({ firstChecksum }: ListedSegment): number | undefined {
+  return firstChecksum < 0n ? undefined : Number(firstChecksum);
+}
+
+/**
+ * A file is `foreign` if it begins with another intact batch, and `unknown` if it is missing or begins with damage.
+ * @throws {DiskError}
+ */
+export async function originOf(
+  disk: Disk,
+  path: string,
+  firstChecksum: number | undefined,
+): Promise<'own' | 'foreign' | 'unknown'> {
+  if (firstChecksum === undefined) return disk.exists(path) ? 'own' : 'unknown';
+  const file = openIfThere(disk, path);
+  if (file === undefined) return 'unknown';
+  try {
+    const header = await file.read(0, BATCH_OVERHEAD_BYTES);
+    if (header.length < BATCH_OVERHEAD_BYTES || !isPlausibleHeaderAt(header, 0)) return 'unknown';
+    if (checksumAt(header, 0) === firstChecksum) return 'own';
+    const sizeBytes = batchSizeAt(header, 0);
+    if (sizeBytes > Math.min(file.sizeBytes, MAX_FIRST_BATCH_BYTES)) return 'unknown';
+    const bytes = await file.read(0, sizeBytes);
+    return bytes.length === sizeBytes && new RecordBatch(bytes).isCrcValid() ? 'foreign' : 'unknown';
+  } finally {
+    file.close();
+  }
+}
+
+/** @throws {DiskError} */
+export function setAsideForeign({ disk, fileDamaged }: SegmentEnvironment, path: string): void {
+  fileDamaged(path, 'it does not belong to the log, and was renamed');
+  disk.rename(path, path + FOREIGN_SUFFIX);
+}
+
+interface Folder {
+  readonly disk: Disk;
+  readonly directory: string;
+  /** Whether the inventory names all segments. */
+  readonly isClean: boolean;
+  readonly sizes: () => ReadonlyMap<Offset, number>;
+}
+
+/** Whether a folder has none of a log's segments, but others. Usually only its last segment is read. @throws {DiskError} */
+export async function isForeignFolder(
+  { disk, directory, isClean, sizes }: Folder,
+  { segments }: ListedLog,
+): Promise<boolean> {
+  if (segments.length === 0) return false;
+  let hasForeign = false;
+  for (const segment of segments.toReversed()) {
+    const path = `${directory}/${segmentFileName(asOffset(segment.baseOffset), FileSuffix.log)}`;
+    const origin = await originOf(disk, path, firstChecksumOf(segment));
+    if (origin === 'own') return false;
+    hasForeign ||= origin === 'foreign';
+  }
+  const listed = new Set(segments.map(({ baseOffset }) => baseOffset));
+  const isUnexpected = (base: Offset) =>
+    !listed.has(base) && base > segments[0]!.baseOffset && (isClean || base < segments.at(-1)!.baseOffset);
+  return hasForeign || [...sizes()].some(([base, sizeBytes]) => sizeBytes > 0 && isUnexpected(base));
+}
