@@ -1,7 +1,7 @@
 import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { LeaderEpoch } from '../model/ids.ts';
-import { maxOffset, minOffset, type Offset, offsetAfter } from '../model/ids.ts';
+import { minOffset, type Offset, offsetAfter } from '../model/ids.ts';
 import { NO_TIMESTAMP } from '../records/record.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import {
@@ -10,6 +10,7 @@ import {
   checkLeaderBatches,
   splitForSegments,
 } from './append_checks.ts';
+import { abortMarker } from './damage/lost_markers.ts';
 import { fillerOf } from './files/holes.ts';
 import { MAX_RELATIVE_OFFSET } from './indexes/offset_index.ts';
 import type { LogConfig } from './log_config.ts';
@@ -118,13 +119,23 @@ export class LogAppender {
   }
 
   /**
-   * Fills the lost offsets after the log's end with batches without records. A consumer that had read them would miss new
-   * records there.
+   * Fills the lost offsets after the log's end with batches without records. Open transactions are aborted first, since
+   * their markers may be among the lost (`lost_markers.ts`).
    */
-  skipLostOffsets(leaderEpoch: LeaderEpoch): Failure | undefined {
+  skipLostOffsets(lostEnd: Offset, leaderEpoch: LeaderEpoch): Failure | undefined {
     const core = this.#core;
-    const lostEnd = core.damage.losses.map(({ endOffset }) => endOffset).reduce(maxOffset, core.endOffset);
-    if (lostEnd - core.endOffset > MAX_SKIPPED_OFFSETS) return undefined;
+    if (lostEnd <= core.endOffset || lostEnd - core.endOffset > MAX_SKIPPED_OFFSETS) return undefined;
+    for (const producer of [...core.producers.producers].filter(
+      each => each.transactionFirstOffset !== undefined,
+    )) {
+      const marker = abortMarker(producer, core.endOffset);
+      marker.partitionLeaderEpoch = leaderEpoch;
+      const appended = this.appendAsFollower(marker.buffer, { leaderEpoch });
+      if (failed(appended)) return appended;
+      core.environment.logger.error('Aborted a transaction whose end may be among lost records', {
+        producerId: producer.producerId,
+      });
+    }
     while (core.endOffset < lostEnd) {
       const offset = core.endOffset;
       const endOffset = minOffset(lostEnd, offsetAfter(offset, MAX_RELATIVE_OFFSET));

@@ -4,6 +4,8 @@ import type { Offset } from '../model/ids.ts';
 import { minOffset } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
 import { intactBatches } from '../records/intact_batches.ts';
+import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
+import { leadingFillers } from './files/holes.ts';
 import { isMissingFile } from './files/open_files.ts';
 import type { AbortedTransaction } from './indexes/transaction_index.ts';
 import type { LogCore } from './log_core.ts';
@@ -26,6 +28,32 @@ export class LogReads {
   }
 
   read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
+    const read = this.#read(startOffset, bounds);
+    return read instanceof Promise
+      ? read.then(found => this.#pastFillers(found, bounds))
+      : this.#pastFillers(read, bounds);
+  }
+
+  /** Adds the next batches to a read that has only fillers. kafkajs would fetch the same offset for ever. */
+  #pastFillers(first: LogRead | Failure, bounds: ReadBounds): LogRead | Failure | Promise<LogRead> {
+    const chunk = failed(first) || !first.hasMore ? undefined : first.chunks[0];
+    if (
+      failed(first) ||
+      chunk === undefined ||
+      leadingFillers(chunk).length * BATCH_OVERHEAD_BYTES < first.sizeBytes
+    )
+      return first;
+    const maxBytes = Math.max(0, bounds.maxBytes - first.sizeBytes);
+    return Promise.resolve(
+      this.read(first.nextOffset, { ...bounds, maxBytes, maxRangeBytes: undefined }),
+    ).then(next => {
+      if (failed(next) || next.sizeBytes === 0) return first;
+      const joined = Buffer.concat([chunk, ...next.chunks]);
+      return { ...next, chunks: [joined], sizeBytes: joined.length, isReusable: false };
+    });
+  }
+
+  #read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
     const core = this.#current();
     const { damage, tail, endOffset, logStartOffset, name } = core;
     const refused = this.#refusal();

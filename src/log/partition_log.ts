@@ -298,9 +298,9 @@ export class PartitionLog {
     return this.#appender.appendAsLeader(records, options);
   }
 
-  /** See {@link LogAppender.skipLostOffsets}. Only for a log without other replicas, which might have the records. */
-  skipLostOffsets(leaderEpoch: LeaderEpoch): Failure | undefined {
-    return this.#appender.skipLostOffsets(leaderEpoch);
+  /** See {@link LogAppender.skipLostOffsets}. */
+  skipLostOffsets(lostEnd: Offset, leaderEpoch: LeaderEpoch): Failure | undefined {
+    return this.#appender.skipLostOffsets(lostEnd, leaderEpoch);
   }
 
   /**

@@ -35,6 +35,7 @@ import { type LeaderMoment, PartitionLeadership } from './partition_leadership.t
 import { assertSuccession, type PartitionState } from './partition_state.ts';
 import { type ProduceOptions, ProduceQueue } from './produce_queue.ts';
 import { Refusal } from './refusal.ts';
+import { skipLostEnd } from './repair/lost_end.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 
 /** Notified when a partition may have more records. `progressed` must not throw. */
@@ -278,6 +279,7 @@ export class Partition {
     // Another broker may have led in an epoch that this one has skipped.
     if (epoch !== lastLedEpoch + 1) this.#tookOverMs = this.#environment.clock.monotonicMs();
     this.#log!.beginLeaderEpoch(epoch);
+    skipLostEnd(this, this.#log!);
     this.#leadership = new PartitionLeadership(this.#state!, this.#moment(), this.#environment, before);
     this.#settleMinIsr();
     this.#advanceHighWatermark();
@@ -456,9 +458,6 @@ export class Partition {
     const { admission } = this.#environment;
     const log = admission.admit(this, { origin, requiredAcks, batch, transaction });
     if (failed(log)) return log;
-    const hasLostAlone = origin === 'client' && log.damage.losses.length > 0 && this.replicas.length === 1;
-    const unskipped = hasLostAlone ? log.skipLostOffsets(this.leaderEpoch) : undefined;
-    if (unskipped !== undefined) return unskipped;
     const appended = log.appendAsLeader(batch.buffer, {
       leaderEpoch: this.leaderEpoch,
       budget,
@@ -608,7 +607,9 @@ export class Partition {
     const hasNews = follower.endOffset !== report.fetchOffset;
     const moment = this.#moment();
     this.#log!.expiry.noteCopy(id, report.fetchOffset, moment.nowMs);
-    leadership.fetched(follower, report, moment);
+    // A report without an epoch says nothing about the disk of a process that registers later.
+    const isUndated = report.brokerEpoch < 0n && registered !== undefined;
+    leadership.fetched(follower, isUndated ? { ...report, brokerEpoch: registered } : report, moment);
     this.#settleDeletions();
     if (leadership.isIncomplete) this.#proposeIsr(leadership.expand(moment));
     if (hasNews) this.#advanceHighWatermark(moment);

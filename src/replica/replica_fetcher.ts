@@ -1,4 +1,4 @@
-import { openFillerIn } from '../log/files/holes.ts';
+import { closeGapsIn, openGapsIn } from '../log/files/holes.ts';
 import { Fetch, type FetchResponse } from '../messages/01_fetch.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../messages/02_list_offsets.ts';
 import type { BufferPool } from '../model/buffer_pool.ts';
@@ -64,6 +64,8 @@ const INTERRUPT_PAUSE_MS = 100;
 const PROBE_MS = 100;
 /** Pause before the first retry. It doubles with each one, up to `replica.fetch.backoff.ms`. */
 const FIRST_RETRY_MS = 10;
+/** The time between two looks at whether the broker is registered. */
+const UNREGISTERED_MS = 20;
 
 /**
  * Fetches all partitions that this broker follows from one leader, with one request at a time. A fetch tells the leader
@@ -267,6 +269,8 @@ export class ReplicaFetcher {
     while (!this.#isClosed) {
       this.#reviewThrottled();
       if (this.#readyCount === 0) await this.#pause(this.#throttled.size > 0 ? THROTTLED_WAIT_MS : undefined);
+      // Without a broker epoch, the leader would credit this log's end to another process of this broker.
+      else if (this.#options.brokerEpoch() < 0n) await this.#pause(UNREGISTERED_MS, { isFixed: true });
       else if (!(await this.#fetch())) await this.#pause(this.#retryMs(this.#failures++), { isFixed: true });
       else if (this.#busyCount > 0 && !this.#isClosed) await this.#settle();
     }
@@ -455,6 +459,8 @@ export class ReplicaFetcher {
     const records = data.records?.[0] ?? NO_RECORDS;
     if (records.length > 0 && this.#handleExpired(followed, data)) return;
     if (records.length > 0) this.#uncache(followed);
+    const gaps = openGapsIn(records);
+    if (gaps.length > 0) closeGapsIn(records);
     const appended = partition.appendFetched(followed.role, {
       records,
       isLent: this.#options.buffers?.owns(records) === true,
@@ -467,8 +473,7 @@ export class ReplicaFetcher {
     }
     followed.errors = 0;
     followed.offsetSearches = 0;
-    const gap = openFillerIn(records);
-    if (gap !== undefined) void log.repair.report(gap);
+    for (const gap of gaps) void log.repair.report(gap);
     if (log.damage.cutLosses.size > 0)
       void followed.forgetCopiedLosses({
         isLevel: records.length === 0 && log.endOffset >= data.highWatermark,

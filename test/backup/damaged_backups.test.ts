@@ -3,8 +3,9 @@ import { test } from 'node:test';
 import { manifestKey, PACKS } from '../../src/backup/format/backup_store.ts';
 import { encodeFrame } from '../../src/backup/format/frames.ts';
 import { loadRestorePoint } from '../../src/backup/read/restore_point.ts';
+import { acceptLoss, listLosses } from '../../src/client/admin/losses.ts';
 import { ManifestHeader } from '../../src/messages/backup/backup_manifest.ts';
-import { numbered } from '../trash/trash_world.ts';
+import { numbered, ok } from '../trash/trash_world.ts';
 import { BACKUP_URL, BackupWorld } from './backup_world.ts';
 
 const urlOf = (sequence: number) => `${BACKUP_URL}/${manifestKey(sequence)}`;
@@ -85,4 +86,19 @@ test('a failed copy leaves no packs, and a store without room for them still exp
   const broker = { type: 'broker', name: '' } as const;
   await world.set(broker, 'backup.retention.ms', '1000');
   await world.until(() => ![...objects.keys()].some(url => url.includes(PACKS)));
+});
+
+test('a backup does not copy the gap of damaged records before their loss is accepted', async () => {
+  const world = await BackupWorld.start(1);
+  await world.create('orders');
+  await world.write('orders', 0, 40);
+  await world.time.run(world.machine(1).stop());
+  world.store.objects.clear();
+  world.files(1).remove(`/data/orders-0/${'14'.padStart(20, '0')}.log`);
+  await world.start();
+  await world.time.advance(30_000);
+  assert.deepEqual(world.status.points, []);
+  for (const loss of ok(await world.use(listLosses))) ok(await world.use(client => acceptLoss(client, loss)));
+  await world.saved(120_000);
+  assert.deepEqual(await world.savedRecords('orders'), [...numbered(0, 14), ...numbered(28, 40)]);
 });

@@ -74,9 +74,10 @@ async function served(world: ClusterWorld, log: PartitionLog): Promise<number[]>
     const bounds = { maxBytes: 1, upTo: log.endOffset, minOneBatch: true };
     const read = await world.time.run(Promise.resolve(log.read(offset, bounds)));
     if (failed(read)) break;
-    const batch = splitBatches(read.chunks[0]!).batches[0]!;
-    assert.ok(batch.isCrcValid());
-    if (batch.recordCount > 0) offsets.push(Number(batch.baseOffset));
+    for (const batch of splitBatches(read.chunks[0]!).batches) {
+      assert.ok(batch.isCrcValid());
+      if (batch.recordCount > 0) offsets.push(Number(batch.baseOffset));
+    }
     offset = read.nextOffset;
   }
   return offsets;

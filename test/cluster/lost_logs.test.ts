@@ -214,6 +214,30 @@ test('the only replica takes no writes without its folder, also after restarts, 
   assert.deepEqual([await world.read('orders'), await lossesIn(world)], [numbered(10, 11), []]);
 });
 
+test('a partition whose replicas have all lost their logs goes on after the lost offsets', async () => {
+  const world = await stopped();
+  for (const id of [2, 3, 4]) diskOf(world, id).removeDirectory(FOLDER);
+  await start(world, 2, 3, 4);
+  await world.time.advance(10_000);
+  await acceptAll(world);
+  await world.write('orders', 40, 42);
+  await world.until(() => stateOf(world).isr.length === 3);
+  assert.deepEqual([await world.read('orders'), await lossesIn(world)], [numbered(40, 42), []]);
+});
+
+test('to remove the file of a loss accepts it as the command does', async () => {
+  const world = await TrashWorld.start(1);
+  await world.create('orders');
+  await world.write('orders', 0, 10);
+  await stop(world, 1);
+  const disk = diskOf(world, 1);
+  disk.removeDirectory(FOLDER);
+  await start(world, 1);
+  disk.remove(`${FOLDER}/${disk.list(FOLDER).find(name => name.endsWith('.lost'))}`);
+  await world.write('orders', 10, 11);
+  assert.deepEqual([await world.read('orders'), await lossesIn(world)], [numbered(10, 11), []]);
+});
+
 test('the only replica does not give out the offsets of its lost last records again', async () => {
   const world = await TrashWorld.start(1);
   await world.create('orders');
@@ -223,11 +247,38 @@ test('the only replica does not give out the offsets of its lost last records ag
     .open(firstSegment(FOLDER), 'write')
     .truncate(5 * 69);
   await start(world, 1);
+  assert.equal(partitionOf(world, 1).log!.endOffset, 10n);
   await world.write('orders', 10, 12);
   await stop(world, 1);
   await start(world, 1);
   assert.deepEqual(await world.read('orders'), [...numbered(0, 5), ...numbered(10, 12)]);
   assert.deepEqual(await lossesIn(world), ['1: offsets 5 to 9']);
+});
+
+test('the only replica does not commit aborted records whose marker it has lost', async () => {
+  const world = await TrashWorld.start(1);
+  await world.create('orders');
+  await world.transact('orders', 'abort');
+  await stop(world, 1);
+  const file = diskOf(world, 1).open(firstSegment(FOLDER), 'write');
+  file.truncate(file.sizeBytes - 78);
+  await start(world, 1);
+  await world.transact('orders', 'commit', 'abort');
+  assert.deepEqual(await world.read('orders'), ['3=commit', '4=commit']);
+});
+
+test('a topic with a thousand segments goes to the trash and returns', async () => {
+  const world = await TrashWorld.start(1);
+  await world.create('orders');
+  const { log } = partitionOf(world, 1);
+  for (let at = 0; at < 1_000; at++) {
+    ok(partitionOf(world, 1).append(new RecordBatch(batchOf('a')), { requiredAcks: 1, origin: 'client' }));
+    log!.roll();
+    await world.time.advance(10);
+  }
+  await world.delete('orders');
+  ok(await world.restore('orders'));
+  assert.deepEqual([(await world.read('orders')).length, world.machine(1).failures], [1_000, []]);
 });
 
 test('a follower that has copied a gap reports it after its leader is repaired, until it is copied again', async () => {
@@ -397,6 +448,11 @@ for (const [what, misplace] of Object.entries(MISPLACEMENTS)) {
           ok(await producer.send({ topic: 'orders', partition: asPartitionIndex(1), key: null, value }));
         }
       });
+      await stop(world, 4, 3, 2);
+      // A new inventory has to learn the checksums from the files.
+      diskOf(world, 2).remove('/data/.inventory');
+      await start(world, 2, 3, 4);
+      await world.time.advance(15_000);
       await stop(world, 4, 3, 2);
       if (isRunning) await start(world, 2, 3, 4);
       misplace(diskOf(world, 2));

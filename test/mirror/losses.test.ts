@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { alterConfigs } from '../../src/client/admin/configs.ts';
+import { acceptLoss, listLosses } from '../../src/client/admin/losses.ts';
 import { deleteRecords } from '../../src/client/admin/records.ts';
 import { addPartitions, deleteTopics } from '../../src/client/admin/topics.ts';
 import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { InitProducerId } from '../../src/messages/22_init_producer_id.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
+import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { first, ok, SOURCE, TARGET, TwoClusters } from './two_clusters.ts';
 
 /* Ways in which a mirror could lose records without saying so. */
@@ -178,4 +180,22 @@ test('a record from the future does not hide the lag from a new leader', async (
   await both.world.start();
   await both.sync();
   assert.ok((await both.status()).lagSeconds! >= 37);
+});
+
+test("a mirror waits at the gap of its source's damaged records until their loss is accepted", async () => {
+  const both = await TwoClusters.start();
+  await both.createTopic('damaged', { 'internal.segment.bytes': '1024' });
+  for (let count = 0; count < 30; count++) ok(await both.write('damaged', 1));
+  const source = both.world.machine(SOURCE);
+  await both.run(source.stop());
+  source.disk.mount(new SimulatedClock(both.world.time)).remove(`/data/damaged-0/${'0'.repeat(20)}.log`);
+  await both.run(source.start());
+  await both.mirror();
+  const copiedEnd = () =>
+    ok(both.world.machine(TARGET).services!.replicas.partition('damaged', asPartitionIndex(0))).log!
+      .endOffset;
+  assert.deepEqual([(await both.states())['damaged'], copiedEnd()], ['interrupted', 0n]);
+  for (const loss of ok(await both.run(listLosses(both.source))))
+    ok(await both.run(acceptLoss(both.source, loss)));
+  await both.world.until(() => copiedEnd() === 30n);
 });

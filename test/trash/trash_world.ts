@@ -68,10 +68,14 @@ export class TrashWorld extends ClusterWorld {
   }
 
   /** Writes a transaction of two records, whose value is its end. */
-  async transact(topic: string, end: 'commit' | 'abort' | 'open'): Promise<void> {
+  async transact(
+    topic: string,
+    end: 'commit' | 'abort' | 'open',
+    transactionalId: string = end,
+  ): Promise<void> {
     await this.use(async client => {
       const producer = new TransactionalProducer(client, {
-        transactionalId: end,
+        transactionalId,
         timeoutMs: 600_000,
         protocol: 2,
         producer: { lingerMs: 0 },

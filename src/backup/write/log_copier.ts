@@ -1,3 +1,4 @@
+import { offsetsText, openGapsIn } from '../../log/files/holes.ts';
 import type { ChainCopy, ChainOrder } from '../../messages/backup/backup_calls.ts';
 import type { ChainState, Extent } from '../../messages/backup/backup_manifest.ts';
 import { type Failure, failed } from '../../model/failure.ts';
@@ -193,6 +194,11 @@ export class LogCopier {
     const read = await cut.log.readDeleted(offset, { maxBytes, upTo: cut.endOffset, minOneBatch: true });
     if (failed(read)) return read;
     if (read.sizeBytes === 0 && read.hasMore) return obstacle(`offset ${offset} can't be read yet`);
+    const [gap] = read.chunks.flatMap(openGapsIn);
+    if (gap !== undefined)
+      return obstacle(
+        `${offsetsText(gap)} are damaged: start the other replicas, or run odradek cluster accept-loss`,
+      );
     const batches = this.#interruption(cut) ?? intactBatches(read.chunks);
     return failed(batches) ? batches : { chunks: read.chunks, last: batches.at(-1) };
   }

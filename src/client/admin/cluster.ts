@@ -134,7 +134,12 @@ export async function moveReplicasToLogDir(
   return response.results.flatMap(({ partitions: answers, topicName }) =>
     answers.map(({ errorCode, partitionIndex }) => {
       const name = partitionKey({ topic: topicName, partition: asPartitionIndex(partitionIndex) });
-      return { name, failure: answeredFailure(errorCode, undefined, `Cannot move ${name} to ${path}`) };
+      // The protocol has no field for the broker's reason.
+      const causes =
+        errorCode === Errors.KAFKA_STORAGE_ERROR
+          ? 'a directory is offline or has no room, or the log reports lost records. Run odradek cluster health'
+          : undefined;
+      return { name, failure: answeredFailure(errorCode, causes, `Cannot move ${name} to ${path}`) };
     }),
   );
 }

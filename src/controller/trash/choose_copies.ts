@@ -24,7 +24,7 @@ const NO_COPY: Choice = { best: [], problem: 'no copy is left' };
 export function chooseLog({ inSync }: TrashPartition, copies: readonly HeldCopy[]): Choice {
   const best = bestOf(copies, copy => [...rankOf(copy, copies), Number(copy.isWhole), copy.openTransactions]);
   if (best.length === 0) return NO_COPY;
-  const { endOffset } = best[0]!;
+  const { endOffset, startOffset } = best[0]!;
   if (copies.some(({ highWatermark }) => highWatermark > endOffset)) {
     return { best, problem: `records from offset ${endOffset} on are missing` };
   }
@@ -33,7 +33,7 @@ export function chooseLog({ inSync }: TrashPartition, copies: readonly HeldCopy[
     best,
     problem: isComplete
       ? ''
-      : `no intact in-sync copy is left, so records from offset ${endOffset} on may be missing`,
+      : `no intact in-sync copy is left, so records ${startOffset > 0n ? `before offset ${startOffset} and ` : ''}from offset ${endOffset} on may be missing`,
   };
 }
 

@@ -100,6 +100,8 @@ export class LogCompaction {
     if (start === undefined || end > this.#log.lastStableOffset || !isBoundary) {
       return this.#stopped('the log was truncated or moved');
     }
+    await this.#log.reviewFiles();
+    if (this.#log.damage.foundCount > this.#damageCount) return this.#stopped('it is damaged');
     const aborted = await this.#log.abortedTransactions(start, end);
     if (failed(aborted)) return this.#interruption() ?? aborted;
     const latest = await this.#readLatest({ firstDirty, end, aborted });

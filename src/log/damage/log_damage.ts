@@ -76,6 +76,8 @@ export class LogDamage {
   forks: readonly Loss[];
   /** The losses that reached past the end of the log when it was opened. A follower gets these records again by replication. */
   readonly cutLosses: Set<Loss>;
+  /** The offsets to skip if the log is elected as it is, after its loss was accepted. */
+  acceptedEnd: Loss | undefined;
   /** The number of places that were found since the log was opened. */
   foundCount = 0;
   /** Called when damage is found. */

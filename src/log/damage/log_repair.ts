@@ -30,6 +30,14 @@ export class LogRepair {
     this.#core = core;
   }
 
+  /** Whether the operator has removed the file of a loss that reaches past the end of the log. */
+  get isLostEndAccepted(): boolean {
+    const { damage, directory, endOffset, environment } = this.#core;
+    return damage.losses.some(
+      loss => loss.endOffset > endOffset && !environment.disk.exists(lossPath(directory, loss)),
+    );
+  }
+
   /** Completes earlier repairs, stores which segments are damaged, and forgets the losses whose files the operator has removed. */
   async updateFiles(): Promise<void> {
     const { damage, directory, environment } = this.#core;

@@ -80,7 +80,7 @@ async function producersInDoubt(core: LogCore, { hole, segment }: DamagedPlace):
   return named.length > 0 ? named : open;
 }
 
-function abortMarker(producer: ProducerEntry, offset: Offset): RecordBatch {
+export function abortMarker(producer: ProducerEntry, offset: Offset): RecordBatch {
   const { producerId, epoch, coordinatorEpoch, lastTimestamp } = producer;
   const batch = buildControlBatch([{ type: 'ABORT', coordinatorEpoch: Math.max(0, coordinatorEpoch) }], {
     timestamp: lastTimestamp,

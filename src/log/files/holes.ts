@@ -33,7 +33,7 @@ const OPEN_SEQUENCE = -2;
 
 /**
  * A batch without records, timestamps or producer that takes readers to the end of a hole.
- * @param isOpen whether nobody has accepted the loss yet, so that a follower has to report it too
+ * @param isOpen whether nobody has accepted the loss yet, so that followers report it, and backups and mirrors wait
  */
 export function fillerOf(
   { offset, endOffset, leaderEpoch }: Pick<Hole, 'offset' | 'endOffset' | 'leaderEpoch'>,
@@ -48,12 +48,31 @@ export function fillerOf(
   return batch;
 }
 
-/** The offsets of an open filler. It is always the only batch of its read. */
-export function openFillerIn(records: Buffer): Pick<Hole, 'offset' | 'endOffset'> | undefined {
-  if (records.length !== BATCH_OVERHEAD_BYTES) return undefined;
-  const batch = new RecordBatch(records);
-  const isOpen = isFiller(batch) && batch.baseSequence === OPEN_SEQUENCE;
-  return isOpen ? { offset: batch.baseOffset, endOffset: batch.nextOffset } : undefined;
+/** The fillers with which some batches begin. A read never has an open one after records. */
+export function leadingFillers(records: Buffer): RecordBatch[] {
+  const fillers: RecordBatch[] = [];
+  for (let at = 0; at + BATCH_OVERHEAD_BYTES <= records.length; at += BATCH_OVERHEAD_BYTES) {
+    if (records.readInt32BE(at + LENGTH_POSITION) !== BATCH_OVERHEAD_BYTES - LOG_OVERHEAD_BYTES) break;
+    const batch = new RecordBatch(records.subarray(at, at + BATCH_OVERHEAD_BYTES));
+    if (!isFiller(batch)) break;
+    fillers.push(batch);
+  }
+  return fillers;
+}
+
+/** The offsets of the open fillers with which some batches begin. */
+export function openGapsIn(records: Buffer): Pick<Hole, 'offset' | 'endOffset'>[] {
+  return leadingFillers(records)
+    .filter(({ baseSequence }) => baseSequence === OPEN_SEQUENCE)
+    .map(({ baseOffset, nextOffset }) => ({ offset: baseOffset, endOffset: nextOffset }));
+}
+
+/** Makes open fillers ordinary ones, in place. A stored one would stay open after the loss is accepted. */
+export function closeGapsIn(records: Buffer): void {
+  for (const batch of leadingFillers(records)) {
+    batch.buffer.writeInt32BE(-1, SEQUENCE_POSITION);
+    batch.setTimestamp(-1n, 0);
+  }
 }
 
 export function isFiller({ recordCount, producerId, maxTimestamp }: RecordBatch): boolean {

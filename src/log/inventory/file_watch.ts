@@ -10,7 +10,7 @@ import { writePartitionMetadata } from '../files/partition_metadata.ts';
 import type { DamagedIndex } from '../indexes/damaged_index.ts';
 import type { LogCore, WatchedFiles } from '../log_core.ts';
 import type { Segment } from '../segments/segment.ts';
-import { originOf, setAsideForeign } from './foreign_segments.ts';
+import { readFirstChecksum, setAsideForeign } from './foreign_segments.ts';
 import { resize, segmentSizes, setAsideIfOutdated, sizeProblem } from './restore_segments.ts';
 
 /**
@@ -95,9 +95,21 @@ export class FileWatch implements WatchedFiles {
     if (!segment.isRecognized || segment.hasOtherSize) await this.review();
   }
 
+  /** A segment that the inventory has never listed gets its checksum here. */
   async #compareFirstBatch(segment: Segment): Promise<void> {
-    const origin = await originOf(this.#core.environment.disk, segment.file.path, segment.firstChecksum);
-    segment.isRecognized = origin !== 'foreign';
+    const core = this.#core;
+    const { truncationCount } = core;
+    const found = await readFirstChecksum(core.environment.disk, segment.file.path, segment.firstChecksum);
+    if (
+      found !== undefined &&
+      segment.firstChecksum === undefined &&
+      core.truncationCount === truncationCount &&
+      !segment.hasOtherSize
+    ) {
+      segment.firstChecksum = found;
+      core.listing.changed();
+    }
+    segment.isRecognized = found === undefined || found === (segment.firstChecksum ?? found);
   }
 
   /** Compares the names and sizes of the files with what the log has written. A disk error fails the log. */
@@ -114,9 +126,13 @@ export class FileWatch implements WatchedFiles {
       await core.exclusively(() => this.#restoreFiles());
       for (const segment of this.#unsearched ?? []) {
         // A truncation interrupts the search.
-        while (!segment.isInspected && !segment.isDeleted && this.#isActive) {
-          await core.exclusively(async () => {});
+        while (
+          !segment.isInspected &&
+          core.segments.floor(segment.baseOffset) === segment &&
+          this.#isActive
+        ) {
           await core.damage.inspect(segment);
+          await core.exclusively(async () => {});
         }
         this.#unsearched!.delete(segment);
       }

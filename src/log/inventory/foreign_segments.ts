@@ -15,33 +15,41 @@ import type { SegmentEnvironment } from '../segments/segment_environment.ts';
 /** A larger size in a header is taken for damage. */
 const MAX_FIRST_BATCH_BYTES = 100 * 1024 * 1024;
 
-export function firstChecksumOf({ firstChecksum }: ListedSegment): number | undefined {
-  return firstChecksum < 0n ? undefined : Number(firstChecksum);
-}
-
 /**
- * A file is `foreign` if it begins with another intact batch, and `unknown` if it is missing or begins with damage.
+ * The checksum of a file's first batch. Undefined if the file is missing, or begins with damage.
+ * @param expected a checksum that needs no verification
  * @throws {DiskError}
  */
-export async function originOf(
+export async function readFirstChecksum(
   disk: Disk,
   path: string,
-  firstChecksum: number | undefined,
-): Promise<'own' | 'foreign' | 'unknown'> {
-  if (firstChecksum === undefined) return disk.exists(path) ? 'own' : 'unknown';
+  expected: number | undefined,
+): Promise<number | undefined> {
   const file = openIfThere(disk, path);
-  if (file === undefined) return 'unknown';
+  if (file === undefined) return undefined;
   try {
     const header = await file.read(0, BATCH_OVERHEAD_BYTES);
-    if (header.length < BATCH_OVERHEAD_BYTES || !isPlausibleHeaderAt(header, 0)) return 'unknown';
-    if (checksumAt(header, 0) === firstChecksum) return 'own';
+    if (header.length < BATCH_OVERHEAD_BYTES || !isPlausibleHeaderAt(header, 0)) return undefined;
+    const checksum = checksumAt(header, 0);
+    if (checksum === expected) return checksum;
     const sizeBytes = batchSizeAt(header, 0);
-    if (sizeBytes > Math.min(file.sizeBytes, MAX_FIRST_BATCH_BYTES)) return 'unknown';
+    if (sizeBytes > Math.min(file.sizeBytes, MAX_FIRST_BATCH_BYTES)) return undefined;
     const bytes = await file.read(0, sizeBytes);
-    return bytes.length === sizeBytes && new RecordBatch(bytes).isCrcValid() ? 'foreign' : 'unknown';
+    return bytes.length === sizeBytes && new RecordBatch(bytes).isCrcValid() ? checksum : undefined;
   } finally {
     file.close();
   }
+}
+
+/** A file is `foreign` if it begins with another intact batch than its entry says. @throws {DiskError} */
+export async function originOf(
+  disk: Disk,
+  path: string,
+  { firstChecksum }: ListedSegment,
+): Promise<'own' | 'foreign' | 'unknown'> {
+  if (firstChecksum < 0n) return disk.exists(path) ? 'own' : 'unknown';
+  const found = await readFirstChecksum(disk, path, Number(firstChecksum));
+  return found === undefined ? 'unknown' : found === Number(firstChecksum) ? 'own' : 'foreign';
 }
 
 /** @throws {DiskError} */
@@ -67,7 +75,7 @@ export async function isForeignFolder(
   let hasForeign = false;
   for (const segment of segments.toReversed()) {
     const path = `${directory}/${segmentFileName(asOffset(segment.baseOffset), FileSuffix.log)}`;
-    const origin = await originOf(disk, path, firstChecksumOf(segment));
+    const origin = await originOf(disk, path, segment);
     if (origin === 'own') return false;
     hasForeign ||= origin === 'foreign';
   }

@@ -14,7 +14,7 @@ import { FileState, FileSuffix, parseSegmentFileName, segmentFileName } from '..
 import { LogFile } from '../files/open_files.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
-import { firstChecksumOf, originOf, setAsideForeign } from './foreign_segments.ts';
+import { originOf, setAsideForeign } from './foreign_segments.ts';
 import { MAY_HAVE_GROWN } from './log_listing.ts';
 
 interface RestoredSegments {
@@ -62,8 +62,7 @@ export async function restoreSegments(
   for (const segment of segments) {
     const base = asOffset(segment.baseOffset);
     const hasOtherSize = found.has(base) && found.get(base) !== Number(segment.sizeBytes);
-    if (hasOtherSize && (await originOf(disk, pathOf(base), firstChecksumOf(segment))) === 'foreign')
-      foreign.push(base);
+    if (hasOtherSize && (await originOf(disk, pathOf(base), segment)) === 'foreign') foreign.push(base);
   }
   const sizes = new Map(found);
   for (const base of foreign) {

@@ -16,7 +16,6 @@ import {
   segmentFileName,
 } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
-import { firstChecksumOf } from '../inventory/foreign_segments.ts';
 import { MAY_HAVE_GROWN, UNCONFIRMED_TIMESTAMP } from '../inventory/log_listing.ts';
 import { removePlaceholder, restoreSegments, segmentSizes } from '../inventory/restore_segments.ts';
 import { LEADER_EPOCH_FORMAT, LeaderEpochs } from '../leader_epochs.ts';
@@ -287,8 +286,9 @@ async function findFiles(environment: SegmentEnvironment, options: LoadOptions):
       createdMs,
     });
     const entry = listed.get(baseOffset);
-    segment.firstChecksum = entry && sizeBytes > 0 ? firstChecksumOf(entry) : undefined;
-    segment.isRecognized = segment.firstChecksum === undefined;
+    if (entry !== undefined && entry.firstChecksum >= 0n && sizeBytes > 0)
+      segment.firstChecksum = Number(entry.firstChecksum);
+    segment.isRecognized = sizeBytes === 0;
     const isComplete = entry !== undefined && (entry.endOffset !== MAY_HAVE_GROWN || options.isClean);
     if (
       isComplete &&

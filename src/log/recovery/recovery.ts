@@ -299,7 +299,6 @@ export class Recovery {
         epochs.assign(partitionLeaderEpoch, isFirst ? segment.baseOffset : baseOffset);
       }
       const hole = holes.get(position);
-      if (position === 0 && verify && hole === undefined) segment.firstChecksum ??= batch.crc;
       if (hole)
         for (const entry of synced.epochsIn(hole)) epochs.assign(entry.leaderEpoch, entry.startOffset);
       applyToProducers(batch, this.#producers, transaction => indexes.addTransaction(transaction));

@@ -37,7 +37,7 @@ export class SegmentReplacement {
       const isGone = (segment: Segment) => segment.isDeleted || !core.segments.all.includes(segment);
       const isStale = core.truncationCount !== truncations || old.some(isGone);
       // Records from another file than the segment's own must not stay.
-      const isForeign = !isStale && old.some(segment => segment.hasOtherSize || !segment.isRecognized);
+      const isForeign = !isStale && old.some(segment => segment.hasOtherSize);
       if (isForeign) void core.fileWatch.review();
       const abandon = () => {
         for (const segment of cleaned) segment.remove();

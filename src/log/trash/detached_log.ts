@@ -8,13 +8,14 @@ import {
   type ProducerEpoch,
   type ProducerId,
 } from '../../model/ids.ts';
-import { decodeChecked } from '../../records/checked_message.ts';
+import { decodeVersioned } from '../../protocol/stored.ts';
 import { buildControlBatch } from '../../records/control_records.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import { topicSettings } from '../../settings/topic_settings.ts';
 import type { LogServices } from '../log_types.ts';
 import { PartitionLog } from '../partition_log.ts';
 import { TailCache } from '../segments/tail_cache.ts';
+import { NOT_LISTED } from './trash_folder.ts';
 
 /** A log in the trash is never truncated, and its errors don't take the directory offline. */
 const NO_OWNER = { diskFailed: () => {}, lowerRecoveryPoint: async () => {} };
@@ -29,13 +30,16 @@ export function openDetachedLog(
   directory: string,
   {
     index,
-    listed = '',
+    listed = NOT_LISTED,
     recoveryPoint,
     startOffset,
-  }: Pick<TrashManifest, 'index' | 'recoveryPoint' | 'startOffset'> & { readonly listed?: string },
+  }: Pick<TrashManifest, 'index' | 'recoveryPoint' | 'startOffset'> & {
+    readonly listed?: TrashManifest['listed'];
+  },
 ): Promise<PartitionLog | Failure> {
   const { current } = services.settings;
-  const entry = decodeChecked(ListedLog, listed);
+  const decoded = listed.length === 0 ? undefined : decodeVersioned(ListedLog, Buffer.from(listed));
+  const entry = failed(decoded) ? undefined : decoded?.value;
   return PartitionLog.open(
     { ...services, tailCache: new TailCache(0) },
     {

@@ -19,6 +19,7 @@ import type { LogTrash } from './log_trash.ts';
 import {
   type BatchFile,
   HOLD_MARK,
+  NOT_LISTED,
   removeTrashMarks,
   segmentFiles,
   type TrashFolder,
@@ -123,7 +124,7 @@ export class LogRestore {
       recoveryPoint: closed,
       segmentCount,
       isWhole,
-      listed: '',
+      listed: NOT_LISTED,
       sizeBytes: BigInt(log.sizeBytes),
     };
     await writeManifest(disk, path, folder.manifest);

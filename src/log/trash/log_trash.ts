@@ -5,7 +5,7 @@ import { Failure, failed } from '../../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../../model/ids.ts';
 import { DiskError } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
-import { encodeChecked } from '../../records/checked_message.ts';
+import { encodeVersioned } from '../../protocol/stored.ts';
 import type { DirectoryRemoval } from '../directories/directory_removal.ts';
 import type { KeyedTasks } from '../directories/keyed_tasks.ts';
 import { storedOffsetsOf } from '../directories/listed_folder.ts';
@@ -17,7 +17,14 @@ import type { PartitionLog } from '../partition_log.ts';
 import { TaskSlots } from '../task_slots.ts';
 import { BranchFolder } from './branch_folder.ts';
 import type { TrashServices } from './detached_log.ts';
-import { cutFileName, removeTrashMarks, segmentFiles, TrashFolder, writeManifest } from './trash_folder.ts';
+import {
+  cutFileName,
+  NOT_LISTED,
+  removeTrashMarks,
+  segmentFiles,
+  TrashFolder,
+  writeManifest,
+} from './trash_folder.ts';
 import type { DiskStanding, TrashPolicy } from './trash_policy.ts';
 
 interface LogTrashOptions {
@@ -41,7 +48,7 @@ const EMPTY = {
   recoveryPoint: 0n,
   segmentCount: 0,
   isWhole: false,
-  listed: '',
+  listed: NOT_LISTED,
 } as const;
 
 const keyOf = ({ topicId, index }: Pick<TrashManifest, 'topicId' | 'index'>): string => `${topicId}:${index}`;
@@ -238,7 +245,7 @@ export class LogTrash {
         topicId,
         index: parsePartitionDirectory(name)!.index,
         isLog: true,
-        listed: listed === undefined ? '' : encodeChecked(ListedLog, listed),
+        listed: listed === undefined ? NOT_LISTED : encodeVersioned(ListedLog, 0, listed),
         createdMs: BigInt(clock.nowMs()),
         sizeBytes: BigInt(files.reduce((sum, file) => sum + file.sizeBytes, 0)),
         segmentCount: files.filter(file => file.baseOffset < state.endOffset).length,

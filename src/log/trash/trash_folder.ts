@@ -26,6 +26,9 @@ export interface BatchFile {
   readonly sizeBytes: number;
 }
 
+/** The `listed` field of a manifest without an entry. */
+export const NOT_LISTED = Buffer.alloc(0);
+
 /** The name of a cut segment's file. It tells enough to notice missing files and bytes. */
 export function cutFileName({ baseOffset, endOffset, sizeBytes }: Omit<BatchFile, 'path'>): string {
   return `${baseOffset}-${endOffset}-${sizeBytes}.cut`;

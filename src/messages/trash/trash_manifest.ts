@@ -1,4 +1,4 @@
-import { bool, int32, int64, type MessageOf, message, string, uuid } from '../../protocol/schema.ts';
+import { bool, bytes, int32, int64, type MessageOf, message, uuid } from '../../protocol/schema.ts';
 
 /* The content of the file `.trash`, which describes a folder in the trash. */
 
@@ -21,8 +21,8 @@ export const TrashManifest = message(
     segmentCount: int32('0+'),
     /** Whether a log has all records that its replica has acknowledged. */
     isWhole: bool('0+'),
-    /** The log's last entry in the inventory, with a checksum. Empty once the files have been compared with it. */
-    listed: string('0+', { tag: 10_000 }),
+    /** The log's last entry in the inventory, a `ListedLog`. Empty once the files have been compared with it. */
+    listed: bytes('0+', { tag: 10_000 }),
   },
 );
 export type TrashManifest = MessageOf<typeof TrashManifest>;

@@ -2,6 +2,7 @@ import type { FetchedAnswer } from '../../client/consumer/fetch_request.ts';
 import type { LogBounds } from '../../client/log_bounds.ts';
 import { importBatches } from '../../imports/import_batches.ts';
 import { lastBatchOf } from '../../imports/last_batch.ts';
+import { offsetsText, openGapsIn } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { PartitionReport } from '../../messages/mirror/mirror_calls.ts';
 import { importOwner, type MirroredTopic } from '../../metadata/image/mirror_image.ts';
@@ -165,7 +166,13 @@ export class PartitionCopy {
     const records = answer.records?.[0] ?? NO_RECORDS;
     const { batches, failure } = splitBatches(records);
     const reason = failure === undefined ? this.#findBreak(position, batches) : 'unreadable';
-    if (reason !== undefined) this.stop(reason);
+    const [gap] = openGapsIn(records);
+    if (gap !== undefined)
+      this.interrupt(
+        `The source is damaged at ${offsetsText(gap)}: start its other replicas, or run odradek cluster accept-loss there`,
+        SLOW_RETRY_MS,
+      );
+    else if (reason !== undefined) this.stop(reason);
     else if (answer.highWatermark < position.endOffset) this.outOfRange();
     else if (position.expected === undefined || batches.length > 0)
       this.#accept(position, answer, { records, batches });

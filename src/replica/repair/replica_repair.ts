@@ -6,6 +6,7 @@ import { offsetsText } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { Segment } from '../../log/segments/segment.ts';
 import type { Failure } from '../../model/failure.ts';
+import { failed } from '../../model/failure.ts';
 import type { NodeId } from '../../model/ids.ts';
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
@@ -13,7 +14,7 @@ import type { RecordBatch } from '../../records/record_batch.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { Partition } from '../partition.ts';
 import type { ReplicaCluster } from '../replica_cluster.ts';
-import { acceptLostEnd } from './accept_lost_end.ts';
+import { acceptLostLog } from './accept_lost_log.ts';
 import {
   type BatchFetcher,
   checkRest,
@@ -153,7 +154,7 @@ export class ReplicaRepair {
     for (const segment of new Set(damage.places.map(({ segment }) => segment)))
       await this.#repairSegment(partition, segment, { isLast: true });
     const offsets = [...damage.losses, ...damage.forks].map(offsetsText);
-    const failure = await acceptLostEnd(partition, log);
+    const failure = await this.#acceptLostLog(partition, log);
     if (failure !== undefined) return failure;
     await repair.accept();
     this.#options.logger.warn('The operator has accepted the loss of records', {
@@ -163,8 +164,14 @@ export class ReplicaRepair {
     return undefined;
   }
 
+  #acceptLostLog(partition: Partition, log: PartitionLog): Promise<Failure | undefined> {
+    const areAllRunning = partition.replicas.every(id => this.#options.cluster.isAlive(id));
+    return acceptLostLog(partition, log, { areAllRunning });
+  }
+
   async #repairLog(partition: Partition, log: PartitionLog): Promise<void> {
     const { damage, repair } = log;
+    if (repair.isLostEndAccepted && failed(await this.#acceptLostLog(partition, log))) return;
     await repair.updateFiles();
     const { leader } = partition;
     const asksLeader = this.#options.cluster.isAlive(leader) && leader !== this.#options.nodeId;
@@ -174,9 +181,13 @@ export class ReplicaRepair {
     // A leader that can't give the records is no better than this replica, and may need it to commit anything.
     if (!damage.isWaiting || (asksLeader && !this.#unreachable.has(leader))) damage.endFirstRepair();
     const isCopied = asksLeader && partition.isr.includes(this.#options.nodeId);
+    // The leader of a mirrored topic gets them from the source.
+    const { isMirrored } = partition.config;
     for (const loss of damage.cutLosses) {
-      if (partition.isLeader || !damage.losses.includes(loss)) damage.cutLosses.delete(loss);
-      else if (isCopied) await repair.forget(loss);
+      const isFinal = partition.isLeader && !isMirrored;
+      if (isFinal || !damage.losses.includes(loss)) damage.cutLosses.delete(loss);
+      else if (isCopied || (partition.isLeader && log.highWatermark >= loss.endOffset))
+        await repair.forget(loss);
     }
     await repair.updateFiles();
     // A replica that has lost its log may lead once the operator has accepted that.

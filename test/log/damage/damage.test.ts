@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fillerOf, openFillerIn } from '../../../src/log/files/holes.ts';
+import { fillerOf, openGapsIn } from '../../../src/log/files/holes.ts';
 import type { PartitionLog } from '../../../src/log/partition_log.ts';
 import { Errors } from '../../../src/model/error_codes.ts';
 import { failed } from '../../../src/model/failure.ts';
@@ -110,8 +110,11 @@ test('lost batches are kept in a file and skipped, and stay known after a restar
   assert.deepEqual(shown(served.filter(batch => batch.recordCount === 2)), shown(batches.toSpliced(1, 2)));
   assert.ok(await world.run(log.repair.rewrite(place.segment, new Map())));
   assert.deepEqual(log.damage.places, []);
-  const [open] = served.flatMap(({ buffer }) => openFillerIn(buffer) ?? []);
+  const [open] = served.flatMap(({ buffer }) => openGapsIn(buffer));
   assert.deepEqual(open, { offset: 2n, endOffset: 6n });
+  const bounds = { maxBytes: 1, upTo: log.endOffset, minOneBatch: true };
+  const atGap = ok(await world.run(Promise.resolve(log.read(asOffset(2n), bounds))));
+  assert.equal(atGap.nextOffset, 8n, 'a filler comes with the next records');
   const accepted = fillerOf({ ...open!, leaderEpoch: served[1]!.partitionLeaderEpoch });
   assert.deepEqual(bytesOf(await world.batches(log)), bytesOf(served.with(1, accepted)));
 });
