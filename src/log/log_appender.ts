@@ -10,6 +10,7 @@ import {
   checkLeaderBatches,
   splitForSegments,
 } from './append_checks.ts';
+import { LogRepair } from './damage/log_repair.ts';
 import { abortMarker } from './damage/lost_markers.ts';
 import { fillerOf } from './files/holes.ts';
 import { MAX_RELATIVE_OFFSET } from './indexes/offset_index.ts';
@@ -125,9 +126,11 @@ export class LogAppender {
   skipLostOffsets(lostEnd: Offset, leaderEpoch: LeaderEpoch): Failure | undefined {
     const core = this.#core;
     if (lostEnd <= core.endOffset || lostEnd - core.endOffset > MAX_SKIPPED_OFFSETS) return undefined;
-    for (const producer of [...core.producers.producers].filter(
-      each => each.transactionFirstOffset !== undefined,
-    )) {
+    const open = [...core.producers.producers].filter(each => each.transactionFirstOffset !== undefined);
+    // Their producers may still commit, and would never learn that these records are gone.
+    const offset = open.map(each => each.transactionFirstOffset!).reduce(minOffset, core.endOffset);
+    if (offset < core.endOffset) void new LogRepair(core).report({ offset, endOffset: core.endOffset });
+    for (const producer of open) {
       const marker = abortMarker(producer, core.endOffset);
       marker.partitionLeaderEpoch = leaderEpoch;
       const appended = this.appendAsFollower(marker.buffer, { leaderEpoch });

@@ -279,7 +279,8 @@ export class Partition {
     // Another broker may have led in an epoch that this one has skipped.
     if (epoch !== lastLedEpoch + 1) this.#tookOverMs = this.#environment.clock.monotonicMs();
     this.#log!.beginLeaderEpoch(epoch);
-    skipLostEnd(this, this.#log!);
+    this.#log!.damage.endFirstRepair();
+    skipLostEnd(this, 'elected');
     this.#leadership = new PartitionLeadership(this.#state!, this.#moment(), this.#environment, before);
     this.#settleMinIsr();
     this.#advanceHighWatermark();
@@ -419,6 +420,7 @@ export class Partition {
 
   /** Begins a producer's transaction, as the leader: see {@link PartitionLog.producerGate}. */
   beginTransaction(batch: FirstBatch, protocol: TransactionProtocol): TransactionGuard | 'open' | Failure {
+    skipLostEnd(this, 'written');
     const log = this.#environment.admission.admit(this, { origin: 'client' });
     return failed(log) ? log : log.producerGate.beginTransaction(batch, protocol);
   }
@@ -456,6 +458,7 @@ export class Partition {
     }: ProduceOptions & { readonly origin: 'client' | 'coordinator' },
   ): Appended | Failure {
     const { admission } = this.#environment;
+    skipLostEnd(this, 'written');
     const log = admission.admit(this, { origin, requiredAcks, batch, transaction });
     if (failed(log)) return log;
     const appended = log.appendAsLeader(batch.buffer, {

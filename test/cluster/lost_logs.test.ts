@@ -247,7 +247,6 @@ test('the only replica does not give out the offsets of its lost last records ag
     .open(firstSegment(FOLDER), 'write')
     .truncate(5 * 69);
   await start(world, 1);
-  assert.equal(partitionOf(world, 1).log!.endOffset, 10n);
   await world.write('orders', 10, 12);
   await stop(world, 1);
   await start(world, 1);
@@ -265,6 +264,24 @@ test('the only replica does not commit aborted records whose marker it has lost'
   await start(world, 1);
   await world.transact('orders', 'commit', 'abort');
   assert.deepEqual(await world.read('orders'), ['3=commit', '4=commit']);
+  assert.deepEqual(await lossesIn(world), ['1: offset 2', '1: offsets 0 to 1']);
+});
+
+test('the last segment of the only replica can be put back after a start without it', async () => {
+  const world = await TrashWorld.start(1);
+  await world.create('orders');
+  await world.write('orders', 0, 13);
+  await world.transact('orders', 'commit');
+  const records = await world.read('orders');
+  await stop(world, 1);
+  const disk = diskOf(world, 1);
+  const last = `${FOLDER}/${disk.list(FOLDER).findLast(name => name.endsWith('.log'))}`;
+  disk.rename(last, '/found');
+  await start(world, 1);
+  await stop(world, 1);
+  disk.rename('/found', last);
+  await start(world, 1);
+  assert.deepEqual([await world.read('orders'), await lossesIn(world)], [records, []]);
 });
 
 test('a topic with a thousand segments goes to the trash and returns', async () => {

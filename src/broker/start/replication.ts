@@ -30,15 +30,7 @@ const ALTER_PARTITION_TIMEOUT_MS = 5_000;
 
 export function makeReplication(
   { late, loggers, node, ports, shutdown }: StartContext,
-  {
-    channel,
-    directories,
-    diskWatch,
-    metadata,
-    peers,
-    quorum,
-    toBrokers,
-  }: NodeNetwork & NodeStorage & NodeMetadata,
+  { channel, directories, diskWatch, metadata, quorum, toBrokers }: NodeNetwork & NodeStorage & NodeMetadata,
 ): NodeReplication {
   const { batchThread, clock } = ports;
   const { nodeId } = node.current;
@@ -95,13 +87,16 @@ export function makeReplication(
     },
     leaderIsolated: ({ index, topic }) => coordinatorOf(topic)?.isolated(index),
   });
+  // On a shared connection, a repair could wait behind a request that waits for this replica.
+  const repairPeers = new PeerClient(toBrokers);
+  shutdown.at('close connections', () => repairPeers.close());
   const scrub = new ReplicaScrub({
     nodeId,
     partitions: () => replicas.partitions(),
     file: new ScrubFile(ports.disk, directories.metadataDirectory),
     leaderDamaged: () => late.broker.ifSet?.membership.sendHeartbeat(),
     cluster,
-    peers,
+    peers: repairPeers,
     clock,
     logger: loggers.of('replica'),
     settings,

@@ -28,6 +28,8 @@ interface FoundFolder {
   readonly listed: ListedLog;
   readonly sizes: ReadonlyMap<Offset, number>;
   readonly isCompacted: boolean;
+  /** Whether the log was closed, so that no segment can have grown. */
+  readonly isClean: boolean;
 }
 
 /** The sizes of a folder's segment files, by base offset in rising order. @throws {DiskError} */
@@ -47,7 +49,7 @@ export function segmentSizes(
 /** @throws {DiskError} */
 export async function restoreSegments(
   environment: SegmentEnvironment,
-  { listed, sizes: found, isCompacted }: FoundFolder,
+  { listed, sizes: found, isClean, isCompacted }: FoundFolder,
 ): Promise<RestoredSegments> {
   const { directory, disk } = environment;
   const pathOf = (offset: bigint) => `${directory}/${segmentFileName(asOffset(offset), FileSuffix.log)}`;
@@ -78,7 +80,13 @@ export async function restoreSegments(
   });
   const isEnd = ({ baseOffset, endOffset }: ListedSegment) =>
     endOffset === MAY_HAVE_GROWN && baseOffset >= lastBase;
-  const damaged = wrong.filter(segment => !isEnd(segment)).map(({ baseOffset }) => asOffset(baseOffset));
+  // A file that was put back has other records than its indexes and snapshots know.
+  const grown = segments.filter(
+    each => isClean && isEnd(each) && (sizes.get(asOffset(each.baseOffset)) ?? 0) > each.sizeBytes,
+  );
+  const damaged = [...wrong.filter(segment => !isEnd(segment)), ...grown].map(({ baseOffset }) =>
+    asOffset(baseOffset),
+  );
   // Once the sizes are right again, only this mark makes the next start look at the segments.
   if (damaged.length > 0)
     await writeDamagedSegments(disk, directory, [
@@ -104,7 +112,7 @@ export async function restoreSegments(
   // Without the empty segment after the closed ones, a log that ends in a gap would give out its last offsets again.
   const closedEnd = segments.at(-1)?.endOffset ?? MAY_HAVE_GROWN;
   if (closedEnd > lastBase) resize(disk, pathOf(closedEnd), 0);
-  const hasChanged = foreign.length + wrong.length > 0 || closedEnd > lastBase;
+  const hasChanged = foreign.length + wrong.length + grown.length > 0 || closedEnd > lastBase;
   return { isCut: wrong.some(isEnd), hasChanged };
 }
 

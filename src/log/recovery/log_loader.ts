@@ -263,7 +263,13 @@ async function findFiles(environment: SegmentEnvironment, options: LoadOptions):
   if (!isStartListed && removePlaceholder(environment, { sizes, losses: lossesIn(names), start }))
     await findAgain();
   const restored =
-    options.listed && (await restoreSegments(environment, { listed: options.listed, sizes, isCompacted }));
+    options.listed &&
+    (await restoreSegments(environment, {
+      listed: options.listed,
+      sizes,
+      isCompacted,
+      isClean: options.isClean,
+    }));
   if (restored?.hasChanged === true) await findAgain();
   const listed = new Map(options.listed?.segments.map(segment => [segment.baseOffset, segment]));
   const createdMs = options.clock.nowMs();

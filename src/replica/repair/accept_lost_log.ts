@@ -6,7 +6,7 @@ import type { Partition } from '../partition.ts';
 import { skipLostEnd } from './lost_end.ts';
 
 /**
- * Prepares a replica that has lost its whole log to go on: after the records that the tier has, and the offsets of the rest.
+ * Prepares a replica to go on without the records that it has lost at its end.
  * @param areAllRunning whether the brokers of all replicas run, so that this one is elected only if none has more
  */
 export async function acceptLostLog(
@@ -14,18 +14,19 @@ export async function acceptLostLog(
   log: PartitionLog,
   { areAllRunning }: { readonly areAllRunning: boolean },
 ): Promise<Failure | undefined> {
-  const { config, replicas, role } = partition;
+  const { config, role } = partition;
   const { isLost, lostEnd } = log.damage;
-  if (!isLost || config.importMark !== undefined || role.kind !== 'following' || role.leader !== NO_NODE)
-    return undefined;
-  const start = await lastRemoteStart(log);
-  const state = start === undefined || failed(start) ? start : await start.load();
-  if (failed(state)) return state;
-  const failure =
-    state && (await partition.truncate(role, () => log.tiering.startAfter(state, log.logStartOffset)));
-  if (failure !== undefined) return failure;
-  if (areAllRunning) log.damage.acceptedEnd = { offset: log.endOffset, endOffset: lostEnd };
-  if (replicas.length === 1) skipLostEnd(partition, log);
+  if (isLost && config.importMark === undefined && role.kind === 'following' && role.leader === NO_NODE) {
+    const start = await lastRemoteStart(log);
+    const state = start === undefined || failed(start) ? start : await start.load();
+    if (failed(state)) return state;
+    const failure =
+      state && (await partition.truncate(role, () => log.tiering.startAfter(state, log.logStartOffset)));
+    if (failure !== undefined) return failure;
+    if (areAllRunning) log.damage.acceptedEnd = { offset: log.endOffset, endOffset: lostEnd };
+  }
+  if (partition.replicas.length > 1) return undefined;
+  skipLostEnd(partition, 'accepted');
   return await log.awaitDurable(log.endOffset);
 }
 

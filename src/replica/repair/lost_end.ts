@@ -6,20 +6,31 @@
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { LeaderEpoch, NodeId } from '../../model/ids.ts';
 import { maxOffset } from '../../model/ids.ts';
+import { isInternalTopic } from '../../model/topic_name.ts';
 import type { TopicSettings } from '../../settings/topic_settings.ts';
 
 /** The parts of a `Partition` that are needed here. */
 interface Replica {
+  readonly topic: string;
+  readonly log: PartitionLog | undefined;
+  readonly isLeader: boolean;
   readonly config: TopicSettings;
   readonly leaderEpoch: LeaderEpoch;
   readonly replicas: readonly NodeId[];
 }
 
-/** To be called when a replica begins to lead. A disk error fails the log. */
-export function skipLostEnd({ config, leaderEpoch, replicas }: Replica, log: PartitionLog): void {
+/**
+ * An only replica skips them as late as it can, since the operator may still put its files back. A coordinator's topic can't
+ * wait, because it is loaded first. A disk error fails the log.
+ */
+export function skipLostEnd(replica: Replica, when: 'elected' | 'written' | 'accepted'): void {
+  const { log } = replica;
+  if (log === undefined || (log.damage.losses.length === 0 && log.damage.acceptedEnd === undefined)) return;
+  const { config, isLeader, leaderEpoch, replicas, topic } = replica;
+  if (config.importMark !== undefined || (when === 'written' && !isLeader)) return;
   const { acceptedEnd, losses } = log.damage;
-  if ((losses.length === 0 && acceptedEnd === undefined) || config.importMark !== undefined) return;
-  const ends = replicas.length === 1 ? losses.map(({ endOffset }) => endOffset) : [];
-  if (acceptedEnd?.offset === log.endOffset) ends.push(acceptedEnd.endOffset);
+  const isDue = replicas.length === 1 && (when !== 'elected' || isInternalTopic(topic));
+  const ends = isDue ? losses.map(({ endOffset }) => endOffset) : [];
+  if (acceptedEnd?.offset === log.endOffset && when === 'elected') ends.push(acceptedEnd.endOffset);
   log.skipLostOffsets(ends.reduce(maxOffset, log.endOffset), leaderEpoch);
 }
