@@ -5,7 +5,7 @@ import { minOffset } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
 import { intactBatches } from '../records/intact_batches.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
-import { leadingFillers } from './files/holes.ts';
+import { closeGapsIn, leadingFillers } from './files/holes.ts';
 import { isMissingFile } from './files/open_files.ts';
 import type { AbortedTransaction } from './indexes/transaction_index.ts';
 import type { LogCore } from './log_core.ts';
@@ -28,10 +28,15 @@ export class LogReads {
   }
 
   read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
+    const isAtDamage =
+      (this.#current().damage.placeFrom(startOffset)?.hole.offset ?? startOffset + 1n) <= startOffset;
     const read = this.#read(startOffset, bounds);
-    return read instanceof Promise
-      ? read.then(found => this.#pastFillers(found, bounds))
-      : this.#pastFillers(read, bounds);
+    const complete = (found: LogRead | Failure) => {
+      // The tier and earlier releases store open fillers as they get them. No repair ends those.
+      if (!isAtDamage && !failed(found) && found.chunks.length > 0) closeGapsIn(found.chunks[0]!);
+      return this.#pastFillers(found, bounds);
+    };
+    return read instanceof Promise ? read.then(complete) : complete(read);
   }
 
   /** Adds the next batches to a read that has only fillers. kafkajs would fetch the same offset for ever. */

@@ -68,3 +68,11 @@ for (const name of [
     assertPassed(await sweep.run(trials.find(trial => nameOf(trial) === name)!));
   });
 }
+
+for (const name of ['last/running/partition/.log/first/removed', 'single/running/partition/folder/older']) {
+  test(`${name} passes with another seed`, async () => {
+    const other = new FileSweep({ listedName, seed: 2 });
+    const trials = await other.list(name.split('/'));
+    assertPassed(await other.run(trials.find(trial => nameOf(trial) === name)!));
+  });
+}

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { acceptLoss, listLosses } from '../../src/client/admin/losses.ts';
+import { openGapsIn } from '../../src/log/files/holes.ts';
+import { asOffset } from '../../src/model/ids.ts';
 import { numbered, ok } from '../trash/trash_world.ts';
-import { TierWorld } from './tier_world.ts';
+import { TIERED, TierWorld } from './tier_world.ts';
 
 const FOLDER = '/data/kept-0';
 
@@ -32,4 +34,20 @@ test('the accepted loss of the only folder keeps the records that the tier has',
   await world.write('kept', 40, 42);
   await world.cutPower();
   assert.deepEqual(await world.read('kept'), [...numbered(0, 28), ...numbered(40, 42)]);
+});
+
+test('a gap that was uploaded is no longer open once its local segment is gone', async () => {
+  const world = await TierWorld.tiered(1);
+  await world.create('kept');
+  await world.write('kept', 0, 40);
+  await world.time.run(world.machine(1).stop());
+  world.files(1).remove(`${FOLDER}/${'14'.padStart(20, '0')}.log`);
+  await world.start();
+  for (const [key, value] of Object.entries(TIERED))
+    await world.set({ type: 'topic', name: 'kept' }, key, value);
+  await world.offload('kept');
+  const bounds = { maxBytes: 1, upTo: asOffset(40n), minOneBatch: true };
+  const read = world.replica(1, 'kept').log!.read(asOffset(14n), bounds);
+  const { chunks, nextOffset } = ok(await world.time.run(Promise.resolve(read)));
+  assert.deepEqual([chunks.flatMap(openGapsIn), nextOffset], [[], 29n]);
 });

@@ -203,8 +203,11 @@ export class LogRepair {
 
   /** Lets readers skip a place, once its bytes are kept in a file. @returns whether they do */
   async skip(place: DamagedPlace): Promise<boolean> {
-    if ((await this.substitutes(place)) === 'no markers' && (await this.keepLoss(place)))
+    if ((await this.substitutes(place)) === 'no markers' && (await this.keepLoss(place))) {
       place.state = 'skipped';
+      // The cache may have some of its records, which the indexes no longer know to be aborted.
+      this.#core.tail.dropBefore(place.hole.endOffset);
+    }
     return place.state === 'skipped';
   }
 

@@ -70,6 +70,7 @@ export function openGapsIn(records: Buffer): Pick<Hole, 'offset' | 'endOffset'>[
 /** Makes open fillers ordinary ones, in place. A stored one would stay open after the loss is accepted. */
 export function closeGapsIn(records: Buffer): void {
   for (const batch of leadingFillers(records)) {
+    if (batch.baseSequence !== OPEN_SEQUENCE) continue;
     batch.buffer.writeInt32BE(-1, SEQUENCE_POSITION);
     batch.setTimestamp(-1n, 0);
   }
