@@ -5,7 +5,7 @@ import { minOffset } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
 import { intactBatches } from '../records/intact_batches.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
-import { closeGapsIn, leadingFillers } from './files/holes.ts';
+import { closeGapsIn, leadingFillers, openGapsIn } from './files/holes.ts';
 import { isMissingFile } from './files/open_files.ts';
 import type { AbortedTransaction } from './indexes/transaction_index.ts';
 import type { LogCore } from './log_core.ts';
@@ -28,15 +28,20 @@ export class LogReads {
   }
 
   read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
-    const isAtDamage =
-      (this.#current().damage.placeFrom(startOffset)?.hole.offset ?? startOffset + 1n) <= startOffset;
     const read = this.#read(startOffset, bounds);
     const complete = (found: LogRead | Failure) => {
-      // The tier and earlier releases store open fillers as they get them. No repair ends those.
-      if (!isAtDamage && !failed(found) && found.chunks.length > 0) closeGapsIn(found.chunks[0]!);
+      if (!failed(found) && found.chunks.length > 0) this.#closeStoredGaps(found.chunks[0]!);
       return this.#pastFillers(found, bounds);
     };
     return read instanceof Promise ? read.then(complete) : complete(read);
+  }
+
+  /** The tier and earlier releases store open fillers as they get them. No repair would end those. */
+  #closeStoredGaps(chunk: Buffer): void {
+    const gaps = openGapsIn(chunk);
+    if (gaps.length === 0) return;
+    const place = this.#current().damage.placeFrom(gaps[0]!.offset);
+    if (place === undefined || place.hole.offset >= gaps.at(-1)!.endOffset) closeGapsIn(chunk);
   }
 
   /** Adds the next batches to a read that has only fillers. kafkajs would fetch the same offset for ever. */
