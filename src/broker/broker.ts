@@ -1,10 +1,12 @@
 import type { BrokerServices } from '../handlers/broker_services.ts';
 import type { ClientInfo } from '../handlers/request_context.ts';
+import { isLackOfSpace } from '../log/space/reserve_file.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { Clock } from '../model/ports.ts';
+import { wait } from '../model/wait.ts';
 import { lockout } from '../settings/open_access.ts';
 import type { BrokerOptions } from './broker_options.ts';
 import type { BrokerParts } from './broker_parts.ts';
@@ -13,6 +15,7 @@ import type { ServedListener } from './connections/served_listeners.ts';
 import { watchCondition } from './start/condition.ts';
 import { openController } from './start/controller.ts';
 import { followMetadata } from './start/follow_metadata.ts';
+import { logMemory } from './start/log_memory.ts';
 import { joinCluster, makeMembership } from './start/membership.ts';
 import { type NodeMetadata, openMetadata } from './start/metadata.ts';
 import { checkMetadata } from './start/metadata_repair.ts';
@@ -20,10 +23,11 @@ import { listen, makeNetwork, type NodeNetwork } from './start/network.ts';
 import { makeReplication } from './start/replication.ts';
 import { type CoreParts, makeServices, type StartFeatures } from './start/services.ts';
 import { type StartContext, startContext } from './start/start_context.ts';
-import { openStorage } from './start/storage.ts';
+import { type NodeStorage, openStorage } from './start/storage.ts';
 
 /** Partitions that {@link Broker.waitsFor} names. */
 const MAX_NAMED_PARTITIONS = 10;
+const ROOM_CHECK_MS = 1_000;
 const STOPPED = new Failure(Errors.BROKER_NOT_AVAILABLE, 'The node was stopped');
 
 /**
@@ -38,6 +42,8 @@ export class Broker {
   readonly #watch: ((services: BrokerServices) => void) | undefined;
   readonly #startFeatures: StartFeatures;
   #isNewNode = false;
+  /** Set while the start waits for room on a disk. */
+  #lackOfSpace: string | undefined;
   #started: Promise<Failure | undefined> | undefined;
   #isServing = false;
   #stopped: Promise<void> | undefined;
@@ -84,6 +90,7 @@ export class Broker {
 
   /** Why the start takes long, if the node knows. */
   get waitsFor(): string | undefined {
+    if (this.#lackOfSpace !== undefined) return this.#lackOfSpace;
     const { broker, opened } = this.#context.late;
     const missing = broker.ifSet?.lostData.missing ?? [];
     if (missing.length === 0) return opened.ifSet?.services.quorum.waitsFor;
@@ -174,7 +181,7 @@ export class Broker {
   async #open(): Promise<CoreParts | Failure> {
     const context = this.#context;
     const network = this.#network;
-    const storage = this.#unlessStopped(await openStorage(context));
+    const storage = this.#unlessStopped(await this.#openStorage());
     if (failed(storage)) return storage;
     this.#isNewNode = storage.isNewNode;
     const damage = await checkMetadata(
@@ -196,6 +203,25 @@ export class Broker {
     watchCondition(context, parts);
     this.#watch?.(services);
     return this.#unlessStopped(await followMetadata(context, parts, features)) ?? parts;
+  }
+
+  async #openStorage(): Promise<NodeStorage | Failure> {
+    const { hadFullDisk, loggers, ports } = this.#context;
+    const memory = logMemory(this.#context);
+    if (!hadFullDisk) return await openStorage(this.#context, memory);
+    for (let cause = 'A disk had no room'; ; ) {
+      this.#lackOfSpace = `${cause}. Make room or enlarge the disk: the node then starts again by itself`;
+      await Promise.race([wait(ports.clock, ROOM_CHECK_MS), this.#stopAsked]);
+      if (this.#stopped !== undefined) return STOPPED;
+      const storage = await openStorage(this.#context, memory);
+      if (!failed(storage) || !isLackOfSpace(storage)) {
+        this.#lackOfSpace = undefined;
+        return storage;
+      }
+      if (storage.message !== cause)
+        loggers.of('broker').error('This node waits for room', { error: storage.message });
+      cause = storage.message;
+    }
   }
 
   /** Waits until the node belongs to a cluster, and takes up its roles there. */

@@ -42,4 +42,6 @@ export interface BrokerOptions {
   readonly watch?: (services: BrokerServices) => void;
   /** The APIs that the node serves. */
   readonly handlers: readonly ApiHandler[];
+  /** Whether the node before this one stopped for lack of space. The start then waits until there is some. */
+  readonly hadFullDisk?: boolean;
 }

@@ -1,7 +1,8 @@
 import type { DescribeClusterResponse } from '../messages/60_describe_cluster.ts';
 import { counted, listed } from '../model/counted.ts';
+import { type Attributed, causesFirst } from '../monitor/causes.ts';
+import { type BrokerState, deadBrokerAdvice } from '../monitor/dead_brokers.ts';
 import {
-  type BrokerState,
   type ClusterState,
   type HealthStatus,
   isProblemName,
@@ -26,7 +27,11 @@ interface HealthReason {
   readonly what: string;
   /** The problem, and what to do about it. */
   readonly text: string;
+  /** The `what` of the reason above that explains this one. */
+  readonly causedBy?: string;
 }
+
+type FoundReason = Attributed & { readonly text: string };
 
 export interface HealthFacts extends ClusterState {
   readonly brokers: readonly Required<Omit<BrokerState, 'whyTooOld'>>[];
@@ -45,36 +50,40 @@ export interface HealthFacts extends ClusterState {
 export interface Health {
   readonly verdict: HealthStatus;
   readonly reasons: readonly HealthReason[];
+  /** The number of further machines that can fail before writes with acks=all stop somewhere. */
+  readonly survives: number;
 }
 
 /** Maximum number of partitions or topics that a sentence names. */
 const MAX_NAMED = 5;
 
 export function judgeHealth(facts: HealthFacts): Health {
-  const { problems } = judgeCluster(facts, Infinity);
-  const judged = problems.flatMap(problem =>
-    [...new Set(textsOf(problem, facts))].map(text => ({
-      verdict: problem.status,
-      what: problem.name,
-      text,
-    })),
-  );
-  const reasons = [...judged, ...reportedReasons(facts)];
-  const status = worstStatus(reasons.map(({ verdict }) => verdict));
-  const { moveLimit } = facts;
-  if (moveLimit === undefined) return { verdict: status, reasons };
-  const isMoving = facts.topics.some(topic => topic.partitions.some(each => each.addingReplicas.length > 0));
-  const limited = { verdict: 'green', what: 'MovesLimited', text: limitText(moveLimit, isMoving) } as const;
-  return { verdict: status, reasons: [...reasons, limited] };
+  const { problems, survives } = judgeCluster(facts, Infinity);
+  const judged = problems.flatMap(problem => {
+    const { name: what, nodes, status } = problem;
+    return [...new Set(textsOf(problem, facts))].map(text => ({ status, what, text, nodes }));
+  });
+  const found = causesFirst<FoundReason>([...judged, ...reportedReasons(facts), ...limitedMoves(facts)]);
+  const verdict = worstStatus(found.map(({ status }) => status));
+  const reasons = found.map(({ status, ...reason }) => ({ verdict: status, ...reason }));
+  return { verdict, reasons, survives: verdict === 'red' ? 0 : survives };
+}
+
+function limitedMoves({ moveLimit, topics }: HealthFacts): FoundReason[] {
+  if (moveLimit === undefined) return [];
+  const isMoving = topics.some(topic => topic.partitions.some(each => each.addingReplicas.length > 0));
+  return [{ status: 'green', what: 'MovesLimited', text: limitText(moveLimit, isMoving) }];
 }
 
 /** The reasons that only nodes can see. Several brokers may report the same one. */
-function reportedReasons({ reported = [] }: HealthFacts): HealthReason[] {
-  const reasons = new Map<string, HealthReason>();
-  for (const { status, subjects, text, what } of reported) {
+function reportedReasons({ reported = [] }: HealthFacts): FoundReason[] {
+  const reasons = new Map<string, FoundReason>();
+  for (const { status: word, subjects, text, what } of reported) {
     const key = `${what} ${subjects.join()}`;
-    if (isProblemName(what) || reasons.get(key)?.verdict === 'red') continue;
-    reasons.set(key, { verdict: status === 'green' || status === 'red' ? status : 'yellow', what, text });
+    if (isProblemName(what) || reasons.get(key)?.status === 'red') continue;
+    const status = word === 'green' || word === 'red' ? word : 'yellow';
+    // The subjects of faults are node ids.
+    reasons.set(key, { status, what, text, nodes: status === 'green' ? [] : subjects.map(Number) });
   }
   return [...reasons.values()];
 }
@@ -87,14 +96,15 @@ function textsOf(problem: Problem<PartitionState>, facts: HealthFacts): string[]
       ];
     case 'BrokersDown':
     case 'BrokerDown':
-    case 'BrokerTooOld':
       return problem.subjects.map(
-        ({ id }) =>
+        broker =>
           facts.reported?.find(
-            ({ subjects, what }) => what === 'BrokerTooOld' && subjects.includes(String(id)),
+            ({ subjects, what }) => what === 'BrokerTooOld' && subjects.includes(String(broker.id)),
           )?.text ??
-          `Broker ${id} is fenced: it is down, or has lost the controller. Start it, or look into its log. If it will not come back, "odradek broker unregister ${id}" removes it.`,
+          `Broker ${broker.id} is fenced: it is down, or has lost the controller. Start it, or look into its log. If it will not come back, ${deadBrokerAdvice(broker)}.`,
       );
+    case 'BrokerTooOld':
+      return problem.subjects.map(({ id, whyTooOld }) => `Broker ${id} runs ${whyTooOld}.`);
     case 'BrokerUnreachable':
       return problem.subjects.map(({ id }) =>
         !facts.hasActiveController

@@ -10,7 +10,7 @@ import { listReassignments } from '../client/admin/reassignments.ts';
 import type { ClusterClient } from '../client/cluster_client.ts';
 import { partitionKey } from '../client/topic_partition.ts';
 import { ERROR_NAMES, type ErrorCode, Errors } from '../model/error_codes.ts';
-import { type Failure, failed } from '../model/failure.ts';
+import { Failure, failed } from '../model/failure.ts';
 import { asNodeId } from '../model/ids.ts';
 import { ANONYMOUS } from '../model/principal.ts';
 import { wait } from '../model/wait.ts';
@@ -48,6 +48,12 @@ export async function readHealthFacts(client: ClusterClient): Promise<HealthFact
       return { id, machine, isFenced, found, reasons: failed(reasons) ? [] : reasons };
     }),
   );
+  if (dirs.some(({ found }) => failed(found) && found.code === Errors.CLUSTER_AUTHORIZATION_FAILED)) {
+    return new Failure(
+      Errors.CLUSTER_AUTHORIZATION_FAILED,
+      'Cannot read the health of the cluster: this login lacks the permission DESCRIBE on the cluster',
+    );
+  }
   const answering = dirs.filter(({ found }) => found !== undefined && !failed(found));
   const isQuorumLost =
     answering.length > 0 &&
@@ -89,6 +95,9 @@ export async function readHealthFacts(client: ClusterClient): Promise<HealthFact
                 `${logDir} of broker ${id} (${ERROR_NAMES.get(errorCode) ?? errorCode})`,
             ),
     ),
+    brokersWithOfflineDirectories: dirs
+      .filter(({ found }) => !failed(found) && found?.some(({ errorCode }) => errorCode !== Errors.NONE))
+      .map(({ id }) => id),
     openListeners,
     reported: dirs.flatMap(({ reasons }) => reasons),
     moveLimit: failed(limit) ? undefined : limit,

@@ -10,7 +10,8 @@ import { Loggers } from '../model/loggers.ts';
 import type { LogFields, Logger } from '../model/ports.ts';
 import { VERSION } from '../model/version.ts';
 import { wait } from '../model/wait.ts';
-import { OdradekNode } from '../node/odradek_node.ts';
+import { LastingNode } from '../node/lasting_node.ts';
+import type { OdradekNode } from '../node/odradek_node.ts';
 import { formatHostPort } from '../settings/address.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { Configuration } from '../settings/configuration.ts';
@@ -95,7 +96,7 @@ async function run(configuration: Configuration, options: ServeOptions, level: L
   // If there are other voters, they may still have the data.
   if (missing !== undefined && settings.quorumVoters.length === 1) return await refuse(missing);
   const ports = processPorts(configuration, loggers);
-  const node = new OdradekNode({
+  const lasting = new LastingNode({
     configuration,
     ports,
     missingData: missing,
@@ -105,14 +106,15 @@ async function run(configuration: Configuration, options: ServeOptions, level: L
     },
   });
   // A signal also ends a node that still waits for others to form a cluster.
-  const started = await Promise.race([node.start(), ending.code]);
+  const started = await Promise.race([lasting.start(), ending.code]);
   if (started !== undefined) {
-    await node.stop();
+    await lasting.stop();
     return failed(started) ? await refuse(started) : started;
   }
+  const node = lasting.current;
   announce(node);
   if (isInImage(process.env)) announceInImage(node, logger);
-  watchForBlocks(node, settings, logger);
+  watchForBlocks(lasting, settings, logger);
   dataNote?.write();
   rememberHttpPort(node, configuration);
   if (options.hints === true) printHints(node, settings);
@@ -122,16 +124,20 @@ async function run(configuration: Configuration, options: ServeOptions, level: L
   }
   const code = await ending.code;
   logger.info('Odradek ends');
-  await node.stop();
+  await lasting.stop();
   return code;
 }
 
-function watchForBlocks({ broker }: OdradekNode, settings: BrokerSettings, logger: Logger): void {
-  const { metadata } = broker.parts;
+function watchForBlocks(node: LastingNode, settings: BrokerSettings, logger: Logger): void {
   startWatchdog({
     logger,
     timeoutMs: settings.brokerSessionTimeoutMs + BLOCKED_GRACE_MS,
-    ports: () => (metadata.image.cluster.brokers.size > 1 ? broker.listeners.map(({ port }) => port) : []),
+    ports: () => {
+      const { broker } = node.current;
+      return node.isServing && broker.image.cluster.brokers.size > 1
+        ? broker.listeners.map(({ port }) => port)
+        : [];
+    },
   });
 }
 

@@ -49,7 +49,11 @@ export function clusterView(node: ConsoleNode, addresses: HttpAddresses): Cluste
     nodeId: parts.nodeId,
     version: VERSION,
     controller: leaderId === undefined ? null : { id: leaderId, epoch },
-    health: { status: health?.status ?? 'red', reasons: health?.reasons ?? [] },
+    health: {
+      status: health?.status ?? 'red',
+      reasons: health?.reasons ?? [],
+      survives: health?.survives ?? 0,
+    },
     brokers,
     counts: { ...clusterTally(image, parts.node.current.minInsyncReplicas), activeBrokers: active.length },
     ...(monitor.evidence?.isMetadataStale === true && { isStale: true }),

@@ -64,6 +64,7 @@ import type {
 import type { ImportRequest, ImportResponse } from '../messages/imports/import_calls.ts';
 import type { MirrorRequest, MirrorResponse } from '../messages/mirror/mirror_calls.ts';
 import type { TrashRequest, TrashResponse } from '../messages/trash/trash_calls.ts';
+import type { ListenerEndpoint } from '../metadata/image/broker_registration.ts';
 import type { MetadataDelta } from '../metadata/image/metadata_delta.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { MetadataPublisher, MetadataSubscriber } from '../metadata/metadata_publisher.ts';
@@ -240,6 +241,11 @@ export class Controller implements MetadataSubscriber {
 
   registerController(request: ControllerRegistrationRequest): Answer<typeof ControllerRegistrationResponse> {
     return this.#decide(context => registerController(context, request));
+  }
+
+  /** The listeners that a controller has registered. */
+  listenersOf(id: NodeId): readonly ListenerEndpoint[] | undefined {
+    return this.#active?.image.cluster.controllers.get(id)?.listeners;
   }
 
   unregisterController(request: UnregisterControllerRequest): Answer<typeof UnregisterControllerResponse> {

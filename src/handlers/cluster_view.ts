@@ -6,6 +6,7 @@ import {
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { PartitionRegistration } from '../metadata/image/partition_registration.ts';
 import type { NodeId } from '../model/ids.ts';
+import type { Services } from './broker_services.ts';
 
 /* The cluster as a client sees it. Addresses are those of the listener that the client is connected to. */
 
@@ -60,15 +61,15 @@ export function offlineReplicas(
 
 /**
  * The broker that clients see as the controller: the active controller if it is a broker that they can reach, else the
- * alive broker with the lowest id, which forwards their requests. -1 if no broker is alive.
+ * alive broker with the lowest id, which forwards their requests. Without a quorum, the metadata may show dead brokers as
+ * alive, so this broker names itself. -1 if no broker is alive.
  */
 export function controllerForClients(
-  image: MetadataImage,
-  activeController: NodeId | undefined,
+  { metadata: { image, leader }, nodeId, quorum }: Services<'metadata' | 'nodeId' | 'quorum'>,
   listenerName: string,
 ): number {
-  if (activeController !== undefined && isAlive(image, activeController, listenerName))
-    return activeController;
+  const preferred = quorum.hasLiveLeader ? leader.leaderId : nodeId;
+  if (preferred !== undefined && isAlive(image, preferred, listenerName)) return preferred;
   const ids = aliveBrokerNodes(image, listenerName).map(node => node.id);
   return ids.length === 0 ? -1 : Math.min(...ids);
 }

@@ -7,6 +7,9 @@ const TIMEOUT_MS = 2_000;
 /** The block size of ext4, XFS and tmpfs. It needs no check, which saves each start a child process. */
 const USUAL_BLOCK_BYTES = 4096;
 
+/** The types of ext2 to ext4, XFS, tmpfs, F2FS and overlays. Shared folders and network file systems may invent their inodes. */
+const COUNTS_INODES: ReadonlySet<number> = new Set([0xef53, 0x58465342, 0x01021994, 0xf2f52010, 0x794c7630]);
+
 /** Returns the fragment size of a file system, in which it counts its blocks; undefined if it is unknown. */
 type FindFragmentBytes = (path: string) => number | undefined;
 
@@ -30,6 +33,9 @@ type StatFs = (path: string) => {
   readonly blocks: number;
   readonly bavail: number;
   readonly frsize?: number;
+  readonly type?: number;
+  readonly files?: number;
+  readonly ffree?: number;
 };
 
 /**
@@ -49,9 +55,10 @@ export class DirectorySpaces {
   }
 
   of(path: string): DirectorySpace {
-    const { bavail, blocks, bsize, frsize } = this.#statfs(path);
+    const { bavail, blocks, bsize, ffree = 0, files = 0, frsize, type = 0 } = this.#statfs(path);
     const bytes = frsize ?? this.#fragmentBytes(path, bsize);
-    return { totalBytes: bytes * blocks, usableBytes: bytes * bavail };
+    const inodes = files > 0 && COUNTS_INODES.has(type) ? { total: files, free: ffree } : undefined;
+    return { totalBytes: bytes * blocks, usableBytes: bytes * bavail, ...(inodes && { inodes }) };
   }
 
   #fragmentBytes(path: string, bsize: number): number {

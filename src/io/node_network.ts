@@ -13,6 +13,7 @@ import {
 import type { TlsSettings } from '../model/security.ts';
 import { formatHostPort } from '../settings/address.ts';
 import { descriptorBudget } from './descriptor_budget.ts';
+import { keepingLookup } from './keeping_lookup.ts';
 import { listen } from './listen.ts';
 import { NodeConnection, plainAddress } from './node_connection.ts';
 import { realTimers } from './real_timers.ts';
@@ -59,7 +60,13 @@ export class NodeNetwork implements Network {
   readonly #handshakes = new HandshakeQueue();
   /** The addresses that this process has connected to, which are those of other nodes. */
   readonly #peerHosts = new Set<string>();
-  readonly #lookup = sharedLookup(dns.lookup, () => realTimers.monotonic());
+  readonly #lookup = keepingLookup(
+    sharedLookup(dns.lookup, () => realTimers.monotonic()),
+    (delayMs, callback) => {
+      const timer = realTimers.setTimeout(callback, delayMs);
+      return { cancel: () => realTimers.clearTimeout(timer) };
+    },
+  );
   #clients: ClientCredentials | undefined;
 
   constructor(logger: Logger, { keepsRunning = true }: NodeNetworkOptions = {}) {

@@ -17,7 +17,7 @@ interface Pending {
   readonly callbacks: Callback[];
 }
 
-/** Lets attempts to connect share unanswered lookups. No answer is cached. */
+/** Lets attempts to connect share unanswered lookups. */
 export function sharedLookup(lookup: LookupFunction, monotonicMs: () => number): LookupFunction {
   const byName = new Map<string, Pending>();
   return (host, options, callback) => {

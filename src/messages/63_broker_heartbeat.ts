@@ -99,6 +99,8 @@ export const BrokerHeartbeatRequest = message(
         slowFollowers: array('0+', 'int32'),
         /** Whether the operator has set `replica.lag.time.max.ms`. */
         hasLagLimit: bool('0+'),
+        /** The brokers from which this one has had no answer for seconds. */
+        silentBrokers: array('0+', 'int32', { tag: 0 }),
       },
       { tag: CONDITION_TAG },
     ),

@@ -58,7 +58,7 @@ export function brokerRelease({ ignoresCase }: { readonly ignoresCase: boolean }
   return { ...OWN_RELEASE, capabilities: OWN_RELEASE.capabilities.filter(name => name !== lacking) };
 }
 
-/** The nodes that need a capability: the brokers in service, or all brokers and controllers, also those that are down. */
+/** The nodes that need a capability: the brokers in service, or all brokers and voters, also those that are down. */
 type Scope = 'unfenced brokers' | { readonly voterIds: readonly NodeId[] };
 
 /**
@@ -66,7 +66,7 @@ type Scope = 'unfenced brokers' | { readonly voterIds: readonly NodeId[] };
  * @returns a sentence that names the first node without it; undefined if all have it
  */
 export function findIncapableNode(
-  { brokers, controllers }: ClusterImage,
+  { brokers, controllers, votingControllers }: ClusterImage,
   capability: Capability,
   scope: Scope,
 ): string | undefined {
@@ -77,7 +77,7 @@ export function findIncapableNode(
     if (!hasCapability(broker, capability)) return tooOld(`Broker ${broker.id}`);
   }
   if (scope === 'unfenced brokers') return undefined;
-  for (const controller of controllers.values()) {
+  for (const controller of votingControllers) {
     if (!hasCapability(controller, capability)) return tooOld(`Controller ${controller.id}`);
   }
   const missing = scope.voterIds.find(id => !controllers.has(id));
@@ -88,6 +88,12 @@ export function findIncapableNode(
 /** Whether a replica that objects to its leader's log gets a decision. Every node has a part in that. */
 export function hearsObjections(cluster: ClusterImage): boolean {
   return findIncapableNode(cluster, 'objections', { voterIds: [] }) === undefined;
+}
+
+/** The features that the cluster does without because of this node. */
+export function featuresHeldBack(node: CapableNode): string[] {
+  const needEveryNode = ['demotion', 'objections', 'trash', 'backup', 'imports', 'tiered.storage'] as const;
+  return needEveryNode.filter(capability => !hasCapability(node, capability)).map(titleOf);
 }
 
 export function titleOf(capability: Capability): string {

@@ -10,7 +10,7 @@ import type { MetadataImage } from './image/metadata_image.ts';
  * replica can lead. For some reasons it also stays out of the in-sync replicas while enough others are in sync. Neither
  * rule can make a partition unavailable, or elect a replica that lacks records.
  *
- * Brokers declare full disks and doubtful clocks. The active controller finds slow disks and links by comparing brokers
+ * Brokers declare full disks and doubtful clocks. The active controller finds slow disks and links, and unreachable brokers, by comparing brokers
  * (`controller/demotion/`). It stores both kinds in a hidden setting, which all nodes and the next controller read.
  */
 
@@ -22,13 +22,18 @@ interface ReasonFacts {
   readonly leavesIsr: boolean;
 }
 
+/** The severity of a leader that commits nothing, and that its followers can't catch up with. */
+export const CANNOT_COMMIT = 4;
+
 /** The keys are stored in the metadata, and must not change. */
 export const REASONS = {
   clock: { severity: 1, isDeclared: true, leavesIsr: false },
   'link-slow': { severity: 2, isDeclared: false, leavesIsr: true },
   'disk-slow': { severity: 2, isDeclared: false, leavesIsr: true },
   'disk-full': { severity: 3, isDeclared: true, leavesIsr: true },
-  'disk-stalled': { severity: 4, isDeclared: false, leavesIsr: true },
+  'disk-stalled': { severity: CANNOT_COMMIT, isDeclared: false, leavesIsr: true },
+  // The broker's own connections may work, so it can still follow.
+  unreachable: { severity: CANNOT_COMMIT, isDeclared: false, leavesIsr: false },
 } as const satisfies Record<string, ReasonFacts>;
 
 export type Reason = keyof typeof REASONS;
@@ -78,8 +83,8 @@ export const IMPAIRMENTS = new StoredSetting<readonly Impairment[]>(STORAGE_KEYS
 type Metadata = Pick<MetadataImage, 'cluster' | 'configs'>;
 
 /** An older controller would never end a demotion, and an older leader would keep waiting for a demoted follower. */
-export function supportsDemotion({ cluster: { brokers, controllers } }: Metadata): boolean {
-  const nodes = [...controllers.values(), ...[...brokers.values()].filter(broker => !broker.fenced)];
+export function supportsDemotion({ cluster: { brokers, votingControllers } }: Metadata): boolean {
+  const nodes = [...votingControllers, ...[...brokers.values()].filter(broker => !broker.fenced)];
   return nodes.every(node => hasCapability(node, 'demotion'));
 }
 
@@ -119,14 +124,16 @@ export function severityOf(
   return worst;
 }
 
-/** Whether the replica has to leave the in-sync replicas, or stay out of them. */
+/** Whether the replica has to leave the in-sync replicas, or stay out of them: enough healthier ones are in sync. */
 export function isKeptOut(
   impairments: readonly Impairment[],
   partition: Placement & { readonly isr: readonly NodeId[] },
   replica: NodeId,
   minIsr: number,
 ): boolean {
-  const leaves = (id: NodeId) => impairments.some(each => each.leavesIsr && affects(each, partition, id));
-  if (!leaves(replica)) return false;
-  return partition.isr.filter(id => !leaves(id)).length >= Math.max(MIN_REMAINING_REPLICAS, minIsr);
+  if (impairments.length === 0) return false;
+  const leaving = impairments.filter(each => each.leavesIsr);
+  const own = severityOf(leaving, partition, replica);
+  const healthier = partition.isr.filter(id => severityOf(leaving, partition, id) < own);
+  return healthier.length >= Math.max(MIN_REMAINING_REPLICAS, minIsr);
 }

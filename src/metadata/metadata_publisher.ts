@@ -1,6 +1,7 @@
 import { assert } from '../model/assert.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
+import type { NodeId } from '../model/ids.ts';
 import { asOffset, type Offset, offsetAfter } from '../model/ids.ts';
 import { MAX_METADATA_TRANSACTION_RECORDS } from '../model/limits.ts';
 import type { Clock, Logger } from '../model/ports.ts';
@@ -12,6 +13,7 @@ import type {
   QuorumListener,
   SnapshotId,
 } from '../raft/metadata_quorum.ts';
+import { ClusterImage } from './image/cluster_image.ts';
 import { deltaBetween } from './image/delta_between.ts';
 import { MetadataDelta } from './image/metadata_delta.ts';
 import { MetadataImage } from './image/metadata_image.ts';
@@ -47,6 +49,8 @@ interface MetadataPublisherOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly settings: SnapshotSettings;
+  /** Without it, every registered controller counts as a voter. */
+  readonly isVoter?: (id: NodeId) => boolean;
   /** Called at most once, when this node can't decode a record of the log. The node has to stop. */
   readonly stop: (failure: Failure) => void;
 }
@@ -77,7 +81,7 @@ export class MetadataPublisher implements QuorumListener {
   readonly #options: MetadataPublisherOptions;
   /** Sorted by phase. */
   #subscribers: readonly { readonly phase: Phase; readonly subscriber: MetadataSubscriber }[] = [];
-  #image = new MetadataImage();
+  #image = this.#emptyImage();
   #leader: LeaderAndEpoch;
   /** Subscribers are notified once this is set. */
   #isCaughtUp = false;
@@ -98,6 +102,10 @@ export class MetadataPublisher implements QuorumListener {
     this.#leader = options.quorum.leaderAndEpoch;
     this.#lastSnapshotMs = options.clock.monotonicMs();
     this.commitLatencyMs = new RecentHistogram(this.#lastSnapshotMs);
+  }
+
+  #emptyImage(): MetadataImage {
+    return new MetadataImage({ cluster: new ClusterImage(id => this.#options.isVoter?.(id) ?? true) });
   }
 
   /** The committed state. Callers must not change it. */
@@ -156,7 +164,7 @@ export class MetadataPublisher implements QuorumListener {
 
   loadSnapshot(id: SnapshotId, values: readonly Buffer[]): void {
     if (this.#stopped) return;
-    const image = new MetadataImage();
+    const image = this.#emptyImage();
     const lastOffset = asOffset(id.endOffset - 1n);
     for (const value of values) {
       const record = decodeMetadataRecord(value);

@@ -141,7 +141,7 @@ export const MAX_BLOCKED_SENDS = 100_000;
 export const MAX_ALTERED_PARTITIONS = 2_000;
 /** Events of one kind, such as elections, that the monitor remembers. */
 export const MAX_RECENT_EVENTS = 10_000;
-/** Groups that the monitor watches. Further ones are left out. */
+/** Groups that the monitor watches, live ones first. The alert GroupsUnwatched counts the others. */
 export const MAX_WATCHED_GROUPS = 10_000;
 /** Alerts of one rule that are reported one by one. */
 export const MAX_ALERTS_OF_RULE = 200;

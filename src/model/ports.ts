@@ -284,6 +284,8 @@ export interface DirectoryLock {
 export interface DirectorySpace {
   readonly totalBytes: number;
   readonly usableBytes: number;
+  /** Undefined if the file system has no limit of files and folders. */
+  readonly inodes?: { readonly total: number; readonly free: number };
 }
 
 /**

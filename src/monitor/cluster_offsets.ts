@@ -28,6 +28,8 @@ export interface GroupView {
   readonly offsets: ReadonlyMap<string, ReadonlyMap<number, bigint>>;
   /** Records that a share group has yet to finish, as far as its coordinator knows. */
   readonly lags?: ReadonlyMap<string, ReadonlyMap<number, bigint>>;
+  /** Whether the group has had members since it is watched. */
+  readonly wasLive?: boolean;
   /** The coordinator did not answer in the last round, so everything may have changed. */
   readonly isStale?: boolean;
 }
@@ -45,6 +47,8 @@ export class ClusterOffsets {
   /** By topic, then partition; partitions that no leader has reported yet are missing. */
   readonly #partitions = new Map<string, Map<number, PartitionOffsets>>();
   #groups: ReadonlyMap<string, GroupView> = new Map();
+  /** The number of groups that {@link groups} leaves out, because there are too many. */
+  unwatchedGroups = 0;
   /** Offsets that the leader did not confirm in the last round. */
   readonly #stale = new WeakSet<PartitionOffsets>();
 
@@ -106,5 +110,6 @@ export class ClusterOffsets {
   clear(): void {
     this.#partitions.clear();
     this.#groups = new Map();
+    this.unwatchedGroups = 0;
   }
 }

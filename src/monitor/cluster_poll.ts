@@ -7,7 +7,7 @@ import { MAX_WATCHED_GROUPS } from '../model/limits.ts';
 import { GROUP_OFFSETS_TOPIC } from '../model/topic_name.ts';
 import type { PeerSender } from '../peers/peer_sender.ts';
 import type { ClusterOffsets, GroupView } from './cluster_offsets.ts';
-import { GroupPoll } from './group_poll.ts';
+import { GroupPoll, type ListedGroup } from './group_poll.ts';
 
 interface ClusterPollOptions {
   readonly peers: PeerSender;
@@ -47,20 +47,32 @@ export class ClusterPoll {
       offsets.markStale(name, index);
       if (name === GROUP_OFFSETS_TOPIC) lacksCoordinator = true;
     });
-    const found = await Promise.all(nodes.map(node => this.#pollNode(node)));
-    const groups = new Map<string, GroupView>();
+    const listed = await Promise.all(nodes.map(node => this.#pollNode(node)));
+    const known = offsets.groups;
+    const all = listed.flatMap(groups => groups ?? []);
+    const watched = mostUrgent(all, known);
+    const found = await Promise.all(
+      nodes.map((node, at) => {
+        const groups = listed[at]?.filter(group => watched.has(group));
+        return groups && this.#groups.describe(node, groups, known);
+      }),
+    );
+    const groups = new Map(found.flatMap(views => views ?? []).map(view => [view.id, view]));
     if (lacksCoordinator || found.includes(undefined)) {
-      for (const [id, view] of offsets.groups) groups.set(id, { ...view, isStale: true });
-    }
-    for (const view of found.flatMap(views => views ?? [])) {
-      if (groups.has(view.id) || groups.size < MAX_WATCHED_GROUPS) groups.set(view.id, view);
+      // The alerts of a live group must not resolve because its coordinator is silent.
+      for (const [id, view] of known) {
+        const hasPlace =
+          groups.size < MAX_WATCHED_GROUPS || (view.members > 0 && groups.size < 2 * MAX_WATCHED_GROUPS);
+        if (hasPlace && !groups.has(id)) groups.set(id, { ...view, isStale: true });
+      }
     }
     offsets.setGroups(groups);
+    offsets.unwatchedGroups = all.length - watched.size;
   }
 
-  async #pollNode(node: BrokerNode): Promise<readonly GroupView[] | undefined> {
+  async #pollNode(node: BrokerNode): Promise<readonly ListedGroup[] | undefined> {
     await this.#pollPartitions(node);
-    return await this.#groups.run(node, this.#options.offsets.groups);
+    return await this.#groups.list(node);
   }
 
   async #pollPartitions(node: BrokerNode): Promise<void> {
@@ -108,4 +120,19 @@ export class ClusterPoll {
     }
     return found;
   }
+}
+
+/** The groups to watch: those with members, then those that had some, then those that are watched already. */
+function mostUrgent(
+  groups: readonly ListedGroup[],
+  known: ReadonlyMap<string, GroupView>,
+): ReadonlySet<ListedGroup> {
+  if (groups.length <= MAX_WATCHED_GROUPS) return new Set(groups);
+  const ranks: ListedGroup[][] = [[], [], [], []];
+  for (const group of groups) {
+    const view = known.get(group.groupId);
+    const isLive = group.groupState !== 'Empty' && group.groupState !== 'Dead';
+    ranks[[isLive, view?.wasLive === true, view !== undefined, true].indexOf(true)]!.push(group);
+  }
+  return new Set(ranks.flat().slice(0, MAX_WATCHED_GROUPS));
 }

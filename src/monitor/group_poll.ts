@@ -8,7 +8,6 @@ import { StreamsGroupDescribe } from '../messages/89_streams_group_describe.ts';
 import { DescribeShareGroupOffsets } from '../messages/90_describe_share_group_offsets.ts';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
-import { MAX_WATCHED_GROUPS } from '../model/limits.ts';
 import type { PeerSender } from '../peers/peer_sender.ts';
 import type { GroupView, SlowMember } from './cluster_offsets.ts';
 
@@ -33,7 +32,7 @@ type Members = Pick<GroupView, 'members' | 'slowMembers'>;
 /** By topic or subtopology. */
 type PartitionNumbers = ReadonlyMap<string, readonly number[]>;
 
-interface Listed {
+export interface ListedGroup {
   readonly groupId: string;
   readonly groupState: string;
   readonly type: string;
@@ -47,22 +46,27 @@ export class GroupPoll {
     this.#peers = peers;
   }
 
-  /**
-   * @param known the groups of the last time, which tell how large the answers will be
-   * @returns undefined when the broker did not answer
-   */
-  async run(
-    node: BrokerNode,
-    known: ReadonlyMap<string, GroupView>,
-  ): Promise<readonly GroupView[] | undefined> {
+  /** @returns undefined when the broker did not answer */
+  async list(node: BrokerNode): Promise<ListedGroup[] | undefined> {
     const response = await this.#peers.send(node, ListGroups, { statesFilter: [], typesFilter: [] }, OPTIONS);
     if (failed(response)) return response.code === Errors.UNSUPPORTED_VERSION ? [] : undefined;
-    const groups = response.groups.slice(0, MAX_WATCHED_GROUPS).map(({ groupId, groupState, groupType }) => ({
+    return response.groups.map(({ groupId, groupState, groupType }) => ({
       groupId,
       groupState,
       // Older brokers do not tell the type.
       type: groupType === '' ? 'classic' : groupType.toLowerCase(),
     }));
+  }
+
+  /**
+   * @param known the groups of the last time, which tell how large the answers will be
+   * @returns undefined when the broker did not answer
+   */
+  async describe(
+    node: BrokerNode,
+    groups: readonly ListedGroup[],
+    known: ReadonlyMap<string, GroupView>,
+  ): Promise<readonly GroupView[] | undefined> {
     const views: GroupView[] = [];
     for (const type of new Set(groups.map(group => group.type))) {
       const some = groups.filter(group => group.type === type);
@@ -167,7 +171,7 @@ export class GroupPoll {
 }
 
 function viewOf(
-  { groupId, groupState, type }: Listed,
+  { groupId, groupState, type }: ListedGroup,
   {
     members,
     offsets,
@@ -178,6 +182,7 @@ function viewOf(
   if (isStale && before !== undefined) return { ...before, isStale };
   return {
     isStale,
+    wasLive: before?.wasLive === true || (members.get(groupId)?.members ?? 0) > 0,
     id: groupId,
     type,
     state: groupState,

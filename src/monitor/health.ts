@@ -1,5 +1,8 @@
 import type { BrokerParts } from '../broker/broker_parts.ts';
 import { counted, listed } from '../model/counted.ts';
+import type { Explained } from './causes.ts';
+import { causesFirst } from './causes.ts';
+import { deadBrokerAdvice } from './dead_brokers.ts';
 import { type ClusterView, imageState } from './image_state.ts';
 import { type HealthStatus, judgeCluster, type Problem, worstStatus } from './judge_cluster.ts';
 import type { PartitionState } from './partition_health.ts';
@@ -18,11 +21,15 @@ export interface HealthReason {
   readonly count: number;
   /** A command that shows more. */
   readonly command: string;
+  /** The nodes that have the problem, or that the partitions lack. */
+  readonly nodes?: readonly number[];
 }
 
 export interface ClusterHealth {
   readonly status: HealthStatus;
-  readonly reasons: readonly HealthReason[];
+  readonly reasons: readonly Explained<HealthReason>[];
+  /** The number of further machines that can fail before writes with acks=all stop somewhere. */
+  readonly survives: number;
 }
 
 export interface Readiness {
@@ -71,14 +78,15 @@ function* notReady({ state, membership, metadata, quorum }: BrokerParts): Iterab
 
 /** The health of the cluster as far as this node knows it. @param more reasons from other sources than the view */
 export function clusterHealth(view: ClusterView, more: readonly HealthReason[] = []): ClusterHealth {
-  const { problems } = judgeCluster(imageState(view), MOST_SUBJECTS);
-  const reasons = [...problems.map(reasonOf), ...more];
-  return { status: worstStatus(reasons.map(({ status }) => status)), reasons };
+  const { problems, survives } = judgeCluster(imageState(view), MOST_SUBJECTS);
+  const reasons = causesFirst([...problems.map(reasonOf), ...more]);
+  const status = worstStatus(reasons.map(each => each.status));
+  return { status, reasons, survives: status === 'red' ? 0 : survives };
 }
 
 function reasonOf(problem: Problem<PartitionState>): HealthReason {
-  const { count, name: what, status } = problem;
-  return { status, what, count, ...described(problem) };
+  const { count, name: what, nodes, status } = problem;
+  return { status, what, count, nodes, ...described(problem) };
 }
 
 function described(problem: Problem<PartitionState>): Pick<HealthReason, 'text' | 'subjects' | 'command'> {
@@ -91,14 +99,19 @@ function described(problem: Problem<PartitionState>): Pick<HealthReason, 'text' 
         command: 'odradek cluster quorum',
       };
     case 'BrokersDown':
-    case 'BrokerDown':
-    case 'BrokerUnreachable': {
+    case 'BrokerDown': {
       const subjects = problem.subjects.map(({ id }) => String(id));
+      const [first] = problem.subjects;
       const rest =
         count === 1
-          ? `is not alive: start it again, or remove it for good with "odradek broker unregister ${subjects[0]}"`
-          : 'are not alive: start them again, or remove each for good with "odradek broker unregister ID"';
-      const text = `${brokers(subjects, count)} ${rest}.`;
+          ? 'is not alive: start it again. If it'
+          : `are not alive: start them again. If broker ${first!.id}`;
+      const text = `${brokers(subjects, count)} ${rest} will not come back, ${deadBrokerAdvice(first!)}.`;
+      return { text, subjects, command: 'odradek broker list' };
+    }
+    case 'BrokerUnreachable': {
+      const subjects = problem.subjects.map(({ id }) => String(id));
+      const text = `${brokers(subjects, count)} can't be reached: check the listeners and the network.`;
       return { text, subjects, command: 'odradek broker list' };
     }
     case 'BrokerTooOld': {

@@ -10,7 +10,8 @@ import { minInsyncReplicas } from './cluster_tally.ts';
 import type { ClusterState, TopicState, VoterState } from './judge_cluster.ts';
 
 /** The state of the cluster, as one node knows it. */
-export interface ClusterView {
+export interface ClusterView
+  extends Pick<ClusterState, 'brokersWithOfflineDirectories' | 'silentIds' | 'voterIds'> {
   readonly image: MetadataImage;
   /** The quorum's leader. */
   readonly leaderId: NodeId | undefined;
@@ -26,8 +27,19 @@ export interface ClusterView {
 
 /** The metadata image, with what only this node knows, as the judgement takes it. */
 export function imageState(view: ClusterView): ClusterState<PartitionRegistration> {
-  const { image, leaderId, offlineDirectories, voters } = view;
+  const {
+    brokersWithOfflineDirectories = [],
+    image,
+    leaderId,
+    offlineDirectories,
+    silentIds = [],
+    voterIds = [],
+    voters,
+  } = view;
   return {
+    brokersWithOfflineDirectories,
+    silentIds,
+    voterIds,
     hasActiveController: leaderId !== undefined,
     brokers: Array.from(image.cluster.brokers.values(), broker => ({
       id: broker.id,

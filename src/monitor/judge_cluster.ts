@@ -1,9 +1,11 @@
 import { MAX_ALERTS_OF_RULE } from '../model/limits.ts';
-import { type BrokerOnMachine, countMachines } from '../model/machines.ts';
+import { countMachines } from '../model/machines.ts';
 import { Pacer } from '../model/pacer.ts';
 import type { Clock } from '../model/ports.ts';
+import { type BrokerState, type DeadBroker, DeadBrokers } from './dead_brokers.ts';
 import { FirstOfMany } from './first_of_many.ts';
 import { type PartitionState, partitionHealth } from './partition_health.ts';
+import { Survival, toleratedFailures } from './survival.ts';
 
 /*
  * Decides whether a cluster is healthy, and why not. Three places put the result into words: `/api/v1/health`
@@ -39,14 +41,6 @@ export function isProblemName(name: string): boolean {
   return Object.hasOwn(STATUSES, name);
 }
 
-export interface BrokerState extends BrokerOnMachine {
-  readonly isFenced: boolean;
-  /** Set if the broker is fenced because the cluster needs a newer release, not because it is down. */
-  readonly whyTooOld?: string | undefined;
-  /** False for a broker that is not fenced, and still gives the caller no answer. */
-  readonly isReachable?: boolean;
-}
-
 export interface VoterState {
   readonly id: number;
   /** Time for which the voter has lacked some of the leader's records. */
@@ -66,7 +60,12 @@ export interface ClusterState<P extends PartitionState = PartitionState> {
   readonly brokers: readonly BrokerState[];
   /** Undefined when it is not known: only the quorum's leader knows how far the voters are. */
   readonly voters: readonly VoterState[] | undefined;
+  /** All voters, and those without a sign of life, if {@link voters} is not known. */
+  readonly voterIds?: readonly number[];
+  readonly silentIds?: readonly number[];
   readonly offlineLogDirectories: readonly string[];
+  /** The brokers that have those directories. */
+  readonly brokersWithOfflineDirectories?: readonly number[];
   /** Listeners at which everyone who reaches them may do everything, unless only this machine does. */
   readonly openListeners: readonly string[];
   readonly topics: Iterable<TopicState<P>>;
@@ -82,8 +81,8 @@ export interface PartitionSubject<P extends PartitionState> {
 /** The type of the subjects of each problem. */
 interface Subjects<P extends PartitionState> {
   readonly NoActiveController: never;
-  readonly BrokersDown: BrokerState;
-  readonly BrokerDown: BrokerState;
+  readonly BrokersDown: DeadBroker;
+  readonly BrokerDown: DeadBroker;
   readonly BrokerTooOld: BrokerState;
   readonly BrokerUnreachable: BrokerState;
   readonly QuorumVoterLagging: VoterState;
@@ -103,12 +102,16 @@ export type Problem<P extends PartitionState, Name extends ProblemName = Problem
     /** The first of the brokers, partitions or other things that have the problem. */
     readonly subjects: readonly Subjects<P>[Each][];
     readonly count: number;
+    /** The nodes that have the problem, or whose replicas the partitions lack. */
+    readonly nodes: readonly number[];
   };
 }[Name];
 
 export interface Judgement<P extends PartitionState = PartitionState> {
   /** The worst status of the problems. */
   readonly status: HealthStatus;
+  /** The number of further machines that can fail before writes with acks=all stop somewhere. */
+  readonly survives: number;
   /** Each name at most once. */
   readonly problems: readonly Problem<P>[];
 }
@@ -158,22 +161,34 @@ export async function judgeWithRests<P extends PartitionState>(
 
 /** Stops after each partition. */
 function* judgeInSteps<P extends PartitionState>(
-  { brokers, hasActiveController, offlineLogDirectories, openListeners, topics, voters }: ClusterState<P>,
+  state: ClusterState<P>,
   mostSubjects: number,
 ): Generator<undefined, Judgement<P>, undefined> {
+  const { brokers, hasActiveController, offlineLogDirectories, openListeners, topics, voters } = state;
+  const gather = () => ({
+    subjects: new FirstOfMany<PartitionSubject<P>>(mostSubjects),
+    nodes: new Set<number>(),
+  });
   const partitions = {
-    OfflinePartitions: new FirstOfMany<PartitionSubject<P>>(mostSubjects),
-    UnderMinIsr: new FirstOfMany<PartitionSubject<P>>(mostSubjects),
-    UnderReplicatedPartitions: new FirstOfMany<PartitionSubject<P>>(mostSubjects),
-    PreferredReplicaImbalance: new FirstOfMany<PartitionSubject<P>>(mostSubjects),
+    OfflinePartitions: gather(),
+    UnderMinIsr: gather(),
+    UnderReplicatedPartitions: gather(),
+    PreferredReplicaImbalance: gather(),
   };
   const singleCopies = new FirstOfMany<string>(mostSubjects);
   const hasMoreMachines = countMachines(brokers) > 1;
+  const dead = new DeadBrokers(brokers);
+  const survival = survivalOfNodes(state);
   for (const { minInsyncReplicas, name: topic, partitions: all } of topics) {
     let isSingleCopy = false;
     for (const [index, partition] of all.entries()) {
       const name = partitionProblem(partition, minInsyncReplicas);
-      if (name !== undefined) partitions[name].add({ topic, index, partition, minInsyncReplicas });
+      if (name !== undefined) {
+        partitions[name].subjects.add({ topic, index, partition, minInsyncReplicas });
+        for (const id of dead.lacking(partition)) partitions[name].nodes.add(id);
+      }
+      dead.note(partition);
+      survival.needs(Math.min(minInsyncReplicas, partition.replicas.length), partition.isr);
       if (partition.replicas.length === 1) isSingleCopy = true;
       yield;
     }
@@ -182,16 +197,33 @@ function* judgeInSteps<P extends PartitionState>(
   }
   const found = new Problems<P>();
   if (!hasActiveController) found.add('NoActiveController', [], { count: 1 });
-  addBrokers(found, brokers);
-  found.add('QuorumVoterLagging', laggingVoters(voters ?? []));
+  addBrokers(found, brokers, dead.all);
+  const lagging = laggingVoters(voters ?? []);
+  found.add('QuorumVoterLagging', lagging, { nodes: idsOf(lagging) });
   for (const name of PARTITION_PROBLEMS) {
-    const { first, more } = partitions[name];
-    found.add(name, first, { count: first.length + more });
+    const { nodes, subjects } = partitions[name];
+    found.add(name, subjects.first, { count: subjects.first.length + subjects.more, nodes: [...nodes] });
   }
-  found.add('OfflineLogDirectory', offlineLogDirectories);
+  found.add('OfflineLogDirectory', offlineLogDirectories, {
+    nodes: state.brokersWithOfflineDirectories ?? [],
+  });
   found.add('SingleCopy', singleCopies.first, { count: singleCopies.first.length + singleCopies.more });
   found.add('OpenToAll', openListeners);
-  return found.judgement;
+  return { ...found.judgement, survives: survival.machines };
+}
+
+const idsOf = (nodes: readonly { readonly id: number }[]) => nodes.map(({ id }) => id);
+
+/** A cluster needs a majority of its voters, and a broker. */
+function survivalOfNodes({ brokers, silentIds = [], voterIds, voters = [] }: ClusterState): Survival {
+  const down = brokers.filter(({ isFenced, isReachable }) => isFenced || isReachable === false);
+  const lost = new Set([...silentIds, ...idsOf(down), ...idsOf(laggingVoters(voters))]);
+  const alive = (ids: readonly number[]) => ids.filter(id => !lost.has(id));
+  const quorum = voterIds ?? idsOf(voters);
+  const survival = new Survival(brokers);
+  survival.needs(1, alive(idsOf(brokers)));
+  if (quorum.length > 0) survival.needs(quorum.length - toleratedFailures(quorum.length), alive(quorum));
+  return survival;
 }
 
 const PARTITION_PROBLEMS = [
@@ -215,14 +247,18 @@ function partitionProblem(
   return health.isOffPreferred && canMove ? 'PreferredReplicaImbalance' : undefined;
 }
 
-function addBrokers<P extends PartitionState>(found: Problems<P>, brokers: readonly BrokerState[]): void {
-  const areAllFenced = brokers.every(({ isFenced }) => isFenced);
-  const tooOld = brokers.filter(({ isFenced, whyTooOld }) => isFenced && whyTooOld !== undefined);
-  const down = brokers.filter(({ isFenced, whyTooOld }) => isFenced && whyTooOld === undefined);
+function addBrokers<P extends PartitionState>(
+  found: Problems<P>,
+  brokers: readonly BrokerState[],
+  fenced: readonly DeadBroker[],
+): void {
+  const areAllFenced = fenced.length === brokers.length;
+  const tooOld = fenced.filter(({ whyTooOld }) => whyTooOld !== undefined);
+  const down = fenced.filter(({ whyTooOld }) => whyTooOld === undefined);
   const unreachable = brokers.filter(({ isFenced, isReachable }) => !isFenced && isReachable === false);
-  found.add(areAllFenced ? 'BrokersDown' : 'BrokerDown', down);
-  found.add('BrokerTooOld', tooOld, areAllFenced ? { status: 'red' } : {});
-  found.add('BrokerUnreachable', unreachable);
+  found.add(areAllFenced ? 'BrokersDown' : 'BrokerDown', down, { nodes: idsOf(down) });
+  found.add('BrokerTooOld', tooOld, { nodes: idsOf(tooOld), ...(areAllFenced && { status: 'red' }) });
+  found.add('BrokerUnreachable', unreachable, { nodes: idsOf(unreachable) });
 }
 
 class Problems<P extends PartitionState> {
@@ -234,13 +270,14 @@ class Problems<P extends PartitionState> {
     subjects: readonly Subjects<P>[Name][],
     {
       count = subjects.length,
+      nodes = [],
       status = STATUSES[name],
-    }: { readonly count?: number; readonly status?: HealthStatus } = {},
+    }: { readonly count?: number; readonly nodes?: readonly number[]; readonly status?: HealthStatus } = {},
   ): void {
-    if (count > 0) this.#problems.push({ name, status, subjects, count } as unknown as Problem<P>);
+    if (count > 0) this.#problems.push({ name, status, subjects, count, nodes } as unknown as Problem<P>);
   }
 
-  get judgement(): Judgement<P> {
+  get judgement(): Omit<Judgement<P>, 'survives'> {
     return { status: worstStatus(this.#problems.map(({ status }) => status)), problems: this.#problems };
   }
 }

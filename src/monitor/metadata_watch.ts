@@ -34,7 +34,7 @@ export class MetadataWatch implements MetadataSubscriber {
   controllerChanges = 0;
   readonly recentUncleanElections: RecentEvents;
   readonly recentControllerChanges: RecentEvents;
-  /** Partitions whose in-sync replicas changed. */
+  /** Replicas that left or joined the in-sync replicas: `orders-0 on broker 2`. */
   readonly recentIsrChanges: RecentEvents;
   #leader: LeaderAndEpoch | undefined;
 
@@ -80,7 +80,10 @@ export class MetadataWatch implements MetadataSubscriber {
     const { nodeId, isActiveController } = this.#options;
     const shrinks = hasOthers(before.isr, after.isr);
     const expands = hasOthers(after.isr, before.isr);
-    if (shrinks || expands) this.recentIsrChanges.add(`${topic}-${index}`);
+    for (const replica of shrinks || expands ? after.replicas : []) {
+      if (before.isr.includes(replica) !== after.isr.includes(replica))
+        this.recentIsrChanges.add(`${topic}-${index} on broker ${replica}`);
+    }
     if (after.leader === nodeId) {
       if (shrinks) this.isrShrinks++;
       if (expands) this.isrExpands++;

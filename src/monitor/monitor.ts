@@ -28,6 +28,7 @@ import { History, type HistorySource } from './history.ts';
 import { quorumVoters } from './image_state.ts';
 import { MetadataWatch } from './metadata_watch.ts';
 import type { MetricFamily } from './metric.ts';
+import { olderNodes } from './older_nodes.ts';
 import type { ProcessFacts } from './process_facts.ts';
 import { Sampler } from './sampler.ts';
 import { isActiveController, type NodeSource, type ScrapeSource } from './scrape_source.ts';
@@ -113,6 +114,7 @@ export class Monitor {
     const { clock, logger, random, transport, rulesFile } = this.#options;
     const probe = new PathProbe(nodeId, clock);
     this.#evidence = new ClusterEvidence({
+      isNewNode,
       clock,
       parts,
       examine: () => {
@@ -250,12 +252,16 @@ export class Monitor {
       leaderId,
       defaultMinIsr: parts.node.current.minInsyncReplicas,
       voters: quorumVoters(parts, this.#options.clock),
+      voterIds: parts.quorum.status.voters.voters.map(({ key }) => key.id),
+      silentIds: evidence.nodes.filter(({ isUnknown }) => isUnknown).map(({ id }) => id),
+      brokersWithOfflineDirectories: [parts.nodeId],
       offlineDirectories: failedDirectories.map(({ path }) => path),
       isOpenToAll: isOpenToAll(parts.node.current),
     };
     const health = clusterHealth(view, [
       ...nodeReasons(evidence, parts.nodeId),
       ...growthAdvice(view.image, parts.node),
+      ...olderNodes(view.image.cluster),
     ]);
     return { ...health, clusterId: parts.clusterId, controllerId: leaderId ?? -1 };
   }

@@ -40,7 +40,7 @@ export interface NodePorts extends Omit<BrokerPorts, 'tokens'> {
   ) => Promise<HttpListeners | Failure>;
 }
 
-interface NodeOptions extends Omit<BrokerOptions, 'handlers' | 'ports'> {
+export interface NodeOptions extends Omit<BrokerOptions, 'handlers' | 'ports'> {
   readonly ports: NodePorts;
   /** Replaces the API table, for hosts that watch requests or inject faults into them. */
   readonly handlers?: readonly ApiHandler[];

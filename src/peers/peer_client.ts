@@ -17,6 +17,8 @@ export class PeerClient implements PeerSender {
   readonly #connections = new Map<string, PeerConnection>();
   /** The connection that was used last. Most clients have only one. */
   #last: PeerConnection | undefined;
+  /** The connection that {@link replace} is opening. */
+  #spare: PeerConnection | undefined;
 
   constructor(options: Omit<PeerConnectionOptions, 'traffic'>) {
     this.#options = { ...options, traffic: this.traffic };
@@ -47,7 +49,7 @@ export class PeerClient implements PeerSender {
   }
 
   #findOrOpen(endpoint: Endpoint, { connectTimeoutMs, timeoutMs }: SendOptions): PeerConnection {
-    const key = `${endpoint.host}:${endpoint.port}`;
+    const key = keyOf(endpoint);
     const open = this.#connections.get(key);
     if (open !== undefined && !open.isClosed) return open;
     const connection = new PeerConnection(
@@ -63,12 +65,31 @@ export class PeerClient implements PeerSender {
     return await probe(this.#options.network, endpoint, timeoutMs);
   }
 
-  /** Closes every connection. Unanswered requests fail. */
-  close(): void {
-    for (const connection of this.#connections.values()) connection.close();
+  /**
+   * Opens another connection to the endpoint, and only then closes the present one, whose unanswered requests fail.
+   * @param isWanted asked when the new connection is open
+   */
+  async replace(endpoint: Endpoint, timeoutMs: number, isWanted: () => boolean): Promise<void> {
+    this.#spare?.close();
+    const spare = new PeerConnection(endpoint, timeoutMs, this.#options);
+    this.#spare = spare;
+    await spare.opened;
+    if (this.#spare === spare) this.#spare = undefined;
+    if (spare.isClosed || !isWanted()) return spare.close();
+    const key = keyOf(endpoint);
+    this.#connections.get(key)?.close();
+    this.#connections.set(key, spare);
+  }
+
+  /** Closes every connection. Unanswered requests fail, with this reason if there is one. */
+  close(reason?: string): void {
+    this.#spare?.close();
+    for (const connection of this.#connections.values()) connection.close(reason);
     this.#connections.clear();
   }
 }
+
+const keyOf = ({ host, port }: Endpoint) => `${host}:${port}`;
 
 async function probe(network: Network, endpoint: Endpoint, timeoutMs: number): Promise<ProbeResult> {
   const ignore = { data() {}, drained() {}, closed() {} };

@@ -313,6 +313,7 @@ export class PeerConnection implements ConnectionHandler {
       this.#close(`${this.#endpoint.host}:${this.#endpoint.port} expects TLS: ${USE_TLS}`);
       return;
     }
+    if (this.#isReady) this.#options.traffic.receivedBytes += chunk.length;
     this.#assembler.add(chunk);
     while (this.#closedBecause === undefined) {
       const frame = this.#assembler.next();
@@ -375,8 +376,8 @@ export class PeerConnection implements ConnectionHandler {
   }
 
   /** Ends the connection. Unanswered requests fail. */
-  close(): void {
-    this.#close('This node closed the connection');
+  close(reason = 'This node closed the connection'): void {
+    this.#close(reason);
   }
 
   #close(message: string, code = Errors.NETWORK_EXCEPTION): Failure {

@@ -4,4 +4,6 @@ export class PeerTraffic {
   responses = 0;
   incomingBytes = 0;
   outgoingBytes = 0;
+  /** The bytes of responses after the handshake, counted as they arrive. */
+  receivedBytes = 0;
 }

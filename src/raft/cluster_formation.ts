@@ -1,9 +1,10 @@
 import type { VoteRequest, VoteResponse } from '../messages/52_vote.ts';
 import { DescribeCluster, type DescribeClusterResponse } from '../messages/60_describe_cluster.ts';
 import { Errors } from '../model/error_codes.ts';
-import { type Failure, failed } from '../model/failure.ts';
+import { Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
+import { askProcess } from '../peers/who_answers.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import { createCluster } from './create_cluster.ts';
 import { ForgottenVotes } from './forgotten_votes.ts';
@@ -44,6 +45,8 @@ import { VoterSurvey } from './voter_survey.ts';
  *    its node id, and no leader counts what it has, until its forgotten votes can do no harm (forgotten_votes.ts).
  *
  * **Observers** that are blank ask the leader for the cluster id (DescribeCluster) before they fetch.
+ *
+ * A blank node with `initial.cluster.id` joins only the cluster that has this id, or had it before a recovery.
  */
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -67,6 +70,7 @@ export class ClusterFormation {
   /** Whether leaders may count this node: its directory id shows what it may have forgotten, or nothing of that matters. */
   #isTrusted: boolean;
   #isCreating = false;
+  #isAskingForFormerIds = false;
   #reportAtMs: number;
 
   constructor(
@@ -202,6 +206,10 @@ export class ClusterFormation {
     if (this.#isMember || this.#isCreating || clusterId === null) return;
     const isCalled = sameReplica(replicaKey(voterId, directoryId), this.#core.local);
     if (isCalled && (this.#core.log.isEmpty || this.#isDynamic)) {
+      if (!this.#isExpected(clusterId)) {
+        this.#refuse(clusterId);
+        return;
+      }
       if (this.#core.clusterId !== clusterId) this.#core.logger.info('called into a cluster', { clusterId });
       this.#core.clusterId = clusterId;
       this.#isTrusted = true;
@@ -222,14 +230,45 @@ export class ClusterFormation {
       includeFencedBrokers: false,
     };
     const to = { lane, endpoint: state.leaderEndpoints[0]! };
-    requests.send(to, DescribeCluster, request, answer => this.#handleClusterId(answer), { minVersion: 1 });
+    requests.send(to, DescribeCluster, request, answer => this.#handleClusterId(answer, to.endpoint), {
+      minVersion: 1,
+    });
     return NEVER;
   }
 
-  #handleClusterId(answer: DescribeClusterResponse | Failure): boolean {
+  #handleClusterId(answer: DescribeClusterResponse | Failure, endpoint: Endpoint): boolean {
     if (failed(answer) || answer.errorCode !== Errors.NONE || answer.clusterId === '') return false;
-    if (this.#core.clusterId === undefined) this.#core.clusterId = answer.clusterId;
+    if (!this.#isExpected(answer.clusterId)) {
+      void this.#joinIfRecovered(answer.clusterId, endpoint);
+      return false;
+    }
+    this.#core.clusterId ??= answer.clusterId;
     return true;
+  }
+
+  #isExpected(clusterId: string): boolean {
+    return clusterId === this.#core.clusterId || clusterId === (this.#identity.initialClusterId ?? clusterId);
+  }
+
+  async #joinIfRecovered(clusterId: string, endpoint: Endpoint): Promise<void> {
+    if (this.#isAskingForFormerIds) return;
+    this.#isAskingForFormerIds = true;
+    const answer = await askProcess(this.#core.peers, endpoint, this.#core.settings.requestTimeoutMs);
+    this.#isAskingForFormerIds = false;
+    if (failed(answer) || (answer !== undefined && answer.clusterId !== clusterId)) return;
+    if (answer?.formerClusterIds.includes(this.#identity.initialClusterId!) !== true)
+      return this.#refuse(clusterId);
+    this.#core.clusterId ??= clusterId;
+    this.#core.wake();
+  }
+
+  #refuse(clusterId: string): void {
+    this.#core.fatal(
+      new Failure(
+        Errors.INCONSISTENT_CLUSTER_ID,
+        `This node has no data and is meant for the cluster ${this.#identity.initialClusterId} (CLUSTER_ID, initial.cluster.id), but its controllers belong to the cluster ${clusterId}. Correct the addresses of the controllers; or, to join that cluster, correct or remove the id`,
+      ),
+    );
   }
 
   /** The high watermark or the durable end of the log moved. */

@@ -449,6 +449,11 @@ export class KraftNode implements MetadataQuorum {
     return quorum.role === 'leader' ? this.#core.now() : quorum.fetchedMs;
   }
 
+  /** The time for which this leader has not heard from a majority of the voters; 0 unless it leads. */
+  get majoritySilentMs(): number {
+    return Math.max(0, this.#core.now() - (this.#leadership.leader?.majorityFetchedMs ?? Infinity));
+  }
+
   /** Whether this node leads, or its leader answers. */
   get hasLiveLeader(): boolean {
     return this.#core.now() - (this.leaderContactMs ?? -Infinity) < this.#core.settings.fetchTimeoutMs;

@@ -141,6 +141,11 @@ export class LeaderState {
     if (this.#voters.has(voter)) this.#remindedMs.set(voter, nowMs);
   }
 
+  /** When a majority had last fetched; Infinity when the leader needs no other voter. */
+  get majorityFetchedMs(): number {
+    return this.checkQuorumDeadlineMs - this.#fetchTimeoutMs * CHECK_QUORUM_FACTOR;
+  }
+
   /** When the leader loses its majority unless voters fetch; Infinity when it needs no other voter. */
   get checkQuorumDeadlineMs(): number {
     return this.#neededFetches === 0 ? Number.POSITIVE_INFINITY : this.#checkQuorumDeadlineMs;

@@ -13,10 +13,11 @@ interface Follower {
 
 /**
  * Finds followers with slow links. It measures the time for which a commit waits for a follower that sends no fetch at
- * all. Lag would be a worse sign: under full load, a healthy follower can be seconds behind.
+ * all. Lag would be a worse sign: under full load, a healthy follower can be seconds behind. Demoted followers are measured
+ * as if commits waited for them, since they may have to replace the next slow one.
  */
 export class FollowerWaits {
-  /** Has in-sync replicas only, so the number of brokers bounds it. */
+  /** Has brokers with replicas only, so the number of brokers bounds it. */
   readonly #followers = new Map<NodeId, Follower>();
   readonly #led: Iterable<Partition>;
 
@@ -61,15 +62,16 @@ export class FollowerWaits {
   #awaited(): ReadonlyMap<NodeId, ReadonlySet<NodeId>> {
     const awaited = new Map<NodeId, Set<NodeId>>();
     for (const partition of this.#led) {
-      if (!partition.awaitsCommit || partition.isr.length <= MIN_REMAINING_REPLICAS) continue;
-      const inSync = partition.leadership!.followers.filter(({ id }) => partition.isr.includes(id));
-      for (const { id, endOffset } of inSync) {
+      if (!partition.awaitsCommit) continue;
+      const followers = partition.leadership!.possibleInSync(partition.config.minInsyncReplicas);
+      if (followers.length < MIN_REMAINING_REPLICAS) continue;
+      for (const { id, endOffset } of followers) {
         // The follower of a new partition may still be creating its log.
         if (endOffset >= partition.log!.endOffset || (endOffset < 0n && partition.leaderEpoch === 0))
           continue;
         const peers = awaited.get(id) ?? new Set();
         awaited.set(id, peers);
-        for (const other of inSync) peers.add(other.id);
+        for (const other of followers) peers.add(other.id);
         peers.delete(id);
       }
     }

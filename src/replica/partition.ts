@@ -373,7 +373,7 @@ export class Partition {
     if (silent === undefined) return undefined;
     return new Refusal(
       'isolated',
-      `This broker hears neither from the controller nor from broker ${silent}, an in-sync replica of ${this.name}: ` +
+      `This broker hears neither from the controller nor from broker ${silent}, an eligible replica of ${this.name}: ` +
         'another broker may lead by now. Refresh the metadata from other brokers.',
     );
   }

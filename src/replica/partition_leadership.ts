@@ -6,6 +6,7 @@ import {
   type NodeId,
   type Offset,
 } from '../model/ids.ts';
+import { STALL_MS } from '../model/waits.ts';
 import { type FollowerFetch, FollowerProgress } from './follower_progress.ts';
 import type { IsrChange, IsrMember } from './isr_change.ts';
 import type { PartitionState } from './partition_state.ts';
@@ -113,6 +114,14 @@ export class PartitionLeadership {
     return this.#followers.some(({ id }) => !this.#state.isr.includes(id) && cluster.isActive(id));
   }
 
+  /** The followers that are in sync, or would be if they were not demoted. */
+  possibleInSync(minIsr: number): FollowerProgress[] {
+    const { cluster } = this.#options;
+    return this.#followers.filter(
+      ({ id }) => this.#state.isr.includes(id) || cluster.isKeptOut(id, this.#state, minIsr),
+    );
+  }
+
   #followersOf({ replicas }: PartitionState, known: readonly FollowerProgress[]): FollowerProgress[] {
     return replicas
       .filter(id => id !== this.#options.nodeId)
@@ -157,10 +166,12 @@ export class PartitionLeadership {
     return this.#followers.find(follower => follower.id === id);
   }
 
-  /** An in-sync replica that has been silent for longer than `silenceMs`; undefined when there is none. */
-  silentReplica(silenceMs: number, { nowMs }: LeaderMoment): NodeId | undefined {
+  /** A replica that could replace this leader, and has been silent for longer than `silenceMs`. */
+  silentReplica(silenceMs: number, { minIsr, nowMs }: LeaderMoment): NodeId | undefined {
+    const { isr } = this.#state;
+    // While too few are in sync, others are eligible.
     return this.#followers.find(
-      ({ id, lastHeardMs }) => this.#state.isr.includes(id) && nowMs - lastHeardMs > silenceMs,
+      ({ id, lastHeardMs }) => (isr.includes(id) || isr.length < minIsr) && nowMs - lastHeardMs > silenceMs,
     )?.id;
   }
 
@@ -211,6 +222,8 @@ export class PartitionLeadership {
     if (this.#pending?.kind === 'expand' && this.maximalIsr.includes(follower.id)) return true;
     // A follower without room may have been caught up a moment ago, but is not about to join.
     if (this.#options.cluster.fullReplicas(this.#state).includes(follower.id)) return false;
+    // Neither is one that has stopped fetching, as after the failure of its log directory.
+    if (follower.lastFetchMs <= Math.max(this.#shrunkAtMs, moment.nowMs - STALL_MS)) return false;
     return this.#isCaughtUp(follower, moment) && this.#isEligible(follower, moment.minIsr);
   }
 

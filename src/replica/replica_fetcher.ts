@@ -15,6 +15,7 @@ import { FetchWarnings } from './fetch_warnings.ts';
 import type { RecordGuardians } from './followed_partition.ts';
 import { type FetchPosition, FollowedPartition, isSamePosition } from './followed_partition.ts';
 import { FollowerSession } from './follower_session.ts';
+import { LeaderSilence } from './leader_silence.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 import type { ReplicationThrottle } from './replication_throttle.ts';
@@ -29,7 +30,7 @@ export interface ReplicaFetcherOptions extends RecordGuardians {
   readonly cluster: ReplicaCluster;
   /** The leader's address; undefined while it is unknown. */
   readonly endpoint: () => Endpoint | undefined;
-  /** The connection of this fetcher alone: fetches may wait long at the leader, and are interrupted by closing it. */
+  /** The connection of this fetcher alone: fetches may wait long at the leader, and are interrupted by replacing it. */
   readonly peers: PeerClient;
   /** The memory of the large responses of {@link peers}. It is used again when their records are appended. */
   readonly buffers: BufferPool | undefined;
@@ -62,6 +63,8 @@ const INTERRUPT_MS = 10;
 const INTERRUPT_PAUSE_MS = 100;
 /** After a failure a leader that does not answer within this time may still be alive. */
 const PROBE_MS = 100;
+/** A lost packet of a handshake is repeated later and later, so a new attempt succeeds sooner. */
+const CONNECT_MS = 5_000;
 /** Pause before the first retry. It doubles with each one, up to `replica.fetch.backoff.ms`. */
 const FIRST_RETRY_MS = 10;
 /** The time between two looks at whether the broker is registered. */
@@ -82,6 +85,7 @@ export class ReplicaFetcher {
   readonly #options: ReplicaFetcherOptions;
   readonly #warnings: FetchWarnings;
   readonly #session = new FollowerSession();
+  readonly #silence = new LeaderSilence();
   readonly #followed = new Map<Partition, FollowedPartition>();
   /** The same by topic id and index. */
   readonly #byId = new Map<string, Map<number, FollowedPartition>>();
@@ -118,6 +122,20 @@ export class ReplicaFetcher {
 
   get size(): number {
     return this.#followed.size;
+  }
+
+  /** The leader, if it has not answered for seconds. */
+  get silentLeader(): NodeId | undefined {
+    return this.#silence.isLong ? this.#options.leader : undefined;
+  }
+
+  /** To be called at each tick of the node's waits (`model/waits.ts`). */
+  tick(): void {
+    const { peers } = this.#options;
+    const isDue = this.#failures > 0 || this.#nowMs() > (this.#fetchEndsMs ?? Infinity);
+    if (this.#readyCount === 0) this.#silence.end();
+    else if (isDue && this.#silence.tick(peers.traffic.receivedBytes))
+      peers.close('The leader has not answered for seconds');
   }
 
   /** Starts to fetch the partition in its current role, from the end of its log. */
@@ -257,12 +275,19 @@ export class ReplicaFetcher {
     if (this.#fetchEndsMs === undefined || this.#interruptTimer !== undefined) return;
     if (this.#fetchEndsMs - this.#nowMs() <= HURRIED_WAIT_MS) return;
     const delayMs = Math.max(INTERRUPT_MS, this.#interruptedMs + INTERRUPT_PAUSE_MS - this.#nowMs());
-    this.#interruptTimer = this.#options.clock.startTimer(delayMs, () => {
-      this.#interruptTimer = undefined;
-      this.#isInterrupted = true;
+    const timer = this.#options.clock.startTimer(delayMs, () => {
+      const { endpoint, peers } = this.#options;
+      const place = endpoint();
+      if (place === undefined) return;
       this.#interruptedMs = this.#nowMs();
-      this.#options.peers.close();
+      // The working connection stays if no other can be opened, or the fetch ends meanwhile.
+      void peers.replace(place, CONNECT_MS, () => {
+        if (this.#interruptTimer !== timer) return false;
+        this.#isInterrupted = true;
+        return true;
+      });
     });
+    this.#interruptTimer = timer;
   }
 
   async #run(): Promise<void> {
@@ -320,6 +345,7 @@ export class ReplicaFetcher {
     this.#isInterrupted = false;
     const response = await peers.send(place, Fetch, request, {
       timeoutMs: Math.max(replicaSocketTimeoutMs, maxWaitMs),
+      connectTimeoutMs: CONNECT_MS,
       minVersion: MIN_FETCH_VERSION,
     });
     this.#fetchEndsMs = undefined;
@@ -330,6 +356,7 @@ export class ReplicaFetcher {
     if (!failed(response) && failure === undefined) {
       if (this.#failures > 0) logger.info('Replicas are fetched again', { leader });
       this.#failures = 0;
+      this.#silence.end();
       this.#leaderHasTier = response.hasTier;
       await this.#handleResponse(response);
       this.#session.answered(response.sessionId);

@@ -85,6 +85,15 @@ export class ReplicaFetchers {
     return fetcher;
   }
 
+  /** The leaders that have not answered a fetcher for seconds. */
+  get silentLeaders(): NodeId[] {
+    return [...this.#fetchers.values()].flatMap(({ silentLeader }) => silentLeader ?? []);
+  }
+
+  tick(): void {
+    for (const fetcher of this.#fetchers.values()) fetcher.tick();
+  }
+
   /** Divides the partitions again if `num.replica.fetchers` has changed. */
   settingsChanged(): void {
     const { numReplicaFetchers } = this.#options.settings();

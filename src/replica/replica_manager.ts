@@ -1,3 +1,4 @@
+import { NO_INODES } from '../log/directories/log_opener.ts';
 import { TaskSlots } from '../log/task_slots.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
@@ -61,7 +62,7 @@ export class ReplicaManager {
   readonly #options: ReplicaManagerOptions;
   readonly #environment: PartitionEnvironment;
   readonly #isrChangeSender: IsrChangeSender;
-  readonly #fetchers: ReplicaFetchers;
+  readonly fetchers: ReplicaFetchers;
   /** Limits the rate at which this broker sends records to throttled replicas. */
   readonly leaderThrottle: ReplicationThrottle;
   readonly admission: Admission;
@@ -71,6 +72,8 @@ export class ReplicaManager {
   readonly #topics = new Map<string, Map<PartitionIndex, Partition>>();
   /** Partitions whose logs could not be opened, with the metadata of that attempt. */
   readonly #unopened = new WeakMap<Partition, LogIdentity>();
+  /** New replicas whose logs are created when the disk has room. */
+  readonly #awaitingRoom = new Map<Partition, LogIdentity>();
   /** The partitions that this broker leads. */
   readonly #led = new Set<Partition>();
   readonly followerWaits = new FollowerWaits(this.#led);
@@ -92,7 +95,7 @@ export class ReplicaManager {
     this.leaderThrottle = new ReplicationThrottle({ clock, settings, side: 'leader' });
     this.#isrChangeSender = new IsrChangeSender(options);
     this.disputes = new Disputes({ ...options, changed: () => options.disputed?.() });
-    this.#fetchers = new ReplicaFetchers({
+    this.fetchers = new ReplicaFetchers({
       ...options,
       disputes: this.disputes,
       throttle: new ReplicationThrottle({ clock, settings, side: 'follower' }),
@@ -119,7 +122,7 @@ export class ReplicaManager {
     if (partition.isLeader) this.#led.add(partition);
     else this.#led.delete(partition);
     if (partition.role.kind === 'following' || before.kind === 'following') {
-      this.#fetchers.roleChanged(partition);
+      this.fetchers.roleChanged(partition);
     }
     if (partition.isLeader || before.kind === 'leading') this.#options.leadershipChanged(partition);
   }
@@ -142,6 +145,7 @@ export class ReplicaManager {
         if (isShrinkDue || partition.leadership?.mayExpand === true) partition.reviewIsr();
       });
       if (this.#isClosed) return;
+      void this.#openAwaitingRoom();
       this.#reviewTimer = clock.startTimer(Math.min(EXPAND_INTERVAL_MS, replicaLagTimeMaxMs / 2), review);
     };
     this.#reviewTimer = clock.startTimer(
@@ -167,7 +171,7 @@ export class ReplicaManager {
 
   /** This broker's settings changed. */
   settingsChanged(): void {
-    this.#fetchers.settingsChanged();
+    this.fetchers.settingsChanged();
   }
 
   /** Returns the partition, in any state. */
@@ -210,7 +214,7 @@ export class ReplicaManager {
     known?.close(this.#deleted(known));
     const partition = new Partition({ ...identity, config }, this.#environment);
     partitions.set(index, partition);
-    this.#enqueue(partition.name, () => this.#open(partition, identity));
+    void this.#enqueue(partition.name, () => this.#open(partition, identity));
     partition.apply(state);
   }
 
@@ -225,6 +229,10 @@ export class ReplicaManager {
 
   async #open(partition: Partition, identity: LogIdentity): Promise<void> {
     const log = await this.#options.logs.openLog(identity, partition.config);
+    if (log === NO_INODES) {
+      this.#awaitingRoom.set(partition, identity);
+      return;
+    }
     if (failed(log)) {
       this.#options.logger.error('Cannot open the log of a partition', {
         partition: partition.name,
@@ -239,6 +247,16 @@ export class ReplicaManager {
     this.configured?.(partition);
   }
 
+  /** Tries one log after the other, until one still finds no room. */
+  async #openAwaitingRoom(): Promise<void> {
+    for (const [partition, identity] of this.#awaitingRoom) {
+      this.#awaitingRoom.delete(partition);
+      if (partition.isOffline) continue;
+      await this.#enqueue(partition.name, () => this.#open(partition, identity));
+      if (this.#awaitingRoom.has(partition)) return;
+    }
+  }
+
   /** Removes a replica that the metadata no longer has on this broker, and deletes its log. */
   remove(identity: LogIdentity): void {
     const { topic, topicId, index } = identity;
@@ -248,7 +266,7 @@ export class ReplicaManager {
     partitions.delete(index);
     if (partitions.size === 0) this.#topics.delete(topic);
     partition.close(this.#deleted(partition));
-    this.#enqueue(partition.name, () => this.#delete(partition));
+    void this.#enqueue(partition.name, () => this.#delete(partition));
   }
 
   async #delete(partition: Partition): Promise<void> {
@@ -299,17 +317,17 @@ export class ReplicaManager {
     this.#isClosed = true;
     this.#reviewTimer?.cancel();
     this.#isrChangeSender.stop();
-    this.#fetchers.close();
+    this.fetchers.close();
     const reason = new Failure(Errors.NOT_LEADER_OR_FOLLOWER, 'This broker is shutting down');
     for (const partition of this.partitions()) partition.close(reason);
   }
 
-  #enqueue(partitionName: string, task: () => Promise<void>): void {
+  #enqueue(partitionName: string, task: () => Promise<void>): Promise<void> {
     // On some disks, a topic that is created again in another letter case needs the same directory.
     const name = partitionName.toLowerCase();
     const next = (this.#pending.get(name) ?? Promise.resolve()).then(task);
     this.#pending.set(name, next);
-    void next.then(() => {
+    return next.then(() => {
       if (this.#pending.get(name) === next) this.#pending.delete(name);
     });
   }

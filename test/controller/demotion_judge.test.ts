@@ -34,7 +34,7 @@ function cluster(size: number) {
         if (report === null) continue;
         judge.report(
           broker,
-          { declared: [], slowFollowers: [], hasLagLimit: false, ...disk(2), ...report },
+          { declared: [], slowFollowers: [], silentBrokers: [], hasLagLimit: false, ...disk(2), ...report },
           nowMs,
         );
       }
@@ -55,10 +55,24 @@ test('a disk is demoted only if most peers are known to be far faster', () => {
   assert.equal(cluster(1)(60, { 1: HUNG }), '');
 });
 
-test('one machine is demoted at a time, and one on probation gives way', () => {
+test('two of five machines are demoted, but not three', () => {
+  assert.equal(cluster(5)(60, { 1: HUNG, 2: HUNG }), '1 disk-stalled,2 disk-stalled');
+  assert.equal(cluster(5)(60, { 1: HUNG, 2: HUNG, 3: HUNG }), '');
+});
+
+test('a machine on probation gives way to a sick one', () => {
   const run = cluster(5);
-  assert.equal(run(60, { 1: HUNG, 2: HUNG }), '1 disk-stalled');
+  run(60, { 1: HUNG });
+  assert.equal(run(1), '1 disk-stalled');
   assert.equal(run(1, { 2: HUNG }), '2 disk-stalled');
+});
+
+test('a broker is unreachable if two better connected brokers say so', () => {
+  const silent = (...silentBrokers: number[]) => ({ silentBrokers });
+  assert.equal(cluster(3)(1, { 2: silent(1), 3: silent(1) }), '1 unreachable');
+  assert.equal(cluster(3)(1, { 2: silent(1) }), '');
+  assert.equal(cluster(3)(1, { 1: silent(2, 3), 2: silent(1, 3), 3: silent(1, 2) }), '');
+  assert.equal(cluster(2)(1, { 2: silent(1) }), '1 unreachable');
 });
 
 test('the probation doubles with each relapse, until an hour has passed without one', () => {

@@ -417,3 +417,14 @@ test('new topics prefer emptier disks, spread evenly over similar ones, and are 
     ],
   );
 });
+
+test('a move whose target dies is given up, and the replica is rebuilt on another broker', async () => {
+  const harness = await clusterOf({ ...NO_RACKS, 5: undefined }, ['self.healing.concurrent.moves=1']);
+  await harness.createAssigned('a', [[1, 2, 3]]);
+  harness.kill(3);
+  await harness.pass(DEAD_MS + 6000);
+  const target = movesOf(harness, 'a')[0]![1]![0]!;
+  harness.kill(target);
+  await harness.pass(DEAD_MS + 8000);
+  assert.deepEqual(movesOf(harness, 'a'), [[[3], [target === 4 ? 5 : 4]]]);
+});

@@ -20,7 +20,8 @@ interface Case {
   readonly change: (image: ImageBuilder) => unknown;
   readonly counted: Counts;
   readonly unclean?: readonly string[];
-  readonly isrChanges?: readonly string[];
+  /** The brokers whose replicas left or joined. */
+  readonly isrChanges?: readonly number[];
 }
 
 const p = (
@@ -41,13 +42,13 @@ const TABLE: readonly Case[] = [
     what: 'an in-sync replica is lost',
     change: image => p(image, [1, 2], 1),
     counted: { isrShrinks: 1 },
-    isrChanges: ['t-0'],
+    isrChanges: [3],
   },
   {
     what: 'another in-sync replica becomes the leader',
     change: image => p(image, [2, 3], 2, 1),
     counted: { elections: 1 },
-    isrChanges: ['t-0'],
+    isrChanges: [1],
   },
   {
     what: 'a replica that was out of sync becomes the leader',
@@ -58,7 +59,7 @@ const TABLE: readonly Case[] = [
     },
     counted: { elections: 1, uncleanElections: 1, isrShrinks: 1, isrExpands: 1 },
     unclean: ['t-0'],
-    isrChanges: ['t-0'],
+    isrChanges: [1, 2],
   },
   {
     what: 'an unclean leader is elected and recovers in one batch of records',
@@ -82,7 +83,7 @@ const TABLE: readonly Case[] = [
     },
     counted: { elections: 1, uncleanElections: 1 },
     unclean: ['t-0'],
-    isrChanges: ['t-0'],
+    isrChanges: [2, 3],
   },
   {
     what: 'the last leader was not in sync at first, but joined before its election',
@@ -93,13 +94,13 @@ const TABLE: readonly Case[] = [
       p(image, [1], 1, 3);
     },
     counted: { isrShrinks: 1 },
-    isrChanges: ['t-0'],
+    isrChanges: [2, 3],
   },
   {
     what: 'a partition moves to other brokers',
     change: image => image.partition('t', 0, { replicas: [4], leaderEpoch: 1 }),
     counted: { elections: 1 },
-    isrChanges: ['t-0'],
+    isrChanges: [4],
   },
   {
     what: 'a topic with an unclean leader is deleted',
@@ -133,7 +134,10 @@ for (const { what, change, counted, unclean = [], isrChanges = [] } of TABLE) {
         assert.equal(watch[name], expected, name);
       }
       assert.deepEqual(watch.recentUncleanElections.within(1000), unclean);
-      assert.deepEqual(watch.recentIsrChanges.within(1000), isrChanges);
+      assert.deepEqual(
+        watch.recentIsrChanges.within(1000),
+        isrChanges.map(id => `t-0 on broker ${id}`),
+      );
     });
   }
 }

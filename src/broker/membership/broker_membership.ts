@@ -25,7 +25,6 @@ import {
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
 import type { logEndsOf, TopicPartitions } from './log_ends.ts';
 import type { Registered, RivalWatch } from './rival_watch.ts';
-import type { SessionLease } from './session_lease.ts';
 
 interface BrokerMembershipOptions {
   readonly nodeId: NodeId;
@@ -68,7 +67,6 @@ interface BrokerMembershipOptions {
   readonly disputes: () => BrokerHeartbeatRequest['disputes'];
   /** Called with the partitions whose replicas have to stop and report their logs. */
   readonly disputed: (partitions: BrokerHeartbeatResponse['disputed']) => void;
-  readonly lease: SessionLease;
   readonly rivals: RivalWatch;
   /** Called when the broker cannot continue. */
   readonly fatal: (failure: Failure) => void;
@@ -275,7 +273,6 @@ export class BrokerMembership {
     const { controller, nodeId, metadataOffset, offlineDirectories, lastChanges, logEnds, clock } =
       this.#options;
     const sentMs = clock.monotonicMs();
-    this.#options.lease.review();
     const cordoned = this.#options.cordonedDirectories();
     this.#hasCordoned ||= cordoned.length > 0;
     this.#heardMs ??= sentMs;

@@ -52,6 +52,8 @@ export class NeighbourLink {
   #state: State = 'connecting';
   /** Number of failed attempts to connect since the last answer. */
   #attempts = 0;
+  /** The time since which the process has not answered; undefined while it answers. */
+  #unansweredSinceMs: number | undefined;
   #connecting: Timer | undefined;
   #doubt: Timer | undefined;
 
@@ -66,6 +68,13 @@ export class NeighbourLink {
   /** Whether the process has probably ended, although the metadata still has the broker as alive. */
   get isDoubtful(): boolean {
     return this.#state === 'doubtful';
+  }
+
+  /** The time for which the process has left checks unanswered. */
+  get silentMs(): number {
+    return this.#unansweredSinceMs === undefined
+      ? 0
+      : this.#options.clock.monotonicMs() - this.#unansweredSinceMs;
   }
 
   /** Asks the process for an answer. Resolves when the answer arrives, or when there is no use in waiting for it. */
@@ -111,11 +120,13 @@ export class NeighbourLink {
 
   #answered(): void {
     this.#attempts = 0;
+    this.#unansweredSinceMs = undefined;
     this.#become('answering');
   }
 
   #ended({ code }: Failure): void {
     this.#connection = undefined;
+    this.#unansweredSinceMs ??= this.#options.clock.monotonicMs();
     // If this side closed the connection, or the process never answered, the end of the connection proves nothing.
     if (this.#state !== 'connecting' && code !== Errors.REQUEST_TIMED_OUT) this.#become('doubtful');
     const pauseMs = CONNECT_AGAIN_MS[Math.min(this.#attempts++, CONNECT_AGAIN_MS.length - 1)]!;

@@ -5,6 +5,7 @@ import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import type { MetadataSubscriber } from '../../metadata/metadata_publisher.ts';
 import type { NodeId } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
+import { STALL_MS } from '../../model/waits.ts';
 import type { PeerConnectionOptions } from '../../peers/peer_connection.ts';
 import { NeighbourLink } from './neighbour_link.ts';
 
@@ -80,6 +81,16 @@ export class NeighbourWatch implements MetadataSubscriber, PeerLiveness {
       if (link.isDoubtful && this.#image?.topics.hasLeader(id) === true) return true;
     }
     return false;
+  }
+
+  /** The brokers that have not answered for seconds, although they are not fenced. */
+  get silentBrokers(): NodeId[] {
+    return [...this.#links].flatMap(([id, link]) => (link.silentMs >= STALL_MS ? id : []));
+  }
+
+  /** Checks one broker. A link that gets no answer goes on trying. */
+  check(id: NodeId): void {
+    void this.#links.get(id)?.check();
   }
 
   wasRecentlyAlive(id: NodeId): boolean {

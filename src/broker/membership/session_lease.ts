@@ -1,5 +1,6 @@
 import type { Clock } from '../../model/ports.ts';
 import { WAIT_TICK_MS } from '../../model/waits.ts';
+import type { KraftNode } from '../../raft/kraft_node.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 
 interface SessionLeaseOptions {
@@ -11,47 +12,61 @@ interface SessionLeaseOptions {
   readonly silentMs: () => number;
   readonly leadsQuorum: () => boolean;
   readonly hasOtherVoters: () => boolean;
+  readonly quorum: Pick<KraftNode, 'leaderContactMs' | 'majoritySilentMs'>;
 }
 
 /** Voters may have waited for the rest of their fetch timeout already when the leader hangs. */
 const FETCH_TIMEOUT_LEFT = 0.75;
 
 /**
- * Tells whether this broker may have been replaced without its knowledge. That takes a session timeout, unless the node
- * hangs while it is the active controller: the next one gives this broker a single heartbeat interval. Heartbeats prove
- * nothing after such a pause, because the node's own outdated controller may answer them.
+ * Tells whether this broker may have been replaced without its knowledge. That takes a session timeout without metadata. Late
+ * heartbeats alone don't count, since their answers wait for the controllers' disks. They do after a pause of the process, whose
+ * first metadata may have waited in a socket.
+ *
+ * It takes less if the node hangs or is cut off while it is the active controller: the next one gives this broker a single
+ * heartbeat interval. Heartbeats prove nothing then, because the node's own outdated controller may answer them.
  */
 export class SessionLease {
   readonly #options: SessionLeaseOptions;
   /** The sum of all pauses, and the role of the node, at the last review. */
   #pausedMs: number;
   #ledQuorum = false;
+  #hadLeaderMs: number;
+  #resumedMs = Number.NEGATIVE_INFINITY;
   #doubtEndMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: SessionLeaseOptions) {
     this.#options = options;
+    this.#hadLeaderMs = options.clock.monotonicMs();
     this.#pausedMs = options.clock.monotonicMs() - options.runningMs();
   }
 
-  /** To be called at each heartbeat at least. @returns whether the node hung as the controller a moment ago */
+  /** To be called every {@link WAIT_TICK_MS}. @returns whether the node was a silent controller a moment ago */
   review(): boolean {
-    const { clock, hasOtherVoters, leadsQuorum, runningMs, settings } = this.#options;
+    const { clock, hasOtherVoters, leadsQuorum, quorum, runningMs, settings } = this.#options;
     const nowMs = clock.monotonicMs();
     const pausedMs = nowMs - runningMs();
     const pauseMs = pausedMs - this.#pausedMs;
-    if (
+    const hasHung =
       this.#ledQuorum &&
       pauseMs >= Math.max(WAIT_TICK_MS, this.#replacementMs - WAIT_TICK_MS) &&
-      hasOtherVoters()
-    )
+      hasOtherVoters();
+    if (hasHung || quorum.majoritySilentMs >= this.#replacementMs)
       this.#doubtEndMs = nowMs + settings().brokerSessionTimeoutMs;
+    this.#hadLeaderMs = Math.max(this.#hadLeaderMs, quorum.leaderContactMs ?? 0);
+    if (pauseMs >= WAIT_TICK_MS) this.#resumedMs = nowMs;
     this.#pausedMs = pausedMs;
     this.#ledQuorum = leadsQuorum();
     return nowMs < this.#doubtEndMs;
   }
 
   isExpired(): boolean {
-    return this.review() || this.#options.silentMs() > this.#options.settings().brokerSessionTimeoutMs;
+    if (this.review()) return true;
+    const { clock, settings, silentMs } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const heartbeatMs = nowMs - silentMs();
+    const informedMs = Math.min(this.#hadLeaderMs, heartbeatMs < this.#resumedMs ? heartbeatMs : nowMs);
+    return nowMs - informedMs > settings().brokerSessionTimeoutMs;
   }
 
   /** A follower that has been silent for this long may have another leader. */

@@ -12,7 +12,11 @@ const STEP_DOWN_TICKS = 2_000 / WAIT_TICK_MS;
 /** The part of a heartbeat from which the controller decides about demotions. */
 export function conditionOf(
   { impairments, node }: Pick<StartContext, 'impairments' | 'node'>,
-  { diskWatch, replicas }: Pick<NodeStorage & NodeReplication, 'diskWatch' | 'replicas'>,
+  {
+    diskWatch,
+    neighbours,
+    replicas,
+  }: Pick<NodeStorage & NodeReplication, 'diskWatch' | 'neighbours' | 'replicas'>,
 ): BrokerCondition {
   return {
     declared: [...impairments.declared],
@@ -20,6 +24,7 @@ export function conditionOf(
       id === undefined ? [] : { directory: id, ...waits },
     ),
     slowFollowers: replicas.followerWaits.slowFollowers,
+    silentBrokers: [...new Set([...replicas.fetchers.silentLeaders, ...neighbours.silentBrokers])],
     hasLagLimit: Object.values(node.layers).some(layer => layer.has('replica.lag.time.max.ms')),
   };
 }
@@ -27,17 +32,32 @@ export function conditionOf(
 /** Reports new symptoms at once, and gives up the quorum's lead while this node as a whole is the only impaired one. */
 export function watchCondition(
   { late, node }: StartContext,
-  { diskWatch, metadata, quorum, replicas: { followerWaits } }: NodeStorage & NodeMetadata & NodeReplication,
+  {
+    diskWatch,
+    lease,
+    metadata,
+    neighbours,
+    quorum,
+    replicas: { fetchers, followerWaits },
+  }: NodeStorage & NodeMetadata & NodeReplication,
 ): void {
   let symptoms = 0;
   let impairedTicks = 0;
   diskWatch.start(() => {
     followerWaits.tick(diskWatch.runningMs);
+    fetchers.tick();
+    lease.review();
     const before = symptoms;
+    const { silentLeaders } = fetchers;
     symptoms =
       diskWatch.directories.filter(({ waits }) => verdictOf(waits)).length +
-      followerWaits.slowFollowers.length;
-    if (symptoms > before) late.broker.ifSet?.membership.sendHeartbeat();
+      followerWaits.slowFollowers.length +
+      silentLeaders.length;
+    if (symptoms > before) {
+      late.broker.ifSet?.membership.sendHeartbeat();
+      // Nobody fetches from a demoted leader. These checks go on showing that it can't be reached.
+      for (const id of silentLeaders) neighbours.check(id);
+    }
     const impairments = impairmentsIn(metadata.image);
     const isWorst =
       impairments.some(({ directory }) => directory === null) &&

@@ -81,6 +81,11 @@ export async function openMetadata(
       maxBytesBetweenSnapshots: settings.metadataLogMaxRecordBytesBetweenSnapshots,
       maxSnapshotIntervalMs: settings.metadataLogMaxSnapshotIntervalMs,
     },
+    isVoter: (id): boolean => {
+      // A broker may not know the voters of a static quorum.
+      const { voters } = quorum.status;
+      return voters.size === 0 || voters.has(id);
+    },
     stop: fatal,
   });
   const search = startSearch(context, { directories, metadata, quorum, toControllers });

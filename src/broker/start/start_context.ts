@@ -37,6 +37,7 @@ interface LateParts {
 /** The options and parts that every stage of a node's start works with. */
 export interface StartContext extends Pick<BrokerOptions, 'ports' | 'fatal' | 'handlers' | 'missingData'> {
   readonly node: DynamicSettings;
+  readonly hadFullDisk: boolean;
   /** The same as `ports.clock`; undefined if the host's clock is exact. */
   readonly guardedClock: GuardedClock | undefined;
   readonly loggers: Loggers;
@@ -72,6 +73,7 @@ export function startContext(options: BrokerOptions): StartContext {
     ports,
     fatal,
     missingData,
+    hadFullDisk: options.hadFullDisk === true,
     handlers,
     node,
     guardedClock,

@@ -9,7 +9,7 @@ import { checkStoreFolders } from '../../settings/store_folders.ts';
 import { readTrustedTime } from '../clock/trusted_time_file.ts';
 import { DiskWatch } from '../impairments/disk_watch.ts';
 import { NO_BROKER_EPOCH } from '../membership/broker_membership.ts';
-import { logMemory } from './log_memory.ts';
+import type { logMemory } from './log_memory.ts';
 import type { StartContext } from './start_context.ts';
 
 /** The log directories of a node, and what the logs in them share. */
@@ -21,7 +21,10 @@ export interface NodeStorage {
   readonly isNewNode: boolean;
 }
 
-export async function openStorage(context: StartContext): Promise<NodeStorage | Failure> {
+export async function openStorage(
+  context: StartContext,
+  memory: ReturnType<typeof logMemory>,
+): Promise<NodeStorage | Failure> {
   const { fatal, late, loggers, node, ports, shutdown } = context;
   const { clock, random } = ports;
   const { logDirs, metadataLogDir } = node.current;
@@ -36,13 +39,14 @@ export async function openStorage(context: StartContext): Promise<NodeStorage | 
     logger: loggers.of('log'),
     files: new OpenFiles(disk),
     holds: [],
-    ...logMemory(context),
+    ...memory,
   };
   const directories = await LogDirectories.open(logServices, {
     settings: node,
     directoryFailed: (directory, failure) =>
       late.opened.ifSet?.services.replicas.directoryFailed(directory, failure),
     incarnationId: context.incarnationId,
+    needsRoom: context.hadFullDisk,
     lastRegistered: () => late.opened.value.services.metadata.image.cluster.brokers.get(node.current.nodeId),
     metadataOffset: () => late.opened.value.services.metadata.image.lastOffset,
     moved: ({ topic, partition: index }) => {

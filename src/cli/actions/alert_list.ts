@@ -1,8 +1,8 @@
 import type { Alert, Alerts } from '../../console/api/alerts.ts';
+import { foldEffects } from '../../console/folded_alerts.ts';
 import { failed } from '../../model/failure.ts';
 import { askNodes, type HttpOptions, httpNodes } from '../alert_api.ts';
 import { table, titled } from '../output/blocks.ts';
-import { foldInhibited } from '../output/folded_alerts.ts';
 import type { Painter } from '../output/painter.ts';
 import { asCalled } from '../program_name.ts';
 import type { Action } from '../run_action.ts';
@@ -34,7 +34,7 @@ export const alertList: Action<[], HttpOptions> = async (context, _args, options
       },
       { header: 'LABELS', value: row => labelText(row), isWide: true },
     ],
-    foldInhibited(alerts),
+    foldEffects(alerts),
     { empty: 'No alerts are pending or firing.' },
   );
   const shownSinks = table(

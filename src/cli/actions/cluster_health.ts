@@ -1,5 +1,7 @@
 import { counted } from '../../model/counted.ts';
+import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { survivalText } from '../../model/survival_text.ts';
 import { wait } from '../../model/wait.ts';
 import { partitionHealth } from '../../monitor/partition_health.ts';
 import type { CommandContext } from '../command_context.ts';
@@ -29,9 +31,9 @@ export const clusterHealth: Action<[], Options> = async (context, _args, options
   let before = '';
   for (;;) {
     const found = await readHealthFacts(client);
-    if (failed(found) && !watch) return found;
+    if (failed(found) && (!watch || found.code === Errors.CLUSTER_AUTHORIZATION_FAILED)) return found;
     const health: Health = failed(found)
-      ? { verdict: 'red', reasons: [{ verdict: 'red', what: 'NoAnswer', text: found.message }] }
+      ? { verdict: 'red', reasons: [{ verdict: 'red', what: 'NoAnswer', text: found.message }], survives: 0 }
       : judgeHealth(found);
     const shown = JSON.stringify(health);
     if (shown !== before) await show(context, health, found);
@@ -44,11 +46,13 @@ export const clusterHealth: Action<[], Options> = async (context, _args, options
 
 async function show(
   { output }: CommandContext,
-  { reasons, verdict }: Health,
+  { reasons, survives, verdict }: Health,
   facts: HealthFacts | Failure,
 ): Promise<void> {
   const { paint } = output;
   const paints = { green: paint.good, yellow: paint.warning, red: paint.bad };
+  const line = (reason: Health['reasons'][number]) =>
+    `${reason.causedBy === undefined ? '' : '  - '}${paints[reason.verdict](reason.verdict)}: ${reason.text}`;
   const partitions = failed(facts) ? [] : facts.topics.flatMap(topic => topic.partitions);
   const health = partitions.map(partition => partitionHealth(partition, 1));
   const brokers = failed(facts) ? [] : facts.brokers;
@@ -63,7 +67,7 @@ async function show(
   // Without a controller, brokers keep reporting the leaders and in-sync replicas that they knew last.
   const isStale = failed(facts) || !facts.hasActiveController;
   await output.show(
-    { verdict, ...summary, ...(isStale && { isStale }), reasons },
+    { verdict, ...summary, survives, ...(isStale && { isStale }), reasons },
     factsBlock([
       ['Health', paints[verdict](verdict)],
       ['Brokers', failed(facts) ? 'unknown' : `${summary.brokersServing} of ${summary.brokers} serve`],
@@ -73,11 +77,8 @@ async function show(
       ],
       ['Without a leader', isStale ? 'unknown' : summary.leaderless],
       ['Under-replicated', isStale ? 'unknown' : summary.underReplicated],
+      ['Can still lose', survivalText(isStale ? null : survives)],
     ]),
-    ...(reasons.length === 0
-      ? []
-      : [
-          text(reasons.map(reason => `${paints[reason.verdict](reason.verdict)}: ${reason.text}`).join('\n')),
-        ]),
+    ...(reasons.length === 0 ? [] : [text(reasons.map(line).join('\n'))]),
   );
 }

@@ -33,11 +33,22 @@ export function declareCluster(program: Command, session: Session): void {
   );
   runs(
     session,
+    withConsent(withConnection(cluster.command('add-controller <id>'))).description(
+      'make a running controller a voter of the quorum',
+    ),
+    async () =>
+      asksFirst((await import('../actions/cluster_voters.ts')).clusterAddController, {
+        question: 'Add the controller?',
+        actsUnasked: true,
+      }),
+  );
+  runs(
+    session,
     withConsent(withConnection(cluster.command('remove-controller <id>'))).description(
       'remove a controller from the voters of the quorum',
     ),
     async () =>
-      asksFirst((await import('../actions/cluster_remove_controller.ts')).clusterRemoveController, {
+      asksFirst((await import('../actions/cluster_voters.ts')).clusterRemoveController, {
         question: 'Remove the controller?',
         actsUnasked: true,
       }),

@@ -5,6 +5,7 @@ import { ElectLeaders } from '../../messages/43_elect_leaders.ts';
 import { DescribeQuorum } from '../../messages/55_describe_quorum.ts';
 import { DescribeCluster, type DescribeClusterResponse } from '../../messages/60_describe_cluster.ts';
 import { UnregisterBroker } from '../../messages/64_unregister_broker.ts';
+import { AddRaftVoter } from '../../messages/80_add_raft_voter.ts';
 import { RemoveRaftVoter } from '../../messages/81_remove_raft_voter.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -170,6 +171,24 @@ export async function removeVoter(
     {
       errorOf: ({ errorCode, errorMessage }) =>
         answeredFailure(errorCode, errorMessage, `Cannot remove controller ${nodeId} from the quorum`),
+    },
+  );
+  return failed(response) ? response : undefined;
+}
+
+/** Makes a controller a voter, at the listeners that it has registered. */
+export async function addVoter(
+  client: ClusterClient,
+  { directoryId, nodeId }: { readonly nodeId: NodeId; readonly directoryId: string },
+): Promise<Failure | undefined> {
+  const timeoutMs = client.timeouts.requestTimeoutMs;
+  const response = await client.request(
+    'any',
+    AddRaftVoter,
+    { clusterId: null, timeoutMs, voterId: nodeId, voterDirectoryId: directoryId, listeners: [] },
+    {
+      errorOf: ({ errorCode, errorMessage }) =>
+        answeredFailure(errorCode, errorMessage, `Cannot add controller ${nodeId} to the quorum`),
     },
   );
   return failed(response) ? response : undefined;

@@ -12,12 +12,16 @@ export interface HealthReason {
   readonly count: number;
   /** A command that shows more. */
   readonly command: string;
+  /** The `what` of the reason that explains this one. Effects follow their cause in the list. */
+  readonly causedBy?: string;
 }
 
 /** `GET /api/v1/health` */
 export interface Health {
   readonly status: 'green' | 'yellow' | 'red';
   readonly reasons: readonly HealthReason[];
+  /** The number of further machines that can fail, whichever they are, before writes with acks=all stop somewhere. */
+  readonly survives: number;
   readonly clusterId: string;
   /** The leader of the quorum; -1 when this node knows none. */
   readonly controllerId: number;
@@ -37,7 +41,7 @@ export interface Cluster {
   readonly version: string;
   /** The leader of the quorum, which is the active controller; null when this node knows none. */
   readonly controller: { readonly id: number; readonly epoch: number } | null;
-  readonly health: { readonly status: Health['status']; readonly reasons: readonly HealthReason[] };
+  readonly health: Pick<Health, 'reasons' | 'status' | 'survives'>;
   readonly brokers: readonly Broker[];
   readonly counts: {
     readonly topics: number;

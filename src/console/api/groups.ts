@@ -1,6 +1,6 @@
-import type { Int64, ListQuery } from './common.ts';
+import type { Int64, ListQuery, Page } from './common.ts';
 
-/** `GET /api/v1/groups?…` → `Page<Group>`. The data is at most some seconds old. */
+/** `GET /api/v1/groups?…` → {@link GroupPage}. The data is at most some seconds old. */
 export interface GroupsQuery extends ListQuery {
   /** Default: `name`. */
   readonly sort?: 'name' | 'state' | 'members' | 'lag' | 'topicLag';
@@ -9,6 +9,11 @@ export interface GroupsQuery extends ListQuery {
 }
 
 /** The status that Burrow defines; `unknown` if the lag is not known, or the group has too few commits to be judged. */
+export interface GroupPage extends Page<Group> {
+  /** The number of groups that no page has, because there are too many. Groups with members are left out last. */
+  readonly unlisted?: number;
+}
+
 export type GroupStatus = 'ok' | 'warn' | 'stop' | 'stall' | 'rewind' | 'unknown';
 
 export interface Group {

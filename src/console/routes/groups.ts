@@ -14,8 +14,8 @@ import type { Right } from '../../handlers/authorization/rights.ts';
 import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
-import type { Outcomes, Page } from '../api/common.ts';
-import type { Group, GroupDetails, GroupPartition, GroupReset } from '../api/groups.ts';
+import type { Outcomes } from '../api/common.ts';
+import type { Group, GroupDetails, GroupPage, GroupPartition, GroupReset } from '../api/groups.ts';
 import type { Role } from '../api/session.ts';
 import type { ConsoleServices } from '../console_services.ts';
 import { groupDetails, groupPartition } from '../group_details.ts';
@@ -85,7 +85,7 @@ function requireTopics(
     requireRight(context, { role, right, name });
 }
 
-async function listGroups(services: ConsoleServices, context: Context): Promise<Page<Group>> {
+async function listGroups(services: ConsoleServices, context: Context): Promise<GroupPage> {
   const fields = RequestFields.ofQuery(context);
   const request = listRequest(fields);
   const sort = fields.word('sort', SORTS, 'name');
@@ -102,7 +102,8 @@ async function listGroups(services: ConsoleServices, context: Context): Promise<
       ...view,
       topics: view.topics.filter(name => hasRight(context, 'DESCRIBE Topic', name)),
     }));
-  return pageOf(groups, request, { key: SORT_KEYS[sort], name: group => group.id });
+  const page = pageOf(groups, request, { key: SORT_KEYS[sort], name: group => group.id });
+  return { ...page, ...(offsets.unwatchedGroups > 0 && { unlisted: offsets.unwatchedGroups }) };
 }
 
 async function describe(services: ConsoleServices, context: Context, id: string): Promise<GroupDetails> {

@@ -127,7 +127,7 @@ function findUnsupportedNode(context: ControllerContext, name: string, level: nu
     if (reason !== undefined) return reason;
   }
   if (!hasControllerRegistrations(metadataVersion)) return undefined;
-  for (const controller of image.cluster.controllers.values()) {
+  for (const controller of image.cluster.votingControllers) {
     if (controller.id === nodeId) continue;
     const reason = checkSupport(`controller ${controller.id}`, controller.features.get(name), level);
     if (reason !== undefined) return reason;

@@ -8,13 +8,14 @@ import { isOutlier, SLOW_MS, verdictOf } from '../../model/waits.ts';
 
 /*
  * Decides which brokers are impaired, from the conditions in their heartbeats. Declarations are accepted as they are.
- * Slow disks and links follow stricter rules:
+ * Slow disks and links, and brokers that others can't reach, follow stricter rules:
  *
- *     healthy → demoted     it is stalled or slow, most other brokers are far faster, and no other machine is sick
+ *     healthy → demoted     it is stalled, slow or unreachable, and most other brokers fare far better
  *     demoted → probation   the symptom is gone
  *     probation → demoted   the symptom is back
  *     probation → healthy   the probation is over, another machine has become sick, or the process was restarted
  *
+ * Several machines may be demoted. Each partition decides which of them it can do without (`metadata/impairments.ts`).
  * A new controller begins each probation again.
  */
 
@@ -23,6 +24,8 @@ const FIRST_PROBATION_MS = 30_000;
 const MAX_RELAPSES = 6;
 /** A demotion counts as a relapse if the one before ended less than this ago. */
 const RELAPSE_MS = 3_600_000;
+/** A broken link between two brokers does not tell which of them is at fault. */
+const WITNESSES = 2;
 
 type Brokers = ReadonlyMap<NodeId, BrokerRegistration>;
 type Symptom = Pick<Impairment, 'brokerId' | 'incarnationId' | 'reason' | 'directory'>;
@@ -40,7 +43,7 @@ interface Moment {
   readonly maxAgeMs: number;
 }
 
-const keyOf = ({ brokerId, directory }: Symptom) => `${brokerId}/${directory}`;
+const keyOf = ({ brokerId, directory, reason }: Symptom) => `${brokerId}/${directory ?? reason}`;
 
 export class DemotionJudge {
   readonly #reports = new Map<NodeId, Report>();
@@ -88,7 +91,10 @@ export class DemotionJudge {
 
   #measured(current: readonly Impairment[], moment: Moment): Impairment[] {
     const { brokers, nowMs } = moment;
-    const symptoms = [...brokers.values()].flatMap(broker => this.#symptomsOf(broker, current, moment));
+    const symptoms = [
+      ...this.#unreachable(moment),
+      ...[...brokers.values()].flatMap(broker => this.#symptomsOf(broker, current, moment)),
+    ];
     this.#sickMs = new Map(
       current.map(each => {
         const isSick =
@@ -98,16 +104,14 @@ export class DemotionJudge {
     );
     const calmMs = (each: Impairment) => nowMs - (this.#sickMs.get(keyOf(each)) ?? nowMs);
     let demoted = current.filter(each => calmMs(each) < FIRST_PROBATION_MS * 2 ** each.relapses);
-    for (const symptom of symptoms) {
-      if (demoted.some(each => keyOf(each) === keyOf(symptom))) continue;
+    const fresh = symptoms.filter(symptom => !demoted.some(each => keyOf(each) === keyOf(symptom)));
+    // Both ends of a bad link blame each other, so the first verdict has to take effect before the next.
+    const ofNetwork = fresh.find(({ directory }) => directory === null);
+    for (const symptom of fresh.filter(each => each.directory !== null || each === ofNetwork)) {
       const machine = machineOfId(symptom.brokerId, brokers);
-      const elsewhere = demoted.filter(each => machineOfId(each.brokerId, brokers) !== machine);
-      // A demoted link shows no symptom, since no leader waits for it. Two bad links must not take turns.
       const givesWay = (each: Impairment) =>
-        calmMs(each) >
-        (each.reason === 'link-slow' && symptom.reason === 'link-slow' ? FIRST_PROBATION_MS : 0);
-      if (!elsewhere.every(givesWay)) continue;
-      demoted = [...demoted.filter(each => !elsewhere.includes(each)), this.#demote(symptom, current, nowMs)];
+        calmMs(each) > 0 && machineOfId(each.brokerId, brokers) !== machine;
+      demoted = [...demoted.filter(each => !givesWay(each)), this.#demote(symptom, current, nowMs)];
     }
     for (const { brokerId, relapses } of demoted)
       this.#lastDemotions.set(brokerId, { relapses, atMs: nowMs });
@@ -119,7 +123,7 @@ export class DemotionJudge {
     const relapses =
       current.find(each => each.brokerId === symptom.brokerId)?.relapses ??
       (last !== undefined && nowMs - last.atMs < RELAPSE_MS ? Math.min(MAX_RELAPSES, last.relapses + 1) : 0);
-    return { ...symptom, leavesIsr: !this.#hasLagLimit, relapses };
+    return { ...symptom, leavesIsr: REASONS[symptom.reason].leavesIsr && !this.#hasLagLimit, relapses };
   }
 
   get #hasLagLimit(): boolean {
@@ -139,19 +143,39 @@ export class DemotionJudge {
     return disk !== undefined && verdictOf(disk) !== undefined;
   }
 
+  /** The brokers that get no answers to their peers, although their disks are fast. Better connected peers must say so. */
+  #unreachable(moment: Moment): Symptom[] {
+    const witnesses = new Map<number, NodeId[]>();
+    let activeCount = 0;
+    for (const id of moment.brokers.keys()) {
+      const condition = this.#conditionOf(id, moment);
+      if (condition !== undefined) activeCount++;
+      for (const silent of new Set(condition?.silentBrokers))
+        witnesses.set(silent, [...(witnesses.get(silent) ?? []), id]);
+    }
+    const blame = (id: NodeId) => witnesses.get(id)?.length ?? 0;
+    const needed = Math.max(1, Math.min(WITNESSES, activeCount - 1));
+    return [...moment.brokers.values()].flatMap(({ id: brokerId, incarnationId }) => {
+      const credible = witnesses.get(brokerId)?.filter(id => blame(id) < blame(brokerId)) ?? [];
+      if (credible.length < needed || hasDiskWaits(this.#conditionOf(brokerId, moment))) return [];
+      return { brokerId, incarnationId, reason: 'unreachable' as const, directory: null };
+    });
+  }
+
   #symptomsOf(broker: BrokerRegistration, current: readonly Impairment[], moment: Moment): Symptom[] {
     const { id: brokerId, incarnationId } = broker;
     const condition = this.#conditionOf(brokerId, moment);
     if (condition === undefined) return [];
     const peers = [...moment.brokers.values()].filter(peer => peer !== broker && isActive(peer));
     // A slow disk also delays fetches, and a demoted broker may blame others for its own link.
-    if (longestWaitMs(condition) < SLOW_MS / 2) {
+    if (!hasDiskWaits(condition)) {
       const isBlamed = peers.some(
         ({ id }) =>
           !current.some(each => each.brokerId === id && each.reason === 'link-slow') &&
           this.#conditionOf(id, moment)?.slowFollowers.includes(brokerId),
       );
-      if (!isBlamed || this.#hasLagLimit || current.some(each => each.brokerId === brokerId)) return [];
+      const hasBadDisk = current.some(each => each.brokerId === brokerId && each.directory !== null);
+      if (!isBlamed || this.#hasLagLimit || hasBadDisk) return [];
       return [{ brokerId, incarnationId, reason: 'link-slow', directory: null }];
     }
     const peersMs = peers.map(({ id }) => longestWaitMs(this.#conditionOf(id, moment)));
@@ -167,6 +191,11 @@ export class DemotionJudge {
 /** Registrations of an old metadata.version list no directories. */
 function hasDirectory({ directories }: BrokerRegistration, directory: Uuid): boolean {
   return directories.length === 0 || directories.includes(directory);
+}
+
+/** True as well if the condition is unknown. */
+function hasDiskWaits(condition: BrokerCondition | undefined): boolean {
+  return longestWaitMs(condition) >= SLOW_MS / 2;
 }
 
 function longestWaitMs(condition: BrokerCondition | undefined): number {

@@ -8,6 +8,7 @@ import type { PartitionRegistration } from '../../metadata/image/partition_regis
 import type { NodeId } from '../../model/ids.ts';
 import { machineOfId } from '../../model/machines.ts';
 import { least } from '../least.ts';
+import type { PartitionTarget } from '../partitions/partition_change.ts';
 import type { PartitionPlace } from '../partitions/partition_changer.ts';
 import type { DiskRoom, Fit } from './disk_room.ts';
 
@@ -171,4 +172,27 @@ function countBy(replicas: readonly NodeId[], placeOf: (broker: NodeId) => strin
 /** The replicas of a partition after a move: the new one takes the place of the old one. */
 export function replicasAfter({ replicas }: PartitionRegistration, { from, to }: ReplicaMove): NodeId[] {
   return replicas.map(replica => (replica === from ? to : replica));
+}
+
+/** The dead brokers that a reassignment waits for. A replica that may have the last copy stays. */
+export function lostTargets(
+  { addingReplicas, elr, isr }: PartitionRegistration,
+  isDead: (broker: NodeId) => boolean,
+): NodeId[] {
+  return addingReplicas.filter(id => isDead(id) && !isr.includes(id) && !elr.includes(id));
+}
+
+/** The reassignment without some of its new replicas. As many old ones stay, those in sync first. */
+export function withoutTargets(partition: PartitionRegistration, lost: readonly NodeId[]): PartitionTarget {
+  const { isr, removingReplicas: leaving } = partition;
+  const addingReplicas = partition.addingReplicas.filter(id => !lost.includes(id));
+  const staying = leaving
+    .filter(id => !lost.includes(id))
+    .toSorted((left, right) => Number(isr.includes(right)) - Number(isr.includes(left)))
+    .slice(0, addingReplicas.length === 0 ? Infinity : lost.filter(id => !leaving.includes(id)).length);
+  return {
+    replicas: partition.replicas.filter(id => !lost.includes(id)),
+    addingReplicas,
+    removingReplicas: leaving.filter(id => !lost.includes(id) && !staying.includes(id)),
+  };
 }

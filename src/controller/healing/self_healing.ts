@@ -3,18 +3,25 @@ import { isActive } from '../../metadata/image/broker_registration.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
-import { failed } from '../../model/failure.ts';
+import { type Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
 import { REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { ControllerContext } from '../controller_context.ts';
+import type { PartitionTarget } from '../partitions/partition_change.ts';
 import { PartitionChanger, type PartitionPlace } from '../partitions/partition_changer.ts';
 import { cancellationOf, reassignmentTo } from '../partitions/reassignments.ts';
 import { finishRecovery, rebuiltTopics } from './after_recovery.ts';
 import { WantedSizes } from './disk_reports.ts';
 import { DiskRoom } from './disk_room.ts';
-import { MovePlanner, type ReplicaMove, replicasAfter } from './replica_moves.ts';
+import {
+  lostTargets,
+  MovePlanner,
+  type ReplicaMove,
+  replicasAfter,
+  withoutTargets,
+} from './replica_moves.ts';
 
 /** The result of one round. */
 interface HealingRound {
@@ -31,6 +38,18 @@ interface HealingRound {
 interface ReplicaAddition {
   readonly place: PartitionPlace;
   readonly to: NodeId;
+}
+
+/** The number of moves that may start: for replicas of dead brokers, or for anything else. */
+interface Budget {
+  readonly rebuilds: number;
+  readonly others: number;
+}
+
+interface EndedMove {
+  readonly place: PartitionPlace;
+  readonly target: PartitionTarget | Failure;
+  readonly why: string;
 }
 
 /** The number of partitions for which a round looks for a disk. Further ones count as having the result of the last. */
@@ -56,12 +75,12 @@ const FILL_BELOW = 0.5;
 /**
  * Moves replicas automatically. Those of brokers that stay dead are rebuilt on other brokers, and a broker that is new
  * or has lost its data gets its share. Each move is a normal reassignment (KIP-455): tools can list and cancel it.
- * `self.healing.concurrent.moves` limits all reassignments together, so that clients keep enough bandwidth. Partitions
- * without a leader stay where they are, since there is no log to copy. No copy starts that would fill a disk
+ * `self.healing.concurrent.moves` limits all reassignments together, so that clients keep enough bandwidth. Lost replicas
+ * come first: moves for balance make way for them, and moves to a dead broker are given up. Partitions without a leader stay where they are, since there is no log to copy. No copy starts that would fill a disk
  * (`disk_room.ts`): a missing replica is better than one broker after another with a full disk.
  *
  * Only the active controller has this state, in memory. A new controller waits the whole time again before it considers
- * a broker dead, and does not cancel moves that its predecessor started.
+ * a broker dead, and cancels moves that its predecessor started only if their target is dead.
  */
 export class SelfHealing {
   readonly #clock: Clock;
@@ -72,6 +91,8 @@ export class SelfHealing {
    * round.
    */
   readonly #replaced = new Map<string, NodeId>();
+  /** The partitions that this controller moves for balance only. */
+  readonly #balancing = new Set<string>();
   /** The brokers with replicas, as the last round saw them. */
   #holders: ReadonlySet<NodeId> = new Set();
   /** Active brokers whose replicas were all moved away, to remove them from the cluster: they get no others. */
@@ -95,20 +116,18 @@ export class SelfHealing {
       records.push(record);
       actions.push(action);
     };
-    let running = 0;
-    context.image.topics.forEachPartition((partition, index, topic) => {
-      if (!partition.isReassigning) return;
-      const place = { topic, index, partition };
-      if (!this.#isObsolete(context, place)) running++;
-      else note(cancelMove(changer, place), `${nameOf(place)}: its broker is back, so the move is cancelled`);
-    });
+    const { ended, budget } = this.#reviewMoves(context, changer);
+    for (const { place, target, why } of ended) {
+      if (!failed(target)) note(changer.change(place, target, 'online'), `${nameOf(place)}: ${why}`);
+    }
     const room = new DiskRoom(context);
-    const plan = this.#plan(context, room, settings.selfHealingConcurrentMoves - running);
+    const plan = this.#plan(context, room, budget);
     for (const move of plan.moves) {
       const { place, from, to } = move;
       const target = reassignmentTo(place.partition, replicasAfter(place.partition, move));
       const isDead = this.#isDead(context, from);
       if (isDead) this.#replaced.set(nameOf(place), from);
+      else this.#balancing.add(nameOf(place));
       const why = isDead ? 'which is dead' : 'which has more than others';
       note(
         changer.change(place, target, 'online'),
@@ -123,6 +142,49 @@ export class SelfHealing {
       );
     }
     return { records, actions, obstacle: obstacleOf(plan, settings), wanted: room.wanted };
+  }
+
+  /** Finds the running moves that have to end, and the number of moves that may start. */
+  #reviewMoves(
+    context: ControllerContext,
+    changer: PartitionChanger,
+  ): { ended: EndedMove[]; budget: Budget } {
+    const { image, settings } = context;
+    const isDead = (id: NodeId) => this.#isDead(context, id);
+    const moving: PartitionPlace[] = [];
+    let isDegraded = false;
+    image.topics.forEachPartition((partition, index, topic) => {
+      if (partition.isReassigning) moving.push({ topic, index, partition });
+      const stays = (id: NodeId) =>
+        !partition.addingReplicas.includes(id) && !partition.removingReplicas.includes(id);
+      isDegraded ||= partition.hasLeader && partition.replicas.some(id => isDead(id) && stays(id));
+    });
+    const ended: EndedMove[] = [];
+    const running: PartitionRegistration[] = [];
+    for (const place of moving) {
+      const lost = lostTargets(place.partition, isDead);
+      const cancel = (why: string) =>
+        ended.push({
+          place,
+          target: cancellationOf(changer, place),
+          why: `${why}, so the move is cancelled`,
+        });
+      if (lost.length > 0) {
+        const why = `the move to broker ${lost.join(', ')}, which is dead, is given up`;
+        ended.push({ place, target: withoutTargets(place.partition, lost), why });
+      } else if (this.#isObsolete(context, place)) cancel('its broker is back');
+      else if (isDegraded && this.#balancing.has(nameOf(place))) cancel('lost replicas are rebuilt first');
+      else running.push(place.partition);
+    }
+    const limit = settings.selfHealingConcurrentMoves;
+    const copying = running.filter(
+      ({ addingReplicas, hasLeader }) =>
+        hasLeader && addingReplicas.some(id => isActive(image.cluster.brokers.get(id))),
+    );
+    // The moves of an operator may take days.
+    const isRebuilding = copying.some(({ removingReplicas }) => removingReplicas.some(isDead));
+    const rebuilds = Math.max(limit - copying.length, isRebuilding ? 0 : 1);
+    return { ended, budget: { rebuilds, others: isDegraded ? 0 : limit - running.length } };
   }
 
   #observe({ image }: ControllerContext): void {
@@ -141,7 +203,8 @@ export class SelfHealing {
     }
     this.#holders = holders;
     for (const id of this.#sinceMs.keys()) if (!seen.has(id)) this.#sinceMs.delete(id);
-    for (const name of this.#replaced.keys()) if (!isMoving(image.topics, name)) this.#replaced.delete(name);
+    for (const moves of [this.#replaced, this.#balancing])
+      for (const name of moves.keys()) if (!isMoving(image.topics, name)) moves.delete(name);
   }
 
   #isDead({ image, settings }: ControllerContext, id: NodeId): boolean {
@@ -169,9 +232,9 @@ export class SelfHealing {
     return isr.includes(replaced) && !addingReplicas.every(each => isr.includes(each));
   }
 
-  /** Plans at most `budget` moves. Partitions with the fewest in-sync replicas come first. */
-  #plan(context: ControllerContext, room: DiskRoom, budget: number): Plan {
-    if (budget <= 0) return { moves: [], additions: [], full: 0, silent: 0 };
+  /** Plans moves within the budget. Partitions with the fewest in-sync replicas come first. */
+  #plan(context: ControllerContext, room: DiskRoom, { others: budget, rebuilds }: Budget): Plan {
+    if (rebuilds <= 0) return { moves: [], additions: [], full: 0, silent: 0 };
     const degraded: { readonly place: PartitionPlace; readonly from: NodeId }[] = [];
     context.image.topics.forEachPartition((partition, index, topic) => {
       if (partition.isReassigning || !partition.hasLeader) return;
@@ -183,7 +246,7 @@ export class SelfHealing {
     const moves: ReplicaMove[] = [];
     const waiting = { unsized: 0, full: 0, silent: 0 };
     for (const [position, { place, from }] of degraded.entries()) {
-      if (moves.length >= budget) break;
+      if (moves.length >= rebuilds) break;
       const move = planner.replace(place, from);
       if (move === undefined) continue;
       if (typeof move !== 'string') moves.push(move);
@@ -276,9 +339,4 @@ function isFullyInSync({ isr, replicas, hasLeader }: PartitionRegistration): boo
 function isMoving(topics: ControllerContext['image']['topics'], name: string): boolean {
   const dash = name.lastIndexOf('-');
   return topics.byName(name.slice(0, dash))?.partitions[Number(name.slice(dash + 1))]?.isReassigning === true;
-}
-
-function cancelMove(changer: PartitionChanger, place: PartitionPlace): MetadataRecord | undefined {
-  const target = cancellationOf(changer, place);
-  return failed(target) ? undefined : changer.change(place, target);
 }

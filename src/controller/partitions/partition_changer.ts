@@ -2,7 +2,13 @@ import { ELIGIBLE_LEADER_REPLICAS_FEATURE } from '../../metadata/features.ts';
 import { defaultDirectory, hasOnlineDirectory, isActive } from '../../metadata/image/broker_registration.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
-import { type Impairment, impairmentsIn, isKeptOut, severityOf } from '../../metadata/impairments.ts';
+import {
+  CANNOT_COMMIT,
+  type Impairment,
+  impairmentsIn,
+  isKeptOut,
+  severityOf,
+} from '../../metadata/impairments.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '../../model/ids.ts';
 import { UNASSIGNED_DIRECTORY } from '../../model/uuid.ts';
@@ -141,12 +147,25 @@ export class PartitionChanger {
   demote(place: PartitionPlace): MetadataRecord | undefined {
     const { partition } = place;
     const severity = (replica: NodeId) => this.#severityOf(place, replica);
+    if (this.#isBetterLedByEligible(place)) return this.change(place, { isr: [] }, 'online');
     const isr = partition.isr.filter(replica => !this.isKeptOut(place, replica));
     const isDue =
       isr.length < partition.isr.length || isr.some(each => severity(each) < severity(partition.leader));
     // Brokers that shut down are still in sync for a moment, but replace nobody.
     if (!isDue || !isr.every(replica => this.#canLead(partition, replica, {}))) return undefined;
     return this.change(place, { isr }, 'online');
+  }
+
+  /** Whether healthy replicas have fallen out of sync because of their leader. They have all committed records. */
+  #isBetterLedByEligible(place: PartitionPlace): boolean {
+    const { partition } = place;
+    if (partition.elr.length === 0 || !partition.hasLeader) return false;
+    return (
+      partition.isr.every(replica => severityOf(this.#impairments, partition, replica) >= CANNOT_COMMIT) &&
+      partition.elr.some(
+        replica => this.#canLead(partition, replica, {}) && this.#severityOf(place, replica) < CANNOT_COMMIT,
+      )
+    );
   }
 
   #severityOf({ topic, index, partition }: PartitionPlace, replica: NodeId): number {

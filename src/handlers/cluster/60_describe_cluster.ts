@@ -20,7 +20,9 @@ const NOTHING = { throttleTimeMs: 0, clusterId: '', brokers: [] };
 export function handleDescribeCluster(
   request: DescribeClusterRequest,
   context: RequestContext,
-  services: Services<'authorizer' | 'clock' | 'clusterId' | 'healthReports' | 'metadata'>,
+  services: Services<
+    'authorizer' | 'clock' | 'clusterId' | 'healthReports' | 'metadata' | 'nodeId' | 'quorum'
+  >,
 ): Response {
   const { endpointType, includeClusterAuthorizedOperations } = request;
   const access = accessOf(context, services);
@@ -33,7 +35,7 @@ export function handleDescribeCluster(
   const { image, leader } = services.metadata;
   const controllerId =
     served === BROKERS
-      ? controllerForClients(image, leader.leaderId, context.client.listenerName)
+      ? controllerForClients(services, context.client.listenerName)
       : (leader.leaderId ?? -1);
   const registered = served === BROKERS ? image.cluster.brokers : image.cluster.controllers;
   const withVersion = (node: Node): Node => ({

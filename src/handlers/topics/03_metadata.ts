@@ -21,7 +21,15 @@ import {
 import type { RequestContext } from '../request_context.ts';
 
 type Uses = Services<
-  'authorizer' | 'autoTopics' | 'clusterId' | 'metadata' | 'nodeId' | 'peerLiveness' | 'replicas' | 'settings'
+  | 'authorizer'
+  | 'autoTopics'
+  | 'clusterId'
+  | 'metadata'
+  | 'nodeId'
+  | 'peerLiveness'
+  | 'quorum'
+  | 'replicas'
+  | 'settings'
 >;
 
 type Response = MessageInput<(typeof Metadata)['response']>;
@@ -51,7 +59,7 @@ export async function handleMetadata(
     ? await createMissing(request, access, services)
     : new Map<string, ErrorCode>();
   await services.peerLiveness.confirmed();
-  const { image, leader } = services.metadata;
+  const { image } = services.metadata;
   const view = new TopicView(services, context, {
     access,
     withOperations: request.includeTopicAuthorizedOperations,
@@ -69,7 +77,7 @@ export async function handleMetadata(
   return {
     brokers: shownBrokers(image, client.listenerName, services),
     clusterId: services.clusterId,
-    controllerId: controllerForClients(image, leader.leaderId, client.listenerName),
+    controllerId: controllerForClients(services, client.listenerName),
     topics,
     clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
       ? access.clusterOperations

@@ -33,6 +33,8 @@ import { normalizePath, type OpenedDirectories, openDirectories } from './open_d
 import { partitionName } from './partition_name.ts';
 
 interface LogDirectoriesOptions {
+  /** Whether to refuse the start while the disk of the metadata log has next to no room. */
+  readonly needsRoom?: boolean;
   /** The settings in force, read whenever they matter. */
   readonly settings: { readonly current: BrokerSettings };
   /**
@@ -157,6 +159,7 @@ export class LogDirectories {
       ...services,
       directories: this.#all,
       deleteOldSegments: directory => this.#maintenance.freeSpace(directory),
+      hasRoomAgain: options.fatal,
       removeDeletedLogs: directory => this.#table.removeDeletedLogs(directory),
     });
     this.identity = new NodeIdentity(settings.current.nodeId, forMetadata, this.#all);
@@ -187,6 +190,7 @@ export class LogDirectories {
         nodeId,
         logDirs,
         metadataLogDir,
+        needsRoom: options.needsRoom === true,
         refusesEmpty: emptyLogDirs === 'refuse',
         needsMetadataLog:
           emptyLogDirs !== 'accept' && roles.includes('controller') && quorumVoters.length === 1,

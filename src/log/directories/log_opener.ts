@@ -2,6 +2,7 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { Uuid } from '../../model/ids.ts';
 import type { Pacer } from '../../model/pacer.ts';
+import { mayUseReserve } from '../../model/topic_name.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import { topicSettings } from '../../settings/topic_settings.ts';
 import type { LogConfig } from '../log_config.ts';
@@ -29,6 +30,12 @@ const PROBLEMS_OF_ONE_LOG: ReadonlySet<string> = new Set([
   'ENOTDIR',
   'EPERM',
 ]);
+
+/** The answer for a new log that has to wait for room. */
+export const NO_INODES = new Failure(
+  Errors.KAFKA_STORAGE_ERROR,
+  'The disk has no inodes left for another log',
+);
 
 /** The logs of one directory that wait to be opened. */
 interface OpeningQueue {
@@ -110,6 +117,7 @@ export class LogOpener {
     const isNew = listed === undefined && !unopenedLogs.has(name);
     const stored = storedOffsetsOf(directory, name, listed);
     if (isNew) {
+      if (!directory.room.admitLog(mayUseReserve(partition.topic) ? 'internal' : 'new')) return NO_INODES;
       const failure = await directory.attempt(() => offsets.forget(name));
       if (failure !== undefined) return failure;
     }

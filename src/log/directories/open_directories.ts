@@ -20,6 +20,7 @@ interface OpenDirectoriesOptions {
   readonly refusesEmpty: boolean;
   /** Whether no other node has the metadata log. Then the node must not start if it has logs but no metadata log. */
   readonly needsMetadataLog: boolean;
+  readonly needsRoom: boolean;
   readonly roomOf: (path: string) => DirectoryRoom;
   /** Called for each directory that goes offline, during the start or later. */
   readonly failed: (directory: LogDirectory, failure: Failure) => void;
@@ -80,7 +81,7 @@ async function openAll(directories: readonly LogDirectory[]): Promise<Failure | 
 
 async function prepare(
   ports: Ports,
-  { nodeId, refusesEmpty, needsMetadataLog }: OpenDirectoriesOptions,
+  { nodeId, refusesEmpty, needsMetadataLog, needsRoom }: OpenDirectoriesOptions,
   { forLogs, forMetadata }: OpenedDirectories,
   all: readonly LogDirectory[],
 ): Promise<Failure | undefined> {
@@ -103,6 +104,13 @@ async function prepare(
     : undefined;
   if (missing !== undefined && forMetadata.isOnline) return missing;
   for (const directory of online) await directory.attempt(() => freeAtStart(ports, directory));
+  if (needsRoom && forMetadata.room.isExhausted) {
+    const lack = forMetadata.room.lacksInodes ? 'inodes' : 'space';
+    return new Failure(
+      Errors.KAFKA_STORAGE_ERROR,
+      `Cannot write to ${forMetadata.path}: ENOSPC: its disk has no ${lack} left`,
+    );
+  }
   for (const directory of online) await completeMetaProperties(ports.random, nodeId, directory, forMetadata);
   const unusable = checkUsable(forLogs, forMetadata);
   if (unusable !== undefined) return unusable;

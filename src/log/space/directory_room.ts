@@ -29,10 +29,16 @@ const FLOORS = { new: 1, needed: 0.5 };
 const IN_FILE = 0.25;
 const BETWEEN_MEASUREMENTS = 1 / 64;
 const MAX_UNMEASURED_BYTES = 1024 ** 2;
+const MAX_RESERVE_INODES = 10_000;
+/** The folder of a new log, and the files that it has soon. */
+const INODES_OF_LOG = 8;
+/** Enough to start a node, and to delete topics. */
+const LEAST_TO_START = { bytes: 256 * 1024, inodes: 16 };
 
 /**
  * The free space of a log directory's disk, and its reserve. It is measured by the bytes written, not only by time, so
- * the fastest producer can't overrun the reserve.
+ * the fastest producer can't overrun the reserve. Inodes have a reserve too. When they run low, the directory counts as
+ * having the same multiple of its reserve of bytes.
  *
  *     has room → full   a write would use the reserve, or a measurement finds it in use
  *     full → has room   a review finds a quarter more than the reserve, and room for the write that was refused
@@ -42,6 +48,10 @@ export class DirectoryRoom {
   #totalBytes = 0;
   /** Includes the reserve file. Infinite while the size of the disk is unknown. */
   #freeBytes = Infinity;
+  /** Infinite if the file system has no limit. New logs are subtracted between two measurements. */
+  #freeInodes = Infinity;
+  #reserveInodes = 0;
+  #isExhausted = false;
   #fileBytes = 0;
   /** The largest size that the reserve file has had in this process. */
   #fullFileBytes = 0;
@@ -70,6 +80,26 @@ export class DirectoryRoom {
     return this.isFull || this.#freeBytes < LOW * this.reserveBytes;
   }
 
+  /** Whether inodes are scarce, at the last measurement. */
+  get lacksInodes(): boolean {
+    return this.#freeInodes < LOW * this.#reserveInodes;
+  }
+
+  /** Whether too little was free at the last measurement to run a node, with or without the reserve. */
+  get isExhausted(): boolean {
+    return this.#isExhausted;
+  }
+
+  /** Asks for the inodes of a new log. One topic may need all that are free, between two reviews. */
+  admitLog(kind: WriteKind): boolean {
+    if (this.lacksInodes && (!this.isFull || kind !== 'new')) this.measure();
+    const floor = (kind === 'new' ? FLOORS.new : IN_FILE) * this.#reserveInodes;
+    const isAdmitted = this.#freeInodes - INODES_OF_LOG >= floor;
+    if (isAdmitted) this.#freeInodes -= INODES_OF_LOG;
+    else this.refuse(0);
+    return isAdmitted;
+  }
+
   /** The most that writes of this kind could take, at the last measurement. */
   roomFor(kind: WriteKind): number {
     if (kind === 'internal')
@@ -92,7 +122,7 @@ export class DirectoryRoom {
     const { disk, path, settings, shrunk } = this.#options;
     const refusal = new Failure(
       Errors.KAFKA_STORAGE_ERROR,
-      `The disk of ${disk.absolutePath(path)} on broker ${settings.current.nodeId} is full: nothing was written. Delete topics, lower their retention or enlarge the disk; writes then resume by themselves.`,
+      `The disk of ${disk.absolutePath(path)} on broker ${settings.current.nodeId} ${this.lacksInodes ? 'has no inodes left' : 'is full'}: nothing was written. Delete topics, lower their retention or enlarge the disk; writes then resume by themselves.`,
     );
     this.#refusal = refusal;
     // A batch that is larger than the disk must not keep all others out.
@@ -106,7 +136,7 @@ export class DirectoryRoom {
     const wasLow = this.isLow;
     this.#unmeasuredBytes = 0;
     ignoringDiskErrors(() => {
-      const { totalBytes, usableBytes } = disk.space(path);
+      const { inodes, totalBytes, usableBytes } = disk.space(path);
       this.#totalBytes = totalBytes;
       if (this.isFull) this.#fileBytes = reserveFileBytes(disk, path);
       this.#fullFileBytes = Math.max(this.#fullFileBytes, this.#fileBytes);
@@ -114,6 +144,17 @@ export class DirectoryRoom {
       const heldBytes = Math.min(this.#fileBytes, IN_FILE * this.reserveBytes);
       // Some network and user-space file systems report no size.
       this.#freeBytes = totalBytes > 0 ? usableBytes + heldBytes : Infinity;
+      this.#freeInodes = inodes?.free ?? Infinity;
+      this.#reserveInodes = Math.min(
+        MAX_RESERVE_INODES,
+        Math.floor((inodes?.total ?? 0) * MAX_RESERVE_SHARE),
+      );
+      this.#isExhausted = this.#freeBytes < LEAST_TO_START.bytes || this.#freeInodes < LEAST_TO_START.inodes;
+      if (this.lacksInodes)
+        this.#freeBytes = Math.min(
+          this.#freeBytes,
+          (this.reserveBytes * this.#freeInodes) / this.#reserveInodes,
+        );
     });
     if (this.roomFor('new') < 0) this.refuse(0);
     else if (this.isLow && !wasLow) shrunk();

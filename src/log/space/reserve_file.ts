@@ -1,3 +1,5 @@
+import { Errors } from '../../model/error_codes.ts';
+import type { Failure } from '../../model/failure.ts';
 import { type Disk, DiskError, type Random } from '../../model/ports.ts';
 
 /*
@@ -15,6 +17,11 @@ const OVERHEAD_BYTES = 8 * 1024;
 /** Whether the error says that the disk or the user's quota is full. */
 export function isOutOfSpace(error: unknown): error is DiskError {
   return error instanceof DiskError && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
+}
+
+/** The same for a failure. Its text has the system's name for the error. */
+export function isLackOfSpace({ code, message }: Failure): boolean {
+  return code === Errors.KAFKA_STORAGE_ERROR && /: (ENOSPC|EDQUOT)\b/.test(message);
 }
 
 /** @throws {DiskError} */

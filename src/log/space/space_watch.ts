@@ -1,9 +1,11 @@
+import type { Failure } from '../../model/failure.ts';
 import type { Uuid } from '../../model/ids.ts';
 import type { Timer } from '../../model/ports.ts';
 import { wait } from '../../model/wait.ts';
 import type { LogDirectory } from '../directories/log_directory.ts';
 import type { LogServices } from '../log_types.ts';
 import { FREEING_MS } from './free_at_start.ts';
+import { isLackOfSpace } from './reserve_file.ts';
 
 /** Frees the oldest of the things that a directory keeps only as a precaution. @returns false if none is left */
 type Reclaimer = (directory: LogDirectory) => Promise<boolean>;
@@ -12,6 +14,8 @@ interface SpaceWatchOptions extends Pick<LogServices, 'clock' | 'disk' | 'logger
   readonly directories: readonly LogDirectory[];
   /** Applies the retention of the directory's logs now. */
   readonly deleteOldSegments: (directory: LogDirectory) => Promise<void>;
+  /** Called with the failure of a directory that went offline for lack of space, while it has room again. */
+  readonly hasRoomAgain: (failure: Failure) => void;
   /** Removes the files of deleted logs without their delay. */
   readonly removeDeletedLogs: (directory: LogDirectory) => Promise<void>;
 }
@@ -22,6 +26,7 @@ export interface RoomDescription {
   readonly directoryId: Uuid | undefined;
   readonly reserveBytes: number;
   readonly isFull: boolean;
+  readonly lacksInodes: boolean;
 }
 
 const REVIEW_INTERVAL_MS = 1_000;
@@ -30,6 +35,8 @@ const RESERVE_FILE_BYTES = 16 * 1024 ** 2;
 /** A young node with room keeps a small reserve file, because most nodes of tests and laptops never get old. */
 const YOUNG_RESERVE_FILE_BYTES = 256 * 1024;
 const YOUNG_MS = 300_000;
+/** Limits the restarts for a directory whose quota is used up: its disk shows room all the time. */
+const MIN_LIFE_MS = 60_000;
 
 /**
  * Watches the free space of all directories. When one is low, it frees what is deleted already, applies retention
@@ -67,7 +74,10 @@ export class SpaceWatch {
     if (this.#changed === undefined) return;
     this.#timer?.cancel();
     this.#timer = this.#options.clock.startTimer(delayMs, () => {
-      for (const directory of this.#options.directories) if (directory.isOnline) this.#review(directory);
+      for (const directory of this.#options.directories) {
+        if (directory.isOnline) this.#review(directory);
+        else this.#reviewOffline(directory);
+      }
       this.reviewSoon(REVIEW_INTERVAL_MS);
     });
   }
@@ -77,11 +87,12 @@ export class SpaceWatch {
     const { directories, disk } = this.#options;
     return directories
       .filter(({ isOnline }) => isOnline)
-      .map(({ id, path, room: { isFull, reserveBytes } }) => ({
+      .map(({ id, path, room: { isFull, lacksInodes, reserveBytes } }) => ({
         path: disk.absolutePath(path),
         directoryId: id,
         reserveBytes,
         isFull,
+        lacksInodes,
       }));
   }
 
@@ -96,6 +107,12 @@ export class SpaceWatch {
       directory,
       this.#free(directory).finally(() => this.#freeing.delete(directory)),
     );
+  }
+
+  #reviewOffline({ failure, room }: LogDirectory): void {
+    if (!isLackOfSpace(failure!) || this.#options.clock.monotonicMs() - this.#createdMs < MIN_LIFE_MS) return;
+    room.review();
+    if (!room.isFull && !room.isExhausted) this.#options.hasRoomAgain(failure!);
   }
 
   #report(directory: LogDirectory): void {

@@ -32,11 +32,15 @@ const FENCING: Readonly<Record<number, BrokerChange>> = {
 export class ClusterImage {
   readonly #brokers: Map<NodeId, BrokerRegistration>;
   readonly #controllers: Map<NodeId, ControllerRegistration>;
+  readonly #isVoter: (id: NodeId) => boolean;
 
+  /** @param isVoter asks the quorum, whose voters are not part of the metadata */
   constructor(
+    isVoter: (id: NodeId) => boolean = () => true,
     brokers: ReadonlyMap<NodeId, BrokerRegistration> = new Map(),
     controllers: ReadonlyMap<NodeId, ControllerRegistration> = new Map(),
   ) {
+    this.#isVoter = isVoter;
     this.#brokers = new Map(brokers);
     this.#controllers = new Map(controllers);
   }
@@ -49,13 +53,18 @@ export class ClusterImage {
     return this.#controllers;
   }
 
+  /** The controllers that can become active. A registration may outlive its controller's place in the quorum. */
+  get votingControllers(): ControllerRegistration[] {
+    return [...this.#controllers.values()].filter(({ id }) => this.#isVoter(id));
+  }
+
   /** Whether a broker or a controller with this id is registered. */
   isNode(nodeId: NodeId): boolean {
     return this.#brokers.has(nodeId) || this.#controllers.has(nodeId);
   }
 
   clone(): ClusterImage {
-    return new ClusterImage(this.#brokers, this.#controllers);
+    return new ClusterImage(this.#isVoter, this.#brokers, this.#controllers);
   }
 
   registerBroker(

@@ -12,7 +12,7 @@ export interface Finding {
   /** A command that shows more or solves the problem. */
   readonly command: string;
   /**
-   * The brokers that cause the problem by being down: while each of them has an alert, nobody is notified of this one.
+   * The brokers that cause the problem by being down. While each of them has an alert, lists fold this one under it.
    */
   readonly causes?: readonly number[];
   /** Replaces the `health` of the rule for this finding. */

@@ -19,6 +19,7 @@ import { machineView } from './machine_rules.ts';
 import type { NodeAlertView, SinkView } from './node_rules.ts';
 import type { SpaceHistory } from './space_history.ts';
 import { tierView } from './tier_rules.ts';
+import { outsiderView } from './voter_rules.ts';
 
 /** The cluster as the active controller's node sees it. */
 export function clusterState({ clock, parts }: NodeSource): ClusterState<PartitionRegistration> {
@@ -75,6 +76,7 @@ export function nodeAlertView(
     nodeId: parts.nodeId,
     whyLeaderTooOld: parts.quorum.whyLeaderTooOld,
     leaderId: evidence.controllerId,
+    outsider: outsiderView({ evidence, parts }),
     directories: parts.directories.describe().map(({ path, failure, space }) => {
       if (space === undefined) return { path, failure: failure?.message, space: undefined };
       history.add(path, space.usableBytes, nowMs);

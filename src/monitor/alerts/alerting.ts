@@ -306,7 +306,11 @@ export class Alerting {
       if (memory !== undefined) this.#cluster.restore(memory);
       this.#forgetCommits();
     }
-    const view = { ...clusterAlertView(source, judgement, this.#groups), hanging: this.#hanging.findings };
+    const view = {
+      ...clusterAlertView(source, judgement, this.#groups),
+      hanging: this.#hanging.findings,
+      unwatchedGroups: this.#options.offsets.unwatchedGroups,
+    };
     this.#step(this.#cluster, [...evaluate(CLUSTER_RULES, view, this.#settings), ...users]);
     this.#goneNodes.look(pipeline => this.#step(pipeline, []));
     void this.#clusterKeeper.save(this.#cluster.memory);

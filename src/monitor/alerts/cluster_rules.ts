@@ -1,6 +1,8 @@
 import type { ClusterImage } from '../../metadata/image/cluster_image.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import { counted } from '../../model/counted.ts';
+import { MAX_WATCHED_GROUPS } from '../../model/limits.ts';
+import { deadBrokerAdvice } from '../dead_brokers.ts';
 import type { FirstOfMany } from '../first_of_many.ts';
 import {
   findProblem,
@@ -37,12 +39,13 @@ export interface ClusterAlertView {
   readonly uncleanElections: readonly string[];
   /** Why replicas of dead brokers are not rebuilt, as a sentence; undefined when they are. */
   readonly healingObstacle: string | undefined;
-  /** Partitions (`orders-0`) whose in-sync replicas changed in the last {@link CHURN_WINDOW_MS}, one entry a change. */
+  /** Replicas (`orders-0 on broker 2`) that left or joined the in-sync ones in the last {@link CHURN_WINDOW_MS}, each time. */
   readonly isrChanges: readonly string[];
   /** New leaders of the quorum in the last {@link EVENT_WINDOW_MS}. */
   readonly controllerChanges: readonly string[];
   /** Fenced brokers whose process still listens. */
   readonly hanging?: readonly Finding[];
+  readonly unwatchedGroups?: number;
   /** Undefined until enough commits are known. */
   readonly groups: JudgedGroups | undefined;
   /** Undefined when this node does not lead the quorum. */
@@ -51,6 +54,8 @@ export interface ClusterAlertView {
 
 export const EVENT_WINDOW_MS = 600_000;
 export const CHURN_WINDOW_MS = 60_000;
+/** A replica whose broker restarts leaves the in-sync replicas, and joins them again. */
+const CHANGES_OF_RESTART = 2;
 
 /** The rules about the whole cluster. */
 export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
@@ -61,6 +66,7 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
       partitions([findProblem(judgement, 'OfflinePartitions')], ({ name, partition }) => ({
         text: `Partition ${name} has no leader, so clients can't read or write it. Start ${brokers(partition.isr.length > 0 ? partition.isr : partition.elr)} again.`,
         value: 1,
+        causes: partition.isr.length > 0 ? partition.isr : partition.elr,
       })),
   },
   {
@@ -138,15 +144,16 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
     name: 'IsrChurn',
     setting: 'isr.churn',
     find: ({ isrChanges }) => {
-      const churned = countByName(isrChanges);
+      const churned = countByName(isrChanges).filter(([, count]) => count > CHANGES_OF_RESTART);
       if (churned.length === 0) return [];
       const most = churned.sort(([, left], [, right]) => right - left).slice(0, 3);
       const names = most.map(([name]) => name).join(', ');
+      const changes = churned.reduce((sum, [, count]) => sum + count, 0);
       return [
         {
           labels: {},
-          value: isrChanges.length,
-          summary: `Replicas keep falling out of sync and catching up: ${isrChanges.length} changes in the last minute, most of them in ${names}. A broker, its disk or its network is overloaded.`,
+          value: changes,
+          summary: `Replicas keep falling out of sync and catching up: ${changes} changes in the last minute, most of them of ${names}. A broker, its disk or its network is overloaded.`,
           command: `odradek topic describe ${topicOf(most[0]![0])}`,
         },
       ];
@@ -201,6 +208,21 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
           command: `odradek group describe ${shellWord(found.group)}`,
         })),
       },
+  },
+  {
+    name: 'GroupsUnwatched',
+    setting: 'groups.unwatched',
+    find: ({ unwatchedGroups = 0 }) =>
+      unwatchedGroups === 0
+        ? []
+        : [
+            {
+              labels: {},
+              value: unwatchedGroups,
+              summary: `${counted(unwatchedGroups, 'group has', 'groups have')} no metrics and alerts, because only ${MAX_WATCHED_GROUPS} are watched. Groups with members come first. Delete unused groups, or lower offsets.retention.minutes.`,
+              command: 'odradek group list',
+            },
+          ],
   },
   {
     name: 'QuorumVoterLagging',
@@ -266,12 +288,18 @@ function fencedBrokers({ cluster, judgement }: ClusterAlertView): Finding[] {
   const tooOld = new Map(
     findProblem(judgement, 'BrokerTooOld')?.subjects.map(({ id, whyTooOld }) => [id, whyTooOld]),
   );
+  const down = new Map(
+    (findProblem(judgement, 'BrokerDown') ?? findProblem(judgement, 'BrokersDown'))?.subjects.map(each => [
+      each.id,
+      each,
+    ]),
+  );
   const fenced = [...cluster.brokers.values()].filter(broker => broker.fenced);
   return fenced.map(({ id, listeners }) => {
     const at = listeners[0] === undefined ? '' : ` (${listeners[0].host}:${listeners[0].port})`;
-    const problem = tooOld.has(id)
-      ? `runs ${tooOld.get(id)}.`
-      : `is not alive. Start it again, or remove it for good with "odradek broker unregister ${id}".`;
+    const dead = down.get(id);
+    const advice = dead === undefined ? '' : ` If it will not come back, ${deadBrokerAdvice(dead)}.`;
+    const problem = tooOld.has(id) ? `runs ${tooOld.get(id)}.` : `is not alive. Start it again.${advice}`;
     return {
       labels: { broker: String(id) },
       value: 1,

@@ -9,6 +9,7 @@ export interface MachineView {
   readonly clock: { readonly hasJumped: boolean; readonly aheadMs: number | undefined } | undefined;
   readonly fullDirectories: readonly {
     readonly path: string;
+    readonly lacksInodes?: boolean;
     /** The number of its partitions that take no records, because too few other replicas have room. */
     readonly refusingCount: number;
   }[];
@@ -22,7 +23,11 @@ export function machineView(parts: BrokerParts): MachineView {
     fullDirectories: directories.space
       .describe()
       .filter(({ isFull }) => isFull)
-      .map(({ directoryId, path }) => ({ path, refusingCount: countRefusing(parts, directoryId) })),
+      .map(({ directoryId, lacksInodes, path }) => ({
+        path,
+        lacksInodes,
+        refusingCount: countRefusing(parts, directoryId),
+      })),
   };
 }
 
@@ -43,11 +48,11 @@ export const MACHINE_RULES: readonly Rule<{ readonly nodeId: number; readonly ma
     setting: 'disk.full',
     health: 'yellow',
     find: ({ machine, nodeId }) =>
-      (machine?.fullDirectories ?? []).map(({ path, refusingCount }) => ({
+      (machine?.fullDirectories ?? []).map(({ lacksInodes, path, refusingCount }) => ({
         labels: { broker: String(nodeId), logDirectory: path },
         value: refusingCount,
         health: refusingCount > 0 ? 'red' : 'yellow',
-        summary: `The disk of ${path} on node ${nodeId} is full${refusingCount > 0 ? `, so producers can't write to ${counted(refusingCount, 'partition')}` : ' and takes no new records'}. Delete topics, lower their retention or enlarge the disk.`,
+        summary: `The disk of ${path} on node ${nodeId} ${lacksInodes === true ? 'has no inodes left' : 'is full'}${refusingCount > 0 ? `, so producers can't write to ${counted(refusingCount, 'partition')}` : ' and takes no new records'}. Delete topics, lower their retention or enlarge the disk.`,
         command: `odradek logdirs --broker ${nodeId}`,
       })),
   },

@@ -13,6 +13,8 @@ import type { Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
 import { SICKNESS_RULES, type SicknessView } from './sickness_rules.ts';
 import { TIER_RULES, type TierView } from './tier_rules.ts';
+import type { OutsiderView } from './voter_rules.ts';
+import { CONTROLLER_NOT_VOTER } from './voter_rules.ts';
 
 interface DirectoryView {
   readonly path: string;
@@ -64,6 +66,7 @@ export interface NodeAlertView extends BackupView, MemoryView, SicknessView {
   readonly nodeId: number;
   readonly leaderId: number | undefined;
   readonly whyLeaderTooOld?: string | undefined;
+  readonly outsider?: OutsiderView | undefined;
   readonly directories: readonly DirectoryView[];
   readonly machine?: MachineView;
   readonly tier?: TierView;
@@ -117,6 +120,7 @@ export const NODE_RULES: readonly Rule<NodeAlertView>[] = [
             },
           ],
   },
+  CONTROLLER_NOT_VOTER,
   {
     name: 'OfflineLogDirectory',
     setting: 'offline.log.directory',

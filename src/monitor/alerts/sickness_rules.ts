@@ -16,6 +16,7 @@ const CAUSES: Partial<Record<Reason, string>> = {
   'disk-stalled': 'stalled',
   'disk-slow': 'was far slower than those of other brokers',
   'link-slow': 'held up the leaders that it follows',
+  unreachable: 'does not let other brokers reach it: check firewalls, its advertised listeners and the MTU',
 };
 
 /** The rules about slow disks and links. */
@@ -42,7 +43,11 @@ export const SICKNESS_RULES: readonly Rule<SicknessView>[] = [
         const path = diskWaits.find(({ id }) => id === directory)?.path;
         const part = path === undefined ? 'its network link' : `the disk of ${path}`;
         return {
-          labels: { broker: String(nodeId), ...(path !== undefined && { logDirectory: path }) },
+          labels: {
+            broker: String(nodeId),
+            ...(path !== undefined && { logDirectory: path }),
+            ...(reason === 'unreachable' && { reason }),
+          },
           value: 1,
           summary: `Broker ${nodeId} is demoted because ${part} ${CAUSES[reason]}. Other replicas take over where they can. It returns by itself after a probation.`,
           command: `odradek broker describe ${nodeId}`,

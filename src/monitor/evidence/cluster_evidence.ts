@@ -11,6 +11,8 @@ import type { Endpoint } from '../../peers/peer_sender.ts';
 interface ClusterEvidenceOptions {
   readonly clock: Clock;
   readonly parts: () => BrokerParts;
+  /** A new node has just got all its metadata from a living cluster. */
+  readonly isNewNode: boolean;
   /** Examines this node; called once for each report. */
   readonly examine: () => NodeCondition[];
 }
@@ -19,6 +21,7 @@ interface NodeEvidence {
   readonly id: number;
   /** The age of the node's last report; undefined if none has arrived. */
   readonly ageMs: number | undefined;
+  readonly isFresh: boolean;
   /** The node should report, and has not for too long. */
   readonly isUnknown: boolean;
   /** Empty if the report is stale. */
@@ -51,9 +54,11 @@ export class ClusterEvidence {
   #searches = 0;
   /** The last time at which evidence was stale, or a node reported that clients are not served. */
   #troubleMs = -Infinity;
+  #hasHeardAll: boolean;
 
   constructor(options: ClusterEvidenceOptions) {
     this.#options = options;
+    this.#hasHeardAll = options.isNewNode;
     this.#peers = new PeerClient(options.parts().toControllers);
   }
 
@@ -80,10 +85,19 @@ export class ClusterEvidence {
 
   /**
    * Whether trouble ended too recently to be sure of it. A second fault needs time to show, and the first reports after
-   * an outage may have waited in a socket.
+   * an outage may have waited in a socket. After a restart, the brokers that the metadata shows may be long dead.
    */
   get isRecovering(): boolean {
-    return this.#options.clock.monotonicMs() - this.#troubleMs <= REPORT_STALE_MS + REPORT_INTERVAL_MS;
+    const { clock, parts } = this.#options;
+    if (!this.#hasHeardAll && !this.#isEveryReportIn(parts())) return true;
+    return clock.monotonicMs() - this.#troubleMs <= REPORT_STALE_MS + REPORT_INTERVAL_MS;
+  }
+
+  #isEveryReportIn(parts: BrokerParts): boolean {
+    const { controllerId } = this;
+    if (controllerId === undefined) return false;
+    const ids = relaysReports(parts, controllerId) ? reportingNodes(parts) : [];
+    return ids.every(id => parts.healthReports.of(id) !== undefined);
   }
 
   /** The quorum's leader, if there is fresh evidence that it leads. */
@@ -120,6 +134,7 @@ export class ClusterEvidence {
         return {
           id,
           ageMs: report && Math.round(nowMs - report.atMs),
+          isFresh: report !== undefined && !isStale,
           isUnknown: isStale && this.#expectedMs.has(id),
           conditions: isStale ? [] : (report?.conditions ?? []),
         };
@@ -132,6 +147,7 @@ export class ClusterEvidence {
     const { healthReports, nodeId, quorum } = parts;
     if (parts.state === 'stopping') return;
     this.#timer = clock.startTimer(REPORT_INTERVAL_MS, () => this.#report());
+    this.#hasHeardAll ||= this.#isEveryReportIn(parts);
     if (this.#hasTrouble(nodeId)) this.#troubleMs = clock.monotonicMs();
     const isLeader = quorum.leaderAndEpoch.leaderId === nodeId;
     healthReports.add({ nodeId, ageMs: 0, isLeader, conditions: examine() }, clock.monotonicMs());

@@ -40,6 +40,7 @@ export function nodeReasons(
       text: texts.join(' '),
       subjects: ids.slice(0, MOST_SUBJECTS),
       command: found[0]!.command,
+      nodes: ids.map(Number),
     };
   });
   const unknown = nodes.filter(({ isUnknown }) => isUnknown).map(({ id }) => String(id));
@@ -67,5 +68,6 @@ function unknownNodes(ids: readonly string[], ownId: number): HealthReason {
     text: `The state of ${ids.length === 1 ? 'node' : 'nodes'} ${listed(ids, MOST_SUBJECTS)} is unknown: node ${ownId} has no recent report. Check the processes, and their links to the active controller.`,
     subjects: ids.slice(0, MOST_SUBJECTS),
     command: 'odradek cluster quorum',
+    nodes: ids.map(Number),
   };
 }

@@ -58,13 +58,17 @@ export class PathProbe {
     this.#view = { nodeId: parts.nodeId, stalled: this.#stalledWrites(parts), failures };
   }
 
-  #stalledWrites({ disk, node, nodeId, replicas }: BrokerParts): StalledWrites[] {
+  #stalledWrites({ disk, metadata, node, nodeId, replicas }: BrokerParts): StalledWrites[] {
     const nowMs = this.#clock.monotonicMs();
     const silenceMs = node.current.replicaFetchWaitMaxMs + FOLLOWER_SILENT_MS;
     const waiting = new Map<Partition, Standstill>();
     const stalled = new Map<string | undefined, string[]>();
     for (const partition of replicas.partitions()) {
-      if (partition.leader !== nodeId || !isWaiting(partition, nowMs, silenceMs)) continue;
+      // An offline replica no longer follows the metadata.
+      const { leader } = partition.isOffline
+        ? (metadata.image.topics.byId(partition.topicId)?.partitions[partition.index] ?? partition)
+        : partition;
+      if (leader !== nodeId || !isWaiting(partition, nowMs, silenceMs)) continue;
       // UnderMinIsr reports these.
       if (partition.underMinIsr() !== undefined) continue;
       const { log, name } = partition;

@@ -314,6 +314,16 @@ export const ALERT_RULES = {
     forMs: 0,
     when: 'a share group gives up records, because they were delivered too often without success',
   },
+  'groups.unwatched': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'there are more groups than the monitor watches',
+  },
+  'controller.not.voter': {
+    severity: 'warning',
+    forMs: 5 * MINUTE_MS,
+    when: 'the quorum would survive more failures if a running controller were a voter',
+  },
   'quorum.voter.lagging': {
     severity: 'warning',
     forMs: MINUTE_MS,

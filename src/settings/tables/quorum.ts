@@ -27,7 +27,7 @@ export const QUORUM_SETTINGS = table({
   'initial.cluster.id': custom('string', null, clusterId, {
     importance: 'low',
     ours: true,
-    doc: 'Id of a new cluster; random if this is not set. The environment variables CLUSTER_ID, KAFKA_CLUSTER_ID and KAFKA_KRAFT_CLUSTER_ID also set it. An existing cluster keeps its id, with a warning. Never use an id twice: nodes tell clusters apart by it.',
+    doc: 'Id of a new cluster; random if this is not set. The environment variables CLUSTER_ID, KAFKA_CLUSTER_ID and KAFKA_KRAFT_CLUSTER_ID also set it. A node with data keeps its id, with a warning. A node without data refuses to join a cluster with another id, unless that had this id before a recovery. Never use an id twice: nodes tell clusters apart by it.',
   }),
   'num.brokers': int(1, {
     atLeast: 1,

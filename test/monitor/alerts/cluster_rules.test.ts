@@ -81,6 +81,7 @@ const TABLE: readonly Case[] = [
         { topic: 'orders', partition: '0' },
         /^Partition orders-0 has no leader, so clients can't read or write it\. Start broker 2 again\.$/,
         'odradek topic describe orders',
+        [2],
       ],
     ],
   },
@@ -170,11 +171,23 @@ const TABLE: readonly Case[] = [
   { rule: 'BrokersDown', what: 'not without any registered broker', view: view(() => {}), findings: [] },
   {
     rule: 'IsrChurn',
-    what: 'names the partitions with the most changes',
-    view: view(three, { isrChanges: ['a-0', 'b-0', 'b-0', 'c-0', 'd-0'] }),
+    what: 'names the replicas with the most changes',
+    view: view(three, {
+      isrChanges: [...Array(3).fill('a-0 on broker 1'), ...Array(4).fill('b-0 on broker 2')],
+    }),
     findings: [
-      [{}, /5 changes in the last minute, most of them in b-0, a-0, c-0\./, 'odradek topic describe b'],
+      [
+        {},
+        /7 changes in the last minute, most of them of b-0 on broker 2, a-0 on broker 1\./,
+        'odradek topic describe b',
+      ],
     ],
+  },
+  {
+    rule: 'IsrChurn',
+    what: 'not for one restart of a broker with many replicas',
+    view: view(three, { isrChanges: Array.from({ length: 200 }, (_, at) => `a-${at >> 1} on broker 1`) }),
+    findings: [],
   },
   {
     rule: 'PreferredReplicaImbalance',

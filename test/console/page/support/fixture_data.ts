@@ -142,6 +142,7 @@ export class FixtureData {
       controller: { id: 1, epoch: 7 },
       health: {
         status: gone ? 'yellow' : 'green',
+        survives: gone ? 0 : 1,
         reasons: gone
           ? [
               {

@@ -1,11 +1,13 @@
 import { useState } from 'preact/hooks';
 import type { Alert, AlertHistory, AlertRules, Alerts, Silence } from '../../../api/alerts.ts';
+import { type FoldedAlert, foldEffects } from '../../../folded_alerts.ts';
 import { Badge, SeverityBadge } from '../../components/badge.tsx';
-import { Action } from '../../components/button.tsx';
+import { Action, Button } from '../../components/button.tsx';
 import { Card, Empty, Loaded } from '../../components/states.tsx';
 import { type Column, Table } from '../../components/table.tsx';
 import { Tabs } from '../../components/tabs.tsx';
 import { headOf } from '../../format/alert_text.ts';
+import { counted } from '../../format/numbers.ts';
 import { formatAgo, formatTime } from '../../format/times.ts';
 import { PageHead } from '../../shell/page_head.tsx';
 import { problemOf, send } from '../../state/api_client.ts';
@@ -116,7 +118,9 @@ async function testSinks(): Promise<void> {
   }
 }
 
-function alertColumns(timeZone: 'local' | 'utc'): readonly Column<Alert>[] {
+type Row = Alert & Partial<FoldedAlert>;
+
+function alertColumns(timeZone: 'local' | 'utc'): readonly Column<Row>[] {
   return [
     {
       key: 'state',
@@ -136,7 +140,12 @@ function alertColumns(timeZone: 'local' | 'utc'): readonly Column<Alert>[] {
       cell: ({ severity }) => <SeverityBadge severity={severity} />,
     },
     { key: 'name', title: 'Alert', least: 160, cell: ({ name }) => <strong>{name}</strong> },
-    { key: 'text', title: 'Description', least: 230, cell: ({ text }) => headOf(text) },
+    {
+      key: 'text',
+      title: 'Description',
+      least: 230,
+      cell: ({ effects = '', text }) => `${headOf(text)} ${effects}`.trimEnd(),
+    },
     {
       key: 'since',
       title: 'Since',
@@ -156,7 +165,7 @@ function AlertsTable({
   label,
   onOpen,
 }: {
-  alerts: readonly Alert[];
+  alerts: readonly Row[];
   label: string;
   onOpen(alert: Alert): void;
 }) {
@@ -175,9 +184,21 @@ function AlertsTable({
 const STATES = ['firing', 'pending', 'resolved'];
 
 function NowTab({ alerts, onOpen }: { alerts: readonly Alert[]; onOpen(alert: Alert): void }) {
-  const sorted = [...alerts].sort((one, other) => STATES.indexOf(one.state) - STATES.indexOf(other.state));
+  const [showsEffects, setShowsEffects] = useState(false);
+  const folded = foldEffects(alerts);
+  const sorted = (showsEffects ? alerts : folded).toSorted(
+    (one, other) => STATES.indexOf(one.state) - STATES.indexOf(other.state),
+  );
+  const effectCount = alerts.length - folded.length;
   return (
     <Card isFlush>
+      {effectCount > 0 && (
+        <p class="table-note">
+          <Button onClick={() => setShowsEffects(!showsEffects)}>
+            {showsEffects ? 'Fold' : 'Show'} {counted(effectCount, 'alert')} that others explain
+          </Button>
+        </p>
+      )}
       {sorted.length === 0 ? (
         <Empty title="No alerts">
           <p>

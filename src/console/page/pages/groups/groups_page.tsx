@@ -1,4 +1,4 @@
-import type { Group } from '../../../api/groups.ts';
+import type { Group, GroupPage } from '../../../api/groups.ts';
 import { NameFilter } from '../../components/name_filter.tsx';
 import { Card, Empty, Note } from '../../components/states.tsx';
 import { Table } from '../../components/table.tsx';
@@ -6,6 +6,7 @@ import { counted } from '../../format/numbers.ts';
 import { PageHead } from '../../shell/page_head.tsx';
 import { useListChoice } from '../../state/list_choice.ts';
 import { usePagedList } from '../../state/paged_list.ts';
+import { useResource } from '../../state/resource.ts';
 import { linkTo, navigate } from '../../state/route.ts';
 import { GROUP_COLUMNS } from './group_columns.tsx';
 
@@ -16,6 +17,7 @@ export function GroupsPage() {
     query: { filter: settledFilter, sort: sort.key, order: sort.order },
     everyMs: 5000,
   });
+  const unlisted = useResource<GroupPage>('groups', { query: { limit: 1 }, everyMs: 30_000 }).data?.unlisted;
   return (
     <>
       <PageHead
@@ -26,6 +28,12 @@ export function GroupsPage() {
         <NameFilter things="groups" choice={choice} />
       </div>
       {groups.problem !== undefined && <Note tone="bad">{groups.problem}</Note>}
+      {unlisted !== undefined && (
+        <Note tone="warn">
+          This list leaves out {counted(unlisted, 'group')}, those without members first.{' '}
+          <code>odradek group list</code> shows all.
+        </Note>
+      )}
       <Card isFlush>
         {groups.total === undefined ? (
           groups.problem === undefined && <p class="loading">Loading the groups…</p>

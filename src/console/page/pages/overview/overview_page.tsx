@@ -1,9 +1,10 @@
+import { survivalText } from '../../../../model/survival_text.ts';
 import type { Alert } from '../../../api/alerts.ts';
 import type { Broker, Cluster, ReplicaMap } from '../../../api/cluster.ts';
 import type { RecentEvent } from '../../../api/events.ts';
 import type { History } from '../../../api/history.ts';
+import { foldEffects } from '../../../folded_alerts.ts';
 import { HealthBadge, SeverityBadge } from '../../components/badge.tsx';
-import { Command } from '../../components/button.tsx';
 import { Chart } from '../../components/chart.tsx';
 import { Card, Empty, Figure, Loaded } from '../../components/states.tsx';
 import { headOf } from '../../format/alert_text.ts';
@@ -18,6 +19,7 @@ import { useStore } from '../../state/store.ts';
 import { ElectLeaders } from '../cluster/elect_leaders.tsx';
 import { BackupCard } from './backup_card.tsx';
 import { BrokersTable } from './brokers_table.tsx';
+import { Reasons } from './reasons.tsx';
 import { ReplicaMapView } from './replica_map.tsx';
 
 const MAP_LIMIT = 10_000;
@@ -114,18 +116,7 @@ function Glance({ cluster }: { cluster: Cluster }) {
               {isInDoubt ? 'The state of a part of the cluster is unknown.' : VERDICTS[health.status]}
             </span>
           </div>
-          {health.reasons.length > 0 && (
-            <ul class="plain reasons">
-              {health.reasons.map(({ what, status, text, command }) => (
-                <li key={`${what} ${text}`} class={status === 'red' ? 'reason bad' : 'reason'}>
-                  <span>{text}</span>
-                  <span>
-                    <Command text={command} />
-                  </span>
-                </li>
-              ))}
-            </ul>
-          )}
+          <Reasons reasons={health.reasons} />
         </div>
         <dl class="figures">
           <Figure name="Brokers alive">
@@ -144,6 +135,7 @@ function Glance({ cluster }: { cluster: Cluster }) {
               </a>
             )}
           </Figure>
+          <Figure name="Can still lose">{survivalText(isStale ? null : health.survives)}</Figure>
           <Figure name="Topics">
             <a href={linkTo(['topics'])}>{formatCount(counts.topics)}</a>
           </Figure>
@@ -159,20 +151,22 @@ function Glance({ cluster }: { cluster: Cluster }) {
 }
 
 function Firing({ alerts }: { alerts: readonly Alert[] }) {
-  const firing = alerts.filter(({ state, muted }) => state === 'firing' && muted === null);
+  const firing = foldEffects(alerts).filter(({ state, muted }) => state === 'firing' && muted === null);
   return (
     <Card title="Alerts" actions={<a href={linkTo(['alerts'])}>All alerts</a>}>
       {firing.length === 0 ? (
         <p class="muted">No alerts are firing.</p>
       ) : (
         <ul class="plain reasons">
-          {firing.slice(0, 5).map(({ fingerprint, name, severity, text }) => (
+          {firing.slice(0, 5).map(({ effects, fingerprint, name, severity, text }) => (
             <li key={fingerprint}>
               <div class="row">
                 <SeverityBadge severity={severity} />
                 <strong>{name}</strong>
               </div>
-              <p class="small">{headOf(text)}</p>
+              <p class="small">
+                {headOf(text)} {effects}
+              </p>
             </li>
           ))}
           {firing.length > 5 && <li class="muted small">and {counted(firing.length - 5, 'more', 'more')}</li>}

@@ -1,25 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { foldInhibited } from '../../src/cli/output/folded_alerts.ts';
 import type { Alert } from '../../src/console/api/alerts.ts';
+import { foldEffects } from '../../src/console/folded_alerts.ts';
 
 const alert = (name: string, more: Partial<Alert> = {}) =>
   ({ name, state: 'firing', muted: null, labels: {}, ...more }) as Alert;
 const down = (broker: number) => alert('BrokerDown', { labels: { broker: String(broker) } });
 const effect = (...causes: number[]) => alert('UnderMinIsr', { muted: 'inhibited', causes });
 const folded = (...alerts: Alert[]) =>
-  foldInhibited(alerts).map(({ effects, name }) => `${name} ${effects}`.trim());
+  foldEffects(alerts).map(({ effects, name }) => `${name} ${effects}`.trim());
 
 test('inhibited alerts are counted at each of their causes', () => {
   assert.deepEqual(
     folded(down(2), down(3), effect(2), effect(2, 3), alert('IsrChurn', { muted: 'silenced' })),
-    ['BrokerDown It inhibits 2 UnderMinIsr.', 'BrokerDown It inhibits 1 UnderMinIsr.', 'IsrChurn'],
+    ['BrokerDown It causes 2 UnderMinIsr.', 'BrokerDown It causes 1 UnderMinIsr.', 'IsrChurn'],
   );
 });
 
 test('BrokersDown takes all inhibited alerts', () => {
   assert.deepEqual(folded(alert('BrokersDown'), { ...down(2), muted: 'inhibited' }, effect(2)), [
-    'BrokersDown It inhibits 1 BrokerDown, 1 UnderMinIsr.',
+    'BrokersDown It causes 1 BrokerDown, 1 UnderMinIsr.',
   ]);
 });
 

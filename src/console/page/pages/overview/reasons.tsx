@@ -1,0 +1,32 @@
+import type { HealthReason } from '../../../api/cluster.ts';
+import { Command } from '../../components/button.tsx';
+
+/** One box for each cause, with its effects inside. */
+export function Reasons({ reasons }: { reasons: readonly HealthReason[] }) {
+  if (reasons.length === 0) return null;
+  const causes = reasons.filter(({ causedBy }) => causedBy === undefined);
+  return (
+    <ul class="plain reasons">
+      {causes.map(cause => {
+        const isLast = cause === causes.findLast(({ what }) => what === cause.what);
+        const effects = isLast ? reasons.filter(({ causedBy }) => causedBy === cause.what) : [];
+        const isRed = [cause, ...effects].some(({ status }) => status === 'red');
+        return (
+          <li key={`${cause.what} ${cause.text}`} class={isRed ? 'reason bad' : 'reason'}>
+            <span>{cause.text}</span>
+            <span>
+              <Command text={cause.command} />
+            </span>
+            {effects.length > 0 && (
+              <ul class="effects small" aria-label="Effects">
+                {effects.map(({ text, what }) => (
+                  <li key={`${what} ${text}`}>{text}</li>
+                ))}
+              </ul>
+            )}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

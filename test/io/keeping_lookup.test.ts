@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import type { LookupFunction } from 'node:net';
+import { test } from 'node:test';
+import { keepingLookup } from '../../src/io/keeping_lookup.ts';
+
+/** A name server whose answers the test gives, and a timer that the test fires. */
+function resolver() {
+  const asked: Parameters<LookupFunction>[2][] = [];
+  let expire = () => {};
+  const lookup = keepingLookup(
+    (_host, _options, callback) => void asked.push(callback),
+    (_delayMs, callback) => {
+      expire = callback;
+      return { cancel: () => {} };
+    },
+  );
+  const results: unknown[] = [];
+  const ask = () => lookup('log1', {}, (error, address) => results.push(error?.code ?? address));
+  const answer = (text: string) =>
+    asked.pop()!(text.startsWith('E') ? Object.assign(new Error(text), { code: text }) : null, text);
+  const resolve = (...answers: string[]) => {
+    for (const each of answers) {
+      ask();
+      answer(each);
+    }
+    return results;
+  };
+  return { answer, ask, resolve, expire: () => expire() };
+}
+
+test('the last address is used while the name server fails', () => {
+  const found = resolver().resolve('EAI_AGAIN', '10.0.0.1', 'EAI_AGAIN', '10.0.0.2', 'ETIMEOUT');
+  assert.deepEqual(found, ['EAI_AGAIN', '10.0.0.1', '10.0.0.1', '10.0.0.2', '10.0.0.2']);
+});
+
+test('a name that no longer exists loses its address', () => {
+  assert.deepEqual(resolver().resolve('10.0.0.1', 'ENOTFOUND', 'EAI_AGAIN'), [
+    '10.0.0.1',
+    'ENOTFOUND',
+    'EAI_AGAIN',
+  ]);
+});
+
+test('a late answer is not awaited, but counts for the next connection', () => {
+  const { answer, ask, expire, resolve } = resolver();
+  resolve('10.0.0.1');
+  ask();
+  expire();
+  answer('10.0.0.2');
+  assert.deepEqual(resolve('EAI_AGAIN'), ['10.0.0.1', '10.0.0.1', '10.0.0.2']);
+});
