@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { build, type Metafile, type Plugin, transform } from 'esbuild';
+import { type BuildOptions, build, type Metafile, type Plugin, transform } from 'esbuild';
 import type { Job, TestFile } from './test_jobs.ts';
 
 const EXTENSION = '.mjs';
@@ -25,28 +25,33 @@ const SOURCE_PLACES: Plugin = {
   },
 };
 
+/** The options for a bundle that runs on Node.js, from a folder below node_modules. */
+export const BUNDLING = {
+  bundle: true,
+  format: 'esm',
+  platform: 'node',
+  target: 'node20.19',
+  packages: 'external',
+  plugins: [SOURCE_PLACES],
+  define: {
+    'import.meta.url': 'sourceUrl',
+    'import.meta.dirname': 'sourceFolder',
+    'import.meta.filename': 'sourceFile',
+  },
+  logLevel: 'warning',
+} satisfies BuildOptions;
+
 export async function bundleTests(tests: readonly string[], folder: string): Promise<TestFile[]> {
   const { metafile } = await build({
     entryPoints: [...tests],
     outbase: '.',
     outdir: folder,
     outExtension: { '.js': EXTENSION },
-    bundle: true,
+    ...BUNDLING,
     splitting: true,
-    format: 'esm',
-    platform: 'node',
-    target: 'node20.19',
-    packages: 'external',
     sourcemap: 'linked',
     sourcesContent: false,
-    plugins: [SOURCE_PLACES],
-    define: {
-      'import.meta.url': 'sourceUrl',
-      'import.meta.dirname': 'sourceFolder',
-      'import.meta.filename': 'sourceFile',
-    },
     metafile: true,
-    logLevel: 'warning',
   });
   const modules = new Map<string, ReturnType<typeof readModule>>();
   const read = (file: string) => modules.get(file) ?? modules.set(file, readModule(file)).get(file)!;

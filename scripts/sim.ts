@@ -9,7 +9,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { formatEvent } from '../src/checker/history_format.ts';
-import { PROFILES, type Profile } from '../src/simulation/run/profiles.ts';
+import type { Profile } from '../src/simulation/run/plan.ts';
 import { shorten } from '../src/simulation/run/shorten.ts';
 import {
   Simulation,
@@ -21,16 +21,16 @@ import { Tally } from '../src/simulation/run/tally.ts';
 
 import { runMutants, runSample } from './mutants/run_mutants.ts';
 import { type SweepRequest, sweepFiles } from './sim_files.ts';
+import { PROFILE_OPTIONS, PROFILE_USAGE, quoteProfile, readProfile } from './sim_profile.ts';
 
 const TRANSCRIPT_LINES = 60;
-const MAX_NODES = 7;
 
 const USAGE = `npm run sim [-- OPTIONS]
   --seed N          one cluster, shown step by step if something is found
   --seeds A..B      a cluster for each seed
   --hours H         clusters until so many hours were simulated
-  --profile NAME    what goes wrong: ${Object.keys(PROFILES).join(', ')} (mixed)
-  --nodes N         nodes of each cluster
+${PROFILE_USAGE}
+  --every-branch    fails unless the runs reach every counted branch
   --chaos SECONDS   how long things go wrong in each cluster
   --history FOLDER  writes what the clients saw, for npm run check-history
   --until-found     ends with the first that is found, as it is
@@ -52,10 +52,10 @@ interface Asked {
   readonly seeds: Iterable<number>;
   /** End when so much was simulated; Infinity to run all seeds. */
   readonly hours: number;
-  readonly profileName: string;
   readonly profile: Profile;
-  /** The number of nodes in each cluster, as `--nodes` gives it. */
-  readonly nodes: string | undefined;
+  /** The options that gave the profile. */
+  readonly profileOptions: string;
+  readonly needsEveryBranch: boolean;
   readonly chaosMs: number | undefined;
   readonly historyDirectory: string | undefined;
   readonly isJson: boolean;
@@ -75,8 +75,8 @@ function readOptions() {
         seed: { type: 'string' },
         seeds: { type: 'string' },
         hours: { type: 'string' },
-        profile: { type: 'string', default: 'mixed' },
-        nodes: { type: 'string' },
+        ...PROFILE_OPTIONS,
+        'every-branch': { type: 'boolean', default: false },
         chaos: { type: 'string' },
         history: { type: 'string' },
         json: { type: 'boolean', default: false },
@@ -134,38 +134,23 @@ async function ask(): Promise<Asked> {
   }
   const ofSweep = (['list', 'sample', 'shard', 'jobs', 'topic'] as const).find(name => values[name]);
   if (ofSweep !== undefined) misused(`--${ofSweep} needs --files`);
-  if (values.mutants) process.exit(runMutants(positionals) ? 0 : 1);
+  if (values.mutants) process.exit((await runMutants(positionals)) ? 0 : 1);
   const key = values['sample-mutants'];
-  if (key !== undefined) process.exit(runSample(key) ? 0 : 1);
+  if (key !== undefined) process.exit((await runSample(key)) ? 0 : 1);
   if (positionals.length > 0) misused(`"${positionals[0]}" is no option: they begin with --`);
-  if (!Object.hasOwn(PROFILES, values.profile)) {
-    misused(`--profile is one of ${Object.keys(PROFILES).join(', ')}, not ${values.profile}`);
-  }
   const chaos = values.chaos === undefined ? undefined : 1_000 * number('chaos', values.chaos);
-  const profile = profileOf(values.profile, values.nodes);
   const hours = values.hours === undefined ? undefined : number('hours', values.hours);
   return {
     seeds: seedsOf(values.seed, values.seeds, hours),
     hours: hours ?? Infinity,
-    profileName: values.profile,
-    profile,
-    nodes: values.nodes,
+    profile: readProfile(values, misused),
+    profileOptions: quoteProfile(values),
+    needsEveryBranch: values['every-branch'],
     chaosMs: chaos,
     historyDirectory: values.history,
     isJson: values.json,
     isUntilFound: values['until-found'],
   };
-}
-
-/** The profile, with clusters of so many combined nodes if that is asked for. */
-function profileOf(name: string, nodes: string | undefined): Profile {
-  const profile = PROFILES[name]!;
-  if (nodes === undefined) return profile;
-  const count = number('nodes', nodes);
-  if (!Number.isInteger(count) || count < 1 || count > MAX_NODES) {
-    misused(`--nodes is a whole number from 1 to ${MAX_NODES}, not ${nodes}`);
-  }
-  return { ...profile, shapes: [[count, 0, 0]] };
 }
 
 function seedsOf(
@@ -230,15 +215,13 @@ async function run(asked: Asked, seed: number): Promise<SimulationReport | Simul
 }
 
 function tellFailure(
-  { seed, atMs, events, hash, message, transcript, chaosMs }: SimulationFailure,
-  { profileName, nodes }: Asked,
+  { seed, plan, atMs, events, hash, message, transcript, chaosMs }: SimulationFailure,
+  { profileOptions }: Asked,
 ): void {
   const prefix = `after ${events} events, ${(atMs / 1000).toFixed(3)} simulated seconds, trace ${hash}`;
-  console.error(`\nseed ${seed} FAILED ${prefix}:\n${message}\n`);
+  console.error(`\nseed ${seed} (${plan}) FAILED ${prefix}:\n${message}\n`);
   console.error(`The last that happened:\n${transcript.slice(-TRANSCRIPT_LINES).join('\n')}\n`);
-  const size = nodes === undefined ? '' : ` --nodes ${nodes}`;
-  const chaos = chaosMs === undefined ? '' : ` --chaos ${chaosMs / 1_000}`;
-  console.error(`Again: npm run sim -- --profile ${profileName}${size} --seed ${seed}${chaos}`);
+  console.error(`Again: npm run sim -- ${profileOptions}--seed ${seed} --chaos ${chaosMs / 1_000}`);
 }
 
 const asked = await ask();
@@ -259,4 +242,4 @@ for (const seed of asked.seeds) {
   if (tally.simulatedMs >= asked.hours * 3_600_000) break;
 }
 console.log(asked.isJson ? JSON.stringify(tally.toJson()) : tally.summary());
-if (tally.failures > 0) process.exitCode = 1;
+if (tally.failures > 0 || (asked.needsEveryBranch && tally.unreached.length > 0)) process.exitCode = 1;

@@ -1,15 +1,15 @@
 import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
 import process from 'node:process';
 import type { Mutant } from '../../src/simulation/mutants/mutant.ts';
 import { MUTANTS } from '../../src/simulation/mutants/mutants.ts';
-import { isOfAnyShape, PROFILES } from '../../src/simulation/run/profiles.ts';
+import { buildSimulator, makeBundleFolder } from './build_mutant.ts';
 import { sampleMutants } from './sample.ts';
 
 /** Seeds that a mutant may live through. */
 const MAX_SEEDS = 120;
 const NO_SEEDS = '1..0';
-/** The size of clusters whose profile allows any shape: small ones run through more in the same time. */
-const NODES = 3;
 /** So much is told of what was found. */
 const MESSAGE_LENGTH = 200;
 
@@ -37,10 +37,10 @@ interface Caught extends Found {
  * @param only names of mutants; all without any
  * @returns whether all were caught, and no seed failed without a mutant
  */
-export function runMutants(only: readonly string[]): boolean {
-  const areCaught = huntAll(only);
-  for (const command of failedControls()) console.log(`FAILED without a mutant: ${command}`);
-  return areCaught && failedControls().length === 0;
+export async function runMutants(only: readonly string[]): Promise<boolean> {
+  const areCaught = await huntAll(only);
+  for (const command of failedControls) console.log(`FAILED without a mutant: ${command}`);
+  return areCaught && failedControls.length === 0;
 }
 
 /**
@@ -48,84 +48,76 @@ export function runMutants(only: readonly string[]): boolean {
  * and must not decide whether the same code passes.
  * @returns whether all were caught
  */
-export function runSample(key: string): boolean {
-  const areCaught = huntAll(sampleMutants(key));
-  for (const command of failedControls()) console.log(`warning: fails without a mutant: ${command}`);
+export async function runSample(key: string): Promise<boolean> {
+  const areCaught = await huntAll(sampleMutants(key));
+  for (const command of failedControls) console.log(`warning: fails without a mutant: ${command}`);
   return areCaught;
 }
 
-const failedControls = (): string[] => [...controls].flatMap(([command, fails]) => (fails ? [command] : []));
+/** The commands of the seeds that find something in the code as it is. */
+const failedControls: string[] = [];
 
-function huntAll(only: readonly string[]): boolean {
+async function huntAll(only: readonly string[]): Promise<boolean> {
   const unknown = only.filter(name => MUTANTS.every(mutant => mutant.name !== name));
   if (unknown.length > 0) throw new Error(`There is no mutant ${unknown.join(', ')}`);
   const mutants = MUTANTS.filter(({ name }) => only.length === 0 || only.includes(name));
   const survivors: string[] = [];
-  for (const mutant of mutants) {
-    const caught = hunt(mutant);
-    if (caught === undefined) survivors.push(mutant.name);
-    console.log(`${mutant.name.padEnd(24)} ${describe(mutant, caught)}`);
+  const folder = makeBundleFolder();
+  const programs = { sound: path.join(folder, 'sound.mjs'), mutated: path.join(folder, 'mutated.mjs') };
+  try {
+    await buildSimulator(programs.sound);
+    for (const mutant of mutants) {
+      await buildSimulator(programs.mutated, mutant);
+      const caught = hunt(mutant, programs);
+      if (caught === undefined) survivors.push(mutant.name);
+      console.log(`${mutant.name.padEnd(24)} ${describe(mutant, caught)}`);
+    }
+  } finally {
+    fs.rmSync(folder, { recursive: true });
   }
   const outcome = survivors.length === 0 ? 'all caught' : `SURVIVED: ${survivors.join(', ')}`;
   console.log(`${mutants.length} mutants, ${mutants.length - survivors.length} caught; ${outcome}`);
   return survivors.length === 0;
 }
 
-function describe({ bug, profile = 'mixed' }: Mutant, caught: Caught | undefined): string {
-  if (caught === undefined) return `SURVIVED ${MAX_SEEDS} seeds of ${profile}: ${bug}`;
+function describe({ bug }: Mutant, caught: Caught | undefined): string {
+  if (caught === undefined) return `SURVIVED ${MAX_SEEDS} seeds: ${bug}`;
   const { seed, events, allEvents, message } = caught;
-  const where = `caught by ${profile} seed ${seed} after ${events} events (${allEvents} with the seeds before)`;
+  const where = `caught by seed ${seed} after ${events} events (${allEvents} with the seeds before)`;
   return `${where}: ${bug}\n${' '.repeat(25)}${message.split('\n')[0]!.slice(0, MESSAGE_LENGTH)}`;
 }
 
-function hunt({ name, profile = 'mixed' }: Mutant): Caught | undefined {
+function hunt(
+  { name }: Mutant,
+  { mutated, sound }: { readonly mutated: string; readonly sound: string },
+): Caught | undefined {
   let allEvents = 0;
   for (let first = 1; first <= MAX_SEEDS; ) {
-    const { events, found } = simulate(profile, `${first}..${MAX_SEEDS}`, name);
+    const { events, found } = simulate(mutated, name, `${first}..${MAX_SEEDS}`);
     allEvents += events;
     if (found === undefined) return undefined;
     // A simulation that ends even without a seed has not found the bug.
-    if (found.seed === 0 && simulate(profile, NO_SEEDS, name).found !== undefined) {
+    if (found.seed === 0 && simulate(mutated, name, NO_SEEDS).found !== undefined) {
       throw new Error(`Cannot load the mutant ${name}: ${found.message}`);
     }
-    if (found.seed === 0 || !failsAnyway(profile, found.seed)) return { ...found, allEvents };
+    if (found.seed === 0 || !failsAnyway(sound, name, found.seed)) return { ...found, allEvents };
     first = found.seed + 1;
   }
   return undefined;
 }
 
-/** By the command that runs a seed: whether the seed finds something in the code as it is. */
-const controls = new Map<string, boolean>();
-
-function failsAnyway(profile: string, seed: number): boolean {
-  const command = `npm run sim -- ${profileOptions(profile).join(' ')} --seed ${seed}`;
-  let fails = controls.get(command);
-  if (fails === undefined) {
-    fails = simulate(profile, `${seed}..${seed}`, undefined).found !== undefined;
-    controls.set(command, fails);
-    if (fails) console.log(`${profile} seed ${seed} also fails without a mutant`);
-  }
+function failsAnyway(program: string, mutant: string, seed: number): boolean {
+  const fails = simulate(program, mutant, `${seed}..${seed}`).found !== undefined;
+  if (fails) failedControls.push(`npm run sim -- --hunt ${mutant} --seed ${seed}`);
   return fails;
 }
 
-function profileOptions(profile: string): readonly string[] {
-  return ['--profile', profile, ...(isOfAnyShape(PROFILES[profile]!) ? ['--nodes', String(NODES)] : [])];
-}
-
-function simulate(profile: string, seeds: string, mutant: string | undefined): Outcome {
-  const script = new URL('../sim.ts', import.meta.url).pathname;
-  const register = new URL('./register.ts', import.meta.url).href;
-  const hook = mutant === undefined ? [] : ['--import', register];
-  const options = [...profileOptions(profile), '--seeds', seeds, '--until-found', '--json'];
-  const child = spawnSync(
-    process.execPath,
-    ['--max-semi-space-size=64', '--import', 'tsx', ...hook, script, ...options],
-    {
-      env: { ...process.env, ...(mutant !== undefined && { SIMULATED_MUTANT: mutant }) },
-      encoding: 'utf8',
-      maxBuffer: 64 * 1024 * 1024,
-    },
-  );
+function simulate(program: string, mutant: string, seeds: string): Outcome {
+  const options = ['--hunt', mutant, '--seeds', seeds, '--until-found', '--json'];
+  const child = spawnSync(process.execPath, ['--max-semi-space-size=64', program, ...options], {
+    encoding: 'utf8',
+    maxBuffer: 64 * 1024 * 1024,
+  });
   try {
     return JSON.parse(child.stdout.trim().split('\n').at(-1) ?? '') as Outcome;
   } catch {

@@ -4,7 +4,8 @@ import { assert } from '../model/assert.ts';
 import type { Failure } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { Logger, Random } from '../model/ports.ts';
-import { OdradekNode } from '../node/odradek_node.ts';
+import { LastingNode } from '../node/lasting_node.ts';
+import type { OdradekNode } from '../node/odradek_node.ts';
 import { type Configuration, loadConfiguration } from '../settings/configuration.ts';
 import { IDLE_PROCESS } from './idle_process.ts';
 import { NO_ALERT_RECEIVERS } from './no_alert_receivers.ts';
@@ -31,17 +32,15 @@ interface BrokerProcessOptions {
 
 /** A process that runs a whole node on a machine of a simulated world. */
 export class BrokerProcess extends SimulatedProcess {
-  readonly node: OdradekNode;
+  readonly #lasting: LastingNode;
   /** Undefined until the node has created them. */
   services: BrokerServices | undefined;
-  /** Whether the node has finished its start. */
-  isReady = false;
 
   constructor({ host, disk, properties, random, logger, fatal, opened, ...options }: BrokerProcessOptions) {
     super(host, disk, options);
     const configuration = loadConfiguration({ overrides: properties, hostname: host.name });
     assert(!Array.isArray(configuration), String(configuration));
-    this.node = new OdradekNode({
+    this.#lasting = new LastingNode({
       configuration: configuration as Configuration,
       ports: {
         clock: this.clock,
@@ -62,15 +61,27 @@ export class BrokerProcess extends SimulatedProcess {
     });
   }
 
+  get node(): OdradekNode {
+    return this.#lasting.current;
+  }
+
+  /** Whether the node has finished its start. */
+  get isReady(): boolean {
+    return this.#lasting.isServing;
+  }
+
   get broker(): Broker {
     return this.node.broker;
   }
 
   /** Resolves when the node serves, or with the reason why it can't. */
   async start(): Promise<Failure | undefined> {
-    const failure = await this.node.start();
-    if (failure === undefined) this.isReady = true;
-    else await this.node.stop();
+    const failure = await this.#lasting.start();
+    if (failure !== undefined) await this.stop();
     return failure;
+  }
+
+  stop(): Promise<void> {
+    return this.#lasting.stop();
   }
 }

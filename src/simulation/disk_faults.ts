@@ -24,6 +24,8 @@ export interface DiskFault {
   readonly code?: string;
   /** How much longer the operation takes; for reads and syncs only. */
   readonly delayMs?: number;
+  /** Lets a read or sync hang until the function that it gets is called. */
+  readonly hold?: (release: () => void) => void;
 }
 
 const TEXTS: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-import type { Disk, Random } from '../model/ports.ts';
+import type { DirectorySpace, Disk, Random } from '../model/ports.ts';
 import type { DiskFault, DiskOperation } from './disk_faults.ts';
 import type { EventTime } from './event_time.ts';
 import type { SimulatedFile } from './simulated_file.ts';
@@ -14,8 +14,8 @@ export interface MountedDisk {
   readonly parallelSyncs: number | undefined;
   readonly namespace: SimulatedNamespace;
   readonly locks: Map<SimulatedDirectory, Disk>;
-  readonly capacityBytes: number;
-  readonly usedBytes: number;
+  readonly space: DirectorySpace;
+  readonly failedPath: string | undefined;
   readonly freePages: number;
   readonly crashCount: number;
   readonly faults: ((operation: DiskOperation) => DiskFault | undefined) | undefined;

@@ -55,6 +55,10 @@ export class SeededRandom implements Random {
     return Math.floor(this.fraction() * limit);
   }
 
+  pick<T>(from: readonly T[]): T {
+    return from[this.below(from.length)]!;
+  }
+
   /** True with the given probability. */
   chance(probability: number): boolean {
     return this.fraction() < probability;

@@ -38,7 +38,7 @@ interface Target {
   readonly hasTls: boolean;
 }
 
-type Outcome = SimulatedSocket | 'ECONNREFUSED' | 'ENOTFOUND' | 'ETIMEDOUT' | 'ETLS';
+type Outcome = SimulatedSocket | 'EAI_AGAIN' | 'ECONNREFUSED' | 'ENOTFOUND' | 'ETIMEDOUT' | 'ETLS';
 
 /** An attempt to connect: a handshake of three packets, each repeated when it is lost. */
 export class ConnectAttempt {
@@ -91,7 +91,7 @@ export class ConnectAttempt {
 
   #send(from: Host, to: Host, arrive: () => void): void {
     const link = from.network.link(from.name, to.name);
-    if (link.loses()) return;
+    if (link.loses(from === this.#from.host ? this.#target.port : 0)) return;
     this.#later(link.delayMs(0), arrive);
   }
 

@@ -1,5 +1,5 @@
 import { assert } from '../model/assert.ts';
-import type { Random } from '../model/ports.ts';
+import type { DirectorySpace, Random } from '../model/ports.ts';
 import type { DiskFault, DiskOperation } from './disk_faults.ts';
 import type { EventTime } from './event_time.ts';
 import type { SimulatedClock } from './simulated_clock.ts';
@@ -52,6 +52,12 @@ export class SimulatedDisk {
    * and then the operation does not happen.
    */
   faults: ((operation: DiskOperation) => DiskFault | undefined) | undefined;
+  /** A folder that stands for another disk, on which all operations fail. */
+  failedPath: string | undefined;
+  /** The highest number of files and folders. */
+  maxInodes = Infinity;
+  /** Whether another program takes every page that is free. */
+  isStarved = false;
 
   constructor({
     time,
@@ -85,7 +91,20 @@ export class SimulatedDisk {
 
   /** Pages that can still be allocated. */
   get freePages(): number {
-    return Math.max(0, Math.floor(this.capacityBytes / PAGE_BYTES) - this.#usedPages);
+    return this.isStarved ? 0 : Math.max(0, Math.floor(this.capacityBytes / PAGE_BYTES) - this.#usedPages);
+  }
+
+  get usedInodes(): number {
+    return countEntries(this.namespace.root);
+  }
+
+  get space(): DirectorySpace {
+    const { capacityBytes: totalBytes, maxInodes: total } = this;
+    return {
+      totalBytes,
+      usableBytes: this.isStarved ? 0 : totalBytes - this.usedBytes,
+      ...(total < Infinity && { inodes: { total, free: Math.max(0, total - this.usedInodes) } }),
+    };
   }
 
   /** The disk as the process of `clock` sees it, until that process dies. */
@@ -156,6 +175,12 @@ export class SimulatedDisk {
     assert(file.references > 0, 'a file is released more often than retained');
     if (--file.references === 0) this.#usedPages -= file.allocatedPages;
   }
+}
+
+function countEntries({ entries }: SimulatedDirectory): number {
+  let count = entries.size;
+  for (const entry of entries.values()) if (entry instanceof SimulatedDirectory) count += countEntries(entry);
+  return count;
 }
 
 function copyEntries(

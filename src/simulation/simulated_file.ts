@@ -55,6 +55,7 @@ export class SimulatedFile {
   #sizeBytes = 0;
   #stableSizeBytes = 0;
   #version = 0;
+  #flips: readonly { readonly position: number; readonly bit: number }[] = [];
   #stableVersion = 0;
   #allocatedPages = 0;
   /** Wall-clock time of the last write or truncation. */
@@ -117,6 +118,7 @@ export class SimulatedFile {
 
   write(position: number, bytes: Uint8Array): void {
     this.#version++;
+    this.#forgetFlips(position, position + bytes.length);
     let offset = 0;
     while (offset < bytes.length) {
       const at = position + offset;
@@ -154,6 +156,7 @@ export class SimulatedFile {
 
   truncate(sizeBytes: number): void {
     this.#version++;
+    this.#forgetFlips(sizeBytes, Infinity);
     if (sizeBytes < this.#sizeBytes) {
       while ((this.#truncations.at(-1)?.sizeBytes ?? -1) >= sizeBytes) this.#truncations.pop();
       this.#truncations.push({ version: this.#version, sizeBytes });
@@ -222,6 +225,19 @@ export class SimulatedFile {
     page.current = flipped;
     if (isStable) page.stable = flipped;
     else page.frozen = false;
+    this.#flips = [...this.#flips, { position: bytePosition, bit }];
+  }
+
+  /** The first bytes of the file, without the bits that have flipped since they were written. */
+  readAsWritten(length: number): Buffer {
+    const bytes = this.read(0, length);
+    for (const { bit, position } of this.#flips) if (position < bytes.length) bytes[position]! ^= 1 << bit;
+    return bytes;
+  }
+
+  #forgetFlips(from: number, to: number): void {
+    if (this.#flips.length > 0)
+      this.#flips = this.#flips.filter(({ position }) => position < from || position >= to);
   }
 
   #writablePage(index: number): Uint8Array {

@@ -1,3 +1,5 @@
+import type { LookupFunction } from 'node:net';
+import { keepingLookup } from '../io/keeping_lookup.ts';
 import type { Random } from '../model/ports.ts';
 import {
   type Connection,
@@ -39,6 +41,8 @@ export class SimulatedHost {
   readonly #processes = new Set<SimulatedSockets>();
   #isOn = false;
   #nextPort = FIRST_FREE_PORT;
+  /** Whether this machine gets answers when it asks for the address of a name. */
+  hasNameServer = true;
 
   constructor(network: HostNetwork, name: string) {
     this.network = network;
@@ -85,11 +89,24 @@ export class SimulatedSockets implements Network {
   readonly #sockets = new Set<SimulatedSocket>();
   readonly #listeners = new Set<SimulatedListener>();
   readonly #attempts = new Set<ConnectAttempt>();
+  readonly #lookup: LookupFunction;
   #isDead = false;
+  /** The names that this process has resolved. */
+  readonly knownNames = new Set<string>();
+  /** The end of the last fault of this process's connections. */
+  disturbedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(host: SimulatedHost, clock: SimulatedClock) {
     this.host = host;
     this.clock = clock;
+    this.#lookup = keepingLookup(
+      (name, _options, callback) => {
+        if (host.hasNameServer) this.knownNames.add(name);
+        callback(host.hasNameServer ? null : networkError('EAI_AGAIN', 'resolve', name, 0), name);
+      },
+      // The simulated name server answers at once.
+      () => ({ cancel: () => {} }),
+    );
   }
 
   /** The process dies (kill -9): the system closes its connections, so that the peers notice. */
@@ -99,11 +116,13 @@ export class SimulatedSockets implements Network {
 
   /** Breaks every connection, as if something on the way had forgotten them. Both sides notice. */
   resetConnections(): void {
+    this.disturbedUntilMs = Math.max(this.disturbedUntilMs, this.clock.time.nowMs);
     for (const socket of [...this.#sockets]) socket.reset();
   }
 
   /** Stalls the connections for which `isDrawn` returns true: what they send arrives after this time. */
   stallConnections(untilMs: number, isDrawn: () => boolean): void {
+    this.disturbedUntilMs = Math.max(this.disturbedUntilMs, untilMs);
     for (const socket of this.#sockets) if (isDrawn()) socket.stall(untilMs);
   }
 
@@ -153,7 +172,7 @@ export class SimulatedSockets implements Network {
       });
       const timer = this.clock.startTimer(timeoutMs, () => attempt.end('ETIMEDOUT'));
       this.#attempts.add(attempt);
-      attempt.start();
+      this.#lookup(host, {}, error => (error === null ? attempt.start() : attempt.end('EAI_AGAIN')));
     });
   }
 

@@ -23,6 +23,10 @@ export class SimulatedLink {
   quality: LinkQuality;
   /** Whether a network partition lets nothing through. */
   isBlocked = false;
+  /** A port of the target for which a firewall drops all packets. */
+  closedPort: number | undefined;
+  /** Larger packets are dropped, as on a path whose MTU is smaller than its ends believe. */
+  maxPacketBytes = Infinity;
   /** Called with everything that is sent over the link. */
   onSend: ((bytes: Uint8Array) => void) | undefined;
 
@@ -33,13 +37,19 @@ export class SimulatedLink {
     this.#isUp = isUp;
   }
 
+  /** Whether some connections can't get through, however often they try. */
+  get isCut(): boolean {
+    return this.isBlocked || this.closedPort !== undefined || this.maxPacketBytes < Infinity;
+  }
+
   /** Whether nothing gets through now: the link is blocked, or one of its hosts has no power. */
   get isDown(): boolean {
     return this.isBlocked || !this.#isUp();
   }
 
   /** Whether a packet that is sent now is lost. */
-  loses(): boolean {
+  loses(port = 0, sizeBytes = 0): boolean {
+    if (port === this.closedPort || sizeBytes > this.maxPacketBytes) return true;
     return this.isDown || (this.quality.loss > 0 && this.#random.fraction() < this.quality.loss);
   }
 

@@ -20,6 +20,8 @@ export class SimulatedMount implements Disk {
   readonly #handles = new Set<SimulatedHandle>();
   readonly #watchers = new WatchedDirectories<DiskCallWatcher>();
   #isDead = false;
+  /** Whether an operation has failed by an injected fault, outside of a failed folder. */
+  hasMetErrors = false;
 
   constructor(disk: MountedDisk, clock: SimulatedClock) {
     this.disk = disk;
@@ -101,6 +103,7 @@ export class SimulatedMount implements Disk {
         throw diskError(index === names.length - 1 ? 'EEXIST' : 'ENOTDIR', 'make the directory', path);
       }
       if (entry === undefined) {
+        this.#takeInode(path);
         entry = new SimulatedDirectory(this.clock.nowMs());
         this.#change([{ directory, name, entry }]);
       }
@@ -181,10 +184,7 @@ export class SimulatedMount implements Disk {
 
   space(path: string): DirectorySpace {
     this.#directory('read the space of', path);
-    return {
-      totalBytes: this.disk.capacityBytes,
-      usableBytes: this.disk.capacityBytes - this.disk.usedBytes,
-    };
+    return this.disk.space;
   }
 
   absolutePath(path: string): string {
@@ -196,7 +196,7 @@ export class SimulatedMount implements Disk {
    * @throws {DiskError} when the process is dead, also if the fault has just killed it
    */
   begin(kind: DiskOperation['kind'], path: string, position = 0, length = 0): DiskFault | undefined {
-    const fault = this.#isDead ? undefined : this.disk.faults?.({ kind, path, position, length });
+    const fault = this.#isDead ? undefined : this.#faultOf({ kind, path, position, length });
     if (this.#isDead) throw diskError('EIO', `${kind} (the process is dead)`, path);
     return fault;
   }
@@ -212,12 +212,12 @@ export class SimulatedMount implements Disk {
     return new Promise((resolve, reject) => {
       // A dead process gets no answer.
       if (this.#isDead) return;
-      const fault = this.disk.faults?.({ kind, path, position, length });
+      const fault = this.#faultOf({ kind, path, position, length });
       if (this.#isDead) return;
       const { delayMs, end } = start();
       const ended = this.#watchers.find(path)?.(kind === 'read' ? 'read' : 'sync', 0);
       const { crashCount } = this.disk;
-      this.disk.time.schedule(delayMs + (fault?.delayMs ?? 0), () => {
+      const finish = () => {
         // A power failure stopped the operation.
         if (this.disk.crashCount !== crashCount) return;
         const outcome = attempt(() => end(fault?.code));
@@ -227,13 +227,28 @@ export class SimulatedMount implements Disk {
           if ('value' in outcome) resolve(outcome.value);
           else reject(outcome.error);
         });
-      });
+      };
+      const release = () => void this.disk.time.schedule(delayMs + (fault?.delayMs ?? 0), finish);
+      if (fault?.hold === undefined) release();
+      else fault.hold(release);
     });
   }
 
   /** Called by a handle that is closed. */
   forget(handle: SimulatedHandle): void {
     this.#handles.delete(handle);
+  }
+
+  #faultOf(operation: DiskOperation): DiskFault | undefined {
+    const { failedPath, faults } = this.disk;
+    if (failedPath !== undefined && operation.path.startsWith(failedPath)) return { code: 'EIO' };
+    const fault = faults?.(operation);
+    this.hasMetErrors ||= fault?.code !== undefined;
+    return fault;
+  }
+
+  #takeInode(name: string): void {
+    if (this.disk.space.inodes?.free === 0) throw diskError('ENOSPC', 'create', name);
   }
 
   /** Like {@link begin}, for operations that only fail or succeed. */
@@ -266,6 +281,7 @@ export class SimulatedMount implements Disk {
   }
 
   #createFile({ directory, name }: { directory: SimulatedDirectory; name: string }): SimulatedFile {
+    this.#takeInode(name);
     const file = new SimulatedFile(this.clock.nowMs());
     this.#change([{ directory, name, entry: file }]);
     this.disk.retain(file);

@@ -9,6 +9,8 @@ export class SimulatedDirectory {
   /** By name: the last change that is not durable. */
   readonly unsynced = new Map<string, Change>();
   modifiedMs: number;
+  /** The number of changes of its entries. */
+  changeCount = 0;
 
   constructor(modifiedMs: number) {
     this.modifiedMs = modifiedMs;
@@ -135,6 +137,7 @@ export class SimulatedNamespace {
       bind(directory.entries, name, entry);
       directory.unsynced.set(this.#keyOf(name), change);
       directory.modifiedMs = modifiedMs;
+      directory.changeCount++;
     }
   }
 

@@ -81,11 +81,20 @@ export class SimulatedNetwork {
     for (const left of groups) for (const right of groups) if (left !== right) this.block(left, right);
   }
 
-  /** Restores the initial quality of all links, and unblocks them. */
+  /** Whether the link has no fault. */
+  isSound(from: string, to: string): boolean {
+    const { isCut, quality } = this.link(from, to);
+    return !isCut && (from === to || quality === this.#quality);
+  }
+
+  /** Ends all faults of links and name servers. */
   heal(): void {
+    for (const host of this.#hosts.values()) host.hasNameServer = true;
     for (const [key, link] of this.#links) {
       const [from, to] = key.split('>');
       link.isBlocked = false;
+      link.closedPort = undefined;
+      link.maxPacketBytes = Infinity;
       link.quality = from === to ? LOOPBACK_LINK : this.#quality;
     }
   }

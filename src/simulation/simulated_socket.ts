@@ -238,14 +238,14 @@ export class SimulatedSocket implements Connection {
 
   #transmit(): void {
     for (let segment = this.#outgoing[0]; segment !== undefined; segment = this.#outgoing[0]) {
-      if (this.#isStalled || this.#link.loses()) {
+      const sizeBytes = typeof segment === 'string' ? 0 : segment.length;
+      if (this.#isStalled || this.#link.loses(this.remotePort, sizeBytes)) {
         this.#transmitLater();
         return;
       }
       this.#failures = 0;
       this.#outgoing.shift();
       const { time } = this.#clock;
-      const sizeBytes = typeof segment === 'string' ? 0 : segment.length;
       if (typeof segment !== 'string') this.#link.onSend?.(segment);
       // Segments arrive in order, whatever the jitter.
       this.#lastArrivalMs = Math.max(this.#lastArrivalMs, time.nowMs + this.#link.delayMs(sizeBytes));

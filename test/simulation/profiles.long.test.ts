@@ -1,32 +1,24 @@
+import { QUICK_SWITCHES, sickWith } from '../../src/simulation/mutants/hunting_grounds.ts';
+import { PROFILES, THREE } from '../../src/simulation/run/profiles.ts';
 import { testProfile } from './run_profile.ts';
 
-testProfile('single', [2], 40);
-testProfile('calm', [2], 10);
-testProfile('mixed', [1, 7], 40);
-testProfile('parallel', [1], 40);
-testProfile('crashes', [1], 40);
-testProfile('network', [1], 40);
-testProfile('sick', [2, 5], 25);
-testProfile('ailing', [1], 25);
-testProfile('flips', [4], 30);
-testProfile('producers', [1], 30);
-testProfile('damage', [1], 30);
-testProfile('large', [1], 15);
-testProfile('undo', [1], 20);
-// A group's coordinator has old metadata when the restore begins.
-testProfile('undo', [9], 45);
-testProfile('trims', [1], 20);
-// A follower is killed while it deletes all its records, to continue at the start of its leader's log.
-testProfile('trims', [14], 120);
-// The other replicas leave the ISR before a broker that has lost its disk is fenced.
-testProfile('stranded', [2, 7], 8);
-testProfile('anytime', [1], 25);
-testProfile('tables', [5], 60);
-testProfile('recovery', [1], 10);
-// The survivor's coordinator loads a decision whose markers are still missing.
-testProfile('recovery', [2], 20);
-testProfile('ruins', [2, 4], 10);
-testProfile('tier', [1], 20);
-testProfile('forks', [1, 2], 20);
-testProfile('space', [1], 10);
-testProfile('clocks', [1, 4], 25);
+testProfile('default', PROFILES.default, [1, 2], 3);
+testProfile(
+  'the other scenarios',
+  {
+    shapes: [THREE],
+    settings: ['tuned'],
+    scenarios: ['shares', 'streams', 'producers', 'restore', 'mirror'],
+  },
+  [1],
+  10,
+);
+testProfile('sick', sickWith('hung disk', 'crawling link', 'large packets lost', 'names fail'), [1, 2], 20);
+// Seeds take the kinds of outages in turn.
+testProfile('outages', { ...PROFILES.outages, shapes: [THREE], settings: ['tuned'] }, [4, 6], 20);
+testProfile('forks', PROFILES.forks, [1], 20);
+testProfile('space', { ...PROFILES.space, shapes: [THREE] }, [1], 10);
+testProfile('recovery', PROFILES.recovery, [1, 7], 10);
+testProfile('ruins', PROFILES.ruins, [2], 10);
+testProfile('switches', PROFILES.switches, [1], 36);
+testProfile('quick switches', QUICK_SWITCHES, [1], 3);

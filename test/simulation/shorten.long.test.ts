@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HistoryEvent } from '../../src/checker/history.ts';
-import { PROFILES } from '../../src/simulation/run/profiles.ts';
 import { failureOf, shorten } from '../../src/simulation/run/shorten.ts';
 import type { SimulationOptions } from '../../src/simulation/run/simulation.ts';
 
@@ -22,7 +21,7 @@ function plant(_topic: string, event: HistoryEvent): void {
 test('the shortest time of faults is found for a failure that shows only at the end', async () => {
   const options: SimulationOptions = {
     seed: 5,
-    profile: { ...PROFILES['single']!, weights: [{ resets: 1 }] },
+    profile: { shapes: [[1, 0, 0]], settings: ['tuned'], scenarios: [], faults: [{ resets: 1 }] },
     chaosMs: 16_000,
     onHistory: plant,
   };
@@ -30,7 +29,7 @@ test('the shortest time of faults is found for a failure that shows only at the 
   assert.ok(failure !== undefined && !failure.isInChaos, String(failure));
   const shortest = await shorten(failure, options);
   const { chaosMs, hash, events, message } = shortest;
-  assert.ok(chaosMs !== undefined && chaosMs > 1_000 && chaosMs < 15_000, `${chaosMs} ms`);
+  assert.ok(chaosMs > 1_000 && chaosMs < 15_000, `${chaosMs} ms`);
 
   const again = await failureOf({ ...options, chaosMs });
   assert.deepEqual([again?.hash, again?.events, again?.message], [hash, events, message]);

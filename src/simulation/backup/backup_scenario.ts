@@ -18,7 +18,7 @@ const MAX_FAULT_MS = 6_000;
  * A backup to a store with faults. Every restore point must be consistent, the oldest must survive the deletion of those
  * before it, and the backup must catch up when the faults have ended.
  */
-export const BACKUP_SCENARIO: Scenario = {
+export const BACKUP: Scenario = {
   properties: [
     `backup.url=${BACKUP_URL}`,
     'backup.interval.ms=700',

@@ -190,10 +190,17 @@ export class Disaster {
   }
 
   async #bringBack(lost: readonly WorldNode[]): Promise<void> {
-    const { random, world } = this.#options;
+    const { clientHosts, random, world } = this.#options;
     world.network.heal();
+    // The manual says to keep clients away from an old majority that may still run.
+    if (lost.some(({ isUp }) => isUp) && world.marks.exempts('disaster'))
+      world.network.partition(
+        lost.map(({ name }) => name),
+        [...clientHosts, WITNESS_HOST],
+      );
     for (const node of lost) node.start();
     await this.#demand('the old nodes stop', () => lost.every(node => !node.isUp));
+    world.network.heal();
     for (const node of lost) {
       if (random.chance(0.6)) node.wipe();
       else await this.#operator.execute(node, { task: 'join' });

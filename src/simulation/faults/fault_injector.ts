@@ -1,19 +1,24 @@
 import { asNodeId } from '../../model/ids.ts';
-import type { DiskFault, DiskOperation } from '../disk_faults.ts';
-import type { FaultKind, Profile } from '../run/profiles.ts';
+import type { DiskOperation } from '../disk_faults.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { BitFlips } from './bit_flips.ts';
+import { type DiskTrouble, DiskTroubles, isDiskTrouble, needsRestart } from './disk_troubles.ts';
+import type { Fault } from './fault_context.ts';
+import type { FaultKind, FaultPlan } from './fault_kinds.ts';
 import { mayLoseDisk } from './last_copy.ts';
 import { LostDisks, type LostDisksOptions } from './lost_disks.ts';
 import { MetadataFlips } from './metadata_flips.ts';
+import { networkFaults } from './network_faults.ts';
 
 interface FaultInjectorOptions extends LostDisksOptions {
   readonly random: SeededRandom;
-  readonly profile: Profile;
-  /** The hosts of clients, which partitions may cut off as well. */
-  readonly clientHosts: readonly string[];
+  readonly plan: FaultPlan;
+  /** Whether one disk is lost, whatever the state of the cluster. */
+  readonly losesDiskAnytime: boolean;
+  /** The hosts of clients and of other sites, which partitions may cut off as well. */
+  readonly otherHosts: readonly string[];
   /** Called after a bit of a replica was flipped. */
   readonly diskDamaged: (node: WorldNode, topicId: string, index: number) => void;
   /** Draws lines of server.properties for a node that restarts. */
@@ -24,42 +29,65 @@ interface FaultInjectorOptions extends LostDisksOptions {
 const RESTART_MS = 3_000;
 const DOWN_MS = 8_000;
 const PAUSE_MS = 6_000;
-const NETWORK_MS = 10_000;
-const LATE_MS = 200;
 const DISK_MS = 5_000;
-/** For how long a disk fault may still end the process. */
-const DISK_AFTERMATH_MS = 30_000;
 /** How far back the state of an old disk is, at most. */
 const DISK_AGE_MS = 10_000;
 const MAX_JUMP_MS = 600_000;
+/** Faults after which every log is closed cleanly, or stays open. */
+const WITHOUT_CRASH: readonly FaultKind[] = [
+  'bit flips',
+  'pause',
+  'restart',
+  'partition',
+  'slow disk',
+  'resets',
+];
 
 /** Injects faults into a world, as the seed decides: starts one now and then, and ends it after a while. */
 export class FaultInjector {
   readonly #options: FaultInjectorOptions;
   readonly #lostDisks: LostDisks;
-  readonly #everyMs: number;
+  readonly #troubles: DiskTroubles;
   readonly #weights: readonly (readonly [kind: FaultKind, weight: number])[];
+  readonly #faults: Readonly<Record<Exclude<FaultKind, DiskTrouble>, Fault>>;
   readonly #bitFlips: BitFlips;
   readonly #metadataFlips: MetadataFlips;
   /** How often each fault happened. */
   readonly counts = new Map<FaultKind, number>();
-  /** By node: until when a disk fault may end its process; Infinity while the fault lasts. */
-  readonly #diskFaults = new Map<number, number>();
   /** By node: the sum of the jumps of its clock. */
   readonly #jumpedMs = new Map<WorldNode, number>();
   #leftBroken: ReadonlySet<WorldNode> = new Set();
   #isOver = false;
 
   constructor(options: FaultInjectorOptions) {
+    const { otherHosts, plan, random, world } = options;
     this.#options = options;
     this.#lostDisks = new LostDisks(options);
-    const ofBitFlips = options.random.fork();
-    const { faultEveryMs, weights } = options.profile;
-    this.#everyMs = this.#pick(faultEveryMs);
-    this.#weights = Object.entries(this.#pick(weights)) as [FaultKind, number][];
-    const withCrashes = this.#weights.some(([kind]) => kind === 'kill' || kind === 'power cut');
-    this.#bitFlips = new BitFlips(options.world, ofBitFlips, { withCrashes });
-    this.#metadataFlips = new MetadataFlips(options.world, ofBitFlips);
+    this.#troubles = new DiskTroubles(world);
+    this.#weights = Object.entries(plan.weights) as [FaultKind, number][];
+    const ofBitFlips = random.fork();
+    const withCrashes = this.#weights.some(([kind]) => !WITHOUT_CRASH.includes(kind));
+    this.#bitFlips = new BitFlips(world, ofBitFlips, { withCrashes });
+    this.#metadataFlips = new MetadataFlips(world, ofBitFlips);
+    this.#faults = {
+      ...networkFaults(
+        { world, random, note: this.#note.bind(this), later: this.#later.bind(this) },
+        otherHosts,
+      ),
+      kill: node => this.#takeDown('kill', node),
+      'power cut': node => this.#takeDown('power cut', node),
+      ambush: node => this.#ambush(world.brokers.find(({ isUp }) => !isUp) ?? node),
+      blackout: () => this.#blackOut(),
+      pause: node => this.#pause(node),
+      restart: node => this.#restart(node),
+      'clock jump': node => this.#jump(node),
+      'empty disk': node => this.#loseDisk(node),
+      'last disk': node => this.#loseLastDisk(node),
+      'old disk': node => this.#restoreDisk(node),
+      'bit flips': node => this.#flipBits(node),
+      'metadata flips': node => this.#flipMetadata(node),
+      'header flips': node => this.#flipBits(node, { inLastHeader: true }) && this.#takeDown('kill', node),
+    };
   }
 
   start(): void {
@@ -71,10 +99,11 @@ export class FaultInjector {
     this.#isOver = true;
   }
 
-  /** Whether a disk fault explains that the node ends by itself. */
-  hasDiskFault(node: WorldNode): boolean {
-    if (this.#metadataFlips.damagedNode === node) return true;
-    return (this.#diskFaults.get(node.id) ?? 0) >= this.#options.world.time.nowMs;
+  /** Whether a fault explains that the node has ended by itself. */
+  excusesEnd(node: WorldNode): boolean {
+    const { marks } = this.#options.world;
+    if (this.#metadataFlips.damagedNode === node) return marks.exempts('damaged metadata');
+    return node.endedAfterErrors && marks.exempts('disk error');
   }
 
   /** Restarts a node that ended by itself, as an operator would. */
@@ -96,25 +125,34 @@ export class FaultInjector {
     world.trace.note('world', 'heals', { nodes: nodes.map(({ id }) => id) });
     for (const node of nodes) {
       this.#lostDisks.resolve(node);
-      this.#repairDisk(node);
+      this.#troubles.end(node);
+      // Plots and scenarios trouble disks too.
+      node.disk.faults = undefined;
+      node.disk.capacityBytes = node.disk.initialCapacityBytes;
       node.jumpWall(-(this.#jumpedMs.get(node) ?? 0));
       this.#jumpedMs.delete(node);
       node.resume();
+      if (needsRestart(node)) node.kill();
       node.start();
     }
   }
 
   #scheduleNext(): void {
-    this.#later(2 * this.#everyMs, () => {
-      this.#begin(this.#draw());
+    const { plan, random, world } = this.#options;
+    world.time.schedule(2 * plan.everyMs * random.fraction(), () => {
+      if (this.#isOver) return;
+      const kind = this.#draw();
+      const node = random.pick(world.nodes);
+      const hasBegun = isDiskTrouble(kind) ? this.#troubleDisk(kind, node) : this.#faults[kind](node);
+      if (hasBegun) this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
       this.#scheduleNext();
     });
   }
 
-  /** Calls `act` within this time, unless the faults are over by then. */
+  /** Calls `act` within this time, stretched as the plan says, unless the faults are over by then. */
   #later(withinMs: number, act: () => void): void {
-    const { world, random } = this.#options;
-    world.time.schedule(withinMs * random.fraction(), () => {
+    const { plan, random, world } = this.#options;
+    world.time.schedule(plan.stretch * withinMs * random.fraction(), () => {
       if (!this.#isOver) act();
     });
   }
@@ -129,69 +167,9 @@ export class FaultInjector {
     return weights[0]![0];
   }
 
-  #pick<T>(from: readonly T[]): T {
-    return from[this.#options.random.below(from.length)]!;
-  }
-
-  #begin(kind: FaultKind): void {
-    const node = this.#pick(this.#options.world.nodes);
-    if (!this.#inflict(kind, node)) return;
-    this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
-  }
-
   #note(what: string, fields: Readonly<Record<string, unknown>> = {}): true {
     this.#options.world.trace.note('world', what, fields);
     return true;
-  }
-
-  /** @returns whether the fault was possible */
-  #inflict(kind: FaultKind, node: WorldNode): boolean {
-    switch (kind) {
-      case 'kill':
-      case 'power cut':
-        return this.#takeDown(kind, node);
-      case 'blackout':
-        return this.#blackOut();
-      case 'pause':
-        return this.#pause(node);
-      case 'restart':
-        return this.#restart(node);
-      case 'partition':
-        return this.#partition();
-      case 'one-way partition':
-        return this.#partitionOneWay(node);
-      case 'loss':
-      case 'slow links':
-        return this.#degrade(kind);
-      case 'resets':
-        return this.#reset(node);
-      case 'stalled connections':
-        return this.#stall(kind, node, { withinMs: NETWORK_MS, share: 0.5 });
-      case 'late packets':
-        return this.#stall(kind, node, { withinMs: LATE_MS, share: 0.2 });
-      case 'controllers cut off':
-        return this.#cutControllersOff();
-      case 'clock jump':
-        return this.#jump(node);
-      case 'slow disk':
-      case 'disk errors':
-      case 'failed syncs':
-        return this.#faultDisk(kind, node);
-      case 'full disk':
-        return this.#fillDisk(node);
-      case 'empty disk':
-        return this.#loseDisk(node);
-      case 'last disk':
-        return this.#loseLastDisk(node);
-      case 'old disk':
-        return this.#restoreDisk(node);
-      case 'metadata flips':
-        return this.#flipMetadata(node);
-      case 'header flips':
-        return this.#flipBits(node, { inLastHeader: true }) && this.#inflict('kill', node);
-      case 'bit flips':
-        return this.#flipBits(node);
-    }
   }
 
   #takeDown(kind: 'kill' | 'power cut', node: WorldNode): boolean {
@@ -204,6 +182,28 @@ export class FaultInjector {
       this.#later(DOWN_MS, () => each.start());
     }
     return true;
+  }
+
+  /** A node that is down has the most to delete when it returns. */
+  #ambush(node: WorldNode): boolean {
+    const { disk } = node;
+    if (disk.faults !== undefined) return false;
+    const { random, world } = this.#options;
+    const disarm = () => {
+      if (disk.faults === watch) disk.faults = undefined;
+    };
+    const watch = ({ kind, path }: DiskOperation): undefined => {
+      if (!['remove', 'rename', 'truncate'].includes(kind) || !path.endsWith('.log') || !node.isServing)
+        return;
+      disarm();
+      world.time.schedule(
+        disk.syncMs * random.fraction(),
+        () => this.#isOver || this.#takeDown('kill', node),
+      );
+    };
+    disk.faults = watch;
+    this.#later(2 * DOWN_MS, disarm);
+    return this.#note('ambush', { node: node.id });
   }
 
   #blackOut(): boolean {
@@ -237,99 +237,6 @@ export class FaultInjector {
     return true;
   }
 
-  #partition(): boolean {
-    const { world, random, clientHosts } = this.#options;
-    const hosts = [...world.nodes.map(({ name }) => name), ...clientHosts];
-    const left = hosts.filter(() => random.chance(0.5));
-    const right = hosts.filter(host => !left.includes(host));
-    if (left.length === 0 || right.length === 0) return false;
-    this.#note('partition', { left, right });
-    world.network.partition(left, right);
-    this.#later(NETWORK_MS, () => this.#unblock(left, right));
-    return true;
-  }
-
-  #unblock(left: readonly string[], right: readonly string[]): void {
-    const { network } = this.#options.world;
-    this.#note('partition ends', { left, right });
-    for (const one of left) {
-      for (const other of right) {
-        network.link(one, other).isBlocked = false;
-        network.link(other, one).isBlocked = false;
-      }
-    }
-  }
-
-  #partitionOneWay(node: WorldNode): boolean {
-    const { world, random } = this.#options;
-    const others = world.nodes.filter(other => other !== node && random.chance(0.7)).map(({ name }) => name);
-    if (others.length === 0) return false;
-    const isDeaf = random.chance(0.5);
-    this.#note('one-way partition', { node: node.id, [isDeaf ? 'deafTo' : 'unheardBy']: others });
-    if (isDeaf) world.network.block(others, [node.name]);
-    else world.network.block([node.name], others);
-    this.#later(NETWORK_MS, () => this.#unblock([node.name], others));
-    return true;
-  }
-
-  #degrade(kind: 'loss' | 'slow links'): boolean {
-    const { world, random, clientHosts } = this.#options;
-    const hosts = [...world.nodes.map(({ name }) => name), ...clientHosts];
-    const host = this.#pick(hosts);
-    const links = hosts
-      .filter(other => other !== host)
-      .flatMap(other => [world.network.link(host, other), world.network.link(other, host)]);
-    const before = links.map(({ quality }) => quality);
-    const change =
-      kind === 'loss'
-        ? { loss: 0.3 * random.fraction() }
-        : {
-            latencyMs: 200 * random.fraction(),
-            jitterMs: 100 * random.fraction(),
-            bytesPerMs: 10 + 1_000 * random.fraction(),
-          };
-    this.#note(kind, { host, ...change });
-    for (const link of links) link.quality = { ...link.quality, ...change };
-    this.#later(NETWORK_MS, () => {
-      this.#note(`${kind} ends`, { host });
-      for (const [index, link] of links.entries()) link.quality = before[index]!;
-    });
-    return true;
-  }
-
-  #reset(node: WorldNode): boolean {
-    const { process } = node;
-    if (process === undefined) return false;
-    this.#note('resets', { node: node.id });
-    process.sockets.resetConnections();
-    return true;
-  }
-
-  #stall(
-    kind: FaultKind,
-    node: WorldNode,
-    { share, withinMs }: { share: number; withinMs: number },
-  ): boolean {
-    const { process } = node;
-    if (process === undefined) return false;
-    const { world, random } = this.#options;
-    const forMs = withinMs * random.fraction();
-    this.#note(kind, { node: node.id, forMs });
-    process.sockets.stallConnections(world.time.nowMs + forMs, () => random.chance(share));
-    return true;
-  }
-
-  #cutControllersOff(): boolean {
-    const { world } = this.#options;
-    const controllers = world.controllers.map(({ name }) => name);
-    const brokers = world.nodes.map(({ name }) => name).filter(name => !controllers.includes(name));
-    if (brokers.length === 0) return false;
-    this.#note('controllers cut off', { brokers });
-    world.network.partition(controllers, brokers);
-    this.#later(NETWORK_MS, () => this.#unblock(controllers, brokers));
-    return true;
-  }
-
   #jump(node: WorldNode): boolean {
     const byMs = Math.round((this.#options.random.fraction() - 0.5) * 2 * MAX_JUMP_MS);
     this.#note('clock jump', { node: node.id, byMs });
@@ -338,39 +245,19 @@ export class FaultInjector {
     return true;
   }
 
-  #faultDisk(kind: 'slow disk' | 'disk errors' | 'failed syncs', node: WorldNode): boolean {
-    const { random } = this.#options;
-    if (!node.isUp || this.#diskFaults.get(node.id) === Infinity) return false;
-    const own = random.fork();
-    const probability = own.fraction() ** 2;
-    this.#note(kind, { node: node.id, probability });
-    if (kind !== 'slow disk') this.#diskFaults.set(node.id, Infinity);
-    node.disk.faults = operation => faultOf(kind, operation, () => own.chance(probability), own);
-    this.#later(DISK_MS, () => this.#repairDisk(node));
+  #troubleDisk(kind: DiskTrouble, node: WorldNode): boolean {
+    if (!this.#troubles.begin(kind, node, this.#options.random)) return false;
+    this.#later(DISK_MS, () => {
+      this.#troubles.end(node);
+      if (needsRestart(node)) this.#restart(node);
+    });
     return true;
-  }
-
-  #fillDisk(node: WorldNode): boolean {
-    if (!node.isUp || this.#diskFaults.get(node.id) === Infinity) return false;
-    this.#note('full disk', { node: node.id });
-    this.#diskFaults.set(node.id, Infinity);
-    node.disk.capacityBytes = node.disk.usedBytes + this.#options.random.below(100_000);
-    this.#later(DISK_MS, () => this.#repairDisk(node));
-    return true;
-  }
-
-  #repairDisk(node: WorldNode): void {
-    const isAtFault = this.#diskFaults.get(node.id) === Infinity;
-    if (node.disk.faults !== undefined || isAtFault) this.#note('disk mended', { node: node.id });
-    node.disk.faults = undefined;
-    node.disk.capacityBytes = node.disk.initialCapacityBytes;
-    // The fault may still end the current process.
-    if (isAtFault) this.#diskFaults.set(node.id, this.#options.world.time.nowMs + DISK_AFTERMATH_MS);
   }
 
   #flipBits(node: WorldNode, options = { inLastHeader: false }): boolean {
     const flipped = this.#bitFlips.flip(node, options);
     if (flipped === undefined) return false;
+    node.diskTroubleEndMs = Infinity;
     this.#options.diskDamaged(node, flipped.topicId, flipped.index);
     return this.#note('bit flips', { node: node.id, path: flipped.path, position: flipped.position });
   }
@@ -380,7 +267,7 @@ export class FaultInjector {
     const flipped = this.#metadataFlips.flip(node);
     if (flipped === undefined) return false;
     this.#note('metadata flips', { node: node.id, path: flipped.path, position: flipped.position });
-    this.#inflict(this.#pick(['kill', 'power cut', 'restart'] as const), node);
+    this.#faults[this.#options.random.pick(['kill', 'power cut', 'restart'] as const)](node);
     return true;
   }
 
@@ -420,35 +307,15 @@ export class FaultInjector {
   }
 
   #loseDisk(node: WorldNode): boolean {
-    const { world, profile } = this.#options;
+    const { losesDiskAnytime, world } = this.#options;
     // This disk may have the only undamaged copy of what is damaged on the other one.
     if ([...this.damagedNodes].some(damaged => damaged !== node)) return false;
-    const isAllowed = profile.losesDiskAnytime === true ? this.#lostDisks.isEmpty : mayLoseDisk(world, node);
+    const isAllowed = losesDiskAnytime ? this.#lostDisks.isEmpty : mayLoseDisk(world, node);
     if (!isAllowed) return false;
     this.#note('empty disk', { node: node.id });
     this.#lostDisks.lose(node);
     this.#later(DOWN_MS, () => node.start());
     return true;
-  }
-}
-
-function faultOf(
-  kind: 'slow disk' | 'disk errors' | 'failed syncs',
-  operation: DiskOperation,
-  happens: () => boolean,
-  random: SeededRandom,
-): DiskFault | undefined {
-  const isSync = operation.kind === 'sync' || operation.kind === 'sync-directory';
-  switch (kind) {
-    case 'slow disk':
-      return isSync || operation.kind === 'read' ? { delayMs: 300 * random.fraction() } : undefined;
-    case 'failed syncs':
-      return isSync && happens() ? { code: 'EIO' } : undefined;
-    case 'disk errors': {
-      const mayFail =
-        operation.kind === 'read' || operation.kind === 'write' || operation.kind === 'truncate';
-      return mayFail && happens() ? { code: 'EIO' } : undefined;
-    }
   }
 }
 

@@ -14,6 +14,8 @@ import type { WorldNode } from '../world/world_node.ts';
 export function mayLoseDisk(world: World, node: WorldNode): boolean {
   if (world.nodes.length < 3) return false;
   if (!world.nodes.every(each => each.isServing && !each.isStopping)) return false;
+  // The replicas of another broker may be about to go offline.
+  if (world.nodes.some(each => each !== node && each.disk.failedPath !== undefined)) return false;
   // Nodes that are cut off may be fenced before anyone notices that this one is gone. It would be in sync alone then.
   if (isAnyCutOff(world)) return false;
   const [first] = world.controllers;
@@ -66,5 +68,7 @@ export function lostLastCopies(world: World, node: WorldNode): LastCopy[] {
 }
 
 function isAnyCutOff({ network, nodes }: World): boolean {
-  return nodes.some(from => nodes.some(to => network.link(from.name, to.name).isBlocked));
+  return nodes.some(
+    from => nodes.some(to => network.link(from.name, to.name).isCut) || !from.host.hasNameServer,
+  );
 }

@@ -1,6 +1,7 @@
 import type { BrokerProcess } from '../broker_process.ts';
 import type { SimulatedDisk } from '../simulated_disk.ts';
 import { findDamage } from '../stored_batches.ts';
+import type { Marks } from '../world/marks.ts';
 import type { WorldNode } from '../world/world_node.ts';
 
 export const METADATA_DIRECTORY = '/data/__cluster_metadata-0';
@@ -11,14 +12,17 @@ export const METADATA_DIRECTORY = '/data/__cluster_metadata-0';
  */
 export class DamageInvariants {
   readonly #fail: (text: string) => void;
+  readonly #marks: Marks;
   readonly #receivedEnd = new WeakMap<SimulatedDisk, bigint>();
   readonly #flipped = new Set<WorldNode>();
 
-  constructor(fail: (text: string) => void) {
+  constructor(fail: (text: string) => void, marks: Marks) {
     this.#fail = fail;
+    this.#marks = marks;
   }
 
   bitFlipped(node: WorldNode): void {
+    this.#marks.exempts('flipped bits');
     this.#flipped.add(node);
   }
 

@@ -32,7 +32,7 @@ export class Invariants {
     const fail = (text: string) => world.fail(text);
     this.#world = world;
     this.#quorum = new QuorumInvariants(fail);
-    this.#damage = new DamageInvariants(fail);
+    this.#damage = new DamageInvariants(fail, world.marks);
     this.#votes = new VoteInvariants(fail);
     this.#metadata = new MetadataInvariants(world, options);
     const ledgers = this.#ledgers;
@@ -43,6 +43,7 @@ export class Invariants {
     this.#partitions = new PartitionInvariants({
       fail,
       ledgers,
+      marks: world.marks,
       visited: (node, partition, ledger) => starts.check(node, partition, ledger),
       changed: (node, partition) => this.#tables.check(node, partition),
       shrank: (node, partition) => this.#eligibility.replicaShrank(node, partition),

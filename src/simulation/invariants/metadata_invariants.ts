@@ -15,7 +15,7 @@ const MIN_ISR = 'min.insync.replicas';
  * fenced, no replica is both in sync and eligible, and epochs only rise.
  */
 export class MetadataInvariants {
-  readonly #isGivenUp: (partition: string) => boolean;
+  readonly #mayHaveNobody: (topic: string, index: number, image: MetadataImage) => boolean;
   readonly #fail: (text: string) => void;
   readonly #note: (what: string, fields: Readonly<Record<string, unknown>>) => void;
   /** The offset of the newest metadata that any node has. */
@@ -24,7 +24,11 @@ export class MetadataInvariants {
   readonly #defaultMinIsr: number;
 
   constructor(world: World, { defaultMinIsr }: { readonly defaultMinIsr: number }) {
-    this.#isGivenUp = partition => world.nodes.some(({ givenUp }) => givenUp.has(partition));
+    this.#mayHaveNobody = (topic, index, image) =>
+      isCached(topic, image)
+        ? world.marks.exempts('write caching')
+        : world.nodes.some(({ givenUp }) => givenUp.has(`${topic}-${index}`)) &&
+          world.marks.exempts('accepted loss');
     this.#fail = text => world.fail(text);
     this.#note = (what, fields) => world.trace.note('metadata', what, fields);
     this.#defaultMinIsr = defaultMinIsr;
@@ -95,7 +99,7 @@ export class MetadataInvariants {
     if (elr.some(id => !replicas.includes(id))) return 'has an eligible replica that is not a replica';
     if (elr.some(id => isr.includes(id))) return 'has a replica that is in sync and eligible at once';
     const hasNobody = isr.length === 0 && elr.length === 0 && lastKnownElr.length === 0;
-    if (hasNobody && !isCached(topicName, image) && !this.#isGivenUp(`${topicName}-${index}`))
+    if (hasNobody && !this.#mayHaveNobody(topicName, index, image))
       return 'has no replica left that may lead it';
     if (new Set(isr).size < isr.length) return 'has an in-sync replica twice';
     if (leader !== NO_NODE) {

@@ -4,6 +4,7 @@ import type { Partition } from '../../replica/partition.ts';
 import type { BrokerProcess } from '../broker_process.ts';
 import { areLogFilesOnDisk } from '../simulated_log_files.ts';
 import { findDamage } from '../stored_batches.ts';
+import type { Marks } from '../world/marks.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { committedBefore, type Ledger, type Ledgers, type Truncation } from './ledger.ts';
 import { firstDifference, lineage } from './lineage.ts';
@@ -51,6 +52,7 @@ interface Watched {
 interface PartitionInvariantsOptions {
   readonly fail: (text: string) => void;
   readonly ledgers: Ledgers;
+  readonly marks: Marks;
   /** Called for each open replica after each event of its node. Retention and compaction change no other offsets. */
   readonly visited: (node: WorldNode, partition: Partition, ledger: Ledger) => void;
   /** The offsets or the role of a replica have changed. */
@@ -183,7 +185,10 @@ export class PartitionInvariants {
     ledger.truncations.delete(node.id);
     if (ledger.damaged.has(node.id)) this.#checkEpochExists(node, partition, ledger);
     else this.#checkWhole(node, partition);
-    if (durable === undefined || config.writeCaching || log!.endOffset >= durable) return;
+    if (known !== undefined && durable === undefined)
+      this.#options.marks.reach('a follower dies while it deletes all its records');
+    if (durable === undefined || log!.endOffset >= durable) return;
+    if (config.writeCaching && this.#options.marks.exempts('write caching')) return;
     this.#options.fail(`${name} at ${node.name} ends at ${log!.endOffset}, but was synced up to ${durable}`);
   }
 

@@ -25,7 +25,7 @@ export function checkRestores(
       world.fail(`${ledger.name} is restored as complete up to ${endOffset}; committed was ${committedEnd}`);
     }
     for (const id of inSync) {
-      const hasDisk = after.directoryOf(asNodeId(id)) === world.node(id).directoryId;
+      const hasDisk = world.node(id).directoryIds.some(each => each === after.directoryOf(asNodeId(id)));
       if (hasDisk) ledger.durable.set(id, endOffset + BigInt(abortedTransactions));
       else ledger.lost.set(id, after.leaderEpoch);
     }

@@ -51,7 +51,9 @@ export class TableInvariants {
       history.entries.push(...storedEntries(node, partition, history.end)!);
       history.end = log.highWatermark;
     }
-    if (log.failure !== undefined || log.highWatermark !== history.end) return;
+    // A damaged replica is checked after its repair.
+    if (log.failure !== undefined || log.highWatermark !== history.end || log.damage.places.length > 0)
+      return;
     const segments = `${log.truncationCount} ${log.segments.slice(0, -1).map(({ sizeBytes }) => sizeBytes)}`;
     if (this.#checked.get(partition) === segments) return;
     const start = config.cleanupPolicy.delete ? log.logStartOffset : 0n;
@@ -76,7 +78,7 @@ function storedEntries({ disk }: WorldNode, { log }: Partition, start: bigint): 
     if (segment.endOffset <= start || segment.sizeBytes === 0) continue;
     const file = disk.namespace.find(segment.file.path);
     if (!(file instanceof SimulatedFile)) return undefined;
-    for (const batch of splitBatches(file.read(0, segment.sizeBytes)).batches) {
+    for (const batch of splitBatches(file.readAsWritten(segment.sizeBytes)).batches) {
       if (batch.lastOffset < start || batch.baseOffset >= log!.highWatermark) continue;
       const records = readRecords(batch, MAX_RECORD_BYTES);
       if (failed(records)) throw new Error(`Cannot read ${segment.file.path}: ${records}`);

@@ -1,113 +1,137 @@
-import { createTopics } from '../../client/admin/topics.ts';
-import type { ClusterClient } from '../../client/cluster_client.ts';
-import { Produce } from '../../messages/00_produce.ts';
-import { Errors } from '../../model/error_codes.ts';
-import { failed } from '../../model/failure.ts';
-import { asPartitionIndex } from '../../model/ids.ts';
-import { wait } from '../../model/wait.ts';
-import type { PeerClient } from '../../peers/peer_client.ts';
-import type { Endpoint } from '../../peers/peer_sender.ts';
-import { buildBatch } from '../../records/build_batch.ts';
-import { ClientMachine } from '../workload/client_machine.ts';
+import type { ClusterHealth } from '../../monitor/health.ts';
+import { hasSoundDisk, hasSoundReplica, isHealthy, reachEachOther } from '../world/soundness.ts';
 import type { World } from '../world/world.ts';
+import type { WorldNode } from '../world/world_node.ts';
+import { CANARY_TOPIC, type Canary, type CanaryInvariant, type CanaryPartition } from './canary.ts';
+import { Suspicions } from './suspicions.ts';
 
-interface Canary {
-  readonly index: number;
-  /** The time of the first attempt since the last acknowledgement. */
-  failingSinceMs: number | undefined;
-  acknowledgedMs: number;
-  /** A node that said green too late. It was right if the outage had just ended, which the next writes show. */
-  suspect: { readonly name: string; readonly atMs: number } | undefined;
-}
-
-const TOPIC = 'canary';
 const OUTAGE_MS = 10_000;
-const TICK_MS = 500;
-const WRITE_EVERY_MS = 2_000;
 const CONFIRM_MS = 2_000;
-/** Later versions of Produce identify topics by id. */
-const OPTIONS = { timeoutMs: 4_000, maxVersion: 12 };
+/** The time after which reports must have caught up with the end of a fault. */
+const ENDED_MS = 20_000;
+const ENDED_CONFIRM_MS = 4_000;
+const ENDED_EVERY_MS = 2_000;
+/** The reasons with which a node admits that it can't know. */
+const IGNORANCE: ReadonlySet<string> = new Set(['MetadataStale', 'NodeStateUnknown']);
+
+const healthOf = (node: WorldNode): ClusterHealth | undefined =>
+  node.isServing && !node.isStopping ? node.process!.node.monitor.clusterHealth() : undefined;
 
 /**
- * Truth: when a partition has acknowledged no write for 10 s, no node says green.
- *
- * The writes come from a client that can't be at fault. No fault touches its links, it knows which brokers claim to lead,
- * and it never waits behind an earlier request. `run/reported_health.ts` has the other half: no alert after the repair.
+ * Truth: health names what clients suffer. When a partition has acknowledged no write for 10 s, no node says green. If the
+ * cause has stayed the same for that long, each node says red, or that it can't know.
  */
-export class TruthInvariant {
+export class SufferingIsNamed implements CanaryInvariant {
   readonly #world: World;
-  readonly #client: ClusterClient;
-  readonly #canaries: readonly Canary[];
-  readonly #idleLanes: PeerClient[] = [];
+  readonly #canary: Canary;
+  readonly #suspicions: Suspicions;
+  /** A node that said green too late. It was right if the outage had just ended, which the next writes show. */
+  readonly #saidGreen = new Map<CanaryPartition, string>();
 
-  constructor(world: World) {
+  constructor(world: World, canary: Canary) {
     this.#world = world;
-    this.#client = new ClientMachine(world, TOPIC).connect(TOPIC);
-    this.#canaries = Array.from({ length: Math.min(3, world.brokers.length) }, (_, index) => ({
-      index,
-      failingSinceMs: undefined,
-      acknowledgedMs: -Infinity,
-      suspect: undefined,
-    }));
+    this.#canary = canary;
+    this.#suspicions = new Suspicions(world, CONFIRM_MS);
   }
 
-  /** Creates the topic, and writes to it until {@link stop}. */
-  async start(): Promise<void> {
-    const topic = { name: TOPIC, partitionCount: this.#canaries.length, replicationFactor: -1, configs: {} };
-    const created = await createTopics(this.#client, [topic]);
-    const failure = failed(created) ? created : created[0]!.failure;
-    if (failure !== undefined) throw new Error(failure.message);
-    void this.#watch();
+  check(steadyMs: number): void {
+    for (const partition of this.#canary.partitions)
+      this.#suspicions.note(partition, this.#problem(partition, steadyMs));
   }
 
-  stop(): void {
-    this.#client.close();
+  #problem(partition: CanaryPartition, steadyMs: number): string | undefined {
+    const outageMs = this.#canary.outageMs(partition);
+    if (outageMs < OUTAGE_MS) this.#saidGreen.delete(partition);
+    if (outageMs < OUTAGE_MS || this.#saidGreen.has(partition)) return this.#saidGreen.get(partition);
+    const outage = `${CANARY_TOPIC}-${partition.index} had taken no write for ${(outageMs / 1000).toFixed(1)} s`;
+    let problem: string | undefined;
+    for (const node of this.#world.nodes) {
+      const health = healthOf(node);
+      if (health === undefined || health.status === 'red') continue;
+      const names = health.reasons.map(({ what }) => what);
+      if (health.status === 'green')
+        this.#saidGreen.set(partition, `Truth: ${node.name} said green when ${outage}`);
+      else if (steadyMs >= OUTAGE_MS && !names.some(name => IGNORANCE.has(name)))
+        problem = `Truth: ${node.name} named only ${names.join(', ')} when ${outage}`;
+    }
+    return this.#saidGreen.get(partition) ?? problem;
+  }
+}
+
+/**
+ * Truth: health stops naming what has ended. After 20 s without a change, no node that reaches the active controller blames a
+ * broker, a disk or a leader that works. `run/reported_health.ts` demands the same of alerts when everything is repaired.
+ */
+export class EndsAreNoticed implements CanaryInvariant {
+  readonly #world: World;
+  readonly #canary: Canary;
+  readonly #suspicions: Suspicions;
+  #checkedMs = 0;
+
+  constructor(world: World, canary: Canary) {
+    this.#world = world;
+    this.#canary = canary;
+    this.#suspicions = new Suspicions(world, ENDED_CONFIRM_MS);
   }
 
-  async #watch(): Promise<void> {
-    while (!this.#client.isClosed) {
-      for (const canary of this.#canaries) this.#check(canary);
-      await wait(this.#client.ports.clock, TICK_MS);
+  check(steadyMs: number): void {
+    const world = this.#world;
+    if (world.time.nowMs - this.#checkedMs < ENDED_EVERY_MS) return;
+    this.#checkedMs = world.time.nowMs;
+    const healthy = steadyMs < ENDED_MS ? [] : world.nodes.filter(node => isHealthy(world, node));
+    const active = healthy.find(({ process }) => process!.broker.isActiveController);
+    const informed =
+      active === undefined ? [] : healthy.filter(node => reachEachOther(world, [node, active]));
+    for (const node of world.nodes) {
+      const reasons = informed.includes(node) ? healthOf(node)!.reasons : [];
+      const stale = reasons.find(({ subjects, what }) =>
+        subjects.some(subject => this.#hasEnded(what, subject, informed)),
+      );
+      this.#suspicions.note(
+        node,
+        stale && `Truth: ${node.name} names what has ended: ${stale.what}: ${stale.text}`,
+      );
     }
   }
 
-  #check(canary: Canary): void {
-    const { bootstrapServers, brokers, nodes, time } = this.#world;
-    const { nowMs } = time;
-    if (nowMs - canary.acknowledgedMs < WRITE_EVERY_MS) return;
-    canary.failingSinceMs ??= nowMs;
-    for (const [at, { services }] of brokers.entries()) {
-      const partition = services?.replicas.partition(TOPIC, asPartitionIndex(canary.index));
-      if (partition !== undefined && !failed(partition) && partition.isLeader)
-        void this.#write(canary, bootstrapServers[at]!);
+  #hasEnded(what: string, subject: string, informed: readonly WorldNode[]): boolean {
+    const node = informed.find(({ id }) => String(id) === subject);
+    switch (what) {
+      case 'BrokerDown':
+      case 'NodeStateUnknown':
+        return node !== undefined;
+      case 'DiskFull':
+      case 'DiskSlow':
+      case 'DiskStalled':
+        return node !== undefined && hasSoundDisk(node);
+      case 'WritesStalled':
+        return node !== undefined && this.#leadsSoundly(node);
+      case 'OfflinePartitions':
+      case 'UnderMinIsr':
+        return this.#canary.partitions.some(
+          partition =>
+            subject === `${CANARY_TOPIC}-${partition.index}` && partition.failingSinceMs === undefined,
+        );
+      default:
+        return false;
     }
-    if (nowMs - canary.failingSinceMs < OUTAGE_MS) return;
-    const green = nodes.find(
-      node => node.isServing && node.process!.node.monitor.clusterHealth()?.status === 'green',
-    );
-    canary.suspect ??= green && { name: green.name, atMs: nowMs };
-    if (canary.suspect === undefined || nowMs - canary.suspect.atMs < CONFIRM_MS) return;
-    const seconds = ((canary.suspect.atMs - canary.failingSinceMs) / 1000).toFixed(1);
-    this.#world.fail(
-      `Truth: ${canary.suspect.name} said green when ${TOPIC}-${canary.index} had taken no write for ${seconds} s`,
-    );
   }
 
-  async #write(canary: Canary, leader: Endpoint): Promise<void> {
-    const timestamp = BigInt(this.#client.ports.clock.nowMs());
-    const records = [buildBatch([{ key: null, value: null, timestamp }]).buffer];
-    const topicData = [{ name: TOPIC, partitionData: [{ index: canary.index, records }] }];
-    const lane = this.#idleLanes.pop() ?? this.#client.openLane();
-    const response = await lane.send(
-      leader,
-      Produce,
-      { acks: -1, timeoutMs: OPTIONS.timeoutMs, topicData },
-      OPTIONS,
-    );
-    this.#idleLanes.push(lane);
-    if (failed(response) || response.responses[0]?.partitionResponses[0]?.errorCode !== Errors.NONE) return;
-    canary.acknowledgedMs = this.#world.time.nowMs;
-    canary.failingSinceMs = undefined;
-    canary.suspect = undefined;
+  /** Whether all replicas work, of each partition that the node leads. */
+  #leadsSoundly(node: WorldNode): boolean {
+    const world = this.#world;
+    let isSound = true;
+    world.image!.topics.forEachPartition(({ isr, leader }, index, { name }) => {
+      if (leader !== node.id) return;
+      isSound &&= isr.every(id => {
+        const replica = world.node(id);
+        return (
+          isHealthy(world, replica) &&
+          hasSoundReplica(replica, name, index) &&
+          reachEachOther(world, [node, replica])
+        );
+      });
+    });
+    return isSound;
   }
 }

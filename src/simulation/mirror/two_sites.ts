@@ -11,7 +11,7 @@ import { asOffset } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import { FaultInjector } from '../faults/fault_injector.ts';
 import { compareReplicas } from '../run/compare_replicas.ts';
-import type { Profile } from '../run/profiles.ts';
+import type { Plan } from '../run/plan.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import type { World } from '../world/world.ts';
 import { checkSwitch } from './check_switch.ts';
@@ -51,17 +51,17 @@ const TOPICS = [
 export class TwoSites {
   readonly counts = { acknowledged: 0, read: 0, transactions: 0, faults: new Map<string, number>() };
   readonly #world: World;
-  readonly #profile: Profile;
+  readonly #plan: Plan;
   readonly #random: SeededRandom;
   #primary: Site;
   #standby: Site;
 
   constructor(
     [world, standby]: readonly [World, World],
-    { profile, random }: { readonly profile: Profile; readonly random: SeededRandom },
+    { plan, random }: { readonly plan: Plan; readonly random: SeededRandom },
   ) {
     this.#world = world;
-    this.#profile = profile;
+    this.#plan = plan;
     this.#random = random;
     this.#primary = new Site('east', world);
     this.#standby = new Site('west', standby);
@@ -204,7 +204,7 @@ export class TwoSites {
   #startLoad(name: string): SiteLoad {
     return new SiteLoad(this.#primary, {
       name,
-      everyMs: this.#profile.writeEveryMs,
+      everyMs: this.#plan.load.writeEveryMs,
       random: this.#random.fork(),
     });
   }
@@ -217,8 +217,9 @@ export class TwoSites {
         new FaultInjector({
           world,
           random: this.#random.fork(),
-          profile: this.#profile,
-          clientHosts: sites[1 - index]!.hosts,
+          plan: this.#plan.faults,
+          losesDiskAnytime: false,
+          otherHosts: sites[1 - index]!.hosts,
           findsLostDisks: false,
           diskLost: () => {},
           diskDamaged: () => {},

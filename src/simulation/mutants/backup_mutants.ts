@@ -8,7 +8,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     file: 'transaction/commit_hold.ts',
     find: "transaction.state !== 'PrepareCommit' || this.running.has(transaction)",
     replace: 'true',
-    profile: 'backup',
+    profile: { scenarios: ['backup'] },
   },
   {
     name: 'backup-answers-held-commit',
@@ -16,7 +16,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     file: 'transaction/transaction_coordinator.ts',
     find: 'await this.#hold.ended()',
     replace: 'void 0',
-    profile: 'backup',
+    profile: { scenarios: ['backup'] },
   },
   {
     name: 'backup-ignores-running-commits',
@@ -24,7 +24,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     file: 'backup/write/local_cut.ts',
     find: 'await this.#completed(this.#hold.running)',
     replace: 'undefined',
-    profile: 'backup',
+    profile: { scenarios: ['backup'] },
   },
   {
     name: 'backup-cuts-records-first',
@@ -32,7 +32,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     file: 'backup/write/take_cut.ts',
     find: "'cut offsets', 'cut records']",
     replace: "'cut records', 'cut offsets']",
-    profile: 'backup',
+    profile: { scenarios: ['backup'] },
   },
   {
     name: 'backup-compacts-past-cut',
@@ -40,7 +40,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     file: 'backup/write/local_cut.ts',
     find: 'this.compactionLimits.set(log, log.lastStableOffset);',
     replace: '',
-    profile: 'backup',
+    profile: { scenarios: ['backup'] },
   },
   {
     name: 'backup-misses-tombstones',
@@ -48,7 +48,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     file: 'backup/write/log_copier.ts',
     find: 'if (state.endOffset < log.expiry.endOffset) return false;',
     replace: '',
-    profile: 'backup',
+    profile: { scenarios: ['backup'] },
   },
   {
     name: 'backup-point-unfinished',
@@ -56,7 +56,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     file: 'backup/write/backup_coordinator.ts',
     find: 'isPoint: unfinished === undefined',
     replace: 'isPoint: true',
-    profile: 'backup',
+    profile: { scenarios: ['backup'] },
   },
   {
     name: 'backup-deletes-used-packs',
@@ -64,6 +64,6 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     file: 'backup/write/collect_garbage.ts',
     find: '!used.has(key.slice(PACKS.length))',
     replace: 'sequenceIn(key)! < oldest',
-    profile: 'backup',
+    profile: { scenarios: ['backup'] },
   },
 ];

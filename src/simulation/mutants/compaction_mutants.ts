@@ -7,7 +7,7 @@ export const COMPACTION_MUTANTS: readonly Mutant[] = [
     file: 'log/compaction/cleaned_transactions.ts',
     find: ' && batch.baseOffset <= transaction.lastOffset',
     replace: '',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'aborted-overwrites',
@@ -15,7 +15,7 @@ export const COMPACTION_MUTANTS: readonly Mutant[] = [
     file: 'log/compaction/latest_offsets.ts',
     find: 'batch.isControl || transactions.isAborted(batch)',
     replace: 'batch.isControl',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'tombstone-not-noted',
@@ -23,7 +23,7 @@ export const COMPACTION_MUTANTS: readonly Mutant[] = [
     file: 'log/compaction/batch_cleaning.ts',
     find: 'latest === offset && this.#expire(batch)',
     replace: '(offset >= this.#options.latest.end || this.#expire(batch))',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'marker-before-records',
@@ -31,7 +31,7 @@ export const COMPACTION_MUTANTS: readonly Mutant[] = [
     file: 'log/compaction/cleaned_transactions.ts',
     find: ' && !this.#withBatches.delete(batch.producerId)',
     replace: '',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'expiry-ignored',
@@ -39,7 +39,7 @@ export const COMPACTION_MUTANTS: readonly Mutant[] = [
     file: 'log/compaction/deletion_expiry.ts',
     find: "if (this.#count !== source.count) return 'start over';",
     replace: '',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'epoch-start-removed',
@@ -47,7 +47,7 @@ export const COMPACTION_MUTANTS: readonly Mutant[] = [
     file: 'log/compaction/batch_cleaning.ts',
     find: 'isLast || startsEpoch',
     replace: 'isLast',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'retention-of-table',
@@ -55,6 +55,6 @@ export const COMPACTION_MUTANTS: readonly Mutant[] = [
     file: 'log/retention/log_retention.ts',
     find: 'config.cleanupPolicy.delete ?',
     replace: 'true ?',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
 ];

@@ -1,3 +1,4 @@
+import { DAMAGE, SICK_DISKS_AND_LINKS, TORN } from './hunting_grounds.ts';
 import type { Mutant } from './mutant.ts';
 
 /** Bugs in the handling of damaged logs. */
@@ -8,7 +9,7 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     file: 'log/recovery/recovery.ts',
     find: 'if (mayBeDamaged && ',
     replace: 'if (mayBeDamaged && isTrusted && ',
-    profile: 'damage',
+    profile: DAMAGE,
   },
   {
     name: 'damage-unrepaired',
@@ -16,7 +17,7 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     file: 'log/damage/log_repair.ts',
     find: 'file.write(hole.position, [Buffer.concat(batches.map(({ buffer }) => buffer))]);',
     replace: '',
-    profile: 'damage',
+    profile: DAMAGE,
   },
   {
     name: 'offsets-trusted',
@@ -24,7 +25,7 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     file: 'log/recovery/recovery.ts',
     find: 'isSuspect ||= ',
     replace: 'isSuspect &&= ',
-    profile: 'headers',
+    profile: { faults: [{ 'header flips': 8, kill: 1 }], faultEveryMs: [1_500] },
   },
   {
     name: 'listed-while-replaced',
@@ -32,7 +33,7 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     file: 'log/inventory/log_listing.ts',
     find: 'this.#withdrawn = segments;',
     replace: 'void segments;',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'listed-before-sync',
@@ -40,7 +41,7 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     file: 'log/inventory/log_listing.ts',
     find: 'BigInt(isWhole ? sizeBytes : syncedBytes)',
     replace: 'BigInt(sizeBytes)',
-    profile: 'torn',
+    profile: TORN,
   },
   {
     name: 'metadata-cut',
@@ -48,7 +49,7 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     file: 'raft/repair/metadata_copy.ts',
     find: 'return end.offset > 0n && compareOffsetAndEpoch(end, remains.end) >= 0;',
     replace: 'return end.offset > 0n;',
-    profile: 'damage',
+    profile: DAMAGE,
   },
   {
     name: 'snapshot-unchecked',
@@ -56,7 +57,7 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     file: 'raft/repair/inspect_metadata.ts',
     find: 'if (failure === undefined) return snapshot;',
     replace: 'if (failure !== null) return snapshot;',
-    profile: 'damage',
+    profile: DAMAGE,
   },
   {
     name: 'ahead-uncommitted',
@@ -64,6 +65,6 @@ export const DAMAGE_MUTANTS: readonly Mutant[] = [
     file: 'raft/read_ahead.ts',
     find: 'feed.deliverAhead(batches, asOffset(partition.highWatermark))',
     replace: 'feed.deliverAhead(batches, asOffset(partition.highWatermark + 1_000n))',
-    profile: 'sick',
+    profile: SICK_DISKS_AND_LINKS,
   },
 ];

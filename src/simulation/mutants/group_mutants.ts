@@ -104,7 +104,7 @@ const STREAMS_MUTANTS = [
 ];
 
 export const GROUP_MUTANTS: readonly Mutant[] = [
-  ...CONSUMER_MUTANTS.map(mutant => ({ ...mutant, profile: 'groups' })),
-  ...SHARE_MUTANTS.map(mutant => ({ ...mutant, profile: 'shares' })),
-  ...STREAMS_MUTANTS.map(mutant => ({ ...mutant, profile: 'streams' })),
+  ...CONSUMER_MUTANTS.map((mutant): Mutant => ({ ...mutant, profile: { scenarios: ['groups'] } })),
+  ...SHARE_MUTANTS.map((mutant): Mutant => ({ ...mutant, profile: { scenarios: ['shares'] } })),
+  ...STREAMS_MUTANTS.map((mutant): Mutant => ({ ...mutant, profile: { scenarios: ['streams'] } })),
 ];

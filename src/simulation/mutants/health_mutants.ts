@@ -1,3 +1,4 @@
+import { PROFILES } from '../run/profiles.ts';
 import type { Mutant } from './mutant.ts';
 
 /** Bugs in what nodes report about their cluster. */
@@ -8,7 +9,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     file: 'monitor/image_state.ts',
     find: 'isFenced: broker.fenced,',
     replace: 'isFenced: false,',
-    profile: 'calm',
+    profile: { faults: [{}] },
   },
   {
     name: 'alert-never-fires',
@@ -16,7 +17,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     file: 'monitor/alerts/alert_engine.ts',
     find: 'const sinceMs = isNew ? nowMs : before.sinceMs;',
     replace: 'const sinceMs = nowMs;',
-    profile: 'calm',
+    profile: { faults: [{}] },
   },
   {
     name: 'alert-never-resolves',
@@ -24,7 +25,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     file: 'monitor/alerts/alert_engine.ts',
     find: 'if (evaluation !== undefined && evaluation.findings === undefined) return;',
     replace: 'if (evaluation !== undefined) return;',
-    profile: 'calm',
+    profile: { faults: [{}] },
   },
   {
     name: 'dead-leader-believed',
@@ -32,7 +33,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     file: 'monitor/evidence/cluster_evidence.ts',
     find: 'return (this.metadataAgeMs ?? Infinity) > CONTACT_STALE_MS;',
     replace: 'return false;',
-    profile: 'outages',
+    profile: PROFILES.outages,
   },
   {
     name: 'stalled-writes-unseen',
@@ -40,7 +41,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     file: 'monitor/evidence/path_probe.ts',
     find: 'this.#waiting = waiting;',
     replace: '',
-    profile: 'outages',
+    profile: PROFILES.outages,
   },
   {
     name: 'reports-ignored',
@@ -48,7 +49,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     file: 'monitor/evidence/cluster_evidence.ts',
     find: 'conditions: isStale ?',
     replace: 'conditions: isStale || id !== nodeId ?',
-    profile: 'outages',
+    profile: PROFILES.outages,
   },
   {
     name: 'idle-counts-as-stalled',
@@ -56,7 +57,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     file: 'monitor/evidence/path_probe.ts',
     find: 'log.highWatermark < log.endOffset',
     replace: 'log.highWatermark <= log.endOffset',
-    profile: 'outages',
+    profile: PROFILES.outages,
   },
   {
     name: 'churn-never-forgotten',
@@ -64,6 +65,6 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     file: 'monitor/alerts/alert_views.ts',
     find: 'within(CHURN_WINDOW_MS)',
     replace: 'within(Infinity)',
-    profile: 'outages',
+    profile: PROFILES.outages,
   },
 ];

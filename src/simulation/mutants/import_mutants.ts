@@ -51,4 +51,4 @@ export const IMPORT_MUTANTS: readonly Mutant[] = [
     find: 'new Map(topics.filter(isToCopy)',
     replace: "new Map(topics.filter(each => each.state === 'new')",
   },
-].map(mutant => ({ ...mutant, profile: 'restore' }));
+].map((mutant): Mutant => ({ ...mutant, profile: { scenarios: ['restore'] } }));

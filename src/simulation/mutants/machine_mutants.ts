@@ -1,3 +1,5 @@
+import { PROFILES } from '../run/profiles.ts';
+import { CLOCKS } from './hunting_grounds.ts';
 import type { Mutant } from './mutant.ts';
 
 /** Code that goes by the machine's clock, although that is in doubt. */
@@ -7,7 +9,7 @@ const credulous = (name: string, what: string, file: string, before = ''): Mutan
   file,
   find: `${before}clock.trustedNowMs()`,
   replace: `${before}clock.machineNowMs!()`,
-  profile: 'clocks',
+  profile: CLOCKS,
 });
 
 /** Bugs with wrong clocks and full disks. */
@@ -35,7 +37,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     file: 'broker/clock/guarded_clock.ts',
     find: "#state: ClockState = 'unconfirmed';",
     replace: "#state: ClockState = 'trusted';",
-    profile: 'clocks',
+    profile: CLOCKS,
   },
   {
     name: 'clock-stamps-the-past',
@@ -43,7 +45,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     file: 'broker/clock/guarded_clock.ts',
     find: 'return isReliable ? expectedMs : Math.max(machineMs, expectedMs);',
     replace: 'return machineMs;',
-    profile: 'clocks',
+    profile: CLOCKS,
   },
   {
     name: 'records-use-reserve',
@@ -51,7 +53,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     file: 'replica/admission.ts',
     find: "origin === 'coordinator' ? undefined : 'new'",
     replace: 'undefined',
-    profile: 'space',
+    profile: PROFILES.space,
   },
   {
     name: 'full-disk-refuses-markers',
@@ -59,7 +61,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     file: 'replica/admission.ts',
     find: "origin === 'coordinator' ? undefined : 'new'",
     replace: "'new'",
-    profile: 'space',
+    profile: PROFILES.space,
   },
   {
     name: 'follower-uses-reserve',
@@ -67,7 +69,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     file: 'replica/disk_room.ts',
     find: "if (!isAwaited) return 'new';",
     replace: 'if (!isAwaited) return undefined;',
-    profile: 'space',
+    profile: PROFILES.space,
   },
   {
     name: 'full-follower-ignored',
@@ -75,7 +77,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     file: 'replica/disk_room.ts',
     find: 'full.length === 0 ||',
     replace: 'true ||',
-    profile: 'space',
+    profile: PROFILES.space,
   },
   {
     name: 'full-follower-awaited',
@@ -83,7 +85,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     file: 'replica/partition_leadership.ts',
     find: 'fullReplicas(this.#state).includes(follower.id)',
     replace: 'fullReplicas(this.#state).length < 0',
-    profile: 'space',
+    profile: PROFILES.space,
   },
   {
     name: 'reserve-file-unused',
@@ -91,7 +93,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     file: 'log/space/reserve_file.ts',
     find: 'if (sizeBytes <= 2 * neededBytes) return false;',
     replace: 'if (sizeBytes >= 0) return false;',
-    profile: 'space',
+    profile: PROFILES.space,
   },
   {
     name: 'full-for-ever',
@@ -99,6 +101,6 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     file: 'log/space/directory_room.ts',
     find: 'const RESUMES = 1.25;',
     replace: 'const RESUMES = Infinity;',
-    profile: 'space',
+    profile: PROFILES.space,
   },
 ];

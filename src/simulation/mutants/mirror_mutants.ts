@@ -1,3 +1,5 @@
+import { PROFILES } from '../run/profiles.ts';
+import { QUICK_SWITCHES } from './hunting_grounds.ts';
 import type { Mutant } from './mutant.ts';
 
 /** Bugs of mirrors. */
@@ -8,7 +10,12 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'mirror/copy/partition_copy.ts',
     find: '!continues(expected, first)',
     replace: 'false',
-    profile: 'divergence',
+    profile: {
+      ...PROFILES.switches,
+      shapes: [[1, 0, 0]],
+      faults: [{ 'power cut': 3, 'one-way partition': 1 }],
+      faultEveryMs: [5_000],
+    },
   },
   {
     name: 'mirror-promotes-behind',
@@ -16,7 +23,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'mirror/switch/promote.ts',
     find: 'report.highWatermark !== end',
     replace: 'false',
-    profile: 'switches',
+    profile: QUICK_SWITCHES,
   },
   {
     name: 'mirror-skips-last-offsets',
@@ -24,7 +31,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'mirror/switch/promote.ts',
     find: '{ groups, topics: selection.topics,',
     replace: '{ groups: [], topics: selection.topics,',
-    profile: 'switches',
+    profile: QUICK_SWITCHES,
   },
   {
     name: 'mirror-offset-beyond-end',
@@ -32,7 +39,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'mirror/sync/sync_offsets.ts',
     find: 'offset < end ? offset : end',
     replace: 'offset',
-    profile: 'switches',
+    profile: QUICK_SWITCHES,
   },
   {
     name: 'mirror-epoch-goes-back',
@@ -40,7 +47,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'controller/mirror/mirrored_topics.ts',
     find: 'beginSeal(context, owned(call))',
     replace: 'beginSeal(context, { ...owned(call), sourceEpoch: 0 })',
-    profile: 'switches',
+    profile: QUICK_SWITCHES,
   },
   {
     name: 'mirror-reverse-keeps-tail',
@@ -48,7 +55,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'mirror/switch/reverse.ts',
     find: "hasLaterRecords ? 'discard' : 'keep'",
     replace: "'keep'",
-    profile: 'switches',
+    profile: QUICK_SWITCHES,
   },
   {
     name: 'mirror-reverse-erases',
@@ -56,6 +63,6 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     file: 'controller/mirror/mirrored_topics.ts',
     find: 'trash.keepTopic(topic) ??',
     replace: 'trash.purgeTopic(topic) ??',
-    profile: 'switches',
+    profile: QUICK_SWITCHES,
   },
 ];

@@ -1,3 +1,5 @@
+import type { Profile } from '../run/plan.ts';
+
 /** A deliberate bug: a text in a source file, and what replaces it. */
 export interface Mutant {
   readonly name: string;
@@ -8,6 +10,6 @@ export interface Mutant {
   /** Must be in the file exactly once. */
   readonly find: string;
   readonly replace: string;
-  /** The profile that finds the bug; `mixed` when undefined. */
-  readonly profile?: string;
+  /** Narrows the worlds to those in which the bug shows. */
+  readonly profile?: Profile;
 }

@@ -1,8 +1,11 @@
+import { PROFILES } from '../run/profiles.ts';
 import { BACKUP_MUTANTS } from './backup_mutants.ts';
 import { COMPACTION_MUTANTS } from './compaction_mutants.ts';
 import { DAMAGE_MUTANTS } from './damage_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
+import { HEALING_MUTANTS } from './healing_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
+import { CRASHES, TORN, TRIMS } from './hunting_grounds.ts';
 import { IMPORT_MUTANTS } from './import_mutants.ts';
 import { MACHINE_MUTANTS } from './machine_mutants.ts';
 import { MIRROR_MUTANTS } from './mirror_mutants.ts';
@@ -53,7 +56,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'replica/partition.ts',
     find: 'log.beginsInside(fetched.records)',
     replace: 'false',
-    profile: 'trims',
+    profile: TRIMS,
   },
   {
     name: 'shrink-at-once',
@@ -75,7 +78,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'controller/topics/replica_placement.ts',
     find: 'one.machine.uses - other.machine.uses ||',
     replace: '',
-    profile: 'machines',
+    profile: { shapes: [[3, 0, 3]], faults: [{}], chaosMs: 10_000 },
   },
   {
     name: 'fenced-joins',
@@ -83,7 +86,11 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'controller/partitions/alter_partition.ts',
     find: 'if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false;',
     replace: 'if (broker === undefined) return false;',
-    profile: 'rejoins',
+    profile: {
+      faults: [{ 'stalled connections': 5, kill: 4, 'power cut': 2, restart: 2 }],
+      faultEveryMs: [1_500],
+      chaosMs: 120_000,
+    },
   },
   {
     name: 'min-isr-ignored',
@@ -112,7 +119,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'replica/partition.ts',
     find: 'if (currentEpoch < 0 || this.#state === undefined || currentEpoch === this.leaderEpoch) return undefined;',
     replace: 'if (currentEpoch < 1e9 || this.#state === undefined) return undefined;',
-    profile: 'moves',
+    profile: { scenarios: ['moves'], faults: [{ restart: 6, kill: 1, pause: 1 }], faultEveryMs: [1_500] },
   },
   {
     name: 'uncommitted-reads',
@@ -164,7 +171,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (problem !== undefined && !isSynced) return this.#truncate(index, endPosition, problem);',
     replace:
       'if (problem !== undefined && !isSynced && next === undefined) return this.#truncate(index, endPosition, problem);',
-    profile: 'torn',
+    profile: TORN,
   },
   {
     name: 'crash-taken-for-clean',
@@ -194,7 +201,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'log/durability.ts',
     find: 'this.#owner.fail(error);',
     replace: 'void error; this.#start();',
-    profile: 'disks',
+    profile: { faults: [{ 'disk errors': 2, 'failed syncs': 2, 'power cut': 1 }] },
   },
   {
     name: 'stale-tail',
@@ -217,7 +224,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/quorum_state.ts',
     find: 'if (this.#votedKey !== undefined) return matchesReplica(this.#votedKey, candidate);',
     replace: 'if (this.#votedKey !== undefined) return true;',
-    profile: 'elections',
+    profile: PROFILES.elections,
   },
   {
     name: 'vote-for-shorter',
@@ -270,7 +277,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'controller/nodes/process_replacement.ts',
     find: 'return request.previousBrokerEpoch === existing.epoch;',
     replace: 'return true;',
-    profile: 'crashes',
+    profile: CRASHES,
   },
   {
     name: 'old-disk-believed',
@@ -278,7 +285,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'controller/nodes/process_replacement.ts',
     find: 'offset < known) outdated.add(directory);',
     replace: 'offset < 0n) outdated.add(directory);',
-    profile: 'restored',
+    profile: { shapes: [[0, 1, 3]], faults: [{ 'old disk': 5, kill: 3, 'power cut': 2, restart: 2 }] },
   },
   {
     name: 'fenced-leads',
@@ -293,7 +300,20 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'controller/partitions/partition_change.ts',
     find: 'if (targetIsr.length >= input.minIsr) elr = [];',
     replace: '',
-    profile: 'separate',
+    profile: {
+      shapes: [[0, 3, 3]],
+      faults: [
+        {
+          'controllers cut off': 3,
+          blackout: 2,
+          kill: 3,
+          'power cut': 2,
+          pause: 2,
+          restart: 2,
+          partition: 2,
+        },
+      ],
+    },
   },
   {
     name: 'old-metadata-acted-on',
@@ -301,7 +321,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'metadata/metadata_publisher.ts',
     find: 'if (!isHighWatermarkReported || highWatermark === undefined) return;',
     replace: 'if (highWatermark === undefined) return;',
-    profile: 'moves',
+    profile: { scenarios: ['moves'], faults: [{ restart: 6, kill: 1, pause: 1 }], faultEveryMs: [1_500] },
   },
   {
     name: 'leads-unregistered',
@@ -336,6 +356,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...BACKUP_MUTANTS,
   ...SICKNESS_MUTANTS,
   ...HEALTH_MUTANTS,
+  ...HEALING_MUTANTS,
   ...MACHINE_MUTANTS,
   ...RECOVERY_MUTANTS,
   ...OVERLOAD_MUTANTS,

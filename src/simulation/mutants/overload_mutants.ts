@@ -8,7 +8,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     file: 'log/producers/producer_budget.ts',
     find: 'return Math.ceil(this.#options.idleMs() / 1000);',
     replace: 'return 1;',
-    profile: 'producers',
+    profile: { scenarios: ['producers'] },
   },
   {
     name: 'producers-unlimited',
@@ -16,7 +16,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     file: 'log/producers/producer_budget.ts',
     find: 'this.#count < limit && count < MAX_PARTITION_PRODUCERS',
     replace: 'count < MAX_PARTITION_PRODUCERS',
-    profile: 'producers',
+    profile: { scenarios: ['producers'] },
   },
   {
     name: 'overtake-refused-batch',
@@ -24,7 +24,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     file: 'replica/admission.ts',
     find: 'damage, refusedBatch, producerBudget',
     replace: 'damage, producerBudget',
-    profile: 'producers',
+    profile: { scenarios: ['producers'] },
   },
   {
     name: 'overtake-at-new-leader',
@@ -39,6 +39,6 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     file: 'log/producers/producer_budget.ts',
     find: 'account.evict(this.nowSeconds() - idleSeconds, most);',
     replace: '',
-    profile: 'producers',
+    profile: { scenarios: ['producers'] },
   },
 ];

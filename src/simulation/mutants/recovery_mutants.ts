@@ -1,3 +1,4 @@
+import { PROFILES } from '../run/profiles.ts';
 import type { Mutant } from './mutant.ts';
 
 /** Bugs in the recovery from a lost quorum. */
@@ -8,7 +9,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     file: 'recovery/recover_cluster.ts',
     find: 'if (running !== undefined) return running;',
     replace: '',
-    profile: 'recovery',
+    profile: PROFILES.recovery,
   },
   {
     name: 'recovery-without-journal',
@@ -16,7 +17,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     file: 'recovery/recover_cluster.ts',
     find: 'for (const { node } of due) await node.begin(input);',
     replace: '',
-    profile: 'ruins',
+    profile: PROFILES.ruins,
   },
   {
     name: 'recovery-keeps-min-isr',
@@ -24,7 +25,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     file: 'recovery/plan_topics.ts',
     find: 'this.#lowerMinIsr(topic);',
     replace: '',
-    profile: 'recovery',
+    profile: PROFILES.recovery,
   },
   {
     name: 'recovery-leaves-min-isr-low',
@@ -32,7 +33,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     file: 'controller/healing/after_recovery.ts',
     find: 'if (isLowered && hasEnough) {',
     replace: 'if (false) {',
-    profile: 'recovery',
+    profile: PROFILES.recovery,
   },
   {
     name: 'recovery-reuses-epochs',
@@ -40,7 +41,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     file: 'recovery/plan_partition.ts',
     find: 'lastEpoch + EPOCH_MARGIN',
     replace: 'lastEpoch',
-    profile: 'ruins',
+    profile: PROFILES.ruins,
   },
   {
     name: 'recovery-reuses-producer-ids',
@@ -48,7 +49,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     file: 'recovery/plan_recovery.ts',
     find: '...usedIds]) + COUNTER_MARGIN',
     replace: '...usedIds])',
-    profile: 'ruins',
+    profile: PROFILES.ruins,
   },
   {
     name: 'recovery-hides-loss',
@@ -56,7 +57,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     file: 'recovery/plan_topics.ts',
     find: 'if (risk !== undefined) this.atRisk',
     replace: 'if (false) this.atRisk',
-    profile: 'ruins',
+    profile: PROFILES.ruins,
   },
   {
     name: 'recovery-old-nodes-run-on',
@@ -64,7 +65,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     file: 'broker/controllers/cluster_search.ts',
     find: 'superseded(answer, address);',
     replace: '',
-    profile: 'recovery',
+    profile: PROFILES.recovery,
   },
   {
     name: 'offsets-on-one-disk',
@@ -72,6 +73,6 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     file: 'controller/topics/offsets_min_isr.ts',
     find: 'lasting >= MAX_DEFAULT_REPLICAS &&',
     replace: 'false &&',
-    profile: 'stranded',
+    profile: PROFILES.stranded,
   },
 ];

@@ -1,3 +1,4 @@
+import { TRIMS } from './hunting_grounds.ts';
 import type { Mutant } from './mutant.ts';
 
 const PLAN = 'log/retention/retention_plan.ts';
@@ -9,7 +10,7 @@ export const RETENTION_MUTANTS: readonly Mutant[] = [
     file: 'handlers/records/21_delete_records.ts',
     find: 'offset === HIGH_WATERMARK ? log.highWatermark : asOffset(offset)',
     replace: 'log.highWatermark',
-    profile: 'trims',
+    profile: TRIMS,
   },
   {
     name: 'trim-answered-early',
@@ -17,7 +18,7 @@ export const RETENTION_MUTANTS: readonly Mutant[] = [
     file: 'replica/partition_leadership.ts',
     find: 'lowest = minOffset(lowest, follower.logStartOffset);',
     replace: 'lowest = minOffset(lowest, logStartOffset);',
-    profile: 'trims',
+    profile: TRIMS,
   },
   {
     name: 'time-one-more',
@@ -25,7 +26,7 @@ export const RETENTION_MUTANTS: readonly Mutant[] = [
     file: PLAN,
     find: '!isExpired(segment, limits, nowMs)',
     replace: '!isExpired(segments[segments.indexOf(segment) - 1] ?? segment, limits, nowMs)',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'time-too-early',
@@ -33,7 +34,7 @@ export const RETENTION_MUTANTS: readonly Mutant[] = [
     file: PLAN,
     find: 'nowMs - latestMs > retentionMs',
     replace: 'nowMs + 1_000 - latestMs > retentionMs',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'size-one-more',
@@ -41,7 +42,7 @@ export const RETENTION_MUTANTS: readonly Mutant[] = [
     file: PLAN,
     find: 'leftBytes >= limits.retentionBytes',
     replace: 'leftBytes + segment.sizeBytes > limits.retentionBytes',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'size-too-early',
@@ -49,7 +50,7 @@ export const RETENTION_MUTANTS: readonly Mutant[] = [
     file: PLAN,
     find: 'leftBytes >= limits.retentionBytes',
     replace: 'leftBytes >= 0.75 * limits.retentionBytes',
-    profile: 'tables',
+    profile: { scenarios: ['tables'] },
   },
   {
     name: 'tier-size-one-more',
@@ -57,6 +58,6 @@ export const RETENTION_MUTANTS: readonly Mutant[] = [
     file: PLAN,
     find: 'leftBytes >= limits.retentionBytes',
     replace: 'leftBytes + segment.sizeBytes > limits.retentionBytes',
-    profile: 'tier',
+    profile: { scenarios: ['transactions', 'tier'] },
   },
 ];

@@ -1,3 +1,4 @@
+import { SICK_DISKS_AND_LINKS } from './hunting_grounds.ts';
 import type { Mutant } from './mutant.ts';
 
 /** Bugs in the handling of slow disks and links. */
@@ -8,7 +9,7 @@ export const SICKNESS_MUTANTS: readonly Mutant[] = [
     file: 'model/waits.ts',
     find: "if (oldestMs >= STALL_MS) return 'stalled';",
     replace: '',
-    profile: 'sick',
+    profile: SICK_DISKS_AND_LINKS,
   },
   {
     name: 'short-stall-demotes',
@@ -16,7 +17,7 @@ export const SICKNESS_MUTANTS: readonly Mutant[] = [
     file: 'model/waits.ts',
     find: 'STALL_MS = 3_000;',
     replace: 'STALL_MS = 2_000;',
-    profile: 'sick',
+    profile: SICK_DISKS_AND_LINKS,
   },
   {
     name: 'slow-like-all-demotes',
@@ -24,7 +25,7 @@ export const SICKNESS_MUTANTS: readonly Mutant[] = [
     file: 'controller/demotion/demotion_judge.ts',
     find: '!isOutlier(disk, peersMs)',
     replace: 'false',
-    profile: 'sick',
+    profile: SICK_DISKS_AND_LINKS,
   },
   {
     name: 'demoted-follower-awaited',
@@ -32,7 +33,7 @@ export const SICKNESS_MUTANTS: readonly Mutant[] = [
     file: 'replica/partition_leadership.ts',
     find: 'if (cluster.isKeptOut(follower.id, this.#state, minIsr)) return false;',
     replace: '',
-    profile: 'sick',
+    profile: SICK_DISKS_AND_LINKS,
   },
   {
     name: 'stalled-node-uninformed',
@@ -40,6 +41,6 @@ export const SICKNESS_MUTANTS: readonly Mutant[] = [
     file: 'metadata/metadata_publisher.ts',
     find: 'readsAhead = true;',
     replace: 'readsAhead = false;',
-    profile: 'sick',
+    profile: SICK_DISKS_AND_LINKS,
   },
 ];

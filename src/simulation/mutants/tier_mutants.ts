@@ -1,3 +1,4 @@
+import { PROFILES } from '../run/profiles.ts';
 import type { Mutant } from './mutant.ts';
 
 /** Bugs of tiered storage. */
@@ -30,7 +31,7 @@ export const TIER_MUTANTS: readonly Mutant[] = [
     file: 'tier/catalog/extents.ts',
     find: 'minOffset(epochEnd, ends.get(segment.epochs[at]!.leaderEpoch) ?? epochEnd)',
     replace: 'segment.endOffset',
-    profile: 'forks',
+    profile: PROFILES.forks,
   },
   {
     name: 'tier-trusts-store',
@@ -67,4 +68,4 @@ export const TIER_MUTANTS: readonly Mutant[] = [
     find: 'if (state >= SegmentState.deleting) return true;',
     replace: 'if (state >= SegmentState.deleting) return false;',
   },
-].map(mutant => ({ profile: 'tier', ...mutant }));
+].map((mutant): Mutant => ({ profile: { scenarios: ['transactions', 'tier'] }, ...mutant }));

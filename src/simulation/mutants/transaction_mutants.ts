@@ -1,3 +1,4 @@
+import { PROFILES } from '../run/profiles.ts';
 import type { Mutant } from './mutant.ts';
 
 /** Deliberate bugs of transactions. The profile `transactions` finds those that name no other. */
@@ -64,7 +65,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     file: 'log/producers/producer_state.ts',
     find: "const refused = this.#guards.check(batch, guard === 'open' ? undefined : guard);",
     replace: 'const refused = undefined as Failure | undefined;',
-    profile: 'overtaking',
+    profile: PROFILES.overtaking,
   },
   {
     name: 'offsets-before-marker',
@@ -101,4 +102,4 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     find: 'const problem = group.checkMember(',
     replace: 'if (isTransactional) return undefined;\n  const problem = group.checkMember(',
   },
-].map(mutant => ({ profile: 'transactions', ...mutant }));
+].map((mutant): Mutant => ({ profile: { scenarios: ['transactions'] }, ...mutant }));

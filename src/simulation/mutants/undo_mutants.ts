@@ -65,4 +65,4 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
     find: "this.#areSegmentsNeeded(folder) ? undefined : 'erase'",
     replace: "'erase'",
   },
-].map(mutant => ({ ...mutant, profile: 'undo' }));
+].map((mutant): Mutant => ({ ...mutant, profile: { scenarios: ['undo'] } }));

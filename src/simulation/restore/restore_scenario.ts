@@ -37,29 +37,14 @@ const NEW = 'new';
  * Restores at random moments, under new names, into the cluster that has the faults. The command is interrupted and
  * repeated, its store fails, and a client writes too early. Each restore must yield exactly its restore point.
  */
-const RESTORE_SCENARIO: Scenario = {
+export const RESTORE: Scenario = {
   properties: [`backup.url=${BACKUP_URL}`, `backup.topics=${TOPICS}`, 'backup.interval.ms=1000'],
   run(context) {
     const operator = new RestoreOperator(context);
     const working = Promise.all([operator.books.run(), operator.run()]);
-    return { ended: Promise.resolve(), check: () => working.then(() => operator.check()) };
+    return { check: () => working.then(() => operator.check()) };
   },
 };
-
-export const RESTORE_PROFILE = {
-  shapes: [
-    [3, 0, 0],
-    [3, 0, 0],
-    [1, 0, 0],
-    [0, 1, 3],
-  ],
-  chaosMs: 30_000,
-  faultEveryMs: [1_500, 4_000],
-  writeEveryMs: 4_000,
-  adminEveryMs: 10_000,
-  weights: [{ kill: 4, 'power cut': 4, pause: 2, restart: 1, partition: 2, 'one-way partition': 1 }],
-  scenario: RESTORE_SCENARIO,
-} as const;
 
 interface Restore {
   readonly point: RestorePoint;

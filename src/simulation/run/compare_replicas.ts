@@ -1,7 +1,7 @@
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { batchesOf, type StoredBatch } from '../stored_batches.ts';
-import type { World } from '../world/world.ts';
+import { SECOND_DIRECTORY, type World } from '../world/world.ts';
 
 /**
  * Compares the in-sync replicas of each partition, as they are in the files.
@@ -11,15 +11,21 @@ export function compareReplicas(world: World): string | undefined {
   const { image } = world.controllers[0]!.services!.metadata;
   let difference: string | undefined;
   image.topics.forEachPartition(({ isr }, index, topic) => {
-    // Replicas compact at different times. invariants/table_invariants.ts compares what they yield.
     const policy = image.configs
       .of({ type: ConfigResourceType.TOPIC, name: topic.name })
       .get('cleanup.policy');
-    if (policy?.includes('compact') === true && !isInternalTopic(topic.name)) return;
+    if (
+      policy?.includes('compact') === true &&
+      !isInternalTopic(topic.name) &&
+      world.marks.exempts('compacted topic')
+    )
+      return;
     const name = `${topic.name}-${index}`;
     let first: { readonly id: number; readonly batches: readonly StoredBatch[] } | undefined;
     for (const id of isr) {
-      const batches = batchesOf(world.node(id).disk, `/data/${name}`);
+      const { disk } = world.node(id);
+      const second = `${SECOND_DIRECTORY}/${name}`;
+      const batches = batchesOf(disk, disk.namespace.find(second) === undefined ? `/data/${name}` : second);
       if (first === undefined) first = { id, batches };
       else difference ??= compare(name, first, { id, batches });
     }

@@ -12,10 +12,11 @@ export interface NodeReport {
   readonly isReady: boolean;
   readonly health: Health;
   readonly firing: readonly Alert[];
+  readonly pending: readonly Alert[];
 }
 
 /** @returns what is wrong with a report */
-type ReportCheck = (report: NodeReport, node: WorldNode) => string | undefined;
+type ReportCheck = (report: NodeReport, node: WorldNode, world: World) => string | undefined;
 
 const READ_EVERY_MS = 1_000;
 const REPORTED_WITHIN_MS = 60_000;
@@ -30,10 +31,10 @@ export const ABOUT_CLIENTS = /^(ConsumerGroup|Group|ShareRecords)/;
 const ABOUT_THE_PAST: ReadonlySet<string> = new Set(['ControllerElectionsTooMany', 'UncleanLeaderElection']);
 
 /** @throws unless every running node says red now, and knows it if none of them is the active controller */
-export async function demandRed({ nodes }: World): Promise<void> {
-  const running = nodes.filter(({ isServing }) => isServing);
+export async function demandRed(world: World): Promise<void> {
+  const running = world.nodes.filter(({ isServing }) => isServing);
   const hasController = running.some(({ id, services }) => services!.quorum.leaderAndEpoch.leaderId === id);
-  const problem = await findProblem(running, ({ health }) => {
+  const problem = await findProblem(world, running, ({ health }) => {
     if (health.status !== 'red') return `its health is ${health.status}`;
     return hasController || health.controllerId < 0
       ? undefined
@@ -46,21 +47,26 @@ export async function demandRed({ nodes }: World): Promise<void> {
 export async function demandCalm(world: World): Promise<void> {
   for (let ms = 0; ms < CALM_MS; ms += CALM_READ_EVERY_MS) {
     await world.runUntil(() => false, CALM_READ_EVERY_MS);
-    const problem = await findProblem(world.nodes, showsNoFault);
+    const problem = await findProblem(world, world.nodes, showsNoFault);
     if (problem !== undefined) throw new Error(`Truth: false alarm in a calm cluster: ${problem}`);
   }
 }
 
-/** Health and firing alerts name these brokers as dead, and no others. */
-export function showsDeadBrokers(dead: readonly WorldNode[]): ReportCheck {
+/**
+ * Health and alerts name these brokers as dead, and no others.
+ * @param mustFire false if the alerts wait for a minute before they fire
+ */
+export function showsDeadBrokers(dead: readonly WorldNode[], mustFire: boolean): ReportCheck {
   const listed = (ids: readonly unknown[]) => `[${ids.map(String).sort().join(', ')}]`;
   const expected = listed(dead.map(({ id }) => id));
-  return ({ firing, health }) => {
+  return ({ firing, health, pending }) => {
     const named = listed(health.reasons.find(({ what }) => what === 'BrokerDown')?.subjects ?? []);
     if (named !== expected) return `its health names the dead brokers ${named} instead of ${expected}`;
     if (health.status === 'green') return `its health is green although brokers ${expected} are dead`;
     const alerted = listed(
-      firing.filter(({ name }) => name === 'BrokerDown').map(({ labels }) => labels['broker']),
+      [...firing, ...(mustFire ? [] : pending)]
+        .filter(({ name }) => name === 'BrokerDown')
+        .map(({ labels }) => labels['broker']),
     );
     return alerted === expected ? undefined : `BrokerDown fires for ${alerted} instead of ${expected}`;
   };
@@ -70,16 +76,21 @@ export function showsDeadBrokers(dead: readonly WorldNode[]): ReportCheck {
  * The node is ready, no alert fires, and the cluster is green. It is yellow only while leaders are not
  * back at their preferred replicas, which takes minutes.
  */
-export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { services }) => {
+export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { services }, { marks }) => {
   if (!isReady) return 'it is not ready';
   const fault = health.reasons.find(
-    ({ status, what }) => status !== 'green' && what !== 'PreferredReplicaImbalance',
+    ({ status, what }) =>
+      status !== 'green' && !(what === 'PreferredReplicaImbalance' && marks.exempts('leaders elsewhere')),
   );
   if (fault !== undefined) return `its health says: ${fault.text}`;
   const partitions = [...services!.metadata.image.topics.all()].flatMap(topic => topic.partitions);
   const expected = partitions.every(({ leader, replicas }) => leader === replicas[0]) ? 'green' : 'yellow';
   if (health.status !== expected) return `its health is ${health.status} instead of ${expected}`;
-  const stale = firing.find(({ name }) => !ABOUT_CLIENTS.test(name) && !ABOUT_THE_PAST.has(name));
+  const isExempt = (name: string) =>
+    ABOUT_CLIENTS.test(name)
+      ? marks.exempts('alert about clients')
+      : ABOUT_THE_PAST.has(name) && marks.exempts('alert about the past');
+  const stale = firing.find(({ name }) => !isExempt(name));
   return stale && `${stale.name} still fires: ${stale.text}`;
 };
 
@@ -94,7 +105,7 @@ export async function demandReports(
 ): Promise<void> {
   const endMs = world.time.nowMs + REPORTED_WITHIN_MS;
   for (;;) {
-    const problem = await findProblem(nodes, check);
+    const problem = await findProblem(world, nodes, check);
     if (problem === undefined) return;
     if (world.time.nowMs >= endMs) {
       throw new Error(`Wrong report after ${REPORTED_WITHIN_MS / 1000} simulated seconds: ${problem}`);
@@ -103,9 +114,13 @@ export async function demandReports(
   }
 }
 
-async function findProblem(nodes: readonly WorldNode[], check: ReportCheck): Promise<string | undefined> {
+async function findProblem(
+  world: World,
+  nodes: readonly WorldNode[],
+  check: ReportCheck,
+): Promise<string | undefined> {
   for (const node of nodes) {
-    const problem = node.isServing ? check(await readReport(node), node) : 'it does not serve';
+    const problem = node.isServing ? check(await readReport(node), node, world) : 'it does not serve';
     if (problem !== undefined) return `${node.name}: ${problem}`;
   }
   return undefined;
@@ -119,9 +134,11 @@ export async function readReport({ name, process }: WorldNode): Promise<NodeRepo
       throw new Error(`${name} answers ${path} with ${response.status}: ${await response.text()}`);
     return (await response.json()) as Body;
   };
+  const { alerts } = await read<Alerts>('/api/v1/alerts');
   return {
     isReady: (await app.request('/health/ready')).ok,
     health: await read<Health>('/api/v1/health'),
-    firing: (await read<Alerts>('/api/v1/alerts')).alerts.filter(({ state }) => state === 'firing'),
+    firing: alerts.filter(({ state }) => state === 'firing'),
+    pending: alerts.filter(({ state }) => state === 'pending'),
   };
 }

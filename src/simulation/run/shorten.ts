@@ -15,7 +15,7 @@ export async function shorten(
   if (failure.isInChaos) return failure;
   let shortest = failure;
   let passesMs = 0;
-  let failsMs = options.chaosMs ?? options.profile.chaosMs;
+  let failsMs = failure.chaosMs;
   while (failsMs - passesMs > PRECISION_MS) {
     const chaosMs = Math.round((passesMs + failsMs) / 2);
     const found = await failureOf({ ...options, chaosMs });

@@ -1,8 +1,12 @@
+import { BRANCHES } from '../world/branches.ts';
 import type { SimulationFailure, SimulationReport } from './simulation.ts';
 
 /** The totals of many runs. */
 export class Tally {
   readonly #faults = new Map<string, number>();
+  /** The number of runs that reached each branch, and that used each exemption. */
+  readonly #branches = new Map<string, number>();
+  readonly #exemptions = new Map<string, number>();
   /** The first failure. */
   #found: object | undefined;
   readonly #failedSeeds: number[] = [];
@@ -19,6 +23,11 @@ export class Tally {
     return this.#failedSeeds.length;
   }
 
+  /** The counted branches that no run has reached. */
+  get unreached(): string[] {
+    return Object.keys(BRANCHES).filter(branch => !this.#branches.has(branch));
+  }
+
   get simulatedMs(): number {
     return this.#simulatedMs;
   }
@@ -30,7 +39,9 @@ export class Tally {
     this.#transactions += report.transactions;
     this.#passedMs += report.simulatedMs;
     this.#cpuMs += cpuMs;
-    for (const [kind, count] of report.faults) this.#faults.set(kind, (this.#faults.get(kind) ?? 0) + count);
+    for (const [kind, count] of report.faults) increase(this.#faults, kind, count);
+    for (const branch of report.branches.keys()) increase(this.#branches, branch, 1);
+    for (const exemption of report.exemptions.keys()) increase(this.#exemptions, exemption, 1);
   }
 
   failed({ seed, atMs, events, message }: SimulationFailure): void {
@@ -47,9 +58,9 @@ export class Tally {
 
   /** A run in one line. */
   describe(report: SimulationReport, cpuMs: number): string {
-    const { seed, shape, simulatedMs, events, acknowledged, read, hash, faults, transactions } = report;
+    const { seed, plan, simulatedMs, events, acknowledged, read, hash, faults, transactions } = report;
     return (
-      `seed ${seed}: ${shape}, ${Math.round(simulatedMs / 1000)} s (${speed(simulatedMs, cpuMs)}), ${events} events, ` +
+      `seed ${seed}: ${plan}, ${Math.round(simulatedMs / 1000)} s (${speed(simulatedMs, cpuMs)}), ${events} events, ` +
       `${acknowledged} acknowledged, ${read} read, ${committed(transactions)}faults: ${shown(faults)}; trace ${hash}`
     );
   }
@@ -62,7 +73,8 @@ export class Tally {
     return (
       `${this.#runs} runs, ${(this.#simulatedMs / 3_600_000).toFixed(2)} simulated hours, ${this.#events} events, ` +
       `${this.#acknowledged} records acknowledged, ${committed(this.#transactions)}${speed(this.#passedMs, this.#cpuMs)}; ` +
-      `faults: ${shown(this.#faults)}; ${outcome}`
+      `faults: ${shown(this.#faults)}\nRuns by branch: ${shown(this.#branches)}\n` +
+      `Not reached: ${this.unreached.join('; ') || 'none'}\nRuns by exemption: ${shown(this.#exemptions)}\n${outcome}`
     );
   }
 
@@ -75,10 +87,16 @@ export class Tally {
       transactions: this.#transactions,
       cpuSeconds: this.#cpuMs / 1_000,
       faults: Object.fromEntries(this.#faults),
+      branches: Object.fromEntries(this.#branches),
+      exemptions: Object.fromEntries(this.#exemptions),
       failedSeeds: this.#failedSeeds,
       ...(this.#found !== undefined && { found: this.#found }),
     };
   }
+}
+
+function increase(counts: Map<string, number>, name: string, by: number): void {
+  counts.set(name, (counts.get(name) ?? 0) + by);
 }
 
 const committed = (transactions: number) =>

@@ -27,8 +27,6 @@ const RESUMES_WITHIN_MS = 30_000;
  */
 export const FULL_DISKS: Scenario = {
   properties: [
-    // The default: a shorter time would hide that commits wait for a full follower.
-    'replica.lag.time.max.ms=30000',
     // Retention frees a follower's disk when its leader has applied it, and that leader may have plenty of room.
     'log.retention.check.interval.ms=10000',
     'log.initial.task.delay.ms=1000',

@@ -4,25 +4,64 @@ import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import type { Clock } from '../../model/ports.ts';
 import { wait } from '../../model/wait.ts';
+import type { FaultKind } from '../faults/fault_kinds.ts';
 import type { SeededRandom } from '../seeded_random.ts';
+import type { Load, Workload } from '../workload/workload.ts';
+import type { WorkloadTopic } from '../workload/workload_topic.ts';
 import type { World } from '../world/world.ts';
 
-/** A fault with the clients and the checks that belong to it. It runs beside the workload and the other faults. */
+/** The nodes of a cluster: combined ones, controllers alone, and brokers alone. */
+export type Shape = readonly [combined: number, controllers: number, brokers: number];
+
+export const countBrokers = ([combined, , brokers]: Shape) => combined + brokers;
+export const countControllers = ([combined, controllers]: Shape) => combined + controllers;
+
+/** A feature or a fault, with the settings, clients and checks that belong to it. It runs beside the workload and the others. */
 export interface Scenario {
-  /** Lines of server.properties. */
-  readonly properties: readonly string[];
-  run(context: ScenarioContext): {
-    /** Resolves after the other faults have stopped, when this one is repaired. */
-    readonly ended: Promise<void>;
-    /** Runs when the cluster is whole again. */
-    readonly check?: () => Promise<void>;
-  };
+  /** The lines of server.properties that it needs, also in a cluster with default settings. */
+  readonly properties?: readonly string[] | ((random: SeededRandom) => readonly string[]);
+  /** Whether it can run in such a cluster; true without this. */
+  readonly fits?: (shape: Shape) => boolean;
+  /** The faults that would make its checks wrong. */
+  readonly forbids?: readonly FaultKind[];
+  readonly load?: Partial<Load>;
+  /** Adds to the topics of the workload, or changes them. */
+  topics?(
+    topics: readonly WorkloadTopic[],
+    brokerCount: number,
+    random: SeededRandom,
+  ): readonly WorkloadTopic[];
+  /** Called when the faults begin. */
+  run?(context: ScenarioContext): ScenarioRun;
+}
+
+/** The further steps of a scenario, in their order. */
+export interface ScenarioRun {
+  /** Resolves after the other faults have stopped, when those of the scenario are repaired. */
+  readonly ended?: Promise<void>;
+  /** Whether the scenario can't do without any node before {@link recover}. */
+  readonly needsAllNodes?: boolean;
+  /** Runs when the other faults are repaired. */
+  recover?(): Promise<void>;
+  /** Runs when the cluster is whole again. */
+  endWriting?(): Promise<unknown>;
+  /** Runs when nothing is written any more. */
+  check?(): Promise<void>;
+  /** Runs before the workload reads everything back. */
+  endReading?(): Promise<void>;
+  readBack?(): Promise<void>;
+  /** The number of transactions that their producers know to be committed. */
+  committedCount?(): number;
 }
 
 export interface ScenarioContext {
   readonly world: World;
   readonly random: SeededRandom;
+  readonly workload: Workload;
+  readonly load: Load;
   readonly isOver: () => boolean;
+  /** Adds a cluster of one node, which has the invariants of the first and the faults of its links. */
+  addSite(name: string): World;
 }
 
 /** Creates a topic with up to three replicas, and tries again until it exists. */

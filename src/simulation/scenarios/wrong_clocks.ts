@@ -35,6 +35,8 @@ export const WRONG_CLOCKS: Scenario = {
     'delegation.token.expiry.check.interval.ms=500',
     'delegation.token.secret.key=simulated',
   ],
+  // Two wrong clocks may be a majority.
+  forbids: ['clock jump'],
   run(context) {
     const clocks = new WrongClocks(context);
     const created = clocks.create();

@@ -6,7 +6,8 @@ import { failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import type { Partition } from '../../replica/partition.ts';
-import { ensureTopic, type Scenario, type ScenarioContext } from '../scenarios/scenario.ts';
+import { CANARY_TOPIC } from '../invariants/canary.ts';
+import { countBrokers, ensureTopic, type Scenario, type ScenarioContext } from '../scenarios/scenario.ts';
 import type { StoreFaults } from '../store/simulated_store.ts';
 import { remoteSegmentsOf } from '../stored_batches.ts';
 import { ClientMachine } from '../workload/client_machine.ts';
@@ -25,6 +26,8 @@ const LOSSY = {
   'unclean.leader.election.enable': 'true',
   'write.caching': 'true',
 };
+/** The topics whose logs start above 0. The last is that of another scenario. */
+const SHRINKING = ['bounded', 'reborn', 'trimmed'];
 const VALUE = Buffer.alloc(900);
 /** At least the size of a batch with one {@link VALUE}. */
 const BATCH_BYTES = 1_000;
@@ -44,7 +47,7 @@ const CLEAN_WITHIN_MS = 55_000;
  * - `forked` loses tiered records in unclean elections, which forks.ts provokes;
  * - `reborn` is deleted and created again, and must leave no objects.
  */
-export const TIER: Scenario = {
+export const TIER = {
   properties: [
     'remote.log.storage.system.enable=true',
     'log.initial.task.delay.ms=500',
@@ -52,11 +55,12 @@ export const TIER: Scenario = {
     'remote.log.manager.task.interval.ms=1000',
     'rlmm.config.remote.log.metadata.topic.num.partitions=2',
   ],
+  fits: shape => countBrokers(shape) >= 3,
   run(context) {
     const run = new TierRun(context);
     return { ended: run.run(), check: () => run.check() };
   },
-};
+} satisfies Scenario;
 
 class TierRun {
   readonly #context: ScenarioContext;
@@ -79,9 +83,9 @@ class TierRun {
   }
 
   async run(): Promise<void> {
-    const { isOver, world } = this.#context;
-    for (const topic of new Set(this.#replicas.map(each => each.topic)))
-      if (!topic.startsWith('__')) void this.#tier(topic);
+    const { isOver, workload, world } = this.#context;
+    const uncompacted = workload.topics.filter(({ configs }) => configs['cleanup.policy'] === undefined);
+    for (const topic of [CANARY_TOPIC, ...uncompacted.map(({ name }) => name)]) void this.#tier(topic);
     void this.#write('bounded', {
       'retention.bytes': `${RETENTION_BYTES}`,
       'local.retention.bytes': '15000',
@@ -180,7 +184,7 @@ class TierRun {
       if (!config.remoteStorageEnable) continue;
       const readers = isCrowded ? CROWD : Number(random.chance(0.3));
       for (let reader = 0; reader < readers; reader++) void this.#audit.checkRead(log, random);
-      if (topic !== 'bounded' && topic !== 'reborn') this.#audit.checkWhole(log);
+      if (!SHRINKING.includes(topic)) this.#audit.checkWhole(log);
       if (topic !== 'bounded' || !isLeader || log.logStartOffset === 0n) continue;
       // An earlier leader may have counted a few records that were never committed.
       const kept = Number(log.endOffset - log.logStartOffset) + 3;

@@ -24,8 +24,7 @@ interface AdministratorOptions {
   readonly world: World;
   readonly topics: readonly WorkloadTopic[];
   /** The average time between two operations. */
-  readonly pauseMs: number;
-  readonly done: (operation: string, isOk: boolean) => void;
+  readonly pauseMs: () => number;
 }
 
 const TIMEOUT_MS = 10_000;
@@ -68,22 +67,21 @@ export class Administrator {
   }
 
   async #work(): Promise<void> {
-    const { machine, random, pauseMs, done } = this.#options;
-    const operations: (readonly [name: string, run: () => Promise<boolean>])[] = [
-      ['create', () => this.#createExtra()],
-      ['delete', () => this.#deleteExtra()],
-      ['add partitions', () => this.#addPartitions()],
-      ['reassign', () => this.#reassign()],
-      ['alter configs', () => this.#alterConfigs()],
-      ['elect', () => this.#elect()],
+    const { machine, random, pauseMs } = this.#options;
+    const operations = [
+      () => this.#createExtra(),
+      () => this.#deleteExtra(),
+      () => this.#addPartitions(),
+      () => this.#reassign(),
+      () => this.#alterConfigs(),
+      () => this.#elect(),
     ];
     const trimmed = this.#options.topics.find(({ isTrimmed }) => isTrimmed);
-    if (trimmed !== undefined) operations.push(['delete records', () => this.#deleteRecords(trimmed)]);
+    if (trimmed !== undefined) operations.push(() => this.#deleteRecords(trimmed));
     while (!this.#isEnding) {
-      await wait(machine.clock, 2 * pauseMs * random.fraction());
+      await wait(machine.clock, 2 * pauseMs() * random.fraction());
       if (this.#isEnding) return;
-      const [name, run] = operations[random.below(operations.length)]!;
-      done(name, await run());
+      await random.pick(operations)();
     }
   }
 

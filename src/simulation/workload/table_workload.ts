@@ -16,8 +16,10 @@ const POLICIES = {
   // Without the policy `delete`, retention must have no effect.
   table: { 'cleanup.policy': 'compact', 'retention.ms': '5000' },
   window: { 'cleanup.policy': 'compact,delete', 'retention.ms': '5000' },
-  bounded: { 'cleanup.policy': 'delete', 'retention.bytes': '1500' },
+  capped: { 'cleanup.policy': 'delete', 'retention.bytes': '1500' },
 };
+
+export const TABLE_TOPICS = Object.keys(POLICIES);
 
 /** Topics whose records, tombstones and markers are removed in less time than a broker is away. */
 export function tableTopics(random: SeededRandom): readonly WorkloadTopic[] {

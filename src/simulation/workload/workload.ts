@@ -4,30 +4,34 @@ import { fetchOffsets } from '../../client/group/group_offsets.ts';
 import { failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
-import type { Profile } from '../run/profiles.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import type { World } from '../world/world.ts';
 import { Administrator } from './administrator.ts';
 import { ClientMachine } from './client_machine.ts';
 import { EagerProducers } from './eager_producers.ts';
-import { EpochProber } from './epoch_prober.ts';
 import { GroupReader } from './group_reader.ts';
-import { GroupWorkload } from './groups/group_workload.ts';
-import { ShareWorkload } from './groups/share_workload.ts';
-import { StreamsWorkload } from './groups/streams_workload.ts';
 import { HistoryRecorder } from './history_recorder.ts';
-import { PASSING_TOPIC, PassingProducers } from './passing_producers.ts';
 import { Reader } from './reader.ts';
-import { TableWorkload, tableTopics } from './table_workload.ts';
-import { TransactionalWorkload, transactionalTopics } from './transactions/transactional_workload.ts';
-import { UndoOperator } from './undo/undo_operator.ts';
-import { trimmedTopic, type WorkloadTopic, withLargeSegments, workloadTopics } from './workload_topic.ts';
+import type { WorkloadTopic } from './workload_topic.ts';
 import { Writer } from './writer.ts';
+
+/** How hard the clients work. */
+export interface Load {
+  /** The average time between two records of one lane of a writer. */
+  readonly writeEveryMs: number;
+  readonly adminEveryMs: number;
+  /** The most padding that records have after their value. */
+  readonly paddingBytes: number;
+}
+
+export const LIGHT_LOAD: Load = { writeEveryMs: 2_000, adminEveryMs: 5_000, paddingBytes: 600 };
 
 interface WorkloadOptions {
   readonly world: World;
   readonly random: SeededRandom;
-  readonly profile: Profile;
+  /** The first is read by a group. */
+  readonly topics: readonly WorkloadTopic[];
+  readonly load: Load;
   /** A producer was told that every in-sync replica has the record. */
   readonly acknowledged: (topicId: string, partition: number, offset: bigint) => void;
   readonly onHistory?: (topic: string, event: HistoryEvent) => void;
@@ -43,8 +47,6 @@ interface TopicHistory {
 const HOSTS = ['client-1', 'client-2'];
 /** For a topic that is read. Others have one writer. */
 const WRITERS_PER_TOPIC = 2;
-const PADDING_BYTES = 600;
-const LARGE_PADDING_BYTES = 16_000;
 const GROUP = 'group';
 const GROUP_MEMBERS = 2;
 /** How often to check whether everything was read. */
@@ -55,104 +57,35 @@ export class Workload {
   readonly topics: readonly WorkloadTopic[];
   readonly hosts = HOSTS;
   readonly #options: WorkloadOptions;
-  readonly #machines: readonly ClientMachine[];
+  readonly machines: readonly ClientMachine[];
   readonly #administrator: Administrator;
   readonly #recorders = new Map<WorkloadTopic, HistoryRecorder>();
   readonly #writers: Writer[] = [];
   readonly #readers: Reader[] = [];
   readonly #groupReaders: GroupReader[] = [];
-  readonly #transactions: TransactionalWorkload | undefined;
-  readonly #tables: TableWorkload | undefined;
-  readonly #groups: GroupWorkload | undefined;
-  readonly #shares: ShareWorkload | undefined;
-  readonly #streams: StreamsWorkload | undefined;
   /** By key: the offsets that members of the group received. */
   readonly #seenByGroup = new Map<string, Set<number>>();
-  #prober: EpochProber | undefined;
-  #passing: PassingProducers | undefined;
   #eager: EagerProducers | undefined;
-  #operators: readonly UndoOperator[] = [];
   #values = 0;
-  /** How often each operation of the administrator succeeded. */
-  readonly administration = new Map<string, number>();
+  #load: Load;
 
   constructor(options: WorkloadOptions) {
     this.#options = options;
-    const { world, random, profile, onHistory } = options;
-    this.#machines = HOSTS.map(name => new ClientMachine(world, name));
-    const brokerCount = world.brokers.length;
-    const isStrictOnly = profile.losesDiskAnytime === true || profile.hasTables === true;
-    const tables = profile.hasTables === true ? tableTopics(random) : [];
-    const topics = workloadTopics(brokerCount, random)
-      .filter(({ name }) => !isStrictOnly || name === 'strict')
-      .map(topic => (profile.hasLargeRecords === true ? withLargeSegments(topic) : topic));
-    const inTransactions = profile.hasTransactions === true ? transactionalTopics(brokerCount, random) : [];
-    this.topics = [
-      ...topics,
-      ...(profile.deletesRecords === true ? [trimmedTopic(brokerCount)] : []),
-      ...(profile.hasPassingProducers === true ? [PASSING_TOPIC] : []),
-      ...inTransactions,
-      ...tables,
-    ];
-    if (profile.hasTables === true) {
-      const endOffset = this.#endOffset.bind(this);
-      this.#tables = new TableWorkload(
-        { world, random: random.fork(), machines: this.#machines, endOffset },
-        tables,
-      );
-    }
-    if (profile.hasTransactions === true) {
-      this.#transactions = new TransactionalWorkload(
-        {
-          world,
-          random: random.fork(),
-          machines: this.#machines,
-          pauseMs: profile.writeEveryMs,
-          endOffset: (topic, partition) => this.#endOffset(topic, partition),
-        },
-        inTransactions,
-      );
-    }
+    const { world, random, onHistory } = options;
+    this.#load = options.load;
+    this.machines = HOSTS.map(name => new ClientMachine(world, name));
+    this.topics = options.topics;
     for (const topic of this.topics) {
       const listener =
         onHistory === undefined ? undefined : (event: HistoryEvent) => onHistory(topic.name, event);
       this.#recorders.set(topic, new HistoryRecorder(world.trace, listener));
     }
-    if (profile.hasGroups === true) {
-      this.#groups = new GroupWorkload({
-        world,
-        random: random.fork(),
-        machines: this.#machines,
-        topic: topics[0]!,
-        recorder: this.#recorders.get(topics[0]!)!,
-      });
-    }
-    if (profile.hasShares === true) {
-      this.#shares = new ShareWorkload({
-        world,
-        random: random.fork(),
-        machines: this.#machines,
-        topic: topics[0]!,
-        endOffset: partition => this.#endOffset(topics[0]!, partition),
-      });
-    }
-    if (profile.hasStreams === true) {
-      this.#streams = new StreamsWorkload({
-        world,
-        random: random.fork(),
-        machines: this.#machines,
-        topic: topics[0]!,
-      });
-    }
     this.#administrator = new Administrator({
-      machine: this.#machines[0]!,
+      machine: this.machines[0]!,
       random: random.fork(),
       world,
       topics: this.topics,
-      pauseMs: profile.adminEveryMs,
-      done: (operation, isOk) => {
-        if (isOk) this.administration.set(operation, (this.administration.get(operation) ?? 0) + 1);
-      },
+      pauseMs: () => this.#load.adminEveryMs,
     });
   }
 
@@ -168,29 +101,18 @@ export class Workload {
     return this.topics.filter(({ isRead }) => isRead);
   }
 
-  get transactionCount(): number {
-    return (this.#transactions?.committedCount ?? 0) + (this.#tables?.committedCount ?? 0);
+  recorderOf(topic: WorkloadTopic): HistoryRecorder {
+    return this.#recorders.get(topic)!;
   }
 
-  async createTopics(): Promise<void> {
-    await this.#administrator.createTopics();
-    await this.#shares?.prepare();
+  createTopics(): Promise<void> {
+    return this.#administrator.createTopics();
   }
 
   start(): void {
     this.#administrator.start();
     this.#startGroup(this.topics[0]!);
-    this.#transactions?.start();
-    this.#tables?.start();
-    this.#groups?.start();
-    this.#shares?.start();
-    this.#streams?.start();
-    const { profile, random, world } = this.#options;
-    if (profile.undoes === true)
-      this.#operators = this.#machines.map(each => new UndoOperator(world, each, random.fork()));
-    if (profile.probesEpochs === true) this.#prober = new EpochProber(world, this.#machine(1), random.fork());
-    if (profile.hasPassingProducers === true)
-      this.#passing = new PassingProducers(world, this.#machine(0), random.fork());
+    const { random, world } = this.#options;
     const unread = this.topics.find(({ name }) => name === 'cached');
     if (unread !== undefined)
       this.#eager = new EagerProducers({
@@ -210,6 +132,11 @@ export class Workload {
         this.#readers.push(this.#startReader(topic, `${topic.name}-r${index}`));
       }
     }
+  }
+
+  /** Lightens the load for the long waits after the faults. */
+  slowDown(): void {
+    this.#load = LIGHT_LOAD;
   }
 
   #startGroup(topic: WorkloadTopic): void {
@@ -232,12 +159,12 @@ export class Workload {
    * @param seen the offsets that members received, by key
    * @throws {Error} when none received one of them
    */
-  async #checkGroup(
+  async checkGroup(
     topic: WorkloadTopic,
     group: string,
     seen: ReadonlyMap<string, ReadonlySet<number>>,
   ): Promise<void> {
-    const client = this.#machines[0]!.connect('group-check');
+    const client = this.machines[0]!.connect('group-check');
     const targets = Array.from({ length: topic.partitions }, (_, partition) => ({
       topic: topic.name,
       partition: asPartitionIndex(partition),
@@ -265,11 +192,11 @@ export class Workload {
   }
 
   #machine(index: number): ClientMachine {
-    return this.#machines[index % this.#machines.length]!;
+    return this.machines[index % this.machines.length]!;
   }
 
   #startWriter(topic: WorkloadTopic, index: number): void {
-    const { random, profile } = this.#options;
+    const { random, load } = this.#options;
     this.#writers.push(
       new Writer({
         name: `${topic.name}-w${index}`,
@@ -277,8 +204,8 @@ export class Workload {
         random: random.fork(),
         topic,
         recorder: this.#recorders.get(topic)!,
-        pauseMs: profile.writeEveryMs,
-        maxPaddingBytes: profile.hasLargeRecords === true ? LARGE_PADDING_BYTES : PADDING_BYTES,
+        pauseMs: () => this.#load.writeEveryMs,
+        maxPaddingBytes: load.paddingBytes,
         nextValue: () => ++this.#values,
         acknowledged: (written, partition, offset) => this.#acknowledged(written, partition, offset),
       }),
@@ -313,40 +240,30 @@ export class Workload {
   async endWriting(): Promise<void> {
     await Promise.all([
       this.#administrator.end(),
-      this.#prober?.end(),
-      this.#passing?.end(),
       this.#eager?.end(),
-      ...this.#operators.map(operator => operator.end()),
-      this.#transactions?.endWriting(),
-      this.#tables?.endWriting(),
       ...this.#writers.map(writer => writer.end()),
     ]);
   }
 
   /** Reads every partition again, from its start to its end. */
   async readBack(): Promise<void> {
-    await Promise.all([this.#groups?.end(), this.#shares?.end(), this.#streams?.end()]);
     await Promise.all([...this.#readers, ...this.#groupReaders].map(reader => reader.end()));
     await Promise.all(this.#readTopics.map(topic => this.#readTopicBack(topic)));
-    await this.#checkGroup(this.topics[0]!, GROUP, this.#seenByGroup);
-    for (const [group, seen] of this.#groups?.seen ?? [])
-      await this.#checkGroup(this.topics[0]!, group, seen);
-    await this.#transactions?.readBack();
-    await this.#tables?.readBack();
+    await this.checkGroup(this.topics[0]!, GROUP, this.#seenByGroup);
   }
 
   async #readTopicBack(topic: WorkloadTopic): Promise<void> {
     const reader = this.#startReader(topic, `${topic.name}-last`);
     const isRead = () =>
       Array.from({ length: topic.partitions }, (_, index) => index).every(
-        index => reader.position(index) >= this.#endOffset(topic, index),
+        index => reader.position(index) >= this.endOffset(topic, index),
       );
-    while (!isRead()) await wait(this.#machines[0]!.clock, CHECK_INTERVAL_MS);
+    while (!isRead()) await wait(this.machines[0]!.clock, CHECK_INTERVAL_MS);
     await reader.end();
   }
 
   /** The end offset of the leader's log. */
-  #endOffset(topic: WorkloadTopic, index: number): bigint {
+  endOffset(topic: WorkloadTopic, index: number): bigint {
     let end = -1n;
     for (const { services } of this.#options.world.brokers) {
       for (const partition of services?.replicas.partitions() ?? []) {

@@ -15,7 +15,7 @@ interface WriterOptions {
   readonly topic: WorkloadTopic;
   readonly recorder: HistoryRecorder;
   /** The average time between two records of a lane. */
-  readonly pauseMs: number;
+  readonly pauseMs: () => number;
   /** The most padding that records have after their value. */
   readonly maxPaddingBytes: number;
   /** Returns a value that was never sent before. */
@@ -61,7 +61,7 @@ export class Writer {
   async #write(lane: string): Promise<void> {
     const { machine, random, pauseMs } = this.#options;
     while (!this.#isEnding) {
-      await wait(machine.clock, 2 * pauseMs * random.fraction());
+      await wait(machine.clock, 2 * pauseMs() * random.fraction());
       if (!this.#isEnding) await this.#send(lane);
     }
   }

@@ -1,3 +1,4 @@
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { Endpoint } from '../../peers/peer_sender.ts';
 import type { BrokerProcess } from '../broker_process.ts';
@@ -7,11 +8,14 @@ import { SimulatedClock } from '../simulated_clock.ts';
 import { SimulatedNetwork } from '../simulated_network.ts';
 import { SimulatedTime } from '../simulated_time.ts';
 import { SimulatedStore } from '../store/simulated_store.ts';
+import { Marks } from './marks.ts';
 import { WorldNode } from './world_node.ts';
 import { WorldTrace } from './world_trace.ts';
 
-const BROKER_PORT = 9092;
+export const BROKER_PORT = 9092;
 const CONTROLLER_PORT = 9093;
+/** The second log directory of a broker that has two. The metadata is in the first. */
+export const SECOND_DIRECTORY = '/second';
 
 export interface WorldOptions {
   readonly seed: number;
@@ -25,6 +29,10 @@ export interface WorldOptions {
   readonly machines?: number | undefined;
   /** Lines of server.properties for every node. */
   readonly properties: readonly string[];
+  /** The lines for nodes that are only controllers, if they have others. */
+  readonly controllerProperties?: readonly string[] | undefined;
+  /** Whether brokers have two log directories. */
+  readonly hasSecondDirectories?: boolean;
   readonly latencyMs: number;
   readonly diskSyncMs: number;
   readonly diskReadMs: number;
@@ -44,6 +52,7 @@ interface WorldWatcher {
 export class World {
   readonly time: SimulatedTime;
   readonly trace: WorldTrace;
+  readonly marks: Marks;
   readonly random: SeededRandom;
   readonly network: SimulatedNetwork;
   readonly store: SimulatedStore;
@@ -65,7 +74,8 @@ export class World {
     site?: { readonly name: string; readonly first: World },
   ) {
     this.time = site?.first.time ?? new SimulatedTime();
-    this.trace = site?.first.trace ?? new WorldTrace(this.time);
+    this.marks = site?.first.marks ?? new Marks();
+    this.trace = site?.first.trace ?? new WorldTrace(this.time, what => this.marks.saw(what));
     this.#options = options;
     this.#first = site?.first ?? this;
     this.random = site?.first.random.fork() ?? new SeededRandom(options.seed);
@@ -102,13 +112,17 @@ export class World {
     });
   }
 
-  /** Adds a cluster of the same shape, whose nodes must not end by themselves. */
-  addSite(name: string, processOpened: WorldWatcher['processOpened']): World {
+  /** Adds a cluster whose nodes must not end by themselves. It is like this one, except for `changes`. */
+  addSite(
+    name: string,
+    processOpened: WorldWatcher['processOpened'],
+    changes: Partial<WorldOptions> = {},
+  ): World {
     const watcher: WorldWatcher = {
       processOpened,
       processEnded: (node, failure) => this.fail(`${node.name} ended by itself: ${failure}`),
     };
-    return new World(this.#options, watcher, { name, first: this });
+    return new World({ ...this.#options, ...changes }, watcher, { name, first: this });
   }
 
   /** Reports a violation. The run ends after the current event. */
@@ -130,6 +144,16 @@ export class World {
 
   isBroker(id: number): boolean {
     return id <= this.#options.combined || id > this.#options.combined + this.#options.controllers;
+  }
+
+  hasSecondDirectory(id: number): boolean {
+    return this.#options.hasSecondDirectories === true && this.isBroker(id);
+  }
+
+  /** The latest metadata of any running node. */
+  get image(): MetadataImage | undefined {
+    const images = this.nodes.flatMap(({ services }) => services?.metadata.image ?? []);
+    return images.sort((one, other) => Number(other.lastOffset - one.lastOffset))[0];
   }
 
   /** The nodes that lose their power together with this one, which is among them. */
@@ -155,7 +179,7 @@ export class World {
   /** The lines of a node's server.properties. */
   propertiesOf(id: number): readonly string[] {
     const { name } = this.node(id);
-    const { machines } = this.#options;
+    const { machines, properties, controllerProperties = properties } = this.#options;
     const voters = this.nodes
       .filter(node => this.isController(node.id))
       .map(node => `${node.id}@${node.name}:${CONTROLLER_PORT}`);
@@ -174,10 +198,10 @@ export class World {
       'controller.listener.names=CONTROLLER',
       'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
       `controller.quorum.voters=${voters.join(',')}`,
-      'log.dirs=/data',
+      `log.dirs=/data${this.hasSecondDirectory(id) ? `,${SECOND_DIRECTORY}` : ''}`,
       'auto.create.topics.enable=false',
       ...(machines === undefined ? [] : [`broker.machine=machine-${id % machines}`]),
-      ...this.#options.properties,
+      ...(this.isBroker(id) ? properties : controllerProperties),
       ...(this.#extraProperties.get(id) ?? []),
     ];
   }

@@ -54,6 +54,14 @@ export class WorldNode {
   wallSkewMs = 0;
   /** The id of the metadata directory, as the last process found it. */
   directoryId: Uuid | undefined;
+  /** The ids of all log directories that the last process could open. */
+  directoryIds: readonly Uuid[] = [];
+  /** Whether the machine stays down, whoever tries to start it. */
+  isLost = false;
+  /** The end of the last fault for which the node may have erased its trash, or lost sight of it. */
+  diskTroubleEndMs = Number.NEGATIVE_INFINITY;
+  /** Whether the disk has failed an operation of the last process that ended by itself. */
+  endedAfterErrors = false;
   /** The quorum node of the last process, which may be dead. */
   lastQuorum: KraftNode | undefined;
   /** Number of disks that this machine has had. */
@@ -113,8 +121,12 @@ export class WorldNode {
 
   /** Starts a process, unless one runs. */
   start(): void {
-    if (this.#process !== undefined) return;
-    const { random, trace, properties, watch, ended, broken } = this.#options;
+    if (this.#process !== undefined || this.isLost) return;
+    const { random, trace, properties, watch, broken } = this.#options;
+    const ended = (failure: Failure): void => {
+      this.endedAfterErrors = process.mount.hasMetErrors;
+      this.#options.ended(this, failure);
+    };
     const process: BrokerProcess = new BrokerProcess({
       host: this.host,
       disk: this.disk,
@@ -126,10 +138,11 @@ export class WorldNode {
       fatal: failure => {
         if (this.#process !== process) return;
         trace.note(this.name, 'can not go on', { failure });
-        void this.stop().then(() => ended(this, failure));
+        void this.stop().then(() => ended(failure));
       },
       opened: services => {
         this.directoryId = services.directories.identity.directoryId;
+        this.directoryIds = services.directories.onlineDirectoryIds;
         this.lastQuorum = services.quorum;
         watch(this, process);
       },
@@ -145,7 +158,7 @@ export class WorldNode {
         }
         trace.note(this.name, 'could not start', { failure });
         this.kill();
-        ended(this, failure);
+        ended(failure);
       },
       error => {
         if (this.#process === process) broken(this, error);
@@ -178,7 +191,7 @@ export class WorldNode {
     if (process === undefined || this.#isStopping) return;
     this.#isStopping = true;
     // A process that has not finished its start is killed.
-    await (process.isReady ? process.node.stop() : undefined);
+    await (process.isReady ? process.stop() : undefined);
     if (this.#process === process) this.kill();
   }
 
@@ -208,5 +221,6 @@ export class WorldNode {
     this.powerOff();
     this.disk = this.#newDisk();
     this.directoryId = undefined;
+    this.directoryIds = [];
   }
 }

@@ -19,14 +19,16 @@ interface TraceEntry {
  */
 export class WorldTrace {
   readonly #time: SimulatedTime;
+  readonly #noted: (what: string) => void;
   #low = 0x811c9dc5;
   #high = 0x2545f491;
   /** A ring buffer. The next entry goes to {@link #next}. */
   readonly #entries: TraceEntry[] = [];
   #next = 0;
 
-  constructor(time: SimulatedTime) {
+  constructor(time: SimulatedTime, noted: (what: string) => void) {
     this.#time = time;
+    this.#noted = noted;
   }
 
   get hash(): string {
@@ -44,6 +46,7 @@ export class WorldTrace {
 
   note(who: string, what: string, fields: Readonly<Record<string, unknown>> = {}): void {
     this.#mix(crc32c(Buffer.from(who + what)));
+    this.#noted(what);
     const entry = { atMs: this.#time.nowMs, eventCount: this.#time.executedCount, who, what, fields };
     this.#entries[this.#next] = entry;
     this.#next = (this.#next + 1) % MAX_ENTRIES;

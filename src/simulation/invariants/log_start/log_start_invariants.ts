@@ -12,6 +12,8 @@ interface Seen {
   config: Partition['config'] | undefined;
   /** The number of changes of names on its disk. */
   changeCount: number;
+  /** Its folder, and the number of changes of names in that. */
+  folder: readonly [entry: unknown, changeCount: number];
   localStart: bigint;
 }
 
@@ -34,7 +36,13 @@ export class LogStartInvariants {
     const log = partition.log!;
     let seen = this.#seen.get(partition);
     if (seen === undefined) {
-      seen = { rights: starts.of(partition), config: undefined, changeCount: -1, localStart: 0n };
+      seen = {
+        rights: starts.of(partition),
+        config: undefined,
+        changeCount: -1,
+        folder: [undefined, -1],
+        localStart: 0n,
+      };
       this.#seen.set(partition, seen);
     }
     const { rights } = seen;
@@ -43,9 +51,7 @@ export class LogStartInvariants {
     seen.config = config;
     if (isLeader && log.highWatermark > rights.committedEnd) rights.committedEnd = log.highWatermark;
     if (!this.#hasRemovedRightfully(node, partition, rights)) return;
-    const { changeCount } = node.disk.namespace;
-    if (seen.changeCount !== changeCount) rights.files.set(node.id, segmentFilesOf(node.disk, log.directory));
-    seen.changeCount = changeCount;
+    if (seen.changeCount !== node.disk.namespace.changeCount) noteFiles(node, log.directory, seen);
     if (log.logStartOffset >= rights.deleted.offset) rights.deleted.missedBy.delete(node.id);
     if (!isLeader) return;
     this.#noteFenced(node, partition, rights);
@@ -85,8 +91,7 @@ export class LogStartInvariants {
     if (logStartOffset > (leaderStarts.get(leaderEpoch) ?? -1n))
       leaderStarts.set(leaderEpoch, logStartOffset);
     if (logStartOffset >= deleted.offset || leaderEpoch < deleted.leaderEpoch) return;
-    // DeleteRecords does not wait for a fenced broker, which may stay eligible and lead with its old start.
-    if (deleted.missedBy.has(node.id)) {
+    if (deleted.missedBy.has(node.id) && this.#world.marks.exempts('deletion without a fenced broker')) {
       deleted.offset = logStartOffset;
       return;
     }
@@ -106,4 +111,13 @@ export class LogStartInvariants {
     );
     tieredEnds.set(leaderEpoch, isStored ? end : (tieredEnds.get(leaderEpoch) ?? 0n));
   }
+}
+
+function noteFiles({ disk, id }: WorldNode, directory: string, seen: Seen): void {
+  seen.changeCount = disk.namespace.changeCount;
+  const folder = disk.namespace.find(directory);
+  const count = folder?.kind === 'directory' ? folder.changeCount : 0;
+  if (folder === seen.folder[0] && count === seen.folder[1]) return;
+  seen.folder = [folder, count];
+  seen.rights.files.set(id, segmentFilesOf(disk, directory));
 }

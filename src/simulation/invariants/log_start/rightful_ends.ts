@@ -41,7 +41,7 @@ export function readLog(files: readonly SegmentFile[], remote: readonly StoredBa
   const startOffset = pieces[0]?.baseOffset ?? localStart;
   for (const { baseOffset, file } of files) {
     let [offset, restBytes] = [baseOffset, file.sizeBytes];
-    for (const batch of batchesIn(file.read(0, file.sizeBytes))) {
+    for (const batch of batchesIn(file.readAsWritten(file.sizeBytes))) {
       if (!batch.isIntact || batch.baseOffset < offset) break;
       pieces.push(pieceOf(batch));
       offset = batch.lastOffset + 1n;
@@ -100,7 +100,7 @@ export function endOfExpiry({ pieces }: StoredLog, nowMs: number): bigint {
 export function endOfShareState(files: readonly SegmentFile[], committedEnd: bigint): bigint {
   const snapshots = new Map<string, bigint>();
   let end = 0n;
-  for (const batch of files.flatMap(({ file }) => splitBatches(file.read(0, file.sizeBytes)).batches)) {
+  for (const batch of files.flatMap(({ file }) => splitBatches(file.readAsWritten(file.sizeBytes)).batches)) {
     const records = readRecords(batch, MAX_RECORD_BYTES);
     if (failed(records) || batch.nextOffset > committedEnd) break;
     for (const { key, offset, value } of batch.isControl ? [] : records) {

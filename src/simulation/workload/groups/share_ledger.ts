@@ -63,12 +63,13 @@ export class ShareLedger {
   acknowledged(member: string, place: string, isDone: boolean, { answeredMs, sentMs }: Span): void {
     const record = this.#records.get(place)!;
     const own = record.acquired.get(member)!;
-    for (const [other, later] of record.acquired) {
-      if (later.sentMs <= own.answeredMs || later.answeredMs >= sentMs) continue;
-      // The leader takes any acknowledgement of finished records.
-      if (record.deciders.has(other)) continue;
-      const sinceMs = sentMs - later.answeredMs;
-      this.#fail(`${member} could acknowledge ${place}, which ${other} had got ${sinceMs} ms before`);
+    const since = [...record.acquired].filter(([, later]) => later.sentMs > own.answeredMs);
+    const [other, taken] = since.find(([, later]) => later.answeredMs < sentMs) ?? [];
+    // The leader takes any acknowledgement of finished records.
+    if (taken !== undefined && !since.some(([each]) => record.deciders.has(each))) {
+      this.#fail(
+        `${member} could acknowledge ${place}, which ${other} had got ${sentMs - taken.answeredMs} ms before, in delivery ${record.deliveryCount}`,
+      );
     }
     if (isDone) record.doneMs ??= answeredMs;
   }

@@ -19,6 +19,7 @@ export interface TransactionalWorkloadOptions {
 
 const SOURCE = 'transactions';
 const TARGET = 'copies';
+export const TRANSACTIONAL_TOPICS = [SOURCE, TARGET];
 const GROUP = 'copying';
 const CHECK_INTERVAL_MS = 200;
 
@@ -26,7 +27,7 @@ const CHECK_INTERVAL_MS = 200;
 export function transactionalTopics(brokerCount: number, random: SeededRandom): readonly WorkloadTopic[] {
   const replicationFactor = Math.min(3, brokerCount);
   const minIsr = Math.min(2, replicationFactor);
-  return [SOURCE, TARGET].map(name => ({
+  return TRANSACTIONAL_TOPICS.map(name => ({
     name,
     partitions: 2 + random.below(2),
     replicationFactor,

@@ -6,7 +6,6 @@ import type { ClusterClient } from '../../../client/cluster_client.ts';
 import { commitOffsets, fetchOffsets } from '../../../client/group/group_offsets.ts';
 import { partitionKey, type TopicPartition } from '../../../client/topic_partition.ts';
 import { DeleteTopics } from '../../../messages/20_delete_topics.ts';
-import type { MetadataImage } from '../../../metadata/image/metadata_image.ts';
 import type { TrashEntry } from '../../../metadata/image/trash_image.ts';
 import { Errors } from '../../../model/error_codes.ts';
 import { failed } from '../../../model/failure.ts';
@@ -62,12 +61,6 @@ export class UndoOperator {
     return this.#running;
   }
 
-  /** The latest metadata of any node. */
-  get #image(): MetadataImage | undefined {
-    const images = this.#world.nodes.flatMap(({ services }) => services?.metadata.image ?? []);
-    return images.sort((one, other) => Number(other.lastOffset - one.lastOffset))[0];
-  }
-
   /** Repeats an attempt, each time with a new client like a command, until it has a result. */
   async #until<T>(attempt: (client: ClusterClient) => Promise<T | undefined>): Promise<T> {
     for (;;) {
@@ -94,7 +87,7 @@ export class UndoOperator {
         await createTopics(client, [
           { name, partitionCount: PARTITIONS, replicationFactor: 3, configs: CONFIGS },
         ]);
-        return this.#image?.topics.byName(name);
+        return this.#world.image?.topics.byName(name);
       });
       const records = new UndoRecords(this.#world, this.#machine, this.#random);
       while (topic !== undefined && !this.#isEnding) {
@@ -108,7 +101,7 @@ export class UndoOperator {
 
   /** @returns the restored topic, unless it is incomplete */
   async #deleteAndRestore({ id, name }: Topic, records: UndoRecords): Promise<Topic | undefined> {
-    const disks = this.#diskCount;
+    const countLosses = this.#watchDisks();
     const stopWriting = records.write(name);
     await this.#pause();
     const offset = asOffset(records.endOf(0));
@@ -123,7 +116,7 @@ export class UndoOperator {
         topics: [{ name: null, topicId: id }],
         timeoutMs: 4_000,
       });
-      return this.#image?.configs.trash.find('topic', id);
+      return this.#world.image?.configs.trash.find('topic', id);
     });
     stopWriting();
     await this.#pause();
@@ -132,13 +125,17 @@ export class UndoOperator {
     const { target, targetId, partitions } = entry;
     for (const { index, problem } of partitions) {
       const spared = deleted.partitions[index]!.inSync.filter(broker => !emptied.includes(broker));
-      if (problem !== '' && spared.length > this.#diskCount - disks)
-        this.#world.fail(`${target}-${index} is incomplete, although nodes ${spared} had it: ${problem}`);
+      if (problem === '' || (spared.length <= countLosses() && this.#world.marks.exempts('trash gave way')))
+        continue;
+      this.#world.fail(`${target}-${index} is incomplete, although nodes ${spared} had it: ${problem}`);
     }
     const { endOffset, problem } = partitions[0]!;
     await this.#checkOffset(target, problem !== '' && endOffset < offset ? endOffset : offset);
     await records.check(entry);
-    const configs = await this.#until(async () => this.#image?.topics.byName(target) && this.#image.configs);
+    const configs = await this.#until(async () => {
+      const { image } = this.#world;
+      return image?.topics.byName(target) && image.configs;
+    });
     if (
       configs.of({ type: ConfigResourceType.TOPIC, name: target }).get('retention.ms') !==
       CONFIGS['retention.ms']
@@ -148,8 +145,12 @@ export class UndoOperator {
     return partitions.every(each => each.problem === '') ? { id: targetId, name: target } : undefined;
   }
 
-  get #diskCount(): number {
-    return this.#world.brokers.reduce((sum, node) => sum + node.diskCount, 0);
+  /** @returns a function that counts the brokers which may have lost their trash from now on */
+  #watchDisks(): () => number {
+    const { brokers, time } = this.#world;
+    const [sinceMs, disks] = [time.nowMs, brokers.map(({ diskCount }) => diskCount)];
+    return () =>
+      brokers.filter((node, at) => node.diskCount > disks[at]! || node.diskTroubleEndMs >= sinceMs).length;
   }
 
   /** Erases the copies of some brokers, as a full disk does. @returns these brokers */
@@ -169,7 +170,7 @@ export class UndoOperator {
     const entry = await this.#until(async client => {
       const result = await restoreTopic(client, { topic, id, as, allowsIncomplete });
       allowsIncomplete ||= failed(result) && result.code === Errors.NOT_ENOUGH_REPLICAS;
-      const present = this.#image?.configs.trash.byId(id);
+      const present = this.#world.image?.configs.trash.byId(id);
       return present?.state === 'restored' ? present : undefined;
     });
     if (!allowsIncomplete && entry.partitions.some(({ problem }) => problem !== ''))
@@ -191,7 +192,7 @@ export class UndoOperator {
   async #cutAndRestore({ id, name }: Topic, records: UndoRecords): Promise<void> {
     const end = Number(records.endOf(0));
     if (end === 0) return;
-    const disks = this.#diskCount;
+    const countLosses = this.#watchDisks();
     const offset = asOffset(BigInt(1 + this.#random.below(end)));
     const isByRetention = this.#random.chance(0.4);
     const isDone = await this.#until(async client => {
@@ -206,11 +207,11 @@ export class UndoOperator {
     if (!isDone) return;
     await this.#pause();
     await wait(this.#machine.clock, RETENTION_CHECK_MS);
-    const cut = this.#image?.configs.trash.find('records', id);
+    const cut = this.#world.image?.configs.trash.find('records', id);
     if (cut === undefined) return;
     const entry = await this.#restore(cut, this.#newName());
     const incomplete = entry.partitions.find(({ problem }) => problem !== '');
-    if (incomplete !== undefined && this.#diskCount === disks)
+    if (incomplete !== undefined && !(countLosses() > 0 && this.#world.marks.exempts('trash gave way')))
       this.#world.fail(`${entry.target}-${incomplete.index} is incomplete: ${incomplete.problem}`);
     await records.check(entry);
   }

@@ -1,0 +1,63 @@
+import { shuffled } from '../../model/shuffled.ts';
+import { wait } from '../../model/wait.ts';
+import { SimulatedClock } from '../simulated_clock.ts';
+import type { World } from '../world/world.ts';
+import type { WorldNode } from '../world/world_node.ts';
+import { countBrokers, type Scenario } from './scenario.ts';
+
+const DEAD_MS = 5_000;
+/** The default of `broker.session.timeout.ms`. */
+const SESSION_MS = 2_000;
+const FIRST_WITHIN_MS = 15_000;
+const REBUILT_WITHIN_MS = 100_000;
+
+/**
+ * A broker dies for good. Among five, a second one follows when the first rebuilds begin, so that it is the target of some. When
+ * the other faults are repaired, every partition with a leader must get its replicas on living brokers.
+ */
+export const DEAD_BROKERS: Scenario = {
+  properties: [
+    `self.healing.dead.ms=${DEAD_MS}`,
+    'self.healing.interval.ms=500',
+    'self.healing.concurrent.moves=2',
+  ],
+  fits: shape => countBrokers(shape) > 3 && shape[2] > 0,
+  run({ isOver, random, world }) {
+    const clock = new SimulatedClock(world.time);
+    const spare = world.brokers.filter(({ id }) => !world.isController(id));
+    const victims = shuffled(spare, random).slice(0, Math.min(2, world.brokers.length - 3));
+    const lose = async () => {
+      await wait(clock, FIRST_WITHIN_MS * random.fraction());
+      for (const node of victims) {
+        if (isOver()) return;
+        world.trace.note('world', 'dies for good', { node: node.id });
+        node.isLost = true;
+        node.powerOff();
+        await wait(clock, DEAD_MS + SESSION_MS * random.fraction());
+      }
+    };
+    const recover = async () => {
+      const endMs = world.time.nowMs + REBUILT_WITHIN_MS;
+      for (let left = unbuilt(world, victims); left !== undefined; left = unbuilt(world, victims)) {
+        if (world.time.nowMs > endMs)
+          throw new Error(`${left} is not rebuilt within ${REBUILT_WITHIN_MS / 1000} s`);
+        await wait(clock, 200);
+      }
+      for (const node of victims) {
+        node.isLost = false;
+        node.start();
+      }
+    };
+    return { ended: lose(), recover };
+  },
+};
+
+/** A partition that has a leader, and a replica on a lost broker. */
+function unbuilt({ image }: World, victims: readonly WorldNode[]): string | undefined {
+  let found = image === undefined ? 'The cluster' : undefined;
+  const isLost = (replica: number) => victims.some(node => node.isLost && node.id === replica);
+  image?.topics.forEachPartition(({ hasLeader, replicas }, index, { name }) => {
+    if (hasLeader && replicas.some(isLost)) found ??= `${name}-${index}`;
+  });
+  return found;
+}

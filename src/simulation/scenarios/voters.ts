@@ -1,0 +1,82 @@
+import { addController } from '../../client/admin/add_controller.ts';
+import { removeController } from '../../client/admin/remove_nodes.ts';
+import type { ClusterClient } from '../../client/cluster_client.ts';
+import { type ErrorCode, Errors } from '../../model/error_codes.ts';
+import { failed } from '../../model/failure.ts';
+import { wait } from '../../model/wait.ts';
+import { LOSSES } from '../faults/fault_kinds.ts';
+import { ClientMachine } from '../workload/client_machine.ts';
+import { countControllers, type Scenario, type ScenarioContext } from './scenario.ts';
+
+const MAX_PAUSE_MS = 15_000;
+const RETRY_MS = 500;
+const NAMED_WITHIN_MS = 20_000;
+
+/** An operator removes a running controller from the quorum, and adds it again. In between, health must say that it has no vote. */
+export const VOTERS: Scenario = {
+  fits: shape => countControllers(shape) >= 3,
+  // Two voters of which one has lost its disk never have a majority again.
+  forbids: [...LOSSES, 'metadata flips'],
+  run(context) {
+    const operator = new VoterOperator(context);
+    const working = operator.work();
+    return { needsAllNodes: true, recover: () => working.then(() => operator.checkReport()) };
+  },
+};
+
+class VoterOperator {
+  readonly #context: ScenarioContext;
+  readonly #machine: ClientMachine;
+
+  constructor(context: ScenarioContext) {
+    this.#context = context;
+    this.#machine = new ClientMachine(context.world, 'quorum-operator');
+  }
+
+  async work(): Promise<void> {
+    const { isOver, random } = this.#context;
+    const pause = () => wait(this.#machine.clock, MAX_PAUSE_MS * random.fraction());
+    for (await pause(); !isOver(); await pause()) await this.#without(pause);
+  }
+
+  checkReport(): Promise<void> {
+    const { nodes, time } = this.#context.world;
+    return this.#without(async () => {
+      const endMs = time.nowMs + NAMED_WITHIN_MS;
+      for (;;) {
+        const silent = nodes.find(
+          ({ process }) =>
+            process?.node.monitor
+              .clusterHealth()
+              ?.reasons.some(({ what }) => what === 'ControllerNotVoter') !== true,
+        );
+        if (silent === undefined) return;
+        if (time.nowMs > endMs)
+          throw new Error(`Truth: ${silent.name} does not say that a controller has no vote`);
+        await wait(this.#machine.clock, RETRY_MS);
+      }
+    });
+  }
+
+  /** Takes the vote from a controller while `meanwhile` runs. */
+  async #without(meanwhile: () => Promise<void>): Promise<void> {
+    const { random, world } = this.#context;
+    const { id } = random.pick(world.controllers);
+    world.trace.note('operator', 'removes a voter', { node: id });
+    await this.#insist(client => removeController(client, id), Errors.VOTER_NOT_FOUND);
+    await meanwhile();
+    world.trace.note('operator', 'adds a voter', { node: id });
+    await this.#insist(client => addController(client, id), Errors.DUPLICATE_VOTER);
+  }
+
+  /** @param done the error after an earlier attempt has succeeded */
+  async #insist(change: (client: ClusterClient) => Promise<unknown>, done: ErrorCode): Promise<void> {
+    for (; ; await wait(this.#machine.clock, RETRY_MS)) {
+      const client = this.#machine.connect('quorum-operator');
+      const result = await change(client);
+      client.close();
+      if (!failed(result) || result.code === done) return;
+      this.#context.world.trace.note('operator', 'cannot change the voters', { error: result.message });
+    }
+  }
+}

@@ -1,0 +1,36 @@
+/** All exemptions from the invariants of a run, with their reasons. The file sweep has its own: `files/exemptions.ts`. */
+const EXEMPTIONS = {
+  // Records.
+  'write caching':
+    'a topic with write.caching acknowledges records before they are on disk, so a power failure may take them from all replicas',
+  'accepted loss': 'an operator has given up the last copy of a partition with min.insync.replicas=1',
+  'deletion without a fenced broker':
+    'DeleteRecords does not wait for a fenced broker, which may stay eligible and lead with its old log start',
+  'flipped bits': 'a node whose disk has flipped bits is right to report damage',
+  'compacted topic':
+    'replicas compact at different times, so the table invariant compares what they yield, not their files',
+  'trash gave way':
+    'a broker erases its trash when its disk is full, and has none on a disk that is lost or fails',
+  ruins:
+    'a majority that is lost amid faults may take records along, so only the witness knows what to expect',
+
+  // Processes.
+  'disk error': 'a node ends when its disk fails a read, a write or a sync that it cannot do without',
+  'damaged metadata': 'a running node that reads damaged metadata ends, and repairs it at its next start',
+  'changing voters':
+    'nobody can tell which nodes are a majority while a voter is being removed, so none is powered off',
+
+  // Progress.
+  'lag limit': 'an operator who sets replica.lag.time.max.ms lets leaders wait for slow followers',
+  'distant controller':
+    'an active controller that a majority follows stays, also if it cannot reach the replicas that could go on',
+  disaster:
+    'an operator stops all nodes to recover from a lost majority, and the lost ones may run on by themselves',
+
+  // Reports.
+  'alert about clients': 'the consumers of the workload really stop and fall behind',
+  'alert about the past': 'some alerts report the events of the last ten minutes',
+  'leaders elsewhere': 'the controller returns partitions to their preferred leaders only every five minutes',
+} as const;
+
+export type Exemption = keyof typeof EXEMPTIONS;

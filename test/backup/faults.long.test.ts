@@ -1,3 +1,0 @@
-import { testProfile } from '../simulation/run_profile.ts';
-
-testProfile('backup', [2], 20);

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { impairmentsIn } from '../../src/metadata/impairments.ts';
+import { Errors } from '../../src/model/error_codes.ts';
+import { failed } from '../../src/model/failure.ts';
+import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
+
+const reasonsOf = ({ node }: Machine) => node.monitor.clusterHealth()?.reasons.map(({ what }) => what) ?? [];
+
+async function started(options: ConstructorParameters<typeof ClusterWorld>[0]): Promise<ClusterWorld> {
+  const world = new ClusterWorld(options);
+  await world.start();
+  return world;
+}
+
+test('a node whose reserve is used up stays up, says why, and serves when there is room', async () => {
+  const world = await started({ combined: 1 });
+  const machine = world.machine(1);
+  await world.createTopic(1, 'kept');
+  const first = machine.node;
+  machine.disk.isStarved = true;
+  await world.until(() => machine.node !== first, 600_000);
+  await world.time.advance(10_000);
+  const ready = await (await machine.node.httpApp()).request('/health/ready');
+  assert.equal(ready.status, 503);
+  assert.match(await ready.text(), /Make room or enlarge the disk/);
+  machine.disk.isStarved = false;
+  await world.until(() => machine.node.monitor.clusterHealth()?.status === 'green');
+  assert.equal((await world.metadata(1, 'kept')).topics[0]!.partitions[0]!.leaderId, 1);
+  assert.deepEqual(machine.failures, []);
+});
+
+test('a node without inodes reports a full disk, and creates its new replicas when there are some', async () => {
+  const world = await started({ combined: 1 });
+  const machine = world.machine(1);
+  machine.disk.maxInodes = machine.disk.usedInodes + 200;
+  await world.time.advance(2_000);
+  assert.equal((await world.createTopic(1, 'wide', { partitions: 100 })).errorCode, Errors.NONE);
+  await world.until(() => reasonsOf(machine).includes('DiskFull'));
+  assert.match(machine.node.monitor.clusterHealth()!.reasons[0]!.text, /inodes/);
+  const openLogs = () =>
+    [...machine.services!.replicas.partitions()].filter(({ log }) => log !== undefined).length;
+  assert.ok(openLogs() < 100);
+  machine.disk.maxInodes = Infinity;
+  await world.until(() => openLogs() === 100 && reasonsOf(machine).length === 1);
+  assert.deepEqual([reasonsOf(machine), machine.failures], [['OpenToAll'], []]);
+});
+
+test('the last of three nodes names itself as the controller', async () => {
+  const world = await started({ combined: 3 });
+  const survivor = world.all.findLast(machine => machine !== world.active)!;
+  for (const machine of world.all) if (machine !== survivor) machine.kill();
+  await world.time.advance(5_000);
+  assert.equal((await world.metadata(survivor.id)).controllerId, survivor.id);
+});
+
+test('an empty broker joins only the cluster whose id it was given', async () => {
+  const world = await started({ combined: 1, brokers: 1, settings: ['initial.cluster.id=shop'] });
+  const broker = world.machine(2);
+  broker.kill();
+  broker.loseDisk();
+  broker.settings = ['initial.cluster.id=other'];
+  let outcome: unknown;
+  void broker.tryToStart().then(result => {
+    outcome = result;
+  });
+  await world.until(() => outcome !== undefined || broker.failures.length > 0);
+  const failure = broker.failures[0] ?? outcome;
+  assert.ok(failed(failure));
+  assert.match(failure.message, /meant for the cluster other .* belong to the cluster shop/);
+  broker.kill();
+  broker.settings = [];
+  await world.start();
+});
+
+test('a leader whose port is closed to its followers is replaced within 10 s', async () => {
+  const world = await started({ combined: 3 });
+  await world.createTopic(1, 'orders', { replicas: 3, partitions: 3 });
+  await world.time.advance(2_000);
+  for (const host of ['node2', 'node3']) world.network.link(host, 'node1').closedPort = 9092;
+  const image = () => world.machine(2).services!.metadata.image;
+  await world.until(
+    () =>
+      image()
+        .topics.byName('orders')!
+        .partitions.every(({ leader }) => leader > 1),
+    10_000,
+  );
+  assert.deepEqual(
+    impairmentsIn(image()).map(({ brokerId, reason }) => `${brokerId} ${reason}`),
+    ['1 unreachable'],
+  );
+});
+
+test('a restarted controller is not green before it has heard from the brokers', async () => {
+  const world = await started({ controllers: 1, brokers: 2 });
+  await world.time.advance(3_000);
+  for (const machine of world.all) machine.kill();
+  const controller = world.machine(1);
+  await world.time.run(controller.start());
+  for (let step = 0; step < 50; step++) {
+    assert.notEqual(controller.node.monitor.clusterHealth()!.status, 'green');
+    await world.time.advance(100);
+  }
+});
