@@ -30,11 +30,13 @@ export class OffsetsInvariant implements CanaryInvariant {
 
   check(): void {
     const { image, time } = this.#world;
-    const count = image?.topics.byName(GROUP_OFFSETS_TOPIC)?.partitions.length;
-    if (count === undefined || time.nowMs - this.#checkedMs < EVERY_MS) return;
+    const partitions = image?.topics.byName(GROUP_OFFSETS_TOPIC)?.partitions;
+    if (partitions === undefined || time.nowMs - this.#checkedMs < EVERY_MS) return;
     this.#checkedMs = time.nowMs;
-    for (const node of this.#canary.claimants(GROUP_OFFSETS_TOPIC, partitionOf(GROUP, count))) {
-      void this.#commit(node);
+    const index = partitionOf(GROUP, partitions.length);
+    for (const node of this.#canary.claimants(GROUP_OFFSETS_TOPIC, index)) {
+      // A former coordinator would hold its answers back behind a commit that hangs.
+      if (node.id === partitions[index]!.leader) void this.#commit(node);
       void this.#fetch(node);
     }
   }

@@ -1,4 +1,3 @@
-import { THREE } from '../run/profiles.ts';
 import { sickWith } from './hunting_grounds.ts';
 import type { Mutant } from './mutant.ts';
 
@@ -80,6 +79,6 @@ export const HEALING_MUTANTS: readonly Mutant[] = [
     file: 'broker/membership/session_lease.ts',
     find: '    if (this.review()) return true;\n',
     replace: '    if (this.review() || this.#hadLeaderMs >= 0) return false;\n',
-    profile: { shapes: [THREE], faults: [{ partition: 1 }], faultEveryMs: [4_000] },
+    profile: { settings: ['default'], faults: [{ partition: 1 }], faultEveryMs: [10_000], stretch: [2] },
   },
 ];
