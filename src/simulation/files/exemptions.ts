@@ -8,7 +8,7 @@ const AFTER_DAMAGE = 'appears only after a first fault, and a trial has one';
 const AFTER_RECOVERY =
   'only `odradek cluster recover` leads to it, which the profiles `recovery` and `ruins` test';
 const ONLY_READ = 'only Apache Kafka or an earlier release writes it';
-const TWO_DIRECTORIES = 'needs a second log directory, and simulated nodes have one';
+const TWO_DIRECTORIES = 'needs a second log directory, and the nodes of a trial have one';
 const AFTER_MOVE = 'needs a replica that was moved or deleted while its broker was away';
 
 /** The listed names that no trial finds on a disk, with the reason. */

@@ -1,7 +1,7 @@
 import { PROFILES } from '../run/profiles.ts';
 import type { Mutant } from './mutant.ts';
 
-/** Deliberate bugs of transactions. The profile `transactions` finds those that name no other. */
+/** Deliberate bugs of transactions. The scenario `transactions` finds those that name no profile. */
 export const TRANSACTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'marker-before-decision',
