@@ -428,3 +428,13 @@ test('a move whose target dies is given up, and the replica is rebuilt on anothe
   await harness.pass(DEAD_MS + 8000);
   assert.deepEqual(movesOf(harness, 'a'), [[[3], [target === 4 ? 5 : 4]]]);
 });
+
+test('a dead target stays while its partition has no leader, since it may have the last copy', async () => {
+  const harness = await clusterOf(NO_RACKS);
+  await harness.createAssigned('a', [[1, 2, 3]]);
+  harness.kill(3);
+  await harness.pass(DEAD_MS + 6000);
+  for (const id of [4, 2, 1]) harness.kill(id);
+  await harness.pass(DEAD_MS + 8000);
+  assert.deepEqual(movesOf(harness, 'a'), [[[3], [4]]]);
+});

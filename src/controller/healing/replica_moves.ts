@@ -174,11 +174,12 @@ export function replicasAfter({ replicas }: PartitionRegistration, { from, to }:
   return replicas.map(replica => (replica === from ? to : replica));
 }
 
-/** The dead brokers that a reassignment waits for. A replica that may have the last copy stays. */
+/** The dead brokers that a reassignment waits for. A replica that may have the last copy stays, and without a leader any may. */
 export function lostTargets(
-  { addingReplicas, elr, isr }: PartitionRegistration,
+  { addingReplicas, elr, hasLeader, isr }: PartitionRegistration,
   isDead: (broker: NodeId) => boolean,
 ): NodeId[] {
+  if (!hasLeader) return [];
   return addingReplicas.filter(id => isDead(id) && !isr.includes(id) && !elr.includes(id));
 }
 

@@ -50,6 +50,8 @@ interface EndedMove {
   readonly place: PartitionPlace;
   readonly target: PartitionTarget | Failure;
   readonly why: string;
+  /** Whether it ends only if a rebuild takes its place. */
+  readonly makesWay?: boolean;
 }
 
 /** The number of partitions for which a round looks for a disk. Further ones count as having the result of the last. */
@@ -76,7 +78,8 @@ const FILL_BELOW = 0.5;
  * Moves replicas automatically. Those of brokers that stay dead are rebuilt on other brokers, and a broker that is new
  * or has lost its data gets its share. Each move is a normal reassignment (KIP-455): tools can list and cancel it.
  * `self.healing.concurrent.moves` limits all reassignments together, so that clients keep enough bandwidth. Lost replicas
- * come first: moves for balance make way for them, and moves to a dead broker are given up. Partitions without a leader stay where they are, since there is no log to copy. No copy starts that would fill a disk
+ * come first: moves for balance make way for them, and moves to a dead broker are given up. Partitions without a leader
+ * stay where they are, since any replica may have the last copy. No copy starts that would fill a disk
  * (`disk_room.ts`): a missing replica is better than one broker after another with a full disk.
  *
  * Only the active controller has this state, in memory. A new controller waits the whole time again before it considers
@@ -117,11 +120,12 @@ export class SelfHealing {
       actions.push(action);
     };
     const { ended, budget } = this.#reviewMoves(context, changer);
-    for (const { place, target, why } of ended) {
-      if (!failed(target)) note(changer.change(place, target, 'online'), `${nameOf(place)}: ${why}`);
-    }
     const room = new DiskRoom(context);
     const plan = this.#plan(context, room, budget);
+    for (const { makesWay, place, target, why } of ended) {
+      if (failed(target) || (makesWay === true && plan.moves.length === 0)) continue;
+      note(changer.change(place, target, 'online'), `${nameOf(place)}: ${why}`);
+    }
     for (const move of plan.moves) {
       const { place, from, to } = move;
       const target = reassignmentTo(place.partition, replicasAfter(place.partition, move));
@@ -163,9 +167,10 @@ export class SelfHealing {
     const running: PartitionRegistration[] = [];
     for (const place of moving) {
       const lost = lostTargets(place.partition, isDead);
-      const cancel = (why: string) =>
+      const cancel = (why: string, makesWay = false) =>
         ended.push({
           place,
+          makesWay,
           target: cancellationOf(changer, place),
           why: `${why}, so the move is cancelled`,
         });
@@ -173,7 +178,8 @@ export class SelfHealing {
         const why = `the move to broker ${lost.join(', ')}, which is dead, is given up`;
         ended.push({ place, target: withoutTargets(place.partition, lost), why });
       } else if (this.#isObsolete(context, place)) cancel('its broker is back');
-      else if (isDegraded && this.#balancing.has(nameOf(place))) cancel('lost replicas are rebuilt first');
+      else if (isDegraded && place.partition.hasLeader && this.#balancing.has(nameOf(place)))
+        cancel('lost replicas are rebuilt first', !place.partition.replicas.some(isDead));
       else running.push(place.partition);
     }
     const limit = settings.selfHealingConcurrentMoves;

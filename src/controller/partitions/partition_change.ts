@@ -236,7 +236,8 @@ function elect(input: PartitionChangeInput, { isr, elr, replicas }: Electorate):
   const next = replicas.find(mayLead);
   if (next !== undefined) return clean(next);
   const lastLeader = lastKnownLeader(input, isr.length + elr.length);
-  if (lastLeader !== undefined) return { leader: lastLeader, isUnclean: true };
+  if (lastLeader !== undefined && replicas.includes(lastLeader))
+    return { leader: lastLeader, isUnclean: true };
   if (election !== 'unclean') return NOBODY;
   const any = target.uncleanOrder?.find(id => replicas.includes(id) && canLead(id)) ?? replicas.find(canLead);
   return any === undefined ? NOBODY : { leader: any, isUnclean: true };
