@@ -1,3 +1,4 @@
+import { constants } from 'node:os';
 import { DiskError } from '../model/ports.ts';
 import { blocking } from './blocked_time.ts';
 
@@ -8,7 +9,10 @@ import { blocking } from './blocked_time.ts';
  */
 export function asDiskError(error: unknown, action: string, path: string): DiskError {
   if (error instanceof DiskError) return error;
-  const { code, message } = error as NodeJS.ErrnoException;
+  const { code, errno, message } = error as NodeJS.ErrnoException;
+  // Node 20 has no name for this error.
+  if (errno === -constants.errno.EDQUOT)
+    return new DiskError('EDQUOT', path, `Cannot ${action} ${path}: EDQUOT: disk quota exceeded`);
   // Node's own error codes begin with ERR_.
   if (typeof code !== 'string' || code.includes('_')) throw error;
   // Node's text is `EIO: i/o error, write '/path'`. The new text has the call and the path already.

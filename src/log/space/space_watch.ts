@@ -35,8 +35,6 @@ const RESERVE_FILE_BYTES = 16 * 1024 ** 2;
 /** A young node with room keeps a small reserve file, because most nodes of tests and laptops never get old. */
 const YOUNG_RESERVE_FILE_BYTES = 256 * 1024;
 const YOUNG_MS = 300_000;
-/** Limits the restarts for a directory whose quota is used up: its disk shows room all the time. */
-const MIN_LIFE_MS = 60_000;
 
 /**
  * Watches the free space of all directories. When one is low, it frees what is deleted already, applies retention
@@ -49,6 +47,7 @@ export class SpaceWatch {
   /** The times at which retention last ran for lack of space. */
   readonly #retentionMs = new Map<LogDirectory, number>();
   /** The directories that were reported as full. */
+  readonly #wereExhausted = new Set<LogDirectory>();
   readonly #full = new Set<LogDirectory>();
   readonly #createdMs: number;
   /** Set exactly while the watch runs. */
@@ -109,10 +108,14 @@ export class SpaceWatch {
     );
   }
 
-  #reviewOffline({ failure, room }: LogDirectory): void {
-    if (!isLackOfSpace(failure!) || this.#options.clock.monotonicMs() - this.#createdMs < MIN_LIFE_MS) return;
+  /** A directory whose quota is used up shows room all the time, so room counts only after a lack of it. */
+  #reviewOffline(directory: LogDirectory): void {
+    const { failure, room } = directory;
+    if (!isLackOfSpace(failure!)) return;
+    if (room.isExhausted) this.#wereExhausted.add(directory);
     room.review();
-    if (!room.isFull && !room.isExhausted) this.#options.hasRoomAgain(failure!);
+    const hasRoom = !room.isFull && !room.isExhausted;
+    if (hasRoom && this.#wereExhausted.delete(directory)) this.#options.hasRoomAgain(failure!);
   }
 
   #report(directory: LogDirectory): void {
