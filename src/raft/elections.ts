@@ -181,7 +181,9 @@ export class Elections {
   }
 
   #advanceResigned(state: ResignedState, nowMs: number): number {
-    if (nowMs >= state.electionDeadlineMs && !this.isEnding) {
+    // The next leader tells only voters, and soon fences the broker of a node that does not find it.
+    const mustSearch = !this.#core.quorum.isVoter && state.unacknowledged.size === 0;
+    if ((nowMs >= state.electionDeadlineMs || mustSearch) && !this.isEnding) {
       // It can't follow another leader in its own epoch, so it moves on to the next.
       this.#core.transition((quorum, now) => quorum.toUnattached(asLeaderEpoch(quorum.epoch + 1), now));
       return this.advance(this.#core.now());

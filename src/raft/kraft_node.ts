@@ -454,6 +454,11 @@ export class KraftNode implements MetadataQuorum {
     return Math.max(0, this.#core.now() - (this.#leadership.leader?.majorityFetchedMs ?? Infinity));
   }
 
+  /** Whether this node has left the quorum, as after a failure of its log. */
+  get hasEnded(): boolean {
+    return this.#phase === 'ended';
+  }
+
   /** Whether this node leads, or its leader answers. */
   get hasLiveLeader(): boolean {
     return this.#core.now() - (this.leaderContactMs ?? -Infinity) < this.#core.settings.fetchTimeoutMs;

@@ -366,14 +366,14 @@ export class Partition {
    * @returns NOT_LEADER_OR_FOLLOWER, which makes clients look for the leader elsewhere; undefined when it is not
    *   isolated
    */
-  isolationFailure(): Refusal | undefined {
+  isolationFailure(orEligible = false): Refusal | undefined {
     const { isControllerSilent, sessionTimeoutMs } = this.#environment;
     if (this.#leadership === undefined || !isControllerSilent()) return undefined;
-    const silent = this.#leadership.silentReplica(sessionTimeoutMs(), this.#moment());
+    const silent = this.#leadership.silentReplica(sessionTimeoutMs(), this.#moment(), orEligible);
     if (silent === undefined) return undefined;
     return new Refusal(
       'isolated',
-      `This broker hears neither from the controller nor from broker ${silent}, an eligible replica of ${this.name}: ` +
+      `This broker hears neither from the controller nor from broker ${silent}, a replica of ${this.name}: ` +
         'another broker may lead by now. Refresh the metadata from other brokers.',
     );
   }

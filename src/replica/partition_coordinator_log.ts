@@ -76,7 +76,8 @@ export class PartitionCoordinatorLog {
 
   isolationFailure(index: PartitionIndex): Failure | undefined {
     const partition = this.#replicas.partition(this.#topic, index);
-    return failed(partition) ? undefined : partition.isolationFailure();
+    // Old records do a reader no harm, but old offsets do.
+    return failed(partition) ? undefined : partition.isolationFailure(true);
   }
 
   logStartOffset(index: PartitionIndex): Offset | Failure {

@@ -166,12 +166,15 @@ export class PartitionLeadership {
     return this.#followers.find(follower => follower.id === id);
   }
 
-  /** A replica that could replace this leader, and has been silent for longer than `silenceMs`. */
-  silentReplica(silenceMs: number, { minIsr, nowMs }: LeaderMoment): NodeId | undefined {
+  /**
+   * An in-sync replica that has been silent for longer than `silenceMs`; undefined when there is none.
+   * @param orEligible whether others count while too few are in sync, since they may be elected then
+   */
+  silentReplica(silenceMs: number, { minIsr, nowMs }: LeaderMoment, orEligible = false): NodeId | undefined {
     const { isr } = this.#state;
-    // While too few are in sync, others are eligible.
+    const allCount = orEligible && isr.length < minIsr;
     return this.#followers.find(
-      ({ id, lastHeardMs }) => (isr.includes(id) || isr.length < minIsr) && nowMs - lastHeardMs > silenceMs,
+      ({ id, lastHeardMs }) => (allCount || isr.includes(id)) && nowMs - lastHeardMs > silenceMs,
     )?.id;
   }
 

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RemoveRaftVoter } from '../../src/messages/81_remove_raft_voter.ts';
 import { impairmentsIn } from '../../src/metadata/impairments.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
+import { asNodeId } from '../../src/model/ids.ts';
 import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
 
 const reasonsOf = ({ node }: Machine) => node.monitor.clusterHealth()?.reasons.map(({ what }) => what) ?? [];
@@ -101,5 +103,54 @@ test('a restarted controller is not green before it has heard from the brokers',
   for (let step = 0; step < 50; step++) {
     assert.notEqual(controller.node.monitor.clusterHealth()!.status, 'green');
     await world.time.advance(100);
+  }
+});
+
+test('the last of three nodes keeps serving reads of the partitions that it alone has in sync', async () => {
+  const world = await started({ combined: 3 });
+  await world.createTopic(1, 'orders', { replicas: 3, configs: { 'min.insync.replicas': '2' } });
+  for (const id of [3, 2]) await world.time.run(world.machine(id).stop());
+  await world.time.advance(10_000);
+  assert.equal((await world.metadata(1, 'orders')).topics[0]!.partitions[0]!.leaderId, 1);
+});
+
+test('a leader with only one follower is replaced if no broker can reach it', async () => {
+  const world = await started({ combined: 3 });
+  await world.createTopic(1, 'orders', { replicas: 2 });
+  await world.time.advance(2_000);
+  const leaderOf = () =>
+    world.machine(1).services!.metadata.image.topics.byName('orders')!.partitions[0]!.leader;
+  const first = leaderOf();
+  for (const { host } of world.all)
+    if (host !== `node${first}`) world.network.link(host, `node${first}`).closedPort = 9092;
+  await world.until(() => leaderOf() !== first, 10_000);
+});
+
+test('a single node without room says so at once', async () => {
+  const world = await started({ combined: 1 });
+  const machine = world.machine(1);
+  const first = machine.node;
+  machine.disk.isStarved = true;
+  await world.until(() => first.broker.parts.state === 'stopping', 600_000);
+  await world.until(() => machine.node !== first, 2_000);
+});
+
+test('the broker of an active controller that loses its vote is not fenced', async () => {
+  const world = await started({ combined: 3 });
+  await world.time.advance(2_000);
+  const { id, services } = world.active!;
+  const { directoryId } = services!.directories.identity;
+  const answer = await world.ask(id, RemoveRaftVoter, {
+    clusterId: null,
+    voterId: id,
+    voterDirectoryId: directoryId,
+  });
+  assert.equal(answer.errorCode, Errors.NONE);
+  for (let step = 0; step < 100; step++) {
+    await world.time.advance(50);
+    assert.equal(
+      world.active?.services?.metadata.image.cluster.brokers.get(asNodeId(id))?.fenced ?? false,
+      false,
+    );
   }
 });

@@ -49,7 +49,8 @@ export class QuorumLoss {
     const gone = found.filter(
       result => result === 'refused' || (isLeaderless && result === 'unknown'),
     ).length;
-    return voters.size === 0 || voters.size - gone >= voters.majority;
+    const left = (quorum.hasEnded ? others.length : voters.size) - gone;
+    return voters.size === 0 || left >= voters.majority;
   }
 
   stop(): void {

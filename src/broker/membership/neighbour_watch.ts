@@ -88,9 +88,9 @@ export class NeighbourWatch implements MetadataSubscriber, PeerLiveness {
     return [...this.#links].flatMap(([id, link]) => (link.silentMs >= STALL_MS ? id : []));
   }
 
-  /** Checks one broker. A link that gets no answer goes on trying. */
-  check(id: NodeId): void {
-    void this.#links.get(id)?.check();
+  /** Checks the brokers that lead something. A link that gets no answer goes on trying, also after a demotion. */
+  checkLeaders(): void {
+    for (const [id, link] of this.#links) if (this.#image?.topics.hasLeader(id) === true) void link.check();
   }
 
   wasRecentlyAlive(id: NodeId): boolean {

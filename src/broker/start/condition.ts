@@ -8,6 +8,7 @@ import type { NodeStorage } from './storage.ts';
 
 /** An impaired node keeps the quorum's lead for this long: other nodes may be about to report the same. */
 const STEP_DOWN_TICKS = 2_000 / WAIT_TICK_MS;
+const LEADER_CHECK_TICKS = 2_000 / WAIT_TICK_MS;
 
 /** The part of a heartbeat from which the controller decides about demotions. */
 export function conditionOf(
@@ -41,6 +42,7 @@ export function watchCondition(
     replicas: { fetchers, followerWaits },
   }: NodeStorage & NodeMetadata & NodeReplication,
 ): void {
+  let ticks = 0;
   let symptoms = 0;
   let impairedTicks = 0;
   diskWatch.start(() => {
@@ -48,16 +50,13 @@ export function watchCondition(
     fetchers.tick();
     lease.review();
     const before = symptoms;
-    const { silentLeaders } = fetchers;
     symptoms =
       diskWatch.directories.filter(({ waits }) => verdictOf(waits)).length +
       followerWaits.slowFollowers.length +
-      silentLeaders.length;
-    if (symptoms > before) {
-      late.broker.ifSet?.membership.sendHeartbeat();
-      // Nobody fetches from a demoted leader. These checks go on showing that it can't be reached.
-      for (const id of silentLeaders) neighbours.check(id);
-    }
+      fetchers.silentLeaders.length;
+    if (symptoms > before) late.broker.ifSet?.membership.sendHeartbeat();
+    // A leader may have only one follower, and a demotion takes two witnesses.
+    if (++ticks % LEADER_CHECK_TICKS === 0) neighbours.checkLeaders();
     const impairments = impairmentsIn(metadata.image);
     const isWorst =
       impairments.some(({ directory }) => directory === null) &&
