@@ -1,6 +1,7 @@
 import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { firstSentence } from '../../model/first_sentence.ts';
 import { survivalText } from '../../model/survival_text.ts';
 import { wait } from '../../model/wait.ts';
 import { partitionHealth } from '../../monitor/partition_health.ts';
@@ -52,7 +53,9 @@ async function show(
   const { paint } = output;
   const paints = { green: paint.good, yellow: paint.warning, red: paint.bad };
   const line = (reason: Health['reasons'][number]) =>
-    `${reason.causedBy === undefined ? '' : '  - '}${paints[reason.verdict](reason.verdict)}: ${reason.text}`;
+    reason.causedBy === undefined
+      ? `${paints[reason.verdict](reason.verdict)}: ${reason.text}`
+      : `  - ${paints[reason.verdict](reason.verdict)}: ${firstSentence(reason.text)}`;
   const partitions = failed(facts) ? [] : facts.topics.flatMap(topic => topic.partitions);
   const health = partitions.map(partition => partitionHealth(partition, 1));
   const brokers = failed(facts) ? [] : facts.brokers;

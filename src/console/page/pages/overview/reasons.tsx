@@ -1,3 +1,4 @@
+import { firstSentence } from '../../../../model/first_sentence.ts';
 import type { HealthReason } from '../../../api/cluster.ts';
 import { Command } from '../../components/button.tsx';
 
@@ -20,7 +21,7 @@ export function Reasons({ reasons }: { reasons: readonly HealthReason[] }) {
             {effects.length > 0 && (
               <ul class="effects small" aria-label="Effects">
                 {effects.map(({ text, what }) => (
-                  <li key={`${what} ${text}`}>{text}</li>
+                  <li key={`${what} ${text}`}>{firstSentence(text)}</li>
                 ))}
               </ul>
             )}
