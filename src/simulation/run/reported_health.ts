@@ -87,9 +87,11 @@ export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { service
   const expected = partitions.every(({ leader, replicas }) => leader === replicas[0]) ? 'green' : 'yellow';
   if (health.status !== expected) return `its health is ${health.status} instead of ${expected}`;
   const isExempt = (name: string) =>
-    ABOUT_CLIENTS.test(name)
-      ? marks.exempts('alert about clients')
-      : ABOUT_THE_PAST.has(name) && marks.exempts('alert about the past');
+    name === 'PreferredReplicaImbalance'
+      ? expected === 'yellow' && marks.exempts('leaders elsewhere')
+      : ABOUT_CLIENTS.test(name)
+        ? marks.exempts('alert about clients')
+        : ABOUT_THE_PAST.has(name) && marks.exempts('alert about the past');
   const stale = firing.find(({ name }) => !isExempt(name));
   return stale && `${stale.name} still fires: ${stale.text}`;
 };

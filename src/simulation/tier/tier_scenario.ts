@@ -3,7 +3,7 @@ import { deleteTopics } from '../../client/admin/topics.ts';
 import { Producer } from '../../client/producer/producer.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import { failed } from '../../model/failure.ts';
-import { asPartitionIndex } from '../../model/ids.ts';
+import { asPartitionIndex, minOffset } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { CANARY_TOPIC } from '../invariants/canary.ts';
@@ -208,13 +208,19 @@ class TierRun {
   #unfinished(): string | undefined {
     const replicas = this.#replicas.filter(({ config }) => config.remoteStorageEnable);
     for (const { log, name, topic } of replicas) {
+      // Only the closed segments of the leader are copied, and a follower's may be shorter.
+      const leader = replicas.find(each => each.name === name && each.isLeader);
+      const closedEnd = minOffset(
+        log.lastStableOffset,
+        leader?.log.segments.at(-1)?.baseOffset ?? log.endOffset,
+      );
       if (topic === 'bounded') {
         const remote = remoteSegmentsOf(this.#context.world.store, log);
         if (remote.some(batches => batches.at(-1)!.lastOffset < log.logStartOffset))
           return 'expired segments are still in the store';
         if (Number(log.endOffset - log.logStartOffset) * VALUE.length > 2 * RETENTION_BYTES)
           return 'retention is not applied';
-      } else if ((log.segments[3]?.endOffset ?? Infinity) < log.lastStableOffset)
+      } else if ((log.segments[3]?.endOffset ?? Infinity) < closedEnd)
         return `${name} keeps ${log.segmentCount} local segments`;
     }
     const ids = [...new Set(replicas.map(({ topicId }) => topicId))];
