@@ -89,7 +89,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reserve-file-unused',
-    bug: 'a node exits when another program fills its disk',
+    bug: 'a node stops serving when another program fills its disk',
     file: 'log/space/reserve_file.ts',
     find: 'if (sizeBytes <= 2 * neededBytes) return false;',
     replace: 'if (sizeBytes >= 0) return false;',

@@ -23,7 +23,7 @@ const RESUMES_WITHIN_MS = 30_000;
 /**
  * One topic fills small disks of different sizes, again and again. While they are full, a transaction with offsets must
  * commit, another program may take the last block of a disk, and that node may restart. Then the records are deleted,
- * and all disks must have room again. The simulation fails whenever a node exits.
+ * and all disks must have room again. The simulation fails whenever a node stops serving.
  */
 export const FULL_DISKS: Scenario = {
   properties: [
@@ -85,6 +85,8 @@ class Flood {
     this.#demand('the end of a transaction on full disks', await open.commit());
     await this.#until('the marker is committed on full disks', () => this.#isStable, COMMITS_WITHIN_MS);
     if (random.chance(0.6)) await this.#takeLastBlock();
+    if (world.marks.branches.has('a node runs out of its reserve'))
+      world.fail('A node has stopped serving, although it had a reserve');
     await this.#free();
     await this.#until(
       'all disks have room again',
