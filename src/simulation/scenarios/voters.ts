@@ -44,12 +44,14 @@ class VoterOperator {
     return this.#without(async () => {
       const endMs = time.nowMs + NAMED_WITHIN_MS;
       for (;;) {
-        const silent = nodes.find(
-          ({ process }) =>
-            process?.node.monitor
-              .clusterHealth()
-              ?.reasons.some(({ what }) => what === 'ControllerNotVoter') !== true,
-        );
+        const silent = nodes
+          .filter(({ isLost }) => !isLost)
+          .find(
+            ({ process }) =>
+              process?.node.monitor
+                .clusterHealth()
+                ?.reasons.some(({ what }) => what === 'ControllerNotVoter') !== true,
+          );
         if (silent === undefined) return;
         if (time.nowMs > endMs)
           throw new Error(`Truth: ${silent.name} does not say that a controller has no vote`);
