@@ -40,6 +40,23 @@ export function filesOf(disk: Disk, folder: string, suffix: FileSuffix): FileAtO
   });
 }
 
+/** A killed node may have left these in the system's cache, and a recovery counts on what it has read. */
+export async function syncSegments(
+  disk: Disk,
+  folder: string,
+  segments: readonly FileAtOffset[],
+): Promise<void> {
+  for (const { path } of segments) {
+    const file = disk.open(path, 'write');
+    try {
+      await file.sync();
+    } finally {
+      file.close();
+    }
+  }
+  await disk.syncDirectory(folder);
+}
+
 /** Visits the batches of a segment up to the first one that is not intact. */
 export async function scanSegment(
   disk: Disk,
@@ -59,6 +76,7 @@ export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Pr
   const highWatermarks = new Map(entriesOf(disk, `${path}/${OffsetFile.highWatermarks}`, OFFSET_FORMAT));
   const recoveryPoints = new Map(entriesOf(disk, `${path}/${OffsetFile.recoveryPoints}`, OFFSET_FORMAT));
   const logs: SurvivingLog[] = [];
+  await disk.syncDirectory(path);
   for (const name of disk.list(path)) {
     const parsed = parsePartitionDirectory(name);
     const folder = `${path}/${name}`;
@@ -69,7 +87,7 @@ export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Pr
     if (topicNameProblem(parsed.topic) !== undefined || (segments.length === 0 && topicId === undefined))
       continue;
     const recoveryPoint = recoveryPoints.get(name) ?? 0n;
-    const { end, producerId } = await readTail(disk, segments, recoveryPoint);
+    const { end, producerId } = await readTail(disk, folder, recoveryPoint);
     const epochs = entriesOf(disk, `${folder}/${LEADER_EPOCH_FILE}`, LEADER_EPOCH_FORMAT);
     const isTiered = disk.exists(`${folder}/${TIERED_MARK}`);
     // The last batch may be only in the tier.
@@ -112,14 +130,17 @@ export function readTrashedLogs(disk: Disk, directory: string): TrashedLog[] {
 }
 
 /** Reads the last segment with records, and all that a crash may have damaged. */
-async function readTail(disk: Disk, segments: readonly FileAtOffset[], recoveryPoint: bigint) {
+async function readTail(disk: Disk, folder: string, recoveryPoint: bigint) {
+  const segments = filesOf(disk, folder, FileSuffix.log);
   const first = segments.findLastIndex(
     ({ offset, path }) => offset < recoveryPoint && disk.fileSizeBytes(path) > 0,
   );
+  const tail = segments.slice(Math.max(0, first));
+  await syncSegments(disk, folder, tail);
   let offset = asOffset(0n);
   let epoch = UNKNOWN_LEADER_EPOCH;
   let producerId = -1n;
-  for (const segment of segments.slice(Math.max(0, first))) {
+  for (const segment of tail) {
     const scanned = await scanSegment(disk, segment, batch => {
       epoch = batch.partitionLeaderEpoch;
       if (batch.producerId > producerId) producerId = batch.producerId;

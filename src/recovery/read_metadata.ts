@@ -18,7 +18,7 @@ import { BOOTSTRAP_SNAPSHOT, snapshotIdOf, snapshotName } from '../raft/snapshot
 import { VoterHistory } from '../raft/voter_history.ts';
 import type { VoterSet } from '../raft/voter_set.ts';
 import { RecordBatch } from '../records/record_batch.ts';
-import { filesOf, scanSegment } from './read_logs.ts';
+import { filesOf, scanSegment, syncSegments } from './read_logs.ts';
 import type { MetadataCopy } from './survivor.ts';
 
 /**
@@ -33,6 +33,7 @@ export async function readMetadata(
   staticVoters: VoterSet,
 ): Promise<MetadataCopy | Failure | undefined> {
   if (!disk.exists(folder)) return undefined;
+  await syncSegments(disk, folder, filesOf(disk, folder, FileSuffix.log));
   const snapshots = disk
     .list(folder)
     .flatMap(name => snapshotIdOf(name) ?? [])

@@ -318,3 +318,16 @@ test('the inventories count after a recovery, so a missing segment is noticed', 
     [0n],
   );
 });
+
+test('a power cut takes nothing that a saved survivor had', async () => {
+  const ruins = new Ruins();
+  await ruins.start(1, 2, 3);
+  await ruins.create('cached', [1, 2, 3], { 'write.caching': 'true' });
+  for (let count = 0; count < 20; count++) await ruins.write('cached', 'x'.repeat(5_000));
+  ruins.kill(1, 2, 3);
+  const node = ruins.world.node(1);
+  const saved = ok(await ruins.operator.run(node, { task: 'survey' }));
+  assert.equal(saved?.kind, 'surveyed');
+  node.powerOff();
+  assert.equal(await ruins.attempt(1, { saved: saved.survivors }), 'recovery');
+});

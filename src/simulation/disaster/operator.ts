@@ -49,8 +49,11 @@ export class Operator {
     const process = new SimulatedProcess(node.host, node.disk);
     let left = changes;
     // An error at any step ends the command there, and leaves the files as a kill would.
-    node.disk.faults = ({ kind }) =>
-      ['open', 'read', 'list'].includes(kind) || left-- > 0 ? undefined : { code: 'EIO' };
+    node.disk.faults = ({ kind }) => {
+      // The many syncs of the survey would use up the count before anything is changed.
+      const isSurvey = left === changes && kind.startsWith('sync');
+      return isSurvey || ['open', 'read', 'list'].includes(kind) || left-- > 0 ? undefined : { code: 'EIO' };
+    };
     const ports = {
       clock: process.clock,
       disk: process.mount,
