@@ -57,6 +57,6 @@ export interface ControllerChannel {
     request: MessageInput<A['request']>,
     timeoutMs: number,
   ): Promise<MessageOf<A['response']> | Failure>;
-  /** Waits briefly until this node has read all that the active controller has decided by now. @returns whether it has */
+  /** Waits briefly until this node has read all metadata that is committed by now. @returns whether it has */
   caughtUp(): Promise<boolean>;
 }

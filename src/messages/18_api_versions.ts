@@ -17,6 +17,7 @@ import {
 /** A high number, because Kafka numbers its own tags from 0. Its nodes ignore fields with unknown tags. */
 const PROCESS_TAG = 10_010;
 const TIME_TAG = 10_140;
+const COMMITTED_TAG = 10_141;
 const FORMER_IDS_TAG = 10_220;
 
 export const ApiVersionsRequest = message(
@@ -30,6 +31,8 @@ export const ApiVersionsRequest = message(
     asksForProcess: bool('3+', { default: false, ignorable: true, tag: PROCESS_TAG }),
     /** Odradek's own field: a node compares its clock. */
     asksForTime: bool('3+', { default: false, ignorable: true, tag: TIME_TAG }),
+    /** Odradek's own field: a broker asks the active controller how far it has to read the metadata log. */
+    asksForHighWatermark: bool('3+', { default: false, ignorable: true, tag: COMMITTED_TAG }),
   },
 );
 export type ApiVersionsRequest = MessageOf<typeof ApiVersionsRequest>;
@@ -80,6 +83,8 @@ export const ApiVersionsResponse = message(
     ),
     /** Odradek's own field: the wall clock of the machine, if the request asks for it. */
     machineTimeMs: int64('3+', { default: -1n, ignorable: true, tag: TIME_TAG }),
+    /** Odradek's own field: the high watermark of the metadata log, if the request asks for it. */
+    highWatermark: int64('3+', { default: -1n, ignorable: true, tag: COMMITTED_TAG }),
   },
 );
 export type ApiVersionsResponse = MessageOf<typeof ApiVersionsResponse>;

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ApiVersions } from '../../src/messages/18_api_versions.ts';
+import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { RemoveRaftVoter } from '../../src/messages/81_remove_raft_voter.ts';
 import { impairmentsIn } from '../../src/metadata/impairments.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asNodeId } from '../../src/model/ids.ts';
-import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
+import { ClusterWorld, CONTROLLER_PORT, type Machine } from '../support/cluster_world.ts';
 
 const reasonsOf = ({ node }: Machine) => node.monitor.clusterHealth()?.reasons.map(({ what }) => what) ?? [];
 
@@ -153,4 +155,21 @@ test('the broker of an active controller that loses its vote is not fenced', asy
       false,
     );
   }
+});
+
+test('a controller with a slow disk catches up with what others have applied, and tells them how far to read', async () => {
+  const world = await started({ combined: 3 });
+  const active = world.active!;
+  const other = world.all.find(machine => machine !== active)!;
+  const knows = ({ services }: Machine) => services!.metadata.image.topics.byName('new') !== undefined;
+  active.disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 500 } : undefined);
+  const topics = [{ name: 'new', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
+  void world.tryToAsk(other.id, CreateTopics, { topics });
+  await world.until(() => knows(other));
+  const asked = { clientSoftwareName: 'test', clientSoftwareVersion: '0', asksForHighWatermark: true };
+  const told = await world.ask(active.id, ApiVersions, asked, { port: CONTROLLER_PORT, maxVersion: 4 });
+  assert.ok(told.highWatermark > other.services!.metadata.image.lastOffset);
+  assert.ok(!knows(active));
+  assert.ok(await world.time.run(active.services!.controller.caughtUp()));
+  assert.ok(knows(active));
 });

@@ -9,7 +9,7 @@ import type {
 import type { ClientInfo, RequestContext } from '../../handlers/request_context.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import type { Offset } from '../../model/ids.ts';
+import { type Offset, offsetAfter } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
 import { ANONYMOUS } from '../../model/principal.ts';
 import type { Endpoint } from '../../peers/peer_sender.ts';
@@ -138,17 +138,22 @@ export class ActiveControllerChannel implements ControllerChannel {
   }
 
   async caughtUp(): Promise<boolean> {
-    const { remote, metadataOffset, clock } = this.#options;
-    const endpoint = this.#options.quorum().leaderEndpoint;
-    if (this.#here !== undefined) return true;
-    if (endpoint === undefined) return false;
+    const { metadataOffset, clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + CATCH_UP_MS;
-    const offset = await remote.committedOffset(endpoint, CATCH_UP_MS);
+    const offset = await this.#committedOffset();
     if (failed(offset)) return false;
     while (metadataOffset() < offset && clock.monotonicMs() < deadlineMs && !this.#isClosed) {
       await this.#news(Math.max(1, deadlineMs - clock.monotonicMs()));
     }
     return metadataOffset() >= offset;
+  }
+
+  /** Not the last offset that the active controller has applied: if its disk is slow, other nodes are ahead of it. */
+  async #committedOffset(): Promise<Offset | Failure> {
+    const { highWatermark, leaderEndpoint } = this.#options.quorum();
+    if (this.#here !== undefined && highWatermark !== undefined) return offsetAfter(highWatermark, -1);
+    if (leaderEndpoint === undefined) return notController();
+    return await this.#options.remote.committedOffset(leaderEndpoint, CATCH_UP_MS);
   }
 
   /** Sends nothing from now on. Waiting requests fail. */

@@ -9,7 +9,7 @@ import { BrokerRegistration } from '../../messages/62_broker_registration.ts';
 import { BrokerHeartbeat } from '../../messages/63_broker_heartbeat.ts';
 import { type ErrorCode, Errors, errorText } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { asOffset, type Offset } from '../../model/ids.ts';
+import { asOffset, maxOffset, type Offset } from '../../model/ids.ts';
 import { addressBytes } from '../../model/ip_address.ts';
 import { PeerClient } from '../../peers/peer_client.ts';
 import type { PeerConnectionOptions } from '../../peers/peer_connection.ts';
@@ -104,14 +104,15 @@ export class RemoteController {
     );
   }
 
-  /** The last committed offset of the metadata log, which the response to ApiVersions contains (KIP-584). */
+  /** The last committed offset of the metadata log. Kafka and older releases tell only the last applied one (KIP-584). */
   async committedOffset(endpoint: Endpoint, timeoutMs: number): Promise<Offset | Failure> {
-    const request = { clientSoftwareName: 'odradek', clientSoftwareVersion: '0' };
+    const request = { clientSoftwareName: 'odradek', clientSoftwareVersion: '0', asksForHighWatermark: true };
     const response = await this.#clients.send(endpoint, ApiVersions, request, {
       timeoutMs,
       maxVersion: Math.min(parseVersions(ApiVersions.request.versions).highest, LAST_PLAIN_VERSION),
     });
-    return failed(response) ? response : asOffset(response.finalizedFeaturesEpoch);
+    if (failed(response)) return response;
+    return maxOffset(asOffset(response.finalizedFeaturesEpoch), asOffset(response.highWatermark - 1n));
   }
 
   close(): void {

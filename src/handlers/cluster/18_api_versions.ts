@@ -6,7 +6,7 @@ import type { MessageInput } from '../../protocol/schema.ts';
 import type { Services } from '../broker_services.ts';
 import type { RequestContext } from '../request_context.ts';
 
-type Uses = Services<'clock' | 'clusterId' | 'handlers' | 'incarnationId' | 'metadata' | 'nodeId'>;
+type Uses = Services<'clock' | 'clusterId' | 'handlers' | 'incarnationId' | 'metadata' | 'nodeId' | 'quorum'>;
 
 type Response = MessageInput<(typeof ApiVersions)['response']>;
 
@@ -61,6 +61,7 @@ export function handleApiVersions(
     })),
     ...(request.asksForProcess && { process: processOf(services) }),
     ...(request.asksForTime && { machineTimeMs: BigInt(clock.machineNowMs?.() ?? clock.nowMs()) }),
+    ...(request.asksForHighWatermark && { highWatermark: services.quorum.highWatermark ?? -1n }),
   };
 }
 
