@@ -58,7 +58,18 @@ async function finishImport(
     (await committed(partition, log.endOffset)) ??
     (start > log.logStartOffset ? await partition.startAt(start) : undefined);
   if (failure !== undefined || !isLast || start <= 0n) return failure;
-  return await new Promise(resolve => partition.whenDeleted(start, resolve));
+  return (
+    (await new Promise<Failure | undefined>(resolve => partition.whenDeleted(start, resolve))) ??
+    checkNoneEligible(partition)
+  );
+}
+
+/** A fenced replica is not waited for. With too few in sync it stays eligible, and could lead with its old log start. */
+function checkNoneEligible(partition: Partition): Failure | undefined {
+  const log = partition.leaderLog();
+  if (failed(log)) return log;
+  const why = partition.underMinIsr();
+  return why === undefined ? undefined : new Failure(Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, why);
 }
 
 export function committed(partition: Partition, offset: Offset): Promise<Failure | undefined> {

@@ -22,14 +22,14 @@ import { numbered, ok, TrashWorld } from '../trash/trash_world.ts';
 const TOPIC = { topic: 'orders', owner: 'mirror:east' };
 const FIRST = asPartitionIndex(0);
 
-async function importing(brokers: 1 | 3) {
+async function importing(brokers: 1 | 3, configs = new Map<string, string>()) {
   const world = await TrashWorld.start(brokers);
   const running = () => world.brokers.flatMap(({ services }) => services ?? []);
   const replicas = () => running().map(each => ok(each.replicas.partition('orders', FIRST)));
   const leader = () => replicas().find(each => each.isLeader)!;
   ok(
     await world.time.run(
-      running()[0]!.imports.create({ ...TOPIC, partitionCount: 2, replicationFactor: 3, configs: new Map() }),
+      running()[0]!.imports.create({ ...TOPIC, partitionCount: 2, replicationFactor: 3, configs }),
     ),
   );
   await world.time.advance(500);
@@ -83,6 +83,15 @@ for (const start of [5, 2 ** 33]) {
     for (const { log } of replicas()) assert.deepEqual([log!.logStartOffset, log!.endOffset], [end, end]);
   });
 }
+
+test('an import does not end while a replica that lacks its log start could still be elected', async () => {
+  const { world, leader, batch, append } = await importing(3, new Map([['min.insync.replicas', '3']]));
+  ok(await append([batch(5), batch(6)]));
+  await world.kill(leader().replicas.find(id => id !== leader().leader)!);
+  await world.until(() => leader()?.isr.length === 2);
+  const failure = await append([], { logStartOffset: 6n, isLast: true });
+  assert.equal(failure?.code, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
+});
 
 test('only the owner changes an imported log, and only with intact batches that continue it', async () => {
   const { world, leader, batch, append } = await importing(1);
