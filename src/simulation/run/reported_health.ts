@@ -86,12 +86,14 @@ export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { service
   const partitions = [...services!.metadata.image.topics.all()].flatMap(topic => topic.partitions);
   const expected = partitions.every(({ leader, replicas }) => leader === replicas[0]) ? 'green' : 'yellow';
   if (health.status !== expected) return `its health is ${health.status} instead of ${expected}`;
-  const isExempt = (name: string) =>
-    name === 'PreferredReplicaImbalance'
-      ? expected === 'yellow' && marks.exempts('leaders elsewhere')
-      : ABOUT_CLIENTS.test(name)
-        ? marks.exempts('alert about clients')
-        : ABOUT_THE_PAST.has(name) && marks.exempts('alert about the past');
+  const isExempt = (name: string) => {
+    if (name === 'PreferredReplicaImbalance')
+      return expected === 'yellow' && marks.exempts('leaders elsewhere');
+    // A gap is reported until its restore point expires, and the wrong clocks have dated that in the future.
+    if (name === 'BackupGap') return marks.exemptions.has('agreeing clocks');
+    if (ABOUT_CLIENTS.test(name)) return marks.exempts('alert about clients');
+    return ABOUT_THE_PAST.has(name) && marks.exempts('alert about the past');
+  };
   const stale = firing.find(({ name }) => !isExempt(name));
   return stale && `${stale.name} still fires: ${stale.text}`;
 };

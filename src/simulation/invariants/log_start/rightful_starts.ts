@@ -5,6 +5,7 @@ import type { SegmentFile } from '../../simulated_log_files.ts';
 import type { SimulatedTime } from '../../simulated_time.ts';
 import type { SimulatedStore } from '../../store/simulated_store.ts';
 import { remoteSegmentsOf } from '../../stored_batches.ts';
+import type { Marks } from '../../world/marks.ts';
 import type { WorldNode } from '../../world/world_node.ts';
 import { endBySize, endByTime, endOfExpiry, endOfShareState, readLog } from './rightful_ends.ts';
 
@@ -16,6 +17,8 @@ const ALL_RECORDS = -1n;
 interface Cluster {
   readonly time: SimulatedTime;
   readonly store: SimulatedStore;
+  readonly nodes: readonly WorldNode[];
+  readonly marks: Marks;
   fail(text: string): void;
 }
 
@@ -107,8 +110,15 @@ export class RightfulStarts {
     return rights;
   }
 
-  noteClock({ wallSkewMs }: WorldNode): void {
-    this.#aheadMs = Math.max(this.#aheadMs, Math.min(wallSkewMs, MAX_UNNOTICED_SKEW_MS));
+  noteClock(node: WorldNode): void {
+    const { wallSkewMs } = node;
+    if (wallSkewMs <= this.#aheadMs) return;
+    const { marks, nodes } = this.#cluster;
+    const agrees = (other: WorldNode) =>
+      other !== node && Math.abs(other.wallSkewMs - wallSkewMs) <= MAX_UNNOTICED_SKEW_MS;
+    const isUnnoticed =
+      wallSkewMs <= MAX_UNNOTICED_SKEW_MS || (nodes.some(agrees) && marks.exempts('agreeing clocks'));
+    this.#aheadMs = Math.max(this.#aheadMs, isUnnoticed ? wallSkewMs : MAX_UNNOTICED_SKEW_MS);
   }
 
   /** An operator has asked for a mirror or a restore of `source` under this name. */
