@@ -86,6 +86,7 @@ export class Invariants {
       this.#quorum.check(node, process);
       this.#damage.check(node, process);
       this.#transactions.noteDecisions(process);
+      this.#world.starts.noteClock(node);
       this.#partitions.check(node, process);
     }
   }

@@ -38,6 +38,9 @@ interface Replica {
   readonly partition: Partition;
   seen: Seen | undefined;
   ledger: Ledger | undefined;
+  /** Its log start and the end of its expired tombstones at the last visit. */
+  logStartOffset: bigint;
+  expiryEnd: bigint;
 }
 
 /** The replicas of a node's process, kept so that they need not be collected after every event. */
@@ -47,13 +50,15 @@ interface Watched {
   /** Whether replicas came or went, so that the list has to be made again. */
   isStale: boolean;
   checks: number;
+  /** The number of changes of names on its disk. */
+  changeCount: number;
 }
 
 interface PartitionInvariantsOptions {
   readonly fail: (text: string) => void;
   readonly ledgers: Ledgers;
   readonly marks: Marks;
-  /** Called for each open replica after each event of its node. Retention and compaction change no other offsets. */
+  /** An open replica has changed, has removed records, or its node has other files or metadata. */
   readonly visited: (node: WorldNode, partition: Partition, ledger: Ledger) => void;
   /** The offsets or the role of a replica have changed. */
   readonly changed: (node: WorldNode, partition: Partition) => void;
@@ -83,7 +88,7 @@ export class PartitionInvariants {
 
   /** The services of a node's process exist, and have done nothing yet. */
   opened(node: WorldNode, process: BrokerProcess): void {
-    this.#watched.set(node.id, { process, replicas: [], isStale: true, checks: 0 });
+    this.#watched.set(node.id, { process, replicas: [], isStale: true, checks: 0, changeCount: -1 });
   }
 
   /** The node has new metadata, which alone adds and removes replicas. */
@@ -95,12 +100,24 @@ export class PartitionInvariants {
   check(node: WorldNode, process: BrokerProcess): void {
     const watched = this.#watched.get(node.id);
     if (watched?.process !== process) return;
+    const { changeCount } = node.disk.namespace;
+    const isReviewed = ++watched.checks % CHECKS_PER_REVIEW === 0;
+    const visitsAll = watched.isStale || isReviewed || changeCount !== watched.changeCount;
+    watched.changeCount = changeCount;
     if (watched.isStale) this.#collect(watched);
-    else if (++watched.checks % CHECKS_PER_REVIEW === 0) this.#review(node, watched);
+    else if (isReviewed) this.#review(node, watched);
     for (const replica of watched.replicas) {
-      if (hasChanged(replica)) this.#checkReplica(node, replica);
-      const { partition, ledger } = replica;
-      if (ledger !== undefined && partition.log !== undefined) this.#options.visited(node, partition, ledger);
+      const { partition } = replica;
+      const { log } = partition;
+      if (log === undefined) continue;
+      const isChanged = hasChanged(replica);
+      if (isChanged) this.#checkReplica(node, replica);
+      const { expiry, logStartOffset } = log;
+      const hasRemoved = logStartOffset !== replica.logStartOffset || expiry.endOffset !== replica.expiryEnd;
+      if (!visitsAll && !isChanged && !hasRemoved) continue;
+      replica.logStartOffset = logStartOffset;
+      replica.expiryEnd = expiry.endOffset;
+      this.#options.visited(node, partition, replica.ledger!);
     }
   }
 
@@ -109,7 +126,14 @@ export class PartitionInvariants {
     const partitions = watched.process.services!.replicas.partitions();
     watched.replicas = Array.from(
       partitions,
-      partition => before.get(partition) ?? { partition, seen: undefined, ledger: undefined },
+      partition =>
+        before.get(partition) ?? {
+          partition,
+          seen: undefined,
+          ledger: undefined,
+          logStartOffset: -1n,
+          expiryEnd: -1n,
+        },
     );
     watched.isStale = false;
   }
@@ -415,8 +439,7 @@ function keptEnd({ epochs, logStartOffset, leaderEpoch }: Truncation, ledger: Le
 
 /** Whether the replica has changed since the last check. */
 function hasChanged({ partition, seen }: Replica): boolean {
-  const { log } = partition;
-  if (log === undefined) return false;
+  const log = partition.log!;
   return (
     seen === undefined ||
     seen.highWatermark !== log.highWatermark ||

@@ -29,7 +29,7 @@ export class LogStartInvariants {
     this.#world = world;
   }
 
-  /** Runs for each open replica after each event of its node. */
+  /** Runs after each event that may have changed the replica's start, settings, files or brokers. */
   check(node: WorldNode, partition: Partition, ledger: Ledger): void {
     const { starts } = this.#world;
     const { config, isLeader } = partition;
@@ -46,7 +46,6 @@ export class LogStartInvariants {
       this.#seen.set(partition, seen);
     }
     const { rights } = seen;
-    starts.noteClock(node);
     if (seen.config !== config) rights.noteSettings(config);
     seen.config = config;
     if (isLeader && log.highWatermark > rights.committedEnd) rights.committedEnd = log.highWatermark;
