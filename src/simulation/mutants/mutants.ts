@@ -5,7 +5,7 @@ import { DAMAGE_MUTANTS } from './damage_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALING_MUTANTS } from './healing_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
-import { CRASHES, TORN, TRIMS } from './hunting_grounds.ts';
+import { CRASHES, TRIMS } from './hunting_grounds.ts';
 import { IMPORT_MUTANTS } from './import_mutants.ts';
 import { MACHINE_MUTANTS } from './machine_mutants.ts';
 import { MIRROR_MUTANTS } from './mirror_mutants.ts';
@@ -171,7 +171,11 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (problem !== undefined && !isSynced) return this.#truncate(index, endPosition, problem);',
     replace:
       'if (problem !== undefined && !isSynced && next === undefined) return this.#truncate(index, endPosition, problem);',
-    profile: TORN,
+    profile: {
+      faults: [{ 'hung disk': 2, 'crawling disk': 3, 'power cut': 3 }],
+      faultEveryMs: [1_500],
+      load: { writeEveryMs: 50 },
+    },
   },
   {
     name: 'crash-taken-for-clean',

@@ -1,4 +1,8 @@
+import type { Profile } from '../run/plan.ts';
 import type { Mutant } from './mutant.ts';
+
+/** Brokers miss a deletion or a restore, and no fault of a disk excuses a lost copy. */
+const SHORT_ABSENCES: Profile = { faults: [{ kill: 1 }], faultEveryMs: [1_500], stretch: [0.3] };
 
 /** Bugs of the trash. */
 export const UNDO_MUTANTS: readonly Mutant[] = [
@@ -15,6 +19,7 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
     file: 'controller/trash/choose_copies.ts',
     find: 'copy.isWhole && inSync.includes(copy.brokerId)',
     replace: 'true',
+    profile: SHORT_ABSENCES,
   },
   {
     name: 'restore-all-in-sync',
@@ -29,6 +34,7 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
     file: 'controller/trash/topic_restore.ts',
     find: 'if (waiting !== undefined) {',
     replace: 'if (false) {',
+    profile: SHORT_ABSENCES,
   },
   {
     name: 'restore-leaves-transactions',
@@ -65,4 +71,4 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
     find: "this.#areSegmentsNeeded(folder) ? undefined : 'erase'",
     replace: "'erase'",
   },
-].map((mutant): Mutant => ({ ...mutant, profile: { scenarios: ['undo'] } }));
+].map((mutant): Mutant => ({ ...mutant, profile: { scenarios: ['undo'], ...mutant.profile } }));
