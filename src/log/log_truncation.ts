@@ -85,6 +85,7 @@ export class LogTruncation {
       this.#replaceSegments(old, offset);
       core.logStartOffset = logStartOffset;
       await this.#end(offset, { hasSnapshot: true });
+      core.producers.countAsWritten();
     });
   }
 

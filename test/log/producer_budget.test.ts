@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { MAX_PARTITION_PRODUCERS, ProducerBudget } from '../../src/log/producers/producer_budget.ts';
+import { encodeProducerSnapshot } from '../../src/log/producers/producer_snapshot.ts';
 import { ProducerState } from '../../src/log/producers/producer_state.ts';
 import { asOffset } from '../../src/model/ids.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
@@ -91,6 +92,24 @@ test('evicted producers stay evicted after a truncation, and after a checkpoint 
   world.recoveryPoint = log.recoveryPoint;
   world.kill();
   assert.deepEqual(ids((await open(4, world)).log), [4, 5]);
+});
+
+test('the producers that a new replica takes from the tier count as having just written', async () => {
+  const { log, world } = await open(4);
+  fill(log, 1, 2, 3);
+  const producerSnapshot = encodeProducerSnapshot([...log.producers]);
+  await world.run(log.close());
+  const copy = await world.open({ directory: '/data/other-0', topic: 'other' });
+  const epochs = [{ leaderEpoch: EPOCH, startOffset: asOffset(0n) }];
+  ok(
+    await world.run(
+      copy.tiering.startAfter({ offset: asOffset(3n), epochs, producerSnapshot }, asOffset(0n)),
+    ),
+  );
+  await world.time.advance(IDLE_MS - 1);
+  assert.deepEqual(ids(copy), [1, 2, 3]);
+  await world.time.advance(EVICTED_MS);
+  assert.deepEqual(ids(copy), [2, 3]);
 });
 
 test('one partition has a limit of its own', async () => {

@@ -364,6 +364,11 @@ export class ProducerState {
     this.#account?.recount();
   }
 
+  /** The producers come from another replica's snapshot, which does not say how long they have been idle. */
+  countAsWritten(): void {
+    for (const { producerId } of inLogOrder(this.#producers.values())) this.#account?.written(producerId);
+  }
+
   clear(endOffset: Offset): void {
     this.#clear(endOffset);
     this.#account?.recount();
