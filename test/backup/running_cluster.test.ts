@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readGroupOffsets } from '../../src/backup/read/group_offsets.ts';
+import type { BackupParts } from '../../src/backup/write/backup_parts.ts';
+import { ask } from '../../src/backup/write/take_cut.ts';
+import { asNodeId } from '../../src/model/ids.ts';
+import { ZERO_UUID } from '../../src/model/uuid.ts';
+import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
+import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
 import { TierWorld } from '../tier/tier_world.ts';
 import { numbered, ok } from '../trash/trash_world.ts';
 import { BACKUP_URL, BackupWorld } from './backup_world.ts';
@@ -124,4 +130,18 @@ test('after a rolling change of backup.url, the status is that of the new backup
     const { lostMs, problem, url } = services!.backup!.status;
     assert.deepEqual([url, problem, lostMs], ['s3://bucket/new', '', 0]);
   }
+});
+
+test('a round stops waiting for a broker that has restarted, also if it never saw it fenced', async () => {
+  const time = new SimulatedTime();
+  const broker = { fenced: false, incarnationId: 'first' };
+  const parts = {
+    clock: new SimulatedClock(time),
+    image: () => ({ cluster: { brokers: new Map([[2, broker]]) } }),
+    askBroker: () => new Promise(() => {}),
+  } as unknown as BackupParts;
+  const answer = ask(parts, asNodeId(2), { operation: 'copy', roundId: ZERO_UUID });
+  await time.advance(5_000);
+  broker.incarnationId = 'second';
+  assert.match(String(await time.run(answer, { limitMs: 1_000 })), /Broker 2 has restarted/);
 });

@@ -29,18 +29,20 @@ export interface Round {
   readonly layout: Layout;
 }
 
-/** Asks a broker, and stops waiting when it is fenced. */
+/** Asks a broker, and stops waiting when it is fenced or has restarted: a machine that loses power ends no connection. */
 export function ask(
   parts: BackupParts,
   id: NodeId,
   call: BackupCall,
   timeoutMs = STEP_TIMEOUT_MS,
 ): Promise<BackupResponse | Failure> {
+  const asked = parts.image().cluster.brokers.get(id)?.incarnationId;
   return new Promise(resolve => {
     const look = () => {
-      if (parts.image().cluster.brokers.get(id)?.fenced === false)
-        timer = parts.clock.startTimer(FENCING_LOOK_MS, look);
-      else resolve(obstacle(`Broker ${id} was fenced`));
+      const broker = parts.image().cluster.brokers.get(id);
+      if (broker?.fenced !== false) resolve(obstacle(`Broker ${id} was fenced`));
+      else if (broker.incarnationId !== asked) resolve(obstacle(`Broker ${id} has restarted`));
+      else timer = parts.clock.startTimer(FENCING_LOOK_MS, look);
     };
     let timer = parts.clock.startTimer(FENCING_LOOK_MS, look);
     void parts.askBroker(id, call, timeoutMs).then(answer => {
