@@ -3,36 +3,61 @@ import type { Timer } from '../model/ports.ts';
 
 type Answer = Parameters<Parameters<LookupFunction>[2]>;
 
+/** The connection for which a name is asked. */
+export interface NameUser {
+  isOpen(): boolean;
+  /** It was given kept addresses, and the name has others by now. */
+  outdated(): void;
+}
+
 /** A name server that takes longer may be down. Its answer still counts for the next connection. */
 const PATIENCE_MS = 250;
+const ASK_AGAIN_MS = 2_000;
 /** The least recently resolved names are forgotten beyond this number. */
 const MAX_KEPT_NAMES = 10_000;
 /** The name server's word that there is no such name. The old address may belong to another machine by now. */
 const UNKNOWN_NAME: ReadonlySet<string | undefined> = new Set(['ENOTFOUND', 'ENODATA']);
 
-/** Asks for a name at each connection, and uses its last addresses while the name server fails or hangs. */
+/**
+ * Asks for a name at each connection, and uses its last addresses while the name server fails or hangs. It goes on asking
+ * for such a connection until it knows whether they were still right.
+ */
 export function keepingLookup(
   lookup: LookupFunction,
   startTimer: (delayMs: number, callback: () => void) => Timer,
-): LookupFunction {
+): (user?: NameUser) => LookupFunction {
   const kept = new Map<string, Answer>();
-  return (host, options, callback) => {
+  return user => (host, options, callback) => {
     const key = [host, options.family, options.all].join();
     const last = kept.get(key);
-    let isAnswered = false;
-    const answer = (given: Answer) => {
+    let given: Answer | undefined;
+    const answer = (first: Answer) => {
       timer?.cancel();
-      if (!isAnswered) callback(...given);
-      isAnswered = true;
+      if (given !== undefined) return;
+      given = first;
+      callback(...first);
     };
-    const timer = last && startTimer(PATIENCE_MS, () => answer(last));
-    lookup(host, options, (...found) => {
+    const received = (...found: Answer) => {
       const [error] = found;
-      if (error !== null && !UNKNOWN_NAME.has(error.code)) return answer(last ?? found);
-      kept.delete(key);
+      const isFailure = error !== null && !UNKNOWN_NAME.has(error.code);
+      if (!isFailure) kept.delete(key);
       if (error === null) kept.set(key, found);
       if (kept.size > MAX_KEPT_NAMES) kept.delete(kept.keys().next().value!);
-      answer(found);
-    });
+      answer(isFailure ? (last ?? found) : found);
+      if (last === undefined || given !== last || user?.isOpen() !== true) return;
+      if (error !== null) startTimer(ASK_AGAIN_MS, () => user.isOpen() && lookup(host, options, received));
+      else if (addressesIn(found) !== addressesIn(last)) user.outdated();
+    };
+    const timer = last && startTimer(PATIENCE_MS, () => answer(last));
+    lookup(host, options, received);
   };
+}
+
+function addressesIn([, found]: Answer): string {
+  return typeof found === 'string'
+    ? found
+    : found
+        .map(({ address }) => address)
+        .sort()
+        .join();
 }

@@ -63,7 +63,7 @@ export class NodeNetwork implements Network {
   readonly #lookup = keepingLookup(
     sharedLookup(dns.lookup, () => realTimers.monotonic()),
     (delayMs, callback) => {
-      const timer = realTimers.setTimeout(callback, delayMs);
+      const timer = realTimers.setTimeout(callback, delayMs).unref();
       return { cancel: () => realTimers.clearTimeout(timer) };
     },
   );
@@ -122,11 +122,14 @@ export class NodeNetwork implements Network {
       const place = {
         host,
         port,
-        lookup: this.#lookup,
+        lookup: this.#lookup({
+          isOpen: () => !socket.destroyed,
+          outdated: () => socket.destroy(new NetworkError('ECONNRESET', `${host} has another address now`)),
+        }),
         ...SOCKET_OPTIONS,
         ...(secure ? reader.options : reader.roomOptions),
       };
-      const socket = secure?.(place) ?? net.connect(place);
+      const socket: net.Socket = secure?.(place) ?? net.connect(place);
       let isConnected = false;
       const fail = (error: unknown): void => {
         realTimers.clearTimeout(timer);

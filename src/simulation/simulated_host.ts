@@ -43,6 +43,8 @@ export class SimulatedHost {
   #nextPort = FIRST_FREE_PORT;
   /** Whether this machine gets answers when it asks for the address of a name. */
   hasNameServer = true;
+  /** The machines to which names lead from here, while its name server has their old addresses. */
+  readonly staleNames = new Map<string, string>();
 
   constructor(network: HostNetwork, name: string) {
     this.network = network;
@@ -106,7 +108,7 @@ export class SimulatedSockets implements Network {
       },
       // The simulated name server answers at once.
       () => ({ cancel: () => {} }),
-    );
+    )();
   }
 
   /** The process dies (kill -9): the system closes its connections, so that the peers notice. */
@@ -157,7 +159,12 @@ export class SimulatedSockets implements Network {
     attach: Accept,
     tls?: TlsSettings,
   ): Promise<Connection> {
-    const target = { host, port, isLoopback: LOOPBACK.has(host), hasTls: tls !== undefined };
+    const target = {
+      host: this.host.staleNames.get(host) ?? host,
+      port,
+      isLoopback: LOOPBACK.has(host),
+      hasTls: tls !== undefined,
+    };
     return new Promise((resolve, reject) => {
       if (this.#isDead) return;
       const attempt = new ConnectAttempt(this, target, outcome => {

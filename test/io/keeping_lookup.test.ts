@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { LookupFunction } from 'node:net';
 import { test } from 'node:test';
-import { keepingLookup } from '../../src/io/keeping_lookup.ts';
+import { keepingLookup, type NameUser } from '../../src/io/keeping_lookup.ts';
 
 /** A name server whose answers the test gives, and a timer that the test fires. */
-function resolver() {
+function resolver(user?: NameUser) {
   const asked: Parameters<LookupFunction>[2][] = [];
   let expire = () => {};
   const lookup = keepingLookup(
@@ -13,7 +13,7 @@ function resolver() {
       expire = callback;
       return { cancel: () => {} };
     },
-  );
+  )(user);
   const results: unknown[] = [];
   const ask = () => lookup('log1', {}, (error, address) => results.push(error?.code ?? address));
   const answer = (text: string) =>
@@ -48,4 +48,21 @@ test('a late answer is not awaited, but counts for the next connection', () => {
   expire();
   answer('10.0.0.2');
   assert.deepEqual(resolve('EAI_AGAIN'), ['10.0.0.1', '10.0.0.1', '10.0.0.2']);
+});
+
+test('a connection to a kept address ends when the name turns out to have another one', () => {
+  for (const [address, expected] of [
+    ['10.0.0.1', 0],
+    ['10.0.0.2', 1],
+  ] as const) {
+    let endCount = 0;
+    const { answer, expire, resolve } = resolver({ isOpen: () => true, outdated: () => endCount++ });
+    resolve('10.0.0.1', 'EAI_AGAIN');
+    for (const each of ['EAI_AGAIN', 'ENOTFOUND', address]) {
+      assert.equal(endCount, 0);
+      expire();
+      answer(each);
+    }
+    assert.equal(endCount, expected);
+  }
 });
