@@ -4,6 +4,7 @@ import type { ClusterImage } from '../metadata/image/cluster_image.ts';
 import { type Impairment, isKeptOut, severityOf } from '../metadata/impairments.ts';
 import type { BrokerEpoch, NodeId } from '../model/ids.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
+import { endpointOfNode } from '../peers/peer_sender.ts';
 import type { PartitionState } from '../replica/partition_state.ts';
 import type { ReplicaCluster } from '../replica/replica_cluster.ts';
 
@@ -62,7 +63,8 @@ export class MetadataCluster implements ReplicaCluster {
 
   endpoint(id: NodeId): Endpoint | undefined {
     const name = this.#options.listenerName();
-    return this.#broker(id)?.listeners.find(listener => listener.name === name);
+    const listener = this.#broker(id)?.listeners.find(each => each.name === name);
+    return listener && endpointOfNode(id, listener);
   }
 
   rack(id: NodeId): string | null {

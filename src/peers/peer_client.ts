@@ -30,7 +30,7 @@ export class PeerClient implements PeerSender {
     request: RequestOf<A>,
     options: SendOptions,
   ): Promise<MessageOf<A['response']> | Failure> {
-    return this.#connectionTo(endpoint, options).send(api, request, options);
+    return this.#connectionTo(endpoint, options).send(api, request, options, endpoint.nodeId);
   }
 
   /** Sends a request that has no response: {@link PeerConnection.post}. */

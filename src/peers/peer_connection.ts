@@ -71,6 +71,10 @@ export class PeerConnection implements ConnectionHandler {
   readonly #waiting = new Map<number, Waiting>();
   /** Whether the peer has answered a request other than ApiVersions. */
   #isAccepted = false;
+  /** The id of the peer; -1 if it is Kafka, which does not tell. */
+  #nodeId = -1;
+  /** Whether a request was meant for that node. A removed node may have had the same address. */
+  #isWanted = false;
   #connection: Connection | undefined;
   #nextCorrelationId = 0;
   #closedBecause: Failure | undefined;
@@ -150,7 +154,18 @@ export class PeerConnection implements ConnectionHandler {
       return this.#close(`${host}:${port} refused ApiVersions: ${errorText(code)}`, code);
     }
     this.#versions = new Map(apiKeys.map(({ apiKey, ...versions }) => [apiKey, versions]));
-    return await this.#logIn(deadlineMs);
+    this.#nodeId = answer.process?.nodeId ?? -1;
+    return (await this.#logIn(deadlineMs)) ?? this.#checkNode(this.#endpoint.nodeId);
+  }
+
+  /** Ends a connection that leads to the wrong node, so that the next one asks for the address again. */
+  #checkNode(meant: number | undefined): Failure | undefined {
+    if (meant === undefined || this.#nodeId < 0) return undefined;
+    this.#isWanted ||= meant === this.#nodeId;
+    if (meant === this.#nodeId) return undefined;
+    const { host, port } = this.#endpoint;
+    const text = `Node ${this.#nodeId} answers at ${host}:${port}, which is the address of node ${meant}. If that lasts, check DNS and the advertised listeners`;
+    return this.#isWanted ? new Failure(Errors.NETWORK_EXCEPTION, text) : this.#close(text);
   }
 
   async #logIn(deadlineMs: number): Promise<Failure | undefined> {
@@ -180,17 +195,18 @@ export class PeerConnection implements ConnectionHandler {
     version: number,
     timeoutMs: number,
   ): Promise<MessageOf<typeof ApiVersions.response> | Failure> {
-    const request = { clientSoftwareName: 'odradek', clientSoftwareVersion: '0' };
+    const request = { clientSoftwareName: 'odradek', clientSoftwareVersion: '0', asksForProcess: true };
     return (await this.#sendNow(ApiVersions, version, request, Math.max(1, timeoutMs))) as
       | MessageOf<typeof ApiVersions.response>
       | Failure;
   }
 
-  /** Sends a request as soon as the connection is open. */
+  /** Sends a request as soon as the connection is open. @param meant as {@link Endpoint.nodeId} */
   async send<A extends Api>(
     api: A,
     request: RequestOf<A>,
     options: SendOptions,
+    meant?: number,
   ): Promise<MessageOf<A['response']> | Failure> {
     const opening = this.#hold(options);
     let leftMs = options.timeoutMs;
@@ -202,7 +218,7 @@ export class PeerConnection implements ConnectionHandler {
       if (problem !== undefined) return NotSent.because(problem);
       leftMs -= clock.monotonicMs() - startedMs;
     }
-    const version = this.#chooseVersion(api, options);
+    const version = this.#checkNode(meant) ?? this.#chooseVersion(api, options);
     if (failed(version)) return NotSent.because(version);
     if (leftMs <= 0) return NotSent.because(this.#timedOut(api, options.timeoutMs));
     const body = typeof request === 'function' ? request(version) : request;

@@ -5,6 +5,12 @@ import type { Api, MessageInput, MessageOf } from '../protocol/schema.ts';
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
+  /** The node that is meant. Requests fail if another one answers, as it does while a name has its old address. */
+  readonly nodeId?: number;
+}
+
+export function endpointOfNode(nodeId: number, { host, port }: Endpoint): Endpoint {
+  return { host, port, nodeId };
 }
 
 export interface SendOptions {

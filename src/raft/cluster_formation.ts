@@ -14,6 +14,7 @@ import { metadataPartitionOf } from './metadata_partition.ts';
 import { NamedNodes } from './named_nodes.ts';
 import type { QuorumCore } from './quorum_core.ts';
 import type { QuorumIdentity } from './quorum_identity.ts';
+import { leaderEndpointOf } from './quorum_state.ts';
 import { replicaKey, sameReplica } from './replica_key.ts';
 import type { VoterSet } from './voter_set.ts';
 import { VoterSurvey } from './voter_survey.ts';
@@ -229,7 +230,7 @@ export class ClusterFormation {
       endpointType: CONTROLLERS,
       includeFencedBrokers: false,
     };
-    const to = { lane, endpoint: state.leaderEndpoints[0]! };
+    const to = { lane, endpoint: leaderEndpointOf(state) };
     requests.send(to, DescribeCluster, request, answer => this.#handleClusterId(answer, to.endpoint), {
       minVersion: 1,
     });

@@ -10,6 +10,7 @@ import type { OffsetAndEpoch } from './offset_and_epoch.ts';
 import type { QuorumCore } from './quorum_core.ts';
 import { FETCH_MAX_WAIT_MS, METADATA_PARTITION, METADATA_TOPIC_ID } from './quorum_settings.ts';
 import type { FollowerState } from './quorum_state.ts';
+import { leaderEndpointOf } from './quorum_state.ts';
 import { directoryIdOrZero } from './replica_key.ts';
 import { SnapshotDownload } from './snapshot_download.ts';
 
@@ -80,7 +81,7 @@ export class FetchLoop {
   }
 
   #follow(state: FollowerState): void {
-    const endpoint = state.leaderEndpoints[0]!;
+    const endpoint = leaderEndpointOf(state);
     if (this.#download.isUnderWay) {
       this.#download.fetch(endpoint, this.#options.replicaId());
       return;

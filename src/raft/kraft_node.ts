@@ -33,7 +33,13 @@ import { type CorePorts, QuorumCore } from './quorum_core.ts';
 import type { QuorumIdentity } from './quorum_identity.ts';
 import { QuorumLeadership } from './quorum_leadership.ts';
 import { type QuorumSettings, SUPPORTED_KRAFT_VERSIONS } from './quorum_settings.ts';
-import { type ElectionState, QuorumState, type Role, type RoleState } from './quorum_state.ts';
+import {
+  type ElectionState,
+  leaderEndpointOf,
+  QuorumState,
+  type Role,
+  type RoleState,
+} from './quorum_state.ts';
 import { RaftLog } from './raft_log.ts';
 import { ReadAhead } from './read_ahead.ts';
 import type { ReplicaKey } from './replica_key.ts';
@@ -472,7 +478,7 @@ export class KraftNode implements MetadataQuorum {
   /** Where the leader listens; undefined when no leader is known or this node leads. */
   get leaderEndpoint(): Endpoint | undefined {
     const { state } = this.#core.quorum;
-    return state.role === 'follower' ? state.leaderEndpoints[0] : undefined;
+    return state.role === 'follower' ? leaderEndpointOf(state) : undefined;
   }
 
   /**

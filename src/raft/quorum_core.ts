@@ -11,6 +11,7 @@ import {
 } from '../model/ids.ts';
 import type { Clock, Logger, Random } from '../model/ports.ts';
 import type { Endpoint, PeerSender } from '../peers/peer_sender.ts';
+import { endpointOfNode } from '../peers/peer_sender.ts';
 import type { ProcessIdentity } from '../peers/who_answers.ts';
 import type { ElectionStore } from './election_store.ts';
 import type { FoundingMark } from './founding_mark.ts';
@@ -139,7 +140,8 @@ export class QuorumCore {
   endpointOf({ endpoints, key }: Voter): Endpoint {
     const recorded = endpoints[0]!;
     const move = this.movedVoters.get(key.id);
-    return move?.from.host === recorded.host && move.from.port === recorded.port ? move.to : recorded;
+    const hasMoved = move?.from.host === recorded.host && move.from.port === recorded.port;
+    return endpointOfNode(key.id, hasMoved ? move.to : recorded);
   }
 
   /** The highest high watermark that this node knows of. Never decreases. The local log may end before it. */

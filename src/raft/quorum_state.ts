@@ -1,5 +1,7 @@
 import { assert } from '../model/assert.ts';
 import { asLeaderEpoch, type LeaderEpoch, type NodeId, type Offset } from '../model/ids.ts';
+import type { Endpoint } from '../peers/peer_sender.ts';
+import { endpointOfNode } from '../peers/peer_sender.ts';
 import { LeaderState } from './leader_state.ts';
 import { matchesReplica, type ReplicaKey, replicaText, sameReplica } from './replica_key.ts';
 import { VoteTally } from './vote_tally.ts';
@@ -427,4 +429,8 @@ export function sameHardState(left: HardState, right: HardState): boolean {
   if (left.epoch !== right.epoch) return false;
   if (left.votedKey === undefined || right.votedKey === undefined) return left.votedKey === right.votedKey;
   return sameReplica(left.votedKey, right.votedKey);
+}
+
+export function leaderEndpointOf({ leaderEndpoints, leaderId }: FollowerState): Endpoint {
+  return endpointOfNode(leaderId, leaderEndpoints[0]!);
 }

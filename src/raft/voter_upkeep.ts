@@ -9,6 +9,7 @@ import { DYNAMIC_VERSION } from './kraft_upgrade.ts';
 import type { QuorumCore } from './quorum_core.ts';
 import { SUPPORTED_KRAFT_VERSIONS } from './quorum_settings.ts';
 import type { FollowerState } from './quorum_state.ts';
+import { leaderEndpointOf } from './quorum_state.ts';
 import { directoryIdOrZero, replicaText, sameReplica } from './replica_key.ts';
 import { VoterPredecessor } from './voter_predecessor.ts';
 import type { Voter } from './voter_set.ts';
@@ -221,7 +222,7 @@ export class VoterUpkeep {
   }
 
   #to(state: FollowerState) {
-    return { lane: LANE, endpoint: state.leaderEndpoints[0]! };
+    return { lane: LANE, endpoint: leaderEndpointOf(state) };
   }
 
   #handleResponse(

@@ -7,6 +7,7 @@ import type { NodeId } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
 import { STALL_MS } from '../../model/waits.ts';
 import type { PeerConnectionOptions } from '../../peers/peer_connection.ts';
+import { endpointOfNode } from '../../peers/peer_sender.ts';
 import { NeighbourLink } from './neighbour_link.ts';
 
 interface NeighbourWatchOptions extends PeerConnectionOptions {
@@ -121,7 +122,7 @@ export class NeighbourWatch implements MetadataSubscriber, PeerLiveness {
     const name = this.#options.listenerName();
     const endpoint = broker.listeners.find(listener => listener.name === name);
     if (endpoint === undefined) return;
-    const run = { endpoint, epoch: broker.epoch };
+    const run = { endpoint: endpointOfNode(id, endpoint), epoch: broker.epoch };
     this.#links.set(id, new NeighbourLink(this.#options, run, () => this.#decided()));
   }
 

@@ -4,6 +4,7 @@ import { writeTrustedTime } from '../../broker/clock/trusted_time_file.ts';
 import type { CoreParts } from '../../broker/start/services.ts';
 import { gauge, type MetricFamily } from '../../monitor/metric.ts';
 import { PeerClient } from '../../peers/peer_client.ts';
+import { endpointOfNode } from '../../peers/peer_sender.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { Feature } from './feature.ts';
 
@@ -48,14 +49,19 @@ function witnessesOf(
   if (voters.length === 0) return undefined;
   const witnesses: Witness[] = voters
     .filter(({ key }) => key.id !== nodeId)
-    .map(({ endpoints }) => ({ peers: controllerPeers, endpoint: endpoints[0]!, isVoter: true }));
+    .map(({ endpoints, key }) => ({
+      peers: controllerPeers,
+      endpoint: endpointOfNode(key.id, endpoints[0]!),
+      isVoter: true,
+    }));
   // A node that is only a controller may have no credentials for the listeners of brokers.
   if (!roles.includes('broker')) return witnesses;
   for (const { fenced, id, listeners } of metadata.image.cluster.brokers.values()) {
     if (witnesses.length >= ENOUGH_WITNESSES) break;
     if (fenced || id === nodeId || voters.some(({ key }) => key.id === id)) continue;
     const endpoint = listeners.find(({ name }) => name === interBrokerListenerName);
-    if (endpoint !== undefined) witnesses.push({ peers, endpoint, isVoter: false });
+    if (endpoint !== undefined)
+      witnesses.push({ peers, endpoint: endpointOfNode(id, endpoint), isVoter: false });
   }
   return witnesses;
 }
