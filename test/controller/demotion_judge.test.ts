@@ -69,10 +69,12 @@ test('a machine on probation gives way to a sick one', () => {
 
 test('a broker is unreachable if two better connected brokers say so', () => {
   const silent = (...silentBrokers: number[]) => ({ silentBrokers });
-  assert.equal(cluster(3)(1, { 2: silent(1), 3: silent(1) }), '1 unreachable');
-  assert.equal(cluster(3)(1, { 2: silent(1) }), '');
-  assert.equal(cluster(3)(1, { 1: silent(2, 3), 2: silent(1, 3), 3: silent(1, 2) }), '');
-  assert.equal(cluster(2)(1, { 2: silent(1) }), '1 unreachable');
+  assert.equal(cluster(3)(4, { 2: silent(1), 3: silent(1) }), '1 unreachable');
+  assert.equal(cluster(3)(4, { 2: silent(1) }), '');
+  assert.equal(cluster(3)(4, { 1: silent(2, 3), 2: silent(1, 3), 3: silent(1, 2) }), '');
+  assert.equal(cluster(2)(4, { 2: silent(1) }), '1 unreachable');
+  // The process is younger than the silence.
+  assert.equal(cluster(3)(2, { 2: silent(1), 3: silent(1) }), '');
 });
 
 test('the probation doubles with each relapse, until an hour has passed without one', () => {

@@ -1,10 +1,10 @@
 import type { BrokerCondition } from '../../messages/63_broker_heartbeat.ts';
 import { type BrokerRegistration, isActive } from '../../metadata/image/broker_registration.ts';
 import { type Impairment, isReason, MAX_IMPAIRMENTS, REASONS } from '../../metadata/impairments.ts';
-import type { NodeId, Uuid } from '../../model/ids.ts';
+import { asNodeId, type NodeId, type Uuid } from '../../model/ids.ts';
 import { machineOfId } from '../../model/machines.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
-import { isOutlier, SLOW_MS, verdictOf } from '../../model/waits.ts';
+import { isOutlier, SLOW_MS, STALL_MS, verdictOf } from '../../model/waits.ts';
 
 /*
  * Decides which brokers are impaired, from the conditions in their heartbeats. Declarations are accepted as they are.
@@ -34,6 +34,8 @@ interface Report {
   readonly incarnationId: Uuid;
   readonly condition: BrokerCondition;
   readonly atMs: number;
+  /** The time of the first report since the process has been in service. */
+  readonly sinceMs: number;
 }
 
 interface Moment {
@@ -51,8 +53,10 @@ export class DemotionJudge {
   #sickMs = new Map<string, number>();
   readonly #lastDemotions = new Map<NodeId, { readonly relapses: number; readonly atMs: number }>();
 
-  report({ id, incarnationId }: BrokerRegistration, condition: BrokerCondition, atMs: number): void {
-    this.#reports.set(id, { incarnationId, condition, atMs });
+  report({ fenced, id, incarnationId }: BrokerRegistration, condition: BrokerCondition, atMs: number): void {
+    const last = this.#reports.get(id);
+    const sinceMs = !fenced && last?.incarnationId === incarnationId ? last.sinceMs : atMs;
+    this.#reports.set(id, { incarnationId, condition, atMs, sinceMs });
   }
 
   /** @returns the impairments that follow `current`, in a stable order */
@@ -150,8 +154,12 @@ export class DemotionJudge {
     for (const id of moment.brokers.keys()) {
       const condition = this.#conditionOf(id, moment);
       if (condition !== undefined) activeCount++;
-      for (const silent of new Set(condition?.silentBrokers))
-        witnesses.set(silent, [...(witnesses.get(silent) ?? []), id]);
+      for (const silent of new Set(condition?.silentBrokers)) {
+        // An earlier silence may be that of the broker's last process.
+        const sinceMs = this.#reports.get(asNodeId(silent))?.sinceMs ?? -Infinity;
+        if (this.#reports.get(id)!.atMs - sinceMs >= STALL_MS)
+          witnesses.set(silent, [...(witnesses.get(silent) ?? []), id]);
+      }
     }
     const blame = (id: NodeId) => witnesses.get(id)?.length ?? 0;
     const needed = Math.max(1, Math.min(WITNESSES, activeCount - 1));

@@ -1,3 +1,4 @@
+import { impairmentsIn } from '../../metadata/impairments.ts';
 import type { ClusterHealth } from '../../monitor/health.ts';
 import { hasSoundDisk, hasSoundReplica, isHealthy, reachEachOther } from '../world/soundness.ts';
 import type { World } from '../world/world.ts';
@@ -133,5 +134,40 @@ export class EndsAreNoticed implements CanaryInvariant {
       });
     });
     return isSound;
+  }
+}
+
+/** Truth: a broker is demoted as unreachable only if a link or a machine has had trouble since its process began. */
+export class DemotionsAreDeserved implements CanaryInvariant {
+  readonly #world: World;
+  /** The processes that have seen trouble, by their incarnation. */
+  readonly #troubled = new Set<string>();
+  #checkedMs = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  check(): void {
+    const world = this.#world;
+    const isCalm =
+      reachEachOther(world, world.nodes) &&
+      world.nodes.every(
+        node =>
+          !node.isPaused &&
+          hasSoundDisk(node) &&
+          (node.process?.sockets.disturbedUntilMs ?? -1) < this.#checkedMs,
+      );
+    this.#checkedMs = world.time.nowMs;
+    for (const { id, name, services } of world.brokers) {
+      if (services === undefined) continue;
+      const { incarnationId, metadata } = services;
+      if (!isCalm) this.#troubled.add(incarnationId);
+      const isDemoted = impairmentsIn(metadata.image).some(
+        each => each.brokerId === id && each.incarnationId === incarnationId && each.reason === 'unreachable',
+      );
+      if (isDemoted && !this.#troubled.has(incarnationId))
+        world.fail(`Truth: ${name} is demoted as unreachable, but its links have always worked`);
+    }
   }
 }

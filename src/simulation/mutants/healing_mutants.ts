@@ -17,6 +17,14 @@ export const HEALING_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: 'restart-unreachable',
+    bug: 'a broker is demoted for the silence of its last process',
+    file: 'controller/demotion/demotion_judge.ts',
+    find: 'atMs - sinceMs >= STALL_MS',
+    replace: 'atMs - sinceMs >= -Infinity',
+    profile: { faults: [{ kill: 1 }], faultEveryMs: [1_500], stretch: [4], settings: ['tuned'] },
+  },
+  {
     name: 'dead-target-kept',
     bug: 'a move to a dead broker is never given up',
     file: 'controller/healing/self_healing.ts',
@@ -44,8 +52,8 @@ export const HEALING_MUTANTS: readonly Mutant[] = [
     name: 'addresses-forgotten',
     bug: 'a node cannot connect to its peers while the name server fails',
     file: 'io/keeping_lookup.ts',
-    find: 'return answer(last ?? found);',
-    replace: 'return answer(found);',
+    find: 'answer(isFailure ? (last ?? found) : found);',
+    replace: 'answer(found);',
     profile: sickWith('names fail'),
   },
   {

@@ -13,7 +13,7 @@ import { Invariants } from '../invariants/invariants.ts';
 import { OffsetsInvariant } from '../invariants/offsets_invariant.ts';
 import { ProgressInvariant } from '../invariants/progress_invariant.ts';
 import { SicknessInvariants } from '../invariants/sickness_invariants.ts';
-import { EndsAreNoticed, SufferingIsNamed } from '../invariants/truth_invariant.ts';
+import { DemotionsAreDeserved, EndsAreNoticed, SufferingIsNamed } from '../invariants/truth_invariant.ts';
 import { TwoSites } from '../mirror/two_sites.ts';
 import type { Scenario, ScenarioRun } from '../scenarios/scenario.ts';
 import { SCENARIOS } from '../scenarios/scenarios.ts';
@@ -295,6 +295,7 @@ export class Simulation {
       this.#progress,
       new OffsetsInvariant(world, canary),
       new EndsAreNoticed(world, canary),
+      new DemotionsAreDeserved(world),
     ];
     const invariants = [
       new SufferingIsNamed(world, canary),
