@@ -173,3 +173,49 @@ test('a controller with a slow disk catches up with what others have applied, an
   assert.ok(await world.time.run(active.services!.controller.caughtUp()));
   assert.ok(knows(active));
 });
+
+test('a node whose names led to the wrong machines for a while reaches the right ones again', async () => {
+  const world = await started({ combined: 3 });
+  await world.createTopic(1, 'orders', { partitions: 3, replicas: 3 });
+  const active = world.active!;
+  const [misled, other] = world.all.filter(machine => machine !== active) as [Machine, Machine];
+  const { staleNames } = world.network.host(misled.host);
+  staleNames.set(active.host, other.host).set(other.host, active.host);
+  misled.dropConnections();
+  await world.time.advance(20_000);
+  staleNames.clear();
+  const { partitions } = active.services!.metadata.image.topics.byName('orders')!;
+  assert.ok(partitions.every(({ isr }) => !isr.includes(asNodeId(misled.id))));
+  const faults = () =>
+    misled.node.monitor
+      .clusterHealth()!
+      .reasons.flatMap(({ status, what }) => (status === 'green' ? [] : what));
+  await world.until(() => faults().join() === 'PreferredReplicaImbalance');
+});
+
+test('brokers that restart during an outage of the quorum are not taken for unreachable', async () => {
+  const world = await started({ combined: 3 });
+  await world.createTopic(1, 'orders', { partitions: 6, replicas: 3 });
+  await world.time.advance(5_000);
+  for (const id of [1, 2]) world.machine(id).kill();
+  await world.time.advance(5_000);
+  await world.start();
+  await world.time.advance(10_000);
+  assert.deepEqual(impairmentsIn(world.active!.services!.metadata.image), []);
+});
+
+test('a broker that slept through its session is isolated until it has applied what it missed', async () => {
+  const world = await started({ controllers: 1, brokers: 2 });
+  await world.createTopic(2, 'orders', { partitions: 2, replicas: 2 });
+  const sleeper = world.machine(2);
+  await world.time.advance(1_000);
+  sleeper.disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 100 } : undefined);
+  const [led] = [...sleeper.services!.replicas.partitions()].filter(({ isLeader }) => isLeader);
+  sleeper.pause();
+  await world.time.advance(15_000);
+  sleeper.resume();
+  await world.until(() => {
+    assert.ok(!led!.isLeader || led!.isolationFailure() !== undefined);
+    return !led!.isLeader;
+  });
+});

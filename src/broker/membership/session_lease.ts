@@ -12,6 +12,8 @@ interface SessionLeaseOptions {
   readonly silentMs: () => number;
   readonly leadsQuorum: () => boolean;
   readonly hasOtherVoters: () => boolean;
+  /** Waits briefly until the node has applied all metadata that is committed by now. @returns whether it has */
+  readonly caughtUp: () => Promise<boolean>;
   readonly quorum: Pick<KraftNode, 'leaderContactMs' | 'majoritySilentMs'>;
 }
 
@@ -21,7 +23,7 @@ const FETCH_TIMEOUT_LEFT = 0.75;
 /**
  * Tells whether this broker may have been replaced without its knowledge. That takes a session timeout without metadata. Late
  * heartbeats alone don't count, since their answers wait for the controllers' disks. They do after a pause of the process, whose
- * first metadata may have waited in a socket.
+ * first metadata may have waited in a socket. After an expiry, the lease returns only when the node has applied what it missed.
  *
  * It takes less if the node hangs or is cut off while it is the active controller: the next one gives this broker a single
  * heartbeat interval. Heartbeats prove nothing then, because the node's own outdated controller may answer them.
@@ -34,6 +36,9 @@ export class SessionLease {
   #hadLeaderMs: number;
   #resumedMs = Number.NEGATIVE_INFINITY;
   #doubtEndMs = Number.NEGATIVE_INFINITY;
+  /** The last time at which the lease had expired; undefined if the node has caught up since. */
+  #expiredMs: number | undefined;
+  #isCatchingUp = false;
 
   constructor(options: SessionLeaseOptions) {
     this.#options = options;
@@ -53,15 +58,26 @@ export class SessionLease {
       hasOtherVoters();
     if (hasHung || quorum.majoritySilentMs >= this.#replacementMs)
       this.#doubtEndMs = nowMs + settings().brokerSessionTimeoutMs;
+    if (nowMs - this.#hadLeaderMs > settings().brokerSessionTimeoutMs) this.#expiredMs = nowMs;
     this.#hadLeaderMs = Math.max(this.#hadLeaderMs, quorum.leaderContactMs ?? 0);
+    const hasLeader = nowMs - this.#hadLeaderMs <= settings().brokerSessionTimeoutMs;
+    if (hasLeader && this.#expiredMs !== undefined && !this.#isCatchingUp) void this.#catchUp();
     if (pauseMs >= WAIT_TICK_MS) this.#resumedMs = nowMs;
     this.#pausedMs = pausedMs;
     this.#ledQuorum = leadsQuorum();
     return nowMs < this.#doubtEndMs;
   }
 
+  async #catchUp(): Promise<void> {
+    const expiredMs = this.#expiredMs;
+    this.#isCatchingUp = true;
+    const hasCaughtUp = await this.#options.caughtUp();
+    this.#isCatchingUp = false;
+    if (hasCaughtUp && this.#expiredMs === expiredMs) this.#expiredMs = undefined;
+  }
+
   isExpired(): boolean {
-    if (this.review()) return true;
+    if (this.review() || this.#expiredMs !== undefined) return true;
     const { clock, settings, silentMs } = this.#options;
     const nowMs = clock.monotonicMs();
     const heartbeatMs = nowMs - silentMs();

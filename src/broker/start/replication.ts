@@ -60,6 +60,7 @@ export function makeReplication(
     clock,
     runningMs: diskWatch.runningMs,
     silentMs: () => late.broker.ifSet?.membership.silentMs ?? 0,
+    caughtUp: () => channel.caughtUp(),
     quorum,
     hasOtherVoters: () => quorum.status.voters.voters.length > 1,
     leadsQuorum: () => late.controller.ifSet?.controller.isActive === true,
