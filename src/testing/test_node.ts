@@ -6,7 +6,8 @@ import { providerHost } from '../io/provider_host.ts';
 import type { Failure } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { Disk, Logger } from '../model/ports.ts';
-import { OdradekNode } from '../node/odradek_node.ts';
+import { LastingNode } from '../node/lasting_node.ts';
+import type { OdradekNode } from '../node/odradek_node.ts';
 import { type Configuration, loadConfiguration } from '../settings/configuration.ts';
 import { IDLE_PROCESS } from '../simulation/idle_process.ts';
 import { NO_ALERT_RECEIVERS } from '../simulation/no_alert_receivers.ts';
@@ -45,7 +46,7 @@ interface NodeProcess {
   readonly clock: LiveClock;
   readonly mount: NodeMount;
   readonly network: LiveNetwork;
-  readonly node: OdradekNode;
+  readonly node: LastingNode;
   isStarted?: true;
   /** Callbacks for a kill, after which a pending start or stop of the node never settles. */
   readonly onKill: (() => void)[];
@@ -79,13 +80,14 @@ export class TestNode {
     return this.#process !== undefined;
   }
 
-  /** The running node. */
+  /** The running node, unless it is starting or waits for room on its disk. */
   get broker(): Broker | undefined {
-    return this.#process?.node.broker;
+    const node = this.#process?.node;
+    return node?.isServing === true ? node.current.broker : undefined;
   }
 
   httpApp(): ReturnType<OdradekNode['httpApp']> | undefined {
-    return this.#process?.node.httpApp();
+    return this.#process?.node.current.httpApp();
   }
 
   /**
@@ -95,8 +97,8 @@ export class TestNode {
    */
   async runDatedTasks(isThorough: boolean): Promise<void> {
     const process = this.#process;
-    if (process === undefined || !process.isStarted || process.clock.state !== 'running') return;
-    const { broker } = process.node;
+    if (!isServing(process)) return;
+    const { broker } = process.node.current;
     if (isThorough) broker.parts.directories.revisitLogs();
     await Promise.race([broker.runDatedTasks(), killed(process)]);
   }
@@ -104,8 +106,10 @@ export class TestNode {
   /** Ends the session of a group member. @returns false if this node does not coordinate it, or is killed meanwhile */
   async endSession(group: string, member: string): Promise<boolean> {
     const process = this.#process;
-    if (process === undefined || !process.isStarted || process.clock.state !== 'running') return false;
-    return (await Promise.race([process.node.broker.endSession(group, member), killed(process)])) === true;
+    if (!isServing(process)) return false;
+    return (
+      (await Promise.race([process.node.current.broker.endSession(group, member), killed(process)])) === true
+    );
   }
 
   /** Starts the node. Resolves when it serves clients. @throws if it cannot start */
@@ -121,7 +125,7 @@ export class TestNode {
     const network = new LiveNetwork({ clock, logger, sockets, isNode });
     const onKill: (() => void)[] = [];
     let cause = 'it was killed';
-    const node = new OdradekNode({
+    const node = new LastingNode({
       configuration,
       ports: {
         clock,
@@ -150,7 +154,7 @@ export class TestNode {
       throw new Error(`Broker ${this.id} cannot start: ${failure.message}`);
     }
     process.isStarted = true;
-    this.#port = node.broker.listeners.find(({ name }) => name === CLIENT_LISTENER)?.port ?? 0;
+    this.#port = node.current.broker.listeners.find(({ name }) => name === CLIENT_LISTENER)?.port ?? 0;
   }
 
   /** Kills the node, as SIGKILL does. */
@@ -181,6 +185,10 @@ export class TestNode {
   resume(): void {
     this.#process?.clock.resume();
   }
+}
+
+function isServing(process: NodeProcess | undefined): process is NodeProcess {
+  return process?.node.isServing === true && process.clock.state === 'running';
 }
 
 const killed = ({ onKill }: NodeProcess) => new Promise<void>(resolve => onKill.push(resolve));

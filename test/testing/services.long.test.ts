@@ -108,6 +108,17 @@ describe('services that use kafkajs', async () => {
     });
   }
 
+  test('a broker whose disk was full serves again when there is room, without a restart', async () => {
+    await cluster.createTopic('roomy');
+    const full = cluster.leader('roomy')!;
+    full.fillDisk();
+    await send(cluster, 'roomy', 'meanwhile');
+    await cluster.until(() => cluster.leader('roomy')?.id !== full.id);
+    full.fillDisk(false);
+    await cluster.moveLeader('roomy', 0, full.id);
+    assert.equal(cluster.leader('roomy')?.id, full.id);
+  });
+
   test('a producer goes on while a broker hangs', async () => {
     await cluster.createTopic('calls');
     const hung = cluster.leader('calls')!;
