@@ -124,7 +124,7 @@ export class WorldNode {
     if (this.#process !== undefined || this.isLost) return;
     const { random, trace, properties, watch, broken } = this.#options;
     const ended = (failure: Failure): void => {
-      this.endedAfterErrors = process.mount.hasMetErrors;
+      this.endedAfterErrors = process.mount.hasMetErrors && failure.message.includes('EIO');
       this.#options.ended(this, failure);
     };
     const process: BrokerProcess = new BrokerProcess({
