@@ -85,7 +85,7 @@ export const HEALING_MUTANTS: readonly Mutant[] = [
     name: 'cut-off-coordinator',
     bug: 'a coordinator that is cut off answers with its old offsets',
     file: 'broker/membership/session_lease.ts',
-    find: '    if (this.review()) return true;\n',
+    find: '    if (this.review() || this.#expiredMs !== undefined) return true;\n',
     replace: '    if (this.review() || this.#hadLeaderMs >= 0) return false;\n',
     profile: { settings: ['default'], faults: [{ partition: 1 }], faultEveryMs: [10_000], stretch: [2] },
   },
