@@ -194,6 +194,10 @@ export class MetadataPublisher implements QuorumListener {
     if (this.#deliveredEnd >= highWatermark) this.#publishFirst();
   }
 
+  highWatermarkReported(): void {
+    if (!this.#isCaughtUp && !this.#stopped) this.#publish(new MetadataDelta());
+  }
+
   #publishFirst(): void {
     this.#isCaughtUp = true;
     this.#publish(deltaBetween(new MetadataImage(), this.#image));

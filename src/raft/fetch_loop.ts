@@ -31,6 +31,8 @@ interface FetchLoopOptions {
   readonly leaderLost: (leader: NodeId) => void;
   /** The leader reported this high watermark. The local log may end before it. */
   readonly committed: (highWatermark: Offset) => void;
+  /** The leader's snapshot with this end is installed. The high watermark may be far beyond it. */
+  readonly installed: (endOffset: Offset) => void;
 }
 
 type ResponsePartition = FetchResponse['responses'][number]['partitions'][number];
@@ -51,7 +53,7 @@ export class FetchLoop {
   constructor(options: FetchLoopOptions) {
     this.#options = options;
     this.#core = options.core;
-    this.#download = new SnapshotDownload(options.core, LANE, id => options.committed(id.offset));
+    this.#download = new SnapshotDownload(options.core, LANE, id => options.installed(id.offset));
   }
 
   /** Called after every change of the role: a snapshot is not continued from another leader. */

@@ -247,7 +247,7 @@ export class KraftNode implements MetadataQuorum {
     this.#elections = new Elections(core, this.#epochs, () => this.#leadership.begin());
     this.#leadership = new QuorumLeadership(core, this.#epochs, {
       appended: () => this.#fetches.release(),
-      committed: highWatermark => this.#committed(highWatermark),
+      committed: highWatermark => this.#reported(highWatermark),
     });
     this.#fetches = new FetchServer(core, () => this.#leadership.highWatermarkMoved());
     this.#snapshots = new SnapshotServer(core);
@@ -271,7 +271,8 @@ export class KraftNode implements MetadataQuorum {
       bootstrap: known,
       replicaId: () => this.#formation.replicaId,
       leaderLost: leader => this.#elections.peerGone(leader),
-      committed: highWatermark => this.#committed(highWatermark),
+      committed: highWatermark => this.#reported(highWatermark),
+      installed: endOffset => this.#committed(endOffset),
     });
     this.#readAhead = new ReadAhead(
       core,
@@ -341,7 +342,7 @@ export class KraftNode implements MetadataQuorum {
       this.#readAhead.advance(nowMs),
       this.#upkeep.advance(nowMs),
     );
-    for (const feed of this.#feeds.values()) feed.advance();
+    for (const feed of this.#feeds.values()) feed.advance(this.#isHighWatermarkReported);
     return next;
   }
 
@@ -365,9 +366,13 @@ export class KraftNode implements MetadataQuorum {
     this.#advance();
   }
 
+  #reported(highWatermark: Offset): void {
+    this.#isHighWatermarkReported = true;
+    this.#committed(highWatermark);
+  }
+
   /** Called in the middle of other work, which wakes the node at its end. */
   #committed(highWatermark: Offset): void {
-    this.#isHighWatermarkReported = true;
     this.#core.noteHighWatermark(highWatermark);
     this.#changes.committed(highWatermark);
     this.#formation.committed();

@@ -31,6 +31,7 @@ export class ListenerFeed {
   #unsyncedEnd = LOG_START;
   /** The leader in the last call of the listener. */
   #lastLeader: LeaderAndEpoch | undefined;
+  #hasToldOfReport = false;
   #isReading = false;
   #isClosed = false;
 
@@ -40,9 +41,13 @@ export class ListenerFeed {
   }
 
   /** Delivers what is new. */
-  advance(): void {
+  advance(isHighWatermarkReported: boolean): void {
     if (this.#isClosed) return;
     this.#deliverLeader();
+    if (isHighWatermarkReported && !this.#hasToldOfReport) {
+      this.#hasToldOfReport = true;
+      this.#listener.highWatermarkReported?.();
+    }
     if (!this.#isReading && this.#hasMore) void this.#deliverCommitted();
   }
 

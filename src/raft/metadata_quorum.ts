@@ -43,6 +43,8 @@ export interface QuorumListener {
    * committed in earlier epochs, and may propose.
    */
   leaderChanged(leader: LeaderAndEpoch): void;
+  /** {@link MetadataQuorum.isHighWatermarkReported} has become true. The listener may have everything already. */
+  highWatermarkReported?(): void;
 }
 
 export interface MetadataQuorum {

@@ -104,3 +104,32 @@ test('a node does not start without data if empty.log.dirs=refuse', async () => 
   machine!.settings = [];
   await world.start();
 });
+
+test('a broker without its volume is not judged by the snapshot with which it catches up', async () => {
+  const world = new ClusterWorld({
+    controllers: 1,
+    brokers: 2,
+    settings: [
+      'metadata.log.max.record.bytes.between.snapshots=5000',
+      'internal.metadata.log.segment.bytes=2048',
+      'metadata.max.retention.bytes=1',
+    ],
+  });
+  await world.start();
+  await world.time.advance(130_000);
+  const { lines } = world.active!.logger;
+  const snapshotCount = () => lines.filter(({ message }) => message === 'snapshot written').length;
+  const before = snapshotCount();
+  await world.until(() => snapshotCount() > before, 60_000);
+  for (const name of ['a', 'b']) await world.createTopic(2, name, { replicas: 1 });
+  const machine = world.machine(3);
+  await world.time.run(machine.stop());
+  // The records after the snapshot arrive late.
+  machine.loseDisk();
+  machine.disk.faults = ({ kind, path }) =>
+    kind === 'sync' && path.endsWith('.log') ? { delayMs: 500 } : undefined;
+  void machine.tryToStart();
+  await world.time.advance(5_000);
+  assert.ok(machine.logger.lines.some(({ message }) => message === 'restarted the log after a snapshot'));
+  assert.match(machine.broker!.waitsFor ?? '', /no other broker has an in-sync replica/);
+});

@@ -195,7 +195,7 @@ test('a starting node notifies subscribers of the end of the log, not of earlier
   again.receive(quorum.log.at(-1)!.values);
   assert.deepEqual(notifications, [], 'the node does not know yet whether its log is complete');
   again.isHighWatermarkReported = true;
-  again.receive([]);
+  restarted.highWatermarkReported();
   assert.deepEqual(notifications, [{ topics: ['+b'], lastOffset: publisher.image.lastOffset }]);
   assert.deepEqual(late, [{ topics: ['b'], lastOffset: publisher.image.lastOffset }]);
 });
