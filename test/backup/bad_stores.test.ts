@@ -47,6 +47,28 @@ test('a dead store holds retention up to the limit; then a gap is recorded, and 
   assert.match(await world.http('/api/v1/alerts'), /Offsets 5 to \d+ of orders-0 were deleted/);
 });
 
+test('a gap that a wrong clock has dated is dated again when the clock is corrected', async () => {
+  const world = await withRecords(['backup.hold.max.ms=5000']);
+  const yearMs = 365 * 86_400_000;
+  world.store.faults = { refusal: 'ExpiredToken' };
+  await world.write('orders', 5, 10);
+  await world.trim('orders', 8n);
+  await world.time.advance(10_000);
+  world.machine(1).kill();
+  const again = world.machine(1).start();
+  world.machine(1).clock.jumpWall(yearMs);
+  await world.time.run(again);
+  await world.time.advance(10_000);
+  world.store.faults = {};
+  await world.saved();
+  assert.ok(world.status.gaps[0]!.timeMs > world.machine(1).clock.nowMs() - yearMs / 2);
+  world.machine(1).clock.jumpWall(-yearMs);
+  await world.time.advance(2_000);
+  await world.write('orders', 10, 11);
+  await world.saved();
+  assert.ok(world.status.gaps[0]!.timeMs <= world.machine(1).clock.nowMs());
+});
+
 test('retention goes on as soon as a restore point has the records', async () => {
   const world = await withRecords();
   await world.write('orders', 5, 60);

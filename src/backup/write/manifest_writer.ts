@@ -157,8 +157,13 @@ export class ManifestWriter {
       content.isRepair === true ||
       sequence - last.baseSequence >= MANIFESTS_PER_FULL ||
       earliestMs - this.#fullMs >= expiryStepMs(this.#parts);
-    const lostMs = content.isRepair === true ? timeMs : last.lostMs;
-    const gaps = [...last.gaps, ...content.gaps.map(gap => ({ timeMs, ...gap }))];
+    // A clock in doubt may have dated a loss in the future, and its alert would last until then.
+    const corrected = (atMs: number) => (content.timeMs === undefined ? atMs : Math.min(atMs, timeMs));
+    const lostMs = content.isRepair === true ? timeMs : corrected(last.lostMs);
+    const gaps = [
+      ...last.gaps.map(gap => ({ ...gap, timeMs: corrected(gap.timeMs) })),
+      ...content.gaps.map(gap => ({ timeMs, ...gap })),
+    ];
     return {
       sequence,
       previousId: last.id,
