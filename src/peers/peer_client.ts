@@ -13,7 +13,7 @@ import { PeerTraffic } from './peer_traffic.ts';
 export class PeerClient implements PeerSender {
   readonly traffic = new PeerTraffic();
   readonly #options: PeerConnectionOptions;
-  /** By `host:port`. The number of nodes bounds them. */
+  /** By node and address. The number of nodes bounds them. */
   readonly #connections = new Map<string, PeerConnection>();
   /** The connection that was used last. Most clients have only one. */
   #last: PeerConnection | undefined;
@@ -30,7 +30,7 @@ export class PeerClient implements PeerSender {
     request: RequestOf<A>,
     options: SendOptions,
   ): Promise<MessageOf<A['response']> | Failure> {
-    return this.#connectionTo(endpoint, options).send(api, request, options, endpoint.nodeId);
+    return this.#connectionTo(endpoint, options).send(api, request, options);
   }
 
   /** Sends a request that has no response: {@link PeerConnection.post}. */
@@ -89,7 +89,8 @@ export class PeerClient implements PeerSender {
   }
 }
 
-const keyOf = ({ host, port }: Endpoint) => `${host}:${port}`;
+/** A dead node and its successor may have the same address. */
+const keyOf = ({ host, nodeId, port }: Endpoint) => `${nodeId}@${host}:${port}`;
 
 async function probe(network: Network, endpoint: Endpoint, timeoutMs: number): Promise<ProbeResult> {
   const ignore = { data() {}, drained() {}, closed() {} };

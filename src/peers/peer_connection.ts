@@ -71,10 +71,6 @@ export class PeerConnection implements ConnectionHandler {
   readonly #waiting = new Map<number, Waiting>();
   /** Whether the peer has answered a request other than ApiVersions. */
   #isAccepted = false;
-  /** The id of the peer; -1 if it is Kafka, which does not tell. */
-  #nodeId = -1;
-  /** Whether a request was meant for that node. A removed node may have had the same address. */
-  #isWanted = false;
   #connection: Connection | undefined;
   #nextCorrelationId = 0;
   #closedBecause: Failure | undefined;
@@ -107,8 +103,11 @@ export class PeerConnection implements ConnectionHandler {
   }
 
   /** Whether the connection goes to the endpoint, and has not ended. */
-  isOpenTo({ host, port }: Endpoint): boolean {
-    return this.#closedBecause === undefined && port === this.#endpoint.port && host === this.#endpoint.host;
+  isOpenTo({ host, nodeId, port }: Endpoint): boolean {
+    const own = this.#endpoint;
+    return (
+      this.#closedBecause === undefined && port === own.port && host === own.host && nodeId === own.nodeId
+    );
   }
 
   /** Resolves when requests can be sent, or with the reason why they never will be. */
@@ -154,18 +153,12 @@ export class PeerConnection implements ConnectionHandler {
       return this.#close(`${host}:${port} refused ApiVersions: ${errorText(code)}`, code);
     }
     this.#versions = new Map(apiKeys.map(({ apiKey, ...versions }) => [apiKey, versions]));
-    this.#nodeId = answer.process?.nodeId ?? -1;
-    return (await this.#logIn(deadlineMs)) ?? this.#checkNode(this.#endpoint.nodeId);
-  }
-
-  /** Ends a connection that leads to the wrong node, so that the next one asks for the address again. */
-  #checkNode(meant: number | undefined): Failure | undefined {
-    if (meant === undefined || this.#nodeId < 0) return undefined;
-    this.#isWanted ||= meant === this.#nodeId;
-    if (meant === this.#nodeId) return undefined;
-    const { host, port } = this.#endpoint;
-    const text = `Node ${this.#nodeId} answers at ${host}:${port}, which is the address of node ${meant}. If that lasts, check DNS and the advertised listeners`;
-    return this.#isWanted ? new Failure(Errors.NETWORK_EXCEPTION, text) : this.#close(text);
+    // Kafka does not tell its id. The next connection asks for the address again.
+    const [meant = -1, found = -1] = [this.#endpoint.nodeId, answer.process?.nodeId];
+    if (meant < 0 || found < 0 || meant === found) return await this.#logIn(deadlineMs);
+    return this.#close(
+      `Node ${found} answers at ${host}:${port}, which is the address of node ${meant}. If that lasts, check DNS and the advertised listeners`,
+    );
   }
 
   async #logIn(deadlineMs: number): Promise<Failure | undefined> {
@@ -201,12 +194,11 @@ export class PeerConnection implements ConnectionHandler {
       | Failure;
   }
 
-  /** Sends a request as soon as the connection is open. @param meant as {@link Endpoint.nodeId} */
+  /** Sends a request as soon as the connection is open. */
   async send<A extends Api>(
     api: A,
     request: RequestOf<A>,
     options: SendOptions,
-    meant?: number,
   ): Promise<MessageOf<A['response']> | Failure> {
     const opening = this.#hold(options);
     let leftMs = options.timeoutMs;
@@ -218,7 +210,7 @@ export class PeerConnection implements ConnectionHandler {
       if (problem !== undefined) return NotSent.because(problem);
       leftMs -= clock.monotonicMs() - startedMs;
     }
-    const version = this.#checkNode(meant) ?? this.#chooseVersion(api, options);
+    const version = this.#chooseVersion(api, options);
     if (failed(version)) return NotSent.because(version);
     if (leftMs <= 0) return NotSent.because(this.#timedOut(api, options.timeoutMs));
     const body = typeof request === 'function' ? request(version) : request;

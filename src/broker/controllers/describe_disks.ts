@@ -3,6 +3,7 @@ import { DescribeLogDirs } from '../../messages/35_describe_log_dirs.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
+import { endpointOfNode } from '../../peers/peer_sender.ts';
 
 const TIMEOUT_MS = 5_000;
 
@@ -14,7 +15,12 @@ export function describeDisksOver(peers: PeerSender, listenerName: () => string)
       return new Failure(Errors.BROKER_NOT_AVAILABLE, `Broker ${id} has no listener`);
     }
     const topics = Array.from(logs, ([topic, partitions]) => ({ topic, partitions: [...partitions] }));
-    const response = await peers.send(endpoint, DescribeLogDirs, { topics }, { timeoutMs: TIMEOUT_MS });
+    const response = await peers.send(
+      endpointOfNode(id, endpoint),
+      DescribeLogDirs,
+      { topics },
+      { timeoutMs: TIMEOUT_MS },
+    );
     if (failed(response)) return response;
     const online = response.results.filter(result => result.errorCode === Errors.NONE);
     return {

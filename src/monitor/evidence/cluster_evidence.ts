@@ -7,6 +7,7 @@ import { asNodeId, type NodeId } from '../../model/ids.ts';
 import type { Clock, Timer } from '../../model/ports.ts';
 import { PeerClient } from '../../peers/peer_client.ts';
 import type { Endpoint } from '../../peers/peer_sender.ts';
+import { endpointOfNode } from '../../peers/peer_sender.ts';
 
 interface ClusterEvidenceOptions {
   readonly clock: Clock;
@@ -203,7 +204,8 @@ export class ClusterEvidence {
     const others = voters.voters.filter(({ key }) => key.id !== nodeId);
     const id = this.controllerId ?? others[this.#searches++ % others.length]?.key.id;
     if (id === undefined || !relaysReports(parts, id)) return undefined;
-    return (id === leaderId ? quorum.leaderEndpoint : undefined) ?? voters.get(id)?.endpoints[0];
+    const endpoint = (id === leaderId ? quorum.leaderEndpoint : undefined) ?? voters.get(id)?.endpoints[0];
+    return endpoint && endpointOfNode(id, endpoint);
   }
 }
 
