@@ -6,12 +6,14 @@ type Answer = Parameters<Parameters<LookupFunction>[2]>;
 /** The connection for which a name is asked. */
 export interface NameUser {
   isOpen(): boolean;
-  /** It was given kept addresses, and the name has others by now. */
-  outdated(): void;
+  /** It was given kept addresses, and the name has these by now. */
+  changed(addresses: readonly string[]): void;
 }
 
 /** A name server that takes longer may be down. Its answer still counts for the next connection. */
 const PATIENCE_MS = 250;
+/** A name whose last two answers differed may have other addresses each time, as behind a load balancer. */
+const UNSTEADY_PATIENCE_MS = 1_500;
 const ASK_AGAIN_MS = 2_000;
 /** The least recently resolved names are forgotten beyond this number. */
 const MAX_KEPT_NAMES = 10_000;
@@ -27,6 +29,7 @@ export function keepingLookup(
   startTimer: (delayMs: number, callback: () => void) => Timer,
 ): (user?: NameUser) => LookupFunction {
   const kept = new Map<string, Answer>();
+  const unsteady = new WeakSet<Answer>();
   return user => (host, options, callback) => {
     const key = [host, options.family, options.all].join();
     const last = kept.get(key);
@@ -40,24 +43,28 @@ export function keepingLookup(
     const received = (...found: Answer) => {
       const [error] = found;
       const isFailure = error !== null && !UNKNOWN_NAME.has(error.code);
+      const before = kept.get(key);
+      const hasChanged = error === null && before !== undefined && !haveSameAddresses(before, found);
+      // Connections that shared one lookup each bring its answer.
+      if (hasChanged || (last !== before && before !== undefined && unsteady.has(before)))
+        unsteady.add(found);
       if (!isFailure) kept.delete(key);
       if (error === null) kept.set(key, found);
       if (kept.size > MAX_KEPT_NAMES) kept.delete(kept.keys().next().value!);
       answer(isFailure ? (last ?? found) : found);
       if (last === undefined || given !== last || user?.isOpen() !== true) return;
       if (error !== null) startTimer(ASK_AGAIN_MS, () => user.isOpen() && lookup(host, options, received));
-      else if (addressesIn(found) !== addressesIn(last)) user.outdated();
+      else if (!haveSameAddresses(found, last)) user.changed(addressesIn(found));
     };
-    const timer = last && startTimer(PATIENCE_MS, () => answer(last));
+    const timer =
+      last && startTimer(unsteady.has(last) ? UNSTEADY_PATIENCE_MS : PATIENCE_MS, () => answer(last));
     lookup(host, options, received);
   };
 }
 
-function addressesIn([, found]: Answer): string {
-  return typeof found === 'string'
-    ? found
-    : found
-        .map(({ address }) => address)
-        .sort()
-        .join();
+function addressesIn([, found]: Answer): string[] {
+  return typeof found === 'string' ? [found] : found.map(({ address }) => address).sort();
 }
+
+const haveSameAddresses = (one: Answer, other: Answer) =>
+  addressesIn(one).join() === addressesIn(other).join();

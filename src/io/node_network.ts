@@ -124,7 +124,10 @@ export class NodeNetwork implements Network {
         port,
         lookup: this.#lookup({
           isOpen: () => !socket.destroyed,
-          outdated: () => socket.destroy(new NetworkError('ECONNRESET', `${host} has another address now`)),
+          changed: addresses => {
+            if (!addresses.includes(socket.remoteAddress ?? ''))
+              socket.destroy(new NetworkError('ECONNRESET', `${host} has another address now`));
+          },
         }),
         ...SOCKET_OPTIONS,
         ...(secure ? reader.options : reader.roomOptions),

@@ -6,10 +6,12 @@ import { keepingLookup, type NameUser } from '../../src/io/keeping_lookup.ts';
 /** A name server whose answers the test gives, and a timer that the test fires. */
 function resolver(user?: NameUser) {
   const asked: Parameters<LookupFunction>[2][] = [];
+  const delays: number[] = [];
   let expire = () => {};
   const lookup = keepingLookup(
     (_host, _options, callback) => void asked.push(callback),
-    (_delayMs, callback) => {
+    (delayMs, callback) => {
+      delays.push(delayMs);
       expire = callback;
       return { cancel: () => {} };
     },
@@ -25,7 +27,7 @@ function resolver(user?: NameUser) {
     }
     return results;
   };
-  return { answer, ask, resolve, expire: () => expire() };
+  return { answer, ask, delays, resolve, expire: () => expire() };
 }
 
 test('the last address is used while the name server fails', () => {
@@ -56,7 +58,7 @@ test('a connection to a kept address ends when the name turns out to have anothe
     ['10.0.0.2', 1],
   ] as const) {
     let endCount = 0;
-    const { answer, expire, resolve } = resolver({ isOpen: () => true, outdated: () => endCount++ });
+    const { answer, expire, resolve } = resolver({ isOpen: () => true, changed: () => endCount++ });
     resolve('10.0.0.1', 'EAI_AGAIN');
     for (const each of ['EAI_AGAIN', 'ENOTFOUND', address]) {
       assert.equal(endCount, 0);
@@ -65,4 +67,10 @@ test('a connection to a kept address ends when the name turns out to have anothe
     }
     assert.equal(endCount, expected);
   }
+});
+
+test('the answer for a name whose addresses keep changing is awaited for longer', () => {
+  const { delays, resolve } = resolver();
+  resolve('10.0.0.1', '10.0.0.2', '10.0.0.1', '10.0.0.1', '10.0.0.1');
+  assert.deepEqual(delays, [250, 1_500, 1_500, 250]);
 });
