@@ -16,6 +16,7 @@ export class LastingNode {
   /** Reports the outcome of the first start; undefined after that. */
   #started: ((failure: Failure | undefined) => void) | undefined;
 
+  /** @param options read again for each node */
   constructor(options: NodeOptions) {
     this.#options = options;
     this.#current = this.#create(false);

@@ -237,7 +237,10 @@ export interface TestBroker {
   /** Pauses the broker, as SIGSTOP does: its connections stay open, but it answers nothing. */
   pause(): void;
   resume(): void;
-  /** Makes writes fail as on a full disk; `false` ends that. Needs a cluster in memory. */
+  /**
+   * Makes all writes fail as on a full disk, so that the broker stops running; `false` ends that, and the broker returns by
+   * itself within seconds. Needs a cluster in memory.
+   */
   fillDisk(isFull?: boolean): void;
   /** Makes syncs of the disk fail; `false` ends that. Needs a cluster in memory. */
   failSyncs(isFailing?: boolean): void;

@@ -76,8 +76,10 @@ export class TestNode {
     return this.#port;
   }
 
+  /** False as well while the node waits for room on its disk. */
   get isRunning(): boolean {
-    return this.#process !== undefined;
+    const process = this.#process;
+    return process !== undefined && (process.isStarted !== true || process.node.isServing);
   }
 
   /** The running node, unless it is starting or waits for room on its disk. */
@@ -114,10 +116,11 @@ export class TestNode {
 
   /** Starts the node. Resolves when it serves clients. @throws if it cannot start */
   async start(): Promise<void> {
-    if (this.#process !== undefined) throw new Error(`Broker ${this.id} is already running`);
+    if (this.isRunning) throw new Error(`Broker ${this.id} is already running`);
+    this.kill();
     const { handlers, logger, mount: mountDisk, network: nodes, settings, time, wallShift } = this.#options;
     // Invalid settings throw here, before the mount holds descriptors.
-    const configuration = configurationOf(settings(this.#port));
+    let configuration = configurationOf(settings(this.#port));
     const clock = new LiveClock(time, wallShift);
     const mount = mountDisk(clock);
     const sockets = nodes.host(hostOf(this.id)).open(clock);
@@ -126,7 +129,9 @@ export class TestNode {
     const onKill: (() => void)[] = [];
     let cause = 'it was killed';
     const node = new LastingNode({
-      configuration,
+      get configuration() {
+        return configuration;
+      },
       ports: {
         clock,
         isClockExact: true,
@@ -155,6 +160,8 @@ export class TestNode {
     }
     process.isStarted = true;
     this.#port = node.current.broker.listeners.find(({ name }) => name === CLIENT_LISTENER)?.port ?? 0;
+    // After a full disk the node starts again by itself, at this port.
+    configuration = configurationOf(settings(this.#port));
   }
 
   /** Kills the node, as SIGKILL does. */

@@ -108,17 +108,6 @@ describe('services that use kafkajs', async () => {
     });
   }
 
-  test('a broker whose disk was full serves again when there is room, without a restart', async () => {
-    await cluster.createTopic('roomy');
-    const full = cluster.leader('roomy')!;
-    full.fillDisk();
-    await send(cluster, 'roomy', 'meanwhile');
-    await cluster.until(() => cluster.leader('roomy')?.id !== full.id);
-    full.fillDisk(false);
-    await cluster.moveLeader('roomy', 0, full.id);
-    assert.equal(cluster.leader('roomy')?.id, full.id);
-  });
-
   test('a producer goes on while a broker hangs', async () => {
     await cluster.createTopic('calls');
     const hung = cluster.leader('calls')!;
@@ -176,3 +165,22 @@ describe('services that use kafkajs', async () => {
     }
   });
 });
+
+for (const how of ['by itself', 'with start()']) {
+  test(`a single broker whose disk was full returns ${how}, at its address`, async t => {
+    const cluster = await startCluster({ topics: { orders: {} } });
+    t.after(() => cluster.stop());
+    const broker = cluster.broker(1);
+    const { address } = broker;
+    await send(cluster, 'orders', 'before');
+    broker.fillDisk();
+    await cluster.until(() => !broker.isRunning);
+    broker.fillDisk(false);
+    await (how === 'by itself' ? cluster.until(() => broker.isRunning) : broker.start());
+    await send(cluster, 'orders', 'after');
+    assert.deepEqual(
+      [broker.address, ...textsOf(await cluster.records('orders'))],
+      [address, 'before', 'after'],
+    );
+  });
+}
