@@ -24,6 +24,7 @@ import type { SurvivingDirectory, SurvivingLog, TrashedLog } from './survivor.ts
 
 /* Reads the logs of a stopped node. Unlike opening them, it changes no file. All functions throw DiskError. */
 
+const SYNCS_AT_ONCE = 16;
 const NO_END = asOffset(2n ** 63n - 1n);
 
 interface FileAtOffset {
@@ -72,11 +73,14 @@ export async function scanSegment(
   }
 }
 
-export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Promise<SurvivingLog[]> {
+export async function readLogs(
+  disk: Disk,
+  { id, path, wasCleanShutdown }: SurvivingDirectory,
+): Promise<SurvivingLog[]> {
   const highWatermarks = new Map(entriesOf(disk, `${path}/${OffsetFile.highWatermarks}`, OFFSET_FORMAT));
   const recoveryPoints = new Map(entriesOf(disk, `${path}/${OffsetFile.recoveryPoints}`, OFFSET_FORMAT));
   const logs: SurvivingLog[] = [];
-  await disk.syncDirectory(path);
+  if (!wasCleanShutdown) await syncTails(disk, path, recoveryPoints);
   for (const name of disk.list(path)) {
     const parsed = parsePartitionDirectory(name);
     const folder = `${path}/${name}`;
@@ -87,7 +91,7 @@ export async function readLogs(disk: Disk, { id, path }: SurvivingDirectory): Pr
     if (topicNameProblem(parsed.topic) !== undefined || (segments.length === 0 && topicId === undefined))
       continue;
     const recoveryPoint = recoveryPoints.get(name) ?? 0n;
-    const { end, producerId } = await readTail(disk, folder, recoveryPoint);
+    const { end, producerId } = await readTail(disk, tailOf(disk, segments, recoveryPoint));
     const epochs = entriesOf(disk, `${folder}/${LEADER_EPOCH_FILE}`, LEADER_EPOCH_FORMAT);
     const isTiered = disk.exists(`${folder}/${TIERED_MARK}`);
     // The last batch may be only in the tier.
@@ -129,14 +133,36 @@ export function readTrashedLogs(disk: Disk, directory: string): TrashedLog[] {
   });
 }
 
-/** Reads the last segment with records, and all that a crash may have damaged. */
-async function readTail(disk: Disk, folder: string, recoveryPoint: bigint) {
-  const segments = filesOf(disk, folder, FileSuffix.log);
+/** The last segment with records, and all that a crash may have damaged. */
+function tailOf(disk: Disk, segments: readonly FileAtOffset[], recoveryPoint: bigint): FileAtOffset[] {
   const first = segments.findLastIndex(
     ({ offset, path }) => offset < recoveryPoint && disk.fileSizeBytes(path) > 0,
   );
-  const tail = segments.slice(Math.max(0, first));
-  await syncSegments(disk, folder, tail);
+  return segments.slice(Math.max(0, first));
+}
+
+async function syncTails(
+  disk: Disk,
+  directory: string,
+  recoveryPoints: ReadonlyMap<string, bigint>,
+): Promise<void> {
+  const names = disk
+    .list(directory)
+    .filter(
+      name => parsePartitionDirectory(name)?.kind === 'log' && disk.isDirectory(`${directory}/${name}`),
+    );
+  for (let at = 0; at < names.length; at += SYNCS_AT_ONCE) {
+    const syncs = names.slice(at, at + SYNCS_AT_ONCE).map(async name => {
+      const folder = `${directory}/${name}`;
+      const segments = filesOf(disk, folder, FileSuffix.log);
+      await syncSegments(disk, folder, tailOf(disk, segments, recoveryPoints.get(name) ?? 0n));
+    });
+    await Promise.all(syncs);
+  }
+  await disk.syncDirectory(directory);
+}
+
+async function readTail(disk: Disk, tail: readonly FileAtOffset[]) {
   let offset = asOffset(0n);
   let epoch = UNKNOWN_LEADER_EPOCH;
   let producerId = -1n;
