@@ -9,6 +9,8 @@ import { failed } from '../../src/model/failure.ts';
 import { asNodeId } from '../../src/model/ids.ts';
 import { ClusterWorld, CONTROLLER_PORT, type Machine } from '../support/cluster_world.ts';
 
+const QUESTION = { clientSoftwareName: 'test', clientSoftwareVersion: '0' };
+
 const reasonsOf = ({ node }: Machine) => node.monitor.clusterHealth()?.reasons.map(({ what }) => what) ?? [];
 
 async function started(options: ConstructorParameters<typeof ClusterWorld>[0]): Promise<ClusterWorld> {
@@ -166,7 +168,7 @@ test('a controller with a slow disk catches up with what others have applied, an
   const topics = [{ name: 'new', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
   void world.tryToAsk(other.id, CreateTopics, { topics });
   await world.until(() => knows(other));
-  const asked = { clientSoftwareName: 'test', clientSoftwareVersion: '0', asksForHighWatermark: true };
+  const asked = { ...QUESTION, asksForHighWatermark: true };
   const told = await world.ask(active.id, ApiVersions, asked, { port: CONTROLLER_PORT, maxVersion: 4 });
   assert.ok(told.highWatermark > other.services!.metadata.image.lastOffset);
   assert.ok(!knows(active));
@@ -218,4 +220,22 @@ test('a broker that slept through its session is isolated until it has applied w
     assert.ok(!led!.isLeader || led!.isolationFailure() !== undefined);
     return !led!.isLeader;
   });
+});
+
+test('requests for a dead node do not disturb those for its successor at the same address', async () => {
+  const world = await started({ combined: 1 });
+  const ask = (nodeId: number) =>
+    world.client.send({ host: 'node1', port: CONTROLLER_PORT, nodeId }, ApiVersions, QUESTION, {
+      timeoutMs: 1_000,
+      maxVersion: 4,
+    });
+  const [dead, successor] = await world.time.run(Promise.all([ask(3), ask(1)]));
+  assert.match(String(dead), /Node 1 answers at node1:9093, which is the address of node 3/);
+  assert.ok(!failed(successor));
+});
+
+test('a new node stores its trusted time at once, before its disk can fill', async () => {
+  const world = await started({ combined: 1 });
+  await world.time.advance(200);
+  assert.ok(world.machine(1).disk.namespace.find('/data/.trusted-time') !== undefined);
 });

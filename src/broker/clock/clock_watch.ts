@@ -25,6 +25,8 @@ interface ClockWatchOptions {
 }
 
 const TICK_MS = 1_000;
+/** A new node stores a time as soon as it knows the voters. Without one, its next start would believe any clock. */
+const FIRST_TICK_MS = 50;
 /** Time between comparisons while the clock is trusted. In doubt there is one at each tick. */
 const COMPARE_INTERVAL_MS = 10_000;
 const STORE_INTERVAL_MS = 600_000;
@@ -58,7 +60,8 @@ export class ClockWatch {
     if (this.#isStopped) return;
     this.#report();
     this.#store();
-    this.#timer = clock.startTimer(TICK_MS, () => void this.#tick());
+    const pauseMs = this.#options.witnesses() === undefined ? FIRST_TICK_MS : TICK_MS;
+    this.#timer = clock.startTimer(pauseMs, () => void this.#tick());
   }
 
   async #compare(): Promise<void> {
