@@ -438,3 +438,25 @@ test('a dead target stays while its partition has no leader, since it may have t
   await harness.pass(DEAD_MS + 8000);
   assert.deepEqual(movesOf(harness, 'a'), [[[3], [4]]]);
 });
+
+test('a move to fewer replicas does not wait for a dead one that it keeps', async () => {
+  for (const [dead, expected] of [
+    [[2], [1, 3]],
+    [
+      [2, 3],
+      [1, 4],
+    ],
+  ] as const) {
+    const harness = await clusterOf(NO_RACKS);
+    await harness.createAssigned('a', [[1, 2, 3]]);
+    for (const id of dead) harness.kill(id);
+    await harness.pass(5000);
+    const topics = [{ name: 'a', partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }];
+    await harness.controller.alterPartitionReassignments(
+      request(AlterPartitionReassignmentsRequest, { topics }),
+    );
+    await harness.pass(DEAD_MS + 8000);
+    await harness.catchUp('a');
+    assert.deepEqual([replicasOf(harness, 'a'), movesOf(harness, 'a')], [[expected], [[[], []]]]);
+  }
+});

@@ -197,3 +197,33 @@ export function withoutTargets(partition: PartitionRegistration, lost: readonly 
     removingReplicas: leaving.filter(id => !lost.includes(id) && !staying.includes(id)),
   };
 }
+
+/**
+ * A reassignment that lowers the number of replicas waits for all that stay. If one of those is dead, it leaves in place of a
+ * living one. If no living one leaves, the dead that leave go at once, and the other is rebuilt afterwards.
+ * @returns undefined unless the reassignment waits for a dead broker in this way
+ */
+export function withoutAwaited(
+  { addingReplicas, elr, hasLeader, isr, removingReplicas: leaving, replicas }: PartitionRegistration,
+  isDead: (broker: NodeId) => boolean,
+): { readonly awaited: NodeId; readonly target: PartitionTarget } | undefined {
+  const stays = (id: NodeId) => !leaving.includes(id);
+  const isLost = (id: NodeId) => isDead(id) && !isr.includes(id) && !elr.includes(id);
+  const awaited = replicas.find(id => stays(id) && isLost(id));
+  if (!hasLeader || awaited === undefined || addingReplicas.filter(stays).length >= leaving.length)
+    return undefined;
+  const kept = leaving.find(id => isr.includes(id)) ?? leaving.find(id => !isLost(id));
+  const target =
+    kept === undefined
+      ? {
+          replicas: replicas.filter(stays),
+          addingReplicas: addingReplicas.filter(stays),
+          removingReplicas: [],
+        }
+      : {
+          removingReplicas: [...leaving.filter(id => id !== kept), awaited].sort(
+            (left, right) => left - right,
+          ),
+        };
+  return { awaited, target };
+}

@@ -20,6 +20,7 @@ import {
   MovePlanner,
   type ReplicaMove,
   replicasAfter,
+  withoutAwaited,
   withoutTargets,
 } from './replica_moves.ts';
 
@@ -167,6 +168,7 @@ export class SelfHealing {
     const running: PartitionRegistration[] = [];
     for (const place of moving) {
       const lost = lostTargets(place.partition, isDead);
+      const stuck = withoutAwaited(place.partition, isDead);
       const cancel = (why: string, makesWay = false) =>
         ended.push({
           place,
@@ -177,6 +179,9 @@ export class SelfHealing {
       if (lost.length > 0) {
         const why = `the move to broker ${lost.join(', ')}, which is dead, is given up`;
         ended.push({ place, target: withoutTargets(place.partition, lost), why });
+      } else if (stuck !== undefined) {
+        const why = `the move no longer waits for broker ${stuck.awaited}, which is dead`;
+        ended.push({ place, target: stuck.target, why });
       } else if (this.#isObsolete(context, place)) cancel('its broker is back');
       else if (isDegraded && place.partition.hasLeader && this.#balancing.has(nameOf(place)))
         cancel('lost replicas are rebuilt first', !place.partition.replicas.some(isDead));
