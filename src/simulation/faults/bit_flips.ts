@@ -1,3 +1,5 @@
+import { failed } from '../../model/failure.ts';
+import { asPartitionIndex, asUuid } from '../../model/ids.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import { SimulatedFile } from '../simulated_file.ts';
@@ -14,6 +16,8 @@ interface Flip {
   readonly position: number;
   readonly file: SimulatedFile;
   readonly byte: number;
+  /** The last offset of the damaged batch. */
+  readonly lastOffset: bigint;
 }
 
 /**
@@ -73,6 +77,7 @@ export class BitFlips {
       position,
       file,
       byte: file.read(position, 1)[0]!,
+      lastOffset: batches.find(({ end }) => position < end)!.lastOffset,
     };
     file.flipBit(position, this.#random.below(8));
     this.#flips.push(flip);
@@ -92,10 +97,19 @@ export class BitFlips {
   }
 }
 
-function isRepaired({ node, diskCount, path, position, file, byte }: Flip): boolean {
+function isRepaired(flip: Flip): boolean {
+  const { node, diskCount, path, position, file, byte } = flip;
+  if (isDeleted(flip)) return true;
   // The node has another disk, or the file was replaced or deleted.
   if (node.diskCount !== diskCount || fileAt(node, path) !== file) return true;
   return position >= file.sizeBytes || file.read(position, 1)[0] === byte;
+}
+
+/** Records below the log start stay in their segment for a while, but nobody reads them, and no replica has to have them. */
+function isDeleted({ index, lastOffset, node, topicId }: Flip): boolean {
+  const topic = node.services?.metadata.image.topics.byId(asUuid(topicId));
+  const replica = topic && node.services!.replicas.partition(topic.name, asPartitionIndex(index));
+  return replica !== undefined && !failed(replica) && lastOffset < (replica.log?.logStartOffset ?? 0n);
 }
 
 export function fileAt(node: WorldNode, path: string): SimulatedFile | undefined {
@@ -150,13 +164,13 @@ export function drawPosition(
 export function* batchesBelow(
   file: SimulatedFile,
   endOffset: bigint,
-): Iterable<{ readonly start: number; readonly end: number }> {
+): Iterable<{ readonly start: number; readonly end: number; readonly lastOffset: bigint }> {
   const bytes = file.read(0, file.sizeBytes);
   for (let start = 0; start + LAST_OFFSET_DELTA_AT + 4 <= bytes.length; ) {
     const lastOffset = bytes.readBigInt64BE(start) + BigInt(bytes.readInt32BE(start + LAST_OFFSET_DELTA_AT));
     const end = start + OVERHEAD_BYTES + bytes.readInt32BE(start + LENGTH_AT);
     if (lastOffset >= endOffset || end > bytes.length) return;
-    yield { start, end };
+    yield { start, end, lastOffset };
     start = end;
   }
 }
