@@ -20,7 +20,10 @@ export function checkRestores(
     if (entry === undefined || after === undefined || ledgers.find(topicId, index) !== undefined) continue;
     const { abortedTransactions, endOffset, inSync, problem } = entry.partitions[index]!;
     const ledger = ledgers.of(topicId, index, `${topicName}-${index}`);
-    const committedEnd = ledgers.find(entry.topicId, index)?.committedEnd ?? 0n;
+    const origin = ledgers.find(entry.topicId, index);
+    const committedEnd = origin?.committedEnd ?? 0n;
+    // Flipped bits come back with the files, and are found and repaired like those of any log.
+    for (const id of origin?.damaged ?? []) ledger.damaged.add(id);
     if (entry.kind === 'topic' && problem === '' && endOffset < committedEnd) {
       world.fail(`${ledger.name} is restored as complete up to ${endOffset}; committed was ${committedEnd}`);
     }
