@@ -6,6 +6,7 @@ import type { SimulatedStore } from './store/simulated_store.ts';
 export interface StoredBatch {
   readonly baseOffset: bigint;
   readonly lastOffset: bigint;
+  readonly recordCount: number;
   readonly sizeBytes: number;
   readonly leaderEpoch: number;
   /** The largest timestamp of its records. */
@@ -20,6 +21,7 @@ export interface StoredBatch {
 
 /** The positions of fields in a batch, written down here again because this checks the code that has them. */
 const LENGTH_AT = 8;
+const RECORD_COUNT_AT = 57;
 const EPOCH_AT = 12;
 const CRC_AT = 17;
 const CHECKED_FROM = 21;
@@ -92,6 +94,7 @@ export function* batchesIn(bytes: Buffer): Iterable<StoredBatch> {
     yield {
       baseOffset,
       lastOffset: baseOffset + BigInt(bytes.readInt32BE(at + LAST_OFFSET_DELTA_AT)),
+      recordCount: bytes.readInt32BE(at + RECORD_COUNT_AT),
       sizeBytes: end - at,
       leaderEpoch: bytes.readInt32BE(at + EPOCH_AT),
       latestMs: Number(bytes.readBigInt64BE(at + MAX_TIMESTAMP_AT)),

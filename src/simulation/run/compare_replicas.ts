@@ -21,16 +21,34 @@ export function compareReplicas(world: World): string | undefined {
     )
       return;
     const name = `${topic.name}-${index}`;
-    let first: { readonly id: number; readonly batches: readonly StoredBatch[] } | undefined;
+    let first: Replica | undefined;
     for (const id of isr) {
       const { disk } = world.node(id);
       const second = `${SECOND_DIRECTORY}/${name}`;
       const batches = batchesOf(disk, disk.namespace.find(second) === undefined ? `/data/${name}` : second);
-      if (first === undefined) first = { id, batches };
-      else difference ??= compare(name, first, { id, batches });
+      const from = isInternalTopic(topic.name) ? firstUncompacted(batches) : 0;
+      const replica = {
+        id,
+        batches: from > 0 && world.marks.exempts('compacted topic') ? batches.slice(from) : batches,
+      };
+      if (first === undefined) first = replica;
+      else difference ??= compare(name, first, replica);
     }
   });
   return difference;
+}
+
+/** The index after the last batch that compaction has changed, or that follows one which it has removed. */
+function firstUncompacted(batches: readonly StoredBatch[]): number {
+  return (
+    1 +
+    batches.findLastIndex(
+      ({ baseOffset, deleteHorizonMs, lastOffset, recordCount }, at) =>
+        deleteHorizonMs !== undefined ||
+        recordCount <= lastOffset - baseOffset ||
+        (at > 0 && baseOffset > batches[at - 1]!.lastOffset + 1n),
+    )
+  );
 }
 
 interface Replica {
