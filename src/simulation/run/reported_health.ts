@@ -89,8 +89,11 @@ export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { service
   const isExempt = (name: string) => {
     if (name === 'PreferredReplicaImbalance')
       return expected === 'yellow' && marks.exempts('leaders elsewhere');
-    // A gap is reported until its restore point expires, and the wrong clocks have dated that in the future.
-    if (name === 'BackupGap') return marks.exemptions.has('agreeing clocks');
+    if (name === 'BackupGap') {
+      const nowMs = services!.clock.nowMs();
+      const isPast = services!.backup!.status.gaps.every(({ timeMs }) => timeMs <= nowMs);
+      return isPast ? marks.exempts('alert about the past') : marks.exemptions.has('agreeing clocks');
+    }
     if (ABOUT_CLIENTS.test(name)) return marks.exempts('alert about clients');
     return ABOUT_THE_PAST.has(name) && marks.exempts('alert about the past');
   };

@@ -30,7 +30,7 @@ const EXEMPTIONS = {
 
   // Reports.
   'alert about clients': 'the consumers of the workload really stop and fall behind',
-  'alert about the past': 'some alerts report the events of the last ten minutes',
+  'alert about the past': 'some alerts report the events of the last ten minutes, or of the last hour',
   'leaders elsewhere': 'the controller returns partitions to their preferred leaders only every five minutes',
 } as const;
 
