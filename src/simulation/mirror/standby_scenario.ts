@@ -27,11 +27,20 @@ export const STANDBY: Scenario = {
       const status = await describeMirrors(client, MIRROR);
       return failed(status) ? await callMirrors(client, call) : status;
     });
+    const isStopped = async (topic: string): Promise<boolean> => {
+      const [status] = await standby.insist(client => describeMirrors(client, MIRROR));
+      return status!.topics.some(({ name, state }) => name === topic && state === 'stopped');
+    };
     const compare = async (topic: string, index: number): Promise<void> => {
       const target = { topic, partition: asPartitionIndex(index) };
       const wanted = await source.read(target);
-      while ((await standby.bounds(target)).latest < wanted.latest)
+      for (;;) {
+        const { latest } = await standby.bounds(target);
+        if (latest >= wanted.latest) break;
+        const isOvertaken = latest < (await source.bounds(target)).earliest && (await isStopped(topic));
+        if (isOvertaken && world.marks.exempts('overtaken mirror')) return;
         await wait(standby.machine.clock, RETRY_MS);
+      }
       const { values } = await standby.read(target);
       for (const [offset, value] of wanted.values)
         if (values.get(offset) !== value)

@@ -10,6 +10,8 @@ const EXEMPTIONS = {
   'flipped bits': 'a node whose disk has flipped bits is right to report damage',
   'compacted topic':
     'replicas compact at different times, so the table invariant compares what they yield, not their files',
+  'overtaken mirror':
+    'a copy stops, and says so, when its source has deleted records that it does not have yet',
   'trash gave way':
     'a broker erases its trash when its disk is full, and has none on a disk that is lost or fails',
   ruins:
