@@ -3,8 +3,7 @@ import { isActive } from '../metadata/image/broker_registration.ts';
 import type { ClusterImage } from '../metadata/image/cluster_image.ts';
 import { type Impairment, isKeptOut, severityOf } from '../metadata/impairments.ts';
 import type { BrokerEpoch, NodeId } from '../model/ids.ts';
-import type { Endpoint } from '../peers/peer_sender.ts';
-import { endpointOfNode } from '../peers/peer_sender.ts';
+import { type Endpoint, endpointOfNode } from '../peers/peer_sender.ts';
 import type { PartitionState } from '../replica/partition_state.ts';
 import type { ReplicaCluster } from '../replica/replica_cluster.ts';
 

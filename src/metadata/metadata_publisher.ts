@@ -1,8 +1,7 @@
 import { assert } from '../model/assert.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
-import type { NodeId } from '../model/ids.ts';
-import { asOffset, type Offset, offsetAfter } from '../model/ids.ts';
+import { asOffset, type NodeId, type Offset, offsetAfter } from '../model/ids.ts';
 import { MAX_METADATA_TRANSACTION_RECORDS } from '../model/limits.ts';
 import type { Clock, Logger } from '../model/ports.ts';
 import { RecentHistogram } from '../model/recent_histogram.ts';

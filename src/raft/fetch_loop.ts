@@ -9,8 +9,7 @@ import { endpointsFromResponse } from './metadata_partition.ts';
 import type { OffsetAndEpoch } from './offset_and_epoch.ts';
 import type { QuorumCore } from './quorum_core.ts';
 import { FETCH_MAX_WAIT_MS, METADATA_PARTITION, METADATA_TOPIC_ID } from './quorum_settings.ts';
-import type { FollowerState } from './quorum_state.ts';
-import { leaderEndpointOf } from './quorum_state.ts';
+import { type FollowerState, leaderEndpointOf } from './quorum_state.ts';
 import { directoryIdOrZero } from './replica_key.ts';
 import { SnapshotDownload } from './snapshot_download.ts';
 

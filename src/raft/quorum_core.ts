@@ -10,8 +10,7 @@ import {
   type Uuid,
 } from '../model/ids.ts';
 import type { Clock, Logger, Random } from '../model/ports.ts';
-import type { Endpoint, PeerSender } from '../peers/peer_sender.ts';
-import { endpointOfNode } from '../peers/peer_sender.ts';
+import { type Endpoint, endpointOfNode, type PeerSender } from '../peers/peer_sender.ts';
 import type { ProcessIdentity } from '../peers/who_answers.ts';
 import type { ElectionStore } from './election_store.ts';
 import type { FoundingMark } from './founding_mark.ts';

@@ -1,7 +1,6 @@
 import { assert } from '../model/assert.ts';
 import { asLeaderEpoch, type LeaderEpoch, type NodeId, type Offset } from '../model/ids.ts';
-import type { Endpoint } from '../peers/peer_sender.ts';
-import { endpointOfNode } from '../peers/peer_sender.ts';
+import { type Endpoint, endpointOfNode } from '../peers/peer_sender.ts';
 import { LeaderState } from './leader_state.ts';
 import { matchesReplica, type ReplicaKey, replicaText, sameReplica } from './replica_key.ts';
 import { VoteTally } from './vote_tally.ts';

@@ -2,8 +2,7 @@ import type { DescribeDisks } from '../../controller/healing/disk_reports.ts';
 import { DescribeLogDirs } from '../../messages/35_describe_log_dirs.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import type { PeerSender } from '../../peers/peer_sender.ts';
-import { endpointOfNode } from '../../peers/peer_sender.ts';
+import { endpointOfNode, type PeerSender } from '../../peers/peer_sender.ts';
 
 const TIMEOUT_MS = 5_000;
 

@@ -6,8 +6,7 @@ import { failed } from '../../model/failure.ts';
 import { asNodeId, type NodeId } from '../../model/ids.ts';
 import type { Clock, Timer } from '../../model/ports.ts';
 import { PeerClient } from '../../peers/peer_client.ts';
-import type { Endpoint } from '../../peers/peer_sender.ts';
-import { endpointOfNode } from '../../peers/peer_sender.ts';
+import { type Endpoint, endpointOfNode } from '../../peers/peer_sender.ts';
 
 interface ClusterEvidenceOptions {
   readonly clock: Clock;
