@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { previewDeletions } from '../../src/admin/deletion_preview.ts';
 import type { ConfigChange, ConfigResource } from '../../src/client/admin/configs.ts';
+import { splitBatches } from '../../src/records/split_batches.ts';
 import { numbered, ok, TrashWorld } from './trash_world.ts';
 
 const ORDERS = { type: 'topic', name: 'orders' } as const;
@@ -111,6 +112,29 @@ test('a cut whose segments gave way is restored only with consent', async () => 
   );
   ok(await world.restore('orders', { as: 'saved', allowsIncomplete: true }));
   assert.deepEqual(await world.read('saved'), numbered(28, 33));
+});
+
+test('a cut is not complete if the offset of one of its batches has a flipped bit', async () => {
+  for (const [offset, byte, bit] of [
+    [0n, 7, 4],
+    [5n, 7, 4],
+    [5n, 6, 1],
+  ] as const) {
+    const world = await withOrders(1);
+    await world.trim('orders', 33n);
+    await world.applyRetention();
+    const files = world.files(1);
+    const folder = `/data/${world.leftovers[0]}`;
+    const file = files.open(`${folder}/${files.list(folder).find(name => /^0-.*cut$/.test(name))}`, 'write');
+    const bytes = await world.time.run(file.read(0, file.sizeBytes));
+    const { batches } = splitBatches(bytes);
+    batches.find(({ baseOffset }) => baseOffset === offset)!.buffer[byte]! ^= bit;
+    file.write(
+      0,
+      batches.map(({ buffer }) => buffer),
+    );
+    assert.match(String(await world.restore('orders', { as: 'saved' })), /no longer has all records/);
+  }
 });
 
 test('DeleteRecords works without a controller, which lists the cut when it is back', async () => {

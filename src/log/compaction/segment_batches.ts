@@ -7,7 +7,8 @@ import type { Segment } from '../segments/segment.ts';
 /**
  * Reads the batches of a closed segment in the order of their offsets, some at a time.
  * @param chunkBytes bytes per read; a larger batch is read at once
- * @returns CORRUPT_MESSAGE for bytes that are not a valid batch, after the batches before them
+ * @returns CORRUPT_MESSAGE for bytes that are not a valid batch, after the batches before them. No checksum covers the
+ *   offset of a batch, so one that is too high may show only at the next batch.
  * @throws {DiskError}
  */
 export async function* segmentBatches(
@@ -17,6 +18,7 @@ export async function* segmentBatches(
 ): AsyncGenerator<readonly RecordBatch[] | Failure> {
   let position = from;
   let wantedBytes = chunkBytes;
+  let nextOffset = segment.baseOffset;
   while (position < sizeBytes) {
     const chunk = await segment.file.read(position, Math.min(wantedBytes, sizeBytes - position));
     const batches: RecordBatch[] = [];
@@ -43,6 +45,11 @@ export async function* segmentBatches(
         problem = 'the batch fails its checksum';
         break;
       }
+      if (batch.baseOffset < nextOffset || batch.nextOffset > segment.endOffset) {
+        problem = `the base offset ${batch.baseOffset} is out of order`;
+        break;
+      }
+      nextOffset = batch.nextOffset;
       batches.push(batch);
       at += batchBytes;
     }

@@ -6,7 +6,7 @@ import { BATCH_OVERHEAD_BYTES, CRC_START, RecordBatch } from '../../records/reco
 import { splitBatches } from '../../records/split_batches.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { endMarkerOf } from '../producers/batch_effects.ts';
-import { batchSizeAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
+import { baseOffsetAt, batchSizeAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
 import type { RemoteFile } from '../tiering/remote_part.ts';
 import { endTransactions, openDetachedLog, openTransactionsOf, type TrashServices } from './detached_log.ts';
 import type { BatchFile } from './trash_folder.ts';
@@ -110,13 +110,15 @@ export class CutAssembly {
     if ('read' in source) return await this.#readRemote(source);
     const file = this.#services.disk.open(source.path, 'read');
     try {
-      for (let position = 0; position < source.sizeBytes && this.#nextOffset < source.endOffset; ) {
+      const place = { position: 0, offset: source.baseOffset };
+      while (place.position < source.sizeBytes && this.#nextOffset < source.endOffset) {
         this.#failure ??= this.#source.obstacle();
         if (this.#isDone) return true;
-        const batches = await readBatches(file, position, source.sizeBytes);
+        const batches = await readBatches(file, source, place);
         if (batches.length === 0) return false;
         for (const batch of batches) {
-          position += batch.sizeBytes;
+          place.position += batch.sizeBytes;
+          place.offset = batch.nextOffset;
           if (batch.baseOffset < source.endOffset && batch.nextOffset > this.#nextOffset)
             await this.#take(batch);
         }
@@ -157,8 +159,12 @@ export class CutAssembly {
   }
 }
 
-/** Reads the intact batches at a position: about one chunk, or one larger batch. */
-async function readBatches(file: DiskFile, position: number, endPosition: number): Promise<RecordBatch[]> {
+/** Reads the intact batches at a position, which follow an offset: about one chunk, or one larger batch. */
+async function readBatches(
+  file: DiskFile,
+  { sizeBytes: endPosition, endOffset }: BatchFile,
+  { position, offset }: { readonly position: number; readonly offset: Offset },
+): Promise<RecordBatch[]> {
   let chunk = await file.read(position, Math.min(CHUNK_BYTES, endPosition - position));
   const batches: RecordBatch[] = [];
   for (let at = 0; at + BATCH_OVERHEAD_BYTES <= chunk.length && isPlausibleHeaderAt(chunk, at); ) {
@@ -168,8 +174,18 @@ async function readBatches(file: DiskFile, position: number, endPosition: number
     if (at + sizeBytes > chunk.length) break;
     const batch = new RecordBatch(chunk.subarray(at, at + sizeBytes));
     if (batch.crc !== crc32c(batch.buffer.subarray(CRC_START))) break;
-    batches.push(batch);
     at += sizeBytes;
+    // No checksum covers the offset. Compaction leaves gaps, but batches never overlap.
+    const expected = batches.at(-1)?.nextOffset ?? offset;
+    if (batch.baseOffset !== expected) {
+      if (batch.baseOffset < expected || batch.nextOffset > endOffset) break;
+      const next =
+        at + BATCH_OVERHEAD_BYTES <= chunk.length
+          ? chunk.subarray(at)
+          : await file.read(position + at, Math.min(BATCH_OVERHEAD_BYTES, endPosition - position - at));
+      if (next.length >= BATCH_OVERHEAD_BYTES && baseOffsetAt(next, 0) < batch.nextOffset) break;
+    }
+    batches.push(batch);
   }
   return batches;
 }

@@ -266,6 +266,26 @@ test('a corrupt batch ends the compaction, and no file is changed', async () => 
   );
 });
 
+for (const [byte, bit] of [
+  [6, 1],
+  [7, 2],
+] as const) {
+  test(`an old value whose offset has a flipped bit in byte ${byte} does not displace the last one`, async () => {
+    const world = await CompactionWorld.start();
+    world.write([['a', 'old']]);
+    world.write([['a', 'last']]);
+    world.write([['b', 'other']]);
+    await world.roll();
+    const name = '00000000000000000000.log';
+    const bytes = world.content(name);
+    bytes[byte]! ^= bit;
+    world.put(name, bytes);
+    assert.equal(refused(await world.tryCompact()).code, Errors.OPERATION_NOT_ATTEMPTED);
+    assert.equal(world.log.damage.places[0]?.hole.offset, 0n);
+    assert.deepEqual(world.content(name), bytes);
+  });
+}
+
 test('a truncation ends a compaction that is running', async () => {
   const world = await CompactionWorld.start();
   for (let at = 0; at < 100; at++) world.write([['a', `${at}`]]);
