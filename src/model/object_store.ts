@@ -8,6 +8,9 @@
 import { Errors } from './error_codes.ts';
 import { Failure } from './failure.ts';
 
+/** The time that a call may take, beside the time for its bytes. */
+export const STORE_TIMEOUT_MS = 30_000;
+
 export interface FolderLocation {
   readonly kind: 'folder';
   readonly path: string;

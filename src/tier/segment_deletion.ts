@@ -2,6 +2,7 @@ import { RECOVERY_STATE } from '../metadata/recovery_state.ts';
 import { topicIdsInUse } from '../metadata/tiered_topics.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
+import { STORE_TIMEOUT_MS } from '../model/object_store.ts';
 import { type RemoteSegment, SegmentState } from './catalog/remote_segments.ts';
 import { objectKey, SUFFIXES } from './objects/manifest.ts';
 import type { ReadParts } from './remote_log.ts';
@@ -10,6 +11,8 @@ import type { ReadParts } from './remote_log.ts';
 const SEGMENTS_PER_STEP = 300;
 /** An unfinished upload is left alone for so many task intervals, because objects that arrive after its deletion would stay. */
 const GRACE_INTERVALS = 20;
+/** However short the interval is, the wait outlasts the timeout of a request that was on its way. */
+const MIN_GRACE_MS = STORE_TIMEOUT_MS + 10_000;
 
 /** Deletes segments. The catalog says so before and after, so that any broker can finish an interrupted deletion. */
 export async function deleteSegments(
@@ -19,10 +22,11 @@ export async function deleteSegments(
 ): Promise<Failure | undefined> {
   const { catalog, parts } = shared;
   const nowMs = parts.clock.monotonicMs();
+  const graceMs = Math.max(MIN_GRACE_MS, GRACE_INTERVALS * parts.settings().remoteLogManagerTaskIntervalMs);
   const due = segments.filter(segment => {
     if (segment.state !== SegmentState.copying) return true;
     segment.abandonedMs ??= nowMs;
-    return nowMs - segment.abandonedMs >= GRACE_INTERVALS * parts.settings().remoteLogManagerTaskIntervalMs;
+    return nowMs - segment.abandonedMs >= graceMs;
   });
   for (const [owner, owned] of groupBy(due, segment => segment.owner)) {
     const shard = catalog.shardOf(owner);

@@ -185,6 +185,19 @@ test('local retention closes an idle segment, and retention then empties the tie
   assert.equal(log.logStartOffset, 5n);
 });
 
+test('an object that arrives after the timeout of its upload does not outlive its topic', async () => {
+  const world = await TierWorld.tiered(1);
+  const objects = () => [...world.store.objects.keys()].filter(url => url.includes('/orders-'));
+  world.store.faults = {
+    delayMs: (operation, key) => (operation === 'put' && /manifest$/.test(key) ? 33_000 : 0),
+  };
+  await world.write('orders', 0, 20);
+  await world.until(() => objects().length > 0);
+  await world.delete('orders', { purge: true });
+  await world.time.advance(60_000);
+  assert.deepEqual(objects(), []);
+});
+
 test('tiering is turned off only together with the deletion of the tier', async () => {
   const world = await offloaded();
   const refusal = async (name: string, key: string, value: string) =>

@@ -1,8 +1,6 @@
-import { StoreFailure, type StoreFailureKind } from '../../model/object_store.ts';
+import { STORE_TIMEOUT_MS, StoreFailure, type StoreFailureKind } from '../../model/object_store.ts';
 import { realTimers } from '../real_timers.ts';
 
-/** The time that a call may take, beside the time for its bytes. */
-const CALL_TIMEOUT_MS = 30_000;
 /** The slowest transfer that still counts as progress: 100 KB/s. */
 const MIN_BYTES_PER_MS = 100;
 /** The calls of one store that run or wait. Those that hang count until they end. */
@@ -32,7 +30,7 @@ export class StoreCalls {
   readonly #open = new Set<(reason: string) => void>();
   #isClosed = false;
 
-  constructor(explain: (error: Error) => StoreError, timeoutMs = CALL_TIMEOUT_MS) {
+  constructor(explain: (error: Error) => StoreError, timeoutMs = STORE_TIMEOUT_MS) {
     this.#explain = explain;
     this.#timeoutMs = timeoutMs;
   }

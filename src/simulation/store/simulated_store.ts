@@ -6,6 +6,7 @@ import {
   type ObjectPage,
   type ObjectStore,
   type ObjectStores,
+  STORE_TIMEOUT_MS,
   StoreFailure,
   type StoreLocation,
 } from '../../model/object_store.ts';
@@ -31,7 +32,6 @@ export interface StoreFaults {
   readonly ignoresConditions?: boolean;
 }
 
-const TIMEOUT_MS = 30_000;
 const MAX_ONE_WAY_MS = 20;
 
 /** An object store service in a simulated world, with all its buckets and folders. */
@@ -72,7 +72,7 @@ export class SimulatedStore {
           running.delete(end);
           resolve(result);
         };
-        const timeout = clock.startTimer(TIMEOUT_MS, () =>
+        const timeout = clock.startTimer(STORE_TIMEOUT_MS, () =>
           end(new StoreFailure('unavailable', `Cannot ${operation} ${root}${key}: no answer in time`)),
         );
         running.add(end);
