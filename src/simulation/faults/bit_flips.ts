@@ -31,6 +31,8 @@ export class BitFlips {
   readonly #random: SeededRandom;
   readonly #withCrashes: boolean;
   #flips: Flip[] = [];
+  /** The files in which a bit stays flipped, because its record was deleted before the repair. */
+  readonly unrepairedFiles = new Set<SimulatedFile>();
 
   constructor(world: World, random: SeededRandom, { withCrashes }: { readonly withCrashes: boolean }) {
     this.#world = world;
@@ -86,20 +88,24 @@ export class BitFlips {
 
   /** The nodes that have a flipped bit on their disk. */
   get damagedNodes(): ReadonlySet<WorldNode> {
-    this.#flips = this.#flips.filter(flip => !isRepaired(flip));
+    this.#review();
     return new Set(this.#flips.map(({ node }) => node));
   }
 
-  #isWhole(topicId: string, index: number): boolean {
+  #review(): void {
     this.#flips = this.#flips.filter(flip => !isRepaired(flip));
+    for (const { file } of this.#flips.filter(isDeleted)) this.unrepairedFiles.add(file);
+    this.#flips = this.#flips.filter(flip => !isDeleted(flip));
+  }
+
+  #isWhole(topicId: string, index: number): boolean {
+    this.#review();
     const isServing = this.#world.brokers.every(({ isServing }) => isServing);
     return isServing && this.#flips.every(flip => flip.topicId !== topicId || flip.index !== index);
   }
 }
 
-function isRepaired(flip: Flip): boolean {
-  const { node, diskCount, path, position, file, byte } = flip;
-  if (isDeleted(flip)) return true;
+function isRepaired({ node, diskCount, path, position, file, byte }: Flip): boolean {
   // The node has another disk, or the file was replaced or deleted.
   if (node.diskCount !== diskCount || fileAt(node, path) !== file) return true;
   return position >= file.sizeBytes || file.read(position, 1)[0] === byte;

@@ -1,6 +1,7 @@
 import { asNodeId } from '../../model/ids.ts';
 import type { DiskOperation } from '../disk_faults.ts';
 import type { SeededRandom } from '../seeded_random.ts';
+import type { SimulatedFile } from '../simulated_file.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { BitFlips } from './bit_flips.ts';
@@ -269,6 +270,10 @@ export class FaultInjector {
     this.#note('metadata flips', { node: node.id, path: flipped.path, position: flipped.position });
     this.#faults[this.#options.random.pick(['kill', 'power cut', 'restart'] as const)](node);
     return true;
+  }
+
+  get unrepairedFiles(): ReadonlySet<SimulatedFile> {
+    return this.#bitFlips.unrepairedFiles;
   }
 
   /** The nodes on whose disks a flipped bit is neither repaired nor deleted with its file. */

@@ -1,13 +1,16 @@
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
-import { batchesOf, type StoredBatch } from '../stored_batches.ts';
+import type { SimulatedFile } from '../simulated_file.ts';
+import { logFilesOf } from '../simulated_log_files.ts';
+import { batchesIn, type StoredBatch } from '../stored_batches.ts';
 import { SECOND_DIRECTORY, type World } from '../world/world.ts';
 
 /**
  * Compares the in-sync replicas of each partition, as they are in the files.
+ * @param unrepaired files with a flipped bit in a deleted record
  * @returns the first difference
  */
-export function compareReplicas(world: World): string | undefined {
+export function compareReplicas(world: World, unrepaired?: ReadonlySet<SimulatedFile>): string | undefined {
   const { image } = world.controllers[0]!.services!.metadata;
   let difference: string | undefined;
   image.topics.forEachPartition(({ isr }, index, topic) => {
@@ -25,7 +28,11 @@ export function compareReplicas(world: World): string | undefined {
     for (const id of isr) {
       const { disk } = world.node(id);
       const second = `${SECOND_DIRECTORY}/${name}`;
-      const batches = batchesOf(disk, disk.namespace.find(second) === undefined ? `/data/${name}` : second);
+      const files = logFilesOf(disk, disk.namespace.find(second) === undefined ? `/data/${name}` : second);
+      const skipped = files.findLastIndex(
+        file => unrepaired?.has(file) && world.marks.exempts('deleted damage'),
+      );
+      const batches = files.slice(skipped + 1).flatMap(file => [...batchesIn(file.read(0, file.sizeBytes))]);
       const from = isInternalTopic(topic.name) ? firstUncompacted(batches) : 0;
       const replica = {
         id,

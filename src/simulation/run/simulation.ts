@@ -389,7 +389,7 @@ export class Simulation {
       reports.push(report);
     }
     this.#checkTables();
-    const difference = compareReplicas(world);
+    const difference = compareReplicas(world, this.#faults.unrepairedFiles);
     if (difference !== undefined) throw new Error(difference);
     return reports;
   }

@@ -8,6 +8,8 @@ const EXEMPTIONS = {
     'DeleteRecords does not wait for a fenced broker, which may stay eligible and lead with its old log start',
   'agreeing clocks': 'two clocks that are wrong alike may be the majority of those that a node can compare',
   'flipped bits': 'a node whose disk has flipped bits is right to report damage',
+  'deleted damage':
+    'a flipped bit below the log start stays in its file, because no replica offers those records',
   'compacted topic':
     'replicas compact at different times, so the table invariant compares what they yield, not their files',
   'overtaken mirror':
