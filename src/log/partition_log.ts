@@ -228,6 +228,14 @@ export class PartitionLog {
     return this.#core.lastStableOffset;
   }
 
+  /**
+   * Whether the last stable offset may be past a transaction whose marker can still be lost, as after a start. Its
+   * outcome is final all the same, so readers may have it.
+   */
+  get mayLoseStableMarkers(): boolean {
+    return this.highWatermark < this.#core.producers.snapshotOffset;
+  }
+
   /** The open transaction that started first. Consumers with `read_committed` wait for its end. */
   get oldestTransaction(): OpenTransaction | undefined {
     return this.#core.producers.oldestTransaction;

@@ -31,6 +31,8 @@ export async function findCleanableRange(
   const closed = log.closedSegments;
   const last = closed.at(-1);
   if (last === undefined || log.isTruncating) return undefined;
+  // A transaction that loses its marker is open again, and the values that it has displaced would be missing.
+  if (log.mayLoseStableMarkers) return undefined;
   const firstDirty = firstDirtyOf(log, cleanedUpTo, last.endOffset);
   const dirty = closed.filter(segment => segment.endOffset > firstDirty);
   const end = minOffset(await endOf(log, dirty, nowMs), log.lastStableOffset);

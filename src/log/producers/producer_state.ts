@@ -87,6 +87,8 @@ export class ProducerState {
   #account: ProducerAccount | undefined;
   /** The number of producers that were added since offset 0; Infinity if the state did not begin there. */
   #addedCount: number;
+  /** The offset of the snapshot that the state began with. It does not list the transactions that ended below. */
+  snapshotOffset = asOffset(0n);
   /** The state includes all batches below this offset. */
   endOffset: Offset;
 
@@ -143,6 +145,7 @@ export class ProducerState {
 
   /** Restores the producers of a snapshot, which may be in any order. */
   restore(entries: readonly ProducerEntry[]): void {
+    this.snapshotOffset = this.endOffset;
     for (const entry of entries) this.#producers.set(entry.producerId, entry);
     const open = entries.filter(entry => entry.transactionFirstOffset !== undefined);
     open.sort((left, right) => (left.transactionFirstOffset! < right.transactionFirstOffset! ? -1 : 1));
@@ -361,6 +364,7 @@ export class ProducerState {
     this.#unreplicated.push(...other.#unreplicated);
     this.#firstUnreplicated = other.#firstUnreplicated;
     this.#addedCount = other.#addedCount;
+    this.snapshotOffset = other.snapshotOffset;
     this.#account?.recount();
   }
 
@@ -380,6 +384,7 @@ export class ProducerState {
     this.#open.clear();
     this.#unreplicated.length = 0;
     this.#firstUnreplicated = undefined;
+    this.snapshotOffset = asOffset(0n);
     this.#addedCount = endOffset === 0n ? 0 : Infinity;
     this.endOffset = endOffset;
   }

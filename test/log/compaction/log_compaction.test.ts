@@ -219,6 +219,22 @@ test('nothing is compacted from the first open transaction on', async () => {
   assert.deepEqual(await world.contents(), ['1 a=2', '2 b=1', '3 a=3', '4 a=4']);
 });
 
+test('a transaction whose marker is not committed displaces nothing, also after a start', async () => {
+  const world = await CompactionWorld.start();
+  world.write([['a', 'old']]);
+  world.write([['a', 'new']], { ...from(1n, 0), isTransactional: true });
+  await world.roll();
+  append2(world, markerOf('COMMIT', 1n));
+  await world.roll();
+  const { config } = world.log;
+  const recoveryPoint = ok(await world.run(world.log.close()));
+  world.log = await world.open({ config, isClean: true, recoveryPoint, highWatermark: asOffset(2n) });
+  assert.equal(await world.tryCompact(), undefined);
+  world.log.setHighWatermark(world.log.endOffset);
+  await world.compact();
+  assert.deepEqual(await world.contents(), ['1 a=new']);
+});
+
 test('records younger than min.compaction.lag.ms are not compacted', async () => {
   const world = await CompactionWorld.start({ minCompactionLagMs: 10_000 });
   world.write([['a', '1']]);
