@@ -42,6 +42,7 @@ import {
 } from './quorum_state.ts';
 import { RaftLog } from './raft_log.ts';
 import { ReadAhead } from './read_ahead.ts';
+import { ReplacementMark } from './replacement_mark.ts';
 import type { ReplicaKey } from './replica_key.ts';
 import { SnapshotServer } from './snapshot_server.ts';
 import { SnapshotStore } from './snapshot_store.ts';
@@ -265,7 +266,8 @@ export class KraftNode implements MetadataQuorum {
       useStaticVoters: () => log.useStaticVoters(parts.staticVoters),
     });
     const { isController, mayReplaceVoter = () => true, wantedVoters = () => 0 } = options;
-    this.#upkeep = new VoterUpkeep(core, { isController, mayReplaceVoter, wantedVoters });
+    const replacement = new ReplacementMark(ports.disk, options.directory);
+    this.#upkeep = new VoterUpkeep(core, { isController, mayReplaceVoter, wantedVoters, replacement });
     this.#follower = new FetchLoop({
       core,
       bootstrap: known,

@@ -9,6 +9,7 @@ import { DYNAMIC_VERSION } from './kraft_upgrade.ts';
 import type { QuorumCore } from './quorum_core.ts';
 import { SUPPORTED_KRAFT_VERSIONS } from './quorum_settings.ts';
 import { type FollowerState, leaderEndpointOf } from './quorum_state.ts';
+import type { ReplacementMark } from './replacement_mark.ts';
 import { directoryIdOrZero, replicaText, sameReplica } from './replica_key.ts';
 import { VoterPredecessor } from './voter_predecessor.ts';
 import type { Voter } from './voter_set.ts';
@@ -26,6 +27,8 @@ interface VoterUpkeepOptions {
   /** Asked before this node removes its lost directory from the voters. */
   readonly mayReplaceVoter: () => boolean;
   readonly wantedVoters: () => number;
+  /** Set from before the removal of the old directory until the addition of the new one is committed. */
+  readonly replacement: ReplacementMark;
 }
 
 /**
@@ -43,8 +46,6 @@ export class VoterUpkeep {
   #dueAtMs = Number.NEGATIVE_INFINITY;
   /** The state in which this node, as a static voter, told the leader its directory id. */
   #reportedIn: FollowerState | undefined;
-  /** The node has asked the leader to remove its old directory: after that it asks to be added again. */
-  #replaces = false;
   readonly #predecessor: VoterPredecessor;
   /** Whether a check for another process with this node id is running. */
   #isChecking = false;
@@ -68,6 +69,7 @@ export class VoterUpkeep {
   advance(nowMs: number): number {
     const { quorum, store, requests, clusterId } = this.#core;
     const { state } = quorum;
+    if (this.#options.replacement.isSet && this.#isCommittedVoter) void this.#options.replacement.set(false);
     if (
       state.role !== 'follower' ||
       !this.#options.isController ||
@@ -93,7 +95,12 @@ export class VoterUpkeep {
   get isReplacing(): boolean {
     const { log, local, quorum } = this.#core;
     if (quorum.isVoter || !this.#options.isController) return false;
-    return this.#replaces || log.history.voters.has(local.id);
+    return this.#options.replacement.isSet || log.history.voters.has(local.id);
+  }
+
+  get #isCommittedVoter(): boolean {
+    const { committedEnd, log, quorum } = this.#core;
+    return quorum.isVoter && committedEnd !== undefined && committedEnd > (log.history.votersOffset ?? -1n);
   }
 
   get #isCaughtUp(): boolean {
@@ -160,14 +167,19 @@ export class VoterUpkeep {
     const { log, local, settings } = this.#core;
     if (log.history.kraftVersion < DYNAMIC_VERSION) return;
     const known = log.history.voters.get(local.id);
-    const isNeeded = log.history.voters.size < this.#options.wantedVoters();
+    const { mayReplaceVoter, replacement, wantedVoters } = this.#options;
+    const isNeeded = log.history.voters.size < wantedVoters();
     if (known !== undefined) {
-      const check = () => this.#predecessor.isGone(known, state, this.#followedSinceMs);
+      const check = async () => {
+        const isGone = await this.#predecessor.isGone(known, state, this.#followedSinceMs);
+        if (isGone === true && mayReplaceVoter()) await replacement.set(true);
+        return isGone;
+      };
       void this.#whenFree(state, check).then(isFree => {
-        if (isFree && this.#options.mayReplaceVoter()) this.#removeOld(state, known);
+        if (isFree && replacement.isSet && mayReplaceVoter()) this.#removeOld(state, known);
         else this.#dueWithin(CHECK_AGAIN_MS);
       });
-    } else if (settings.autoJoin || this.#replaces || this.#wasRemoved || isNeeded) this.#join(state);
+    } else if (settings.autoJoin || replacement.isSet || this.#wasRemoved || isNeeded) this.#join(state);
   }
 
   /** Whether the last change of the voters removed this node with a directory that it no longer has. */
@@ -188,8 +200,6 @@ export class VoterUpkeep {
       voterId: old.key.id,
       voterDirectoryId: directoryIdOrZero(old.key),
     };
-    // Set before the response, which may be lost together with a leader that made the change.
-    this.#replaces = true;
     requests.send(this.#to(state), RemoveRaftVoter, request, answer => {
       const isDone = this.#handleResponse('the removal of the old directory', answer);
       if (isDone) this.#dueWithin(FIRST_AFTER_MS);

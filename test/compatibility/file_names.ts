@@ -63,7 +63,7 @@ export const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
   ],
   monitor: ['.probe'],
   recovery: ['.recovery', '.superseded', 'before-recovery-'],
-  raft: ['.founding-', 'repair.part', 'repair.ready', 'bootstrap.checkpoint'],
+  raft: ['.founding-', '.replacing-voter', 'repair.part', 'repair.ready', 'bootstrap.checkpoint'],
 };
 
 export function patternOf(name: string): string {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { RemoveRaftVoter } from '../../src/messages/81_remove_raft_voter.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
+import { asOffset } from '../../src/model/ids.ts';
 import { DEFAULT_QUORUM_SETTINGS } from '../../src/raft/quorum_settings.ts';
 import { type QuorumMember, QuorumWorld } from '../support/quorum_world.ts';
 
@@ -126,6 +127,28 @@ test('a voter joins again after a restart between the removal of its old directo
   await lost.start();
   await world.until(() => isVoter(world, lost), 10_000);
   await world.commit('b');
+});
+
+test('a voter joins again after a restart, although snapshots have replaced the removal of its old directory', async () => {
+  const world = new QuorumWorld({ voters: 3 });
+  await world.startAll();
+  await world.commit('a');
+  const lost = await loseDiskAndAnswer(world);
+  lost.crash();
+  world.blocked.clear();
+  for (const value of ['b', 'c']) {
+    await world.commit(value);
+    const { listener, node } = world.leader!;
+    assert(!failed(await world.time.run(node.takeSnapshot(asOffset(listener.end), listener.values))));
+  }
+  await lost.start();
+  await world.until(() => isVoter(world, lost), 10_000);
+  await world.commit('d');
+  // The replacement is over, so a removal by an operator lasts.
+  const removal = { clusterId: null, voterId: lost.id, voterDirectoryId: lost.directoryId };
+  await world.time.run(world.leader!.handle(RemoveRaftVoter, removal as never, 0));
+  await world.advance(5_000);
+  assert.equal(isVoter(world, lost), false);
 });
 
 test('a voter with a new disk joins after a restart, although the leader never saw its old directory', async () => {

@@ -29,6 +29,7 @@ export const NEVER_FOUND: Readonly<Record<string, string>> = {
   '.failed-sync': AFTER_DAMAGE,
   '.incomplete': AFTER_DAMAGE,
   '.damaged': AFTER_DAMAGE,
+  '.replacing-voter': AFTER_DAMAGE,
   'repair.part': AFTER_DAMAGE,
   'repair.ready': AFTER_DAMAGE,
   '.keep': AFTER_RECOVERY,
