@@ -1,3 +1,4 @@
+import { lacksCatalog } from '../tier/lost_catalog.ts';
 import { hasMajority } from '../world/majority.ts';
 import { hasSoundReplica, isHealthy, reachEachOther } from '../world/soundness.ts';
 import type { World } from '../world/world.ts';
@@ -65,8 +66,22 @@ export class ProgressInvariant implements CanaryInvariant {
       world.marks.exempts('distant controller')
     )
       return undefined;
+    if (
+      groups.every(group => this.#waitsForTier(index, group)) &&
+      world.marks.exempts('tier without catalog')
+    )
+      return undefined;
     const ids = groups.at(-1)!.map(({ id }) => id);
     return `Progress: ${CANARY_TOPIC}-${index} has taken no write for ${(waitedMs / 1000).toFixed(1)} s, although nodes [${ids}] are healthy and reach each other`;
+  }
+
+  /** Whether the group needs a replica to catch up, which may have to start from the tier. */
+  #waitsForTier(index: number, group: readonly WorldNode[]): boolean {
+    const image = this.#world.image!;
+    const ids = group.map(({ id }) => id);
+    const { isr } = image.topics.byName(CANARY_TOPIC)!.partitions[index]!;
+    const inSync = isr.filter(id => ids.includes(id));
+    return inSync.length < this.#canary.minIsr && lacksCatalog(image, CANARY_TOPIC, ids);
   }
 
   /** Whether a majority has sound links to the controller. */

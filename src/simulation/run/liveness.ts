@@ -1,5 +1,6 @@
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { NO_NODE } from '../../model/ids.ts';
+import { lacksCatalog } from '../tier/lost_catalog.ts';
 import type { WorkloadTopic } from '../workload/workload_topic.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
@@ -19,7 +20,8 @@ export function isLive(core: readonly WorldNode[], world: World, topics: readonl
       if (!canBeLed) return true;
       if (leader === NO_NODE || !ids.has(leader) || isr.some(id => !ids.has(id))) return false;
       const alive = replicas.filter(id => ids.has(id) && world.isBroker(id));
-      return isr.length >= Math.min(topic.minIsr, alive.length);
+      if (isr.length >= Math.min(topic.minIsr, alive.length)) return true;
+      return lacksCatalog(image, topic.name, [...ids]) && world.marks.exempts('tier without catalog');
     }),
   );
 }

@@ -29,6 +29,8 @@ const EXEMPTIONS = {
   'lag limit': 'an operator who sets replica.lag.time.max.ms lets leaders wait for slow followers',
   'distant controller':
     'an active controller that a majority follows stays, also if it cannot reach the replicas that could go on',
+  'tier without catalog':
+    'a follower that has to start from the tier waits while a partition of __remote_log_metadata has no replica to lead it',
   disaster:
     'an operator stops all nodes to recover from a lost majority, and the lost ones may run on by themselves',
 
