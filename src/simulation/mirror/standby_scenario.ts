@@ -41,10 +41,13 @@ export const STANDBY: Scenario = {
         if (isOvertaken && world.marks.exempts('overtaken mirror')) return;
         await wait(standby.machine.clock, RETRY_MS);
       }
-      const { values } = await standby.read(target);
-      for (const [offset, value] of wanted.values)
+      const { earliest, values } = await standby.read(target);
+      for (const [offset, value] of wanted.values) {
+        // The invariant of log starts judges whether the standby may start there.
+        if (offset < earliest && world.marks.exempts('unfinished deletion')) continue;
         if (values.get(offset) !== value)
           throw new Error(`The standby has another record at ${offset} of ${topic}-${index}`);
+      }
     };
     return {
       async check() {

@@ -6,6 +6,8 @@ const EXEMPTIONS = {
   'accepted loss': 'an operator has given up the last copy of a partition with min.insync.replicas=1',
   'deletion without a fenced broker':
     'DeleteRecords does not wait for a fenced broker, which may stay eligible and lead with its old log start',
+  'unfinished deletion':
+    'a mirror may copy the log start of a leader that fails before its followers have it',
   'agreeing clocks': 'two clocks that are wrong alike may be the majority of those that a node can compare',
   'flipped bits': 'a node whose disk has flipped bits is right to report damage',
   'deleted damage':
