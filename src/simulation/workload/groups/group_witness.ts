@@ -28,12 +28,13 @@ interface Times {
 interface WitnessedMember {
   /** The partitions that it was told to read, and that no request of it has left out since. */
   readonly held: Set<string>;
-  /** When it sent its last heartbeat that was answered. */
+  /** When it sent its last heartbeat that was answered; -Infinity once it has asked to leave. */
   heardMs: number;
 }
 
 /** `group.consumer.session.timeout.ms` in simulated clusters. */
 export const CONSUMER_SESSION_MS = 6_000;
+const LEAVING_EPOCH = -1;
 
 /**
  * Sees what the members of a group are told, and checks that it fits together: a partition has one owner at any epoch,
@@ -48,6 +49,7 @@ export class GroupWitness {
   /** The last assignment of each member. */
   readonly #assigned = new Map<string, ReadonlySet<string>>();
   readonly #members = new Map<string, WitnessedMember>();
+  #highestEpoch = 0;
 
   constructor(fail: (text: string) => void) {
     this.#fail = fail;
@@ -55,8 +57,10 @@ export class GroupWitness {
 
   /** A member sends a heartbeat. From now on the group may know that it has given up partitions. */
   sending({ instanceId, memberEpoch, memberId, topicPartitions }: Heartbeat): void {
-    const held = this.#members.get(instanceId ?? memberId)?.held;
-    if (held === undefined || (memberEpoch > 0 && topicPartitions === null)) return;
+    const known = this.#members.get(instanceId ?? memberId);
+    if (known === undefined || (memberEpoch > 0 && topicPartitions === null)) return;
+    if (memberEpoch === LEAVING_EPOCH) known.heardMs = -Infinity;
+    const { held } = known;
     const owned = new Set(memberEpoch > 0 ? namesOf(topicPartitions!) : []);
     for (const partition of held) if (!owned.has(partition)) held.delete(partition);
   }
@@ -72,6 +76,9 @@ export class GroupWitness {
     if (epoch === 0) this.#fail(`${memberId} was told epoch 0`);
     // A static member that returns has another id and the same partitions.
     const member = instanceId ?? memberId;
+    if (sentEpoch === 0 && epoch < this.#highestEpoch && this.#mayHaveBeenEmpty(answeredMs))
+      this.#startAgain();
+    this.#highestEpoch = Math.max(this.#highestEpoch, epoch);
     const known = this.#members.get(member) ?? { held: new Set(), heardMs: 0 };
     known.heardMs = sentMs;
     this.#members.set(member, known);
@@ -95,6 +102,17 @@ export class GroupWitness {
       }
     }
     this.#assigned.set(member, new Set(partitions));
+  }
+
+  #mayHaveBeenEmpty(nowMs: number): boolean {
+    return [...this.#members.values()].every(({ heardMs }) => nowMs - heardMs >= CONSUMER_SESSION_MS);
+  }
+
+  /** A group without members and offsets is deleted, and the next one of its name counts its epochs from the start. */
+  #startAgain(): void {
+    this.#highestEpoch = 0;
+    this.#owners.clear();
+    this.#holders.clear();
   }
 
   #checkGivenUp(member: string, partition: string, nowMs: number): void {
