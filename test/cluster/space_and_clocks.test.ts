@@ -161,6 +161,18 @@ test('a leader whose clock is a year ahead deletes nothing, hands over and says 
   assert.equal(await reasonOf(leader, 'ClockInDoubt'), undefined);
 });
 
+test('the only voter compares its clock with that of a broker, also when it starts', async () => {
+  const world = new ClusterWorld({ combined: 1, brokers: 1, settings: SETTINGS });
+  await world.start();
+  await world.time.advance(2_000);
+  const voter = world.machine(1);
+  voter.kill();
+  voter.wallSkewMs = 600_000;
+  await world.start();
+  await world.time.advance(10_000);
+  assert.match((await reasonOf(voter, 'ClockInDoubt'))!.text, /clock of node 1/);
+});
+
 test('a follower deletes only what its leader has deleted', async () => {
   const { machines, produce, world } = await start(3, { 'retention.ms': '10000' });
   const follower = machines[1]!;

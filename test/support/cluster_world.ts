@@ -9,7 +9,7 @@ import { PeerClient } from '../../src/peers/peer_client.ts';
 import type { Api, MessageInput, MessageOf } from '../../src/protocol/schema.ts';
 import { BrokerProcess } from '../../src/simulation/broker_process.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
-import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
+import { SimulatedClock, WORLD_START_MS } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedDisk } from '../../src/simulation/simulated_disk.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
 import { SimulatedNetwork } from '../../src/simulation/simulated_network.ts';
@@ -172,6 +172,8 @@ export class Machine {
   logger!: SimulatedLogger;
   /** Settings of this machine only, `key=value`. */
   settings: readonly string[] = [];
+  /** The time by which the clock of the next process is ahead. */
+  wallSkewMs = 0;
   readonly failures: Failure[] = [];
   #process: BrokerProcess | undefined;
   readonly #world: ClusterWorld;
@@ -222,6 +224,7 @@ export class Machine {
       host: network.host(this.host),
       disk: this.disk,
       store: this.#world.store,
+      wallStartMs: WORLD_START_MS + this.wallSkewMs,
       properties: [...this.#ownSettings(), ...(options.settings ?? []), ...this.settings],
       random: random.fork(),
       logger: ({ clock }) => {

@@ -16,7 +16,7 @@ export interface Witness {
 interface ClockWatchOptions {
   readonly clock: GuardedClock;
   readonly logger: Logger;
-  /** Undefined while the node does not know the voters. */
+  /** Undefined while the node does not know them. */
   readonly witnesses: () => readonly Witness[] | undefined;
   readonly suspicionChanged: (isSuspect: boolean) => void;
   /** Called after each comparison in which a majority has agreed on another time. */
@@ -25,7 +25,7 @@ interface ClockWatchOptions {
 }
 
 const TICK_MS = 1_000;
-/** A new node stores a time as soon as it knows the voters. Without one, its next start would believe any clock. */
+/** A new node stores a time as soon as it knows its witnesses. Without one, its next start would believe any clock. */
 const FIRST_TICK_MS = 50;
 /** Time between comparisons while the clock is trusted. In doubt there is one at each tick. */
 const COMPARE_INTERVAL_MS = 10_000;

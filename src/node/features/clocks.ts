@@ -56,6 +56,8 @@ function witnessesOf(
     }));
   // A node that is only a controller may have no credentials for the listeners of brokers.
   if (!roles.includes('broker')) return witnesses;
+  // The only voter learns from the metadata whether it is alone.
+  if (witnesses.length === 0 && !metadata.isCaughtUp) return undefined;
   for (const { fenced, id, listeners } of metadata.image.cluster.brokers.values()) {
     if (witnesses.length >= ENOUGH_WITNESSES) break;
     if (fenced || id === nodeId || voters.some(({ key }) => key.id === id)) continue;

@@ -9,6 +9,8 @@ const EXEMPTIONS = {
   'unfinished deletion':
     'a mirror may copy the log start of a leader that fails before its followers have it',
   'agreeing clocks': 'two clocks that are wrong alike may be the majority of those that a node can compare',
+  'short downtime':
+    'the only voter may start without a peer, and cannot tell a clock that is up to an hour ahead from downtime',
   'flipped bits': 'a node whose disk has flipped bits is right to report damage',
   'deleted damage':
     'a flipped bit below the log start stays in its file, because no replica offers those records',

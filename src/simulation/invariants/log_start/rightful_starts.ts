@@ -11,6 +11,8 @@ import { endBySize, endByTime, endOfExpiry, endOfShareState, readLog } from './r
 
 /** The default of `clock.max.skew.ms`: a node can't notice that its clock is ahead by less. */
 const MAX_UNNOTICED_SKEW_MS = 30_000;
+/** A node that starts without peers believes that it was down for up to this long. */
+const MAX_PLAUSIBLE_DOWNTIME_MS = 3_600_000;
 /** Stands for the high watermark in DeleteRecords. */
 const ALL_RECORDS = -1n;
 
@@ -18,6 +20,7 @@ interface Cluster {
   readonly time: SimulatedTime;
   readonly store: SimulatedStore;
   readonly nodes: readonly WorldNode[];
+  readonly controllers: readonly WorldNode[];
   readonly marks: Marks;
   fail(text: string): void;
 }
@@ -98,6 +101,7 @@ export class RightfulStarts {
   readonly #sources = new Map<string, Source>();
   /** How far the clock of a node has been ahead, as far as it need not notice. */
   #aheadMs = 0;
+  readonly #started = new WeakSet<object>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -111,13 +115,21 @@ export class RightfulStarts {
   }
 
   noteClock(node: WorldNode): void {
-    const { wallSkewMs } = node;
+    const { process, wallSkewMs } = node;
+    const isStarting = !this.#started.has(process!);
+    if (isStarting) this.#started.add(process!);
     if (wallSkewMs <= this.#aheadMs) return;
-    const { marks, nodes } = this.#cluster;
+    const { controllers, marks, nodes } = this.#cluster;
+    const mayBeAlone = () =>
+      controllers.every(each => each === node) &&
+      wallSkewMs <= MAX_PLAUSIBLE_DOWNTIME_MS &&
+      marks.exempts('short downtime');
     const agrees = (other: WorldNode) =>
       other !== node && Math.abs(other.wallSkewMs - wallSkewMs) <= MAX_UNNOTICED_SKEW_MS;
     const isUnnoticed =
-      wallSkewMs <= MAX_UNNOTICED_SKEW_MS || (nodes.some(agrees) && marks.exempts('agreeing clocks'));
+      wallSkewMs <= MAX_UNNOTICED_SKEW_MS ||
+      (nodes.some(agrees) && marks.exempts('agreeing clocks')) ||
+      (isStarting && mayBeAlone());
     this.#aheadMs = Math.max(this.#aheadMs, isUnnoticed ? wallSkewMs : MAX_UNNOTICED_SKEW_MS);
   }
 
