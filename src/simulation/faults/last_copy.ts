@@ -67,6 +67,28 @@ export function lostLastCopies(world: World, node: WorldNode): LastCopy[] {
   return [...copies.values()];
 }
 
+/** Whether a broker has a new disk, and has not registered with it yet. */
+export function hasUnknownDisk({ image }: World, { directoryId, diskCount, id }: WorldNode): boolean {
+  const registered = image?.cluster.brokers.get(asNodeId(id))?.directories ?? [];
+  return diskCount > 1 && !registered.some(each => each === directoryId);
+}
+
+/** The other brokers that some of these nodes wait for: one with a new disk joins only while its partitions have other copies. */
+export function findAwaited(world: World, nodes: readonly WorldNode[]): WorldNode[] {
+  const waiting = nodes.filter(node => world.isBroker(node.id) && hasUnknownDisk(world, node));
+  const others = world.brokers.filter(node => !nodes.includes(node));
+  if (waiting.length === 0) return [];
+  if (world.image === undefined) return others;
+  const awaited = new Set<number>();
+  world.image.topics.forEachPartition(({ elr, isr, replicas }) => {
+    const isAmong = (ids: readonly number[]) => (node: WorldNode) => ids.includes(node.id);
+    const holders = nodes.filter(isAmong([...isr, ...elr]));
+    if (waiting.some(isAmong(replicas)) && holders.every(node => waiting.includes(node)))
+      for (const id of [...isr, ...elr]) awaited.add(id);
+  });
+  return others.filter(({ id }) => awaited.has(id));
+}
+
 function isAnyCutOff({ network, nodes }: World): boolean {
   return nodes.some(
     from => nodes.some(to => network.link(from.name, to.name).isCut) || !from.host.hasNameServer,

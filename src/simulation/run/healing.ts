@@ -1,6 +1,7 @@
 import { impairmentsIn } from '../../metadata/impairments.ts';
 import { shuffled } from '../../model/shuffled.ts';
 import type { FaultInjector } from '../faults/fault_injector.ts';
+import { findAwaited } from '../faults/last_copy.ts';
 import type { ScenarioRun } from '../scenarios/scenario.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import type { WorkloadTopic } from '../workload/workload_topic.ts';
@@ -46,7 +47,11 @@ export async function healCore({
   const isEnough = !needsAll && hasMajority(drawn, world.controllers);
   // A node whose damage is not repaired keeps its power, because it may have the last in-sync replica.
   const { damagedNodes } = faults;
-  const core = living.filter(node => !isEnough || drawn.includes(node) || damagedNodes.has(node));
+  const chosen = living.filter(node => !isEnough || drawn.includes(node) || damagedNodes.has(node));
+  const awaited = findAwaited(world, chosen);
+  const core = living.filter(
+    node => chosen.includes(node) || (awaited.includes(node) && world.marks.exempts('unmounted volume')),
+  );
   for (const node of world.nodes) if (!core.includes(node)) node.powerOff();
   faults.heal(core);
   const names = core.map(({ id }) => id).join(', ');

@@ -1,6 +1,6 @@
-import { asNodeId } from '../../model/ids.ts';
 import { shuffled } from '../../model/shuffled.ts';
 import { wait } from '../../model/wait.ts';
+import { hasUnknownDisk } from '../faults/last_copy.ts';
 import { SimulatedClock } from '../simulated_clock.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
@@ -30,7 +30,8 @@ export const DEAD_BROKERS: Scenario = {
     const lose = async () => {
       await wait(clock, FIRST_WITHIN_MS * random.fraction());
       for (const node of victims) {
-        while (!isOver() && hasUnknownDisk(world)) await wait(clock, 200);
+        // A broker with a new disk would wait for the dead one.
+        while (!isOver() && world.brokers.some(node => hasUnknownDisk(world, node))) await wait(clock, 200);
         if (isOver()) return;
         world.trace.note('world', 'dies for good', { node: node.id });
         node.isLost = true;
@@ -53,14 +54,6 @@ export const DEAD_BROKERS: Scenario = {
     return { ended: lose(), recover };
   },
 };
-
-/** A broker with a new disk joins only while its partitions have other copies, so it would wait for the dead one. */
-function hasUnknownDisk({ brokers, image }: World): boolean {
-  return brokers.some(({ directoryId, diskCount, id }) => {
-    const registered = image?.cluster.brokers.get(asNodeId(id))?.directories ?? [];
-    return diskCount > 1 && !registered.some(each => each === directoryId);
-  });
-}
 
 /** A partition that has a leader, and a replica on a lost broker. */
 function unbuilt({ image }: World, victims: readonly WorldNode[]): string | undefined {

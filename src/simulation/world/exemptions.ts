@@ -35,6 +35,8 @@ const EXEMPTIONS = {
     'an active controller that a majority follows stays, also if it cannot reach the replicas that could go on',
   'tier without catalog':
     'a follower that has to start from the tier waits while a partition of __remote_log_metadata has no replica to lead it',
+  'unmounted volume':
+    'a broker with an empty disk stays out while one of its partitions has no copy elsewhere, since its volume may have the last one',
   disaster:
     'an operator stops all nodes to recover from a lost majority, and the lost ones may run on by themselves',
 
