@@ -103,6 +103,8 @@ export class ReplicaFetcher {
   #interruptTimer: Timer | undefined;
   /** When the running fetch has to be answered at the latest; undefined without a fetch. */
   #fetchEndsMs: number | undefined;
+  /** The leader's broker epoch when the running fetch was sent. */
+  #askedEpoch: BrokerEpoch | undefined;
   /** Whether this side has interrupted the running fetch. */
   #isInterrupted = false;
   /** When this side last interrupted a fetch. */
@@ -157,6 +159,16 @@ export class ReplicaFetcher {
     this.#addedMs = this.#nowMs();
     this.#busyCount++;
     this.#whileBusy(followed, followed.begin());
+    this.#leaveFormerProcess();
+  }
+
+  /** Ends a fetch from before the leader's restart. After a power cut, nothing tells that its connection is dead. */
+  #leaveFormerProcess(): void {
+    const { cluster, leader, peers } = this.#options;
+    if (this.#fetchEndsMs === undefined || this.#isInterrupted) return;
+    if (cluster.brokerEpoch(leader) === this.#askedEpoch) return;
+    this.#isInterrupted = true;
+    peers.close('The leader has restarted');
   }
 
   /** Stops fetching the partition. */
@@ -342,6 +354,7 @@ export class ReplicaFetcher {
     const maxWaitMs = this.#maxWaitMs();
     const request = this.#request(maxWaitMs);
     this.#fetchEndsMs = this.#nowMs() + maxWaitMs;
+    this.#askedEpoch = this.#options.cluster.brokerEpoch(leader);
     this.#isInterrupted = false;
     const response = await peers.send(place, Fetch, request, {
       timeoutMs: Math.max(replicaSocketTimeoutMs, maxWaitMs),

@@ -39,6 +39,24 @@ test('a client that looks for the leader right after its crash gets the next one
   }
 });
 
+test('a follower leaves the connection to a leader that is back after a power cut', async () => {
+  const world = new ClusterWorld({ combined: 1, brokers: 1 });
+  await world.start();
+  await world.createTopic(1, 'led', { partitions: 2, replicas: 2 });
+  await world.time.advance(1_200);
+  const victim = world.machine(1);
+  victim.clock.stop();
+  world.network.host(victim.host).powerOff();
+  victim.kill();
+  await world.start();
+  await world.time.advance(2_500);
+  const { partitions } = victim.broker!.image.topics.byName('led')!;
+  assert.deepEqual(
+    partitions.map(({ isr }) => isr.length),
+    [2, 2],
+  );
+});
+
 test('a crashed broker is missing from the metadata after some seconds', async () => {
   const world = await replicated();
   const victim = world.all.find(machine => machine !== world.active)!;
