@@ -67,6 +67,13 @@ test('a machine on probation gives way to a sick one', () => {
   assert.equal(run(1, { 2: HUNG }), '2 disk-stalled');
 });
 
+test('two machines that displace each other keep their first probation', () => {
+  const run = cluster(5);
+  for (let turn = 0; turn < 10; turn++) run(3, { [1 + (turn % 2)]: HUNG });
+  assert.equal(run(29), '2 disk-stalled');
+  assert.equal(run(2), '');
+});
+
 test('a broker is unreachable if two better connected brokers say so', () => {
   const silent = (...silentBrokers: number[]) => ({ silentBrokers });
   assert.equal(cluster(3)(4, { 2: silent(1), 3: silent(1) }), '1 unreachable');

@@ -51,7 +51,8 @@ export class DemotionJudge {
   readonly #reports = new Map<NodeId, Report>();
   /** The last time at which each demoted disk or link showed its symptom. */
   #sickMs = new Map<string, number>();
-  readonly #lastDemotions = new Map<NodeId, { readonly relapses: number; readonly atMs: number }>();
+  /** When each broker was last demoted, and the relapses that its next demotion counts. */
+  readonly #lastDemotions = new Map<NodeId, { readonly nextRelapses: number; readonly atMs: number }>();
 
   report({ fenced, id, incarnationId }: BrokerRegistration, condition: BrokerCondition, atMs: number): void {
     const last = this.#reports.get(id);
@@ -115,10 +116,13 @@ export class DemotionJudge {
       const machine = machineOfId(symptom.brokerId, brokers);
       const givesWay = (each: Impairment) =>
         calmMs(each) > 0 && machineOfId(each.brokerId, brokers) !== machine;
+      // A probation that is cut short proves nothing, so the next demotion is no relapse.
+      for (const { brokerId, relapses } of demoted.filter(givesWay))
+        this.#lastDemotions.set(brokerId, { nextRelapses: relapses, atMs: nowMs });
       demoted = [...demoted.filter(each => !givesWay(each)), this.#demote(symptom, current, nowMs)];
     }
     for (const { brokerId, relapses } of demoted)
-      this.#lastDemotions.set(brokerId, { relapses, atMs: nowMs });
+      this.#lastDemotions.set(brokerId, { nextRelapses: Math.min(MAX_RELAPSES, relapses + 1), atMs: nowMs });
     return demoted;
   }
 
@@ -126,7 +130,7 @@ export class DemotionJudge {
     const last = this.#lastDemotions.get(symptom.brokerId);
     const relapses =
       current.find(each => each.brokerId === symptom.brokerId)?.relapses ??
-      (last !== undefined && nowMs - last.atMs < RELAPSE_MS ? Math.min(MAX_RELAPSES, last.relapses + 1) : 0);
+      (last !== undefined && nowMs - last.atMs < RELAPSE_MS ? last.nextRelapses : 0);
     return { ...symptom, leavesIsr: REASONS[symptom.reason].leavesIsr && !this.#hasLagLimit, relapses };
   }
 
