@@ -20,6 +20,8 @@ const EXEMPTIONS = {
     'a copy stops, and says so, when its source has deleted records that it does not have yet',
   'trash gave way':
     'a broker erases its trash when its disk is full, and has none on a disk that is lost or fails',
+  'empty log':
+    'the folder of a log is synced with its first record, so a power cut may leave no proof that it was empty',
   ruins:
     'a majority that is lost amid faults may take records along, so only the witness knows what to expect',
 

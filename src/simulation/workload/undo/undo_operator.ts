@@ -127,6 +127,7 @@ export class UndoOperator {
       const spared = deleted.partitions[index]!.inSync.filter(broker => !emptied.includes(broker));
       if (problem === '' || (spared.length <= countLosses() && this.#world.marks.exempts('trash gave way')))
         continue;
+      if (records.endOf(index) === 0n && this.#world.marks.exempts('empty log')) continue;
       this.#world.fail(`${target}-${index} is incomplete, although nodes ${spared} had it: ${problem}`);
     }
     const { endOffset, problem } = partitions[0]!;
