@@ -39,6 +39,8 @@ const SEND_OPTIONS = { timeoutMs: 2_000 };
 export class ClockWatch {
   readonly #options: ClockWatchOptions;
   #timer: Timer;
+  /** Whether the timer waits for the first list of witnesses. */
+  #awaitsWitnesses = false;
   #isStopped = false;
   #isSuspect = false;
   #isDoubtLogged = false;
@@ -53,15 +55,23 @@ export class ClockWatch {
     this.#timer = options.clock.startTimer(0, () => void this.#tick());
   }
 
+  /** Compares at once, if the witnesses were unknown so far. */
+  witnessesChanged(): void {
+    if (!this.#awaitsWitnesses || this.#isStopped) return;
+    this.#timer.cancel();
+    void this.#tick();
+  }
+
   async #tick(): Promise<void> {
     const { clock } = this.#options;
+    this.#awaitsWitnesses = false;
     const isDue = clock.state !== 'trusted' || clock.monotonicMs() - this.#comparedMs >= COMPARE_INTERVAL_MS;
     if (isDue) await this.#compare();
     if (this.#isStopped) return;
     this.#report();
     this.#store();
-    const pauseMs = this.#options.witnesses() === undefined ? FIRST_TICK_MS : TICK_MS;
-    this.#timer = clock.startTimer(pauseMs, () => void this.#tick());
+    this.#awaitsWitnesses = this.#options.witnesses() === undefined;
+    this.#timer = clock.startTimer(this.#awaitsWitnesses ? FIRST_TICK_MS : TICK_MS, () => void this.#tick());
   }
 
   async #compare(): Promise<void> {

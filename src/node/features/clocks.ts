@@ -33,6 +33,7 @@ export const CLOCKS: Feature = {
       },
       storeTime: time => writeTrustedTime(disk, directory, time),
     });
+    parts.metadata.subscribe('waiters', { metadataChanged: () => watch.witnessesChanged() });
     shutdown.at('stop tasks', () => watch.stop());
     shutdown.at('close connections', () => {
       for (const client of Object.values(clients)) client.close();

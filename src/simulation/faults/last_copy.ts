@@ -38,6 +38,8 @@ export function mayLoseDisk(world: World, node: WorldNode): boolean {
 
 interface LastCopy extends TopicPartition {
   readonly minIsr: number;
+  /** Whether the topic came back from the trash. */
+  readonly isRestored: boolean;
 }
 
 /**
@@ -51,7 +53,7 @@ export function lostLastCopies(world: World, node: WorldNode): LastCopy[] {
     const { image } = services.metadata;
     const registered = image.cluster.brokers.get(asNodeId(node.id));
     if (registered === undefined || registered.directories.some(id => id === node.directoryId)) continue;
-    image.topics.forEachPartition(({ isr, elr }, partition, { name: topic }) => {
+    image.topics.forEachPartition(({ isr, elr }, partition, { id, name: topic }) => {
       const complete = [...isr, ...elr];
       if (complete.length !== 1 || complete[0] !== node.id || isCached(topic, image)) return;
       const own = image.configs
@@ -61,6 +63,7 @@ export function lostLastCopies(world: World, node: WorldNode): LastCopy[] {
         topic,
         partition,
         minIsr: Number(own ?? services.settings.minInsyncReplicas),
+        isRestored: image.configs.trash.originOf(id) !== undefined,
       });
     });
   }

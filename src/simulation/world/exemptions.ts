@@ -22,6 +22,8 @@ const EXEMPTIONS = {
     'a broker erases its trash when its disk is full, and has none on a disk that is lost or fails',
   'empty log':
     'the folder of a log is synced with its first record, so a power cut may leave no proof that it was empty',
+  'longest copy':
+    'a topic returns from the trash with its longest log, which is alone in sync until the others have caught up. If its disk is lost by then, the operator finds it again',
   ruins:
     'a majority that is lost amid faults may take records along, so only the witness knows what to expect',
 
