@@ -76,7 +76,7 @@ export class GroupWitness {
     if (epoch === 0) this.#fail(`${memberId} was told epoch 0`);
     // A static member that returns has another id and the same partitions.
     const member = instanceId ?? memberId;
-    if (sentEpoch === 0 && epoch < this.#highestEpoch && this.#mayHaveBeenEmpty(answeredMs))
+    if (sentEpoch === 0 && epoch <= this.#highestEpoch && this.#mayHaveBeenEmpty(answeredMs))
       this.#startAgain();
     this.#highestEpoch = Math.max(this.#highestEpoch, epoch);
     const known = this.#members.get(member) ?? { held: new Set(), heardMs: 0 };
