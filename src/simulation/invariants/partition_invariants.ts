@@ -2,6 +2,7 @@ import type { EpochEntry } from '../../log/leader_epochs.ts';
 import { asLeaderEpoch } from '../../model/ids.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { BrokerProcess } from '../broker_process.ts';
+import type { SimulatedDisk } from '../simulated_disk.ts';
 import { areLogFilesOnDisk } from '../simulated_log_files.ts';
 import { findDamage } from '../stored_batches.ts';
 import type { Marks } from '../world/marks.ts';
@@ -80,6 +81,8 @@ export class PartitionInvariants {
   readonly #ledgers: Ledgers;
   /** By node: its current process. */
   readonly #watched = new Map<number, Watched>();
+  /** The durable offsets on each lost disk. It still has them if it is found again. */
+  readonly #lostEnds = new WeakMap<SimulatedDisk, ReadonlyMap<Ledger, bigint>>();
 
   constructor(options: PartitionInvariantsOptions) {
     this.#options = options;
@@ -89,6 +92,8 @@ export class PartitionInvariants {
   /** The services of a node's process exist, and have done nothing yet. */
   opened(node: WorldNode, process: BrokerProcess): void {
     this.#watched.set(node.id, { process, replicas: [], isStale: true, checks: 0, changeCount: -1 });
+    for (const [ledger, end] of this.#lostEnds.get(node.disk) ?? []) ledger.durable.set(node.id, end);
+    this.#lostEnds.delete(node.disk);
   }
 
   /** The node has new metadata, which alone adds and removes replicas. */
@@ -384,7 +389,11 @@ export class PartitionInvariants {
 
   /** The node's disk is gone, and nothing on it counts any more. */
   diskLost(node: WorldNode): void {
+    const ends = new Map<Ledger, bigint>();
+    this.#lostEnds.set(node.disk, ends);
     for (const ledger of this.#ledgers.all()) {
+      const end = ledger.durable.get(node.id);
+      if (end !== undefined) ends.set(ledger, end);
       ledger.durable.delete(node.id);
       noteLoss(ledger, node);
     }
