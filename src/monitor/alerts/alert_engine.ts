@@ -78,6 +78,20 @@ export class AlertEngine {
   }
 }
 
+/** Drops the pending alerts whose whole wait would pass in a downtime, or by a wrong clock. They begin again if they are found. */
+export function withoutStaleWaits(
+  alerts: readonly Alert[],
+  evaluations: readonly Evaluation[],
+  nowMs: number,
+): Alert[] {
+  const waits = new Map(evaluations.map(({ forMs, name }) => [name, forMs]));
+  return alerts.filter(
+    alert =>
+      alert.state !== 'pending' ||
+      !hasPassed(waits.get(alertName(alert)) ?? 0, { nowMs, sinceMs: alert.foundMs }),
+  );
+}
+
 /** Limits the findings of a rule. One more finding says how many there are beyond the limit. */
 function bounded({ findings = [], more: unlisted = 0, name }: Evaluation): readonly Finding[] {
   const more = unlisted + Math.max(0, findings.length - MAX_ALERTS_OF_RULE);

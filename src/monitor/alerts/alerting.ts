@@ -13,6 +13,7 @@ import { type Judgement, judgeWithRests } from '../judge_cluster.ts';
 import type { MetricFamily } from '../metric.ts';
 import { isActiveController, type NodeSource } from '../scrape_source.ts';
 import type { Alert, Evaluation } from './alert.ts';
+import { withoutStaleWaits } from './alert_engine.ts';
 import { AlertPipeline } from './alert_pipeline.ts';
 import { AlertStore } from './alert_store.ts';
 import type { AlertTransport } from './alert_transport.ts';
@@ -242,7 +243,11 @@ export class Alerting {
     const { clock, isNewNode, startMemory } = this.#options;
     this.#hasEvaluated = true;
     const { memory } = this.#nodeKeeper;
-    const joined = joinMemories(memory, startMemory);
+    const kept = memory && {
+      ...memory,
+      alerts: withoutStaleWaits(memory.alerts, evaluations, clock.nowMs()),
+    };
+    const joined = joinMemories(kept, startMemory);
     if (joined !== undefined) this.#node.restore(joined);
     if (memory === undefined && !isNewNode)
       this.#sinks.closeOldIncidents(oldIncidents(evaluations, clock.nowMs()));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MAX_ALERTS_OF_RULE } from '../../../src/model/limits.ts';
 import type { Evaluation, Finding } from '../../../src/monitor/alerts/alert.ts';
-import { AlertEngine } from '../../../src/monitor/alerts/alert_engine.ts';
+import { AlertEngine, withoutStaleWaits } from '../../../src/monitor/alerts/alert_engine.ts';
 
 const FINDING: Finding = { labels: { topic: 't' }, value: 1, summary: 'Something.', command: 'odradek x' };
 
@@ -146,6 +146,16 @@ test('a jump of the clock does not shorten the wait of a pending alert', () => {
   stateAt(0);
   engine.shift(5_000);
   assert.deepEqual([stateAt(5_009), stateAt(5_010)], ['pending', 'firing']);
+});
+
+test('a pending alert of the last process goes on after a short downtime only, and a firing one after any', () => {
+  const evaluations = [evaluation(true, { forMs: 10 })];
+  const engine = new AlertEngine();
+  const keptAt = (nowMs: number) => withoutStaleWaits(engine.alerts, evaluations, nowMs).length;
+  engine.step(0, evaluations);
+  assert.deepEqual([9, 10, -3_600_000].map(keptAt), [1, 0, 0]);
+  engine.step(10, evaluations);
+  assert.equal(keptAt(3_600_000), 1);
 });
 
 test('findings with different labels are different alerts', () => {
