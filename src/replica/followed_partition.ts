@@ -11,6 +11,7 @@ import {
   asOffset,
   maxOffset,
   minOffset,
+  type NodeId,
   type Offset,
   UNKNOWN_LEADER_EPOCH,
 } from '../model/ids.ts';
@@ -57,6 +58,8 @@ export class FollowedPartition {
   dueMs = 0;
 
   readonly #guardians: RecordGuardians;
+  /** Whether the leader has compared the end of this log with its own. */
+  #isEndConfirmed = false;
 
   constructor(partition: Partition, guardians: RecordGuardians) {
     this.partition = partition;
@@ -126,6 +129,22 @@ export class FollowedPartition {
     // If this log has no records of the epoch, go back to the end of the one before. The next fetch compares again.
     const ends = own.leaderEpoch === epoch ? minOffset(own.endOffset, asOffset(endOffset)) : own.endOffset;
     return minOffset(own.leaderEpoch < 0 ? asOffset(endOffset) : ends, log.endOffset);
+  }
+
+  /**
+   * To be called with each answer that reports no divergence. A leader has forgotten the epochs below its log start, so it
+   * can't tell if the last records here were never committed. They might hide the marker of a transaction.
+   * @returns false if the log has to start over
+   */
+  confirmEnd(leaderStart: Offset, nodeId: NodeId): boolean {
+    if (this.#isEndConfirmed) return true;
+    const { endOffset, highWatermark, latestLeaderEpoch } = this.log;
+    const { isr, leaderEpoch, state } = this.partition;
+    // A replica that may lead has the committed records, and only those are ever deleted.
+    const mayLead = isr.includes(nodeId) || state?.elr?.includes(nodeId) === true;
+    this.#isEndConfirmed =
+      leaderStart < endOffset || highWatermark === endOffset || latestLeaderEpoch === leaderEpoch || mayLead;
+    return this.#isEndConfirmed;
   }
 
   /** Removes the records from `offset` on. Committed ones stay if the follower may object, and else go to the trash. */

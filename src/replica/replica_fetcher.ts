@@ -496,6 +496,15 @@ export class ReplicaFetcher {
       this.#diverged(followed, data.divergingEpoch);
       return;
     }
+    const logStartOffset = this.#knowsStart(partition) ? asOffset(data.logStartOffset) : log.logStartOffset;
+    if (!followed.confirmEnd(logStartOffset, this.#options.nodeId)) {
+      this.#options.logger.info(
+        'A follower deletes its records, because its leader has deleted all that it could compare them with',
+        { partition: partition.name, endOffset: log.endOffset, highWatermark: log.highWatermark },
+      );
+      this.#busy(followed, followed.startOverAt(logStartOffset));
+      return;
+    }
     const records = data.records?.[0] ?? NO_RECORDS;
     if (records.length > 0 && this.#handleExpired(followed, data)) return;
     if (records.length > 0) this.#uncache(followed);
@@ -505,7 +514,7 @@ export class ReplicaFetcher {
       records,
       isLent: this.#options.buffers?.owns(records) === true,
       highWatermark: asOffset(data.highWatermark),
-      logStartOffset: this.#knowsStart(partition) ? asOffset(data.logStartOffset) : log.logStartOffset,
+      logStartOffset,
     });
     if (failed(appended)) {
       this.#delay(followed, appended);

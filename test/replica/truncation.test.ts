@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_NODE } from '../../src/model/ids.ts';
+import { batchesOf } from '../../src/simulation/stored_batches.ts';
 import type { Sent } from '../support/replica_machine.ts';
 import { ReplicaWorld, type ReplicaWorldOptions } from '../support/replica_world.ts';
 
@@ -82,6 +83,27 @@ test('a follower that has all records of its leader does not report a truncation
       [],
     );
   }
+});
+
+test('a former leader keeps no uncommitted record below the log start of its successor', async () => {
+  const world = await start({ brokers: 3 });
+  await produced(world, 'one');
+  world.network.partition(['host1'], ['host2', 'host3']);
+  world.machine(1).produce('lonely');
+  await world.time.advance(20);
+  world.machine(1).kill();
+  await world.until(leads(world, 2), 'another broker leads', 20_000);
+  world.network.heal();
+  await produced(world, 'two');
+  assert.equal((await world.time.run(world.machine(2).deleteRecords(2n))).lowWatermark, 2n);
+  await world.time.run(world.machine(1).start());
+  await converge(world);
+  const { disk } = world.machine(1);
+  const stored = batchesOf(disk, world.machine(1).log().directory);
+  assert.deepEqual(
+    stored.map(({ baseOffset }) => baseOffset),
+    [2n],
+  );
 });
 
 test('logs that diverged over several leader epochs become equal again (KIP-279)', async () => {
