@@ -27,6 +27,10 @@ const EXEMPTIONS = {
   ruins:
     'a majority that is lost amid faults may take records along, so only the witness knows what to expect',
 
+  // Groups.
+  'former coordinator':
+    'a coordinator that is cut off answers heartbeats for up to a second after it is fenced, which its successor does not count',
+
   // Processes.
   'disk error': 'a node ends when its disk fails a read, a write or a sync that it cannot do without',
   'damaged metadata': 'a running node that reads damaged metadata ends, and repairs it at its next start',

@@ -2,6 +2,7 @@ import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
 } from '../../../messages/68_consumer_group_heartbeat.ts';
+import type { World } from '../../world/world.ts';
 
 /** The parts of a heartbeat and its response that show who reads what. */
 type Heartbeat = Pick<
@@ -34,6 +35,8 @@ interface WitnessedMember {
 
 /** `group.consumer.session.timeout.ms` in simulated clusters. */
 export const CONSUMER_SESSION_MS = 6_000;
+/** The time for which a coordinator that is cut off may answer after its successor has begun. */
+const OVERLAP_MS = 1_000;
 const LEAVING_EPOCH = -1;
 
 /**
@@ -41,7 +44,7 @@ const LEAVING_EPOCH = -1;
  * which gives it up before the next one gets it, and only the owner can commit its offsets.
  */
 export class GroupWitness {
-  readonly #fail: (text: string) => void;
+  readonly #world: World;
   /** The member that got a partition at an epoch, by topic, partition and epoch. */
   readonly #owners = new Map<string, string>();
   /** By topic and partition. */
@@ -51,8 +54,8 @@ export class GroupWitness {
   readonly #members = new Map<string, WitnessedMember>();
   #highestEpoch = 0;
 
-  constructor(fail: (text: string) => void) {
-    this.#fail = fail;
+  constructor(world: World) {
+    this.#world = world;
   }
 
   /** A member sends a heartbeat. From now on the group may know that it has given up partitions. */
@@ -72,8 +75,8 @@ export class GroupWitness {
     { answeredMs, sentMs }: Times,
   ): void {
     if (sentEpoch < 0) return;
-    if (epoch < sentEpoch) this.#fail(`The epoch of ${memberId} fell from ${sentEpoch} to ${epoch}`);
-    if (epoch === 0) this.#fail(`${memberId} was told epoch 0`);
+    if (epoch < sentEpoch) this.#world.fail(`The epoch of ${memberId} fell from ${sentEpoch} to ${epoch}`);
+    if (epoch === 0) this.#world.fail(`${memberId} was told epoch 0`);
     // A static member that returns has another id and the same partitions.
     const member = instanceId ?? memberId;
     if (sentEpoch === 0 && epoch <= this.#highestEpoch && this.#mayHaveBeenEmpty(answeredMs))
@@ -95,7 +98,8 @@ export class GroupWitness {
       known.held.add(partition);
       const at = `${partition} ${epoch}`;
       const owner = this.#owners.get(at) ?? member;
-      if (owner !== member) this.#fail(`At epoch ${epoch} both ${owner} and ${member} got ${partition}`);
+      if (owner !== member)
+        this.#world.fail(`At epoch ${epoch} both ${owner} and ${member} got ${partition}`);
       this.#owners.set(at, member);
       if (holder === undefined || holder.epoch <= epoch) {
         this.#holders.set(partition, { member, epoch, toldMs: answeredMs });
@@ -119,7 +123,12 @@ export class GroupWitness {
     for (const [other, { heardMs, held }] of this.#members) {
       // The group may have removed a member that it has not heard for long.
       if (other === member || !held.has(partition) || nowMs - heardMs >= CONSUMER_SESSION_MS) continue;
-      this.#fail(`${member} got ${partition}, which ${other} has not given up`);
+      if (
+        nowMs - heardMs >= CONSUMER_SESSION_MS - OVERLAP_MS &&
+        this.#world.marks.exempts('former coordinator')
+      )
+        continue;
+      this.#world.fail(`${member} got ${partition}, which ${other} has not given up`);
     }
   }
 
@@ -135,7 +144,7 @@ export class GroupWitness {
   ): void {
     const holder = this.#holders.get(partition);
     if (holder === undefined || holder.member === member || holder.toldMs >= sentMs) return;
-    this.#fail(
+    this.#world.fail(
       `${member} ${what} ${partition}, which ${holder.member} has had since epoch ${holder.epoch}, ${sentMs - holder.toldMs} ms before`,
     );
   }

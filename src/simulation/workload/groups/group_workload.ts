@@ -41,7 +41,7 @@ export class GroupWorkload {
 
   start(): void {
     const { random, world } = this.#options;
-    const witness = new GroupWitness(text => world.fail(text));
+    const witness = new GroupWitness(world);
     const consumer = { protocol: 'consumer' } as const;
     const assignors = [null, null, 'uniform', 'range'];
     const pick = () => ({ ...consumer, remoteAssignor: assignors[random.below(assignors.length)]! });

@@ -35,9 +35,8 @@ export class StreamsWorkload {
 
   start(): void {
     const { machines, random, topic, world } = this.#options;
-    const fail = (text: string) => world.fail(text);
-    const witness = new GroupWitness(fail);
-    const processes = new Map(PROCESSES.map(id => [id, new GroupWitness(fail)]));
+    const witness = new GroupWitness(world);
+    const processes = new Map(PROCESSES.map(id => [id, new GroupWitness(world)]));
     const topology = wordCount(topic.name);
     this.#seats = PROCESSES.map((processId, seat) => {
       const machine = machines[seat % machines.length]!;
