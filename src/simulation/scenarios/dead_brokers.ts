@@ -2,6 +2,7 @@ import { shuffled } from '../../model/shuffled.ts';
 import { wait } from '../../model/wait.ts';
 import { hasUnknownDisk } from '../faults/last_copy.ts';
 import { SimulatedClock } from '../simulated_clock.ts';
+import { lacksCatalog } from '../tier/lost_catalog.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { countBrokers, type Scenario } from './scenario.ts';
@@ -56,11 +57,14 @@ export const DEAD_BROKERS: Scenario = {
 };
 
 /** A partition that has a leader, and a replica on a lost broker. */
-function unbuilt({ image }: World, victims: readonly WorldNode[]): string | undefined {
+function unbuilt({ brokers, image, marks }: World, victims: readonly WorldNode[]): string | undefined {
   let found = image === undefined ? 'The cluster' : undefined;
   const isLost = (replica: number) => victims.some(node => node.isLost && node.id === replica);
+  const living = brokers.filter(node => !node.isLost).map(({ id }) => id);
   image?.topics.forEachPartition(({ hasLeader, replicas }, index, { name }) => {
-    if (hasLeader && replicas.some(isLost)) found ??= `${name}-${index}`;
+    if (!hasLeader || !replicas.some(isLost)) return;
+    if (!lacksCatalog(image, name, living) || !marks.exempts('tier without catalog'))
+      found ??= `${name}-${index}`;
   });
   return found;
 }
