@@ -55,6 +55,10 @@ test('a node without inodes reports a full disk, and creates its new replicas wh
 test('the last of three nodes names itself as the controller', async () => {
   const world = await started({ combined: 3 });
   const survivor = world.all.findLast(machine => machine !== world.active)!;
+  // A broker serves a moment before its own metadata lists it.
+  await world.until(() =>
+    [...survivor.broker!.image.cluster.brokers.values()].every(({ fenced }) => !fenced),
+  );
   for (const machine of world.all) if (machine !== survivor) machine.kill();
   await world.time.advance(5_000);
   assert.equal((await world.metadata(survivor.id)).controllerId, survivor.id);
