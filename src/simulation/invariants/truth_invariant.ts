@@ -1,4 +1,5 @@
 import { impairmentsIn } from '../../metadata/impairments.ts';
+import { STALL_MS } from '../../model/waits.ts';
 import type { ClusterHealth } from '../../monitor/health.ts';
 import { hasSoundDisk, hasSoundReplica, isHealthy, reachEachOther } from '../world/soundness.ts';
 import type { World } from '../world/world.ts';
@@ -28,6 +29,11 @@ export class SufferingIsNamed implements CanaryInvariant {
   readonly #suspicions: Suspicions;
   /** A node that said green too late. It was right if the outage had just ended, which the next writes show. */
   readonly #saidGreen = new Map<CanaryPartition, string>();
+  /** The leader of each partition, and when it first changed under the present cause. */
+  readonly #leaders = new Map<
+    CanaryPartition,
+    { readonly id: number | undefined; readonly changedMs: number }
+  >();
 
   constructor(world: World, canary: Canary) {
     this.#world = world;
@@ -42,6 +48,7 @@ export class SufferingIsNamed implements CanaryInvariant {
 
   #problem(partition: CanaryPartition, steadyMs: number): string | undefined {
     const outageMs = this.#canary.outageMs(partition);
+    const hasNewLeader = this.#hasNewLeader(partition, steadyMs);
     if (outageMs < OUTAGE_MS) this.#saidGreen.delete(partition);
     if (outageMs < OUTAGE_MS || this.#saidGreen.has(partition)) return this.#saidGreen.get(partition);
     const outage = `${CANARY_TOPIC}-${partition.index} had taken no write for ${(outageMs / 1000).toFixed(1)} s`;
@@ -52,10 +59,25 @@ export class SufferingIsNamed implements CanaryInvariant {
       const names = health.reasons.map(({ what }) => what);
       if (health.status === 'green')
         this.#saidGreen.set(partition, `Truth: ${node.name} said green when ${outage}`);
-      else if (steadyMs >= OUTAGE_MS && !names.some(name => IGNORANCE.has(name)))
+      else if (
+        steadyMs >= OUTAGE_MS &&
+        !names.some(name => IGNORANCE.has(name)) &&
+        !(hasNewLeader && this.#world.marks.exempts('new leader'))
+      )
         problem = `Truth: ${node.name} named only ${names.join(', ')} when ${outage}`;
     }
     return this.#saidGreen.get(partition) ?? problem;
+  }
+
+  /** Only the first change of the leader counts, and only one after the cause has stayed the same for some time. */
+  #hasNewLeader(partition: CanaryPartition, steadyMs: number): boolean {
+    const { image, time } = this.#world;
+    const id = image?.topics.byName(CANARY_TOPIC)?.partitions[partition.index]?.leader;
+    const last = this.#leaders.get(partition);
+    let changedMs = last === undefined || steadyMs < OUTAGE_MS - STALL_MS ? -Infinity : last.changedMs;
+    if (last !== undefined && last.id !== id && changedMs === -Infinity) changedMs = time.nowMs;
+    this.#leaders.set(partition, { id, changedMs });
+    return time.nowMs - changedMs < STALL_MS;
   }
 }
 

@@ -49,6 +49,8 @@ const EXEMPTIONS = {
     'an operator stops all nodes to recover from a lost majority, and the lost ones may run on by themselves',
 
   // Reports.
+  'new leader':
+    'a leader that has just replaced a stalled one needs three seconds to find that it is stalled too',
   'alert about clients': 'the consumers of the workload really stop and fall behind',
   'alert about the past': 'some alerts report the events of the last ten minutes, or of the last hour',
   'leaders elsewhere': 'the controller returns partitions to their preferred leaders only every five minutes',
