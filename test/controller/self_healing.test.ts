@@ -4,6 +4,7 @@ import {
   AlterPartitionReassignmentsRequest,
   AlterPartitionReassignmentsResponse,
 } from '../../src/messages/45_alter_partition_reassignments.ts';
+import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { answered, Harness, request } from './harness.ts';
@@ -459,4 +460,33 @@ test('a move to fewer replicas does not wait for a dead one that it keeps', asyn
     await harness.catchUp('a');
     assert.deepEqual([replicasOf(harness, 'a'), movesOf(harness, 'a')], [[expected], [[[], []]]]);
   }
+});
+
+test('moves that wait for the catalog of the tier hold up no other rebuild', async () => {
+  const harness = await clusterOf({}, [
+    'self.healing.concurrent.moves=1',
+    'remote.log.storage.system.enable=true',
+    'remote.log.storage.url=s3://tier',
+  ]);
+  await harness.start([1, 2, 3, 4], { release: OWN_RELEASE });
+  await harness.createAssigned('__remote_log_metadata', [[3]], {
+    'retention.ms': '-1',
+    'retention.bytes': '-1',
+  });
+  await harness.createAssigned(
+    'tiered',
+    [
+      [1, 3],
+      [2, 3],
+    ],
+    { 'remote.storage.enable': 'true' },
+  );
+  await harness.createAssigned('plain', [[1, 2, 3]]);
+  harness.kill(3);
+  await harness.pass(DEAD_MS + 9000);
+  assert.deepEqual(movesOf(harness, 'plain'), [[[3], [4]]]);
+  assert.deepEqual(
+    movesOf(harness, 'tiered').map(([from]) => from),
+    [[3], []],
+  );
 });

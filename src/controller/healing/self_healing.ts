@@ -3,11 +3,13 @@ import { isActive } from '../../metadata/image/broker_registration.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
+import { isTiered } from '../../metadata/tiered_topics.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
 import { REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
+import { ConfigResourceType } from '../../settings/config_resource.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import type { PartitionTarget } from '../partitions/partition_change.ts';
 import { PartitionChanger, type PartitionPlace } from '../partitions/partition_changer.ts';
@@ -45,6 +47,8 @@ interface ReplicaAddition {
 interface Budget {
   readonly rebuilds: number;
   readonly others: number;
+  /** The topics that get no further rebuilds, since enough of theirs may be waiting for the catalog of the tier. */
+  readonly isPostponed: (topic: string) => boolean;
 }
 
 interface EndedMove {
@@ -165,7 +169,7 @@ export class SelfHealing {
       isDegraded ||= partition.hasLeader && partition.replicas.some(id => isDead(id) && stays(id));
     });
     const ended: EndedMove[] = [];
-    const running: PartitionRegistration[] = [];
+    const running: PartitionPlace[] = [];
     for (const place of moving) {
       const lost = lostTargets(place.partition, isDead);
       const stuck = withoutAwaited(place.partition, isDead);
@@ -185,17 +189,25 @@ export class SelfHealing {
       } else if (this.#isObsolete(context, place)) cancel('its broker is back');
       else if (isDegraded && place.partition.hasLeader && this.#balancing.has(nameOf(place)))
         cancel('lost replicas are rebuilt first', !place.partition.replicas.some(isDead));
-      else running.push(place.partition);
+      else running.push(place);
     }
     const limit = settings.selfHealingConcurrentMoves;
-    const copying = running.filter(
-      ({ addingReplicas, hasLeader }) =>
+    const started = running.filter(
+      ({ partition: { addingReplicas, hasLeader } }) =>
         hasLeader && addingReplicas.some(id => isActive(image.cluster.brokers.get(id))),
     );
+    // A replica can't start from the tier without its catalog. Such moves have a limit of their own.
+    const isCatalogDown = image.topics
+      .byName(REMOTE_METADATA_TOPIC)
+      ?.partitions.some(each => !each.hasLeader);
+    const mayWait = (name: string) =>
+      isCatalogDown === true && isTiered(image.configs.of({ type: ConfigResourceType.TOPIC, name }));
+    const copying = started.filter(({ topic }) => !mayWait(topic.name));
+    const isPostponed = (name: string) => started.length - copying.length >= limit && mayWait(name);
     // The moves of an operator may take days.
-    const isRebuilding = copying.some(({ removingReplicas }) => removingReplicas.some(isDead));
+    const isRebuilding = copying.some(({ partition }) => partition.removingReplicas.some(isDead));
     const rebuilds = Math.max(limit - copying.length, isRebuilding ? 0 : 1);
-    return { ended, budget: { rebuilds, others: isDegraded ? 0 : limit - running.length } };
+    return { ended, budget: { isPostponed, rebuilds, others: isDegraded ? 0 : limit - running.length } };
   }
 
   #observe({ image }: ControllerContext): void {
@@ -244,7 +256,7 @@ export class SelfHealing {
   }
 
   /** Plans moves within the budget. Partitions with the fewest in-sync replicas come first. */
-  #plan(context: ControllerContext, room: DiskRoom, { others: budget, rebuilds }: Budget): Plan {
+  #plan(context: ControllerContext, room: DiskRoom, { isPostponed, others: budget, rebuilds }: Budget): Plan {
     if (rebuilds <= 0) return { moves: [], additions: [], full: 0, silent: 0 };
     const degraded: { readonly place: PartitionPlace; readonly from: NodeId }[] = [];
     context.image.topics.forEachPartition((partition, index, topic) => {
@@ -258,6 +270,7 @@ export class SelfHealing {
     const waiting = { unsized: 0, full: 0, silent: 0 };
     for (const [position, { place, from }] of degraded.entries()) {
       if (moves.length >= rebuilds) break;
+      if (isPostponed(place.topic.name)) continue;
       const move = planner.replace(place, from);
       if (move === undefined) continue;
       if (typeof move !== 'string') moves.push(move);
