@@ -428,8 +428,8 @@ function noteTruncation({ id }: WorldNode, { log, leaderEpoch }: Partition, ledg
 
 /** Up to where a log that was being truncated must be there; undefined when nothing has to be. */
 function synced(known: bigint, truncation: Truncation, ledger: Ledger): bigint | undefined {
-  // A follower deletes all its records if the log of its leader starts after them, or if later tombstones have expired.
-  if (known < ledger.deletedEnd) return undefined;
+  // A follower deletes all its records if the log of its leader has none of them, or if later tombstones have expired.
+  if (known <= ledger.deletedEnd) return undefined;
   // It does the same to continue after the tier.
   if (truncation.isBehindTier) return undefined;
   // An empty log may start again before its start offset, inside of the first batch that its leader has.
