@@ -462,9 +462,10 @@ test('a move to fewer replicas does not wait for a dead one that it keeps', asyn
   }
 });
 
-test('moves that wait for the catalog of the tier hold up no other rebuild', async () => {
+/** A cluster whose broker 3 has the only replica of the catalog of the tier, and one of each partition of `tiered`. */
+async function clusterWithCatalog(limit: number, tiered: number[][]): Promise<Harness> {
   const harness = await clusterOf({}, [
-    'self.healing.concurrent.moves=1',
+    `self.healing.concurrent.moves=${limit}`,
     'remote.log.storage.system.enable=true',
     'remote.log.storage.url=s3://tier',
   ]);
@@ -473,20 +474,34 @@ test('moves that wait for the catalog of the tier hold up no other rebuild', asy
     'retention.ms': '-1',
     'retention.bytes': '-1',
   });
-  await harness.createAssigned(
-    'tiered',
-    [
-      [1, 3],
-      [2, 3],
-    ],
-    { 'remote.storage.enable': 'true' },
-  );
+  await harness.createAssigned('tiered', tiered, { 'remote.storage.enable': 'true' });
+  return harness;
+}
+
+const leaversOf = (harness: Harness, topic: string) => movesOf(harness, topic).map(([from]) => from);
+
+test('moves that wait for the catalog of the tier hold up no other rebuild', async () => {
+  const harness = await clusterWithCatalog(1, [
+    [1, 3],
+    [2, 3],
+  ]);
   await harness.createAssigned('plain', [[1, 2, 3]]);
   harness.kill(3);
   await harness.pass(DEAD_MS + 9000);
   assert.deepEqual(movesOf(harness, 'plain'), [[[3], [4]]]);
-  assert.deepEqual(
-    movesOf(harness, 'tiered').map(([from]) => from),
-    [[3], []],
-  );
+  assert.deepEqual(leaversOf(harness, 'tiered'), [[3], []]);
+});
+
+test('moves that wait for the catalog of the tier keep to the limit', async () => {
+  const harness = await clusterWithCatalog(2, [
+    [2, 3],
+    [1, 2],
+    [2, 1],
+  ]);
+  harness.kill(3);
+  await harness.pass(DEAD_MS + 9000);
+  assert.deepEqual(leaversOf(harness, 'tiered'), [[3], [], []]);
+  harness.kill(1);
+  await harness.pass(DEAD_MS + 9000);
+  assert.equal(leaversOf(harness, 'tiered').flat().length, 2);
 });

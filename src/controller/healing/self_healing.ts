@@ -47,8 +47,10 @@ interface ReplicaAddition {
 interface Budget {
   readonly rebuilds: number;
   readonly others: number;
-  /** The topics that get no further rebuilds, since enough of theirs may be waiting for the catalog of the tier. */
-  readonly isPostponed: (topic: string) => boolean;
+  /** Whether the moves of a topic may have to wait for the catalog of the tier. */
+  readonly mayWait: (topic: string) => boolean;
+  /** How many of the rebuilds may be such moves. */
+  readonly waitingRebuilds: number;
 }
 
 interface EndedMove {
@@ -203,11 +205,12 @@ export class SelfHealing {
     const mayWait = (name: string) =>
       isCatalogDown === true && isTiered(image.configs.of({ type: ConfigResourceType.TOPIC, name }));
     const copying = started.filter(({ topic }) => !mayWait(topic.name));
-    const isPostponed = (name: string) => started.length - copying.length >= limit && mayWait(name);
+    const waitingRebuilds = limit - (started.length - copying.length);
     // The moves of an operator may take days.
     const isRebuilding = copying.some(({ partition }) => partition.removingReplicas.some(isDead));
     const rebuilds = Math.max(limit - copying.length, isRebuilding ? 0 : 1);
-    return { ended, budget: { isPostponed, rebuilds, others: isDegraded ? 0 : limit - running.length } };
+    const others = isDegraded ? 0 : limit - running.length;
+    return { ended, budget: { mayWait, others, rebuilds, waitingRebuilds } };
   }
 
   #observe({ image }: ControllerContext): void {
@@ -256,7 +259,11 @@ export class SelfHealing {
   }
 
   /** Plans moves within the budget. Partitions with the fewest in-sync replicas come first. */
-  #plan(context: ControllerContext, room: DiskRoom, { isPostponed, others: budget, rebuilds }: Budget): Plan {
+  #plan(
+    context: ControllerContext,
+    room: DiskRoom,
+    { mayWait, others: budget, rebuilds, waitingRebuilds }: Budget,
+  ): Plan {
     if (rebuilds <= 0) return { moves: [], additions: [], full: 0, silent: 0 };
     const degraded: { readonly place: PartitionPlace; readonly from: NodeId }[] = [];
     context.image.topics.forEachPartition((partition, index, topic) => {
@@ -268,13 +275,17 @@ export class SelfHealing {
     const planner = new MovePlanner(context.image, room);
     const moves: ReplicaMove[] = [];
     const waiting = { unsized: 0, full: 0, silent: 0 };
+    let waitingLeft = waitingRebuilds;
     for (const [position, { place, from }] of degraded.entries()) {
       if (moves.length >= rebuilds) break;
-      if (isPostponed(place.topic.name)) continue;
+      const isWaiting = mayWait(place.topic.name);
+      if (isWaiting && waitingLeft <= 0) continue;
       const move = planner.replace(place, from);
       if (move === undefined) continue;
-      if (typeof move !== 'string') moves.push(move);
-      else if (position < MAX_TRIED) waiting[move]++;
+      if (typeof move !== 'string') {
+        moves.push(move);
+        if (isWaiting) waitingLeft--;
+      } else if (position < MAX_TRIED) waiting[move]++;
       else {
         waiting[move] += degraded.length - position;
         break;
