@@ -214,8 +214,10 @@ export class PartitionInvariants {
     ledger.truncations.delete(node.id);
     if (ledger.damaged.has(node.id)) this.#checkEpochExists(node, partition, ledger);
     else this.#checkWhole(node, partition);
-    if (known !== undefined && durable === undefined)
+    if (known !== undefined && durable === undefined) {
       this.#options.marks.reach('a follower dies while it deletes all its records');
+      if (log!.endOffset < known) this.#options.marks.exempts('emptied follower');
+    }
     if (durable === undefined || log!.endOffset >= durable) return;
     if (config.writeCaching && this.#options.marks.exempts('write caching')) return;
     this.#options.fail(`${name} at ${node.name} ends at ${log!.endOffset}, but was synced up to ${durable}`);

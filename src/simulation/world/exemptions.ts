@@ -20,6 +20,8 @@ const EXEMPTIONS = {
     'a copy stops, and says so, when its source has deleted records that it does not have yet',
   'trash gave way':
     'a broker erases its trash when its disk is full, and has none on a disk that is lost or fails',
+  'emptied follower':
+    'a follower deletes all its records if its leader has none of them, or to continue after the tier',
   'empty log':
     'the folder of a log is synced with its first record, so a power cut may leave no proof that it was empty',
   'longest copy':
@@ -28,6 +30,8 @@ const EXEMPTIONS = {
     'a majority that is lost amid faults may take records along, so only the witness knows what to expect',
 
   // Groups.
+  'deleted group':
+    'a group without members and offsets is deleted, and the next one of its name counts its epochs from the start',
   'former coordinator':
     'a coordinator that is cut off answers heartbeats for up to a second after it is fenced, which its successor does not count',
 

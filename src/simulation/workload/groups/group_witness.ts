@@ -112,8 +112,8 @@ export class GroupWitness {
     return [...this.#members.values()].every(({ heardMs }) => nowMs - heardMs >= CONSUMER_SESSION_MS);
   }
 
-  /** A group without members and offsets is deleted, and the next one of its name counts its epochs from the start. */
   #startAgain(): void {
+    this.#world.marks.exempts('deleted group');
     this.#highestEpoch = 0;
     this.#owners.clear();
     this.#holders.clear();
