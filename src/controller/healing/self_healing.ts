@@ -49,7 +49,7 @@ interface Budget {
   readonly others: number;
   /** Whether the moves of a topic may have to wait for the catalog of the tier. */
   readonly mayWait: (topic: string) => boolean;
-  /** How many of the rebuilds may be such moves. */
+  /** The number of rebuilds that may be such moves. */
   readonly waitingRebuilds: number;
 }
 
