@@ -24,11 +24,11 @@ import {
   withRepairs,
 } from './segment_contents.ts';
 
-/** What another replica has of a segment, from its start to `endOffset`. */
+/** The batches that another replica has of a segment, from its start to `endOffset`. */
 interface Adoption {
   readonly batches: RepairBatches;
   readonly endOffset: Offset;
-  /** That replica has expired tombstones or markers below this offset. */
+  /** The offset below which that replica has expired tombstones or markers. */
   readonly expiredEnd: Offset;
 }
 
