@@ -166,6 +166,7 @@ export class Disaster {
     if (path === undefined) mount.removeDirectory(folder);
     else node.disk.flipBit(path, random.below(mount.fileSizeBytes(path) >> 1), random.below(8));
     world.trace.note(node.name, 'loses metadata', { path });
+    world.marks.exempts('lost metadata');
     await world.time.run(mount.syncDirectory('/data'));
     process.kill();
   }

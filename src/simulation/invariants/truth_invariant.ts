@@ -47,7 +47,7 @@ export class SufferingIsNamed implements CanaryInvariant {
   }
 
   #problem(partition: CanaryPartition, steadyMs: number): string | undefined {
-    const outageMs = this.#canary.outageMs(partition);
+    const outageMs = this.#isForgotten(partition) ? 0 : this.#canary.outageMs(partition);
     const hasNewLeader = this.#hasNewLeader(partition, steadyMs);
     if (outageMs < OUTAGE_MS) this.#saidGreen.delete(partition);
     if (outageMs < OUTAGE_MS || this.#saidGreen.has(partition)) return this.#saidGreen.get(partition);
@@ -67,6 +67,15 @@ export class SufferingIsNamed implements CanaryInvariant {
         problem = `Truth: ${node.name} named only ${names.join(', ')} when ${outage}`;
     }
     return this.#saidGreen.get(partition) ?? problem;
+  }
+
+  #isForgotten({ index }: CanaryPartition): boolean {
+    const { image, marks } = this.#world;
+    return (
+      marks.exemptions.has('lost metadata') &&
+      image !== undefined &&
+      image.topics.byName(CANARY_TOPIC)?.partitions[index] === undefined
+    );
   }
 
   /** Only the first change of the leader counts, and only one after the cause has stayed the same for some time. */

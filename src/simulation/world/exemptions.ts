@@ -53,6 +53,8 @@ const EXEMPTIONS = {
     'an operator stops all nodes to recover from a lost majority, and the lost ones may run on by themselves',
 
   // Reports.
+  'lost metadata':
+    'a cluster that is recovered without metadata does not know of partitions above the highest one that survives',
   'new leader':
     'a leader that has just replaced a stalled one needs three seconds to find that it is stalled too',
   'alert about clients': 'the consumers of the workload really stop and fall behind',
