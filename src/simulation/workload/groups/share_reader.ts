@@ -68,6 +68,8 @@ export class ShareReader implements Occupant {
   #nextHeartbeatMs = 0;
   #assigned: readonly { readonly topicId: string; readonly partitions: readonly number[] }[] = [];
   #isEnding = false;
+  /** Whether the last heartbeat has had no response, or an error. */
+  #isUnanswered = false;
   isRefused = false;
 
   constructor(options: ShareReaderOptions) {
@@ -110,11 +112,11 @@ export class ShareReader implements Occupant {
     const response = await this.#client.request(
       { coordinatorOf: { type: 'group', key: groupId } },
       ShareGroupHeartbeat,
-      {
-        groupId,
-        memberId: this.#memberId,
-        memberEpoch,
-        subscribedTopicNames: memberEpoch === JOIN ? [topic] : null,
+      () => {
+        // The subscription makes the group tell the assignment again, which a lost response may have had.
+        const subscribedTopicNames = memberEpoch === JOIN || this.#isUnanswered ? [topic] : null;
+        this.#isUnanswered = true;
+        return { groupId, memberId: this.#memberId, memberEpoch, subscribedTopicNames };
       },
       { timeoutMs: TIMEOUT_MS, errorOf: heartbeatError },
     );
@@ -126,6 +128,7 @@ export class ShareReader implements Occupant {
       return;
     }
     const { assignment, heartbeatIntervalMs } = response;
+    this.#isUnanswered = false;
     this.#epoch = response.memberEpoch;
     this.#nextHeartbeatMs = machine.clock.monotonicMs() + heartbeatIntervalMs;
     if (assignment !== null) this.#assigned = assignment.topicPartitions;

@@ -87,9 +87,12 @@ export class StreamsThread implements Occupant {
   /** @returns the time until the next heartbeat */
   async #heartbeat(memberEpoch: number): Promise<number> {
     const { clock } = this.#options.machine;
-    const request = this.#request(memberEpoch);
+    let request = this.#request(memberEpoch);
     let sentMs = 0;
     const send = () => {
+      request = this.#request(memberEpoch);
+      // A response that is lost may have told other tasks: the next attempt shows which ones this thread has.
+      this.#hasNews = true;
       sentMs = clock.monotonicMs();
       for (const [witness, seen] of this.#seen(request)) witness.sending(seen);
       return request;
@@ -101,12 +104,11 @@ export class StreamsThread implements Occupant {
     });
     if (memberEpoch === LEAVE) return LOOK_MS;
     if (failed(response)) {
+      this.#hasNews = true;
       if (isExpelled(response)) {
         this.#epoch = JOIN;
         this.#change([], []);
       } else this.isRefused = !isRetriable(response.code);
-      // The response may have told other tasks: the next heartbeat shows which ones this thread has.
-      this.#hasNews = true;
       return LOOK_MS;
     }
     const { activeTasks, heartbeatIntervalMs, standbyTasks } = response;
