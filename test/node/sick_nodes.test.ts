@@ -114,6 +114,19 @@ test('a restarted controller is not green before it has heard from the brokers',
   }
 });
 
+test('a restarted controller is not green before it knows which of its metadata is committed', async () => {
+  const world = await started({ controllers: 3, brokers: 1, syncMs: 50 });
+  await world.time.advance(3_000);
+  for (const machine of world.all) machine.kill();
+  const controllers = [world.machine(1), world.machine(2)];
+  await world.time.run(Promise.all(controllers.map(each => each.start())));
+  for (let step = 0; step < 500; step++) {
+    for (const { node } of controllers) assert.notEqual(node.monitor.clusterHealth()!.status, 'green');
+    await world.time.advance(10);
+  }
+  for (const each of controllers) assert.ok(!reasonsOf(each).includes('MetadataStale'));
+});
+
 test('the last of three nodes keeps serving reads of the partitions that it alone has in sync', async () => {
   const world = await started({ combined: 3 });
   await world.createTopic(1, 'orders', { replicas: 3, configs: { 'min.insync.replicas': '2' } });

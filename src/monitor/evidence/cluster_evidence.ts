@@ -55,6 +55,7 @@ export class ClusterEvidence {
   /** The last time at which evidence was stale, or a node reported that clients are not served. */
   #troubleMs = -Infinity;
   #hasHeardAll: boolean;
+  #hasMetadata = false;
 
   constructor(options: ClusterEvidenceOptions) {
     this.#options = options;
@@ -80,7 +81,10 @@ export class ClusterEvidence {
 
   /** Whether brokers and partitions may have changed without this node's knowledge. */
   get isMetadataStale(): boolean {
-    return (this.metadataAgeMs ?? Infinity) > CONTACT_STALE_MS;
+    const { metadata, quorum } = this.#options.parts();
+    // A process applies none of its log before a leader has said what is committed, which a new leader can't at first.
+    this.#hasMetadata ||= quorum.status.highWatermark !== undefined && metadata.image.lastOffset >= 0n;
+    return !this.#hasMetadata || (this.metadataAgeMs ?? Infinity) > CONTACT_STALE_MS;
   }
 
   /**
@@ -156,7 +160,7 @@ export class ClusterEvidence {
   }
 
   #hasTrouble(ownId: NodeId): boolean {
-    if (this.isMetadataStale && this.metadataAgeMs !== undefined) return true;
+    if ((this.metadataAgeMs ?? 0) > CONTACT_STALE_MS) return true;
     const { nodes } = this;
     return nodes.some(({ ageMs = 0, conditions, id, isUnknown }) => {
       const wasPaused = id === ownId && ageMs > REPORT_STALE_MS && nodes.length > 1;
