@@ -216,7 +216,9 @@ class TierRun {
       );
       if (topic === 'bounded') {
         const remote = remoteSegmentsOf(this.#context.world.store, log);
-        if (remote.some(batches => batches.at(-1)!.lastOffset < log.logStartOffset))
+        // A former leader may start later: its retention counted records that were never committed.
+        const { logStartOffset } = leader?.log ?? log;
+        if (remote.some(batches => batches.at(-1)!.lastOffset < logStartOffset))
           return 'expired segments are still in the store';
         if (Number(log.endOffset - log.logStartOffset) * VALUE.length > 2 * RETENTION_BYTES)
           return 'retention is not applied';
