@@ -81,7 +81,8 @@ export function findAwaited(world: World, nodes: readonly WorldNode[]): WorldNod
   const waiting = nodes.filter(node => world.isBroker(node.id) && hasUnknownDisk(world, node));
   const others = world.brokers.filter(node => !nodes.includes(node));
   if (waiting.length === 0) return [];
-  if (world.image === undefined) return others;
+  // A process that has not found the quorum yet has no metadata, or that of an old snapshot.
+  if (world.image === undefined || !world.brokers.some(({ isServing }) => isServing)) return others;
   const awaited = new Set<number>();
   world.image.topics.forEachPartition(({ elr, isr, replicas }) => {
     const isAmong = (ids: readonly number[]) => (node: WorldNode) => ids.includes(node.id);
