@@ -76,13 +76,15 @@ export function hasUnknownDisk({ image }: World, { directoryId, diskCount, id }:
   return diskCount > 1 && !registered.some(each => each === directoryId);
 }
 
+/** A process that has not found the quorum yet has no metadata, or that of an old snapshot. */
+export const isMetadataKnown = ({ brokers }: World): boolean => brokers.some(({ isServing }) => isServing);
+
 /** The other brokers that some of these nodes wait for: one with a new disk joins only while its partitions have other copies. */
 export function findAwaited(world: World, nodes: readonly WorldNode[]): WorldNode[] {
   const waiting = nodes.filter(node => world.isBroker(node.id) && hasUnknownDisk(world, node));
   const others = world.brokers.filter(node => !nodes.includes(node));
   if (waiting.length === 0) return [];
-  // A process that has not found the quorum yet has no metadata, or that of an old snapshot.
-  if (world.image === undefined || !world.brokers.some(({ isServing }) => isServing)) return others;
+  if (world.image === undefined || !isMetadataKnown(world)) return others;
   const awaited = new Set<number>();
   world.image.topics.forEachPartition(({ elr, isr, replicas }) => {
     const isAmong = (ids: readonly number[]) => (node: WorldNode) => ids.includes(node.id);
