@@ -84,7 +84,8 @@ export class ClusterEvidence {
     const { metadata, quorum } = this.#options.parts();
     // A process applies none of its log before a leader has said what is committed, which a new leader can't at first.
     this.#hasMetadata ||= quorum.status.highWatermark !== undefined && metadata.image.lastOffset >= 0n;
-    return !this.#hasMetadata || (this.metadataAgeMs ?? Infinity) > CONTACT_STALE_MS;
+    if (!this.#hasMetadata) return true;
+    return (this.metadataAgeMs ?? Infinity) > CONTACT_STALE_MS;
   }
 
   /**
