@@ -41,8 +41,6 @@ export interface FetchBounds {
   readonly isReadCommitted: boolean;
   /** Set for a follower, which reads up to the end of the log. */
   readonly follower?: FetchingFollower | undefined;
-  /** Whether a consumer learns of expired tombstones and markers above its offset, as followers do. */
-  readonly wantsExpired?: boolean;
   /** Partitions of a follower's request that are not among the targets, because nothing happens in them. */
   readonly idle?: IdleTargets | undefined;
   /** Whether consumers may read from followers (KIP-392). */
@@ -396,8 +394,7 @@ export class FetchOperation implements AppendWatcher {
   }
 
   #result(want: FetchPartition, log: PartitionLog, read: LogRead | Failure): FetchedPartition {
-    const { follower, wantsExpired = false } = this.#bounds;
-    const expired = follower !== undefined || wantsExpired ? log.expiry.above(want.fetchOffset) : undefined;
+    const expired = this.#bounds.follower && log.expiry.above(want.fetchOffset);
     return fetched(want, log, read, expired && { expired });
   }
 

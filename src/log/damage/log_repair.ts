@@ -1,12 +1,12 @@
 import { failed } from '../../model/failure.ts';
-import type { Offset } from '../../model/ids.ts';
 import { DiskError } from '../../model/ports.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
 import { BATCH_OVERHEAD_BYTES, type RecordBatch } from '../../records/record_batch.ts';
+import { segmentBatches } from '../compaction/segment_batches.ts';
 import { SegmentWriter } from '../compaction/segment_writer.ts';
 import { writeFileDurably } from '../files/durable_file.ts';
 import { FileState } from '../files/file_names.ts';
-import { type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
+import { fillerOf, type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
 import { isMissingFile } from '../files/open_files.ts';
 import type { LogCore } from '../log_core.ts';
 import { Segment } from '../segments/segment.ts';
@@ -16,29 +16,11 @@ import { keepLostBytes, type Loss, lossPath, writeDamagedSegments } from './dama
 import type { DamagedPlace, Substitutes } from './log_damage.ts';
 import { correctedMarker, substitutesFor } from './lost_markers.ts';
 import { replayFrom } from './replay.ts';
-import {
-  COPY_BYTES,
-  type RepairBatches,
-  type SegmentContent,
-  withRange,
-  withRepairs,
-} from './segment_contents.ts';
 
-/** The batches that another replica has of a segment, from its start to `endOffset`. */
-interface Adoption {
-  readonly batches: RepairBatches;
-  readonly endOffset: Offset;
-  /** The offset below which that replica has expired tombstones or markers. */
-  readonly expiredEnd: Offset;
-}
+const COPY_BYTES = 1024 * 1024;
 
-interface Replacement {
-  readonly content: SegmentContent;
-  /** The places that get batches, and those of them whose records are back. */
-  readonly filled: readonly DamagedPlace[];
-  readonly repaired: readonly DamagedPlace[];
-  readonly expiredEnd?: Offset;
-}
+/** The batches of a hole. Those of a large one arrive while they are written. */
+export type HoleBatches = readonly RecordBatch[] | AsyncIterable<RecordBatch | 'interrupted'>;
 
 /** The changes to a log's files that repair damage or accept it. One runs at a time. A disk error fails the log. */
 export class LogRepair {
@@ -164,49 +146,31 @@ export class LogRepair {
    * hole, as after a compaction. A hole without batches becomes a filler.
    * @returns whether that was possible now
    */
-  rewrite(segment: Segment, repairs: ReadonlyMap<Hole, RepairBatches>): Promise<boolean> {
-    const filled = this.#placesOf(segment).filter(({ hole }) => repairs.has(hole));
-    const repaired = filled.filter(({ hole, substitutes }) => repairs.get(hole) !== substitutes);
-    return this.#replace(segment, { content: withRepairs(segment, repairs), filled, repaired });
-  }
-
-  /**
-   * Replaces a segment of a compacted log with a copy that begins with the batches of another replica.
-   * @returns whether that was possible now
-   */
-  async adopt(segment: Segment, { batches, endOffset, expiredEnd }: Adoption): Promise<boolean> {
-    const places = this.#placesOf(segment);
-    if (places.some(({ hole }) => hole.endOffset > endOffset)) return false;
-    const content = withRange(segment, { offset: this.#core.logStartOffset, endOffset }, batches);
-    return await this.#replace(segment, { content, expiredEnd, filled: places, repaired: places });
-  }
-
-  #placesOf(segment: Segment): DamagedPlace[] {
-    return this.#core.damage.places.filter(place => place.segment === segment);
-  }
-
-  async #replace(segment: Segment, { content, expiredEnd, filled, repaired }: Replacement): Promise<boolean> {
+  async rewrite(segment: Segment, repairs: ReadonlyMap<Hole, HoleBatches>): Promise<boolean> {
     const core = this.#core;
     const { truncationCount: truncations, damage, environment, services } = core;
     const { holes } = segment.file;
-    const places = this.#placesOf(segment);
+    const places = damage.places.filter(place => place.segment === segment);
+    const repaired = places.filter(
+      ({ hole, substitutes }) => repairs.has(hole) && repairs.get(hole) !== substitutes,
+    );
     if (damage.isCompacting || !(await this.#close(segment))) return false;
     const isDone = await this.#attempt(async () => {
       if (core.options.owner.makeRoom?.(segment.sizeBytes) === false) return false;
       const options = { createdMs: services.clock.nowMs(), state: FileState.cleaned };
       const copy = Segment.create(environment, segment.baseOffset, options);
-      const isCopied = await this.#attempt(() => copySegment(segment, copy, content));
+      const isCopied = await this.#attempt(() => copySegment(segment, copy, repairs));
       if (isCopied !== true || segment.file.holes !== holes) {
         copy.remove();
         if (isCopied === false) await damage.inspect(segment);
         return false;
       }
       return whileRepairing(places, async () => {
-        if (
-          failed(await new SegmentReplacement(core).replace([segment], [copy], { truncations, expiredEnd }))
-        )
+        if (failed(await new SegmentReplacement(core).replace([segment], [copy], { truncations })))
           return false;
-        const skipped = filled.find(({ wasSkippedByReplay }) => wasSkippedByReplay);
+        const skipped = places.find(
+          ({ hole, wasSkippedByReplay }) => wasSkippedByReplay && repairs.has(hole),
+        );
         if (skipped !== undefined) await core.exclusively(() => this.#reindex(skipped));
         this.#forgetLosses(loss => repaired.some(({ hole }) => hole.endOffset === loss.endOffset));
         return true;
@@ -328,12 +292,24 @@ async function whileRepairing<T>(places: readonly DamagedPlace[], task: () => Pr
 async function copySegment(
   segment: Segment,
   copy: Segment,
-  content: SegmentContent,
+  repairs: ReadonlyMap<Hole, HoleBatches>,
 ): Promise<boolean | 'interrupted'> {
   const writer = new SegmentWriter(copy, COPY_BYTES);
-  for await (const batch of content) {
-    if (typeof batch === 'string') return batch === 'interrupted' && batch;
-    writer.add(batch);
+  let from = 0;
+  for (const hole of [...segment.file.holes, undefined]) {
+    for await (const batches of segmentBatches(segment, COPY_BYTES, {
+      from,
+      to: hole?.position ?? segment.sizeBytes,
+    })) {
+      if (failed(batches)) return false;
+      for (const batch of batches) writer.add(batch);
+    }
+    if (hole === undefined) break;
+    for await (const batch of repairs.get(hole) ?? [fillerOf(hole)]) {
+      if (batch === 'interrupted') return batch;
+      writer.add(batch);
+    }
+    from = hole.endPosition;
   }
   for (const aborted of segment.transactionIndex().transactions) writer.keepAborted(aborted);
   writer.flush();

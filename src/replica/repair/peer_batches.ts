@@ -3,7 +3,7 @@ import type { PartitionLog } from '../../log/partition_log.ts';
 import { Fetch } from '../../messages/01_fetch.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
-import { asOffset, maxOffset, type Offset } from '../../model/ids.ts';
+import { maxOffset, type Offset } from '../../model/ids.ts';
 import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { splitBatches } from '../../records/split_batches.ts';
@@ -14,15 +14,8 @@ const FETCH_BYTES = 1024 * 1024;
 /** The first version with topic ids that followers answer too. */
 const MIN_FETCH_VERSION = 13;
 const CONSUMER = -1;
-const NOTHING_EXPIRED = asOffset(0n);
 
-interface FetchedBatches {
-  readonly batches: readonly { readonly batch: RecordBatch; readonly isAborted: boolean }[];
-  /** No tombstone or marker has expired at or above this offset. Kafka and earlier releases don't say. */
-  readonly expiredEnd: Offset;
-}
-
-type Fetched = FetchedBatches | NoBatches;
+type Fetched = { readonly batch: RecordBatch; readonly isAborted: boolean }[] | NoBatches;
 
 /** Fetches at least one batch, from the one that has the offset on. */
 export type BatchFetcher = (offset: Offset, dropsAborted: boolean) => Promise<Fetched>;
@@ -34,7 +27,7 @@ interface Peer extends Pick<Source, 'partition' | 'dropsAborted'> {
   readonly isLeader: boolean;
 }
 
-export interface Source {
+interface Source {
   readonly fetcher: BatchFetcher;
   readonly partition: Partition;
   /** The search ends once the batches have this size. */
@@ -66,7 +59,7 @@ export async function peerBatches(
     // The start of a hole may be at this replica, and the rest at another.
     if (typeof fetched === 'string')
       return batches.length === 0 ? fetched : { batches, nextOffset: previousEnd };
-    for (const { batch, isAborted } of fetched.batches) {
+    for (const { batch, isAborted } of fetched) {
       const fit = fitOf(batch, log, { offset: previousEnd, endOffset: hole.endOffset });
       if (fit === 'wrong') return 'lacks';
       if (fit === 'ours' && !isAborted) batches.push(batch);
@@ -81,7 +74,7 @@ export async function peerBatches(
 /** Fetches a hole from an offset on, and keeps nothing. @returns undefined if the replica has all of it */
 export async function checkRest(
   source: Source,
-  { endOffset }: Pick<Hole, 'endOffset'>,
+  { endOffset }: Hole,
   from: Offset | undefined,
 ): Promise<NoBatches | undefined> {
   for (let offset = from; offset !== undefined; ) {
@@ -93,10 +86,7 @@ export async function checkRest(
 }
 
 /** The batches of a hole, fetched while they are used. */
-export async function* streamBatches(
-  source: Source,
-  hole: Pick<Hole, 'offset' | 'endOffset'>,
-): AsyncIterable<RecordBatch | 'interrupted'> {
+export async function* streamBatches(source: Source, hole: Hole): AsyncIterable<RecordBatch | 'interrupted'> {
   for (let offset: Offset | undefined = hole.offset; offset !== undefined; ) {
     const found: PeerBatches | NoBatches = await peerBatches(source, { offset, endOffset: hole.endOffset });
     if (typeof found === 'string') return yield 'interrupted';
@@ -131,8 +121,7 @@ export async function fetchFromTier({ tiering: { remote } }: PartitionLog, offse
   const read = await file?.read(offset);
   if (failed(read)) return 'unreachable';
   if (read === undefined || read.sizeBytes === 0) return 'lacks';
-  const { batches } = splitBatches(Buffer.concat(read.chunks));
-  return { batches: batches.map(batch => ({ batch, isAborted: false })), expiredEnd: NOTHING_EXPIRED };
+  return splitBatches(Buffer.concat(read.chunks)).batches.map(batch => ({ batch, isAborted: false }));
 }
 
 export async function fetchFromPeer(
@@ -158,7 +147,6 @@ export async function fetchFromPeer(
     topics: [{ topicId: partition.topicId, partitions: [wanted] }],
     forgottenTopicsData: [],
     rackId: '',
-    wantsExpired: partition.config.cleanupPolicy.compact,
   };
   const options = { timeoutMs: REQUEST_TIMEOUT_MS, minVersion: MIN_FETCH_VERSION };
   const response = await peers.send(endpoint, Fetch, request, options);
@@ -175,11 +163,10 @@ export async function fetchFromPeer(
     Number(b.firstOffset - a.firstOffset),
   );
   const aborting = new Set<bigint>();
-  const marked = batches.map(batch => {
+  return batches.map(batch => {
     while (aborted.length > 0 && aborted.at(-1)!.firstOffset <= batch.lastOffset)
       aborting.add(aborted.pop()!.producerId);
     if (batch.isControl) aborting.delete(batch.producerId);
     return { batch, isAborted: batch.isTransactional && aborting.has(batch.producerId) };
   });
-  return { batches: marked, expiredEnd: maxOffset(asOffset(answer.expired.endOffset), NOTHING_EXPIRED) };
 }

@@ -1,6 +1,6 @@
 import { lossPath } from '../../log/damage/damage_files.ts';
 import type { DamagedPlace } from '../../log/damage/log_damage.ts';
-import type { RepairBatches } from '../../log/damage/segment_contents.ts';
+import type { HoleBatches } from '../../log/damage/log_repair.ts';
 import type { Hole } from '../../log/files/holes.ts';
 import { offsetsText } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
@@ -15,7 +15,6 @@ import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { Partition } from '../partition.ts';
 import type { ReplicaCluster } from '../replica_cluster.ts';
 import { acceptLostLog } from './accept_lost_log.ts';
-import { adoptCompaction } from './adopt_compaction.ts';
 import {
   type BatchFetcher,
   checkRest,
@@ -199,10 +198,8 @@ export class ReplicaRepair {
   async #repairSegment(partition: Partition, segment: Segment, { isLast = false } = {}): Promise<void> {
     const { damage, repair } = partition.log!;
     const places = () => damage.places.filter(place => place.segment === segment);
-    const misfits = new Map<Hole, RepairBatches>();
+    const misfits = new Map<Hole, HoleBatches>();
     for (const place of places()) {
-      // The repair of one place may have replaced the segment.
-      if (segment.isDeleted) return;
       const batches = await this.#repairPlace(partition, place, isLast);
       if (batches !== undefined) misfits.set(place.hole, batches);
     }
@@ -226,7 +223,7 @@ export class ReplicaRepair {
     partition: Partition,
     place: DamagedPlace,
     isLast: boolean,
-  ): Promise<RepairBatches | undefined> {
+  ): Promise<HoleBatches | undefined> {
     const { nodeId, logger } = this.#options;
     const { repair } = partition.log!;
     const fields = fieldsOf(partition, place);
@@ -235,11 +232,9 @@ export class ReplicaRepair {
     const tier = partition.config.remoteStorageEnable ? ([TIER] as const) : [];
     for (const source of new Set([...partition.isr, ...partition.replicas, ...tier])) {
       if (source === nodeId) continue;
-      const result = await this.#copyFrom(source, partition, { place, isLast });
-      if (typeof result !== 'string' || result === 'no room' || result === 'interrupted')
-        this.#offered.add(place);
+      const result = await this.#copyFrom(source, partition, place);
+      if (typeof result !== 'string' || result === 'no room') this.#offered.add(place);
       if (typeof result !== 'string') return result;
-      if (result === 'interrupted') return undefined;
       if (result === 'no room') {
         if (!this.#cramped.has(place))
           logger.error(
@@ -315,8 +310,8 @@ export class ReplicaRepair {
   async #copyFrom(
     id: NodeId | typeof TIER,
     partition: Partition,
-    { place, isLast }: { readonly place: DamagedPlace; readonly isLast: boolean },
-  ): Promise<'repaired' | 'no room' | 'interrupted' | NoBatches | RepairBatches> {
+    place: DamagedPlace,
+  ): Promise<'repaired' | 'no room' | NoBatches | HoleBatches> {
     const { config, repair } = partition.log!;
     const { compact } = config.cleanupPolicy;
     const fetcher = this.#fetcherOf(id, partition, place);
@@ -336,10 +331,7 @@ export class ReplicaRepair {
       if (isComplete && !compact) return found.batches;
       // The segment is written again, which is worth it only if this replica has the rest too.
       const lacking = await checkRest(source, hole, found.nextOffset);
-      if (lacking !== undefined) return lacking;
-      const adopted = compact ? await adoptCompaction(source, hole) : 'unneeded';
-      if (adopted === 'repaired' || (adopted === 'interrupted' && !isLast)) return adopted;
-      return streamBatches({ ...source, dropsAborted: compact }, hole);
+      return lacking ?? streamBatches({ ...source, dropsAborted: compact }, hole);
     }
     return 'behind';
   }
