@@ -83,7 +83,7 @@ export class ClusterEvidence {
   get isMetadataStale(): boolean {
     const { metadata, quorum } = this.#options.parts();
     // A process applies none of its log before a leader has said what is committed, which a new leader can't at first.
-    this.#hasMetadata ||= quorum.status.highWatermark !== undefined && metadata.image.lastOffset >= 0n;
+    this.#hasMetadata ||= quorum.isHighWatermarkReported && metadata.image.lastOffset >= 0n;
     if (!this.#hasMetadata) return true;
     return (this.metadataAgeMs ?? Infinity) > CONTACT_STALE_MS;
   }
