@@ -248,6 +248,46 @@ test('a damaged batch that the other replicas have compacted away is dropped wit
   assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5]);
 });
 
+for (const suffix of ['log', 'index']) {
+  test(`a missing .${suffix} file does not open a transaction again whose marker has expired`, async () => {
+    const world = await filled(3, ['log.cleaner.backoff.ms=3600000', 'producer.id.expiration.ms=1000'], {
+      'cleanup.policy': 'compact',
+      'min.cleanable.dirty.ratio': '0',
+      'delete.retention.ms': '0',
+      'internal.segment.bytes': '1024',
+    });
+    const append = async (batch: Buffer) => {
+      const leader = world.all.map(partitionOf).find(({ isLeader }) => isLeader)!;
+      ok(leader.append(new RecordBatch(batch), { requiredAcks: -1, origin: 'coordinator' }));
+      await world.until(() => leader.log!.highWatermark === leader.log!.endOffset);
+    };
+    const roll = () => {
+      for (const machine of world.all) partitionOf(machine).log!.roll();
+    };
+    // The snapshot between the two segments lists the transaction as open.
+    await append(batchOf('aborted', { key: 'key', ...from(1n, 0), isTransactional: true }));
+    await produce(world, 'last');
+    roll();
+    await produce(world, 'first');
+    await append(markerOf('ABORT', 1n));
+    for (let round = 0; round < 8; round++) {
+      await produce(world, 'x'.repeat(600), `filler-${round}`);
+      roll();
+      await world.time.advance(1_500);
+      for (const { services } of world.all) await world.time.run(services!.directories.runDatedTasks());
+    }
+    const node = world.machine(3);
+    assert.equal(partitionOf(node).log!.expiry.endOffset, 9n);
+    await world.time.run(node.stop());
+    remove(world, node, `/data/orders-0/00000000000000000007.${suffix}`);
+    await start(world, node);
+    const log = partitionOf(node).log!;
+    await world.until(() => !log.damage.needsCare && partitionOf(node).isr.length === 3);
+    await world.time.advance(3_000);
+    assert.equal(log.lastStableOffset, log.endOffset);
+  });
+}
+
 test('a leader that finds damage hands the partition to an intact replica', async () => {
   const world = await filled(3);
   const node = world.machine(partitionOf(world.machine(1)).leader);

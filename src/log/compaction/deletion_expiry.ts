@@ -53,6 +53,12 @@ const FORMAT: CheckpointFormat<ExpiryMark> = {
   },
 };
 
+/** An upper bound of {@link Expired.endOffset} for a log that is not open yet. @throws {DiskError} */
+export function storedExpiryEnd({ directory, disk }: ExpiringLog['environment']): Offset {
+  const marks = readCheckpoint(disk, `${directory}/${EXPIRY_FILE}`, FORMAT);
+  return failed(marks) ? NONE : (marks?.[0]?.endOffset ?? NONE);
+}
+
 /** The expiry of tombstones and markers in one log. */
 export class DeletionExpiry {
   readonly #log: ExpiringLog;

@@ -1,12 +1,13 @@
 import { asOffset, type Offset } from '../../model/ids.ts';
 import type { Clock, Disk } from '../../model/ports.ts';
+import { storedExpiryEnd } from '../compaction/deletion_expiry.ts';
 import { openIfThere } from '../files/durable_file.ts';
 import { FileSuffix, segmentFileName } from '../files/file_names.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
 import { applyToProducers } from './batch_effects.ts';
-import { isExpired } from './producer_entry.ts';
+import { isExpired, type ProducerEntry } from './producer_entry.ts';
 import { decodeProducerSnapshot } from './producer_snapshot.ts';
 import { ProducerState } from './producer_state.ts';
 
@@ -36,7 +37,8 @@ export async function loadProducers(
   options: ProducerLoadOptions,
 ): Promise<ProducerState> {
   const { segments, endOffset } = options;
-  const state = fromSnapshot(environment, options) ?? new ProducerState(segments[0]?.baseOffset ?? endOffset);
+  const state =
+    (await fromSnapshot(environment, options)) ?? new ProducerState(segments[0]?.baseOffset ?? endOffset);
   if (state.endOffset >= endOffset) return state;
   const startOffset = state.endOffset;
   for (const segment of segments) {
@@ -63,16 +65,18 @@ export async function loadProducers(
  * Loads the newest valid snapshot that is not above the wanted offset, nor below the first segment: the batches after
  * such an old snapshot are no longer known. Corrupt snapshots are removed.
  */
-function fromSnapshot(
+async function fromSnapshot(
   environment: SegmentEnvironment,
   { clock, snapshots, segments, endOffset, producerIdExpirationMs }: ProducerLoadOptions,
-): ProducerState | undefined {
+): Promise<ProducerState | undefined> {
   const { disk, logger } = environment;
   const firstOffset = segments[0]?.baseOffset ?? endOffset;
   for (const offset of snapshots.filter(each => each >= firstOffset && each <= endOffset).reverse()) {
     const path = snapshotPath(environment, offset);
     const entries = readSnapshot(disk, path);
     if (typeof entries !== 'string') {
+      const open = entries.filter(({ transactionFirstOffset }) => transactionFirstOffset !== undefined);
+      if (open.length > 0 && offset < storedExpiryEnd(environment)) await endCompacted(open, segments);
       const state = new ProducerState(offset);
       const nowMs = clock.trustedNowMs();
       state.restore(
@@ -85,6 +89,29 @@ function fromSnapshot(
     snapshots.splice(snapshots.indexOf(offset), 1);
   }
   return undefined;
+}
+
+/**
+ * Ends the transactions of a snapshot that compaction has reached since. Their markers may have expired, so that a replay
+ * would leave them open for ever. A transaction that is still open has its first batch.
+ * @throws {DiskError}
+ */
+async function endCompacted(open: readonly ProducerEntry[], segments: readonly Segment[]): Promise<void> {
+  const ended = new Set(open);
+  for (const { baseOffset, endOffset, file, sizeBytes } of segments) {
+    const begun = open.filter(
+      ({ transactionFirstOffset: first }) => baseOffset <= first! && first! < endOffset,
+    );
+    if (begun.length === 0) continue;
+    const range = { from: 0, to: sizeBytes, minOffset: baseOffset, endOffset };
+    await scanBatches(file, range, { verify: false }, ({ batch }) => {
+      for (const entry of begun) {
+        const first = entry.transactionFirstOffset!;
+        if (batch.baseOffset <= first && first <= batch.lastOffset) ended.delete(entry);
+      }
+    });
+  }
+  for (const entry of ended) entry.transactionFirstOffset = undefined;
 }
 
 /**
