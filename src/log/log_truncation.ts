@@ -161,6 +161,7 @@ export class LogTruncation {
     } else {
       const loaded = await loadProducers(environment, {
         clock: services.clock,
+        epochs: core.epochs,
         segments: segments.all,
         snapshots,
         endOffset: offset,

@@ -1,4 +1,4 @@
-import { failed } from '../../model/failure.ts';
+import { type Failure, failed } from '../../model/failure.ts';
 import {
   asLeaderEpoch,
   asOffset,
@@ -53,10 +53,22 @@ const FORMAT: CheckpointFormat<ExpiryMark> = {
   },
 };
 
-/** An upper bound of {@link Expired.endOffset} for a log that is not open yet. @throws {DiskError} */
-export function storedExpiryEnd({ directory, disk }: ExpiringLog['environment']): Offset {
+/** {@link Expired.endOffset} of a log that may not be open yet. @throws {DiskError} */
+export function storedExpiryEnd({ environment, epochs }: Omit<ExpiringLog, 'highWatermark'>): Offset {
+  const mark = readMark(environment);
+  return failed(mark) ? NONE : endOf(mark, epochs);
+}
+
+/** @throws {DiskError} */
+function readMark({ directory, disk }: ExpiringLog['environment']): ExpiryMark | Failure | undefined {
   const marks = readCheckpoint(disk, `${directory}/${EXPIRY_FILE}`, FORMAT);
-  return failed(marks) ? NONE : (marks?.[0]?.endOffset ?? NONE);
+  return failed(marks) ? marks : marks?.[0];
+}
+
+function endOf(mark: ExpiryMark | undefined, epochs: LeaderEpochs): Offset {
+  if (mark === undefined) return NONE;
+  const later = epochs.entries.find(({ leaderEpoch }) => leaderEpoch > mark.leaderEpoch);
+  return minOffset(mark.endOffset, later?.startOffset ?? mark.endOffset);
 }
 
 /** The expiry of tombstones and markers in one log. */
@@ -72,30 +84,23 @@ export class DeletionExpiry {
     this.#log = log;
   }
 
-  get #path(): string {
-    return `${this.#log.environment.directory}/${EXPIRY_FILE}`;
-  }
-
   /** @throws {DiskError} */
   load(): void {
     const { environment, epochs, highWatermark } = this.#log;
-    const marks = readCheckpoint(environment.disk, this.#path, FORMAT);
-    if (!failed(marks)) {
-      this.#mark = marks?.[0];
+    const mark = readMark(environment);
+    if (!failed(mark)) {
+      this.#mark = mark;
       return;
     }
     environment.logger.warn('Followers that lag behind will copy the whole log again', {
-      error: marks.message,
+      error: mark.message,
     });
     this.#mark = epochs.latest && { endOffset: highWatermark, leaderEpoch: epochs.latest.leaderEpoch };
   }
 
   /** See {@link Expired.endOffset}. */
   get endOffset(): Offset {
-    const mark = this.#mark;
-    if (mark === undefined) return NONE;
-    const later = this.#log.epochs.entries.find(({ leaderEpoch }) => leaderEpoch > mark.leaderEpoch);
-    return minOffset(mark.endOffset, later?.startOffset ?? mark.endOffset);
+    return endOf(this.#mark, this.#log.epochs);
   }
 
   /** The expiry for a copy that ends at `offset`; undefined if the copy has missed nothing. */
@@ -108,7 +113,8 @@ export class DeletionExpiry {
   /** Raises the mark durably, before the log lacks what has expired. To be run exclusively. @throws {DiskError} */
   async raise(mark: ExpiryMark): Promise<undefined> {
     if (mark.endOffset <= this.endOffset) return;
-    await writeCheckpoint(this.#log.environment.disk, this.#path, FORMAT, [mark]);
+    const { directory, disk } = this.#log.environment;
+    await writeCheckpoint(disk, `${directory}/${EXPIRY_FILE}`, FORMAT, [mark]);
     this.#mark = mark;
   }
 

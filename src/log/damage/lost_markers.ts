@@ -67,6 +67,7 @@ async function producersInDoubt(core: LogCore, { hole, segment }: DamagedPlace):
   await core.persistence.storeClosed();
   const { producers } = await loadProducers(core.environment, {
     clock: core.services.clock,
+    epochs: core.epochs,
     segments: all.slice(0, all.indexOf(segment) + 1),
     snapshots: core.snapshots,
     endOffset: hole.offset,

@@ -38,6 +38,7 @@ async function replay(core: LogCore, first: Segment, { known, isAlone }: ReplayO
     known ??
     (await loadProducers(environment, {
       clock: core.services.clock,
+      epochs: core.epochs,
       segments: segments.all.slice(0, segments.all.indexOf(first) + 1),
       snapshots,
       endOffset: first.baseOffset,

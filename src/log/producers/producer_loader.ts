@@ -3,6 +3,7 @@ import type { Clock, Disk } from '../../model/ports.ts';
 import { storedExpiryEnd } from '../compaction/deletion_expiry.ts';
 import { openIfThere } from '../files/durable_file.ts';
 import { FileSuffix, segmentFileName } from '../files/file_names.ts';
+import type { LeaderEpochs } from '../leader_epochs.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
@@ -13,6 +14,7 @@ import { ProducerState } from './producer_state.ts';
 
 interface ProducerLoadOptions {
   readonly clock: Clock;
+  readonly epochs: LeaderEpochs;
   /** The segments of the log in order, up to the one that contains {@link endOffset} or ends there. */
   readonly segments: readonly Segment[];
   /** Offsets of the snapshots on the disk, in rising order. Corrupt snapshots are removed from the list. */
@@ -67,7 +69,7 @@ export async function loadProducers(
  */
 async function fromSnapshot(
   environment: SegmentEnvironment,
-  { clock, snapshots, segments, endOffset, producerIdExpirationMs }: ProducerLoadOptions,
+  { clock, epochs, snapshots, segments, endOffset, producerIdExpirationMs }: ProducerLoadOptions,
 ): Promise<ProducerState | undefined> {
   const { disk, logger } = environment;
   const firstOffset = segments[0]?.baseOffset ?? endOffset;
@@ -76,7 +78,7 @@ async function fromSnapshot(
     const entries = readSnapshot(disk, path);
     if (typeof entries !== 'string') {
       const open = entries.filter(({ transactionFirstOffset }) => transactionFirstOffset !== undefined);
-      if (open.length > 0 && offset < storedExpiryEnd(environment)) await endCompacted(open, segments);
+      if (open.length > 0 && offset < storedExpiryEnd({ environment, epochs })) await endCompacted(open, segments);
       const state = new ProducerState(offset);
       const nowMs = clock.trustedNowMs();
       state.restore(

@@ -150,7 +150,7 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
   const isNew = segments.length === 0;
   if (isNew) segments.push(Segment.create(environment, logStartOffset, { createdMs: clock.nowMs() }));
   const { endOffset } = segments.at(-1)!;
-  producers ??= await loadProducers(environment, { ...options, ...files, endOffset });
+  producers ??= await loadProducers(environment, { ...options, ...files, epochs, endOffset });
   producers.endOffset = endOffset;
   epochs.truncateFromEnd(endOffset);
   epochs.truncateFromStart(logStartOffset);

@@ -104,6 +104,7 @@ export class LogTiering {
       if (segments.floor(offset)?.baseOffset !== offset) return undefined;
       const { producers } = await loadProducers(environment, {
         clock: services.clock,
+        epochs,
         segments: segments.all,
         snapshots,
         endOffset: offset,
