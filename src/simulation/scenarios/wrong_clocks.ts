@@ -64,7 +64,8 @@ class WrongClocks {
       const byMs = random.chance(0.6) ? YEAR_MS : -YEAR_MS;
       const isAtStart = node.isServing && random.chance(0.4);
       world.trace.note('world', 'wrong clock', { node: node.id, byMs, isAtStart });
-      const known = this.#keptAt(node);
+      const known = this.#keptAt(node, 0n);
+      const knownEnd = this.#logOf(node)?.endOffset ?? 0n;
       // After a clean stop the producers come from a snapshot, and after a kill mostly from the records.
       if (isAtStart && random.chance(0.7)) await Promise.race([node.stop(), wait(clock, MAX_STOP_MS)]);
       if (isAtStart) node.kill();
@@ -72,7 +73,7 @@ class WrongClocks {
       if (isAtStart) node.start();
       await wait(clock, MAX_WRONG_MS * random.fraction());
       this.#checkLog(node);
-      const left = this.#keptAt(node);
+      const left = this.#keptAt(node, knownEnd);
       const gone = known?.find(id => left?.includes(id) === false);
       if (gone !== undefined) world.fail(`At ${node.name}, producer ${gone} expired early`);
       node.jumpWall(-byMs);
@@ -119,11 +120,16 @@ class WrongClocks {
     return failed(partition) ? undefined : partition?.log;
   }
 
-  /** The producers of committed transactions that the node remembers; undefined while its log is not open. */
-  #keptAt(node: WorldNode): bigint[] | undefined {
-    const producers = this.#logOf(node)?.producers;
+  /**
+   * The producers of committed transactions that the node remembers.
+   * @returns undefined while its log is not open, or lacks records below `endOffset` because its disk has lost them
+   */
+  #keptAt(node: WorldNode, endOffset: bigint): bigint[] | undefined {
+    const log = this.#logOf(node);
+    if (log === undefined || log.endOffset < endOffset || log.damage.producersRefusal !== undefined)
+      return undefined;
     const isKept = (id: bigint) => this.#kept.some(({ producerId }) => producerId === id);
-    return producers && Array.from(producers, ({ producerId }) => producerId).filter(isKept);
+    return Array.from(log.producers, ({ producerId }) => producerId).filter(isKept);
   }
 
   #checkLog(node: WorldNode): void {
