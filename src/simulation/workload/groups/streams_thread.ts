@@ -87,7 +87,7 @@ export class StreamsThread implements Occupant {
   /** @returns the time until the next heartbeat */
   async #heartbeat(memberEpoch: number): Promise<number> {
     const { clock } = this.#options.machine;
-    let request = this.#request(memberEpoch);
+    let request!: StreamsGroupHeartbeatRequest;
     let sentMs = 0;
     const send = () => {
       request = this.#request(memberEpoch);
@@ -97,7 +97,7 @@ export class StreamsThread implements Occupant {
       for (const [witness, seen] of this.#seen(request)) witness.sending(seen);
       return request;
     };
-    const target = { coordinatorOf: { type: 'group', key: request.groupId } } as const;
+    const target = { coordinatorOf: { type: 'group', key: this.#options.groupId } } as const;
     const response = await this.#client.request(target, StreamsGroupHeartbeat, send, {
       timeoutMs: TIMEOUT_MS,
       errorOf: heartbeatError,
