@@ -52,6 +52,8 @@ export interface LogOwner {
    * crash would leave records unchecked that are appended later. If it rejects with a DiskError, the log fails.
    */
   lowerRecoveryPoint(offset: Offset): Promise<void>;
+  /** Called when the log gets older records again, so that the next compaction has to read all of it. */
+  forgetCompaction?(): void;
   /** Called at each sync, when records became durable, or may be acknowledged without that. */
   changed?(): void;
   /** Called when the log has more to list in the inventory. */

@@ -527,7 +527,8 @@ export class PartitionLog {
 
   /** The segments that no longer grow and are on the disk with their indexes, up to the first damaged one: they can be compacted. */
   get closedSegments(): readonly Segment[] {
-    const { segments, persistence } = this.#core;
+    const { damage, segments, persistence } = this.#core;
+    if (damage.isAdopting) return [];
     const damaged = segments.all.findIndex(({ file }) => file.holes.length > 0);
     return segments.all
       .slice(0, damaged < 0 ? -1 : damaged)

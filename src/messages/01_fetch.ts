@@ -66,6 +66,8 @@ export const FetchRequest = message(
     }),
     rackId: string('11+', { default: '', ignorable: true }),
     foundingId: string('12+', FOUNDING_ID),
+    /** Odradek's own field: a replica that repairs itself reads as a consumer, but needs `expired` like a follower. */
+    wantsExpired: bool('12+', { default: false, ignorable: true, tag: EXPIRED_TAG }),
   },
 );
 export type FetchRequest = MessageOf<typeof FetchRequest>;
@@ -109,7 +111,7 @@ export const FetchResponse = message(
           },
           { tag: 2 },
         ),
-        /** Odradek's own field, for a follower that fetches below expired tombstones or markers. */
+        /** Odradek's own field, for a replica that fetches below expired tombstones or markers. */
         expired: struct(
           '12+',
           { endOffset: int64('12+', { default: -1n }), count: int32('12+', { default: -1 }) },

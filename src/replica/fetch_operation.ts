@@ -1,3 +1,4 @@
+import type { Expired } from '../log/compaction/deletion_expiry.ts';
 import type { LogRead } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import { Errors } from '../model/error_codes.ts';
@@ -41,6 +42,8 @@ export interface FetchBounds {
   readonly isReadCommitted: boolean;
   /** Set for a follower, which reads up to the end of the log. */
   readonly follower?: FetchingFollower | undefined;
+  /** Whether a consumer learns of expired tombstones and markers above its offset, as followers do. */
+  readonly wantsExpired?: boolean;
   /** Partitions of a follower's request that are not among the targets, because nothing happens in them. */
   readonly idle?: IdleTargets | undefined;
   /** Whether consumers may read from followers (KIP-392). */
@@ -394,8 +397,13 @@ export class FetchOperation implements AppendWatcher {
   }
 
   #result(want: FetchPartition, log: PartitionLog, read: LogRead | Failure): FetchedPartition {
-    const expired = this.#bounds.follower && log.expiry.above(want.fetchOffset);
+    const expired = this.#expired(want, log);
     return fetched(want, log, read, expired && { expired });
+  }
+
+  #expired({ fetchOffset }: FetchPartition, log: PartitionLog): Expired | undefined {
+    const { follower, wantsExpired = false } = this.#bounds;
+    return follower !== undefined || wantsExpired ? log.expiry.above(fetchOffset) : undefined;
   }
 
   #readLog(
@@ -443,9 +451,8 @@ export class FetchOperation implements AppendWatcher {
         ? failedFetch(want, aborted)
         : this.#readTarget(target, { isFirst: false, roomBytes });
     }
-    return isReadCommitted
-      ? fetched(want, log, read, { abortedTransactions: aborted })
-      : this.#result(want, log, read);
+    if (!isReadCommitted) return this.#result(want, log, read);
+    return fetched(want, log, read, { abortedTransactions: aborted, expired: this.#expired(want, log) });
   }
 }
 

@@ -31,7 +31,7 @@ export interface FetchedPartition {
   readonly divergingEpoch: { readonly epoch: LeaderEpoch; readonly endOffset: Offset } | undefined;
   /** The replica that the consumer should read from instead (KIP-392). */
   readonly preferredReplica: NodeId | undefined;
-  /** Set for a follower that reads below expired tombstones or markers. */
+  /** Set for a replica that reads below expired tombstones or markers. */
   readonly expired: Expired | undefined;
 }
 

@@ -4,13 +4,14 @@ import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { DeleteTopics } from '../../src/messages/20_delete_topics.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
+import { buildBatch } from '../../src/records/build_batch.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
 import { splitBatches } from '../../src/records/split_batches.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedFile } from '../../src/simulation/simulated_file.ts';
 import { SimulatedDirectory } from '../../src/simulation/simulated_namespace.ts';
 import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
-import { batchOf, from, markerOf, ok } from '../support/log_world.ts';
+import { batchOf, from, markerOf, NOW, ok } from '../support/log_world.ts';
 
 const METADATA = '/data/__cluster_metadata-0';
 const SEGMENT = '00000000000000000000.log';
@@ -20,12 +21,14 @@ const SNAPSHOTS = ['metadata.log.max.record.bytes.between.snapshots=300'];
 const partitionOf = ({ services }: Machine) =>
   ok(services!.replicas.partition('orders', asPartitionIndex(0)));
 
-async function produce(world: ClusterWorld, value: string, key = value): Promise<void> {
+const produce = (world: ClusterWorld, value: string, key = value) => append(world, batchOf(value, { key }));
+
+async function append(world: ClusterWorld, batch: Buffer): Promise<void> {
   const leader = world.all
     .filter(({ isRunning, roles }) => isRunning && roles.includes('broker'))
     .map(partitionOf)
     .find(({ isLeader }) => isLeader)!;
-  ok(leader.append(new RecordBatch(batchOf(value, { key })), { requiredAcks: -1, origin: 'client' }));
+  ok(leader.append(new RecordBatch(batch), { requiredAcks: -1, origin: 'client' }));
   await world.until(() => leader.log!.highWatermark === leader.log!.endOffset);
 }
 
@@ -287,6 +290,60 @@ for (const suffix of ['log', 'index']) {
     assert.equal(log.lastStableOffset, log.endOffset);
   });
 }
+
+/**
+ * Deletes the key at offset 2 with a tombstone at 6. Only the given nodes compact, until the tombstone
+ * has expired. Then a text is damaged at node 3.
+ */
+async function damageAfterExpiry(compacting: number[], text: string): Promise<ClusterWorld> {
+  const configs = {
+    'cleanup.policy': 'compact',
+    'min.cleanable.dirty.ratio': '0',
+    'delete.retention.ms': '0',
+  };
+  const world = await filled(3, ['log.cleaner.backoff.ms=200', 'log.initial.task.delay.ms=0'], configs);
+  const logs = compacting.map(id => partitionOf(world.machine(id)).log!);
+  await produce(world, 'value-5');
+  await append(world, buildBatch([{ timestamp: NOW, key: Buffer.from('value-2'), value: null }]).buffer);
+  await produce(world, 'value-7');
+  for (const value of ['value-8', 'value-9', 'value-10']) {
+    await produce(world, value);
+    for (const log of logs) log.roll();
+    await world.time.advance(2_000);
+  }
+  for (const log of logs) assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5, 7, 8, 9, 10]);
+  const node = world.machine(3);
+  node.kill();
+  flip(node, RECORDS, bytesAt(node, RECORDS).lastIndexOf(text));
+  return world;
+}
+
+async function repaired(world: ClusterWorld, node: Machine): Promise<PartitionLog> {
+  await start(world, node);
+  const log = partitionOf(node).log!;
+  await world.time.run(log.damage.inspect(log.segments[0]!));
+  await world.until(() => !log.damage.needsCare && partitionOf(node).isr.length === 3);
+  return log;
+}
+
+test('a repair that brings back a deleted value brings its expired tombstone too', async () => {
+  const world = await damageAfterExpiry([3], 'value-3');
+  const log = await repaired(world, world.machine(3));
+  assert.deepEqual(await served(world, log), [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+  for (const value of ['value-11', 'value-12']) {
+    await produce(world, value);
+    log.roll();
+    await world.time.advance(2_000);
+  }
+  assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5, 7, 8, 9, 10, 11, 12]);
+});
+
+test('a repair that does not get a tombstone back removes the deleted value', async () => {
+  const world = await damageAfterExpiry([1, 2], 'value-2');
+  const log = await repaired(world, world.machine(3));
+  assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5, 7, 8, 9, 10]);
+  assert.equal(log.expiry.endOffset, 7n);
+});
 
 test('a leader that finds damage hands the partition to an intact replica', async () => {
   const world = await filled(3);

@@ -119,7 +119,8 @@ export class BatchCleaning {
   }
 }
 
-function emptied(batch: RecordBatch): RecordBatch {
+/** The header of a batch, without its records. */
+export function emptied(batch: RecordBatch): RecordBatch {
   return buildBatch([], { ...headerOf(batch), maxTimestamp: batch.maxTimestamp });
 }
 

@@ -88,6 +88,8 @@ export class LogDamage {
   awaitsReplay: DamagedPlace | undefined;
   /** Set while the cleaner works on the log. A repair must not write segments of the same names then. */
   isCompacting = false;
+  /** Set while a repair writes the start of the log again, which keeps the cleaner away for the same reason. */
+  isAdopting = false;
   /** While set, the replica does not follow its leader, and so stays out of the in-sync replicas. */
   firstRepair: { readonly tried: Promise<void>; readonly end: () => void } | undefined;
 

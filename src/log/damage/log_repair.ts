@@ -10,17 +10,22 @@ import { fillerOf, type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/hole
 import { isMissingFile } from '../files/open_files.ts';
 import type { LogCore } from '../log_core.ts';
 import { Segment } from '../segments/segment.ts';
-import { SegmentReplacement } from '../segments/segment_replacement.ts';
+import { type ReplacementOptions, SegmentReplacement } from '../segments/segment_replacement.ts';
 import { isOutOfSpace } from '../space/reserve_file.ts';
+import { AdoptedCopy, type Adoption, COPY_BYTES } from './adopted_copy.ts';
 import { keepLostBytes, type Loss, lossPath, writeDamagedSegments } from './damage_files.ts';
 import type { DamagedPlace, Substitutes } from './log_damage.ts';
 import { correctedMarker, substitutesFor } from './lost_markers.ts';
 import { replayFrom } from './replay.ts';
 
-const COPY_BYTES = 1024 * 1024;
-
 /** The batches of a hole. Those of a large one arrive while they are written. */
 export type HoleBatches = readonly RecordBatch[] | AsyncIterable<RecordBatch | 'interrupted'>;
+
+interface Replacement extends ReplacementOptions {
+  /** The places that get batches, and those of them whose records are back. */
+  readonly filled: readonly DamagedPlace[];
+  readonly repaired: readonly DamagedPlace[];
+}
 
 /** The changes to a log's files that repair damage or accept it. One runs at a time. A disk error fails the log. */
 export class LogRepair {
@@ -165,18 +170,58 @@ export class LogRepair {
         if (isCopied === false) await damage.inspect(segment);
         return false;
       }
-      return whileRepairing(places, async () => {
-        if (failed(await new SegmentReplacement(core).replace([segment], [copy], { truncations })))
-          return false;
-        const skipped = places.find(
-          ({ hole, wasSkippedByReplay }) => wasSkippedByReplay && repairs.has(hole),
-        );
-        if (skipped !== undefined) await core.exclusively(() => this.#reindex(skipped));
-        this.#forgetLosses(loss => repaired.some(({ hole }) => hole.endOffset === loss.endOffset));
-        return true;
-      });
+      const filled = places.filter(({ hole }) => repairs.has(hole));
+      return whileRepairing(places, () =>
+        this.#replace([segment], [copy], { truncations, filled, repaired }),
+      );
     });
     return isDone === true;
+  }
+
+  /**
+   * Replaces the start of a compacted log, with all its holes, by what another replica has of it: in one step, since a mix
+   * of the two may have a value without its tombstone.
+   * @returns whether that was possible now
+   */
+  async adopt(adoption: Adoption): Promise<boolean> {
+    const core = this.#core;
+    const { truncationCount: truncations, damage, options } = core;
+    const old = core.segments.all.filter(
+      ({ baseOffset, endOffset }) => endOffset > adoption.logStartOffset && baseOffset < adoption.endOffset,
+    );
+    const last = old.at(-1);
+    if (last === undefined || damage.isCompacting) return false;
+    damage.isAdopting = true;
+    const isDone = await this.#attempt(async () => {
+      if (!(await this.#close(last))) return false;
+      const copy = new AdoptedCopy(core, old);
+      const result = await this.#attempt(() => copy.write(adoption));
+      if (result !== 'written') {
+        for (const segment of copy.segments) segment.remove();
+        if (result === 'damaged') await damage.inspect(last);
+        return false;
+      }
+      // The other replica may have compacted less.
+      options.owner.forgetCompaction?.();
+      const places = damage.places.filter(({ segment }) => old.includes(segment));
+      const replacement = { truncations, expiredEnd: adoption.expiredEnd, filled: places, repaired: places };
+      return whileRepairing(places, () => this.#replace(old, copy.segments, replacement));
+    });
+    damage.isAdopting = false;
+    return isDone === true;
+  }
+
+  async #replace(
+    old: readonly Segment[],
+    copies: readonly Segment[],
+    { filled, repaired, ...options }: Replacement,
+  ): Promise<boolean> {
+    const core = this.#core;
+    if (failed(await new SegmentReplacement(core).replace(old, copies, options))) return false;
+    const skipped = filled.find(({ wasSkippedByReplay }) => wasSkippedByReplay);
+    if (skipped !== undefined) await core.exclusively(() => this.#reindex(skipped));
+    this.#forgetLosses(loss => repaired.some(({ hole }) => hole.endOffset === loss.endOffset));
+    return true;
   }
 
   /** The batches to {@link rewrite} a place with if its records are lost. Only one with `no markers` may be skipped. */

@@ -1,4 +1,5 @@
 import type { Offset } from '../../model/ids.ts';
+import { asOffset } from '../../model/ids.ts';
 import type { DiskError } from '../../model/ports.ts';
 import type { LogOwner, SegmentKeeper } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
@@ -57,6 +58,10 @@ export class OwnerOfLog implements LogOwner {
   async lowerRecoveryPoint(offset: Offset): Promise<void> {
     await this.#hooks.beforeTruncation(this.#directory, this.#name, offset);
     await this.#directory.offsets.limitTo(this.#name, offset);
+  }
+
+  forgetCompaction(): void {
+    this.#directory.offsets.setCleanedUpTo(this.#name, asOffset(0n));
   }
 
   listingChanged(): void {

@@ -1,4 +1,4 @@
-import { type Offset, offsetAfter } from '../../model/ids.ts';
+import { maxOffset, type Offset, offsetAfter } from '../../model/ids.ts';
 import type { Disk, Logger } from '../../model/ports.ts';
 import {
   EXPIRY_FILE,
@@ -20,8 +20,8 @@ import { TIERED_MARK } from '../tiering/remote_part.ts';
  * The files that a process may leave in a log's directory besides the log: those that were being written or deleted,
  * and the segments of an unfinished compaction.
  *
- * A compaction first writes its segments as `.cleaned` files and renames them to `.swap`, from the highest offset to
- * the lowest. Then it removes the segments that they replace, and gives the new ones their final names. So if there is
+ * A compaction first writes its segments as `.cleaned` files and renames them to `.swap`, the one with the lowest
+ * offset last. Then it removes the segments that they replace, and gives the new ones their final names. So if there is
  * a `.cleaned` file, the old segments are still complete, and `.swap` files with higher offsets are removed. Otherwise
  * the `.swap` files are complete, and the rest is done here.
  */
@@ -56,8 +56,11 @@ export async function settleTemporaryFiles(
   const lowestCleaned = lowest(cleaned);
   const swap = found.filter(file => file.state === FileState.swap);
   const isUnfinished = (file: Found): boolean => lowestCleaned !== undefined && file.offset >= lowestCleaned;
-  for (const { name } of [...cleaned, ...swap.filter(isUnfinished)])
-    remove(name, 'its compaction did not end');
+  const unfinished = swap.filter(isUnfinished);
+  for (const { name } of unfinished) remove(name, 'its compaction did not end');
+  // Without the `.cleaned` files, the next start would take those for complete.
+  if (unfinished.length > 0) await disk.syncDirectory(directory);
+  for (const { name } of cleaned) remove(name, 'its compaction did not end');
   const valid = swap.filter(file => !isUnfinished(file));
   if (valid.length > 0) await finishSwap(disk, files, directory, logger, found, valid);
   const isSettled = valid.length === 0 && found.every(({ state }) => state === FileState.live);
@@ -93,8 +96,8 @@ async function finishSwap(
   found: readonly Found[],
   swap: readonly Found[],
 ): Promise<void> {
-  const start = lowest(swap)!;
-  let end = start;
+  // The segments between two `.swap` files may be new ones that have their final names already.
+  const ranges: { readonly start: Offset; readonly end: Offset }[] = [];
   for (const { offset, suffix, name } of swap) {
     if (suffix !== FileSuffix.log) continue;
     const nextOffset = await endOfSegment(disk, files, `${directory}/${name}`, offset);
@@ -107,10 +110,11 @@ async function finishSwap(
       for (const { name } of swap) disk.remove(`${directory}/${name}`);
       return;
     }
-    if (nextOffset > end) end = nextOffset;
+    ranges.push({ start: offset, end: maxOffset(nextOffset, offsetAfter(offset, 1)) });
   }
   for (const { name, offset, state, suffix } of found) {
-    const isReplaced = state === FileState.live && offset >= start && offset < end;
+    const isReplaced =
+      state === FileState.live && ranges.some(({ start, end }) => offset >= start && offset < end);
     // Producer snapshots stay: they describe the log before their offset, and compaction does not change that.
     if (isReplaced && suffix !== FileSuffix.producerSnapshot) disk.remove(`${directory}/${name}`);
   }
@@ -120,11 +124,7 @@ async function finishSwap(
     disk.rename(`${directory}/${name}`, `${directory}/${segmentFileName(offset, suffix)}`);
   }
   await disk.syncDirectory(directory);
-  logger.info('finished a compaction that was interrupted', {
-    directory,
-    startOffset: start,
-    endOffset: end,
-  });
+  logger.info('finished a compaction that was interrupted', { directory, startOffset: lowest(swap) });
 }
 
 /** The offset after the last batch of a file, or what is wrong with the file. */

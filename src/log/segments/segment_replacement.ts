@@ -72,7 +72,10 @@ export class SegmentReplacement {
       await segment.file.sync();
     }
     if (cleaned.some(({ file }) => !disk.exists(file.path))) return false;
-    for (const segment of cleaned.toReversed()) segment.rename(FileState.swap);
+    // The first segment's name decides for all of them.
+    for (const segment of cleaned.slice(1)) segment.rename(FileState.swap);
+    if (cleaned.length > 1) await disk.syncDirectory(directory);
+    cleaned[0]!.rename(FileState.swap);
     await disk.syncDirectory(directory);
     // A producer snapshot stays if a new segment starts at its offset: it describes the log before that offset.
     const bases = new Set(cleaned.map(segment => segment.baseOffset));

@@ -1,9 +1,10 @@
+import type { Expired } from '../../log/compaction/deletion_expiry.ts';
 import { type Hole, isFiller } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import { Fetch } from '../../messages/01_fetch.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
-import { maxOffset, type Offset } from '../../model/ids.ts';
+import { asOffset, maxOffset, type Offset } from '../../model/ids.ts';
 import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { splitBatches } from '../../records/split_batches.ts';
@@ -15,7 +16,13 @@ const FETCH_BYTES = 1024 * 1024;
 const MIN_FETCH_VERSION = 13;
 const CONSUMER = -1;
 
-type Fetched = { readonly batch: RecordBatch; readonly isAborted: boolean }[] | NoBatches;
+export interface FetchedBatches {
+  readonly batches: readonly { readonly batch: RecordBatch; readonly isAborted: boolean }[];
+  /** Set if tombstones or markers have expired above the fetched offset. Kafka and earlier releases don't say. */
+  readonly expired?: Expired | undefined;
+}
+
+type Fetched = FetchedBatches | NoBatches;
 
 /** Fetches at least one batch, from the one that has the offset on. */
 export type BatchFetcher = (offset: Offset, dropsAborted: boolean) => Promise<Fetched>;
@@ -59,7 +66,7 @@ export async function peerBatches(
     // The start of a hole may be at this replica, and the rest at another.
     if (typeof fetched === 'string')
       return batches.length === 0 ? fetched : { batches, nextOffset: previousEnd };
-    for (const { batch, isAborted } of fetched) {
+    for (const { batch, isAborted } of fetched.batches) {
       const fit = fitOf(batch, log, { offset: previousEnd, endOffset: hole.endOffset });
       if (fit === 'wrong') return 'lacks';
       if (fit === 'ours' && !isAborted) batches.push(batch);
@@ -121,7 +128,8 @@ export async function fetchFromTier({ tiering: { remote } }: PartitionLog, offse
   const read = await file?.read(offset);
   if (failed(read)) return 'unreachable';
   if (read === undefined || read.sizeBytes === 0) return 'lacks';
-  return splitBatches(Buffer.concat(read.chunks)).batches.map(batch => ({ batch, isAborted: false }));
+  const { batches } = splitBatches(Buffer.concat(read.chunks));
+  return { batches: batches.map(batch => ({ batch, isAborted: false })) };
 }
 
 export async function fetchFromPeer(
@@ -147,6 +155,7 @@ export async function fetchFromPeer(
     topics: [{ topicId: partition.topicId, partitions: [wanted] }],
     forgottenTopicsData: [],
     rackId: '',
+    wantsExpired: partition.config.cleanupPolicy.compact,
   };
   const options = { timeoutMs: REQUEST_TIMEOUT_MS, minVersion: MIN_FETCH_VERSION };
   const response = await peers.send(endpoint, Fetch, request, options);
@@ -163,10 +172,12 @@ export async function fetchFromPeer(
     Number(b.firstOffset - a.firstOffset),
   );
   const aborting = new Set<bigint>();
-  return batches.map(batch => {
+  const marked = batches.map(batch => {
     while (aborted.length > 0 && aborted.at(-1)!.firstOffset <= batch.lastOffset)
       aborting.add(aborted.pop()!.producerId);
     if (batch.isControl) aborting.delete(batch.producerId);
     return { batch, isAborted: batch.isTransactional && aborting.has(batch.producerId) };
   });
+  const { count, endOffset } = answer.expired;
+  return { batches: marked, expired: endOffset < 0n ? undefined : { count, endOffset: asOffset(endOffset) } };
 }

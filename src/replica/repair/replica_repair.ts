@@ -15,6 +15,7 @@ import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { Partition } from '../partition.ts';
 import type { ReplicaCluster } from '../replica_cluster.ts';
 import { acceptLostLog } from './accept_lost_log.ts';
+import { adoptCompaction } from './adopt_compaction.ts';
 import {
   type BatchFetcher,
   checkRest,
@@ -35,6 +36,8 @@ export interface ReplicaRepairOptions {
   /** Called when a leader has found damage, so that the controller can elect another. */
   readonly leaderDamaged: () => void;
 }
+
+type Copied = 'repaired' | 'no room' | NoBatches;
 
 /** The pause between two attempts while readers wait, and after they were let past the damage. */
 const RETRY_MS = 500;
@@ -65,6 +68,10 @@ export class ReplicaRepair {
   readonly #allDamagedMs = new WeakMap<DamagedPlace, number>();
   /** The places whose records another replica had at the last attempt. Readers don't skip them. */
   readonly #offered = new WeakSet<DamagedPlace>();
+  /** Since when a replica gives the records of a place in a compacted log, and none the start of the log with them. */
+  readonly #adoptingMs = new WeakMap<DamagedPlace, number>();
+  /** The places that were reported to be repaired without that start. */
+  readonly #risked = new WeakSet<DamagedPlace>();
   /** The places that were reported to need room. */
   readonly #cramped = new WeakSet<DamagedPlace>();
   readonly #givenUp = new WeakSet<DamagedPlace>();
@@ -200,6 +207,8 @@ export class ReplicaRepair {
     const places = () => damage.places.filter(place => place.segment === segment);
     const misfits = new Map<Hole, HoleBatches>();
     for (const place of places()) {
+      // The repair of a compacted log may take several places at once.
+      if (!damage.places.includes(place)) continue;
       const batches = await this.#repairPlace(partition, place, isLast);
       if (batches !== undefined) misfits.set(place.hole, batches);
     }
@@ -228,13 +237,21 @@ export class ReplicaRepair {
     const { repair } = partition.log!;
     const fields = fieldsOf(partition, place);
     const answers = new Set<NoBatches>();
+    let unsafe: HoleBatches | undefined;
     this.#offered.delete(place);
     const tier = partition.config.remoteStorageEnable ? ([TIER] as const) : [];
     for (const source of new Set([...partition.isr, ...partition.replicas, ...tier])) {
       if (source === nodeId) continue;
-      const result = await this.#copyFrom(source, partition, place);
-      if (typeof result !== 'string' || result === 'no room') this.#offered.add(place);
-      if (typeof result !== 'string') return result;
+      const copied = await this.#copyFrom(source, partition, place);
+      if (typeof copied !== 'string' || copied === 'no room') this.#offered.add(place);
+      let result: Copied;
+      if (typeof copied === 'string') result = copied;
+      else {
+        const adopted = await this.#adopt(source, partition, place);
+        if (adopted === 'unneeded') return copied;
+        unsafe ??= copied;
+        result = adopted;
+      }
       if (result === 'no room') {
         if (!this.#cramped.has(place))
           logger.error(
@@ -251,6 +268,17 @@ export class ReplicaRepair {
       if (result === 'unreachable') this.#unreachable.add(source);
       answers.add(result);
     }
+    if (unsafe !== undefined) {
+      if (!isLast && !this.#isAdoptionHopeless(place, answers)) return undefined;
+      if (!this.#risked.has(place))
+        logger.warn(
+          'No replica gives the whole compacted log, so only the damaged records are replaced: deleted keys may return',
+          { ...fields, answers: [...answers].join() },
+        );
+      this.#risked.add(place);
+      return unsafe;
+    }
+    this.#adoptingMs.delete(place);
     if (place.state !== 'waiting') return undefined;
     if (await repair.overwrite(place, await repair.ownBatches(place)))
       logger.warn('Repaired damaged records without another replica', fields);
@@ -278,6 +306,19 @@ export class ReplicaRepair {
       },
     );
     return substitutes;
+  }
+
+  async #adopt(id: NodeId | typeof TIER, partition: Partition, place: DamagedPlace) {
+    if (!partition.log!.config.cleanupPolicy.compact) return 'unneeded';
+    const fetcher = this.#fetcherOf(id, partition, place);
+    return typeof fetcher === 'string' ? fetcher : await adoptCompaction(partition.log!, fetcher, place.hole);
+  }
+
+  #isAdoptionHopeless(place: DamagedPlace, answers: ReadonlySet<NoBatches>): boolean {
+    const nowMs = this.#options.clock.monotonicMs();
+    const sinceMs = this.#adoptingMs.get(place) ?? nowMs;
+    this.#adoptingMs.set(place, sinceMs);
+    return this.#isHopeless(place, answers) || nowMs - sinceMs >= this.#options.settings().logDamageWaitMs;
   }
 
   #isHopeless(place: DamagedPlace, answers: ReadonlySet<NoBatches>): boolean {
@@ -311,7 +352,7 @@ export class ReplicaRepair {
     id: NodeId | typeof TIER,
     partition: Partition,
     place: DamagedPlace,
-  ): Promise<'repaired' | 'no room' | NoBatches | HoleBatches> {
+  ): Promise<Copied | HoleBatches> {
     const { config, repair } = partition.log!;
     const { compact } = config.cleanupPolicy;
     const fetcher = this.#fetcherOf(id, partition, place);

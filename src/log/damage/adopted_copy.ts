@@ -1,0 +1,117 @@
+import { failed } from '../../model/failure.ts';
+import type { Offset } from '../../model/ids.ts';
+import type { RecordBatch } from '../../records/record_batch.ts';
+import { segmentBatches } from '../compaction/segment_batches.ts';
+import { SegmentWriter } from '../compaction/segment_writer.ts';
+import { FileState } from '../files/file_names.ts';
+import type { AbortedTransaction } from '../indexes/transaction_index.ts';
+import type { LogCore } from '../log_core.ts';
+import { endMarkerOf } from '../producers/batch_effects.ts';
+import { Segment } from '../segments/segment.ts';
+
+export const COPY_BYTES = 1024 * 1024;
+
+/** What another replica has of a compacted log, from its start on. Its aborted batches have no records. */
+export interface Adoption {
+  /** The log start when the first batches were fetched. */
+  readonly logStartOffset: Offset;
+  /** The log has no hole, and has expired nothing, from this offset on. */
+  readonly endOffset: Offset;
+  readonly batches: AsyncIterable<RecordBatch | 'interrupted'>;
+  /** That replica has expired tombstones or markers below this offset. */
+  readonly expiredEnd: Offset;
+}
+
+/** The segments that replace the first ones of a log: one for each, and more where the other replica has compacted less. */
+export class AdoptedCopy {
+  readonly segments: Segment[] = [];
+  readonly #core: LogCore;
+  readonly #old: readonly Segment[];
+  /** The number of old segments that have a copy. */
+  #reached = 0;
+  #writer: SegmentWriter | undefined;
+  #sizeBytes = 0;
+  /** The aborted transactions of the last reached segment, by the offsets of their markers. */
+  #aborted = new Map<Offset, AbortedTransaction>();
+
+  constructor(core: LogCore, old: readonly Segment[]) {
+    this.#core = core;
+    this.#old = old;
+  }
+
+  /** @returns `damaged` if the last segment has damage besides its known holes @throws {DiskError} */
+  async write(adoption: Adoption): Promise<'written' | 'interrupted' | 'damaged'> {
+    const { endOffset } = this.#old.at(-1)!;
+    let measuredBytes = 0;
+    for await (const batch of this.#batches(adoption)) {
+      if (typeof batch === 'string') return batch;
+      measuredBytes -= batch.sizeBytes;
+      if (measuredBytes < 0) {
+        measuredBytes = COPY_BYTES;
+        if (this.#core.options.owner.makeRoom?.(batch.sizeBytes + COPY_BYTES) === false) return 'interrupted';
+      }
+      this.#reach(batch.baseOffset);
+      // A batch can't lie in two segments.
+      if (batch.nextOffset > (this.#old[this.#reached - 1]?.endOffset ?? -1n)) return 'interrupted';
+      this.#add(batch);
+    }
+    this.#reach(endOffset);
+    this.#end(endOffset);
+    return 'written';
+  }
+
+  async *#batches(adoption: Adoption): AsyncIterable<RecordBatch | 'interrupted' | 'damaged'> {
+    const { batches, endOffset, logStartOffset } = adoption;
+    const [first, last] = [this.#old[0]!, this.#old.at(-1)!];
+    // The trash can restore these records.
+    const trimmed = { from: 0, to: first.file.holes[0]?.position ?? first.sizeBytes };
+    for await (const own of segmentBatches(first, COPY_BYTES, trimmed)) {
+      if (failed(own)) break;
+      yield* own.filter(({ nextOffset }) => nextOffset <= logStartOffset);
+      if (own.at(-1)!.nextOffset >= logStartOffset) break;
+    }
+    yield* batches;
+    const from = last.file.holes.findLast(hole => hole.endOffset <= endOffset)?.endPosition ?? 0;
+    for await (const own of segmentBatches(last, COPY_BYTES, { from, to: last.sizeBytes })) {
+      if (failed(own)) return yield 'damaged';
+      yield* own.filter(({ baseOffset }) => baseOffset >= endOffset);
+    }
+  }
+
+  /** Starts the copies of the old segments that begin at or below an offset. */
+  #reach(offset: Offset): void {
+    for (
+      let old = this.#old[this.#reached];
+      old && old.baseOffset <= offset;
+      old = this.#old[++this.#reached]
+    ) {
+      this.#start(old.baseOffset);
+      this.#aborted = new Map(old.transactionIndex().transactions.map(each => [each.lastOffset, each]));
+    }
+  }
+
+  #add(batch: RecordBatch): void {
+    if (this.#sizeBytes > 0 && this.#sizeBytes + batch.sizeBytes > this.#core.config.segmentBytes)
+      this.#start(batch.baseOffset);
+    this.#writer!.add(batch);
+    this.#sizeBytes += batch.sizeBytes;
+    // An entry without its marker would hide the producer's next transaction.
+    const aborted = batch.isControl ? this.#aborted.get(batch.baseOffset) : undefined;
+    if (aborted !== undefined && endMarkerOf(batch)?.type === 'ABORT') this.#writer!.keepAborted(aborted);
+  }
+
+  #start(baseOffset: Offset): void {
+    const { environment, services } = this.#core;
+    this.#end(baseOffset);
+    const options = { createdMs: services.clock.nowMs(), state: FileState.cleaned };
+    this.#writer = new SegmentWriter(Segment.create(environment, baseOffset, options), COPY_BYTES);
+    this.#sizeBytes = 0;
+    this.segments.push(this.#writer.segment);
+  }
+
+  #end(endOffset: Offset): void {
+    if (this.#writer === undefined) return;
+    this.#writer.flush();
+    this.#writer.segment.endOffset = endOffset;
+  }
+}
