@@ -11,14 +11,14 @@ import { Segment } from '../segments/segment.ts';
 
 export const COPY_BYTES = 1024 * 1024;
 
-/** What another replica has of a compacted log, from its start on. Its aborted batches have no records. */
+/** The start of a compacted log as another replica has it. Its aborted batches have no records. */
 export interface Adoption {
   /** The log start when the first batches were fetched. */
   readonly logStartOffset: Offset;
   /** The log has no hole, and has expired nothing, from this offset on. */
   readonly endOffset: Offset;
   readonly batches: AsyncIterable<RecordBatch | 'interrupted'>;
-  /** That replica has expired tombstones or markers below this offset. */
+  /** The other replica has expired tombstones or markers below this offset. */
   readonly expiredEnd: Offset;
 }
 

@@ -78,7 +78,8 @@ async function fromSnapshot(
     const entries = readSnapshot(disk, path);
     if (typeof entries !== 'string') {
       const open = entries.filter(({ transactionFirstOffset }) => transactionFirstOffset !== undefined);
-      if (open.length > 0 && offset < storedExpiryEnd({ environment, epochs })) await endCompacted(open, segments);
+      if (open.length > 0 && offset < storedExpiryEnd({ environment, epochs }))
+        await endCompacted(open, segments);
       const state = new ProducerState(offset);
       const nowMs = clock.trustedNowMs();
       state.restore(
