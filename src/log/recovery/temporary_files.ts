@@ -112,6 +112,10 @@ async function finishSwap(
     }
     ranges.push({ start: offset, end: maxOffset(nextOffset, offsetAfter(offset, 1)) });
   }
+  const doubted = withDoubtfulAborts(found, swap);
+  // A segment without an offset index gets all its indexes rebuilt.
+  for (const { name } of doubted) disk.remove(`${directory}/${name}`);
+  if (doubted.length > 0) await disk.syncDirectory(directory);
   for (const { name, offset, state, suffix } of found) {
     const isReplaced =
       state === FileState.live && ranges.some(({ start, end }) => offset >= start && offset < end);
@@ -120,11 +124,28 @@ async function finishSwap(
   }
   // An old segment must never exist beside the one that was made from it.
   await disk.syncDirectory(directory);
-  for (const { name, offset, suffix } of swap) {
+  for (const { name, offset, suffix } of swap.filter(file => !doubted.includes(file))) {
     disk.rename(`${directory}/${name}`, `${directory}/${segmentFileName(offset, suffix)}`);
   }
   await disk.syncDirectory(directory);
   logger.info('finished a compaction that was interrupted', { directory, startOffset: lowest(swap) });
+}
+
+/**
+ * The `.swap` offset indexes of the segments whose transaction index has a final name, though no `.log` file has. It may
+ * be the new index or the old one.
+ */
+function withDoubtfulAborts(found: readonly Found[], swap: readonly Found[]): Found[] {
+  const names = new Set(found.map(({ name }) => name));
+  return swap.filter(({ offset, suffix }) => {
+    const has = (kind: FileSuffix, state: FileState) => names.has(segmentFileName(offset, kind, state));
+    return (
+      suffix === FileSuffix.offsetIndex &&
+      !has(FileSuffix.log, FileState.live) &&
+      has(FileSuffix.transactionIndex, FileState.live) &&
+      !has(FileSuffix.transactionIndex, FileState.swap)
+    );
+  });
 }
 
 /** The offset after the last batch of a file, or what is wrong with the file. */

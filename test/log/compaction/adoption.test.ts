@@ -42,11 +42,11 @@ async function abortedOffsets(world: CompactionWorld): Promise<bigint[]> {
   return ok(aborted).map(({ firstOffset }) => firstOffset);
 }
 
-/** Runs a task until it has renamed or removed some files, and cuts the power. */
+/** Runs a task until it has made some changes to the directory, and cuts the power. */
 async function interrupt(world: CompactionWorld, task: () => Promise<unknown>, count: number): Promise<void> {
   let left = count;
   world.device.faults = ({ kind }) => {
-    if ((kind === 'rename' || kind === 'remove') && left-- === 0)
+    if (['rename', 'remove', 'sync-directory'].includes(kind) && left-- === 0)
       world.device.crash({ random: world.random });
     return undefined;
   };
