@@ -140,9 +140,12 @@ export class EndsAreNoticed implements CanaryInvariant {
         return node !== undefined && this.#leadsSoundly(node);
       case 'OfflinePartitions':
       case 'UnderMinIsr':
+        // A deposed leader that is cut off together with its followers takes writes too, but only from their side.
         return this.#canary.partitions.some(
-          partition =>
-            subject === `${CANARY_TOPIC}-${partition.index}` && partition.failingSinceMs === undefined,
+          ({ failingSinceMs, index }) =>
+            subject === `${CANARY_TOPIC}-${index}` &&
+            failingSinceMs === undefined &&
+            this.#canary.claimants(CANARY_TOPIC, index).some(leader => informed.includes(leader)),
         );
       default:
         return false;
