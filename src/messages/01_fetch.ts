@@ -66,8 +66,8 @@ export const FetchRequest = message(
     }),
     rackId: string('11+', { default: '', ignorable: true }),
     foundingId: string('12+', FOUNDING_ID),
-    /** Odradek's own field: a replica that repairs itself reads as a consumer, but needs `expired` like a follower. */
-    wantsExpired: bool('12+', { default: false, ignorable: true, tag: EXPIRED_TAG }),
+    /** Odradek's own field: a replica that takes over the start of a compacted log reads as a consumer, but needs `expired`. */
+    isAdopting: bool('12+', { default: false, ignorable: true, tag: EXPIRED_TAG }),
   },
 );
 export type FetchRequest = MessageOf<typeof FetchRequest>;

@@ -42,8 +42,8 @@ export interface FetchBounds {
   readonly isReadCommitted: boolean;
   /** Set for a follower, which reads up to the end of the log. */
   readonly follower?: FetchingFollower | undefined;
-  /** Whether a consumer learns of expired tombstones and markers above its offset, as followers do. */
-  readonly wantsExpired?: boolean;
+  /** Whether the consumer is a replica that takes over the start of a compacted log (repair/adopt_compaction.ts). */
+  readonly isAdopting?: boolean;
   /** Partitions of a follower's request that are not among the targets, because nothing happens in them. */
   readonly idle?: IdleTargets | undefined;
   /** Whether consumers may read from followers (KIP-392). */
@@ -365,6 +365,12 @@ export class FetchOperation implements AppendWatcher {
         log.endOffset > log.highWatermark ||
         want.logStartOffset < log.logStartOffset;
     }
+    if (this.#bounds.isAdopting === true && isReadCommitted) {
+      const offset = asOffset(want.fetchOffset);
+      const lost = log.damage.lossRefusal(offset);
+      if (lost !== undefined) return failedFetch(want, lost);
+      log.expiry.noteCopy('repair', offset, this.#clock.monotonicMs());
+    }
     if (follower?.isThrottled(partition) === true) return fetched(want, log, nothingAt(want));
     if (!this.#isFull && isRemote(want, log)) return this.#readRemote(want, partition, roomBytes);
     const read = this.#isFull ? nothingAt(want) : this.#readLog(want, log, roomBytes);
@@ -402,8 +408,8 @@ export class FetchOperation implements AppendWatcher {
   }
 
   #expired({ fetchOffset }: FetchPartition, log: PartitionLog): Expired | undefined {
-    const { follower, wantsExpired = false } = this.#bounds;
-    return follower !== undefined || wantsExpired ? log.expiry.above(fetchOffset) : undefined;
+    const { follower, isAdopting = false } = this.#bounds;
+    return follower !== undefined || isAdopting ? log.expiry.above(fetchOffset) : undefined;
   }
 
   #readLog(

@@ -9,11 +9,12 @@ import { splitBatches } from '../../src/records/split_batches.ts';
 import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
 import { from, markerOf, NOW, ok } from '../support/log_world.ts';
 
-const SEEDS = 60;
+const SEEDS = 80;
 const STEPS = 60;
 const KEYS = 25;
 const CONFIGS = {
-  'cleanup.policy': 'compact',
+  'cleanup.policy': 'compact,delete',
+  'retention.ms': '-1',
   'min.cleanable.dirty.ratio': '0',
   'delete.retention.ms': '0',
   'internal.segment.bytes': '1024',
@@ -28,6 +29,7 @@ async function append(world: ClusterWorld, batch: Buffer): Promise<void> {
 }
 
 interface Write {
+  readonly offset: bigint;
   readonly key: string;
   readonly value: string | null;
   isAborted: boolean;
@@ -55,15 +57,19 @@ async function fill(world: ClusterWorld): Promise<Map<string, string>> {
       value: value === null ? null : Buffer.from(value),
     };
     const header = producer && { ...from(producer.id, producer.sequence++), isTransactional: true };
+    const offset = partitionOf(world.all[0]!).log!.endOffset;
     await append(world, buildBatch([record], header).buffer);
-    writes.push({ key, value, isAborted: false });
+    writes.push({ offset, key, value, isAborted: false });
     producer?.open.push(writes.at(-1)!);
     for (const each of producers) if (step === STEPS - 1 || random.below(4) === 0) await end(each);
     for (const [at, { services }] of world.all.entries())
       if (step < lastSteps[at]! && random.below(4) === 0)
         await world.time.run(services!.directories.runDatedTasks());
   }
-  return tableOf(writes);
+  const start = asOffset(random.pick([0n, random.pick(writes.slice(0, STEPS / 2)).offset]));
+  await world.time.advance(1_000);
+  for (const node of world.all) ok(partitionOf(node).log!.incrementLogStartOffset(start, 'DeleteRecords'));
+  return tableOf(writes.filter(({ offset }) => offset >= start));
 }
 
 function tableOf(writes: readonly Write[]): Map<string, string> {
@@ -94,7 +100,7 @@ async function tableAt(world: ClusterWorld, node: Machine): Promise<Map<string, 
   assert.equal(log.lastStableOffset, log.endOffset);
   const writes: Write[] = [];
   const open = new Set<bigint>();
-  for (let offset = asOffset(0n); offset < log.endOffset; ) {
+  for (let offset = log.logStartOffset; offset < log.endOffset; ) {
     const bounds = { maxBytes: world.random.pick([1, 10_000]), upTo: log.endOffset, minOneBatch: true };
     const read = ok(await world.time.run(Promise.resolve(log.read(offset, bounds))));
     const found = ok(await world.time.run(Promise.resolve(log.abortedTransactions(offset, read.nextOffset))));
@@ -112,7 +118,7 @@ async function tableAt(world: ClusterWorld, node: Machine): Promise<Map<string, 
       if (isTransactional) open.add(producerId);
       const isAborted = isTransactional && aborting.has(producerId);
       for (const { key, value } of ok(readRecords(batch, 1_000)))
-        writes.push({ key: String(key), value: value && String(value), isAborted });
+        writes.push({ offset: lastOffset, key: String(key), value: value && String(value), isAborted });
     }
     offset = read.nextOffset;
   }

@@ -23,12 +23,16 @@ const partitionOf = ({ services }: Machine) =>
 
 const produce = (world: ClusterWorld, value: string, key = value) => append(world, batchOf(value, { key }));
 
-async function append(world: ClusterWorld, batch: Buffer): Promise<void> {
+async function append(
+  world: ClusterWorld,
+  batch: Buffer,
+  origin: 'client' | 'coordinator' = 'client',
+): Promise<void> {
   const leader = world.all
     .filter(({ isRunning, roles }) => isRunning && roles.includes('broker'))
     .map(partitionOf)
     .find(({ isLeader }) => isLeader)!;
-  ok(leader.append(new RecordBatch(batch), { requiredAcks: -1, origin: 'client' }));
+  ok(leader.append(new RecordBatch(batch), { requiredAcks: -1, origin }));
   await world.until(() => leader.log!.highWatermark === leader.log!.endOffset);
 }
 
@@ -259,20 +263,15 @@ for (const suffix of ['log', 'index']) {
       'delete.retention.ms': '0',
       'internal.segment.bytes': '1024',
     });
-    const append = async (batch: Buffer) => {
-      const leader = world.all.map(partitionOf).find(({ isLeader }) => isLeader)!;
-      ok(leader.append(new RecordBatch(batch), { requiredAcks: -1, origin: 'coordinator' }));
-      await world.until(() => leader.log!.highWatermark === leader.log!.endOffset);
-    };
     const roll = () => {
       for (const machine of world.all) partitionOf(machine).log!.roll();
     };
     // The snapshot between the two segments lists the transaction as open.
-    await append(batchOf('aborted', { key: 'key', ...from(1n, 0), isTransactional: true }));
+    await append(world, batchOf('aborted', { key: 'key', ...from(1n, 0), isTransactional: true }));
     await produce(world, 'last');
     roll();
     await produce(world, 'first');
-    await append(markerOf('ABORT', 1n));
+    await append(world, markerOf('ABORT', 1n), 'coordinator');
     for (let round = 0; round < 8; round++) {
       await produce(world, 'x'.repeat(600), `filler-${round}`);
       roll();
@@ -290,6 +289,40 @@ for (const suffix of ['log', 'index']) {
     assert.equal(log.lastStableOffset, log.endOffset);
   });
 }
+
+test('a repair leaves no transaction open that began below the log start, and whose marker has expired', async () => {
+  const world = await filled(3, ['log.cleaner.backoff.ms=3600000', 'producer.id.expiration.ms=1000'], {
+    'cleanup.policy': 'compact,delete',
+    'retention.ms': '-1',
+    'min.cleanable.dirty.ratio': '0',
+    'delete.retention.ms': '0',
+  });
+  await append(world, batchOf('aborted', { key: 'key', ...from(1n, 0), isTransactional: true }));
+  await produce(world, 'first');
+  await append(world, markerOf('ABORT', 1n), 'coordinator');
+  await produce(world, 'replaced', 'filler');
+  await append(world, buildBatch([{ timestamp: NOW, key: Buffer.from('gone'), value: null }]).buffer);
+  await world.time.advance(1_000);
+  for (const machine of world.all)
+    ok(partitionOf(machine).log!.incrementLogStartOffset(asOffset(6n), 'DeleteRecords'));
+  for (let round = 0; round < 8; round++) {
+    await produce(world, `round-${round}`, 'filler');
+    for (const machine of world.all) partitionOf(machine).log!.roll();
+    await world.time.advance(1_500);
+    for (const id of [1, 2]) await world.time.run(world.machine(id).services!.directories.runDatedTasks());
+  }
+  assert.equal(partitionOf(world.machine(1)).log!.expiry.endOffset, 10n);
+  const node = world.machine(3);
+  await world.time.run(node.stop());
+  flip(node, RECORDS, 'replaced');
+  await repaired(world, node);
+  // Without the index, the next start replays the log.
+  await world.time.run(node.stop());
+  remove(world, node, RECORDS.replace('.log', '.index'));
+  const log = await repaired(world, node);
+  await world.time.advance(1_000);
+  assert.equal(log.lastStableOffset, log.endOffset);
+});
 
 /**
  * Deletes the key at offset 2 with a tombstone at 6. Only the given nodes compact, until the tombstone
@@ -337,6 +370,21 @@ test('a repair that brings back a deleted value brings its expired tombstone too
   }
   assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5, 7, 8, 9, 10, 11, 12]);
 });
+
+for (const [lossy, offsets] of [
+  [[1], [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]],
+  [
+    [1, 2],
+    [0, 1, 2, 3, 4, 5, 7, 8, 9, 10],
+  ],
+] as const) {
+  test(`a repair takes no intact records from replicas with a loss (${lossy.length} of 2)`, async () => {
+    const world = await damageAfterExpiry([3], 'value-3');
+    const loss = { offset: asOffset(5n), endOffset: asOffset(6n) };
+    for (const id of lossy) await world.time.run(partitionOf(world.machine(id)).log!.repair.report(loss));
+    assert.deepEqual(await served(world, await repaired(world, world.machine(3))), offsets);
+  });
+}
 
 test('a repair that does not get a tombstone back removes the deleted value', async () => {
   const world = await damageAfterExpiry([1, 2], 'value-2');

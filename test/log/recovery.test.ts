@@ -182,6 +182,20 @@ test('a compaction with .cleaned files is undone, and so is one with a corrupt s
   }
 });
 
+test('a corrupt segment of a compaction stays if the old one is gone, and counts as damaged', async () => {
+  const { world } = await written(40);
+  world.kill();
+  const name = world.names().filter(each => each.endsWith('.log'))[1]!;
+  const content = world.content(name);
+  content[content.length - 1]! ^= 1;
+  world.put(`${name}.swap`, content);
+  world.disk.remove(`${LOG_DIRECTORY}/${name}`);
+  const log = await world.open({ config: SMALL, recoveryPoint: asOffset(40n), highWatermark: asOffset(40n) });
+  assert.deepEqual(world.content(name), content);
+  await world.run(log.damage.inspect(log.segments[1]!));
+  assert.equal(log.damage.places.length, 1);
+});
+
 test('a log that ends before its stored start offset is emptied, and starts there', async () => {
   const { world } = await written(10);
   world.kill();

@@ -77,6 +77,6 @@ function isOverdue(log: PartitionLog, compactable: readonly Segment[], nowMs: nu
   return compactable.some(({ firstTimestamp = -1n }) => firstTimestamp >= 0n && firstTimestamp < limit);
 }
 
-function sizeOf(segments: readonly Segment[]): number {
-  return segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
+export function sizeOf(parts: readonly { readonly sizeBytes: number }[]): number {
+  return parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }

@@ -39,6 +39,8 @@ interface ExpiringLog {
   readonly highWatermark: Offset;
 }
 
+type Copier = NodeId | 'move' | 'backup' | 'repair';
+
 /** A copy that has read nothing for this long no longer postpones the expiry. */
 const COPY_TIMEOUT_MS = 30_000;
 const NONE = asOffset(0n);
@@ -75,8 +77,8 @@ function endOf(mark: ExpiryMark | undefined, epochs: LeaderEpochs): Offset {
 export class DeletionExpiry {
   readonly #log: ExpiringLog;
   #mark: ExpiryMark | undefined;
-  /** Copies that lack committed records: at most one for each broker, a move and a backup. Times are monotonic. */
-  #copies: Map<NodeId | 'move' | 'backup', { readonly offset: Offset; readonly readMs: number }> | undefined;
+  /** Copies that lack committed records: at most one for each broker, a move, a backup and a repair. Times are monotonic. */
+  #copies: Map<Copier, { readonly offset: Offset; readonly readMs: number }> | undefined;
   /** See {@link Expired.count}. */
   count = 0;
 
@@ -119,7 +121,7 @@ export class DeletionExpiry {
   }
 
   /** Notes the position of a copy that reads the log. */
-  noteCopy(copy: NodeId | 'move' | 'backup', offset: Offset, nowMs: number): void {
+  noteCopy(copy: Copier, offset: Offset, nowMs: number): void {
     if (offset >= this.#log.highWatermark) {
       this.#copies?.delete(copy);
       return;

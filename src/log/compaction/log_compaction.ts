@@ -10,7 +10,7 @@ import type { AbortedTransaction } from '../indexes/transaction_index.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { Segment } from '../segments/segment.ts';
 import { BatchCleaning } from './batch_cleaning.ts';
-import type { CleanableRange } from './cleanable.ts';
+import { type CleanableRange, sizeOf } from './cleanable.ts';
 import { CleanedTransactions } from './cleaned_transactions.ts';
 import { KeyOffsets } from './key_offsets.ts';
 import { LatestOffsets } from './latest_offsets.ts';
@@ -279,8 +279,4 @@ function* groupsOf(segments: readonly Segment[], maxBytes: number): Iterable<rea
     sizeBytes += segment.sizeBytes;
   }
   if (group.length > 0) yield group;
-}
-
-function sizeOf(parts: readonly { readonly sizeBytes: number }[]): number {
-  return parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }

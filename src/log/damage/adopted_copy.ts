@@ -13,8 +13,6 @@ export const COPY_BYTES = 1024 * 1024;
 
 /** The start of a compacted log as another replica has it. Its aborted batches have no records. */
 export interface Adoption {
-  /** The log start when the first batches were fetched. */
-  readonly logStartOffset: Offset;
   /** The log has no hole, and has expired nothing, from this offset on. */
   readonly endOffset: Offset;
   readonly batches: AsyncIterable<RecordBatch | 'interrupted'>;
@@ -40,19 +38,22 @@ export class AdoptedCopy {
   }
 
   /** @returns `damaged` if the last segment has damage besides its known holes @throws {DiskError} */
-  async write(adoption: Adoption): Promise<'written' | 'interrupted' | 'damaged'> {
-    const { endOffset } = this.#old.at(-1)!;
-    let measuredBytes = 0;
+  async write(adoption: Adoption): Promise<'written' | 'interrupted' | 'no room' | 'damaged'> {
+    const { config, options, segments } = this.#core;
+    const endOffset = segments.after(this.#old.at(-1)!)?.baseOffset;
+    if (endOffset === undefined) return 'interrupted';
+    let roomBytes = 0;
     for await (const batch of this.#batches(adoption)) {
       if (typeof batch === 'string') return batch;
-      measuredBytes -= batch.sizeBytes;
-      if (measuredBytes < 0) {
-        measuredBytes = COPY_BYTES;
-        if (this.#core.options.owner.makeRoom?.(batch.sizeBytes + COPY_BYTES) === false) return 'interrupted';
+      if (batch.sizeBytes > roomBytes) {
+        roomBytes = Math.max(batch.sizeBytes, Math.min(COPY_BYTES, config.segmentBytes));
+        if (options.owner.makeRoom?.(roomBytes) === false) return 'no room';
       }
+      roomBytes -= batch.sizeBytes;
       this.#reach(batch.baseOffset);
-      // A batch can't lie in two segments.
-      if (batch.nextOffset > (this.#old[this.#reached - 1]?.endOffset ?? -1n)) return 'interrupted';
+      // A batch has to lie within one segment.
+      if (this.#reached === 0 || batch.nextOffset > (this.#old[this.#reached]?.baseOffset ?? endOffset))
+        return 'interrupted';
       this.#add(batch);
     }
     this.#reach(endOffset);
@@ -60,16 +61,9 @@ export class AdoptedCopy {
     return 'written';
   }
 
-  async *#batches(adoption: Adoption): AsyncIterable<RecordBatch | 'interrupted' | 'damaged'> {
-    const { batches, endOffset, logStartOffset } = adoption;
-    const [first, last] = [this.#old[0]!, this.#old.at(-1)!];
-    // The trash can restore these records.
-    const trimmed = { from: 0, to: first.file.holes[0]?.position ?? first.sizeBytes };
-    for await (const own of segmentBatches(first, COPY_BYTES, trimmed)) {
-      if (failed(own)) break;
-      yield* own.filter(({ nextOffset }) => nextOffset <= logStartOffset);
-      if (own.at(-1)!.nextOffset >= logStartOffset) break;
-    }
+  /** Batches below the log start are left out: the other replica may have expired their tombstones and markers. */
+  async *#batches({ batches, endOffset }: Adoption): AsyncIterable<RecordBatch | 'interrupted' | 'damaged'> {
+    const last = this.#old.at(-1)!;
     yield* batches;
     const from = last.file.holes.findLast(hole => hole.endOffset <= endOffset)?.endPosition ?? 0;
     for await (const own of segmentBatches(last, COPY_BYTES, { from, to: last.sizeBytes })) {

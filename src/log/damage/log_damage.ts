@@ -212,6 +212,16 @@ export class LogDamage {
     return place !== undefined && place.hole.offset < offset ? this.#waiting(place) : undefined;
   }
 
+  /** Refuses to vouch for the records from an offset on. Once compaction has removed its filler, a loss looks like any gap. */
+  lossRefusal(offset: Offset): Failure | undefined {
+    const loss = this.losses.find(({ endOffset }) => endOffset > offset);
+    const { directory } = this.#core.environment;
+    return (
+      loss &&
+      new Failure(Errors.CORRUPT_MESSAGE, `${directory} has lost ${offsetsText(loss)}: ask another replica`)
+    );
+  }
+
   /** Refuses to list aborted transactions while a damaged batch may be the start or the end of one. */
   get transactionsRefusal(): Failure | undefined {
     const place = this.#unreplayed;

@@ -2,6 +2,7 @@ import { failed } from '../../model/failure.ts';
 import { DiskError } from '../../model/ports.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
 import { BATCH_OVERHEAD_BYTES, type RecordBatch } from '../../records/record_batch.ts';
+import { sizeOf } from '../compaction/cleanable.ts';
 import { segmentBatches } from '../compaction/segment_batches.ts';
 import { SegmentWriter } from '../compaction/segment_writer.ts';
 import { writeFileDurably } from '../files/durable_file.ts';
@@ -30,6 +31,8 @@ interface Replacement extends ReplacementOptions {
 /** The changes to a log's files that repair damage or accept it. One runs at a time. A disk error fails the log. */
 export class LogRepair {
   readonly #core: LogCore;
+  /** The room that {@link adopt} is expected to need. */
+  adoptionBytes = 0;
 
   constructor(core: LogCore) {
     this.#core = core;
@@ -181,34 +184,40 @@ export class LogRepair {
   /**
    * Replaces the start of a compacted log, with all its holes, by what another replica has of it: in one step, since a mix
    * of the two may have a value without its tombstone.
-   * @returns whether that was possible now
    */
-  async adopt(adoption: Adoption): Promise<boolean> {
-    const core = this.#core;
-    const { truncationCount: truncations, damage, options } = core;
-    const old = core.segments.all.filter(
-      ({ baseOffset, endOffset }) => endOffset > adoption.logStartOffset && baseOffset < adoption.endOffset,
-    );
-    const last = old.at(-1);
-    if (last === undefined || damage.isCompacting) return false;
+  async adopt(adoption: Adoption): Promise<'repaired' | 'no room' | 'interrupted'> {
+    const { damage, endOffset, options, segments } = this.#core;
+    const old = segments.all.filter(({ baseOffset }) => baseOffset < adoption.endOffset);
+    if (old.length === 0 || adoption.endOffset > endOffset || damage.isCompacting) return 'interrupted';
+    this.adoptionBytes = Math.max(this.adoptionBytes, sizeOf(old));
+    if (options.owner.makeRoom?.(this.adoptionBytes) === false) return 'no room';
     damage.isAdopting = true;
-    const isDone = await this.#attempt(async () => {
-      if (!(await this.#close(last))) return false;
-      const copy = new AdoptedCopy(core, old);
-      const result = await this.#attempt(() => copy.write(adoption));
-      if (result !== 'written') {
-        for (const segment of copy.segments) segment.remove();
-        if (result === 'damaged') await damage.inspect(last);
-        return false;
-      }
-      // The other replica may have compacted less.
-      options.owner.forgetCompaction?.();
-      const places = damage.places.filter(({ segment }) => old.includes(segment));
-      const replacement = { truncations, expiredEnd: adoption.expiredEnd, filled: places, repaired: places };
-      return whileRepairing(places, () => this.#replace(old, copy.segments, replacement));
-    });
-    damage.isAdopting = false;
-    return isDone === true;
+    try {
+      return (await this.#attempt(() => this.#adopt(old, adoption))) ?? 'interrupted';
+    } finally {
+      damage.isAdopting = false;
+    }
+  }
+
+  async #adopt(old: readonly Segment[], adoption: Adoption): Promise<'repaired' | 'no room' | 'interrupted'> {
+    const { truncationCount: truncations, damage, options } = this.#core;
+    if (!(await this.#close(old.at(-1)!))) return 'interrupted';
+    const copy = new AdoptedCopy(this.#core, old);
+    const result = await this.#attempt(() => copy.write(adoption));
+    if (result !== 'written') {
+      // The next attempt should not fill the disk just as far.
+      if (result === 'no room') this.adoptionBytes = 2 * Math.max(this.adoptionBytes, sizeOf(copy.segments));
+      for (const segment of copy.segments) segment.remove();
+      if (result === 'damaged') await damage.inspect(old.at(-1)!);
+      return result === 'no room' ? result : 'interrupted';
+    }
+    this.adoptionBytes = 0;
+    // The other replica may have compacted less.
+    options.owner.forgetCompaction?.();
+    const places = damage.places.filter(({ segment }) => old.includes(segment));
+    const replacement = { truncations, expiredEnd: adoption.expiredEnd, filled: places, repaired: places };
+    const isDone = await whileRepairing(places, () => this.#replace(old, copy.segments, replacement));
+    return isDone ? 'repaired' : 'interrupted';
   }
 
   async #replace(

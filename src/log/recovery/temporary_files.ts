@@ -98,19 +98,18 @@ async function finishSwap(
 ): Promise<void> {
   // The segments between two `.swap` files may be new ones that have their final names already.
   const ranges: { readonly start: Offset; readonly end: Offset }[] = [];
-  for (const { offset, suffix, name } of swap) {
-    if (suffix !== FileSuffix.log) continue;
-    const nextOffset = await endOfSegment(disk, files, `${directory}/${name}`, offset);
-    if (typeof nextOffset === 'string') {
-      // The segment was synced before it got this name, so the disk is at fault. The old segments are still there.
-      logger.error('removed a corrupt segment of a compaction', {
-        path: `${directory}/${name}`,
-        problem: nextOffset,
-      });
-      for (const { name } of swap) disk.remove(`${directory}/${name}`);
-      return;
-    }
+  const logs = swap.filter(({ suffix }) => suffix === FileSuffix.log);
+  for (const { offset, name } of logs) {
+    const path = `${directory}/${name}`;
+    const { problem, nextOffset } = await scanSegment(disk, files, path, offset);
     ranges.push({ start: offset, end: maxOffset(nextOffset, offsetAfter(offset, 1)) });
+    if (problem === undefined) continue;
+    // The segment was synced before it got this name, so the disk is at fault. Unless the old segments are sure to be
+    // there, it takes their place, and is repaired like any damaged one.
+    if (logs.length > 1 || !disk.exists(`${directory}/${segmentFileName(offset, FileSuffix.log)}`)) continue;
+    logger.error('removed a corrupt segment of a compaction', { path, problem });
+    for (const { name } of swap) disk.remove(`${directory}/${name}`);
+    return;
   }
   const doubted = withDoubtfulAborts(found, swap);
   // A segment without an offset index gets all its indexes rebuilt.
@@ -148,13 +147,13 @@ function withDoubtfulAborts(found: readonly Found[], swap: readonly Found[]): Fo
   });
 }
 
-/** The offset after the last batch of a file, or what is wrong with the file. */
-async function endOfSegment(
+/** The offset after the last valid batch of a file, and what is wrong with the file. */
+async function scanSegment(
   disk: Disk,
   files: OpenFiles,
   path: string,
   baseOffset: Offset,
-): Promise<Offset | string> {
+): Promise<{ readonly nextOffset: Offset; readonly problem: string | undefined }> {
   const file = new LogFile(files, path, () => {});
   const range = {
     from: 0,
@@ -164,5 +163,5 @@ async function endOfSegment(
   };
   const { problem, nextOffset } = await scanBatches(file, range, { verify: true }, () => {});
   file.close();
-  return problem ?? nextOffset;
+  return { problem, nextOffset };
 }

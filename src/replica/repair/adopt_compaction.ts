@@ -1,7 +1,7 @@
 import { emptied } from '../../log/compaction/batch_cleaning.ts';
 import { type Hole, isFiller } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
-import { asOffset, maxOffset, minOffset, type Offset } from '../../model/ids.ts';
+import { maxOffset, minOffset, type Offset } from '../../model/ids.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import type { BatchFetcher, FetchedBatches, NoBatches } from './peer_batches.ts';
 
@@ -20,7 +20,9 @@ export async function adoptCompaction(
   log: PartitionLog,
   fetcher: BatchFetcher,
   hole: Hole,
-): Promise<'repaired' | 'unneeded' | NoBatches> {
+): Promise<'repaired' | 'unneeded' | 'no room' | NoBatches> {
+  // A follower that copies the log from its start has the leader's mark before it has the records.
+  if (log.expiry.endOffset > log.endOffset) return 'behind';
   if (log.expiry.endOffset <= hole.endOffset) {
     const atHole = await fetcher(maxOffset(hole.offset, log.logStartOffset), false);
     if (typeof atHole === 'string') return atHole;
@@ -33,13 +35,13 @@ export async function adoptCompaction(
     .map(each => each.hole.endOffset)
     .reduce(maxOffset, log.expiry.endOffset);
   const start = new PeerStart(log, fetcher, first);
-  const isDone = await log.repair.adopt({
-    logStartOffset,
+  const result = await log.repair.adopt({
     endOffset,
     batches: start.batches(logStartOffset, endOffset),
-    expiredEnd: minOffset(first.expired?.endOffset ?? asOffset(0n), endOffset),
+    // The markers below the log start go too.
+    expiredEnd: minOffset(first.expired?.endOffset ?? logStartOffset, endOffset),
   });
-  return isDone ? 'repaired' : start.problem;
+  return result === 'interrupted' ? start.problem : result;
 }
 
 /** The start of another replica's log, as it was at the first fetch. */

@@ -32,6 +32,8 @@ interface Peer extends Pick<Source, 'partition' | 'dropsAborted'> {
   readonly endpoint: Endpoint;
   /** Whether the other replica leads. */
   readonly isLeader: boolean;
+  /** Whether the batches are for adopt_compaction.ts. */
+  readonly isAdopting: boolean;
 }
 
 interface Source {
@@ -133,7 +135,7 @@ export async function fetchFromTier({ tiering: { remote } }: PartitionLog, offse
 }
 
 export async function fetchFromPeer(
-  { peers, endpoint, isLeader, partition, dropsAborted }: Peer,
+  { peers, endpoint, isLeader, partition, dropsAborted, isAdopting }: Peer,
   fetchOffset: Offset,
 ): Promise<Fetched> {
   const wanted = {
@@ -155,7 +157,7 @@ export async function fetchFromPeer(
     topics: [{ topicId: partition.topicId, partitions: [wanted] }],
     forgottenTopicsData: [],
     rackId: '',
-    wantsExpired: partition.config.cleanupPolicy.compact,
+    isAdopting,
   };
   const options = { timeoutMs: REQUEST_TIMEOUT_MS, minVersion: MIN_FETCH_VERSION };
   const response = await peers.send(endpoint, Fetch, request, options);

@@ -256,10 +256,15 @@ export class ReplicaRepair {
         if (!this.#cramped.has(place))
           logger.error(
             'Cannot repair damaged records, because they do not fit on the disk: make room, and the repair follows',
-            { ...fields, bytes: place.hole.endPosition - place.hole.position },
+            {
+              ...fields,
+              bytes: unsafe ? repair.adoptionBytes : place.hole.endPosition - place.hole.position,
+            },
           );
         this.#cramped.add(place);
-        return undefined;
+        if (unsafe === undefined) return undefined;
+        answers.add('behind');
+        break;
       }
       if (result === 'repaired') {
         logger.warn('Repaired damaged records with those of another replica', { ...fields, source });
@@ -308,10 +313,10 @@ export class ReplicaRepair {
     return substitutes;
   }
 
-  async #adopt(id: NodeId | typeof TIER, partition: Partition, place: DamagedPlace) {
+  async #adopt(id: NodeId | typeof TIER, partition: Partition, { hole }: DamagedPlace) {
     if (!partition.log!.config.cleanupPolicy.compact) return 'unneeded';
-    const fetcher = this.#fetcherOf(id, partition, place);
-    return typeof fetcher === 'string' ? fetcher : await adoptCompaction(partition.log!, fetcher, place.hole);
+    const fetcher = this.#fetcherOf(id, partition, { hole, isAdopting: true });
+    return typeof fetcher === 'string' ? fetcher : await adoptCompaction(partition.log!, fetcher, hole);
   }
 
   #isAdoptionHopeless(place: DamagedPlace, answers: ReadonlySet<NoBatches>): boolean {
@@ -335,7 +340,7 @@ export class ReplicaRepair {
   #fetcherOf(
     id: NodeId | typeof TIER,
     partition: Partition,
-    { hole }: DamagedPlace,
+    { hole, isAdopting = false }: { readonly hole: Hole; readonly isAdopting?: boolean },
   ): BatchFetcher | NoBatches {
     const { cluster, peers } = this.#options;
     if (this.#unreachable.has(id)) return 'unreachable';
@@ -344,8 +349,9 @@ export class ReplicaRepair {
     if (endpoint === undefined || !cluster.isAlive(id)) return 'unreachable';
     const followerEnd = partition.leadership?.follower(id)?.endOffset ?? -1n;
     if (followerEnd >= 0n && followerEnd <= hole.offset) return 'lacks';
-    const peer = { peers, endpoint, isLeader: id === partition.leader, partition };
-    return (offset, dropsAborted) => fetchFromPeer({ ...peer, dropsAborted }, offset);
+    const peer = { peers, endpoint, isLeader: id === partition.leader, partition, isAdopting };
+    return async (offset, dropsAborted) =>
+      this.#state === 'repairing' ? await fetchFromPeer({ ...peer, dropsAborted }, offset) : 'behind';
   }
 
   async #copyFrom(

@@ -31,8 +31,8 @@ async function* theirs() {
   }
 }
 
-function adopt({ log }: CompactionWorld): Promise<boolean> {
-  const offsets = { logStartOffset: asOffset(0n), endOffset: asOffset(8n), expiredEnd: asOffset(6n) };
+function adopt({ log }: CompactionWorld, endOffset = 8n) {
+  const offsets = { endOffset: asOffset(endOffset), expiredEnd: asOffset(6n) };
   return log.repair.adopt({ ...offsets, batches: theirs() });
 }
 
@@ -58,7 +58,7 @@ async function interrupt(world: CompactionWorld, task: () => Promise<unknown>, c
 
 test("another replica's batches replace the start of a log, in segments of the usual size", async () => {
   const world = await filled(1);
-  assert.equal(await world.run(adopt(world)), true);
+  assert.equal(await world.run(adopt(world)), 'repaired');
   assert.deepEqual(await world.contents(), ADOPTED);
   assert.deepEqual(await abortedOffsets(world), [8n]);
   assert.deepEqual(
@@ -66,6 +66,13 @@ test("another replica's batches replace the start of a log, in segments of the u
     [0, 1, 2, 4, 6, 10],
   );
   assert.equal(world.log.expiry.endOffset, 6n);
+});
+
+test('a log that has not reached the end of the adopted batches takes none of them', async () => {
+  const world = await filled(1);
+  const own = await world.contents();
+  assert.equal(await world.run(adopt(world, 11n)), 'interrupted');
+  assert.deepEqual(await world.contents(), own);
 });
 
 test('after power failures, a log has all of its own start or all of the adopted one', async () => {

@@ -62,7 +62,9 @@ export class LogStartInvariants {
 
   #hasRemovedRightfully(node: WorldNode, partition: Partition, rights: Rights): boolean {
     const { logStartOffset, expiry, directory } = partition.log!;
-    if (logStartOffset <= rights.start && expiry.endOffset <= rights.expiryEnd) return true;
+    // Nothing below the log start has to stay.
+    const expiredEnd = expiry.endOffset > logStartOffset ? expiry.endOffset : 0n;
+    if (logStartOffset <= rights.start && expiredEnd <= rights.expiryEnd) return true;
     const origin = node.services!.metadata.image.configs.trash.originOf(partition.topicId);
     this.#world.starts.derive(rights, segmentFilesOf(node.disk, directory), origin?.topicId);
     const replica = `${partition.name} at ${node.name}`;
@@ -70,7 +72,7 @@ export class LogStartInvariants {
       this.#world.fail(
         `${replica} starts at ${logStartOffset}, but requests and settings allow deletions only up to ${rights.start}`,
       );
-    } else if (expiry.endOffset > rights.expiryEnd) {
+    } else if (expiredEnd > rights.expiryEnd) {
       this.#world.fail(
         `${replica} has expired tombstones or markers up to ${expiry.endOffset}, but they are due only up to ${rights.expiryEnd}`,
       );
