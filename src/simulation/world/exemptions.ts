@@ -24,6 +24,8 @@ const EXEMPTIONS = {
     'a follower deletes all its records if its leader has none of them, or to continue after the tier',
   'empty log':
     'the folder of a log is synced with its first record, so a power cut may leave no proof that it was empty',
+  'missed restore':
+    'a broker that is down from the restore of a topic until its next deletion never gets a log of it, though it may be eligible',
   'longest copy':
     'a topic returns from the trash with its longest log, which is alone in sync until the others have caught up. If its disk is lost by then, the operator finds it again',
   ruins:

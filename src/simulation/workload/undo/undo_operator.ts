@@ -14,6 +14,7 @@ import { wait } from '../../../model/wait.ts';
 import { ConfigResourceType } from '../../../settings/config_resource.ts';
 import type { SeededRandom } from '../../seeded_random.ts';
 import type { World } from '../../world/world.ts';
+import { SECOND_DIRECTORY } from '../../world/world.ts';
 import type { ClientMachine } from '../client_machine.ts';
 import { PARTITIONS, UndoRecords } from './undo_records.ts';
 
@@ -110,6 +111,7 @@ export class UndoOperator {
       return !failed(failures) && failures.size === 0 ? true : undefined;
     });
     await this.#pause();
+    const absent = this.#absentFrom({ id, name });
     const deleted = await this.#until(async client => {
       // By id, so that a late request can't delete the restored topic.
       await client.request('controller', DeleteTopics, {
@@ -127,6 +129,8 @@ export class UndoOperator {
       const spared = deleted.partitions[index]!.inSync.filter(broker => !emptied.includes(broker));
       if (problem === '' || (spared.length <= countLosses() && this.#world.marks.exempts('trash gave way')))
         continue;
+      const holders = spared.filter(broker => !absent[index]!.includes(broker));
+      if (holders.length <= countLosses() && this.#world.marks.exempts('missed restore')) continue;
       if (records.endOf(index) === 0n && this.#world.marks.exempts('empty log')) continue;
       this.#world.fail(`${target}-${index} is incomplete, although nodes ${spared} had it: ${problem}`);
     }
@@ -144,6 +148,20 @@ export class UndoOperator {
       this.#world.fail(`${target} was restored without its settings`);
     }
     return partitions.every(each => each.problem === '') ? { id: targetId, name: target } : undefined;
+  }
+
+  /** For each partition of a restored topic, the brokers that are down and have not taken its log out of their trash. */
+  #absentFrom({ id, name }: Topic): number[][] {
+    const { brokers, image } = this.#world;
+    const down = image?.configs.trash.originOf(id) ? brokers.filter(node => !node.isServing) : [];
+    return Array.from({ length: PARTITIONS }, (_, index) =>
+      down
+        .filter(
+          ({ disk }) =>
+            !['/data', SECOND_DIRECTORY].some(path => disk.namespace.find(`${path}/${name}-${index}`)),
+        )
+        .map(node => node.id),
+    );
   }
 
   /** @returns a function that counts the brokers which may have lost their trash from now on */
