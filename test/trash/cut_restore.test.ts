@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { previewDeletions } from '../../src/admin/deletion_preview.ts';
 import type { ConfigChange, ConfigResource } from '../../src/client/admin/configs.ts';
+import { lossPath } from '../../src/log/damage/damage_files.ts';
+import { asPartitionIndex } from '../../src/model/ids.ts';
 import { splitBatches } from '../../src/records/split_batches.ts';
 import { numbered, ok, TrashWorld } from './trash_world.ts';
 
@@ -135,6 +137,30 @@ test('a cut is not complete if the offset of one of its batches has a flipped bi
     );
     assert.match(String(await world.restore('orders', { as: 'saved' })), /no longer has all records/);
   }
+});
+
+test('a cut is not complete if a filler stands for some of its records', async () => {
+  const world = await withOrders(1);
+  const log = ok(world.machine(1).services!.replicas.partition('orders', asPartitionIndex(0))).log!;
+  const segment = log.segments[0]!;
+  world.machine(1).disk.flipBit(segment.file.path, segment.sizeBytes - 1, 1);
+  await world.kill(1);
+  await world.start();
+  const { damage, segments } = ok(
+    world.machine(1).services!.replicas.partition('orders', asPartitionIndex(0)),
+  ).log!;
+  await world.time.run(damage.inspect(segments[0]!));
+  await world.time.advance(1_000);
+  world.files(1).remove(lossPath(log.directory, damage.losses[0]!));
+  await world.until(() => !damage.needsCare);
+  await world.trim('orders', 33n);
+  await world.applyRetention();
+  assert.match(
+    String(await world.restore('orders', { as: 'saved' })),
+    /some records of the offsets 0 to 32 are missing/,
+  );
+  ok(await world.restore('orders', { as: 'saved', allowsIncomplete: true }));
+  assert.equal((await world.read('saved')).length, 32);
 });
 
 test('DeleteRecords works without a controller, which lists the cut when it is back', async () => {

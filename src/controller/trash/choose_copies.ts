@@ -47,11 +47,14 @@ export function chooseCut({ cutStart, cutEnd }: TrashPartition, copies: readonly
   ]);
   if (best.length === 0) return NO_COPY;
   const { isWhole, startOffset, endOffset } = best[0]!;
+  if (isWhole) return { best, problem: '' };
+  const offsets = `of the offsets ${cutStart} to ${cutEnd - 1n}`;
   return {
     best,
-    problem: isWhole
-      ? ''
-      : `of the offsets ${cutStart} to ${cutEnd - 1n}, only ${startOffset} to ${endOffset - 1n} are left`,
+    problem:
+      startOffset <= cutStart && endOffset >= cutEnd
+        ? `some records ${offsets} are missing`
+        : `${offsets}, only ${startOffset} to ${endOffset - 1n} are left`,
   };
 }
 

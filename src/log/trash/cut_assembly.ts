@@ -4,6 +4,7 @@ import type { DiskFile } from '../../model/ports.ts';
 import { crc32c } from '../../records/crc32c.ts';
 import { BATCH_OVERHEAD_BYTES, CRC_START, RecordBatch } from '../../records/record_batch.ts';
 import { splitBatches } from '../../records/split_batches.ts';
+import { isFiller } from '../files/holes.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { endMarkerOf } from '../producers/batch_effects.ts';
 import { baseOffsetAt, batchSizeAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
@@ -43,6 +44,8 @@ export class CutAssembly {
   /** All batches below this offset were read. */
   #nextOffset = asOffset(0n);
   #last: RecordBatch | undefined;
+  /** Whether this replica had lost some of the records before they were cut. */
+  #hasFiller = false;
   /** The transactions whose markers are wanted; undefined until the end of the cut. */
   #undecided: Set<ProducerId> | undefined;
   readonly #outcomes = new Map<ProducerId, 'COMMIT' | 'ABORT'>();
@@ -66,7 +69,7 @@ export class CutAssembly {
     this.#nextOffset = startOffset;
     try {
       while (!this.#isDone && (await this.#readNextFile()));
-      const isWhole = startOffset === cutStart && this.#nextOffset >= cutEnd;
+      const isWhole = startOffset === cutStart && this.#nextOffset >= cutEnd && !this.#hasFiller;
       if (this.#failure !== undefined || (this.#log === undefined && !isWhole)) return this.#failure;
       // Compaction may have left no batch in the cut.
       const log = this.#log ?? (await this.#create(startOffset));
@@ -156,6 +159,7 @@ export class CutAssembly {
       : log.appendAsFollower(batch.buffer, { leaderEpoch: batch.partitionLeaderEpoch });
     if (failed(appended)) this.#failure = appended;
     this.#last = batch;
+    this.#hasFiller ||= isFiller(batch);
   }
 }
 
