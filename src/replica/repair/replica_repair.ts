@@ -37,8 +37,6 @@ export interface ReplicaRepairOptions {
   readonly leaderDamaged: () => void;
 }
 
-type Copied = 'repaired' | 'no room' | NoBatches;
-
 /** The pause between two attempts while readers wait, and after they were let past the damage. */
 const RETRY_MS = 500;
 const LATE_RETRY_MS = 10_000;
@@ -237,52 +235,33 @@ export class ReplicaRepair {
     const { repair } = partition.log!;
     const fields = fieldsOf(partition, place);
     const answers = new Set<NoBatches>();
-    let unsafe: HoleBatches | undefined;
+    let holeOnly: HoleBatches | undefined;
     this.#offered.delete(place);
     const tier = partition.config.remoteStorageEnable ? ([TIER] as const) : [];
     for (const source of new Set([...partition.isr, ...partition.replicas, ...tier])) {
       if (source === nodeId) continue;
       const copied = await this.#copyFrom(source, partition, place);
       if (typeof copied !== 'string' || copied === 'no room') this.#offered.add(place);
-      let result: Copied;
-      if (typeof copied === 'string') result = copied;
-      else {
-        const adopted = await this.#adopt(source, partition, place);
-        if (adopted === 'unneeded') return copied;
-        unsafe ??= copied;
-        result = adopted;
+      const result = typeof copied === 'string' ? copied : await this.#adopt(source, partition, place);
+      if (typeof copied !== 'string') holeOnly = copied;
+      if (result === 'unneeded') return holeOnly;
+      if (result === 'repaired') {
+        const took = result === copied ? 'the damaged batches' : 'the start of the log';
+        logger.warn('Repaired damaged records with those of another replica', { ...fields, source, took });
+        return undefined;
       }
       if (result === 'no room') {
-        if (!this.#cramped.has(place))
-          logger.error(
-            'Cannot repair damaged records, because they do not fit on the disk: make room, and the repair follows',
-            {
-              ...fields,
-              bytes: unsafe ? repair.adoptionBytes : place.hole.endPosition - place.hole.position,
-            },
-          );
-        this.#cramped.add(place);
-        if (unsafe === undefined) return undefined;
+        const { position, endPosition } = place.hole;
+        this.#reportCramped(partition, place, holeOnly ? repair.adoptionBytes : endPosition - position);
+        if (holeOnly === undefined) return undefined;
         answers.add('behind');
         break;
-      }
-      if (result === 'repaired') {
-        logger.warn('Repaired damaged records with those of another replica', { ...fields, source });
-        return undefined;
       }
       if (result === 'unreachable') this.#unreachable.add(source);
       answers.add(result);
     }
-    if (unsafe !== undefined) {
-      if (!isLast && !this.#isAdoptionHopeless(place, answers)) return undefined;
-      if (!this.#risked.has(place))
-        logger.warn(
-          'No replica gives the whole compacted log, so only the damaged records are replaced: deleted keys may return',
-          { ...fields, answers: [...answers].join() },
-        );
-      this.#risked.add(place);
-      return unsafe;
-    }
+    if (holeOnly !== undefined)
+      return this.#givesUpAdoption(partition, place, { answers, isLast }) ? holeOnly : undefined;
     this.#adoptingMs.delete(place);
     if (place.state !== 'waiting') return undefined;
     if (await repair.overwrite(place, await repair.ownBatches(place)))
@@ -319,11 +298,33 @@ export class ReplicaRepair {
     return typeof fetcher === 'string' ? fetcher : await adoptCompaction(partition.log!, fetcher, hole);
   }
 
-  #isAdoptionHopeless(place: DamagedPlace, answers: ReadonlySet<NoBatches>): boolean {
-    const nowMs = this.#options.clock.monotonicMs();
-    const sinceMs = this.#adoptingMs.get(place) ?? nowMs;
+  /** Whether a place of a compacted log gets only its own batches, although deleted keys may return with them. */
+  #givesUpAdoption(
+    partition: Partition,
+    place: DamagedPlace,
+    { answers, isLast }: { readonly answers: ReadonlySet<NoBatches>; readonly isLast: boolean },
+  ): boolean {
+    const { clock, logger, settings } = this.#options;
+    const sinceMs = this.#adoptingMs.get(place) ?? clock.monotonicMs();
     this.#adoptingMs.set(place, sinceMs);
-    return this.#isHopeless(place, answers) || nowMs - sinceMs >= this.#options.settings().logDamageWaitMs;
+    const isOverdue = clock.monotonicMs() - sinceMs >= settings().logDamageWaitMs;
+    if (!isLast && !isOverdue && !this.#isHopeless(place, answers)) return false;
+    if (!this.#risked.has(place))
+      logger.warn(
+        'No replica gives the whole compacted log, so only the damaged records are replaced: deleted keys may return',
+        { ...fieldsOf(partition, place), answers: [...answers].join() },
+      );
+    this.#risked.add(place);
+    return true;
+  }
+
+  #reportCramped(partition: Partition, place: DamagedPlace, bytes: number): void {
+    if (this.#cramped.has(place)) return;
+    this.#cramped.add(place);
+    this.#options.logger.error(
+      'Cannot repair damaged records, because they do not fit on the disk: make room, and the repair follows',
+      { ...fieldsOf(partition, place), bytes },
+    );
   }
 
   #isHopeless(place: DamagedPlace, answers: ReadonlySet<NoBatches>): boolean {
@@ -358,7 +359,7 @@ export class ReplicaRepair {
     id: NodeId | typeof TIER,
     partition: Partition,
     place: DamagedPlace,
-  ): Promise<Copied | HoleBatches> {
+  ): Promise<'repaired' | 'no room' | NoBatches | HoleBatches> {
     const { config, repair } = partition.log!;
     const { compact } = config.cleanupPolicy;
     const fetcher = this.#fetcherOf(id, partition, place);
