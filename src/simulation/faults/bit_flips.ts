@@ -83,6 +83,7 @@ export class BitFlips {
     };
     file.flipBit(position, this.#random.below(8));
     this.#flips.push(flip);
+    this.#world.flips.push({ topicId: flip.topicId, remains: () => remains(flip) });
     return flip;
   }
 
@@ -105,10 +106,14 @@ export class BitFlips {
   }
 }
 
-function isRepaired({ node, diskCount, path, position, file, byte }: Flip): boolean {
-  // The node has another disk, or the file was replaced or deleted.
-  if (node.diskCount !== diskCount || fileAt(node, path) !== file) return true;
-  return position >= file.sizeBytes || file.read(position, 1)[0] === byte;
+function isRepaired(flip: Flip): boolean {
+  return fileAt(flip.node, flip.path) !== flip.file || !remains(flip);
+}
+
+/** Whether the bit is still flipped, under whatever name its file has now. */
+function remains({ node, diskCount, position, file, byte }: Flip): boolean {
+  if (node.diskCount !== diskCount || file.references === 0) return false;
+  return position < file.sizeBytes && file.read(position, 1)[0] !== byte;
 }
 
 /** Records below the log start stay in their segment for a while, but nobody reads them, and no replica has to have them. */

@@ -53,6 +53,8 @@ export class World {
   readonly time: SimulatedTime;
   readonly trace: WorldTrace;
   readonly marks: Marks;
+  /** The bits that faults have flipped in records. Other replicas have to keep these records while a flip remains. */
+  readonly flips: { readonly topicId: string; readonly remains: () => boolean }[] = [];
   readonly random: SeededRandom;
   readonly network: SimulatedNetwork;
   readonly store: SimulatedStore;

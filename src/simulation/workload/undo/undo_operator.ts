@@ -172,10 +172,12 @@ export class UndoOperator {
       brokers.filter((node, at) => node.diskCount > disks[at]! || node.diskTroubleEndMs >= sinceMs).length;
   }
 
-  /** Erases the copies of some brokers, as a full disk does. @returns these brokers */
+  /** Erases the copies of some brokers, as a full disk does, unless one copy is damaged. @returns these brokers */
   #emptySomeTrash({ topicId }: TrashEntry): number[] {
     const share = this.#random.chance(0.5) ? 0 : 0.6;
     const chosen = this.#world.brokers.filter(node => node.isServing && this.#random.chance(share));
+    const lineage = this.#world.image?.configs.trash.lineageOf(topicId) ?? [topicId];
+    if (this.#world.flips.some(flip => lineage.includes(flip.topicId) && flip.remains())) return [];
     for (const { services } of chosen) {
       const { logs } = services!.directories.trash;
       for (const folder of logs.folders)
