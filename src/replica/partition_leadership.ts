@@ -2,9 +2,11 @@ import {
   asBrokerEpoch,
   type BrokerEpoch,
   type LeaderEpoch,
+  maxOffset,
   minOffset,
   type NodeId,
   type Offset,
+  UNKNOWN_OFFSET,
 } from '../model/ids.ts';
 import { STALL_MS } from '../model/waits.ts';
 import { type FollowerFetch, FollowerProgress } from './follower_progress.ts';
@@ -57,6 +59,8 @@ export class PartitionLeadership {
   #pending: IsrChange | undefined;
   /** When the leader last proposed to remove followers, or the controller removed some. */
   #shrunkAtMs = Number.NEGATIVE_INFINITY;
+  /** The highest {@link lowWatermark} so far. Clients may know that the records below it are deleted. */
+  #deletedEnd = UNKNOWN_OFFSET;
   /** One entry for each replica except the leader. */
   #followers: readonly FollowerProgress[] = [];
 
@@ -255,6 +259,7 @@ export class PartitionLeadership {
     for (const follower of this.#followers) {
       if (this.#options.cluster.isAlive(follower.id)) lowest = minOffset(lowest, follower.logStartOffset);
     }
+    this.#deletedEnd = maxOffset(this.#deletedEnd, lowest);
     return lowest;
   }
 
@@ -275,6 +280,7 @@ export class PartitionLeadership {
         follower.endOffset >= log.highWatermark &&
         follower.endOffset >= this.epochStartOffset &&
         follower.hasDeletedRecords &&
+        follower.logStartOffset >= this.#deletedEnd &&
         this.#isEligible(follower, minIsr),
     );
     if (joining.length === 0) return undefined;

@@ -274,6 +274,21 @@ test('the fetches of a session count for an idle follower until something change
   }
 });
 
+test('a follower that was away during a deletion is in sync only when it has deleted the records too', () => {
+  const world = new World([1, 2]);
+  world.nowMs = 10_000;
+  world.fetched(3, 10);
+  world.cluster.fenced.add(3);
+  world.log.start = 4;
+  world.fetched(2, 10, { start: 4 });
+  assert.equal(world.leadership.lowWatermark(world.moment().log), 4n);
+  world.cluster.fenced.delete(3);
+  world.fetched(3, 10);
+  assert.equal(world.expand(), undefined);
+  world.fetched(3, 10, { start: 4 });
+  assert.deepEqual(membersOf(world.expand()), [1, 2, 3]);
+});
+
 test('new metadata ends only changes that are based on older states', () => {
   const world = new World([1, 2]);
   world.nowMs = 10_000;

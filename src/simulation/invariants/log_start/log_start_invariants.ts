@@ -1,3 +1,4 @@
+import { asNodeId } from '../../../model/ids.ts';
 import type { Partition } from '../../../replica/partition.ts';
 import { segmentFilesOf } from '../../simulated_log_files.ts';
 import { remoteSegmentsOf } from '../../stored_batches.ts';
@@ -51,7 +52,9 @@ export class LogStartInvariants {
     if (isLeader && log.highWatermark > rights.committedEnd) rights.committedEnd = log.highWatermark;
     if (!this.#hasRemovedRightfully(node, partition, rights)) return;
     if (seen.changeCount !== node.disk.namespace.changeCount) noteFiles(node, log.directory, seen);
-    if (log.logStartOffset >= rights.deleted.offset) rights.deleted.missedBy.delete(node.id);
+    // A follower stores its new log start before it gets back in sync.
+    if (log.logStartOffset >= rights.deleted.offset && partition.isr.includes(asNodeId(node.id)))
+      rights.deleted.missedBy.delete(node.id);
     if (!isLeader) return;
     this.#noteFenced(node, partition, rights);
     this.#checkLeader(node, partition, rights);
