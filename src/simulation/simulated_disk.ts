@@ -133,9 +133,10 @@ export class SimulatedDisk {
 
   /** Another disk with the same files, as processes see them now, and all durable: a snapshot of the volume. */
   copy(): SimulatedDisk {
-    const { capacityBytes, random, readMs, syncMs, time } = this;
+    const { initialCapacityBytes: capacityBytes, random, readMs, syncMs, time } = this;
     const { ignoresCase } = this.namespace;
     const disk = new SimulatedDisk({ time, random, capacityBytes, syncMs, readMs, ignoresCase });
+    disk.capacityBytes = this.capacityBytes;
     disk.fillFrom(this);
     return disk;
   }
