@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LostData } from '../../src/broker/membership/lost_data.ts';
 import { asNodeId } from '../../src/model/ids.ts';
 import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
 
@@ -48,6 +49,33 @@ test('a broker without its volume does not join while it has the only in-sync re
   machine.disk = volume;
   await world.time.run(machine.start(), { limitMs: 30_000 });
   await world.until(() => partition(world, alone).leader === machine.id);
+});
+
+test('a broker that is stopped while it waits for its volume does not go on to register', async () => {
+  const world = new ClusterWorld({ controllers: 1, brokers: 2 });
+  await world.start();
+  await world.createTopic(2, 'alone', { replicas: 1 });
+  await world.time.advance(1_000);
+  const { broker, logger } = world.machine(1);
+  const lostData = new LostData({
+    nodeId: partition(world, 'alone').leader,
+    isAccepted: false,
+    rivals: { rivalOf: async () => undefined },
+    fatal: failure => assert.fail(failure.message),
+    directories: [],
+    image: () => broker!.image,
+    clock: broker!.clock,
+    logger,
+  });
+  let goesOn = false;
+  void lostData.whenReplaced().then(() => {
+    goesOn = true;
+  });
+  await world.time.advance(1_000);
+  assert.deepEqual(lostData.missing, ['alone-0']);
+  lostData.stop();
+  await world.time.advance(1_000);
+  assert.equal(goesOn, false);
 });
 
 test('no records are lost when all brokers restart without volumes, since the last one waits', async () => {

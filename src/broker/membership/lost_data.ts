@@ -17,7 +17,7 @@ interface LostDataOptions {
   readonly image: () => MetadataImage;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly rivals: RivalWatch;
+  readonly rivals: Pick<RivalWatch, 'rivalOf'>;
   /** Called when the broker cannot continue. */
   readonly fatal: (failure: Failure) => void;
 }
@@ -56,7 +56,7 @@ export class LostData {
     return this.#isReplaced;
   }
 
-  /** Resolves when no partition depends on the missing log directories. */
+  /** Resolves when no partition depends on the missing log directories. It never does after a stop: the broker would register. */
   async whenReplaced(): Promise<void> {
     const { nodeId, image, clock, logger, rivals, fatal } = this.#options;
     let reportAtMs = clock.monotonicMs();
@@ -75,7 +75,7 @@ export class LostData {
         if (rival !== undefined) {
           this.stop();
           fatal(rival);
-          return;
+          break;
         }
         logger.error(
           'This broker restarted without its log directories, and no other broker has an in-sync replica of these ' +
@@ -86,6 +86,7 @@ export class LostData {
       }
       await wait(clock, LOOK_INTERVAL_MS);
     }
+    await new Promise(() => {});
   }
 
   /** Whether the broker has one of its registered log directories, or is new. */
