@@ -211,6 +211,28 @@ for (const protocol of GROUP_PROTOCOLS) {
   });
 }
 
+test('a member whose JoinGroup gets no answer joins again when a heartbeat is refused', async context => {
+  const node = await start();
+  const client = node.openClient();
+  const openLane = context.mock.method(client, 'openLane');
+  const first = new Reader(client).start();
+  await node.time.advance(1_000);
+  assert.deepEqual(first.partitions, [0, 1, 2, 3]);
+  // The request arrives, and the machine loses its power before it answers. Only a close ends the wait.
+  const lane = openLane.mock.calls.at(-1)!.result!;
+  const [send, close] = [lane.send.bind(lane), lane.close.bind(lane)];
+  const closed = new Promise(resolve => context.mock.method(lane, 'close', () => resolve(close())));
+  context.mock.method(lane, 'send', (...parts: Parameters<typeof send>) =>
+    send(...parts)
+      .then(() => closed)
+      .then(() => send(...parts)),
+  );
+  const second = new Reader(node.openClient()).start();
+  await node.time.advance(15_000);
+  assert.deepEqual([first.partitions.length, second.partitions.length], [2, 2]);
+  await node.time.run(Promise.all([first.stop(), second.stop()]));
+});
+
 test('a static member that restarts gets the same partitions and fences its predecessor', async () => {
   const node = await start();
   const options = { groupInstanceId: 'one', heartbeatIntervalMs: 500 };

@@ -44,7 +44,9 @@ export class GroupMember implements Membership {
   readonly #options: GroupOptions;
   readonly #listener: GroupListener;
   /** A connection of its own, because a JoinGroup request blocks it until all members have joined. */
-  readonly #lane: PeerClient;
+  #lane: PeerClient;
+  /** Whether a JoinGroup request is unanswered. */
+  #isJoining = false;
   readonly #target: Target;
   #memberId = '';
   /** -1 while the member is not in the group. */
@@ -181,7 +183,9 @@ export class GroupMember implements Membership {
   async #rebalance(): Promise<Failure | undefined> {
     this.#news = undefined;
     if (!this.#isCooperative) await this.#revoke(this.#owned);
+    this.#isJoining = true;
     const joined = await this.#join();
+    this.#isJoining = false;
     if (failed(joined)) return await this.#expelledBy(joined);
     this.#generation = joined.generationId;
     // Heartbeats answered in the meantime were about the previous generation.
@@ -212,6 +216,7 @@ export class GroupMember implements Membership {
       ownedPartitions: this.#owned,
       generation: this.#generation,
     });
+    const lane = this.#lane;
     const response = await this.#client.request(
       this.#target,
       JoinGroup,
@@ -225,8 +230,8 @@ export class GroupMember implements Membership {
         protocols: assignors.map(({ name }) => ({ name, metadata })),
       }),
       {
-        lane: this.#lane,
-        isWanted: () => !this.#isClosed,
+        lane,
+        isWanted: () => !this.#isClosed && lane === this.#lane,
         timeoutMs: maxPollIntervalMs + JOIN_GRACE_MS,
         attemptTimeoutMs: maxPollIntervalMs + JOIN_GRACE_MS,
         errorOf: ({ errorCode, memberId }) => {
@@ -410,10 +415,18 @@ export class GroupMember implements Membership {
       this.#wake?.();
     } else if (EXPELLED.has(failure.code)) {
       this.#rejoin(true);
+      if (this.#isJoining && !this.#isClosed) this.#cancelJoin();
     } else if (clock.monotonicMs() - this.#lastHeardMs >= this.#options.sessionTimeoutMs) {
       // The session has timed out, so the coordinator has assigned the partitions to other members.
       this.#rejoin(true);
     }
+  }
+
+  /** The group has gone on without an answer to the JoinGroup request: its coordinator may have lost its power. */
+  #cancelJoin(): void {
+    const lane = this.#lane;
+    this.#lane = this.#client.openLane();
+    this.#client.closeLane(lane);
   }
 
   /** Rebalances when the number of partitions changes, if this member is the leader. */
