@@ -16,6 +16,7 @@ interface Seen {
   /** Its folder, and the number of changes of names in that. */
   folder: readonly [entry: unknown, changeCount: number];
   localStart: bigint;
+  wasLeader: boolean;
 }
 
 /**
@@ -43,6 +44,7 @@ export class LogStartInvariants {
         changeCount: -1,
         folder: [undefined, -1],
         localStart: 0n,
+        wasLeader: false,
       };
       this.#seen.set(partition, seen);
     }
@@ -55,8 +57,10 @@ export class LogStartInvariants {
     // A follower stores its new log start before it gets back in sync.
     if (log.logStartOffset >= rights.deleted.offset && partition.isr.includes(asNodeId(node.id)))
       rights.deleted.missedBy.delete(node.id);
+    // The metadata that deposes a leader may also fence the broker that a deletion waits for.
+    if (isLeader || seen.wasLeader) this.#noteFenced(node, partition, rights);
+    seen.wasLeader = isLeader;
     if (!isLeader) return;
-    this.#noteFenced(node, partition, rights);
     this.#checkLeader(node, partition, rights);
     for (const end of [log.logStartOffset, log.expiry.endOffset])
       if (end > ledger.deletedEnd) ledger.deletedEnd = end;
