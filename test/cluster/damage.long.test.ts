@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { DeleteTopics } from '../../src/messages/20_delete_topics.ts';
+import { IncrementalAlterConfigs } from '../../src/messages/44_incremental_alter_configs.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
@@ -253,6 +254,27 @@ test('a damaged batch that the other replicas have compacted away is dropped wit
   const log = partitionOf(node).log!;
   await world.until(() => !log.damage.needsCare && partitionOf(node).isr.length === 3);
   assert.deepEqual(await served(world, log), [0, 1, 3, 4, 5]);
+});
+
+test('a log that is no longer compacted is repaired beside its gaps', async () => {
+  for (const text of ['value-1', 'value-3']) {
+    const configs = { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0' };
+    const world = await filled(3, ['log.cleaner.backoff.ms=200', 'log.initial.task.delay.ms=0'], configs);
+    await produce(world, 'newer', 'value-2');
+    await world.time.advance(1_000);
+    for (const machine of world.all) partitionOf(machine).log!.roll();
+    await world.time.advance(3_000);
+    const policy = { name: 'cleanup.policy', configOperation: 0, value: 'delete' };
+    const resources = [{ resourceType: 2, resourceName: 'orders', configs: [policy] }];
+    await world.ask(1, IncrementalAlterConfigs, { resources, validateOnly: false });
+    const node = world.machine(3);
+    await world.until(() => !partitionOf(node).config.cleanupPolicy.compact);
+    await world.time.run(node.stop());
+    const intact = bytesAt(node, RECORDS);
+    flip(node, RECORDS, text);
+    assert.deepEqual(await served(world, await repaired(world, node)), [0, 1, 3, 4, 5]);
+    assert.deepEqual(bytesAt(node, RECORDS), intact);
+  }
 });
 
 for (const suffix of ['log', 'index']) {

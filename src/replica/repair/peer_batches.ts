@@ -1,3 +1,4 @@
+import { sizeOf } from '../../log/compaction/cleanable.ts';
 import type { Expired } from '../../log/compaction/deletion_expiry.ts';
 import { type Hole, isFiller } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
@@ -52,6 +53,8 @@ interface PeerBatches {
   readonly batches: readonly RecordBatch[];
   /** The offset from which the rest of the hole has to be fetched; undefined if there is none. */
   readonly nextOffset: Offset | undefined;
+  /** Whether the replica has no batch for some of these offsets. */
+  readonly hasGap: boolean;
 }
 
 /** Fetches the committed batches of a hole from another replica, leader or not. */
@@ -63,35 +66,40 @@ export async function peerBatches(
   const batches: RecordBatch[] = [];
   let sizeBytes = 0;
   let previousEnd = hole.offset;
+  let hasGap = false;
   while (sizeBytes < source.maxBytes) {
     const fetched = await source.fetcher(maxOffset(previousEnd, log.logStartOffset), source.dropsAborted);
     // The start of a hole may be at this replica, and the rest at another.
     if (typeof fetched === 'string')
-      return batches.length === 0 ? fetched : { batches, nextOffset: previousEnd };
+      return batches.length === 0 ? fetched : { batches, hasGap, nextOffset: previousEnd };
     for (const { batch, isAborted } of fetched.batches) {
       const fit = fitOf(batch, log, { offset: previousEnd, endOffset: hole.endOffset });
       if (fit === 'wrong') return 'lacks';
       if (fit === 'ours' && !isAborted) batches.push(batch);
+      hasGap ||= batch.baseOffset > maxOffset(previousEnd, log.logStartOffset);
       sizeBytes += batch.sizeBytes;
       previousEnd = batch.nextOffset;
-      if (previousEnd >= hole.endOffset) return { batches, nextOffset: undefined };
+      if (previousEnd >= hole.endOffset) return { batches, hasGap, nextOffset: undefined };
     }
   }
-  return { batches, nextOffset: previousEnd };
+  return { batches, hasGap, nextOffset: previousEnd };
 }
 
-/** Fetches a hole from an offset on, and keeps nothing. @returns undefined if the replica has all of it */
-export async function checkRest(
+/** Fetches a hole from an offset on, and keeps nothing. */
+export async function measureRest(
   source: Source,
   { endOffset }: Hole,
   from: Offset | undefined,
-): Promise<NoBatches | undefined> {
+): Promise<{ readonly sizeBytes: number; readonly hasGap: boolean } | NoBatches> {
+  const rest = { sizeBytes: 0, hasGap: false };
   for (let offset = from; offset !== undefined; ) {
     const found = await peerBatches(source, { offset, endOffset });
     if (typeof found === 'string') return found;
+    rest.sizeBytes += sizeOf(found.batches);
+    rest.hasGap ||= found.hasGap;
     offset = found.nextOffset;
   }
-  return undefined;
+  return rest;
 }
 
 /** The batches of a hole, fetched while they are used. */
@@ -116,10 +124,9 @@ function fitOf(
   const isOurs =
     nextOffset <= rest.endOffset &&
     log.leaderEpochAt(maxOffset(baseOffset, logStartOffset)) === partitionLeaderEpoch;
-  if (!config.cleanupPolicy.compact)
-    return isOurs && baseOffset <= maxOffset(rest.offset, logStartOffset) ? 'ours' : 'wrong';
-  // Below the high watermark, two replicas differ only in what each has compacted away.
   if (isOurs) return 'ours';
+  if (!config.cleanupPolicy.compact) return baseOffset >= rest.endOffset ? 'unneeded' : 'wrong';
+  // Below the high watermark, two replicas differ only in what each has compacted away.
   return rest.endOffset <= highWatermark ? 'unneeded' : 'wrong';
 }
 

@@ -1,3 +1,4 @@
+import { sizeOf } from '../../log/compaction/cleanable.ts';
 import { lossPath } from '../../log/damage/damage_files.ts';
 import type { DamagedPlace } from '../../log/damage/log_damage.ts';
 import type { HoleBatches } from '../../log/damage/log_repair.ts';
@@ -18,9 +19,9 @@ import { acceptLostLog } from './accept_lost_log.ts';
 import { adoptCompaction } from './adopt_compaction.ts';
 import {
   type BatchFetcher,
-  checkRest,
   fetchFromPeer,
   fetchFromTier,
+  measureRest,
   type NoBatches,
   peerBatches,
   streamBatches,
@@ -365,21 +366,30 @@ export class ReplicaRepair {
     const fetcher = this.#fetcherOf(id, partition, place);
     if (typeof fetcher === 'string') return fetcher;
     const source = { fetcher, partition, maxBytes: STEP_BYTES, dropsAborted: false };
-    while (this.#state === 'repairing') {
+    // A log has gaps without compaction too: if it was compacted once, or is a copy of one that was. There a gap may also
+    // be a loss of the other replica, unless its batches fill the hole exactly.
+    for (let isExact = false; this.#state === 'repairing'; ) {
       const { hole } = place;
       const hasRoom = repair.hasRoomFor(place);
       const found = await peerBatches(hasRoom ? source : { ...source, maxBytes: 1 }, hole);
       if (typeof found === 'string') return found;
       if (!hasRoom) return 'no room';
-      const end = found.batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, hole.position);
+      const end = hole.position + sizeOf(found.batches);
       const isComplete = found.nextOffset === undefined;
-      if (isComplete && end === hole.endPosition)
+      if ((isComplete || isExact) && end === hole.endPosition)
         return (await repair.overwrite(place, found.batches)) ? 'repaired' : 'behind';
-      if (!isComplete && !compact && (await repair.overwrite(place, found.batches))) continue;
-      if (isComplete && !compact) return found.batches;
+      if (!compact && (isExact || !found.hasGap)) {
+        if (!isComplete && (await repair.overwrite(place, found.batches))) continue;
+        if (isExact) return 'behind';
+        if (isComplete) return found.batches;
+      }
       // The segment is written again, which is worth it only if this replica has the rest too.
-      const lacking = await checkRest(source, hole, found.nextOffset);
-      return lacking ?? streamBatches({ ...source, dropsAborted: compact }, hole);
+      const rest = await measureRest(source, hole, found.nextOffset);
+      if (typeof rest === 'string') return rest;
+      if (compact || !(found.hasGap || rest.hasGap))
+        return streamBatches({ ...source, dropsAborted: compact }, hole);
+      isExact = end + rest.sizeBytes === hole.endPosition;
+      if (!isExact) return 'lacks';
     }
     return 'behind';
   }
