@@ -92,7 +92,9 @@ export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { service
     if (name === 'BackupGap') {
       const nowMs = services!.clock.nowMs();
       const isPast = services!.backup!.status.gaps.every(({ timeMs }) => timeMs <= nowMs);
-      return isPast ? marks.exempts('alert about the past') : marks.exemptions.has('agreeing clocks');
+      const wasWrongClockTrusted =
+        marks.exemptions.has('agreeing clocks') || marks.exemptions.has('short downtime');
+      return isPast ? marks.exempts('alert about the past') : wasWrongClockTrusted;
     }
     if (ABOUT_CLIENTS.test(name)) return marks.exempts('alert about clients');
     return ABOUT_THE_PAST.has(name) && marks.exempts('alert about the past');
