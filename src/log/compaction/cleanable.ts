@@ -2,6 +2,7 @@ import { minOffset, type Offset } from '../../model/ids.ts';
 import type { HoldSource } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { Segment } from '../segments/segment.ts';
+import { sizeOf } from '../size_of.ts';
 
 /** The part of a log that can be compacted. */
 export interface CleanableRange {
@@ -75,8 +76,4 @@ function isOverdue(log: PartitionLog, compactable: readonly Segment[], nowMs: nu
   const { maxCompactionLagMs } = log.config;
   const limit = BigInt(nowMs) - BigInt(Math.min(maxCompactionLagMs, Number.MAX_SAFE_INTEGER));
   return compactable.some(({ firstTimestamp = -1n }) => firstTimestamp >= 0n && firstTimestamp < limit);
-}
-
-export function sizeOf(parts: readonly { readonly sizeBytes: number }[]): number {
-  return parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }

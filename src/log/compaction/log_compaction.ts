@@ -3,14 +3,16 @@ import { Failure, failed } from '../../model/failure.ts';
 import type { Offset, ProducerId } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
+import { isFiller } from '../files/holes.ts';
 import { isMissingFile } from '../files/open_files.ts';
 import { DamagedIndex } from '../indexes/damaged_index.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import type { AbortedTransaction } from '../indexes/transaction_index.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { Segment } from '../segments/segment.ts';
+import { sizeOf } from '../size_of.ts';
 import { BatchCleaning } from './batch_cleaning.ts';
-import { type CleanableRange, sizeOf } from './cleanable.ts';
+import type { CleanableRange } from './cleanable.ts';
 import { CleanedTransactions } from './cleaned_transactions.ts';
 import { KeyOffsets } from './key_offsets.ts';
 import { LatestOffsets } from './latest_offsets.ts';
@@ -169,6 +171,11 @@ export class LogCompaction {
         if (last.lastOffset !== undefined) return batch.lastOffset === last.lastOffset;
         return batch.isControl && batch.producerEpoch === last.epoch;
       },
+      marksLoss: batch =>
+        isFiller(batch) &&
+        this.#log.damage.losses.some(
+          loss => loss.offset < batch.nextOffset && batch.baseOffset < loss.endOffset,
+        ),
       isExpiryPostponed: () =>
         trustedMs === undefined ||
         this.#log.expiry.isPostponed(segments.at(-1)!.endOffset, this.#options.clock.monotonicMs()),

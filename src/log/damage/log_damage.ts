@@ -212,7 +212,7 @@ export class LogDamage {
     return place !== undefined && place.hole.offset < offset ? this.#waiting(place) : undefined;
   }
 
-  /** Refuses to vouch for the records from an offset on. Once compaction has removed its filler, a loss looks like any gap. */
+  /** Refuses to vouch for the records from an offset on. A loss may look like any gap in a compacted log. */
   lossRefusal(offset: Offset): Failure | undefined {
     const loss = this.losses.find(({ endOffset }) => endOffset > offset);
     const { directory } = this.#core.environment;

@@ -2,7 +2,6 @@ import { failed } from '../../model/failure.ts';
 import { DiskError } from '../../model/ports.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
 import { BATCH_OVERHEAD_BYTES, type RecordBatch } from '../../records/record_batch.ts';
-import { sizeOf } from '../compaction/cleanable.ts';
 import { segmentBatches } from '../compaction/segment_batches.ts';
 import { SegmentWriter } from '../compaction/segment_writer.ts';
 import { writeFileDurably } from '../files/durable_file.ts';
@@ -12,6 +11,7 @@ import { isMissingFile } from '../files/open_files.ts';
 import type { LogCore } from '../log_core.ts';
 import { Segment } from '../segments/segment.ts';
 import { type ReplacementOptions, SegmentReplacement } from '../segments/segment_replacement.ts';
+import { sizeOf } from '../size_of.ts';
 import { isOutOfSpace } from '../space/reserve_file.ts';
 import { AdoptedCopy, type Adoption, COPY_BYTES } from './adopted_copy.ts';
 import { keepLostBytes, type Loss, lossPath, writeDamagedSegments } from './damage_files.ts';
@@ -49,6 +49,7 @@ export class LogRepair {
   /** Completes earlier repairs, stores which segments are damaged, and forgets the losses whose files the operator has removed. */
   async updateFiles(): Promise<void> {
     const { damage, directory, environment } = this.#core;
+    if (damage.places.length === 0) this.adoptionBytes = 0;
     await this.#exclusively(async () => {
       const isThere = (loss: Loss) => environment.disk.exists(lossPath(directory, loss));
       damage.losses = damage.losses.filter(isThere);
@@ -211,7 +212,6 @@ export class LogRepair {
       if (result === 'damaged') await damage.inspect(old.at(-1)!);
       return result === 'no room' ? result : 'interrupted';
     }
-    this.adoptionBytes = 0;
     // The other replica may have compacted less.
     options.owner.forgetCompaction?.();
     const places = damage.places.filter(({ segment }) => old.includes(segment));

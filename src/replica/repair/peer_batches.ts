@@ -1,7 +1,7 @@
-import { sizeOf } from '../../log/compaction/cleanable.ts';
 import type { Expired } from '../../log/compaction/deletion_expiry.ts';
 import { type Hole, isFiller } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
+import { sizeOf } from '../../log/size_of.ts';
 import { Fetch } from '../../messages/01_fetch.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';

@@ -1,4 +1,3 @@
-import { sizeOf } from '../../log/compaction/cleanable.ts';
 import { lossPath } from '../../log/damage/damage_files.ts';
 import type { DamagedPlace } from '../../log/damage/log_damage.ts';
 import type { HoleBatches } from '../../log/damage/log_repair.ts';
@@ -6,6 +5,7 @@ import type { Hole } from '../../log/files/holes.ts';
 import { offsetsText } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { Segment } from '../../log/segments/segment.ts';
+import { sizeOf } from '../../log/size_of.ts';
 import type { Failure } from '../../model/failure.ts';
 import { failed } from '../../model/failure.ts';
 import type { NodeId } from '../../model/ids.ts';

@@ -1,10 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { fillerOf, isFiller } from '../../../src/log/files/holes.ts';
 import { Errors } from '../../../src/model/error_codes.ts';
 import { asOffset } from '../../../src/model/ids.ts';
 import { readRecords } from '../../../src/records/read_records.ts';
 import { CompressionType } from '../../../src/records/record_batch.ts';
-import { append, DAY_MS, from, LOG_DIRECTORY, markerOf, ok, refused } from '../../support/log_world.ts';
+import {
+  append,
+  DAY_MS,
+  EPOCH,
+  from,
+  LOG_DIRECTORY,
+  markerOf,
+  ok,
+  refused,
+} from '../../support/log_world.ts';
 import { CompactionWorld } from './compaction_world.ts';
 
 test('the last record of each key stays at its offset, and the active segment is not compacted', async () => {
@@ -262,6 +272,22 @@ test('with little memory for keys, a compaction takes several rounds', async () 
     await world.compact({ mapBytes: 24 * 32 });
   }
   assert.deepEqual(await world.contents(), expected);
+});
+
+test('a filler stays while its loss is reported, so that no repair takes it for compacted records', async () => {
+  const world = await CompactionWorld.start();
+  const loss = { offset: asOffset(1n), endOffset: asOffset(3n) };
+  const fillers = async () => (await world.batches(world.log)).filter(isFiller).length;
+  world.write([['a', '1']]);
+  ok(world.log.appendAsFollower(fillerOf({ ...loss, leaderEpoch: EPOCH }).buffer, { leaderEpoch: EPOCH }));
+  await world.run(world.log.repair.report(loss));
+  for (const expected of [1, 0]) {
+    world.write([['b', '2']]);
+    await world.roll();
+    await world.compact();
+    assert.equal(await fillers(), expected);
+    await world.run(world.log.repair.accept());
+  }
 });
 
 test('a corrupt batch ends the compaction, and no file is changed', async () => {
