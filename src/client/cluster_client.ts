@@ -222,6 +222,9 @@ export class ClusterClient {
     const { deadline, attemptTimeoutMs, lane = this.#lane, maxVersion, minVersion } = options;
     const endpoint = await this.locate(target, deadline);
     if (failed(endpoint)) return endpoint;
+    // A send would open a connection that nobody closes.
+    if (options.isWanted?.() === false && !this.#lanes.has(lane))
+      return new Failure(Errors.NETWORK_EXCEPTION, 'The request was cancelled');
     const { connectTimeoutMs, requestTimeoutMs } = this.timeouts;
     return await lane.send(endpoint, api, request, {
       timeoutMs: Math.max(1, Math.min(attemptTimeoutMs ?? requestTimeoutMs, deadline.leftMs)),
