@@ -60,7 +60,7 @@ export class PartitionLeadership {
   /** When the leader last proposed to remove followers, or the controller removed some. */
   #shrunkAtMs = Number.NEGATIVE_INFINITY;
   /** The highest {@link lowWatermark} so far. Clients may know that the records below it are deleted. */
-  #deletedEnd = UNKNOWN_OFFSET;
+  #deletedEnd: Offset;
   /** One entry for each replica except the leader. */
   #followers: readonly FollowerProgress[] = [];
 
@@ -76,6 +76,7 @@ export class PartitionLeadership {
     this.epochStartOffset = moment.log.endOffset;
     this.#followers = this.#followersOf(state, before?.followers ?? []);
     // A leader that continues in a new epoch keeps what it knows about its followers.
+    this.#deletedEnd = before === undefined ? UNKNOWN_OFFSET : before.#deletedEnd;
     if (before !== undefined) return;
     for (const follower of this.#followers) {
       follower.leaderElected(state.isr.includes(follower.id), moment.nowMs);
