@@ -97,7 +97,7 @@ export class LogRepair {
   async overwrite(place: DamagedPlace, batches: readonly RecordBatch[]): Promise<boolean> {
     const { segment, hole } = place;
     const offset = batches.at(-1)?.nextOffset;
-    const position = batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, hole.position);
+    const position = hole.position + sizeOf(batches);
     const isWhole = position === hole.endPosition;
     if (offset === undefined) return false;
     if (!isWhole && (position + BATCH_OVERHEAD_BYTES > hole.endPosition || offset >= hole.endOffset))

@@ -6,6 +6,7 @@
 
 import type { Offset } from '../../model/ids.ts';
 import { asOffset } from '../../model/ids.ts';
+import { sizeOf } from '../size_of.ts';
 
 /** Negative values mean no limit. */
 export interface RetentionLimits {
@@ -110,7 +111,7 @@ export function expiredEnd(
   limits: RetentionLimits,
   nowMs: number | undefined,
 ): Offset {
-  let leftBytes = segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  let leftBytes = sizeOf(segments);
   let end = ZERO;
   for (const segment of segments) {
     leftBytes -= segment.sizeBytes;

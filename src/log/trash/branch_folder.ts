@@ -9,6 +9,7 @@ import { FileSuffix, segmentFileName } from '../files/file_names.ts';
 import type { BranchKeeper } from '../log_truncation.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { Segment } from '../segments/segment.ts';
+import { sizeOf } from '../size_of.ts';
 import { segmentFiles, type TrashFolder, writeManifest } from './trash_folder.ts';
 
 const COPY_BYTES = 1024 * 1024;
@@ -126,7 +127,7 @@ export class BranchFolder implements BranchKeeper {
       const files = segmentFiles(this.#disk, folder.path, folder.manifest.endOffset);
       folder.manifest = {
         ...folder.manifest,
-        sizeBytes: BigInt(files.reduce((sum, file) => sum + file.sizeBytes, 0)),
+        sizeBytes: BigInt(sizeOf(files)),
         segmentCount: files.length,
         isWhole:
           this.#isWhole && (files[0]?.baseOffset ?? folder.manifest.endOffset) <= folder.manifest.startOffset,

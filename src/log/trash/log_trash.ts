@@ -14,6 +14,7 @@ import { parsePartitionDirectory, partitionName, suffixedName } from '../directo
 import { storedTopicId } from '../files/partition_metadata.ts';
 import type { SegmentKeeper } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import { sizeOf } from '../size_of.ts';
 import { TaskSlots } from '../task_slots.ts';
 import { BranchFolder } from './branch_folder.ts';
 import type { TrashServices } from './detached_log.ts';
@@ -247,7 +248,7 @@ export class LogTrash {
         isLog: true,
         listed: listed === undefined ? NOT_LISTED : encodeVersioned(ListedLog, 0, listed),
         createdMs: BigInt(clock.nowMs()),
-        sizeBytes: BigInt(files.reduce((sum, file) => sum + file.sizeBytes, 0)),
+        sizeBytes: BigInt(sizeOf(files)),
         segmentCount: files.filter(file => file.baseOffset < state.endOffset).length,
       };
       await writeManifest(disk, path, written);
