@@ -18,7 +18,7 @@ const PROBE_TIMEOUT_MS = 500;
 const LEADERLESS_MS = 3_000;
 
 /**
- * Detects that the quorum has lost its majority while this node shuts down. When a whole cluster is stopped at once, its
+ * Detects that no controller will answer while this node shuts down. When a whole cluster is stopped at once, its
  * last nodes would otherwise wait in vain for a controller that takes over.
  */
 export class QuorumLoss {
@@ -31,12 +31,18 @@ export class QuorumLoss {
     this.#hadLeaderAtMs = options.clock.monotonicMs();
   }
 
-  /** Resolves when a majority of the controllers no longer listens, or after {@link stop}. */
+  /** Resolves when a majority of the controllers no longer listens, when this node can't find one, or after {@link stop}. */
   async happens(): Promise<void> {
     const { clock } = this.#options;
-    while (!this.#isStopped && (await this.#hasMajority())) {
+    while (!this.#isStopped && !this.#isAlone && (await this.#hasMajority())) {
       await wait(clock, LOOK_INTERVAL_MS);
     }
+  }
+
+  /** A node whose metadata log has failed never learns of another leader. */
+  get #isAlone(): boolean {
+    const { quorum } = this.#options;
+    return quorum.hasEnded && quorum.leaderEndpoint === undefined;
   }
 
   async #hasMajority(): Promise<boolean> {

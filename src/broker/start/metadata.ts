@@ -113,9 +113,7 @@ async function handOver(
   const membership = late.broker.ifSet?.membership;
   const loss = new QuorumLoss({ quorum, peers, clock: ports.clock });
   const lost = loss.happens();
-  // A controller whose log has failed never learns of its successor, so nobody would answer.
-  const isAlone = quorum.hasEnded && quorum.leaderEndpoint === undefined;
-  if (node.current.controlledShutdownEnable && !isAlone) {
+  if (node.current.controlledShutdownEnable) {
     await Promise.race([membership?.drain(CONTROLLED_SHUTDOWN_MS), lost]);
   }
   membership?.stop();
