@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createAcls } from '../../src/client/admin/acls.ts';
 import { setPassword } from '../../src/client/admin/users.ts';
+import { Fetch } from '../../src/messages/01_fetch.ts';
 import { FindCoordinator } from '../../src/messages/10_find_coordinator.ts';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { Errors } from '../../src/model/error_codes.ts';
@@ -66,4 +67,39 @@ test('the controller decides by the user whose request a broker forwards, and by
   const { coordinators } = ok(await cluster.time.run(bob.request(OTHER, FindCoordinator, wanted)));
   assert.equal(coordinators[0]!.errorCode, Errors.NONE);
   for (const client of [admin, bob]) client.close();
+});
+
+test('only a node can keep tombstones from expiring with the fetch of a repair', async context => {
+  const cluster = new ClusterWorld({ combined: 1 });
+  const machine = cluster.machine(1);
+  machine.settings = securitySettings(machine, 'secured', { hasSecureQuorum: true });
+  await cluster.start();
+  const admin = openClient(cluster, 'admin', ADMIN);
+  assert.equal(await cluster.time.run(setPassword(admin, 'bob', 'secret')), undefined);
+  ok(await cluster.time.run(createAcls(admin, [aclOf('ALLOW User:bob READ on Topic:LITERAL:t from *')])));
+  const topics = [{ name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
+  ok(await cluster.time.run(admin.request('any', CreateTopics, { topics, timeoutMs: 5_000 })));
+  await cluster.time.advance(1_000);
+  const log = [...machine.services!.directories.logs()].find(({ topic }) => topic === 't')!;
+  const noteCopy = context.mock.method(log.expiry, 'noteCopy');
+
+  const bob = openClient(cluster, 'bob', { ...ADMIN, username: 'bob', password: 'secret' });
+  const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1_000 }];
+  const fetch = {
+    maxWaitMs: 0,
+    minBytes: 0,
+    isolationLevel: 1,
+    topics: [{ topicId: log.topicId!, partitions }],
+    forgottenTopicsData: [],
+    isAdopting: true,
+  };
+  for (const [client, count] of [
+    [bob, 0],
+    [admin, 1],
+  ] as const) {
+    const { responses } = ok(await cluster.time.run(client.request('any', Fetch, fetch)));
+    assert.equal(responses[0]!.partitions[0]!.errorCode, Errors.NONE);
+    assert.equal(noteCopy.mock.callCount(), count);
+    client.close();
+  }
 });

@@ -94,7 +94,7 @@ export async function handleFetch(
     maxWaitMs: request.maxWaitMs,
     isReadCommitted: follower === undefined && request.isolationLevel === READ_COMMITTED,
     follower,
-    isAdopting: request.isAdopting,
+    isAdopting: request.isAdopting && access.allows('CLUSTER_ACTION Cluster'),
     idle: follower && idleTargets(session, context, options),
     isTrusting,
     sendsFiles: isTrusting && context.client.sendsFiles === true,
