@@ -40,6 +40,19 @@ test('a request is retried while its node restarts, until the timeout', async ()
   assert.equal(late.brokers.length, 1);
 });
 
+test('a request that is cancelled while it looks for its node opens no connection on a closed lane', async context => {
+  const node = await SingleNode.start();
+  const client = node.openClient();
+  const lane = client.openLane();
+  const send = context.mock.method(lane, 'send');
+  let isWanted = true;
+  const answer = client.request('controller', DescribeCluster, REQUEST, { lane, isWanted: () => isWanted });
+  isWanted = false;
+  client.closeLane(lane);
+  assert.ok(failed(await node.time.run(answer)));
+  assert.equal(send.mock.callCount(), 0);
+});
+
 test('a request to an unknown broker fails at once', async () => {
   const node = await SingleNode.start();
   const client = node.openClient();

@@ -21,14 +21,16 @@ class World {
   readonly cluster = new FakeCluster();
   nowMs = 0;
   log: LogFacts = { end: 10, highWatermark: 5 };
-  readonly leadership: PartitionLeadership;
+  leadership: PartitionLeadership;
+  readonly #options = { nodeId: asNodeId(1), cluster: this.cluster, maxLagMs: () => MAX_LAG_MS };
 
   constructor(isr: readonly number[] = [1, 2, 3], replicas: readonly number[] = [1, 2, 3]) {
-    this.leadership = new PartitionLeadership(this.state(isr, 7, replicas), this.moment(), {
-      nodeId: asNodeId(1),
-      cluster: this.cluster,
-      maxLagMs: () => MAX_LAG_MS,
-    });
+    this.leadership = new PartitionLeadership(this.state(isr, 7, replicas), this.moment(), this.#options);
+  }
+
+  continueInNewEpoch(isr: readonly number[]): void {
+    const state = { ...this.state(isr, 8), leaderEpoch: asLeaderEpoch(4) };
+    this.leadership = new PartitionLeadership(state, this.moment(), this.#options, this.leadership);
   }
 
   state(
@@ -274,20 +276,23 @@ test('the fetches of a session count for an idle follower until something change
   }
 });
 
-test('a follower that was away during a deletion is in sync only when it has deleted the records too', () => {
-  const world = new World([1, 2]);
-  world.nowMs = 10_000;
-  world.fetched(3, 10);
-  world.cluster.fenced.add(3);
-  world.log.start = 4;
-  world.fetched(2, 10, { start: 4 });
-  assert.equal(world.leadership.lowWatermark(world.moment().log), 4n);
-  world.cluster.fenced.delete(3);
-  world.fetched(3, 10);
-  assert.equal(world.expand(), undefined);
-  world.fetched(3, 10, { start: 4 });
-  assert.deepEqual(membersOf(world.expand()), [1, 2, 3]);
-});
+for (const hasNewEpoch of [false, true]) {
+  test(`a follower that missed a deletion is in sync only when it has deleted too${hasNewEpoch ? ', also in the next epoch' : ''}`, () => {
+    const world = new World([1, 2]);
+    world.nowMs = 10_000;
+    world.fetched(3, 10);
+    world.cluster.fenced.add(3);
+    world.log.start = 4;
+    world.fetched(2, 10, { start: 4 });
+    assert.equal(world.leadership.lowWatermark(world.moment().log), 4n);
+    if (hasNewEpoch) world.continueInNewEpoch([1, 2]);
+    world.cluster.fenced.delete(3);
+    world.fetched(3, 10);
+    assert.equal(world.expand(), undefined);
+    world.fetched(3, 10, { start: 4 });
+    assert.deepEqual(membersOf(world.expand()), [1, 2, 3]);
+  });
+}
 
 test('new metadata ends only changes that are based on older states', () => {
   const world = new World([1, 2]);
