@@ -184,10 +184,12 @@ export class PartitionInvariants {
     const isDamaged = ledger.damaged.has(node.id);
     if (durableOffset > before.durableOffset && !isDamaged) this.#checkOnDisk(node, partition);
     this.#options.changed(node, partition);
-    if (!isLeader) return;
-    if (!before.isLeader || leaderEpoch > before.leaderEpoch) this.#checkNewLeader(node, partition, ledger);
-    if (highWatermark > before.highWatermark) this.#checkCommitted(node, partition, { before, ledger });
-    this.#options.leaderChanged(node, partition);
+    // One event may commit records and then close the partition, as when its directory fails.
+    const wasLeader = before.isLeader && leaderEpoch === before.leaderEpoch;
+    if (isLeader && !wasLeader) this.#checkNewLeader(node, partition, ledger);
+    if ((isLeader || wasLeader) && highWatermark > before.highWatermark)
+      this.#checkCommitted(node, partition, { before, ledger });
+    if (isLeader) this.#options.leaderChanged(node, partition);
   }
 
   /** A node learned of a leader epoch. A leader of an earlier one need not have what is committed from now on. */
