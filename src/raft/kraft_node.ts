@@ -472,6 +472,11 @@ export class KraftNode implements MetadataQuorum {
     return this.#phase === 'ended';
   }
 
+  /** Whether this node has left the quorum, and no longer knows a recent leader. It never learns of another one. */
+  get hasLostTrack(): boolean {
+    return this.hasEnded && (this.leaderEndpoint === undefined || !this.hasLiveLeader);
+  }
+
   /** Whether this node leads, or its leader answers. */
   get hasLiveLeader(): boolean {
     return this.#core.now() - (this.leaderContactMs ?? -Infinity) < this.#core.settings.fetchTimeoutMs;

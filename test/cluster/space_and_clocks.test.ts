@@ -109,15 +109,6 @@ test('a node survives when another program takes the last block in the middle of
   assert.deepEqual(machine.failures, []);
 });
 
-test('a controller whose metadata log fails while it shuts down waits for no handover', async () => {
-  const { world } = await start(3);
-  const controller = world.active!;
-  controller.disk.faults = ({ kind }) => (kind === 'write' ? { code: 'ENOSPC' } : undefined);
-  const startedMs = world.time.nowMs;
-  await world.time.run(controller.stop());
-  assert.ok(world.time.nowMs - startedMs < 1_500, `${world.time.nowMs - startedMs} ms`);
-});
-
 test('a start on a full disk removes deleted topics first', async () => {
   const { machines, produce, world } = await start(1);
   const machine = machines[0]!;

@@ -89,8 +89,10 @@ export class ActiveControllerChannel implements ControllerChannel {
   get #here(): ControllerNode | undefined {
     const controller = this.#options.controller();
     if (controller?.isActive !== true) return undefined;
+    const quorum = this.#options.quorum();
+    if (quorum.hasEnded) return undefined;
     const { audit, authorizer, quotas } = this.#options.services();
-    return { controller, quorum: this.#options.quorum(), quotas, authorizer, audit };
+    return { controller, quorum, quotas, authorizer, audit };
   }
 
   async forward<A extends Api>(
@@ -174,6 +176,8 @@ export class ActiveControllerChannel implements ControllerChannel {
       const pauseMs = Math.min(RETRY_MS, deadlineMs - clock.monotonicMs());
       if (!mayRetry || pauseMs <= 0 || this.#isClosed) return result;
       await this.#news(pauseMs);
+      // The pause comes first, because some callers try again at once.
+      if (this.#options.quorum().hasLostTrack) return result;
     }
   }
 

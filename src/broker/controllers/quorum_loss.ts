@@ -33,16 +33,10 @@ export class QuorumLoss {
 
   /** Resolves when a majority of the controllers no longer listens, when this node can't find one, or after {@link stop}. */
   async happens(): Promise<void> {
-    const { clock } = this.#options;
-    while (!this.#isStopped && !this.#isAlone && (await this.#hasMajority())) {
+    const { clock, quorum } = this.#options;
+    while (!this.#isStopped && !quorum.hasLostTrack && (await this.#hasMajority())) {
       await wait(clock, LOOK_INTERVAL_MS);
     }
-  }
-
-  /** A node whose metadata log has failed never learns of another leader. */
-  get #isAlone(): boolean {
-    const { quorum } = this.#options;
-    return quorum.hasEnded && quorum.leaderEndpoint === undefined;
   }
 
   async #hasMajority(): Promise<boolean> {
