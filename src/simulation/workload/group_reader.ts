@@ -71,6 +71,10 @@ export class GroupReader implements Occupant {
     this.#client.close();
   }
 
+  get memberId(): string {
+    return this.#consumer.memberId;
+  }
+
   get partitionCount(): number {
     return this.#consumer.assignment.length;
   }

@@ -13,6 +13,18 @@ interface RestOptions {
 const CHECK_INTERVAL_MS = 200;
 const CALM_MS = 10_000;
 
+/** Whether the members of a stable group are those in the seats. One that has crashed stays in the group for a while. */
+export function isStableWith(
+  seats: readonly GroupSeat[],
+  { members, state }: { readonly members: ReadonlyMap<string, unknown>; readonly state: string },
+): boolean {
+  return (
+    state === 'Stable' &&
+    members.size === seats.length &&
+    seats.every(({ memberId }) => members.has(memberId))
+  );
+}
+
 /**
  * Ends the changes of members, and waits until their groups have come to rest.
  * @throws {Error} when a group changes afterwards, without a reason

@@ -4,6 +4,8 @@ import type { ClientMachine } from '../client_machine.ts';
 
 /** A member of a group. */
 export interface Occupant {
+  /** Empty until the member has one. */
+  readonly memberId: string;
   /** Number of partitions that the member reads. */
   readonly partitionCount: number;
   /** Whether the group refuses the member for good. */
@@ -38,6 +40,11 @@ export class GroupSeat {
   constructor(options: GroupSeatOptions) {
     this.#options = options;
     this.#changes = this.#change();
+  }
+
+  /** Empty while the seat is vacant. */
+  get memberId(): string {
+    return this.#occupant?.memberId ?? '';
   }
 
   get partitionCount(): number {

@@ -1,4 +1,5 @@
 import type { GroupOptions } from '../../../client/group/group_options.ts';
+import { ClassicGroup } from '../../../group/classic/classic_group.ts';
 import { ConsumerGroup } from '../../../group/consumer/consumer_group.ts';
 import type { SeededRandom } from '../../seeded_random.ts';
 import type { World } from '../../world/world.ts';
@@ -6,7 +7,7 @@ import type { ClientMachine } from '../client_machine.ts';
 import { GroupReader } from '../group_reader.ts';
 import type { HistoryRecorder } from '../history_recorder.ts';
 import type { WorkloadTopic } from '../workload_topic.ts';
-import { comeToRest } from './come_to_rest.ts';
+import { comeToRest, isStableWith } from './come_to_rest.ts';
 import { findGroup } from './find_group.ts';
 import { GroupSeat } from './group_seat.ts';
 import { GroupWitness } from './group_witness.ts';
@@ -112,10 +113,11 @@ export class GroupWorkload {
   #isSettled({ id, seats }: Group): boolean {
     const read = seats.map(({ partitionCount }) => partitionCount);
     if (read.reduce((sum, count) => sum + count, 0) !== this.#options.topic.partitions) return false;
-    const group = this.#find(id);
+    const group = findGroup(this.#options.world, id);
     // A group without members of the consumer protocol is a classic one.
-    if (group === undefined) return true;
-    if (group.memberCount !== SEATS || group.state !== 'Stable') return false;
+    if (group instanceof ClassicGroup)
+      return seats.every(({ memberId }) => group.member(memberId) !== undefined);
+    if (!(group instanceof ConsumerGroup) || !isStableWith(seats, group)) return false;
     // Without members of the consumer protocol it becomes a classic group soon.
     const members = [...group.members.values()];
     if (members.every(({ facts }) => facts.classic !== undefined)) return false;

@@ -61,7 +61,7 @@ const SLOW_MS = 4_000;
 export class ShareReader implements Occupant {
   readonly #options: ShareReaderOptions;
   readonly #client: ClusterClient;
-  readonly #memberId: string;
+  readonly memberId: string;
   readonly #sessions = new Map<NodeId, Session>();
   readonly #reading: Promise<void>;
   #epoch = JOIN;
@@ -76,7 +76,7 @@ export class ShareReader implements Occupant {
     this.#options = options;
     this.#client = options.machine.connect(options.name);
     this.#client.watchTopic(options.topic);
-    this.#memberId = randomUuid(options.random);
+    this.memberId = randomUuid(options.random);
     this.#reading = this.#read();
   }
 
@@ -116,7 +116,7 @@ export class ShareReader implements Occupant {
         // The subscription makes the group tell the assignment again, which a lost response may have had.
         const subscribedTopicNames = memberEpoch === JOIN || this.#isUnanswered ? [topic] : null;
         this.#isUnanswered = true;
-        return { groupId, memberId: this.#memberId, memberEpoch, subscribedTopicNames };
+        return { groupId, memberId: this.memberId, memberEpoch, subscribedTopicNames };
       },
       { timeoutMs: TIMEOUT_MS, errorOf: heartbeatError },
     );
@@ -209,7 +209,7 @@ export class ShareReader implements Occupant {
     const forgotten = [...session.partitions].filter(key => !partitions.has(key)).map(partsOf);
     return {
       groupId: this.#options.groupId,
-      memberId: this.#memberId,
+      memberId: this.memberId,
       shareSessionEpoch: session.epoch,
       maxWaitMs: FETCH_WAIT_MS,
       minBytes: 1,

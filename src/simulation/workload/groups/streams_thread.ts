@@ -39,7 +39,7 @@ const LOOK_MS = 100;
 export class StreamsThread implements Occupant {
   readonly #options: StreamsThreadOptions;
   readonly #client: ClusterClient;
-  readonly #memberId: string;
+  readonly memberId: string;
   readonly #running: Promise<void>;
   #epoch = JOIN;
   #active: Tasks = [];
@@ -52,7 +52,7 @@ export class StreamsThread implements Occupant {
   constructor(options: StreamsThreadOptions) {
     this.#options = options;
     this.#client = options.machine.connect(options.name);
-    this.#memberId = randomUuid(options.random);
+    this.memberId = randomUuid(options.random);
     this.#running = this.#run();
   }
 
@@ -137,7 +137,7 @@ export class StreamsThread implements Occupant {
     const tells = isJoin || this.#hasNews;
     return {
       groupId,
-      memberId: this.#memberId,
+      memberId: this.memberId,
       memberEpoch,
       endpointInformationEpoch: -1,
       instanceId: null,

@@ -4,7 +4,7 @@ import type { SeededRandom } from '../../seeded_random.ts';
 import type { World } from '../../world/world.ts';
 import type { ClientMachine } from '../client_machine.ts';
 import type { WorkloadTopic } from '../workload_topic.ts';
-import { comeToRest } from './come_to_rest.ts';
+import { comeToRest, isStableWith } from './come_to_rest.ts';
 import { findGroup } from './find_group.ts';
 import { GroupSeat } from './group_seat.ts';
 import { GroupWitness } from './group_witness.ts';
@@ -88,7 +88,7 @@ export class StreamsWorkload {
     const active = this.#seats.reduce((sum, { partitionCount }) => sum + partitionCount, 0);
     if (active !== SUBTOPOLOGIES * this.#options.topic.partitions) return false;
     const group = this.#group;
-    return group?.state === 'Stable' && group.memberCount === this.#seats.length;
+    return group !== undefined && isStableWith(this.#seats, group);
   }
 }
 
