@@ -22,6 +22,7 @@ const LAST_CHANGES_TAG = 10_001;
 const OUTDATED_DIRECTORIES_TAG = 10_001;
 const KNOWS_TRANSACTIONS_TAG = 10_030;
 const MACHINE_TAG = 10_070;
+const REFUSES_LOSS_TAG = 10_301;
 
 export const BrokerRegistrationRequest = message(
   { name: 'BrokerRegistrationRequest', key: 62, versions: '0-4', flexible: '0+' },
@@ -71,6 +72,8 @@ export const BrokerRegistrationRequest = message(
     knowsTransactions: bool('0+', { default: false, tag: KNOWS_TRANSACTIONS_TAG }),
     /** Odradek's own field: the machine that the broker shares with others; null if it names none. */
     machine: string('0+', { nullable: '0+', default: null, tag: MACHINE_TAG }),
+    /** Odradek's own field: whether the broker must not register while partitions depend on directories that it has lost. */
+    refusesLoss: bool('0+', { default: false, tag: REFUSES_LOSS_TAG }),
     release: NODE_RELEASE,
   },
 );

@@ -51,6 +51,26 @@ test('a broker without its volume does not join while it has the only in-sync re
   await world.until(() => partition(world, alone).leader === machine.id);
 });
 
+test('the controller refuses a broker without its volume whose metadata does not show its last copies yet', async context => {
+  const world = new ClusterWorld({ controllers: 1, brokers: 2 });
+  await world.start();
+  await world.createTopic(2, 'alone', { replicas: 1 });
+  await world.time.advance(1_000);
+  const machine = world.machine(partition(world, 'alone').leader);
+  await world.time.run(machine.stop());
+  const unaware = context.mock.method(LostData.prototype, 'whenReplaced', async () => {});
+  const volume = startWithoutVolume(machine);
+  await world.time.advance(15_000);
+  const { isr, elr } = partition(world, 'alone');
+  assert.deepEqual([...isr, ...elr], [machine.id]);
+  unaware.mock.restore();
+  await world.until(() => isWaiting(machine));
+  machine.kill();
+  machine.disk = volume;
+  await world.time.run(machine.start(), { limitMs: 30_000 });
+  await world.until(() => partition(world, 'alone').leader === machine.id);
+});
+
 test('a broker that is stopped while it waits for its volume does not go on to register', async () => {
   const world = new ClusterWorld({ controllers: 1, brokers: 2 });
   await world.start();

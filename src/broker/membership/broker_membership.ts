@@ -57,6 +57,8 @@ interface BrokerMembershipOptions {
   readonly metadataOffset: () => Offset;
   /** The log directories that have failed since the registration. */
   readonly offlineDirectories: () => readonly Uuid[];
+  /** False with `empty.log.dirs=accept`. */
+  readonly refusesLoss: boolean;
   /** Resolves when no partition depends on log directories that this process lacks. */
   readonly whenDispensable: () => Promise<void>;
   /** The process that is registered with this broker's id. */
@@ -211,6 +213,7 @@ export class BrokerMembership {
       knowsTransactions: true,
       release: this.#options.release,
       machine,
+      refusesLoss: this.#options.refusesLoss,
     };
     for (let attempt = 0; ; attempt++) {
       // Before the first registration, this process does not answer at its own addresses.

@@ -1,7 +1,6 @@
 import type { PartitionLog } from '../../log/partition_log.ts';
-import type { BrokerRegistration } from '../../metadata/image/broker_registration.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
-import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
+import { findMissingCopies, isElsewhere } from '../../metadata/missing_copies.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { NodeId, Uuid } from '../../model/ids.ts';
 import type { Clock, Logger } from '../../model/ports.ts';
@@ -31,7 +30,8 @@ const MOST_NAMED = 10;
  * Delays the registration of a broker that restarts without any of its log directories, since a volume may not be mounted.
  * Without a registration the broker stays fenced, and stays in the ISR of partitions of which it was the last in-sync
  * replica. If it has its directories again after another start, it can lead these partitions with their records. The
- * broker registers without its directories once other brokers have in-sync replicas of all its partitions.
+ * broker registers without its directories once other brokers have in-sync replicas of all its partitions. Its metadata may be
+ * behind, so the controller checks the same.
  */
 export class LostData {
   readonly #options: LostDataOptions;
@@ -58,12 +58,10 @@ export class LostData {
 
   /** Resolves when no partition depends on the missing log directories. It never does after a stop: the broker would register. */
   async whenReplaced(): Promise<void> {
-    const { nodeId, image, clock, logger, rivals, fatal } = this.#options;
+    const { nodeId, directories, isAccepted, image, clock, logger, rivals, fatal } = this.#options;
     let reportAtMs = clock.monotonicMs();
     while (!this.#isStopped) {
-      this.#missing = this.#hasDirectories(image().cluster.brokers.get(nodeId))
-        ? []
-        : heldAlone(image(), nodeId);
+      this.#missing = isAccepted ? [] : findMissingCopies(image(), nodeId, directories);
       if (this.#missing.length === 0) {
         this.#isReplaced = true;
         return;
@@ -89,26 +87,9 @@ export class LostData {
     await new Promise(() => {});
   }
 
-  /** Whether the broker has one of its registered log directories, or is new. */
-  #hasDirectories(registered: BrokerRegistration | undefined): boolean {
-    if (this.#options.isAccepted || registered === undefined || registered.directories.length === 0)
-      return true;
-    return registered.directories.some(directory => this.#options.directories.includes(directory));
-  }
-
   stop(): void {
     this.#isStopped = true;
   }
-}
-
-/** The partitions that have a replica on this broker, and no in-sync or eligible replica on another live broker. */
-function heldAlone(image: MetadataImage, id: NodeId): string[] {
-  const names: string[] = [];
-  image.topics.forEachPartition((partition, index, topic) => {
-    if (partition.replicas.includes(id) && !isElsewhere(partition, image, id))
-      names.push(`${topic.name}-${index}`);
-  });
-  return names;
 }
 
 /** Whether a log stays eligible to lead at a start. A damaged one does only if no other broker can lead. */
@@ -116,8 +97,4 @@ export function mayLead(log: PartitionLog, image: MetadataImage, id: NodeId): bo
   if (!log.damage.isWaiting) return true;
   const partition = image.topics.byName(log.topic)?.partitions[log.partition];
   return partition !== undefined && !isElsewhere(partition, image, id);
-}
-
-function isElsewhere({ isr, elr }: PartitionRegistration, { cluster }: MetadataImage, id: NodeId): boolean {
-  return [...isr, ...elr].some(replica => replica !== id && cluster.brokers.get(replica)?.fenced === false);
 }

@@ -38,9 +38,10 @@ export function makeMembership(
   const { clock } = ports;
   const logger = loggers.of('broker');
   const { brokerMachine, brokerRack, emptyLogDirs, nodeId } = node.current;
+  const isAccepted = emptyLogDirs === 'accept';
   const lostData = new LostData({
     nodeId,
-    isAccepted: emptyLogDirs === 'accept',
+    isAccepted,
     rivals,
     fatal,
     directories: directories.onlineDirectoryIds,
@@ -76,6 +77,7 @@ export function makeMembership(
     heartbeatIntervalMs: () => node.current.brokerHeartbeatIntervalMs,
     metadataOffset: () => metadata.image.lastOffset,
     offlineDirectories: () => directories.offlineDirectoryIds,
+    refusesLoss: !isAccepted,
     // While the former process is still registered, it can become the last in-sync replica.
     whenDispensable: () => lostData.whenReplaced(),
     registered: () => metadata.image.cluster.brokers.get(nodeId),

@@ -22,6 +22,7 @@ import {
 import { releaseFromRecord } from '../../metadata/image/node_release.ts';
 import { metadataRecord } from '../../metadata/metadata_record.ts';
 import { hasDirectories } from '../../metadata/metadata_version.ts';
+import { findMissingCopies } from '../../metadata/missing_copies.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import { asBrokerEpoch, asNodeId, type Offset, type Uuid } from '../../model/ids.ts';
@@ -52,6 +53,7 @@ export function registerBroker(
   const refused =
     checkIdentity(context, request, isAmendment ? undefined : existing) ??
     checkDirectories(context, request) ??
+    checkCopies(context, request) ??
     checkListeners(`Broker ${id}`, request.listeners) ??
     checkRelease(`Broker ${id}`, request.release) ??
     checkFeatures(context, request);
@@ -191,6 +193,17 @@ function checkDirectories(
     return refuse(`its log directory ${shared} is registered for broker ${other.id}: was it copied?`);
   }
   return undefined;
+}
+
+/** A registration would take the eligibility from replicas on a volume that may only be unmounted. */
+function checkCopies(
+  { image }: ControllerContext,
+  { brokerId, logDirs, refusesLoss }: BrokerRegistrationRequest,
+): Failure | undefined {
+  const [missing] = refusesLoss ? findMissingCopies(image, asNodeId(brokerId), logDirs) : [];
+  if (missing === undefined) return undefined;
+  const why = `it has lost its log directories, and no other broker has an in-sync replica of ${missing}`;
+  return invalid(Errors.REPLICA_NOT_AVAILABLE, brokerId, why);
 }
 
 function checkFeatures(
