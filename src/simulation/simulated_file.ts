@@ -144,12 +144,16 @@ export class SimulatedFile {
     return result;
   }
 
-  /** The bytes on the disk itself. */
+  /** The bytes on the disk itself, without the bits that have flipped since they were written. */
   readStable(): Buffer {
     const result = Buffer.alloc(this.#stableSizeBytes);
     for (const [index, { stable }] of this.#pages) {
       const at = index * PAGE_BYTES;
       if (stable !== undefined && at < result.length) result.set(stable.subarray(0, result.length - at), at);
+    }
+    for (const { bit, position } of this.#flips) {
+      // A flip in a page that is being written reaches the disk with that page.
+      if (result[position] === this.read(position, 1)[0]) result[position]! ^= 1 << bit;
     }
     return result;
   }
