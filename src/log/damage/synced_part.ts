@@ -42,6 +42,13 @@ export class SyncedPart {
     this.endOffset = [mark.offset, checkpoint.offset, highWatermark, listedEnd].reduce(maxOffset);
   }
 
+  /** Recovery point and high watermark follow the log start, and that may lie in a gap of an imported log. */
+  get #mayEndInGap(): boolean {
+    const { mark, listedEnd, logStartOffset, isCompacted, endsWithBatch } = this.#evidence;
+    if (isCompacted && !endsWithBatch) return true;
+    return this.endOffset <= logStartOffset && this.endOffset > maxOffset(mark.offset, listedEnd);
+  }
+
   epochAt(offset: Offset): LeaderEpoch | undefined {
     const { mark, checkpoint, logStartOffset } = this.#evidence;
     // The recovery point follows the log start without new stored epochs, so those may be outdated below the start.
@@ -100,7 +107,7 @@ export class SyncedPart {
       baseOffset,
       writtenOffset: minOffset(this.endOffset, endOffset),
       limitOffset: endOffset,
-      gaps: this.#evidence.isCompacted && !this.#evidence.endsWithBatch ? 'usual' : 'unusual',
+      gaps: this.#mayEndInGap ? 'usual' : 'unusual',
       epochAt: offset => this.epochAt(offset),
     });
     const last = holes.at(-1);

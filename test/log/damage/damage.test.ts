@@ -155,6 +155,27 @@ test('a log start inside a batch of an epoch that was never stored is no damage'
   assert.deepEqual([log.damage.foundCount, log.endOffset], [0, 4n]);
 });
 
+test('a log start at the end of a gap does not make the batch after it look misplaced', async () => {
+  const world = new LogWorld();
+  const log = await world.open();
+  const leaderEpoch = asLeaderEpoch(0);
+  const one = asOffset(1n);
+  ok(log.appendAsFollower(batchOf('a', { baseOffset: one, leaderEpoch }), { leaderEpoch }));
+  await world.durable(log);
+  world.crash();
+  // The recovery point follows the log start.
+  const again = await world.open({ logStartOffset: one, recoveryPoint: one });
+  assert.deepEqual([again.endOffset, again.damage.foundCount], [2n, 0]);
+});
+
+test('a wrong offset of the last batch is damage also if all records are deleted', async () => {
+  const { world, batches } = await stopped(false);
+  flip(world, batches.at(-1)!, 6);
+  const end = asOffset(24n);
+  const log = await world.open({ config, logStartOffset: end, recoveryPoint: end });
+  assert.equal(log.endOffset, end);
+});
+
 test('a large hole is repaired in steps', async () => {
   const { world, batches } = await stopped(false);
   world.put(FIRST, world.content(FIRST).fill(0, 0, 400));
