@@ -79,9 +79,10 @@ function findOutdated(
 
 /**
  * Compares a log with what its replica had acknowledged before the broker stopped: `whole` has everything, `incomplete`
- * may lack records, `outdated` lacks some for certain: it was restored to an earlier state, or is short.
+ * may lack records, `outdated` lacks some for certain: it was restored to an earlier state, or is short. `empty` may
+ * have been in a directory that is gone.
  */
-type AssessLog = (place: PartitionPlace) => 'whole' | 'incomplete' | 'outdated';
+type AssessLog = (place: PartitionPlace) => 'whole' | 'incomplete' | 'outdated' | 'empty';
 
 /**
  * Checks the logs of a broker after an unclean stop. A log is whole if the broker reports so and the log is in the
@@ -109,6 +110,9 @@ function assessLogs(
     const isUnassigned = directory === UNASSIGNED_DIRECTORY;
     const isOutdated = isUnassigned ? outdated.size > 0 : directory !== undefined && outdated.has(directory);
     if (isOutdated && partition.replicas.length > 1) return 'outdated';
+    // A new log shows in the report of its directory, but only if the old directory is known.
+    const lacksDirectory = existing !== undefined && !hasAllDirectories;
+    if (isUnassigned && lacksDirectory && partition.replicas.length > 1) return 'empty';
     if (hasSomeDirectory && directory !== undefined && !isReservedUuid(directory)) {
       if (!request.logDirs.includes(directory)) return 'whole';
     }
@@ -160,7 +164,10 @@ function changePartitions(
   const stopped = new PartitionChanger(context, { removed: new Set([id, ...gone]) });
   const unclean = new PartitionChanger(context, { removed: gone, unclean: brokers });
   const outdated = new PartitionChanger(context, { removed: gone, unclean: brokers, outdated: brokers });
+  const empty = new PartitionChanger(context, { removed: gone, unclean: brokers, empty: brokers });
   const hasGone = ({ isr }: PartitionRegistration) => isr.some(replica => gone.has(replica));
+  const mayLeadLast = (partition: PartitionRegistration) =>
+    isInSyncOrEligible(id)(partition) || hasGone(partition) || partition.lastKnownElr.includes(id);
   return [
     ...stopped.changeWhere(
       (partition, place) => (isInSync(id)(partition) || hasGone(partition)) && assess(place) === 'whole',
@@ -169,11 +176,8 @@ function changePartitions(
       (partition, place) =>
         (isInSyncOrEligible(id)(partition) || hasGone(partition)) && assess(place) === 'incomplete',
     ),
-    ...outdated.changeWhere(
-      (partition, place) =>
-        (isInSyncOrEligible(id)(partition) || hasGone(partition) || partition.lastKnownElr.includes(id)) &&
-        assess(place) === 'outdated',
-    ),
+    ...outdated.changeWhere((partition, place) => mayLeadLast(partition) && assess(place) === 'outdated'),
+    ...empty.changeWhere((partition, place) => mayLeadLast(partition) && assess(place) === 'empty'),
     ...[...gone].map(each => registrationChange(cluster.brokers.get(each)!, { fenced: 1 })),
   ];
 }
