@@ -128,6 +128,7 @@ export class KraftNode implements MetadataQuorum {
   readonly #core: QuorumCore;
   readonly #staticVoters: VoterSet;
   readonly #fatal: (failure: Failure) => void;
+  #endedAtMs = Number.POSITIVE_INFINITY;
   readonly #whyLeaderless: KraftNodeOptions['whyLeaderless'];
   readonly #elections: Elections;
   readonly #epochs: EpochRequests;
@@ -434,6 +435,7 @@ export class KraftNode implements MetadataQuorum {
   async close(): Promise<void> {
     if (this.#phase === 'ended') return;
     this.#phase = 'ended';
+    this.#endedAtMs = this.#core.now();
     this.#timer?.cancel();
     this.#handedOver?.();
     for (const feed of this.#feeds.values()) feed.close();
@@ -472,9 +474,10 @@ export class KraftNode implements MetadataQuorum {
     return this.#phase === 'ended';
   }
 
-  /** Whether this node has left the quorum, and no longer knows a recent leader. It never learns of another one. */
+  /** Whether this node has left the quorum, and knows no leader or only a possibly outdated one. It never learns of another. */
   get hasLostTrack(): boolean {
-    return this.hasEnded && (this.leaderEndpoint === undefined || !this.hasLiveLeader);
+    const isLongAgo = this.#core.now() - this.#endedAtMs >= this.#core.settings.fetchTimeoutMs;
+    return this.hasEnded && (this.leaderEndpoint === undefined || isLongAgo);
   }
 
   /** Whether this node leads, or its leader answers. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { Errors } from '../../src/model/error_codes.ts';
+import { failed } from '../../src/model/failure.ts';
 import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
 import { ok } from '../support/log_world.ts';
 
@@ -62,4 +63,18 @@ test('a request that waits for a controller gets its answer when the node shuts 
   await world.time.advance(10);
   await stopsWithin(3_000, follower);
   assert.equal(ok(await created).topics[0]!.errorCode, Errors.NOT_CONTROLLER);
+});
+
+test('a controller that shuts down passes the requests of clients on to its successor', async () => {
+  const { controller, world } = await start();
+  const codes = new Set<number>();
+  const askUntilClosed = async () => {
+    for (;;) {
+      const answer = await world.tryToAsk(controller.id, CreateTopics, { ...NEW_TOPIC, validateOnly: true });
+      if (failed(answer)) return;
+      codes.add(answer.topics[0]!.errorCode);
+    }
+  };
+  await world.time.run(Promise.all([controller.stop(), askUntilClosed()]));
+  assert.deepEqual([...codes], [Errors.NONE]);
 });
