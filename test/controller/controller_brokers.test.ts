@@ -551,20 +551,25 @@ for (const isHeard of [true, false]) {
   });
 }
 
-test('a last leader that lost its disk before it reported its directory does not lead with an empty log', async () => {
-  const harness = await new Harness({ settings: ['min.insync.replicas=1'] }).lead();
-  await harness.start([1, 2]);
-  await harness.createAssigned('a', [[1, 2]]);
-  await place(harness, 'a', 1, UNASSIGNED_DIRECTORY);
-  for (const id of [2, 1]) {
-    harness.kill(id);
-    await harness.pass(2400);
-  }
-  assert.deepEqual(harness.partition('a').lastKnownElr, [1]);
-  await harness.start([1], { run: 1, firstDirectory: 1 });
-  const { leader, lastKnownElr } = harness.partition('a');
-  assert.deepEqual([leader, lastKnownElr], [-1, []]);
-});
+for (const [what, firstDirectory, compared] of [
+  ['its disks', 2, []],
+  ['one disk', 0, [1, 2]],
+] as const) {
+  test(`a last leader that lost ${what} before it reported its directory does not lead at once`, async () => {
+    const harness = await new Harness({ settings: ['min.insync.replicas=1'] }).lead();
+    await harness.start([1, 2], { directories: 2 });
+    await harness.createAssigned('a', [[1, 2]]);
+    await place(harness, 'a', 1, UNASSIGNED_DIRECTORY);
+    for (const id of [2, 1]) {
+      harness.kill(id);
+      await harness.pass(2400);
+    }
+    assert.deepEqual(harness.partition('a').lastKnownElr, [1]);
+    await harness.start([1], { run: 1, firstDirectory });
+    const { leader, lastKnownElr } = harness.partition('a');
+    assert.deepEqual([leader, lastKnownElr], [-1, compared]);
+  });
+}
 
 test('a last leader that lost its disk is elected only by an unclean election that a request asks for', async () => {
   const harness = await new Harness().lead();

@@ -79,8 +79,8 @@ function findOutdated(
 
 /**
  * Compares a log with what its replica had acknowledged before the broker stopped: `whole` has everything, `incomplete`
- * may lack records, `outdated` lacks some for certain: it was restored to an earlier state, or is short. `empty` may
- * have been in a directory that is gone.
+ * may lack records, `outdated` must be compared with the other replicas: it was restored to an earlier state, is short, or
+ * may have been in a directory that is gone. `empty` was in one for certain.
  */
 type AssessLog = (place: PartitionPlace) => 'whole' | 'incomplete' | 'outdated' | 'empty';
 
@@ -112,7 +112,8 @@ function assessLogs(
     if (isOutdated && partition.replicas.length > 1) return 'outdated';
     // A new log shows in the report of its directory, but only if the old directory is known.
     const lacksDirectory = existing !== undefined && !hasAllDirectories;
-    if (isUnassigned && lacksDirectory && partition.replicas.length > 1) return 'empty';
+    if (isUnassigned && lacksDirectory && partition.replicas.length > 1)
+      return hasSomeDirectory ? 'outdated' : 'empty';
     if (hasSomeDirectory && directory !== undefined && !isReservedUuid(directory)) {
       if (!request.logDirs.includes(directory)) return 'whole';
     }
