@@ -551,9 +551,10 @@ for (const isHeard of [true, false]) {
   });
 }
 
-for (const [what, firstDirectory, compared] of [
-  ['its disks', 2, []],
-  ['one disk', 0, [1, 2]],
+for (const [what, firstDirectory, compared, isClean] of [
+  ['its disks', 2, [], false],
+  ['one disk', 0, [1, 2], false],
+  ['one disk in a clean stop', 0, [1, 2], true],
 ] as const) {
   test(`a last leader that lost ${what} before it reported its directory does not lead at once`, async () => {
     const harness = await new Harness({ settings: ['min.insync.replicas=1'] }).lead();
@@ -565,7 +566,11 @@ for (const [what, firstDirectory, compared] of [
       await harness.pass(2400);
     }
     assert.deepEqual(harness.partition('a').lastKnownElr, [1]);
-    await harness.start([1], { run: 1, firstDirectory });
+    await harness.start([1], {
+      run: 1,
+      firstDirectory,
+      ...(isClean && { previousEpoch: harness.epochOf(1) }),
+    });
     const { leader, lastKnownElr } = harness.partition('a');
     assert.deepEqual([leader, lastKnownElr], [-1, compared]);
   });

@@ -39,8 +39,8 @@ export function replaceProcess(
   const id = asNodeId(request.brokerId);
   const existing = context.image.cluster.brokers.get(id);
   if (isCleanStop(request, requestVersion, existing)) {
-    const changes = changePartitions(context, id, { assess: () => 'whole', gone: new Set() });
-    return { changes, outdated: new Set() };
+    const assess: AssessLog = ({ partition }) => assessUnreported(request, existing, partition) ?? 'whole';
+    return { changes: changePartitions(context, id, { assess, gone: new Set() }), outdated: new Set() };
   }
   const outdated = findOutdated(request, existing);
   const assess = assessLogs(request, existing, outdated);
@@ -110,10 +110,8 @@ function assessLogs(
     const isUnassigned = directory === UNASSIGNED_DIRECTORY;
     const isOutdated = isUnassigned ? outdated.size > 0 : directory !== undefined && outdated.has(directory);
     if (isOutdated && partition.replicas.length > 1) return 'outdated';
-    // A new log shows in the report of its directory, but only if the old directory is known.
-    const lacksDirectory = existing !== undefined && !hasAllDirectories;
-    if (isUnassigned && lacksDirectory && partition.replicas.length > 1)
-      return hasSomeDirectory ? 'outdated' : 'empty';
+    const unreported = assessUnreported(request, existing, partition);
+    if (unreported !== undefined) return unreported;
     if (hasSomeDirectory && directory !== undefined && !isReservedUuid(directory)) {
       if (!request.logDirs.includes(directory)) return 'whole';
     }
@@ -125,6 +123,22 @@ function assessLogs(
       ? 'outdated'
       : 'incomplete';
   };
+}
+
+/**
+ * Checks a log whose directory the broker had not reported yet, if a directory is gone. A new log shows in the report of
+ * its directory, but only if the old directory is known.
+ */
+function assessUnreported(
+  { brokerId, logDirs }: BrokerRegistrationRequest,
+  existing: BrokerRegistration | undefined,
+  partition: PartitionRegistration,
+): 'outdated' | 'empty' | undefined {
+  if (existing === undefined || partition.replicas.length === 1) return undefined;
+  if (partition.directoryOf(asNodeId(brokerId)) !== UNASSIGNED_DIRECTORY) return undefined;
+  const left = existing.directories.filter(directory => logDirs.includes(directory));
+  if (left.length === existing.directories.length) return undefined;
+  return left.length > 0 ? 'outdated' : 'empty';
 }
 
 /**
