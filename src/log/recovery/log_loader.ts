@@ -91,7 +91,7 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
   const files = await findFiles(environment, options);
   const { segments, snapshots } = files;
   const hadFailedSync = files.names.has(FAILED_SYNC_MARK);
-  const { epochs, areKnown, areStored } = loadEpochs(environment, files, listed);
+  const { epochs, areKnown, areStored } = loadEpochs(environment, files, options);
   const { disk, directory } = environment;
   const wasCaching = files.names.has(CACHING_MARK);
   const mark = readSyncedMark(disk, directory);
@@ -326,7 +326,7 @@ function hasFile({ names }: LogFiles, segment: Segment, suffix: FileSuffix): boo
 function loadEpochs(
   environment: SegmentEnvironment,
   { names, segments }: LogFiles,
-  listed: ListedLog | undefined,
+  { isClean, listed }: LoadOptions,
 ): { readonly epochs: LeaderEpochs; readonly areKnown: boolean; readonly areStored: boolean } {
   const { disk, directory, logger } = environment;
   const path = `${directory}/${LEADER_EPOCH_FILE}`;
@@ -345,15 +345,24 @@ function loadEpochs(
       startOffset: asOffset(each.startOffset),
     })),
   );
-  const textOf = (each: LeaderEpochs) => {
-    each.truncateFromStart(asOffset(listed.startOffset));
-    each.truncateFromEnd(knownEnd);
-    return each.entries.map(LEADER_EPOCH_FORMAT.encode).join();
-  };
-  const areStored = textOf(stored) === textOf(epochs);
-  if (!areStored && !listed.isTruncated && names.has(PARTITION_METADATA_FILE))
+  const listedStart = asOffset(listed.startOffset);
+  const agreeFrom = (start: Offset) =>
+    epochsText(stored, start, knownEnd) === epochsText(epochs, start, knownEnd);
+  // A crash may come after the file has got a higher log start, and before the inventory has.
+  const start = isClean ? listedStart : maxOffset(listedStart, stored.entries[0]?.startOffset ?? listedStart);
+  if (!agreeFrom(start) && !listed.isTruncated && names.has(PARTITION_METADATA_FILE))
     environment.fileDamaged(path, 'it does not have the leader epochs of the log');
+  const areStored = agreeFrom(listedStart);
+  epochs.truncateFromStart(listedStart);
+  epochs.truncateFromEnd(knownEnd);
   return { epochs, areKnown: true, areStored };
+}
+
+function epochsText({ entries }: LeaderEpochs, start: Offset, end: Offset): string {
+  const part = new LeaderEpochs(entries);
+  part.truncateFromStart(start);
+  part.truncateFromEnd(end);
+  return part.entries.map(LEADER_EPOCH_FORMAT.encode).join();
 }
 
 /**

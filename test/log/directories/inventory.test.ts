@@ -145,6 +145,20 @@ for (const isClean of [true, false]) {
   });
 }
 
+test('leader epochs that were stored with a later log start than the inventory are damaged only after a clean stop', async () => {
+  const path = `${LOG_DIRECTORY}/leader-epoch-checkpoint`;
+  for (const [entries, isClean, expected] of [
+    ['2\n1 9\n2 14', false, []],
+    ['2\n1 9\n2 13', false, [path]],
+    ['2\n1 9\n2 14', true, [path]],
+  ] as const) {
+    const { world, epochs } = await stopped(isClean);
+    await world.write(path, `0\n${entries}\n`);
+    const log = await started(world);
+    assert.deepEqual([reported(world), log.leaderEpochs], [expected, epochs], entries);
+  }
+});
+
 test('a transaction index that is gone, cut or changed is rebuilt, at a start or while the log is open', async () => {
   const path = pathOf(0n, '.txnindex');
   const faults = [
