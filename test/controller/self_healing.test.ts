@@ -462,15 +462,16 @@ test('a move to fewer replicas does not wait for a dead one that it keeps', asyn
   }
 });
 
-/** A cluster whose broker 3 has the only replica of the catalog of the tier, and one of each partition of `tiered`. */
-async function clusterWithCatalog(limit: number, tiered: number[][]): Promise<Harness> {
+/** A cluster with the catalog of the tier, by default on broker 3 alone, and the topic `tiered`. */
+async function clusterWithCatalog(limit: number, tiered: number[][], catalog = [3]): Promise<Harness> {
   const harness = await clusterOf({}, [
     `self.healing.concurrent.moves=${limit}`,
     'remote.log.storage.system.enable=true',
     'remote.log.storage.url=s3://tier',
   ]);
   await harness.start([1, 2, 3, 4], { release: OWN_RELEASE });
-  await harness.createAssigned('__remote_log_metadata', [[3]], {
+  await harness.createAssigned('__remote_log_metadata', [catalog], {
+    'min.insync.replicas': String(catalog.length),
     'retention.ms': '-1',
     'retention.bytes': '-1',
   });
@@ -490,6 +491,16 @@ test('moves that wait for the catalog of the tier hold up no other rebuild', asy
   await harness.pass(DEAD_MS + 9000);
   assert.deepEqual(movesOf(harness, 'plain'), [[[3], [4]]]);
   assert.deepEqual(leaversOf(harness, 'tiered'), [[3], []]);
+});
+
+test('a catalog with too few in-sync replicas is rebuilt while moves wait for it', async () => {
+  const harness = await clusterWithCatalog(1, [[2, 1]], [4, 3]);
+  harness.kill(1);
+  await harness.pass(DEAD_MS + 9000);
+  assert.deepEqual(leaversOf(harness, 'tiered'), [[1]]);
+  harness.kill(harness.partition('tiered').addingReplicas[0] === 3 ? 4 : 3);
+  await harness.pass(DEAD_MS + 9000);
+  assert.deepEqual(harness.partition('__remote_log_metadata').addingReplicas, [2]);
 });
 
 test('moves that wait for the catalog of the tier keep to the limit', async () => {

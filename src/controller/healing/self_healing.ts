@@ -198,10 +198,12 @@ export class SelfHealing {
       ({ partition: { addingReplicas, hasLeader } }) =>
         hasLeader && addingReplicas.some(id => isActive(image.cluster.brokers.get(id))),
     );
-    // A replica can't start from the tier without its catalog. Such moves have a limit of their own.
-    const isCatalogDown = image.topics
-      .byName(REMOTE_METADATA_TOPIC)
-      ?.partitions.some(each => !each.hasLeader);
+    // A replica can't start from the tier without its catalog, whose new leader knows its high watermark only with enough
+    // in-sync replicas. Such moves have a limit of their own.
+    const catalog = image.topics.byName(REMOTE_METADATA_TOPIC);
+    const isCatalogDown = catalog?.partitions.some(
+      ({ hasLeader, isr }) => !hasLeader || isr.length < changer.policiesOf(catalog).minIsr,
+    );
     const mayWait = (name: string) =>
       isCatalogDown === true && isTiered(image.configs.of({ type: ConfigResourceType.TOPIC, name }));
     const copying = started.filter(({ topic }) => !mayWait(topic.name));
