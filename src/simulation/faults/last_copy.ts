@@ -47,6 +47,8 @@ interface LastCopy extends TopicPartition {
  * other replicas leave the ISR before the node is fenced. The topic with write caching elects another leader by itself.
  */
 export function lostLastCopies(world: World, node: WorldNode): LastCopy[] {
+  // Nodes that are cut off may not know yet that the broker has joined with its new disk.
+  if (node.process?.isReady === true) return [];
   const copies = new Map<string, LastCopy>();
   for (const { services } of world.nodes) {
     if (services === undefined) continue;
