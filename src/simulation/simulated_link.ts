@@ -20,6 +20,7 @@ export class SimulatedLink {
   readonly #isUp: () => boolean;
   /** When the last byte that was sent leaves the host. */
   #busyUntilMs = 0;
+  #lastResendMs = 0;
   quality: LinkQuality;
   /** Whether a network partition lets nothing through. */
   isBlocked = false;
@@ -51,6 +52,15 @@ export class SimulatedLink {
   loses(port = 0, sizeBytes = 0): boolean {
     if (port === this.closedPort || sizeBytes > this.maxPacketBytes) return true;
     return this.isDown || (this.quality.loss > 0 && this.#random.fraction() < this.quality.loss);
+  }
+
+  /** When each packet that was lost so far has been sent again, even if its process has given up on it. */
+  get lastResendMs(): number {
+    return this.#lastResendMs;
+  }
+
+  resendsIn(delayMs: number): void {
+    this.#lastResendMs = Math.max(this.#lastResendMs, this.#time.nowMs + delayMs);
   }
 
   /** Time that a packet of this size takes if it is sent now. */

@@ -27,6 +27,8 @@ const MAX_RETRIES = 15;
 /** The timeouts of real connections. */
 const FLUSH_STALL_MS = 10_000;
 const HALF_OPEN_MS = 2_000;
+/** The delay of the first keep-alive probe (`io/node_network.ts`), and ten probes without an answer. */
+const KEEP_ALIVE_MS = 70_000;
 
 type Segment = Buffer | 'end' | 'reset';
 
@@ -186,6 +188,12 @@ export class SimulatedSocket implements Connection {
   vanish(): void {
     this.#enterClosed();
     this.#stopSending();
+    const peer = this.#peer;
+    if (peer === undefined) return;
+    this.#clock.time.schedule(KEEP_ALIVE_MS, () => {
+      // The system probes only while it has nothing to send.
+      if (!peer.isClosed && peer.#retry === undefined) peer.#break('ETIMEDOUT');
+    });
   }
 
   // The sending side.
@@ -262,6 +270,7 @@ export class SimulatedSocket implements Connection {
       this.#break('ETIMEDOUT');
       return;
     }
+    this.#link.resendsIn(delayMs);
     this.#retry = this.#clock.time.schedule(delayMs, () => {
       this.#retry = undefined;
       this.#transmit();

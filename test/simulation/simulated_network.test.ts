@@ -217,15 +217,27 @@ test('a machine without power sends nothing, and does not know its connections w
   const { client, server } = await connect(world, a.sockets, b.sockets);
   network.host('b').powerOff();
   b.clock.stop();
-  await time.advance(60_000);
+  await time.advance(30_000);
   assert.equal(client.events.length, 1);
   start('b');
-  await time.advance(60_000);
+  await time.advance(29_000);
   assert.equal(client.events.length, 1);
   client.connection.write([Buffer.from('still there?')]);
   await time.advance(1_000);
   assert.match(client.events.at(-1)!, /closed ECONNRESET$/);
   assert.equal(server.events.length, 1);
+});
+
+test('keep-alive probes end an idle connection to a machine that lost its power', async () => {
+  const world = createWorld();
+  const { time, network, a, b } = world;
+  const { client } = await connect(world, a.sockets, b.sockets);
+  network.host('b').powerOff();
+  b.clock.stop();
+  await time.advance(69_000);
+  assert.equal(client.events.length, 1);
+  await time.advance(2_000);
+  assert.match(client.events.at(-1)!, /closed ETIMEDOUT$/);
 });
 
 test('the system of a paused process accepts connections and bytes, which the process gets after the pause', async () => {

@@ -8,6 +8,7 @@ import { LOSSES } from '../faults/fault_kinds.ts';
 import { ClientMachine } from '../workload/client_machine.ts';
 import { countControllers, type Scenario, type ScenarioContext } from './scenario.ts';
 
+const HOST = 'quorum-operator';
 const MAX_PAUSE_MS = 15_000;
 const RETRY_MS = 500;
 const NAMED_WITHIN_MS = 20_000;
@@ -20,23 +21,38 @@ export const VOTERS: Scenario = {
   run(context) {
     const operator = new VoterOperator(context);
     const working = operator.work();
-    return { needsAllNodes: true, recover: () => working.then(() => operator.checkReport()) };
+    const recover = async () => {
+      await working;
+      await operator.undoLateRemovals();
+      await operator.checkReport();
+    };
+    return { needsAllNodes: true, recover };
   },
 };
 
 class VoterOperator {
   readonly #context: ScenarioContext;
   readonly #machine: ClientMachine;
+  readonly #removed = new Set<number>();
 
   constructor(context: ScenarioContext) {
     this.#context = context;
-    this.#machine = new ClientMachine(context.world, 'quorum-operator');
+    this.#machine = new ClientMachine(context.world, HOST);
   }
 
   async work(): Promise<void> {
     const { isOver, random } = this.#context;
     const pause = () => wait(this.#machine.clock, MAX_PAUSE_MS * random.fraction());
     for (await pause(); !isOver(); await pause()) await this.#without(pause);
+  }
+
+  /** A request whose packets were lost may arrive after its controller was added again. To be called with sound links. */
+  async undoLateRemovals(): Promise<void> {
+    const { network, nodes, time } = this.#context.world;
+    const hosts = [HOST, ...nodes.filter(({ isLost }) => !isLost).map(({ name }) => name)];
+    const lastMs = Math.max(...hosts.flatMap(from => hosts.map(to => network.link(from, to).lastResendMs)));
+    await wait(this.#machine.clock, Math.max(0, lastMs + RETRY_MS - time.nowMs));
+    for (const id of this.#removed) await this.#add(id);
   }
 
   checkReport(): Promise<void> {
@@ -65,16 +81,21 @@ class VoterOperator {
     const { random, world } = this.#context;
     const { id } = random.pick(world.controllers);
     world.trace.note('operator', 'removes a voter', { node: id });
+    this.#removed.add(id);
     await this.#insist(client => removeController(client, id), Errors.VOTER_NOT_FOUND);
     await meanwhile();
-    world.trace.note('operator', 'adds a voter', { node: id });
+    await this.#add(id);
+  }
+
+  async #add(id: number): Promise<void> {
+    this.#context.world.trace.note('operator', 'adds a voter', { node: id });
     await this.#insist(client => addController(client, id), Errors.DUPLICATE_VOTER);
   }
 
   /** @param done the error after an earlier attempt has succeeded */
   async #insist(change: (client: ClusterClient) => Promise<unknown>, done: ErrorCode): Promise<void> {
     for (; ; await wait(this.#machine.clock, RETRY_MS)) {
-      const client = this.#machine.connect('quorum-operator');
+      const client = this.#machine.connect(HOST);
       const result = await change(client);
       client.close();
       if (!failed(result) || result.code === done) return;
