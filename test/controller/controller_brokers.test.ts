@@ -473,6 +473,31 @@ for (const [what, { ends, leader, waitsMs = 0 }] of SURVEYS) {
   });
 }
 
+for (const order of [
+  [1, 2],
+  [2, 1],
+]) {
+  test(`a last leader that may lack records is compared with an eligible replica whose disk is outdated (${order})`, async () => {
+    const harness = await new Harness({ settings: ['min.insync.replicas=2'] }).lead();
+    await harness.start([1, 2]);
+    await harness.createAssigned('a', [[1, 2]]);
+    await harness.heartbeat(2, { lastChanges: [{ directory: directoryOf(2, 0), offset: 90n }] });
+    for (const broker of [2, 1]) {
+      harness.kill(broker);
+      await harness.pass(2400);
+    }
+    assert.deepEqual([harness.partition('a').elr, harness.partition('a').lastKnownElr], [[1, 2], [1]]);
+    for (const id of order) await harness.start([id], { run: 1, ...(id === 2 && { lastChanges: [40n] }) });
+    await harness.pass(1000);
+    for (const id of [1, 2]) {
+      const partitions = [{ partitionIndex: 0, leaderEpoch: 0, endOffset: BigInt(id * 10) }];
+      await harness.heartbeat(id, { logEnds: [{ topicId: harness.topic('a').id, partitions }] });
+    }
+    await harness.pass(6000);
+    assert.equal(harness.partition('a').leader, 2);
+  });
+}
+
 test('a requested unclean election chooses the longest log, not the first replica with its empty disk', async () => {
   const harness = await new Harness({ settings: ['min.insync.replicas=1'] }).lead();
   await harness.start([1, 2, 3]);

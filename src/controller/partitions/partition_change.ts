@@ -246,11 +246,22 @@ function elect(input: PartitionChangeInput, { isr, elr, replicas }: Electorate):
 /** The last leader, when no replica is known to have all records: it has the most. */
 function lastKnownLeader(input: PartitionChangeInput, eligibleCount: number): NodeId | undefined {
   const { partition, elrEnabled, canLead } = input;
-  const [last] = partition.lastKnownElr;
-  if (!elrEnabled || eligibleCount > 0 || last === undefined || partition.lastKnownElr.length > 1) {
-    return undefined;
-  }
+  const [last, ...others] = lastLeaders(input, partition.lastKnownElr);
+  if (!elrEnabled || eligibleCount > 0 || last === undefined || others.length > 0) return undefined;
   return canLead(last) ? last : undefined;
+}
+
+/**
+ * The replicas that may have the most records, if none is known to have all. If the last leader or an eligible replica is
+ * outdated, that may be any of them: their logs are compared.
+ */
+function lastLeaders(
+  { partition, emptyReplicas = [], outdatedReplicas = [] }: PartitionChangeInput,
+  known: readonly NodeId[],
+): readonly NodeId[] {
+  const left = known.filter(replica => !emptyReplicas.includes(replica));
+  const isOpen = outdatedReplicas.some(replica => left.includes(replica) || partition.elr.includes(replica));
+  return isOpen && left.length > 0 ? partition.replicas : left;
 }
 
 function setHistory(
@@ -266,19 +277,14 @@ function setHistory(
   change.isForked = target.history === 'forked';
 }
 
-function setLastKnownLeader(
-  { partition, elrEnabled, emptyReplicas = [], outdatedReplicas = [] }: PartitionChangeInput,
-  change: Change,
-): void {
+function setLastKnownLeader(input: PartitionChangeInput, change: Change): void {
+  const { partition, elrEnabled } = input;
   if (!elrEnabled) return;
   const before = partition.lastKnownElr;
   let after = before;
   if (change.leader === NO_NODE && partition.hasLeader && before.length === 0) after = [partition.leader];
   else if (change.leader >= 0) after = [];
-  after = after.filter(replica => !emptyReplicas.includes(replica));
-  // Other replicas may have more records now than the last leader. With several names in the list, none is elected as
-  // the last leader.
-  if (after.some(replica => outdatedReplicas.includes(replica))) after = partition.replicas;
+  after = lastLeaders(input, after);
   if (!sameList(after, before)) change.lastKnownElr = [...after];
 }
 
