@@ -33,7 +33,8 @@ export const VOTERS: Scenario = {
 class VoterOperator {
   readonly #context: ScenarioContext;
   readonly #machine: ClientMachine;
-  readonly #removed = new Set<number>();
+  /** When the last removal of each voter began. */
+  readonly #removedAtMs = new Map<number, number>();
 
   constructor(context: ScenarioContext) {
     this.#context = context;
@@ -52,7 +53,7 @@ class VoterOperator {
     const hosts = [HOST, ...nodes.filter(({ isLost }) => !isLost).map(({ name }) => name)];
     const lastMs = Math.max(...hosts.flatMap(from => hosts.map(to => network.link(from, to).lastResendMs)));
     await wait(this.#machine.clock, Math.max(0, lastMs + RETRY_MS - time.nowMs));
-    for (const id of this.#removed) await this.#add(id);
+    for (const [id, atMs] of this.#removedAtMs) if (lastMs > atMs) await this.#add(id);
   }
 
   checkReport(): Promise<void> {
@@ -81,7 +82,7 @@ class VoterOperator {
     const { random, world } = this.#context;
     const { id } = random.pick(world.controllers);
     world.trace.note('operator', 'removes a voter', { node: id });
-    this.#removed.add(id);
+    this.#removedAtMs.set(id, world.time.nowMs);
     await this.#insist(client => removeController(client, id), Errors.VOTER_NOT_FOUND);
     await meanwhile();
     await this.#add(id);
