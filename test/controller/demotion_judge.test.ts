@@ -67,6 +67,16 @@ test('a machine on probation gives way to a sick one', () => {
   assert.equal(run(1, { 2: HUNG }), '2 disk-stalled');
 });
 
+test('a disk that has recovered from a stall gives way to one that still hangs', () => {
+  const run = cluster(5);
+  run(10, { 1: HUNG, 2: HUNG });
+  assert.equal(run(2, { 2: HUNG }), '1 disk-stalled,2 disk-stalled');
+  assert.equal(run(2, { 2: HUNG }), '2 disk-stalled');
+  run(1, { 1: HUNG, 2: HUNG });
+  assert.equal(run(29), '2 disk-stalled,1 disk-stalled');
+  assert.equal(run(2), '');
+});
+
 test('two machines that displace each other keep their first probation', () => {
   const run = cluster(5);
   for (let turn = 0; turn < 10; turn++) run(3, { [1 + (turn % 2)]: HUNG });

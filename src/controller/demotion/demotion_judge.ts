@@ -13,7 +13,8 @@ import { isOutlier, SLOW_MS, STALL_MS, verdictOf } from '../../model/waits.ts';
  *     healthy → demoted     it is stalled, slow or unreachable, and most other brokers fare far better
  *     demoted → probation   the symptom is gone
  *     probation → demoted   the symptom is back
- *     probation → healthy   the probation is over, another machine has become sick, or the process was restarted
+ *     probation → healthy   the probation is over, another machine has become sick, or the process was restarted;
+ *                           after a stall, also while the disk of another machine is stalled
  *
  * Several machines may be demoted. Each partition decides which of them it can do without (`metadata/impairments.ts`).
  * A new controller begins each probation again.
@@ -109,17 +110,24 @@ export class DemotionJudge {
     );
     const calmMs = (each: Impairment) => nowMs - (this.#sickMs.get(keyOf(each)) ?? nowMs);
     let demoted = current.filter(each => calmMs(each) < FIRST_PROBATION_MS * 2 ** each.relapses);
+    const giveWayTo = ({ brokerId }: Symptom, isDue: (each: Impairment) => boolean) => {
+      const machine = machineOfId(brokerId, brokers);
+      const ending = demoted.filter(each => isDue(each) && machineOfId(each.brokerId, brokers) !== machine);
+      // A probation that is cut short proves nothing, so the next demotion is no relapse.
+      for (const each of ending)
+        this.#lastDemotions.set(each.brokerId, { nextRelapses: each.relapses, atMs: nowMs });
+      demoted = demoted.filter(each => !ending.includes(each));
+    };
+    // Two stalls are equally severe, so a partition on both disks would wait for the one that still hangs.
+    const stalls = demoted.filter(({ reason }) => reason === 'disk-stalled');
+    for (const hung of stalls.filter(each => calmMs(each) === 0))
+      giveWayTo(hung, each => stalls.includes(each) && calmMs(each) >= STALL_MS);
     const fresh = symptoms.filter(symptom => !demoted.some(each => keyOf(each) === keyOf(symptom)));
     // Both ends of a bad link blame each other, so the first verdict has to take effect before the next.
     const ofNetwork = fresh.find(({ directory }) => directory === null);
     for (const symptom of fresh.filter(each => each.directory !== null || each === ofNetwork)) {
-      const machine = machineOfId(symptom.brokerId, brokers);
-      const givesWay = (each: Impairment) =>
-        calmMs(each) > 0 && machineOfId(each.brokerId, brokers) !== machine;
-      // A probation that is cut short proves nothing, so the next demotion is no relapse.
-      for (const { brokerId, relapses } of demoted.filter(givesWay))
-        this.#lastDemotions.set(brokerId, { nextRelapses: relapses, atMs: nowMs });
-      demoted = [...demoted.filter(each => !givesWay(each)), this.#demote(symptom, current, nowMs)];
+      giveWayTo(symptom, each => calmMs(each) > 0);
+      demoted.push(this.#demote(symptom, current, nowMs));
     }
     for (const { brokerId, relapses } of demoted)
       this.#lastDemotions.set(brokerId, { nextRelapses: Math.min(MAX_RELAPSES, relapses + 1), atMs: nowMs });

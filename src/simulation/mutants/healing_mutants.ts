@@ -60,9 +60,8 @@ export const HEALING_MUTANTS: readonly Mutant[] = [
     name: 'one-demotion-only',
     bug: 'a second hung disk among five is never demoted',
     file: 'controller/demotion/demotion_judge.ts',
-    find: '      const machine = machineOfId(symptom.brokerId, brokers);\n',
-    replace:
-      '      const machine = machineOfId(symptom.brokerId, brokers);\n      if (demoted.some(each => calmMs(each) === 0)) continue;\n',
+    find: '      giveWayTo(symptom, ',
+    replace: '      if (demoted.some(each => calmMs(each) === 0)) continue;\n      giveWayTo(symptom, ',
     profile: { ...sickWith('two hung disks'), shapes: [[5, 0, 0]] },
   },
   {
