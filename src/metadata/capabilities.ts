@@ -90,6 +90,11 @@ export function hearsObjections(cluster: ClusterImage): boolean {
   return findIncapableNode(cluster, 'objections', { voterIds: [] }) === undefined;
 }
 
+/** Whether the broker tells the controller where its logs end, when it is asked. */
+export function reportsLogEnds(broker: CapableNode | undefined): boolean {
+  return broker !== undefined && !isKafka(broker) && !isFirstRelease(broker);
+}
+
 /** The features that the cluster does without because of this node. */
 export function featuresHeldBack(node: CapableNode): string[] {
   const needEveryNode = ['demotion', 'objections', 'trash', 'backup', 'imports', 'tiered.storage'] as const;

@@ -498,6 +498,23 @@ for (const order of [
   });
 }
 
+test('an eligible replica whose disk is outdated does not end the wait for the last leader', async () => {
+  const harness = await new Harness({ settings: ['min.insync.replicas=2'] }).lead();
+  await harness.start([1, 2]);
+  await harness.createAssigned('a', [[1, 2]]);
+  await harness.heartbeat(2, { lastChanges: [{ directory: directoryOf(2, 0), offset: 90n }] });
+  for (const broker of [2, 1]) {
+    harness.kill(broker);
+    await harness.pass(2400);
+  }
+  await harness.start([1], { run: 1 });
+  harness.kill(1);
+  await harness.pass(2400);
+  await harness.start([2], { run: 1, lastChanges: [40n] });
+  const { leader, elr, lastKnownElr } = harness.partition('a');
+  assert.deepEqual([leader, elr, lastKnownElr], [-1, [], [1]]);
+});
+
 test('a requested unclean election chooses the longest log, not the first replica with its empty disk', async () => {
   const harness = await new Harness({ settings: ['min.insync.replicas=1'] }).lead();
   await harness.start([1, 2, 3]);

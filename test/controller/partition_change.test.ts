@@ -541,3 +541,14 @@ test('random events: ISR, ELR and leader are consistent, and no acknowledged rec
     { numRuns: 500 },
   );
 });
+
+test('a last leader that reports no log end is not compared with an outdated eligible replica', () => {
+  const partition = partitionOf({ isr: [], elr: [2], lastKnownElr: [1], leader: -1 });
+  const input = { ...inputOf(partition, { up: [1, 3], unclean: [2] }), outdatedReplicas: asNodes([2]) };
+  const leaders = [true, false].map(reports => {
+    const record = partitionChange({ ...input, reportsLogEnd: () => reports });
+    assert.equal(record?.type, 'PartitionChangeRecord');
+    return partition.merge(record.value).leader;
+  });
+  assert.deepEqual(leaders, [-1, 1]);
+});

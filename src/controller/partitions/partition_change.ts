@@ -69,6 +69,8 @@ export interface PartitionChangeInput {
   readonly election: ElectionType;
   /** Whether a replica is available as leader. */
   readonly canLead: (replica: NodeId) => boolean;
+  /** Whether a replica's broker reports log ends for a comparison. */
+  readonly reportsLogEnd?: (replica: NodeId) => boolean;
   /** The severity of a replica's impairment; undefined if no broker has one. */
   readonly severity?: ((replica: NodeId) => number) | undefined;
   /** The directory of a replica that has none yet. */
@@ -253,15 +255,19 @@ function lastKnownLeader(input: PartitionChangeInput, eligibleCount: number): No
 
 /**
  * The replicas that may have the most records, if none is known to have all. If the last leader or an eligible replica is
- * outdated, that may be any of them: their logs are compared.
+ * outdated, that may be any of them: their logs are compared. A comparison goes on without absent replicas, so it must not
+ * take the place of a last leader that would miss it.
  */
-function lastLeaders(
-  { partition, emptyReplicas = [], outdatedReplicas = [] }: PartitionChangeInput,
-  known: readonly NodeId[],
-): readonly NodeId[] {
+function lastLeaders(input: PartitionChangeInput, known: readonly NodeId[]): readonly NodeId[] {
+  const { partition, canLead, reportsLogEnd, emptyReplicas = [], outdatedReplicas = [] } = input;
   const left = known.filter(replica => !emptyReplicas.includes(replica));
-  const isOpen = outdatedReplicas.some(replica => left.includes(replica) || partition.elr.includes(replica));
-  return isOpen && left.length > 0 ? partition.replicas : left;
+  // A comparison waits for an eligible replica.
+  const takesPart = (id: NodeId) =>
+    reportsLogEnd?.(id) === true && (canLead(id) || partition.elr.includes(id));
+  const isOpen = outdatedReplicas.some(
+    id => left.includes(id) || (partition.elr.includes(id) && left.some(takesPart)),
+  );
+  return isOpen ? partition.replicas : left;
 }
 
 function setHistory(

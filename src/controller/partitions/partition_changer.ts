@@ -1,3 +1,4 @@
+import { reportsLogEnds } from '../../metadata/capabilities.ts';
 import { ELIGIBLE_LEADER_REPLICAS_FEATURE } from '../../metadata/features.ts';
 import { defaultDirectory, hasOnlineDirectory, isActive } from '../../metadata/image/broker_registration.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
@@ -87,6 +88,7 @@ export class PartitionChanger {
       target,
       election: election ?? (policies.uncleanElection ? 'unclean' : 'online'),
       canLead: replica => this.#canLead(partition, replica, target),
+      reportsLogEnd: replica => reportsLogEnds(cluster.brokers.get(replica)),
       severity:
         this.#impairments.length === 0 && this.#context.damaged.isEmpty
           ? undefined
