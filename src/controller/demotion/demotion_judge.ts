@@ -14,7 +14,7 @@ import { isOutlier, SLOW_MS, STALL_MS, verdictOf } from '../../model/waits.ts';
  *     demoted → probation   the symptom is gone
  *     probation → demoted   the symptom is back
  *     probation → healthy   the probation is over, another machine has become sick, or the process was restarted;
- *                           after a stall, also while the disk of another machine is stalled
+ *                           after a stall, also once for each stall of another machine that goes on
  *
  * Several machines may be demoted. Each partition decides which of them it can do without (`metadata/impairments.ts`).
  * A new controller begins each probation again.
@@ -52,6 +52,8 @@ export class DemotionJudge {
   readonly #reports = new Map<NodeId, Report>();
   /** The last time at which each demoted disk or link showed its symptom. */
   #sickMs = new Map<string, number>();
+  /** The disks whose probation has ended for each stalled disk. */
+  #gaveWay = new Map<string, readonly string[]>();
   /** When each broker was last demoted, and the relapses that its next demotion counts. */
   readonly #lastDemotions = new Map<NodeId, { readonly nextRelapses: number; readonly atMs: number }>();
 
@@ -117,11 +119,18 @@ export class DemotionJudge {
       for (const each of ending)
         this.#lastDemotions.set(each.brokerId, { nextRelapses: each.relapses, atMs: nowMs });
       demoted = demoted.filter(each => !ending.includes(each));
+      return ending.map(keyOf);
     };
     // Two stalls are equally severe, so a partition on both disks would wait for the one that still hangs.
     const stalls = demoted.filter(({ reason }) => reason === 'disk-stalled');
-    for (const hung of stalls.filter(each => calmMs(each) === 0))
-      giveWayTo(hung, each => stalls.includes(each) && calmMs(each) >= STALL_MS);
+    const recovered = stalls.filter(each => calmMs(each) >= STALL_MS);
+    const gaveWay = this.#gaveWay;
+    this.#gaveWay = new Map();
+    for (const hung of stalls.filter(each => calmMs(each) === 0)) {
+      const before = gaveWay.get(keyOf(hung)) ?? [];
+      const ended = giveWayTo(hung, each => recovered.includes(each) && !before.includes(keyOf(each)));
+      this.#gaveWay.set(keyOf(hung), [...before, ...ended]);
+    }
     const fresh = symptoms.filter(symptom => !demoted.some(each => keyOf(each) === keyOf(symptom)));
     // Both ends of a bad link blame each other, so the first verdict has to take effect before the next.
     const ofNetwork = fresh.find(({ directory }) => directory === null);
