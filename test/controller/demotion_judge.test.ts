@@ -74,7 +74,8 @@ test('a disk that has recovered from a stall gives way to one that still hangs',
   assert.equal(run(2, { 2: HUNG }), '2 disk-stalled');
   run(1, { 1: HUNG, 2: HUNG });
   // Its next probation is a whole one, or a disk that stalls again and again would be let in each time.
-  assert.equal(run(29, { 2: HUNG }), '2 disk-stalled,1 disk-stalled');
+  run(1);
+  assert.equal(run(28, { 2: HUNG }), '2 disk-stalled,1 disk-stalled');
   assert.equal(run(2, { 2: HUNG }), '2 disk-stalled');
 });
 

@@ -110,37 +110,56 @@ export class DemotionJudge {
         return [keyOf(each), isSick ? nowMs : (this.#sickMs.get(keyOf(each)) ?? nowMs)];
       }),
     );
-    const calmMs = (each: Impairment) => nowMs - (this.#sickMs.get(keyOf(each)) ?? nowMs);
-    let demoted = current.filter(each => calmMs(each) < FIRST_PROBATION_MS * 2 ** each.relapses);
-    const giveWayTo = ({ brokerId }: Symptom, isDue: (each: Impairment) => boolean) => {
-      const machine = machineOfId(brokerId, brokers);
-      const ending = demoted.filter(each => isDue(each) && machineOfId(each.brokerId, brokers) !== machine);
-      // A probation that is cut short proves nothing, so the next demotion is no relapse.
-      for (const each of ending)
-        this.#lastDemotions.set(each.brokerId, { nextRelapses: each.relapses, atMs: nowMs });
-      demoted = demoted.filter(each => !ending.includes(each));
-      return ending.map(keyOf);
-    };
-    // Two stalls are equally severe, so a partition on both disks would wait for the one that still hangs.
-    const stalls = demoted.filter(({ reason }) => reason === 'disk-stalled');
-    const recovered = stalls.filter(each => calmMs(each) >= STALL_MS);
-    const gaveWay = this.#gaveWay;
-    this.#gaveWay = new Map();
-    for (const hung of stalls.filter(each => calmMs(each) === 0)) {
-      const before = gaveWay.get(keyOf(hung)) ?? [];
-      const ended = giveWayTo(hung, each => recovered.includes(each) && !before.includes(keyOf(each)));
-      this.#gaveWay.set(keyOf(hung), [...before, ...ended]);
-    }
+    const running = current.filter(
+      each => this.#calmMs(each, nowMs) < FIRST_PROBATION_MS * 2 ** each.relapses,
+    );
+    const ended = this.#giveWayToHungDisks(running, moment);
+    let demoted = running.filter(each => !ended.includes(each));
     const fresh = symptoms.filter(symptom => !demoted.some(each => keyOf(each) === keyOf(symptom)));
     // Both ends of a bad link blame each other, so the first verdict has to take effect before the next.
     const ofNetwork = fresh.find(({ directory }) => directory === null);
     for (const symptom of fresh.filter(each => each.directory !== null || each === ofNetwork)) {
-      giveWayTo(symptom, each => calmMs(each) > 0);
-      demoted.push(this.#demote(symptom, current, nowMs));
+      const onProbation = demoted.filter(each => this.#calmMs(each, nowMs) > 0);
+      const ending = this.#giveWayTo(symptom, onProbation, moment);
+      demoted = [...demoted.filter(each => !ending.includes(each)), this.#demote(symptom, current, nowMs)];
     }
     for (const { brokerId, relapses } of demoted)
       this.#lastDemotions.set(brokerId, { nextRelapses: Math.min(MAX_RELAPSES, relapses + 1), atMs: nowMs });
     return demoted;
+  }
+
+  /** The time since the symptom was last seen. */
+  #calmMs(impairment: Impairment, nowMs: number): number {
+    return nowMs - (this.#sickMs.get(keyOf(impairment)) ?? nowMs);
+  }
+
+  /**
+   * Two stalls are equally severe, so a partition on both disks would wait for the one that still hangs.
+   * @returns the recovered disks whose probation ends for that reason
+   */
+  #giveWayToHungDisks(demoted: readonly Impairment[], moment: Moment): Impairment[] {
+    const stalls = demoted.filter(({ reason }) => reason === 'disk-stalled');
+    const recovered = stalls.filter(each => this.#calmMs(each, moment.nowMs) >= STALL_MS);
+    const ended: Impairment[] = [];
+    const gaveWay = this.#gaveWay;
+    this.#gaveWay = new Map();
+    for (const disk of stalls.filter(each => !recovered.includes(each))) {
+      const before = gaveWay.get(keyOf(disk)) ?? [];
+      const due = recovered.filter(each => !ended.includes(each) && !before.includes(keyOf(each)));
+      const ending = this.#calmMs(disk, moment.nowMs) === 0 ? this.#giveWayTo(disk, due, moment) : [];
+      this.#gaveWay.set(keyOf(disk), [...before, ...ending.map(keyOf)]);
+      ended.push(...ending);
+    }
+    return ended;
+  }
+
+  /** Cuts the probations of other machines short. That proves nothing, so their next demotion is no relapse. */
+  #giveWayTo(sick: Symptom, probations: readonly Impairment[], { brokers, nowMs }: Moment): Impairment[] {
+    const machine = machineOfId(sick.brokerId, brokers);
+    const ending = probations.filter(each => machineOfId(each.brokerId, brokers) !== machine);
+    for (const { brokerId, relapses } of ending)
+      this.#lastDemotions.set(brokerId, { nextRelapses: relapses, atMs: nowMs });
+    return ending;
   }
 
   #demote(symptom: Symptom, current: readonly Impairment[], nowMs: number): Impairment {

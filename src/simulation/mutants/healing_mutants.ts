@@ -60,8 +60,8 @@ export const HEALING_MUTANTS: readonly Mutant[] = [
     name: 'one-demotion-only',
     bug: 'a second hung disk among five is never demoted',
     file: 'controller/demotion/demotion_judge.ts',
-    find: '      giveWayTo(symptom, ',
-    replace: '      if (demoted.some(each => calmMs(each) === 0)) continue;\n      giveWayTo(symptom, ',
+    find: 'const ending = this.#giveWayTo(symptom, ',
+    replace: 'if (onProbation.length < demoted.length) continue;\nconst ending = this.#giveWayTo(symptom, ',
     profile: { ...sickWith('two hung disks'), shapes: [[5, 0, 0]] },
   },
   {
