@@ -105,6 +105,7 @@ function change(
     target: targetOf(target),
     election: ELECTIONS[election]!,
     canLead: replica => up.includes(replica),
+    reportsLogEnd: () => false,
     defaultDirectory: () => directory(DIRECTORIES.byDefault),
     minIsr,
     elrEnabled,

@@ -76,6 +76,7 @@ function inputOf(partition: PartitionRegistration, situation: Situation): Partit
     target: (situation.target ?? {}) as PartitionTarget,
     election: situation.election ?? 'online',
     canLead: replica => up.includes(replica),
+    reportsLogEnd: () => true,
     defaultDirectory: () => UNASSIGNED_DIRECTORY,
     minIsr: situation.minIsr ?? 2,
     elrEnabled: situation.elr ?? true,

@@ -1,6 +1,7 @@
 import type { LogSummary } from '../../log/log_comparison.ts';
 import { bestLogFirst } from '../../log/log_comparison.ts';
 import type { BrokerHeartbeatRequest } from '../../messages/63_broker_heartbeat.ts';
+import { reportsLogEnds } from '../../metadata/capabilities.ts';
 import { type BrokerRegistration, isActive } from '../../metadata/image/broker_registration.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
@@ -17,7 +18,7 @@ import { wait } from '../../model/wait.ts';
 import type { MetadataView } from '../metadata_view.ts';
 import { PartitionChanger, type PartitionPlace } from './partition_changer.ts';
 
-/** After this time without a leader, the partition is led by the best log among the available replicas. */
+/** This long after the last leader's report, the partition is led by the best log among the available replicas. */
 const WAIT_FOR_ABSENT_MS = 30_000;
 /** An unclean election waits this long for log ends: two heartbeats at Kafka's interval, and a margin. */
 const WAIT_FOR_REPORTS_MS = 5_000;
@@ -37,13 +38,27 @@ interface Surveyed {
   readonly index: PartitionIndex;
   readonly replicas: readonly NodeId[];
   readonly leaderEpoch: number;
-  readonly sinceMs: number;
+  sinceMs: number;
   readonly ends: Map<NodeId, LogEnd>;
 }
 
 /** Whether the replica with the best log has to lead the partition: see {@link LogSurvey}. */
 function needsSurvey({ hasLeader, isr, elr, lastKnownElr }: PartitionRegistration): boolean {
   return !hasLeader && lastKnownElr.length > 1 && isr.length + elr.length === 0;
+}
+
+/** Whether the last leader is absent, and may have a better log than the best of the replicas that are there. */
+function awaitsLastLeader(
+  { image }: MetadataView,
+  { lastKnownElr, replicas }: PartitionRegistration,
+  { ranked, ends }: { readonly ranked: readonly NodeId[]; readonly ends: Surveyed['ends'] },
+): boolean {
+  const last = lastKnownElr[0]!;
+  const broker = image.cluster.brokers.get(last);
+  if (ranked.includes(last) || !replicas.includes(last) || !reportsLogEnds(broker)) return false;
+  const end = ends.get(last);
+  if (end?.brokerEpoch !== broker?.epoch || ranked.length === 0) return true;
+  return bestLogFirst([ranked[0]!, last], id => ends.get(id)!)[0] === last;
 }
 
 /**
@@ -113,13 +128,17 @@ export class LogSurvey {
       const place = { topic, index, partition };
       const candidates = changer.uncleanCandidates(place);
       if (candidates.length === 0 && !needsSurvey(partition)) return;
-      const { ends, sinceMs } = this.#survey(place);
-      const waitedMs = nowMs - sinceMs;
+      const surveyed = this.#survey(place);
+      const { ends } = surveyed;
+      const waitedMs = nowMs - surveyed.sinceMs;
       const ranked = this.rank(context, place);
       let record: MetadataRecord | undefined;
       if (candidates.length > 0) {
         if (waitedMs >= WAIT_FOR_REPORTS_MS || candidates.every(id => ranked.includes(id)))
           record = changer.change(place, { uncleanOrder: ranked });
+      } else if (awaitsLastLeader(context, partition, { ranked, ends })) {
+        // Other replicas may come back together with it.
+        surveyed.sinceMs = nowMs;
       } else if (ranked.length >= (waitedMs >= WAIT_FOR_ABSENT_MS ? 1 : partition.replicas.length)) {
         const { endOffset } = ends.get(ranked[0]!)!;
         if ([...ends.values()].every(({ lostEnd }) => lostEnd <= endOffset))

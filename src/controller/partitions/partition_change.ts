@@ -70,7 +70,7 @@ export interface PartitionChangeInput {
   /** Whether a replica is available as leader. */
   readonly canLead: (replica: NodeId) => boolean;
   /** Whether a replica's broker reports log ends for a comparison. */
-  readonly reportsLogEnd?: (replica: NodeId) => boolean;
+  readonly reportsLogEnd: (replica: NodeId) => boolean;
   /** The severity of a replica's impairment; undefined if no broker has one. */
   readonly severity?: ((replica: NodeId) => number) | undefined;
   /** The directory of a replica that has none yet. */
@@ -248,26 +248,22 @@ function elect(input: PartitionChangeInput, { isr, elr, replicas }: Electorate):
 /** The last leader, when no replica is known to have all records: it has the most. */
 function lastKnownLeader(input: PartitionChangeInput, eligibleCount: number): NodeId | undefined {
   const { partition, elrEnabled, canLead } = input;
+  if (!elrEnabled || eligibleCount > 0) return undefined;
   const [last, ...others] = lastLeaders(input, partition.lastKnownElr);
-  if (!elrEnabled || eligibleCount > 0 || last === undefined || others.length > 0) return undefined;
-  return canLead(last) ? last : undefined;
+  return last !== undefined && others.length === 0 && canLead(last) ? last : undefined;
 }
 
 /**
  * The replicas that may have the most records, if none is known to have all. If the last leader or an eligible replica is
- * outdated, that may be any of them: their logs are compared. A comparison goes on without absent replicas, so it must not
- * take the place of a last leader that would miss it.
+ * outdated, that may be any of them: their logs are compared. The last leader stays first, since the comparison waits for it.
  */
 function lastLeaders(input: PartitionChangeInput, known: readonly NodeId[]): readonly NodeId[] {
-  const { partition, canLead, reportsLogEnd, emptyReplicas = [], outdatedReplicas = [] } = input;
+  const { partition, reportsLogEnd, emptyReplicas = [], outdatedReplicas = [] } = input;
   const left = known.filter(replica => !emptyReplicas.includes(replica));
-  // A comparison waits for an eligible replica.
-  const takesPart = (id: NodeId) =>
-    reportsLogEnd?.(id) === true && (canLead(id) || partition.elr.includes(id));
-  const isOpen = outdatedReplicas.some(
-    id => left.includes(id) || (partition.elr.includes(id) && left.some(takesPart)),
+  const outdated = outdatedReplicas.filter(
+    id => left.includes(id) || (partition.elr.includes(id) && left.some(reportsLogEnd)),
   );
-  return isOpen ? partition.replicas : left;
+  return outdated.length === 0 ? left : [...new Set([...left, ...outdated, ...partition.replicas])];
 }
 
 function setHistory(
