@@ -83,6 +83,30 @@ test('a damaged backup leaves the topic read-only, and the next run continues wi
   assert.deepEqual(await target.read('orders'), numbered(0, 10));
 });
 
+test('a run succeeds if the seal of an interrupted run takes effect after its plan', async () => {
+  const target = copyBackup(await withOrders(), await BackupWorld.start(1, NO_BACKUP));
+  const plan = async () => ok(await target.use(client => planRestore(client, target.backup, {})));
+  const { owner } = (await plan()).topics[0]!;
+  const call = {
+    operation: 'create',
+    topic: 'orders',
+    owner,
+    partitionCount: 1,
+    replicationFactor: 1,
+  } as const;
+  ok(await target.use(client => callImports(client, call)));
+  const late = await plan();
+  assert.equal(late.topics[0]!.state, 'unfinished');
+  ok(await restore(target));
+  await target.write('orders', 10, 12);
+  const records = await target.read('orders');
+  assert.equal(records.length, 12);
+  const parts = { store: target.backup, watcher: { progress() {}, warn: assert.fail } };
+  assert.equal(await target.use(client => new RestoreRun(late, { ...parts, client }).run()), undefined);
+  assert.deepEqual(await target.read('orders'), records);
+  assert.deepEqual(await target.offsets(), { orders: 7n });
+});
+
 test('an earlier state of a topic is restored beside it, and never over it', async () => {
   const world = await withOrders();
   const atMs = await world.saved();

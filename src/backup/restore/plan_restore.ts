@@ -116,7 +116,9 @@ export async function planRestore(
   };
 }
 
-async function findEarlierRestores(client: ClusterClient): Promise<Map<string, EarlierRestore> | Failure> {
+export async function findEarlierRestores(
+  client: ClusterClient,
+): Promise<Map<string, EarlierRestore> | Failure> {
   const answer = await callImports(client, { operation: 'list' });
   if (failed(answer)) return answer;
   const found = new Map<string, EarlierRestore>();

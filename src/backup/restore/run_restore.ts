@@ -15,7 +15,7 @@ import type { Properties } from '../../settings/values.ts';
 import type { BackupStore } from '../format/backup_store.ts';
 import { addAccess, addSettings } from './cluster_state.ts';
 import { copyPartition } from './copy_partition.ts';
-import { isToCopy, type PlannedTopic, type RestorePlan } from './plan_restore.ts';
+import { findEarlierRestores, isToCopy, type PlannedTopic, type RestorePlan } from './plan_restore.ts';
 
 /** The number of partitions, topics or groups in work at a time. Each partition holds up to about 50 MB. */
 const WORKERS = 6;
@@ -48,6 +48,8 @@ export class RestoreRun {
   readonly #plan: RestorePlan;
   readonly #watcher: RestoreWatcher;
   readonly #topics: readonly PlannedTopic[];
+  /** The topics that another run has finished since the plan was made. */
+  readonly #finished = new Set<PlannedTopic>();
   #failure: Failure | undefined;
 
   constructor(
@@ -150,16 +152,29 @@ export class RestoreRun {
       .flatMap(topic => topic.source.partitions.map(partition => ({ topic, partition })))
       .filter(({ partition }) => partition.endOffset > 0n)
       .sort((one, other) => other.partition.sizeBytes - one.partition.sizeBytes);
-    return this.#each(partitions, ({ topic, partition }, lane) =>
-      copyPartition(topic, partition, {
+    return this.#each(partitions, async ({ topic, partition }, lane) => {
+      if (this.#finished.has(topic)) return undefined;
+      const failure = await copyPartition(topic, partition, {
         client: this.#client,
         store: this.#store,
         lane,
         copied,
         warnOfDamage: this.#plan.skipsDamaged ? text => this.#watcher.warn(text) : undefined,
         obstacle: () => this.#failure,
-      }),
-    );
+      });
+      return failure?.code === Errors.POLICY_VIOLATION ? await this.#unlessFinished(topic, failure) : failure;
+    });
+  }
+
+  /** The seal of an interrupted run may take effect after this run's plan. That run has then copied everything. */
+  async #unlessFinished(topic: PlannedTopic, refusal: Failure): Outcome {
+    const restores = await findEarlierRestores(this.#client);
+    if (failed(restores)) return restores;
+    for (const each of this.#topics) {
+      const found = restores.get(each.name);
+      if (found?.owner === each.owner && found.isCopied) this.#finished.add(each);
+    }
+    return this.#finished.has(topic) ? undefined : refusal;
   }
 
   async #commitOffsets(): Outcome {
