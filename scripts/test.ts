@@ -4,6 +4,7 @@
  *
  *   --all             also the long files, and whole sweeps
  *   --long            only the long files, and those with sweeps: the rest of --all
+ *   --except FILTER   not the files whose path contains it; can be repeated
  *   --name PATTERN    only tests with such a name
  *   --pure, --impure  only files that need nothing but CPU time, or only the others (test_jobs.ts)
  *   --isolate         a process for each file
@@ -43,6 +44,7 @@ const { positionals: filters, values } = parseArgs({
   allowPositionals: true,
   options: {
     name: { type: 'string' },
+    except: { type: 'string', multiple: true, default: [] },
     all: { type: 'boolean', default: false },
     long: { type: 'boolean', default: false },
     pure: { type: 'boolean', default: false },
@@ -53,13 +55,17 @@ const { positionals: filters, values } = parseArgs({
   },
 });
 const allFiles = globSync('test', '.test.ts');
-const unmatched = filters.filter(filter => !allFiles.some(file => file.includes(filter)));
+const unmatched = [...filters, ...values.except].filter(
+  filter => !allFiles.some(file => file.includes(filter)),
+);
 if (unmatched.length > 0) misused(`No test file's path contains ${unmatched.join(' or ')}`);
 if (!/^[1-9]\d*$/.test(values.jobs)) misused(`--jobs is a number from 1, not ${values.jobs}`);
 const isFull = values.all || values.long;
-const files = allFiles.filter(file =>
-  filters.length === 0 ? isFull || !isLong(file) : filters.some(filter => file.includes(filter)),
-);
+const files = allFiles
+  .filter(file => !values.except.some(filter => file.includes(filter)))
+  .filter(file =>
+    filters.length === 0 ? isFull || !isLong(file) : filters.some(filter => file.includes(filter)),
+  );
 // Below node_modules, so that the tests find their packages.
 const cache = path.resolve('node_modules/.cache');
 fs.mkdirSync(cache, { recursive: true });
