@@ -4,6 +4,7 @@ import { Producer } from '../../client/producer/producer.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import { failed } from '../../model/failure.ts';
 import { asPartitionIndex, minOffset } from '../../model/ids.ts';
+import { REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
 import { wait } from '../../model/wait.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { CANARY_TOPIC } from '../invariants/canary.ts';
@@ -36,7 +37,10 @@ const PRODUCER = { lingerMs: 0, maxBlockMs: 3_000, deliveryTimeoutMs: 5_000 };
 /** The number of readers that now and then ask each replica at once. */
 const CROWD = 10;
 const OVERTAKE_MS = 6_000;
+/** The time to clean up after the last election: each new leader first leaves unfinished uploads alone for 40 s. */
 const CLEAN_WITHIN_MS = 55_000;
+/** Later elections don't extend the time to clean up. */
+const ELECTIONS_WITHIN_MS = 55_000;
 
 /**
  * The topics of the workload are tiered, so its last readers get their records from the store, also with `read_committed`.
@@ -195,14 +199,26 @@ class TierRun {
 
   async check(): Promise<void> {
     const { clock } = this.#machine;
-    const endMs = clock.monotonicMs() + CLEAN_WITHIN_MS;
+    const startMs = clock.monotonicMs();
+    let electedMs = startMs;
     do {
+      const deleters = this.#deleters();
       this.#inspect();
       await wait(clock, 1_000);
-    } while (this.#unfinished() !== undefined && clock.monotonicMs() < endMs);
+      if (this.#deleters() !== deleters)
+        electedMs = Math.min(clock.monotonicMs(), startMs + ELECTIONS_WITHIN_MS);
+    } while (this.#unfinished() !== undefined && clock.monotonicMs() < electedMs + CLEAN_WITHIN_MS);
     const unfinished = this.#unfinished();
     if (unfinished !== undefined)
       this.#context.world.fail(`The cluster and the store are healthy, but ${unfinished}`);
+  }
+
+  /** The leaders that delete remote segments: that of `bounded` its own, and those of the catalog those of `reborn`. */
+  #deleters(): string {
+    return this.#replicas
+      .filter(({ isLeader, topic }) => isLeader && (topic === 'bounded' || topic === REMOTE_METADATA_TOPIC))
+      .map(({ leaderEpoch, name }) => `${name}:${leaderEpoch}`)
+      .join();
   }
 
   #unfinished(): string | undefined {
