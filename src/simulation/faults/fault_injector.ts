@@ -107,6 +107,11 @@ export class FaultInjector {
     return node.endedAfterErrors && marks.exempts('disk error');
   }
 
+  /** Whether the node waits for a lost disk, which {@link heal} has not dealt with. */
+  hasLostLastCopy(node: WorldNode): boolean {
+    return this.#lostDisks.hadLastCopy(node);
+  }
+
   /** Restarts a node that ended by itself, as an operator would. */
   restartSoon(node: WorldNode): void {
     const { world, random } = this.#options;

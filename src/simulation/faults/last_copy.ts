@@ -79,7 +79,7 @@ export function hasUnknownDisk({ image }: World, { directoryId, diskCount, id }:
 }
 
 /** A process that has not found the quorum yet has no metadata, or that of an old snapshot. */
-export const isMetadataKnown = ({ brokers }: World): boolean => brokers.some(({ isServing }) => isServing);
+const isMetadataKnown = ({ brokers }: World): boolean => brokers.some(({ isServing }) => isServing);
 
 /** The other brokers that some of these nodes wait for: one with a new disk joins only while its partitions have other copies. */
 export function findAwaited(world: World, nodes: readonly WorldNode[]): WorldNode[] {

@@ -42,6 +42,10 @@ export class LostDisks {
     node.wipe();
   }
 
+  hadLastCopy(node: WorldNode): boolean {
+    return this.#disks.has(node) && lostLastCopies(this.#options.world, node).length > 0;
+  }
+
   /** Helps a node that would wait for its lost disk forever. The caller starts the node. */
   resolve(node: WorldNode): void {
     const { world, diskLost, findsLostDisks } = this.#options;

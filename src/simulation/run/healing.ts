@@ -1,7 +1,7 @@
 import { impairmentsIn } from '../../metadata/impairments.ts';
 import { shuffled } from '../../model/shuffled.ts';
 import type { FaultInjector } from '../faults/fault_injector.ts';
-import { findAwaited, hasUnknownDisk, isMetadataKnown } from '../faults/last_copy.ts';
+import { findAwaited, hasUnknownDisk } from '../faults/last_copy.ts';
 import type { ScenarioRun } from '../scenarios/scenario.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import type { WorkloadTopic } from '../workload/workload_topic.ts';
@@ -53,14 +53,18 @@ export async function healCore({
     node => chosen.includes(node) || (awaited.includes(node) && world.marks.exempts('unmounted volume')),
   );
   for (const node of world.nodes) if (!core.includes(node)) node.powerOff();
-  const isBlind = !isMetadataKnown(world) && core.some(node => hasUnknownDisk(world, node));
   faults.heal(core);
+  const what = `nodes ${core.map(({ id }) => id).join(', ')} work without the others`;
+  const works = () => isLive(core, world, topics);
   // The operator learns only from a running cluster whether a lost disk had the last copy of a partition.
-  if (isBlind && (await world.runUntil(() => isMetadataKnown(world), CORE_LIVENESS_MS))) faults.heal(core);
-  const names = core.map(({ id }) => id).join(', ');
-  await demand(world, `nodes ${names} work without the others`, CORE_LIVENESS_MS, () =>
-    isLive(core, world, topics),
-  );
+  const needsOperator = () =>
+    core.some(node => faults.hasLostLastCopy(node)) &&
+    core.every(node => node.isServing || hasUnknownDisk(world, node));
+  await demand(world, what, CORE_LIVENESS_MS, () => works() || needsOperator());
+  if (needsOperator()) {
+    faults.heal(core);
+    await demand(world, what, CORE_LIVENESS_MS, works);
+  }
   const dead = world.brokers.filter(node => !core.includes(node));
   if (dead.length > 0) await demandReports(world, core, showsDeadBrokers(dead, hasQuickAlerts));
 }
