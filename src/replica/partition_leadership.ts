@@ -74,10 +74,11 @@ export class PartitionLeadership {
     this.#options = options;
     this.#state = state;
     this.epochStartOffset = moment.log.endOffset;
-    this.#followers = this.#followersOf(state, before?.followers ?? []);
-    // A leader that continues in a new epoch keeps what it knows about its followers.
     this.#deletedEnd = before === undefined ? UNKNOWN_OFFSET : before.#deletedEnd;
-    if (before !== undefined) return;
+    // In a skipped epoch, another leader may have made the followers truncate.
+    const continues = before !== undefined && state.leaderEpoch <= before.epoch + 1;
+    this.#followers = this.#followersOf(state, continues ? before.followers : []);
+    if (continues) return;
     for (const follower of this.#followers) {
       follower.leaderElected(state.isr.includes(follower.id), moment.nowMs);
     }

@@ -28,8 +28,8 @@ class World {
     this.leadership = new PartitionLeadership(this.state(isr, 7, replicas), this.moment(), this.#options);
   }
 
-  continueInNewEpoch(isr: readonly number[]): void {
-    const state = { ...this.state(isr, 8), leaderEpoch: asLeaderEpoch(4) };
+  continueInNewEpoch(isr: readonly number[], epoch = 4): void {
+    const state = { ...this.state(isr, 8), leaderEpoch: asLeaderEpoch(epoch) };
     this.leadership = new PartitionLeadership(state, this.moment(), this.#options, this.leadership);
   }
 
@@ -370,6 +370,15 @@ test('a leader that continues in a new epoch keeps the progress of its followers
     next.followers.map(({ id, endOffset }) => [id, endOffset]),
     [[2, 10n]],
   );
+});
+
+test('a leader that has skipped an epoch forgets the offsets of its followers, which may have truncated since', () => {
+  const world = new World([1, 2, 3]);
+  world.fetched(3, 10);
+  world.continueInNewEpoch([1, 3], 5);
+  assert.equal(world.leadership.follower(asNodeId(3))!.endOffset, -1n);
+  world.nowMs += MAX_LAG_MS;
+  assert.equal(world.leadership.shrink(world.moment()), undefined);
 });
 
 test('the low watermark is the lowest log start of the replicas on live brokers', () => {
