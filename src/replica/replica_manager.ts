@@ -5,6 +5,7 @@ import { Failure, failed } from '../model/failure.ts';
 import type { BrokerEpoch, NodeId, PartitionIndex } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
 import type { Clock, Logger, Timer } from '../model/ports.ts';
+import { UNASSIGNED_DIRECTORY } from '../model/uuid.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
@@ -40,7 +41,7 @@ export interface ReplicaManagerOptions {
   readonly alterPartition: AlterPartitionPort;
   /** Called when the controller has to learn of a dispute. */
   readonly disputed?: () => void;
-  /** Called when the log of a replica is open. */
+  /** Called when the log of a replica is open, and again while the metadata lacks its directory. */
   readonly opened: (partition: Partition) => void;
   /** Called when this broker starts or stops leading a partition, or leads it in a new epoch. */
   readonly leadershipChanged: (partition: Partition) => void;
@@ -209,6 +210,9 @@ export class ReplicaManager {
     const known = partitions.get(index);
     if (known !== undefined && known.topicId === topicId && !this.#shouldRetryOpen(known, identity)) {
       known.apply(state);
+      // This broker may have missed that the replica was removed and added again.
+      if (identity.directoryId === UNASSIGNED_DIRECTORY && known.log !== undefined && !known.isOffline)
+        this.#options.opened(known);
       return;
     }
     known?.close(this.#deleted(known));

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Produce } from '../../src/messages/00_produce.ts';
 import { AlterReplicaLogDirs } from '../../src/messages/34_alter_replica_log_dirs.ts';
+import { AlterPartitionReassignments } from '../../src/messages/45_alter_partition_reassignments.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { asNodeId, asPartitionIndex } from '../../src/model/ids.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
@@ -40,6 +41,13 @@ class MovingCluster extends ClusterWorld {
     assert.equal(responses[0]!.partitionResponses[0]!.errorCode, Errors.NONE);
   }
 
+  async reassign(replicas: readonly number[]): Promise<void> {
+    const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, replicas: [...replicas] }] }];
+    const { responses } = await this.ask(1, AlterPartitionReassignments, { topics, timeoutMs: 10_000 });
+    assert.equal(responses[0]!.partitions[0]!.errorCode, Errors.NONE);
+    await this.until(() => this.told.partitions[0]!.replicas.length === replicas.length);
+  }
+
   async move(id: number, path: string): Promise<void> {
     const dirs = [{ path, topics: [{ name: TOPIC, partitions: [0] }] }];
     const { results } = await this.ask(id, AlterReplicaLogDirs, { dirs });
@@ -74,4 +82,24 @@ test('replicas stay in sync while they move between log directories', async () =
   const ends = NODES.map(id => world.log(id).endOffset);
   assert.equal(new Set(ends).size, 1);
   assert.equal(new Set(NODES.map(id => world.log(id).sizeBytes)).size, 1);
+});
+
+test('a broker that has missed the removal of its replica reports its directory when it is added again', async () => {
+  const world = new MovingCluster({ combined: 3, settings: ['log.dirs=/a,/b'] });
+  await world.start();
+  await world.createTopic(1, TOPIC, { replicas: 3 });
+  const isReported = () =>
+    world.machine(3).services!.directories.directoryIdOf(world.log(3)) ===
+    world.told.partitions[0]!.directoryOf(asNodeId(3));
+  await world.produce();
+  await world.until(isReported);
+  await world.time.advance(1_000);
+  const log = world.log(3);
+  world.machine(3).pause();
+  await world.until(() => !world.told.partitions[0]!.isr.includes(asNodeId(3)));
+  await world.reassign([1, 2]);
+  await world.reassign(NODES);
+  world.machine(3).resume();
+  await world.until(() => world.told.partitions[0]!.isr.length === 3 && isReported());
+  assert.equal(world.log(3), log);
 });
