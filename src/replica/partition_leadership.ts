@@ -75,12 +75,12 @@ export class PartitionLeadership {
     this.#state = state;
     this.epochStartOffset = moment.log.endOffset;
     this.#deletedEnd = before === undefined ? UNKNOWN_OFFSET : before.#deletedEnd;
-    // In a skipped epoch, another leader may have made the followers truncate.
+    // Followers may have truncated for the leader of a skipped epoch, and one that is not in sync may have deleted its log.
     const continues = before !== undefined && state.leaderEpoch <= before.epoch + 1;
-    this.#followers = this.#followersOf(state, continues ? before.followers : []);
-    if (continues) return;
+    const known = continues ? before.followers.filter(({ id }) => state.isr.includes(id)) : [];
+    this.#followers = this.#followersOf(state, known);
     for (const follower of this.#followers) {
-      follower.leaderElected(state.isr.includes(follower.id), moment.nowMs);
+      if (!known.includes(follower)) follower.leaderElected(state.isr.includes(follower.id), moment.nowMs);
     }
   }
 

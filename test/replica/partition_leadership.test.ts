@@ -381,6 +381,15 @@ test('a leader that has skipped an epoch forgets the offsets of its followers, w
   assert.equal(world.leadership.shrink(world.moment()), undefined);
 });
 
+test('a follower that is not in sync in a new epoch joins only after another fetch, since it may have deleted its log', () => {
+  const world = new World([1, 2, 3]);
+  world.fetched(3, 10);
+  world.continueInNewEpoch([1, 2]);
+  assert.equal(world.expand(), undefined);
+  world.fetched(3, 10);
+  assert.deepEqual(membersOf(world.expand()), [1, 2, 3]);
+});
+
 test('the low watermark is the lowest log start of the replicas on live brokers', () => {
   const world = new World();
   world.log = { end: 20, start: 9 };
