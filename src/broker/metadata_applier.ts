@@ -57,6 +57,8 @@ export class MetadataApplier implements MetadataSubscriber {
   metadataChanged(delta: MetadataDelta, image: MetadataImage): void {
     const isHurried = delta.isLarge && this.#image !== undefined;
     this.#image = image;
+    // A leader that has been replaced must not commit records with a lower `min.insync.replicas`.
+    if ([...delta.configs].length > 0) for (const topic of delta.topics.values()) this.#resign(topic, image);
     // Settings first, since new replicas need them.
     this.#applyConfigs(delta.configs, image);
     const isRegisteredNow = !this.#isRegistered && this.#isRegisteredIn(image);
@@ -83,20 +85,39 @@ export class MetadataApplier implements MetadataSubscriber {
   leaderChanged(): void {}
 
   #applyTopic(topic: TopicChange, image: MetadataImage, isHurried: boolean): void {
-    const { id: topicId, name } = topic;
-    const { nodeId, replicas } = this.#options;
-    const settings = this.#settingsOf(name, image);
+    const settings = this.#settingsOf(topic.name, image);
     const later: PartitionIndex[] = [];
     topic.partitions.forEach((change, index) => {
-      const { before, after } = change;
       if (isHurried && canWait(change)) later.push(index);
-      else if (after?.replicas.includes(nodeId) === true) this.#assign(topic, index, after, settings);
-      else if (before?.replicas.includes(nodeId) === true) replicas.remove({ topic: name, topicId, index });
+      else this.#applyPartition(topic, index, change, settings);
     });
     if (later.length === 0) return;
-    this.#postponed.push({ topicId, indexes: later });
+    this.#postponed.push({ topicId: topic.id, indexes: later });
     if (this.#postponed.length === 1) this.#applying = this.#applyPostponed();
-    if (topic.created || topic.hasNewPartitions) replicas.expectAssignments(this.#applying);
+    if (topic.created || topic.hasNewPartitions) this.#options.replicas.expectAssignments(this.#applying);
+  }
+
+  /** Applies the changes that end a leadership of this broker. Applying them again does nothing. */
+  #resign(topic: TopicChange, image: MetadataImage): void {
+    const { nodeId } = this.#options;
+    let settings: TopicSettings | undefined;
+    topic.partitions.forEach((change, index) => {
+      if (change.before?.leader !== nodeId || change.after?.leader === nodeId) return;
+      settings ??= this.#settingsOf(topic.name, image);
+      this.#applyPartition(topic, index, change, settings);
+    });
+  }
+
+  #applyPartition(
+    topic: TopicChange,
+    index: PartitionIndex,
+    { after, before }: Change<PartitionRegistration>,
+    settings: TopicSettings,
+  ): void {
+    const { nodeId, replicas } = this.#options;
+    if (after?.replicas.includes(nodeId) === true) this.#assign(topic, index, after, settings);
+    else if (before?.replicas.includes(nodeId) === true)
+      replicas.remove({ topic: topic.name, topicId: topic.id, index });
   }
 
   async #applyPostponed(): Promise<void> {

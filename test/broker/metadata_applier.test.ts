@@ -123,6 +123,28 @@ test('a topic that is deleted before its partitions are assigned gets none', asy
   assert.deepEqual(applied, ['u-0 led by 3, in sync 3 2 1']);
 });
 
+test('a leader resigns before it gets new settings, and gets them before a smaller set of in-sync replicas', () => {
+  change(() => {
+    for (const index of [0, 1]) image.partition('t', index, { replicas: [1, 2] });
+  });
+  applied = [];
+  change(() => {
+    image.partition('t', 0, { replicas: [1, 2], isr: [1] });
+    image.partition('t', 1, { replicas: [1, 2], isr: [2], leaderEpoch: 1 });
+    image.record('ConfigRecord', {
+      resourceType: ConfigResourceType.TOPIC,
+      resourceName: 't',
+      name: 'min.insync.replicas',
+      value: '1',
+    });
+  });
+  assert.deepEqual(applied.slice(0, 3), [
+    't-1 led by 2, in sync 2',
+    't configured',
+    't-0 led by 1, in sync 1',
+  ]);
+});
+
 test('topics are configured again only if their settings change', () => {
   change(() => image.partition('t', 0, { replicas: [2, 3] }));
   const set = (name: string, value: string) =>
