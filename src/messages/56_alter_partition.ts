@@ -1,9 +1,22 @@
-import { api, array, int8, int16, int32, int64, type MessageOf, message, uuid } from '../protocol/schema.ts';
+import {
+  api,
+  array,
+  bool,
+  int8,
+  int16,
+  int32,
+  int64,
+  type MessageOf,
+  message,
+  uuid,
+} from '../protocol/schema.ts';
 
 /*
  * Changes the in-sync replicas of partitions. The leader sends it to the controller, with broker epochs since version 3
  * (KIP-903).
  */
+
+const HAS_ELIGIBLE_TAG = 10_000;
 
 export const AlterPartitionRequest = message(
   { name: 'AlterPartitionRequest', key: 56, versions: '2-3', flexible: '0+' },
@@ -43,6 +56,8 @@ export const AlterPartitionResponse = message(
         isr: array('0+', 'int32'),
         leaderRecoveryState: int8('1+', { default: 0, ignorable: true }),
         partitionEpoch: int32('0+'),
+        /** Odradek's own field: whether replicas that are not in sync may be elected, so that nothing may be committed. */
+        hasEligibleReplicas: bool('0+', { default: false, tag: HAS_ELIGIBLE_TAG }),
       }),
     }),
   },

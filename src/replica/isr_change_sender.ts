@@ -152,6 +152,8 @@ export class IsrChangeSender {
     const { logger } = this.#options;
     const errorCode = answer.errorCode as ErrorCode;
     if (errorCode === Errors.NONE) {
+      // With an outdated `min.insync.replicas` the leader would commit alone. The metadata brings both in their order.
+      if (answer.hasEligibleReplicas) return true;
       partition.isrAnswered(change, {
         isr: answer.isr as NodeId[],
         leaderEpoch: asLeaderEpoch(answer.leaderEpoch),

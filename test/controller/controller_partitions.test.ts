@@ -110,6 +110,25 @@ test('invalid changes of the in-sync replicas are refused', async () => {
   }
 });
 
+test('the leader learns whether a change has left eligible replicas', async () => {
+  const harness = await clusterOf(3, ['min.insync.replicas=2']);
+  await harness.createAssigned('a', [[1, 2, 3]]);
+  assert.equal((await changeIsr(harness, { isr: [1, 2] })).hasEligibleReplicas, false);
+  assert.equal((await changeIsr(harness, { isr: [1] })).hasEligibleReplicas, true);
+});
+
+test('a late copy of a refused request does not add a broker that is no longer fenced', async () => {
+  const harness = await clusterOf(3);
+  await harness.createAssigned('a', [[1, 2, 3]]);
+  await harness.heartbeat(3, { wantFence: true });
+  const { leaderEpoch, partitionEpoch } = harness.partition('a');
+  const change = { isr: [1, 2, 3], leaderEpoch, partitionEpoch };
+  assert.equal(nameOf((await changeIsr(harness, change)).errorCode), 'INELIGIBLE_REPLICA');
+  await harness.heartbeat(3);
+  assert.equal(nameOf((await changeIsr(harness, change)).errorCode), 'INVALID_UPDATE_VERSION');
+  assert.deepEqual((await changeIsr(harness, { isr: [1, 2, 3] })).isr, [1, 2, 3]);
+});
+
 test('the requests of a process that was replaced are refused as a whole', async () => {
   const harness = await clusterOf(1);
   const alter = request(AlterPartitionRequest, { brokerId: 1, brokerEpoch: 0n, topics: [] });

@@ -45,8 +45,15 @@ beforeEach(async () => {
 
 const submit = () => changes.submit(partition, world.isrChanges[0]!);
 
-function answer(errorCode: ErrorCode, isr: readonly number[] = []): Response {
-  const answered = { partitionIndex: 0, errorCode, leaderId: 1, leaderEpoch: 0, isr: [...isr] };
+function answer(errorCode: ErrorCode, isr: readonly number[] = [], hasEligibleReplicas = false): Response {
+  const answered = {
+    partitionIndex: 0,
+    errorCode,
+    leaderId: 1,
+    leaderEpoch: 0,
+    isr: [...isr],
+    hasEligibleReplicas,
+  };
   const partitions = [{ ...answered, leaderRecoveryState: 0, partitionEpoch: isr.length > 0 ? 5 : 0 }];
   return { throttleTimeMs: 0, errorCode: Errors.NONE, topics: [{ topicId: partition.topicId, partitions }] };
 }
@@ -66,6 +73,15 @@ test('an accepted change takes effect', async () => {
     { brokerId: 2, brokerEpoch: 7n },
   ]);
   assert.equal(sent?.partitions[0]?.partitionEpoch, 4);
+});
+
+test('a change that leaves eligible replicas takes effect only with the metadata', async () => {
+  answers = [answer(Errors.NONE, [1, 2], true)];
+  submit();
+  await world.time.advance(1_000);
+  assert.deepEqual([partition.isr, requests.length], [[1], 1]);
+  partition.apply(stateOf({ replicas: [NODE, OTHER], isr: [NODE, OTHER], partitionEpoch: 5 }));
+  assert.deepEqual([partition.isr, partition.leadership?.pending], [[1, 2], undefined]);
 });
 
 test('a change is repeated until it is answered', async () => {

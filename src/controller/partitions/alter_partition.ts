@@ -5,14 +5,14 @@ import {
   type PartitionRegistration,
 } from '../../metadata/image/partition_registration.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
-import type { MetadataRecord } from '../../metadata/metadata_record.ts';
+import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asNodeId, asPartitionIndex, type NodeId, type Uuid } from '../../model/ids.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { type ControllerContext, registeredBroker } from '../controller_context.ts';
 import { type Decision, separately } from '../decision.ts';
-import { asNodes } from './partition_change.ts';
+import { asNodes, unchanged } from './partition_change.ts';
 import { PartitionChanger } from './partition_changer.ts';
 
 type PartitionRequest = AlterPartitionRequest['topics'][number]['partitions'][number];
@@ -81,6 +81,9 @@ function alterOne(
   const members = membersOf(request);
   const change: Change = { leaderId, partition, request, members };
   const error = checkEpochs(change) ?? checkMembers(change) ?? checkEligible(context, members);
+  // The leader goes on without a refused replica. A delayed copy of its request must not add that once it is unfenced.
+  if (error === Errors.INELIGIBLE_REPLICA && addsFenced(context, change))
+    records.push(metadataRecord('PartitionChangeRecord', 0, unchanged({ topicId: topic.id, index })));
   if (error !== undefined) return refused(index, error);
   const place = { topic, index, partition };
   if (members.some(({ id }) => !partition.isr.includes(id) && changer.isKeptOut(place, id))) {
@@ -142,6 +145,10 @@ function checkEligible({ image }: ControllerContext, members: readonly Member[])
   return members.every(isEligible) ? undefined : Errors.INELIGIBLE_REPLICA;
 }
 
+function addsFenced({ image }: ControllerContext, { members, partition }: Change): boolean {
+  return members.some(({ id }) => !partition.isr.includes(id) && image.cluster.brokers.get(id)?.fenced);
+}
+
 function refused(partitionIndex: number, errorCode: ErrorCode): PartitionResponse {
   return { partitionIndex, errorCode, leaderId: 0, leaderEpoch: 0, isr: [], partitionEpoch: 0 };
 }
@@ -155,5 +162,6 @@ function accepted(partitionIndex: number, partition: PartitionRegistration): Par
     isr: partition.isr,
     leaderRecoveryState: partition.leaderRecoveryState,
     partitionEpoch: partition.partitionEpoch,
+    hasEligibleReplicas: partition.elr.length > 0,
   };
 }
