@@ -440,6 +440,18 @@ test('a dead target stays while its partition has no leader, since it may have t
   assert.deepEqual(movesOf(harness, 'a'), [[[3], [4]]]);
 });
 
+test('a move ends, and the next begins, after an unclean election of its target', async () => {
+  const harness = await clusterOf(NO_RACKS, ['unclean.leader.election.enable=true']);
+  await harness.createAssigned('a', [[1, 2]]);
+  harness.kill(2);
+  await harness.pass(DEAD_MS + 6000);
+  const target = movesOf(harness, 'a')[0]![1]![0]!;
+  harness.kill(1);
+  await harness.pass(DEAD_MS + 8000);
+  assert.equal(harness.partition('a').leader, target);
+  assert.deepEqual(movesOf(harness, 'a'), [[[1], [target === 3 ? 4 : 3]]]);
+});
+
 test('a move to fewer replicas does not wait for a dead one that it keeps', async () => {
   for (const [dead, expected] of [
     [[2], [1, 3]],

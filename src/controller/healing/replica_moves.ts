@@ -201,7 +201,8 @@ export function withoutTargets(partition: PartitionRegistration, lost: readonly 
 /**
  * A reassignment that lowers the number of replicas waits for all that stay. If one of those is dead, it leaves in place of a
  * living one. If no living one leaves, the dead that leave go at once, and the other is rebuilt afterwards.
- * @returns undefined unless the reassignment waits for a dead broker in this way
+ * Another reassignment is complete if an unclean election has put its added replica in sync, but ends only with the next change.
+ * @returns undefined unless the reassignment waits for a dead broker in these ways
  */
 export function withoutAwaited(
   { addingReplicas, elr, hasLeader, isr, removingReplicas: leaving, replicas }: PartitionRegistration,
@@ -209,15 +210,17 @@ export function withoutAwaited(
 ): { readonly awaited: NodeId; readonly target: PartitionTarget } | undefined {
   const stays = (id: NodeId) => !leaving.includes(id);
   const isLost = (id: NodeId) => isDead(id) && !isr.includes(id) && !elr.includes(id);
-  const awaited = replicas.find(id => stays(id) && isLost(id));
-  if (!hasLeader || awaited === undefined || addingReplicas.filter(stays).length >= leaving.length)
-    return undefined;
+  const adding = addingReplicas.filter(stays);
+  const isLowering = adding.length < leaving.length;
+  const awaited = replicas.find(id => (stays(id) || !isLowering) && isLost(id));
+  if (!hasLeader || awaited === undefined) return undefined;
+  if (!isLowering) return adding.every(id => isr.includes(id)) ? { awaited, target: {} } : undefined;
   const kept = leaving.find(id => isr.includes(id)) ?? leaving.find(id => !isLost(id));
   const target =
     kept === undefined
       ? {
           replicas: replicas.filter(stays),
-          addingReplicas: addingReplicas.filter(stays),
+          addingReplicas: adding,
           removingReplicas: [],
         }
       : {
