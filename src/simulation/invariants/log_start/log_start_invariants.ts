@@ -89,8 +89,10 @@ export class LogStartInvariants {
 
   #noteFenced({ services }: WorldNode, { replicas }: Partition, { fencedAtMs }: Rights): void {
     const { brokers } = services!.metadata.image.cluster;
-    for (const id of replicas)
-      if (brokers.get(id)?.fenced !== false) fencedAtMs.set(id, this.#world.time.nowMs);
+    for (const id of replicas) {
+      if (brokers.get(id)?.fenced !== false) fencedAtMs.set(id, Infinity);
+      else if (fencedAtMs.get(id) === Infinity) fencedAtMs.set(id, this.#world.time.nowMs);
+    }
   }
 
   #checkLeader(node: WorldNode, { leaderEpoch, log, name }: Partition, rights: Rights): void {

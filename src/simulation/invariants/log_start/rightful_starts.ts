@@ -53,7 +53,7 @@ export class Rights {
   readonly leaderStarts = new Map<number, bigint>();
   /** The highest offset that DeleteRecords has confirmed. Leaders from this epoch on must not start below it. */
   deleted = { offset: 0n, leaderEpoch: 0, missedBy: new Set<number>() };
-  /** By node: when a leader last had it as fenced. */
+  /** By node: when a leader last had it as fenced; infinite while one does. */
   readonly fencedAtMs = new Map<number, number>();
   /** By node: the files of its replica after its last event. They stay readable when the node deletes them. */
   readonly files = new Map<number, readonly SegmentFile[]>();
