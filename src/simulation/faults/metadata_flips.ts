@@ -11,6 +11,8 @@ interface MetadataFlip {
   readonly path: string;
   readonly position: number;
   readonly file: SimulatedFile;
+  /** The value before the flip. */
+  readonly byte: number;
 }
 
 /**
@@ -31,6 +33,9 @@ export class MetadataFlips {
   get damagedNode(): WorldNode | undefined {
     const last = this.#last;
     if (last === undefined || fileAt(last.node, last.path) !== last.file) return undefined;
+    // A power cut undoes a flip in a page that was not synced.
+    if (last.position < last.file.sizeBytes && last.file.read(last.position, 1)[0] === last.byte)
+      return undefined;
     return filesInUse(last.node).includes(last.path) ? last.node : undefined;
   }
 
@@ -49,8 +54,8 @@ export class MetadataFlips {
     if (batches.length === 0) return undefined;
     // The offsets and epochs of a snapshot's batches mean nothing.
     const position = drawPosition(batches, this.#random, { withOffsetAndEpoch: isLog });
+    this.#last = { node, path, position, file, byte: file.read(position, 1)[0]! };
     file.flipBit(position, this.#random.below(8));
-    this.#last = { node, path, position, file };
     return this.#last;
   }
 }
