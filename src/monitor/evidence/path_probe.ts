@@ -23,7 +23,14 @@ interface Standstill {
   readonly sinceMs: number;
 }
 
+interface Waiting extends Standstill {
+  /** When this broker last led the partition in this state. */
+  readonly ledMs: number;
+}
+
 const WRITES_STALLED_MS = 3_000;
+/** A standstill goes on if this broker leads again within this time. Leaders that take turns would never notice it. */
+const LEADS_AGAIN_MS = 10_000;
 const METADATA_STALLED_MS = 5_000;
 /** Idle followers fetch once in `replica.fetch.wait.max.ms`. This much later they count as silent. */
 const FOLLOWER_SILENT_MS = 10_000;
@@ -39,7 +46,7 @@ const FOLLOWER_SILENT_MS = 10_000;
 export class PathProbe {
   readonly #clock: Clock;
   readonly #directories = new Map<string, DirectoryProbe>();
-  #waiting: ReadonlyMap<Partition, Standstill> = new Map();
+  #waiting: ReadonlyMap<Partition, Waiting> = new Map();
   #metadata: Standstill | undefined;
   #view: ProbeView;
 
@@ -61,19 +68,22 @@ export class PathProbe {
   #stalledWrites({ disk, metadata, node, nodeId, replicas }: BrokerParts): StalledWrites[] {
     const nowMs = this.#clock.monotonicMs();
     const silenceMs = node.current.replicaFetchWaitMaxMs + FOLLOWER_SILENT_MS;
-    const waiting = new Map<Partition, Standstill>();
+    const waiting = new Map<Partition, Waiting>();
     const stalled = new Map<string | undefined, string[]>();
     for (const partition of replicas.partitions()) {
       // An offline replica no longer follows the metadata.
       const { leader } = partition.isOffline
         ? (metadata.image.topics.byId(partition.topicId)?.partitions[partition.index] ?? partition)
         : partition;
+      const before = this.#waiting.get(partition);
+      if (leader !== nodeId && before !== undefined && nowMs - before.ledMs < LEADS_AGAIN_MS)
+        waiting.set(partition, before);
       if (leader !== nodeId || !isWaiting(partition, nowMs, silenceMs)) continue;
       // UnderMinIsr reports these.
       if (partition.underMinIsr() !== undefined) continue;
       const { log, name } = partition;
-      const standstill = standingAt(log?.highWatermark ?? -1n, this.#waiting.get(partition), nowMs);
-      waiting.set(partition, standstill);
+      const standstill = standingAt(log?.highWatermark ?? -1n, before, nowMs);
+      waiting.set(partition, { ...standstill, ledMs: nowMs });
       if (nowMs - standstill.sinceMs < WRITES_STALLED_MS) continue;
       const directory = log?.directory.slice(0, log.directory.lastIndexOf('/'));
       if (!stalled.has(directory)) stalled.set(directory, []);
