@@ -1,3 +1,5 @@
+import type { MetadataImage } from '../../../metadata/image/metadata_image.ts';
+import { topicIdsInUse } from '../../../metadata/tiered_topics.ts';
 import { SHARE_STATE_TOPIC } from '../../../model/topic_name.ts';
 import type { Partition } from '../../../replica/partition.ts';
 import { WORLD_START_MS } from '../../simulated_clock.ts';
@@ -22,6 +24,8 @@ interface Cluster {
   readonly nodes: readonly WorldNode[];
   readonly controllers: readonly WorldNode[];
   readonly marks: Marks;
+  /** The newest metadata of any node. */
+  readonly image: MetadataImage | undefined;
   fail(text: string): void;
 }
 
@@ -61,6 +65,7 @@ export class Rights {
   retentionMs = Infinity;
   retentionBytes = Infinity;
   wasCompacted = false;
+  wasTiered = false;
   wasTierDeleted = false;
 
   constructor({ topic, topicId, index }: Partition) {
@@ -72,6 +77,7 @@ export class Rights {
   noteSettings(config: Partition['config']): void {
     const { cleanupPolicy, retentionBytes, retentionMs } = config;
     this.wasCompacted ||= cleanupPolicy.compact;
+    this.wasTiered ||= config.remoteStorageEnable;
     this.wasTierDeleted ||= config.remoteLogDeleteOnDisable && !config.remoteStorageEnable;
     if (!cleanupPolicy.delete) return;
     if (retentionMs >= 0) this.retentionMs = Math.min(this.retentionMs, retentionMs);
@@ -86,6 +92,7 @@ export class Rights {
  * - `retention.ms`, by the timestamps in the files and the true time;
  * - `retention.bytes`, by the sizes in the files and the tier;
  * - the tier was switched off with `remote.log.delete.on.disable`;
+ * - the topic is gone, also from the trash, and its tier with it, but a leader has older metadata;
  * - the topic is a mirror or a restore of one that may start there;
  * - later snapshots have replaced the records of `__share_group_state`.
  *
@@ -181,6 +188,9 @@ export class RightfulStarts {
       if (deletion.topic === topic && deletion.index === index)
         rights.start = maximum(rights.start, endOf(deletion, rights));
     }
+    const { image } = this.#cluster;
+    if (rights.wasTiered && image !== undefined && !topicIdsInUse(image).has(rights.topicId))
+      rights.wasTierDeleted = true;
     // Replicas compact at different times, and any of them may have led.
     for (const each of [...rights.files.values(), files]) this.#deriveFromFiles(rights, each);
   }
