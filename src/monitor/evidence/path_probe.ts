@@ -4,7 +4,7 @@ import type { Partition } from '../../replica/partition.ts';
 import type { ClusterEvidence } from './cluster_evidence.ts';
 import { DirectoryProbe } from './directory_probe.ts';
 
-/** Partitions of one log directory that this broker leads, and that commit nothing. */
+/** Partitions of one log directory that this broker leads, at least in turns, and that commit nothing. */
 interface StalledWrites {
   /** Undefined for partitions whose logs are not open. */
   readonly directory: string | undefined;
@@ -26,6 +26,10 @@ interface Standstill {
 interface Waiting extends Standstill {
   /** When this broker last led the partition in this state. */
   readonly ledMs: number;
+  /** Whether another broker has led since then. */
+  readonly isReplaced: boolean;
+  /** Whether this broker has found the same standstill after another leader. It then reports it between its turns too. */
+  readonly takesTurns: boolean;
 }
 
 const WRITES_STALLED_MS = 3_000;
@@ -76,15 +80,15 @@ export class PathProbe {
         ? (metadata.image.topics.byId(partition.topicId)?.partitions[partition.index] ?? partition)
         : partition;
       const before = this.#waiting.get(partition);
-      if (leader !== nodeId && before !== undefined && nowMs - before.ledMs < LEADS_AGAIN_MS)
-        waiting.set(partition, before);
-      if (leader !== nodeId || !isWaiting(partition, nowMs, silenceMs)) continue;
-      // UnderMinIsr reports these.
-      if (partition.underMinIsr() !== undefined) continue;
       const { log, name } = partition;
-      const standstill = standingAt(log?.highWatermark ?? -1n, before, nowMs);
-      waiting.set(partition, { ...standstill, ledMs: nowMs });
-      if (nowMs - standstill.sinceMs < WRITES_STALLED_MS) continue;
+      const offset = log?.highWatermark ?? -1n;
+      const leads = leader === nodeId;
+      // UnderMinIsr reports those with too few in-sync replicas.
+      const isDue = leads && isWaiting(partition, nowMs, silenceMs) && partition.underMinIsr() === undefined;
+      const after = isDue ? goesOn(before, offset, nowMs) : remembered(before, leads, nowMs);
+      if (after === undefined || offset > after.offset) continue;
+      waiting.set(partition, after);
+      if (!(isDue || after.takesTurns) || nowMs - after.sinceMs < WRITES_STALLED_MS) continue;
       const directory = log?.directory.slice(0, log.directory.lastIndexOf('/'));
       if (!stalled.has(directory)) stalled.set(directory, []);
       stalled.get(directory)!.push(name);
@@ -131,6 +135,18 @@ function isWaiting(partition: Partition, nowMs: number, silenceMs: number): bool
     leadership.silentReplica(silenceMs, { log, nowMs, minIsr: partition.config.minInsyncReplicas }) !==
       undefined || partition.isolationFailure() !== undefined
   );
+}
+
+function goesOn(before: Waiting | undefined, offset: bigint, nowMs: number): Waiting {
+  const takesTurns = before?.offset === offset && (before.takesTurns || before.isReplaced);
+  return { ...standingAt(offset, before, nowMs), ledMs: nowMs, isReplaced: false, takesTurns };
+}
+
+/** A replaced leader keeps its standstill for a while, also if it leads again before a producer has tried again. */
+function remembered(before: Waiting | undefined, leads: boolean, nowMs: number): Waiting | undefined {
+  if (before === undefined || (leads && !before.isReplaced) || nowMs - before.ledMs >= LEADS_AGAIN_MS)
+    return undefined;
+  return { ...before, isReplaced: true };
 }
 
 function standingAt(offset: bigint, before: Standstill | undefined, nowMs: number): Standstill {

@@ -6,14 +6,22 @@ import { PathProbe } from '../../../src/monitor/evidence/path_probe.ts';
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../../src/simulation/simulated_time.ts';
 
-type Second = readonly [leader: number, highWatermark: number];
+type Second = readonly [leader: number, highWatermark: number, endOffset?: number];
 
-/** Whether broker 1 reports a stall, for each second in which a record of its only partition waits. */
+/** Whether broker 1 reports a stall, for each second. Without an end offset, a record of its only partition waits. */
 async function stallsIn(seconds: readonly Second[]): Promise<boolean[]> {
   const time = new SimulatedTime();
   const probe = new PathProbe(1, new SimulatedClock(time));
   const log = { directory: '/data/a-0', highWatermark: 0n, endOffset: 9n };
-  const partition = { name: 'a-0', leader: 1, log, underMinIsr: () => undefined };
+  const partition = {
+    name: 'a-0',
+    leader: 1,
+    log,
+    config: {},
+    leadership: { silentReplica: () => undefined },
+    isolationFailure: () => undefined,
+    underMinIsr: () => undefined,
+  };
   const parts = {
     nodeId: 1,
     directories: { onlinePaths: [] },
@@ -23,9 +31,10 @@ async function stallsIn(seconds: readonly Second[]): Promise<boolean[]> {
     replicas: { partitions: () => [partition] },
   };
   const stalls: boolean[] = [];
-  for (const [leader, highWatermark] of seconds) {
+  for (const [leader, highWatermark, endOffset = 9] of seconds) {
     partition.leader = leader;
     log.highWatermark = BigInt(highWatermark);
+    log.endOffset = BigInt(endOffset);
     probe.check(parts as unknown as BrokerParts, {} as ClusterEvidence);
     stalls.push(probe.view.stalled.length > 0);
     await time.advance(1_000);
@@ -38,6 +47,16 @@ const times = (count: number, second: Second): Second[] => Array(count).fill(sec
 test('a leader that takes turns with another one notices that nothing is committed', async () => {
   const stalls = await stallsIn([...times(2, [1, 5]), ...times(2, [2, 5]), [1, 5]]);
   assert.deepEqual(stalls, [false, false, false, false, true]);
+});
+
+test('the stall lasts between its turns, also before a producer tries again, and ends with a commit', async () => {
+  const turn: Second[] = [...times(2, [2, 5]), [1, 5, 5], [1, 5]];
+  const stalls = await stallsIn([[1, 5], ...turn, ...turn, [2, 5], [2, 6]]);
+  assert.deepEqual([stalls.indexOf(true), stalls.indexOf(false, 4)], [4, 10]);
+});
+
+test('a leader that is replaced once leaves the report to its successor', async () => {
+  assert.deepEqual((await stallsIn([...times(4, [1, 5]), [2, 5]])).slice(3), [true, false]);
 });
 
 test('a leader begins to count again after commits, or long after its last leadership', async () => {
