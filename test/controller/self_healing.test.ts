@@ -452,6 +452,19 @@ test('a move ends, and the next begins, after an unclean election of its target'
   assert.deepEqual(movesOf(harness, 'a'), [[[1], [target === 3 ? 4 : 3]]]);
 });
 
+test('a move to fewer replicas ends after an unclean election of its target', async () => {
+  const harness = await clusterOf(NO_RACKS, ['unclean.leader.election.enable=true']);
+  await harness.createAssigned('a', [[1, 2]]);
+  const topics = [{ name: 'a', partitions: [{ partitionIndex: 0, replicas: [3] }] }];
+  await harness.controller.alterPartitionReassignments(
+    request(AlterPartitionReassignmentsRequest, { topics }),
+  );
+  harness.kill(1);
+  harness.kill(2);
+  await harness.pass(DEAD_MS + 8000);
+  assert.deepEqual([harness.partition('a').leader, harness.partition('a').replicas], [3, [3]]);
+});
+
 test('a move to fewer replicas does not wait for a dead one that it keeps', async () => {
   for (const [dead, expected] of [
     [[2], [1, 3]],

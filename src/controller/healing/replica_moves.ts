@@ -201,7 +201,7 @@ export function withoutTargets(partition: PartitionRegistration, lost: readonly 
 /**
  * A reassignment that lowers the number of replicas waits for all that stay. If one of those is dead, it leaves in place of a
  * living one. If no living one leaves, the dead that leave go at once, and the other is rebuilt afterwards.
- * Another reassignment is complete if an unclean election has put its added replica in sync, but ends only with the next change.
+ * A reassignment that an unclean election has completed would end only with the next change.
  * @returns undefined unless the reassignment waits for a dead broker in these ways
  */
 export function withoutAwaited(
@@ -212,9 +212,10 @@ export function withoutAwaited(
   const isLost = (id: NodeId) => isDead(id) && !isr.includes(id) && !elr.includes(id);
   const adding = addingReplicas.filter(stays);
   const isLowering = adding.length < leaving.length;
-  const awaited = replicas.find(id => (stays(id) || !isLowering) && isLost(id));
+  const isComplete = (isLowering ? replicas.filter(stays) : adding).every(id => isr.includes(id));
+  const awaited = replicas.find(id => (isComplete || (isLowering && stays(id))) && isLost(id));
   if (!hasLeader || awaited === undefined) return undefined;
-  if (!isLowering) return adding.every(id => isr.includes(id)) ? { awaited, target: {} } : undefined;
+  if (isComplete) return { awaited, target: {} };
   const kept = leaving.find(id => isr.includes(id)) ?? leaving.find(id => !isLost(id));
   const target =
     kept === undefined
