@@ -116,8 +116,45 @@ test('a cut whose segments gave way is restored only with consent', async () => 
   assert.deepEqual(await world.read('saved'), numbered(28, 33));
 });
 
+/** Flips a bit in a batch of the first segment that was cut. */
+async function flipInCut(
+  world: TrashWorld,
+  id: number,
+  [offset, byte, bit]: readonly [bigint, number, number],
+) {
+  const files = world.files(id);
+  const folder = `/data/${files.list('/data').find(name => name.endsWith('-delete'))}`;
+  const file = files.open(`${folder}/${files.list(folder).find(name => /^0-.*cut$/.test(name))}`, 'write');
+  const bytes = await world.time.run(file.read(0, file.sizeBytes));
+  const { batches } = splitBatches(bytes);
+  batches.find(({ baseOffset }) => baseOffset === offset)!.buffer[byte]! ^= bit;
+  file.write(
+    0,
+    batches.map(({ buffer }) => buffer),
+  );
+}
+
+for (const [brokers, id] of [
+  [1, 1],
+  [3, 2],
+  [3, 3],
+  [3, 4],
+] as const) {
+  test(`a flipped leader epoch in a cut at node ${id} loses nothing, and is no fork`, async () => {
+    const world = await withOrders(brokers);
+    await world.trim('orders', 33n);
+    await world.applyRetention();
+    await flipInCut(world, id, [5n, 14, 4]);
+    ok(await world.restore('orders', { as: 'saved' }));
+    await world.time.advance(3_000);
+    const saved = ok(world.machine(id).services!.replicas.partition('saved', asPartitionIndex(0)));
+    assert.deepEqual([saved.isr.length, saved.log!.damage.losses, await world.items()], [brokers, [], []]);
+    assert.deepEqual(await world.read('saved'), numbered(0, 33));
+  });
+}
+
 test('a cut is not complete if the offset of one of its batches has a flipped bit', async () => {
-  for (const [offset, byte, bit] of [
+  for (const flip of [
     [0n, 7, 4],
     [5n, 7, 4],
     [5n, 6, 1],
@@ -125,16 +162,7 @@ test('a cut is not complete if the offset of one of its batches has a flipped bi
     const world = await withOrders(1);
     await world.trim('orders', 33n);
     await world.applyRetention();
-    const files = world.files(1);
-    const folder = `/data/${world.leftovers[0]}`;
-    const file = files.open(`${folder}/${files.list(folder).find(name => /^0-.*cut$/.test(name))}`, 'write');
-    const bytes = await world.time.run(file.read(0, file.sizeBytes));
-    const { batches } = splitBatches(bytes);
-    batches.find(({ baseOffset }) => baseOffset === offset)!.buffer[byte]! ^= bit;
-    file.write(
-      0,
-      batches.map(({ buffer }) => buffer),
-    );
+    await flipInCut(world, 1, flip);
     assert.match(String(await world.restore('orders', { as: 'saved' })), /no longer has all records/);
   }
 });

@@ -44,6 +44,8 @@ export function chooseCut({ cutStart, cutEnd }: TrashPartition, copies: readonly
     copy.endOffset - copy.startOffset,
     -copy.openTransactions,
     copy.startOffset,
+    // No checksum covers the epoch of a batch, and a copy with a flipped one would look like another history.
+    -copy.leaderEpoch,
   ]);
   if (best.length === 0) return NO_COPY;
   const { isWhole, startOffset, endOffset } = best[0]!;

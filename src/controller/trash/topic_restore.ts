@@ -96,7 +96,9 @@ export function commitRestore(
   if (active.length === 0) return new Failure(Errors.BROKER_NOT_AVAILABLE, 'No broker is available');
   // The epoch in between belongs to the markers that abort open transactions.
   const leaderEpoch =
-    plan.reduce((most, { best }) => Math.max(most, best[0]?.leaderEpoch ?? 0), entry.leaderEpoch) + 2;
+    current
+      .flatMap(({ copies }) => copies)
+      .reduce((most, copy) => Math.max(most, copy.leaderEpoch), entry.leaderEpoch) + 2;
   const partitions = plan.map(({ partition, best, problem }) => ({
     ...partition,
     inSync: best.map(({ brokerId }) => brokerId),

@@ -153,6 +153,9 @@ export class CutAssembly {
       if (marker !== undefined) this.#outcomes.set(batch.producerId, marker.type);
       return;
     }
+    // No checksum covers the epoch. One that goes back has a flipped bit, or follows one, and readers would stop at it.
+    if (this.#last !== undefined && batch.partitionLeaderEpoch < this.#last.partitionLeaderEpoch)
+      batch.partitionLeaderEpoch = this.#last.partitionLeaderEpoch;
     const log = this.#log ?? (await this.#create(batch.baseOffset));
     const appended = failed(log)
       ? log
