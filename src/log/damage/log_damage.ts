@@ -333,13 +333,11 @@ export class LogDamage {
     const isStale = () =>
       core.failure !== undefined || core.truncationCount !== truncationCount || segment.isDeleted;
     let expected = baseOffset;
-    let oddCount = 0;
+    let gapCount = 0;
+    let hasUnknownEpochs = false;
     const visit = ({ offset, endOffset, leaderEpoch }: CheckedBatch) => {
-      if (
-        offset !== expected ||
-        (epochOfBatch(core.epochs, offset, endOffset) ?? leaderEpoch) !== leaderEpoch
-      )
-        oddCount++;
+      if (offset !== expected) gapCount++;
+      hasUnknownEpochs ||= (epochOfBatch(core.epochs, offset, endOffset) ?? leaderEpoch) !== leaderEpoch;
       expected = endOffset;
     };
     const found = await findHoles(
@@ -365,7 +363,8 @@ export class LogDamage {
     // If the holes have changed, a repair or another inspection was faster.
     if (isStale() || file.holes !== before) return false;
     segment.isInspected = true;
-    segment.isIrregular = oddCount + Number(expected !== endOffset) > found.length;
+    segment.hasGaps = gapCount + Number(expected !== endOffset) > found.length;
+    segment.hasUnknownEpochs = hasUnknownEpochs;
     const contains = (outer: Hole, inner: Hole) =>
       outer.position <= inner.position && inner.endPosition <= outer.endPosition;
     const added = found.filter(hole => !before.some(known => contains(known, hole)));

@@ -38,11 +38,11 @@ export async function verifyRead(
     if (baseOffset < expected || nextOffset > source.endOffset) return 'corrupt';
     followsGap = baseOffset > expected;
     const hasOtherEpoch = (epochOfBatch(epochs, baseOffset, nextOffset) ?? epoch) !== epoch;
-    if ((hasOtherEpoch || (followsGap && !isCompacted)) && !source.isIrregular && !first.isIrregular)
-      return 'unusual';
+    if (hasOtherEpoch && !source.hasUnknownEpochs && !first.hasUnknownEpochs) return 'unusual';
+    if (followsGap && !isCompacted && !source.hasGaps && !first.hasGaps) return 'unusual';
     expected = nextOffset;
   }
-  const startsInGap = last === undefined || batches[0]!.baseOffset > startOffset;
-  if (startsInGap && !(await first.isIntactAround(startOffset))) return 'unusual';
+  // The read may start in a gap or inside a batch, or the offset of that batch is wrong.
+  if (batches[0]?.baseOffset !== startOffset && !(await first.isIntactAround(startOffset))) return 'unusual';
   return followsGap && !(await source.isIntactAround(last!.baseOffset)) ? 'unusual' : 'intact';
 }

@@ -72,8 +72,10 @@ export class Segment {
   hasPartialIndexes = false;
   /** Whether this process has searched the whole file for damage. */
   isInspected = false;
-  /** Whether the last search found gaps between batches, or leader epochs that the log does not know. */
-  isIrregular = false;
+  /** Whether the last search found gaps between batches, apart from damage. */
+  hasGaps = false;
+  /** Whether it found intact batches with leader epochs that the log does not know. */
+  hasUnknownEpochs = false;
   /** Reads have found the batches below this offset intact. */
   checkedOffset: Offset;
   /** Called when the indexes were rebuilt, which may change the largest timestamp and the aborts. */
@@ -482,8 +484,8 @@ export class Segment {
   }
 
   /**
-   * Whether a gap at `offset` is real: the batches that a search skips before it are intact, and the two after it do not
-   * overlap.
+   * Whether no batch rightly starts at `offset`: the batches that a search skips before it are intact, and the next two
+   * overlap neither these nor each other.
    * @throws {DiskError}
    */
   async isIntactAround(offset: Offset): Promise<boolean> {

@@ -325,6 +325,34 @@ for (const compact of [false, true]) {
   });
 }
 
+for (const [what, byte, bit] of [
+  ['a lowered offset', 7, 1],
+  ['a wrong leader epoch', 15, 2],
+] as const) {
+  test(`${what} is not served from an inspected segment with gaps`, async () => {
+    const world = new LogWorld();
+    const compacted = { config: { cleanupPolicy: { compact: true, delete: false } } };
+    let log = await world.open(compacted);
+    const leaderEpoch = asLeaderEpoch(0);
+    for (const offset of [0n, 5n, 10n, 20n])
+      ok(
+        log.appendAsFollower(batchOf('a', { baseOffset: asOffset(offset), count: 5, leaderEpoch }), {
+          leaderEpoch,
+        }),
+      );
+    log = await world.reopen(log, compacted);
+    await world.run(log.damage.inspect(log.segments[0]!));
+    const readAt = (offset: bigint) =>
+      world.run(
+        Promise.resolve(log.read(asOffset(offset), { maxBytes: 1, upTo: log.endOffset, minOneBatch: true })),
+      );
+    const [batch] = ok(await readAt(12n)).chunks;
+    world.device.flipBit(`${LOG_DIRECTORY}/${FIRST}`, world.content(FIRST).indexOf(batch!) + byte, bit);
+    assert.ok(failed(await readAt(10n)));
+    assert.ok(log.damage.isWaiting);
+  });
+}
+
 test('a lookup by time does not pass damaged records', async () => {
   const { world, batches } = await stopped(true);
   flip(world, batches[0]!, 36);
