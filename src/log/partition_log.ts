@@ -34,7 +34,7 @@ import type {
 import { PartitionLogger } from './partition_logger.ts';
 import type { ProducerEntry } from './producers/producer_entry.ts';
 import type { OpenTransaction, ProducerGate } from './producers/producer_state.ts';
-import { clearFailedSync, markFailedSync } from './recovery/failed_sync_mark.ts';
+import { clearFailedSync, markFailedSync, writeAgain } from './recovery/failed_sync_mark.ts';
 import { type LoadedLog, loadLog } from './recovery/log_loader.ts';
 import type { RecoveryReport } from './recovery/recovery.ts';
 import type { TierView } from './retention/holds.ts';
@@ -139,7 +139,9 @@ export class PartitionLog {
         core.persistence.writtenAt(writePartitionMetadata(disk, directory, topicId.id));
       else if (topicId.id !== undefined && (!loaded.isStored || core.endOffset === 0n)) {
         // The last process may not have synced the file. Without it, a later topic of this name would adopt the log.
-        core.persistence.writtenAt(`${directory}/${PARTITION_METADATA_FILE}`);
+        const path = `${directory}/${PARTITION_METADATA_FILE}`;
+        if (loaded.hadFailedSync || loaded.lacksFirstSync) writeAgain(disk, path);
+        core.persistence.writtenAt(path);
       }
       if (!loaded.isStored || topicId.isToBeWritten) makeDurable(core);
       if (loaded.hadFailedSync) void trustOnceSynced(core);

@@ -19,3 +19,13 @@ export function markFailedSync(disk: Disk, directory: string): void {
 export function clearFailedSync(disk: Disk, directory: string): void {
   ignoringDiskErrors(() => disk.remove(`${directory}/${FAILED_SYNC_MARK}`));
 }
+
+/** Writes a small file over itself, so that the next sync does not skip it as one that has failed. @throws {DiskError} */
+export function writeAgain(disk: Disk, path: string): void {
+  const file = disk.open(path, 'write');
+  try {
+    file.write(0, [file.readNow(0, file.sizeBytes)]);
+  } finally {
+    file.close();
+  }
+}

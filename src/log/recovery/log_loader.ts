@@ -69,6 +69,8 @@ export interface LoadedLog {
    * sync succeeds.
    */
   readonly hadFailedSync: boolean;
+  /** Whether the log has records, but no sync of any is known to have succeeded. */
+  readonly lacksFirstSync: boolean;
   /** Whether the log has the mark of a log that may lack acknowledged records. */
   readonly isMarkedIncomplete: boolean;
   readonly isMarkedTiered: boolean;
@@ -178,6 +180,7 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     recoveryPoint: isClean ? endOffset : maxOffset(minOffset(recoveryPoint, endOffset), localStart),
     isStored: isClean && areStored && !isNew && endOffset > 0n,
     hadFailedSync,
+    lacksFirstSync: endOffset > 0n && mark.offset === 0n && options.recoveryPoint === 0n,
     isMarkedIncomplete: files.names.has(INCOMPLETE_MARK),
     isMarkedTiered: files.names.has(TIERED_MARK),
     markedStart,
@@ -225,6 +228,7 @@ function newLog(environment: SegmentEnvironment, { clock, logStartOffset }: Load
     recoveryPoint: logStartOffset,
     isStored: false,
     hadFailedSync: false,
+    lacksFirstSync: false,
     isMarkedIncomplete: false,
     isMarkedTiered: false,
     wasCaching: false,

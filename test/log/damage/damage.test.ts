@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fillerOf, openGapsIn } from '../../../src/log/files/holes.ts';
+import { storedTopicId } from '../../../src/log/files/partition_metadata.ts';
 import type { PartitionLog } from '../../../src/log/partition_log.ts';
 import { Errors } from '../../../src/model/error_codes.ts';
 import { failed } from '../../../src/model/failure.ts';
-import { asLeaderEpoch, asOffset } from '../../../src/model/ids.ts';
+import { asLeaderEpoch, asOffset, asUuid } from '../../../src/model/ids.ts';
 import type { RecordBatch } from '../../../src/records/record_batch.ts';
 import { splitBatches } from '../../../src/records/split_batches.ts';
 import {
@@ -277,6 +278,23 @@ test('records whose fsync failed without a mark are on the disk after the next s
   world.crash();
   log = await world.open();
   assert.equal((await readable(world, log)).length, 2);
+});
+
+test('the topic id is on the disk after the next start, although its first fsync failed', async () => {
+  const topicId = asUuid('AjOVQ7krQTGX2FvG6Prx1g');
+  for (let seed = 0; seed < 16; seed++) {
+    const world = new LogWorld({ seed });
+    world.device.faults = ({ kind }) => (kind === 'sync' ? { code: 'EIO' } : undefined);
+    const log = await world.open({ topicId });
+    append(log, batchOf('failed'));
+    assert.ok(failed(await world.run(log.awaitSynced())));
+    world.device.faults = undefined;
+    world.kill();
+    if (seed % 2 === 1) world.disk.remove(`${LOG_DIRECTORY}/.failed-sync`);
+    await world.durable(await world.open({ topicId }));
+    world.crash();
+    assert.equal(storedTopicId(world.disk, LOG_DIRECTORY), topicId, `seed ${seed}`);
+  }
 });
 
 test('a log remembers write caching until its records are synced without it', async () => {
