@@ -4,6 +4,7 @@ import { Producer } from '../../client/producer/producer.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import { failed } from '../../model/failure.ts';
 import { asPartitionIndex, minOffset } from '../../model/ids.ts';
+import { STORE_TIMEOUT_MS } from '../../model/object_store.ts';
 import { REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
 import { wait } from '../../model/wait.ts';
 import type { Partition } from '../../replica/partition.ts';
@@ -70,6 +71,8 @@ class TierRun {
   readonly #context: ScenarioContext;
   readonly #machine: ClientMachine;
   readonly #audit: TierAudit;
+  /** When the last request that hangs times out. Its upload is given up only then. */
+  #hangsUntilMs = 0;
 
   constructor(context: ScenarioContext) {
     this.#context = context;
@@ -108,7 +111,7 @@ class TierRun {
     const { random, world } = this.#context;
     const faults: StoreFaults[] = [
       { delayMs: () => 3_000 * random.fraction() },
-      { delayMs: operation => (operation === 'get' && random.chance(0.05) ? 35_000 : 0) },
+      { delayMs: operation => (operation === 'get' && random.chance(0.05) ? this.#hang() : 0) },
       this.#overtakenUpload(),
       this.#overtakenUpload(),
       { throttleChance: 0.3 },
@@ -121,6 +124,11 @@ class TierRun {
     const drawn = faults[random.below(2 * faults.length)] ?? {};
     world.trace.note('world', 'store', { faults: Object.keys(drawn) });
     return drawn;
+  }
+
+  #hang(): number {
+    this.#hangsUntilMs = this.#machine.clock.monotonicMs() + STORE_TIMEOUT_MS;
+    return STORE_TIMEOUT_MS + 5_000;
   }
 
   /** Pauses a leader as it sends the last object of a segment, so that its successor uploads the same offsets. */
@@ -201,13 +209,14 @@ class TierRun {
     const { clock } = this.#machine;
     const startMs = clock.monotonicMs();
     let electedMs = startMs;
+    const isInTime = () => clock.monotonicMs() < Math.max(electedMs, this.#hangsUntilMs) + CLEAN_WITHIN_MS;
     do {
       const deleters = this.#deleters();
       this.#inspect();
       await wait(clock, 1_000);
       if (this.#deleters() !== deleters)
         electedMs = Math.min(clock.monotonicMs(), startMs + ELECTIONS_WITHIN_MS);
-    } while (this.#unfinished() !== undefined && clock.monotonicMs() < electedMs + CLEAN_WITHIN_MS);
+    } while (this.#unfinished() !== undefined && isInTime());
     const unfinished = this.#unfinished();
     if (unfinished !== undefined)
       this.#context.world.fail(`The cluster and the store are healthy, but ${unfinished}`);
