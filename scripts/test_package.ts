@@ -1,13 +1,14 @@
 /*
- * npm run test:package [-- NODE…]: installs Odradek as its users do, in empty folders, from a packed file and from the
+ * npm run test:package [-- [--packed] NODE…]: installs Odradek as its users do, in empty folders, from a packed file and from the
  * git URL of this repository (its last commit). There it starts a node, produces and consumes, with each executable of
- * Node that is named, or with its own. The git URL needs a build, and is tried with the last one only.
- * Closes with `N passed, N failed`.
+ * Node that is named, or with its own. The git URL needs a build, and is tried with the last one only;
+ * `--packed` leaves it out. Closes with `N passed, N failed`.
  */
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
 import { odradekEngine } from '../conformance/engines.ts';
 import { Node } from '../conformance/runner/node.ts';
 import { pack, run } from './packed.ts';
@@ -49,12 +50,16 @@ async function tryInstalled(source: string, node: string): Promise<void> {
   }
 }
 
-const nodes = process.argv.length > 2 ? process.argv.slice(2) : [process.execPath];
+const { positionals, values } = parseArgs({
+  allowPositionals: true,
+  options: { packed: { type: 'boolean' } },
+});
+const nodes = positionals.length > 0 ? positionals : [process.execPath];
 let passed = 0;
 let failed = 0;
 try {
   const packed = { 'a packed file': await pack(work) };
-  const git = { 'a git URL': `git+${pathToFileURL(process.cwd())}` };
+  const git = values.packed === true ? {} : { 'a git URL': `git+${pathToFileURL(process.cwd())}` };
   for (const node of nodes) {
     const version = (await run(node, ['--version'], { cwd: work, node })).trim();
     for (const [name, source] of Object.entries(node === nodes.at(-1) ? { ...packed, ...git } : packed)) {
