@@ -7,7 +7,7 @@ import { writeFile } from '../files/durable_file.ts';
 import { FileState } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import { SegmentIndexes } from '../indexes/segment_indexes.ts';
-import type { LeaderEpochs } from '../leader_epochs.ts';
+import type { EpochEntry, LeaderEpochs } from '../leader_epochs.ts';
 import { epochOfBatch } from '../leader_epochs.ts';
 import { applyToProducers } from '../producers/batch_effects.ts';
 import { loadProducers, snapshotPath } from '../producers/producer_loader.ts';
@@ -105,6 +105,8 @@ export class Recovery {
   readonly #options: RecoveryOptions;
   #producers: ProducerState;
   readonly report = emptyReport();
+  /** The epoch that the last scanned batch has begun, if nothing confirms it. */
+  #doubtedEpoch: EpochEntry | undefined;
   #totalBytes = 0;
   #startedMs: number;
   #loggedMs: number;
@@ -293,11 +295,8 @@ export class Recovery {
         if (expected <= synced.endOffset) syncedPosition = position + sizeBytes;
       }
       indexes.add({ lastOffset, maxTimestamp, position, sizeBytes }, interval);
-      if (partitionLeaderEpoch > (epochs.latest?.leaderEpoch ?? -1)) {
-        // A compacted log may start with a gap, which belongs to the epoch of its first batch.
-        const isFirst = epochs.latest === undefined && position === 0;
-        epochs.assign(partitionLeaderEpoch, isFirst ? segment.baseOffset : baseOffset);
-      }
+      // A compacted log may start with a gap, which belongs to the epoch of its first batch.
+      this.#noteEpoch(batch, epochs.latest === undefined && position === 0 ? segment.baseOffset : baseOffset);
       const hole = holes.get(position);
       if (hole)
         for (const entry of synced.epochsIn(hole)) epochs.assign(entry.leaderEpoch, entry.startOffset);
@@ -308,6 +307,28 @@ export class Recovery {
     const progress = (bytes: number): void => this.#progressed(bytes, segment);
     const result = await scanBatches(file, range, { verify, progress }, visit);
     return { ...result, isSuspect, syncedPosition };
+  }
+
+  /**
+   * No checksum covers the epoch of a batch, and the stored epochs don't reach below the log start. So an epoch that only one
+   * batch has is dropped if the next batch goes on below it.
+   */
+  #noteEpoch(
+    { partitionLeaderEpoch: epoch, baseOffset, nextOffset }: ScannedBatch['batch'],
+    from: Offset,
+  ): void {
+    const { epochs, synced } = this.#options;
+    const doubted = this.#doubtedEpoch;
+    const isRefuted =
+      doubted !== undefined &&
+      doubted === epochs.latest &&
+      epoch < doubted.leaderEpoch &&
+      epoch >= (epochs.entries.at(-2)?.leaderEpoch ?? 0);
+    if (isRefuted) epochs.truncateFromEnd(doubted.startOffset);
+    const isNew = epoch > (epochs.latest?.leaderEpoch ?? -1);
+    if (isNew) epochs.assign(epoch, isRefuted ? doubted.startOffset : from);
+    const isConfirmed = () => epochOfBatch(synced, baseOffset, nextOffset) === epoch;
+    this.#doubtedEpoch = isNew && !isConfirmed() ? epochs.latest : undefined;
   }
 
   #progressed(bytes: number, segment: Segment): void {

@@ -177,6 +177,24 @@ test('a wrong offset of the last batch is damage also if all records are deleted
   assert.equal(log.endOffset, end);
 });
 
+test('a flipped epoch of a deleted batch does not become that of the records after it', async () => {
+  for (const deleted of [0, 1, 2]) {
+    const world = new LogWorld();
+    const log = await world.open();
+    for (const epoch of [0, 0, 1, 1, 2]) append(log, batchOf('a'), asLeaderEpoch(epoch));
+    const batches = await world.batches(log);
+    const logStartOffset = asOffset(3n);
+    log.setHighWatermark(log.endOffset);
+    log.incrementLogStartOffset(logStartOffset, 'DeleteRecords');
+    await world.durable(log);
+    await world.time.advance(1_000);
+    world.kill();
+    flip(world, batches[deleted]!, 14);
+    const again = await world.open({ logStartOffset });
+    assert.deepEqual(again.leaderEpochs, log.leaderEpochs, `batch ${deleted}`);
+  }
+});
+
 test('a large hole is repaired in steps', async () => {
   const { world, batches } = await stopped(false);
   world.put(FIRST, world.content(FIRST).fill(0, 0, 400));
