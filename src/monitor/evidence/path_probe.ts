@@ -28,13 +28,15 @@ interface Waiting extends Standstill {
   readonly ledMs: number;
   /** Whether another broker has led since then. */
   readonly isReplaced: boolean;
-  /** Whether this broker has found the same standstill after another leader. It then reports it between its turns too. */
-  readonly takesTurns: boolean;
+  /** How often this broker has found the same standstill after another leader. */
+  readonly returnCount: number;
 }
 
 const WRITES_STALLED_MS = 3_000;
 /** A standstill goes on if this broker leads again within this time. Leaders that take turns would never notice it. */
 const LEADS_AGAIN_MS = 10_000;
+/** After so many returns to a standstill, a broker reports it between its turns too. An alert needs a report without gaps. */
+const RETURNS_OF_TURNS = 2;
 const METADATA_STALLED_MS = 5_000;
 /** Idle followers fetch once in `replica.fetch.wait.max.ms`. This much later they count as silent. */
 const FOLLOWER_SILENT_MS = 10_000;
@@ -88,7 +90,8 @@ export class PathProbe {
       const after = isDue ? goesOn(before, offset, nowMs) : remembered(before, leads, nowMs);
       if (after === undefined || offset > after.offset) continue;
       waiting.set(partition, after);
-      if (!(isDue || after.takesTurns) || nowMs - after.sinceMs < WRITES_STALLED_MS) continue;
+      if ((!isDue && after.returnCount < RETURNS_OF_TURNS) || nowMs - after.sinceMs < WRITES_STALLED_MS)
+        continue;
       const directory = log?.directory.slice(0, log.directory.lastIndexOf('/'));
       if (!stalled.has(directory)) stalled.set(directory, []);
       stalled.get(directory)!.push(name);
@@ -138,8 +141,8 @@ function isWaiting(partition: Partition, nowMs: number, silenceMs: number): bool
 }
 
 function goesOn(before: Waiting | undefined, offset: bigint, nowMs: number): Waiting {
-  const takesTurns = before?.offset === offset && (before.takesTurns || before.isReplaced);
-  return { ...standingAt(offset, before, nowMs), ledMs: nowMs, isReplaced: false, takesTurns };
+  const returnCount = before?.offset === offset ? before.returnCount + Number(before.isReplaced) : 0;
+  return { ...standingAt(offset, before, nowMs), ledMs: nowMs, isReplaced: false, returnCount };
 }
 
 /** A replaced leader keeps its standstill for a while, also if it leads again before a producer has tried again. */

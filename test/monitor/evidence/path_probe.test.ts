@@ -49,10 +49,10 @@ test('a leader that takes turns with another one notices that nothing is committ
   assert.deepEqual(stalls, [false, false, false, false, true]);
 });
 
-test('the stall lasts between its turns, also before a producer tries again, and ends with a commit', async () => {
+test('the stall survives an idle moment, lasts between turns from the second return on, and ends with a commit', async () => {
   const turn: Second[] = [...times(2, [2, 5]), [1, 5, 5], [1, 5]];
   const stalls = await stallsIn([[1, 5], ...turn, ...turn, [2, 5], [2, 6]]);
-  assert.deepEqual([stalls.indexOf(true), stalls.indexOf(false, 4)], [4, 10]);
+  assert.deepEqual(stalls.slice(4), [true, false, false, false, true, true, false]);
 });
 
 test('a leader that is replaced once leaves the report to its successor', async () => {
