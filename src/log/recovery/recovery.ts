@@ -59,6 +59,7 @@ interface RecoveryOptions {
    * Everything below this offset was on the disk for certain. It is never truncated, even if the check finds damage.
    */
   readonly trustedOffset: Offset;
+  readonly logStartOffset: Offset;
   /** The segments of the log, in order. Deleted ones are removed from the list. */
   readonly segments: Segment[];
   /** Offsets of the producer snapshots on the disk, in rising order. */
@@ -105,7 +106,7 @@ export class Recovery {
   readonly #options: RecoveryOptions;
   #producers: ProducerState;
   readonly report = emptyReport();
-  /** The epoch that the last scanned batch has begun, if nothing confirms it. */
+  /** The epoch that the last scanned batch has begun, if that batch is below the log start. */
   #doubtedEpoch: EpochEntry | undefined;
   #totalBytes = 0;
   #startedMs: number;
@@ -311,13 +312,10 @@ export class Recovery {
 
   /**
    * No checksum covers the epoch of a batch, and the stored epochs don't reach below the log start. So an epoch that only one
-   * batch has is dropped if the next batch goes on below it.
+   * deleted batch has is dropped if the next batch goes on below it.
    */
-  #noteEpoch(
-    { partitionLeaderEpoch: epoch, baseOffset, nextOffset }: ScannedBatch['batch'],
-    from: Offset,
-  ): void {
-    const { epochs, synced } = this.#options;
+  #noteEpoch({ partitionLeaderEpoch: epoch, nextOffset }: ScannedBatch['batch'], from: Offset): void {
+    const { epochs, logStartOffset } = this.#options;
     const doubted = this.#doubtedEpoch;
     const isRefuted =
       doubted !== undefined &&
@@ -327,8 +325,7 @@ export class Recovery {
     if (isRefuted) epochs.truncateFromEnd(doubted.startOffset);
     const isNew = epoch > (epochs.latest?.leaderEpoch ?? -1);
     if (isNew) epochs.assign(epoch, isRefuted ? doubted.startOffset : from);
-    const isConfirmed = () => epochOfBatch(synced, baseOffset, nextOffset) === epoch;
-    this.#doubtedEpoch = isNew && !isConfirmed() ? epochs.latest : undefined;
+    this.#doubtedEpoch = isNew && nextOffset <= logStartOffset ? epochs.latest : undefined;
   }
 
   #progressed(bytes: number, segment: Segment): void {

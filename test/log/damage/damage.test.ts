@@ -195,6 +195,16 @@ test('a flipped epoch of a deleted batch does not become that of the records aft
   }
 });
 
+test('a lowered epoch of a live batch does not refute that of the batch before it', async () => {
+  const world = new LogWorld();
+  const log = await world.open();
+  for (const [index, epoch] of [4, 5, 5].entries()) append(log, batchOf(`v${index}`), asLeaderEpoch(epoch));
+  const { buffer } = (await world.batches(log))[2]!;
+  world.kill();
+  world.device.flipBit(`${LOG_DIRECTORY}/${FIRST}`, world.content(FIRST).indexOf(buffer) + 15, 0);
+  assert.deepEqual((await world.open()).leaderEpochs, log.leaderEpochs);
+});
+
 test('a large hole is repaired in steps', async () => {
   const { world, batches } = await stopped(false);
   world.put(FIRST, world.content(FIRST).fill(0, 0, 400));
