@@ -102,7 +102,10 @@ export class ShareReader implements Occupant {
     while (!this.#isEnding) {
       if (clock.monotonicMs() >= this.#nextHeartbeatMs) await this.#heartbeat(this.#epoch);
       const leaders = this.#partitionsByLeader();
-      if (leaders.size === 0) await wait(clock, RETRY_MS);
+      const ledCount = [...leaders.values()].reduce((sum, { size }) => sum + size, 0);
+      // No fetch would tell of the next leader of a partition that has none.
+      if (ledCount < this.partitionCount) await this.#recover();
+      else if (leaders.size === 0) await wait(clock, RETRY_MS);
       for (const [node, partitions] of leaders) if (!this.#isEnding) await this.#fetch(node, partitions);
     }
   }
