@@ -106,7 +106,7 @@ export class Recovery {
   readonly #options: RecoveryOptions;
   #producers: ProducerState;
   readonly report = emptyReport();
-  /** The epoch that the last scanned batch has begun, if that batch is below the log start. */
+  /** The epoch that the last scanned batch has begun, if that batch is deleted and nothing confirms it. */
   #doubtedEpoch: EpochEntry | undefined;
   #totalBytes = 0;
   #startedMs: number;
@@ -314,8 +314,11 @@ export class Recovery {
    * No checksum covers the epoch of a batch, and the stored epochs don't reach below the log start. So an epoch that only one
    * deleted batch has is dropped if the next batch goes on below it.
    */
-  #noteEpoch({ partitionLeaderEpoch: epoch, nextOffset }: ScannedBatch['batch'], from: Offset): void {
-    const { epochs, logStartOffset } = this.#options;
+  #noteEpoch(
+    { partitionLeaderEpoch: epoch, baseOffset, nextOffset }: ScannedBatch['batch'],
+    from: Offset,
+  ): void {
+    const { epochs, logStartOffset, synced } = this.#options;
     const doubted = this.#doubtedEpoch;
     const isRefuted =
       doubted !== undefined &&
@@ -325,7 +328,9 @@ export class Recovery {
     if (isRefuted) epochs.truncateFromEnd(doubted.startOffset);
     const isNew = epoch > (epochs.latest?.leaderEpoch ?? -1);
     if (isNew) epochs.assign(epoch, isRefuted ? doubted.startOffset : from);
-    this.#doubtedEpoch = isNew && nextOffset <= logStartOffset ? epochs.latest : undefined;
+    const isDoubted =
+      isNew && nextOffset <= logStartOffset && epochOfBatch(synced, baseOffset, nextOffset) !== epoch;
+    this.#doubtedEpoch = isDoubted ? epochs.latest : undefined;
   }
 
   #progressed(bytes: number, segment: Segment): void {

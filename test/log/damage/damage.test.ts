@@ -205,6 +205,21 @@ test('a lowered epoch of a live batch does not refute that of the batch before i
   assert.deepEqual((await world.open()).leaderEpochs, log.leaderEpochs);
 });
 
+test('a lowered epoch does not refute that of a deleted batch which the synced mark confirms', async () => {
+  const world = new LogWorld();
+  const log = await world.open();
+  for (const [index, epoch] of [4, 5].entries()) append(log, batchOf(`v${index}`), asLeaderEpoch(epoch));
+  await world.durable(log);
+  await world.time.advance(1_000);
+  append(log, batchOf('v2'), asLeaderEpoch(5));
+  const { buffer } = (await world.batches(log))[2]!;
+  const logStartOffset = asOffset(2n);
+  world.kill();
+  world.device.flipBit(`${LOG_DIRECTORY}/${FIRST}`, world.content(FIRST).indexOf(buffer) + 15, 0);
+  const again = await world.open({ logStartOffset });
+  assert.deepEqual(again.leaderEpochs, [{ leaderEpoch: 5, startOffset: 2n }]);
+});
+
 test('a large hole is repaired in steps', async () => {
   const { world, batches } = await stopped(false);
   world.put(FIRST, world.content(FIRST).fill(0, 0, 400));
