@@ -1,6 +1,6 @@
 import type { Context, Hono, MiddlewareHandler } from 'hono';
-import type { Right } from '../handlers/authorization/rights.ts';
 import { assert } from '../model/assert.ts';
+import type { Right } from '../security/rights.ts';
 import type { Role } from './api/session.ts';
 import { refuseOtherThanJson, refuseRebinding } from './guard.ts';
 import { requireRight, requireRole } from './visitor.ts';

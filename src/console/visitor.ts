@@ -1,7 +1,7 @@
 import type { Context } from 'hono';
-import { denialOf, type Right } from '../handlers/authorization/rights.ts';
 import { ERROR_NAMES } from '../model/error_codes.ts';
 import { CLUSTER_NAME, type Operation, type ResourceType } from '../security/operations.ts';
+import { denialOf, type Right } from '../security/rights.ts';
 import type { Role } from './api/session.ts';
 import { Refusal } from './refusal.ts';
 

@@ -61,9 +61,9 @@ import type {
   UnregisterControllerRequest,
   UnregisterControllerResponse,
 } from '../messages/94_unregister_controller.ts';
-import type { ImportRequest, ImportResponse } from '../messages/imports/import_calls.ts';
-import type { MirrorRequest, MirrorResponse } from '../messages/mirror/mirror_calls.ts';
-import type { TrashRequest, TrashResponse } from '../messages/trash/trash_calls.ts';
+import type { ImportResponse } from '../messages/imports/import_calls.ts';
+import type { MirrorResponse } from '../messages/mirror/mirror_calls.ts';
+import type { TrashResponse } from '../messages/trash/trash_calls.ts';
 import type { ListenerEndpoint } from '../metadata/image/broker_registration.ts';
 import type { MetadataDelta } from '../metadata/image/metadata_delta.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
@@ -72,6 +72,9 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asNodeId, type BrokerEpoch, type NodeId } from '../model/ids.ts';
 import { wait } from '../model/wait.ts';
+import type { ReceivedImportCall } from '../peers/calls/import_calls.ts';
+import type { ReceivedMirrorCall } from '../peers/calls/mirror_calls.ts';
+import type { ReceivedTrashCall } from '../peers/calls/trash_calls.ts';
 import type { Message, MessageInput } from '../protocol/schema.ts';
 import type { LeaderAndEpoch } from '../raft/metadata_quorum.ts';
 import type { DelegationToken } from '../security/credentials.ts';
@@ -268,15 +271,15 @@ export class Controller implements MetadataSubscriber {
     );
   }
 
-  changeImport(request: ImportRequest): Answer<typeof ImportResponse> {
+  changeImport(request: ReceivedImportCall<'toController'>): Answer<typeof ImportResponse> {
     return this.#decide(context => changeImport(context, request));
   }
 
-  changeMirror(request: MirrorRequest): Answer<typeof MirrorResponse> {
+  changeMirror(request: ReceivedMirrorCall<'toController'>): Answer<typeof MirrorResponse> {
     return this.#decide(context => changeMirror(context, request));
   }
 
-  changeTrash(request: TrashRequest): Answer<typeof TrashResponse> {
+  changeTrash(request: ReceivedTrashCall<'toController'>): Answer<typeof TrashResponse> {
     return this.#decide(context => this.#active!.trash.decide(context, request));
   }
 

@@ -1,8 +1,8 @@
 import type { Failure } from '../model/failure.ts';
 import type { Api, ListenerKind, MessageInput, MessageOf } from '../protocol/schema.ts';
 import { parseVersions, type VersionRange } from '../protocol/versions.ts';
+import type { RequiredRight } from '../security/rights.ts';
 import { checkRequest, isForWholeRequests } from './authorization/access.ts';
-import type { RequiredRight } from './authorization/rights.ts';
 import type { ServiceName, Services } from './broker_services.ts';
 import type { RequestContext } from './request_context.ts';
 import type { ServedApi } from './served_api.ts';
@@ -75,6 +75,7 @@ export function serve<A extends Api>(
     rights: options.rights,
     isForwardable,
     isPipelined: options.isPipelined ?? false,
+    calls: [],
     handle: (isCheckedFirst ? checkedFirst(handle, options.refuse) : handle) as unknown as Handle<Api>,
   };
 }

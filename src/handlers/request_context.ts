@@ -1,6 +1,7 @@
+import type { ErrorCode } from '../model/error_codes.ts';
 import type { ListenerKind } from '../protocol/schema.ts';
 import type { QuorumContext } from '../raft/metadata_partition.ts';
-import type { ServedApi } from './served_api.ts';
+import type { ServedApi, ServedCall } from './served_api.ts';
 
 /** The facts about a request that a handler may need besides the body. */
 export interface RequestContext {
@@ -14,6 +15,8 @@ export interface RequestContext {
    * Set for a request that another node forwarded. `isNotController` tells that node to look for the active controller.
    */
   readonly forwarded?: { isNotController: boolean };
+  /** Set if the request carries a private call, which then counts instead of the API. */
+  call?: Pick<ServedCall, 'name' | 'rights'> & { errorCode: ErrorCode };
   /** Set by a handler to close the connection after the response, so that the client turns to another broker. */
   closeReason?: string;
   /** Set by a pipelined handler whose client exceeds a quota: the next request waits for the response and its throttle time. */

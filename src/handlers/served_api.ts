@@ -1,6 +1,8 @@
+import type { Capability } from '../model/capability.ts';
+import type { Route } from '../peers/calls/call_family.ts';
 import type { Api, ListenerKind } from '../protocol/schema.ts';
 import type { Versions } from '../protocol/versions.ts';
-import type { RequiredRight } from './authorization/rights.ts';
+import type { RequiredRight } from '../security/rights.ts';
 
 /** An API that this node serves. */
 export interface ServedApi {
@@ -22,4 +24,17 @@ export interface ServedApi {
    * response.
    */
   readonly isPipelined: boolean;
+  /** The private calls that travel in requests of this API. */
+  readonly calls: readonly ServedCall[];
+}
+
+/** A private call that this node serves (`peers/calls/`). */
+export interface ServedCall {
+  readonly name: string;
+  readonly operation: string;
+  readonly route: Route;
+  readonly capability: Capability;
+  readonly rights: readonly RequiredRight[];
+  /** Undefined if the client chooses it. */
+  readonly timeoutMs: number | undefined;
 }

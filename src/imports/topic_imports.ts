@@ -1,12 +1,14 @@
-import type { ImportCall, ImportRequest, ImportResponse } from '../messages/imports/import_calls.ts';
+import type { ImportRequest, ImportResponse } from '../messages/imports/import_calls.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { TopicImage } from '../metadata/image/topics_image.ts';
 import { importOf } from '../metadata/topic_import.ts';
-import { type Failure, failed } from '../model/failure.ts';
+import { Errors } from '../model/error_codes.ts';
+import { Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
-import type { NodeId } from '../model/ids.ts';
+import { NO_NODE, type NodeId } from '../model/ids.ts';
 import type { Clock, Logger } from '../model/ports.ts';
 import { wait } from '../model/wait.ts';
+import type { ImportCall } from '../peers/calls/import_calls.ts';
 import type { Properties } from '../settings/values.ts';
 
 const RETRY_MS = 100;
@@ -19,8 +21,8 @@ interface ImportParts {
   readonly logger: Logger;
   readonly image: () => MetadataImage;
   /** Resolves when this broker has the controller's decision in its metadata. */
-  readonly askController: (call: ImportCall) => Promise<ImportResponse | Failure>;
-  readonly askBroker: (id: NodeId, call: ImportCall) => Promise<ImportResponse | Failure>;
+  readonly askController: (call: ImportCall<'toController'>) => Promise<ImportResponse | Failure>;
+  readonly askBroker: (id: NodeId, call: ImportCall<'toBrokers'>) => Promise<ImportResponse | Failure>;
 }
 
 interface Imported {
@@ -88,7 +90,7 @@ export class TopicImports {
     this.#sealing.clear();
   }
 
-  async #decide(call: ImportCall): Outcome {
+  async #decide(call: ImportCall<'toController'>): Outcome {
     const answer = await this.#parts.askController(call);
     return failed(answer) ? answer : undefined;
   }
@@ -118,6 +120,7 @@ export class TopicImports {
 
   async #finish({ id: topicId, name: topic, partitions }: TopicImage, sourceEpoch: number): Outcome {
     const byLeader = groupBy([...partitions.keys()], index => partitions[index]!.leader);
+    if (byLeader.has(NO_NODE)) return new Failure(Errors.LEADER_NOT_AVAILABLE, 'A partition has no leader');
     const answers = await Promise.all(
       Array.from(byLeader, ([leader, indexes]) =>
         this.#parts.askBroker(leader, { operation: 'sealLogs', topic, topicId, indexes }),

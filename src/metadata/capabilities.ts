@@ -1,3 +1,4 @@
+import { CAPABILITY_TITLES, type Capability, titleOf } from '../model/capability.ts';
 import type { NodeId } from '../model/ids.ts';
 import { VERSION } from '../model/version.ts';
 import { METADATA_VERSION_FEATURE } from './features.ts';
@@ -19,37 +20,16 @@ export type CapableNode = Pick<BrokerRegistration, 'features' | 'release'> & {
   readonly lacksTransactions?: boolean;
 };
 
-interface CapabilityFacts {
-  /** The name in messages. */
-  readonly title: string;
-  /** Whether a node without a list has the capability. For a new one that Kafka lacks too, this is never so. */
-  readonly isImplied: (node: CapableNode) => boolean;
-}
-
-/** The keys are stored in the metadata, and must not change. */
-const CAPABILITIES = {
-  transactions: { title: 'transactions', isImplied: node => !isFirstRelease(node) },
-  'health.reports': { title: 'health reports', isImplied: () => false },
-  'share.groups': {
-    title: 'share groups',
-    isImplied: node => !isFirstRelease(node) && highestLevel(node, 'share.version') >= 1,
-  },
-  'case.sensitive.disks': { title: 'topics that differ only in letter case', isImplied: () => true },
-  backup: { title: 'backups', isImplied: () => false },
-  demotion: { title: 'demotion of impaired brokers', isImplied: () => false },
-  imports: { title: 'restores and mirrors', isImplied: () => false },
-  objections: { title: "objections to a leader's log", isImplied: () => false },
-  'tiered.storage': {
-    title: 'tiered storage',
-    isImplied: isKafka,
-  },
-  trash: { title: 'a trash', isImplied: () => false },
-} satisfies Record<string, CapabilityFacts>;
-
-export type Capability = keyof typeof CAPABILITIES;
+/** The capabilities that a node without a list may have. It lacks the others, which Kafka lacks too. */
+const IMPLIED: Partial<Record<Capability, (node: CapableNode) => boolean>> = {
+  transactions: node => !isFirstRelease(node),
+  'share.groups': node => !isFirstRelease(node) && highestLevel(node, 'share.version') >= 1,
+  'case.sensitive.disks': () => true,
+  'tiered.storage': isKafka,
+};
 
 /** The version and capabilities that this node registers. */
-export const OWN_RELEASE: NodeRelease = { version: VERSION, capabilities: Object.keys(CAPABILITIES) };
+export const OWN_RELEASE: NodeRelease = { version: VERSION, capabilities: Object.keys(CAPABILITY_TITLES) };
 
 /** The release that this broker registers: one capability depends on its disks. */
 export function brokerRelease({ ignoresCase }: { readonly ignoresCase: boolean }): NodeRelease {
@@ -101,12 +81,8 @@ export function featuresHeldBack(node: CapableNode): string[] {
   return needEveryNode.filter(capability => !hasCapability(node, capability)).map(titleOf);
 }
 
-export function titleOf(capability: Capability): string {
-  return CAPABILITIES[capability].title;
-}
-
 export function hasCapability(node: CapableNode, capability: Capability): boolean {
-  return node.release?.capabilities.includes(capability) ?? CAPABILITIES[capability].isImplied(node);
+  return node.release?.capabilities.includes(capability) ?? IMPLIED[capability]?.(node) ?? false;
 }
 
 /** The highest metadata.version of Odradek's first release: 4.4-IV2. */

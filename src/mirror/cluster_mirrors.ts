@@ -1,7 +1,7 @@
-import type { MirrorAnswer, MirrorRequest } from '../messages/mirror/mirror_calls.ts';
+import type { MirrorAnswer } from '../messages/mirror/mirror_calls.ts';
 import { findMirror } from '../metadata/mirror_rules.ts';
-import { Errors } from '../model/error_codes.ts';
-import { Failure, failed } from '../model/failure.ts';
+import { type Failure, failed } from '../model/failure.ts';
+import type { ReceivedMirrorCall } from '../peers/calls/mirror_calls.ts';
 import { alterMirror, createMirror, deleteMirror, setState } from './definitions.ts';
 import type { MirrorParts } from './mirror_parts.ts';
 import { gatherReport } from './reports.ts';
@@ -47,21 +47,22 @@ export class ClusterMirrors {
     this.metadataChanged();
   }
 
-  async answerBroker(call: MirrorRequest): Promise<MirrorAnswer | Failure> {
-    if (call.operation === 'commit') return await commitCopiedOffsets(this.#parts, call);
-    if (call.operation === 'groups') {
-      const groups = await this.#parts.groups.list([], []);
-      return failed(groups) ? groups : { groups: groups.map(({ groupId }) => groupId) };
+  async answerBroker(call: ReceivedMirrorCall<'toBrokers'>): Promise<MirrorAnswer | Failure> {
+    switch (call.operation) {
+      case 'commit':
+        return await commitCopiedOffsets(this.#parts, call);
+      case 'groups': {
+        const groups = await this.#parts.groups.list([], []);
+        return failed(groups) ? groups : { groups: groups.map(({ groupId }) => groupId) };
+      }
+      case 'report': {
+        const wanted = this.running.filter(({ mirror }) => mirror.name === call.mirror);
+        return { mirrors: wanted.map(each => each.report(call.withProducers)) };
+      }
     }
-    if (call.operation !== 'report') return unknownCall();
-    return {
-      mirrors: this.running
-        .filter(({ mirror }) => mirror.name === call.mirror)
-        .map(each => each.report(call.withProducers)),
-    };
   }
 
-  async answerClient(call: MirrorRequest): Promise<MirrorAnswer | Failure> {
+  async answerClient(call: ReceivedMirrorCall<'fromClients'>): Promise<MirrorAnswer | Failure> {
     const parts = this.#parts;
     await parts.caughtUp();
     if (call.operation === 'create') return await createMirror(parts, call);
@@ -90,11 +91,6 @@ export class ClusterMirrors {
         return await failOver(parts, mirror, call);
       case 'delete':
         return await deleteMirror(parts, mirror, call);
-      default:
-        return unknownCall();
     }
   }
 }
-
-const unknownCall = () =>
-  new Failure(Errors.INVALID_REQUEST, 'A broker does not answer this call about mirrors');

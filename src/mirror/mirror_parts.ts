@@ -1,10 +1,11 @@
 import type { ClientPorts } from '../client/client_options.ts';
 import type { GroupCoordinator } from '../group/group_coordinator.ts';
-import type { MirrorCall, MirrorResponse } from '../messages/mirror/mirror_calls.ts';
+import type { MirrorResponse } from '../messages/mirror/mirror_calls.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { Mirror } from '../metadata/image/mirror_image.ts';
 import type { Failure } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
+import type { MirrorCall } from '../peers/calls/mirror_calls.ts';
 import type { ReplicaManager } from '../replica/replica_manager.ts';
 import type { DynamicSettings } from '../settings/dynamic_settings.ts';
 
@@ -18,8 +19,8 @@ export interface MirrorParts {
   readonly replicas: ReplicaManager;
   readonly groups: GroupCoordinator;
   readonly createOffsetsTopic: () => Promise<unknown>;
-  readonly askController: (call: MirrorCall) => Promise<MirrorResponse | Failure>;
-  readonly askBroker: (id: NodeId, call: MirrorCall) => Promise<MirrorResponse | Failure>;
+  readonly askController: (call: MirrorCall<'toController'>) => Promise<MirrorResponse | Failure>;
+  readonly askBroker: (id: NodeId, call: MirrorCall<'toBrokers'>) => Promise<MirrorResponse | Failure>;
   /** Waits briefly until this broker has all metadata. @returns whether it has */
   readonly caughtUp: () => Promise<boolean>;
 }

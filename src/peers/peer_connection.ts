@@ -15,7 +15,9 @@ import type { SaslLogin } from '../model/security.ts';
 import { FrameAssembler } from '../protocol/frame_assembler.ts';
 import { correlationIdOf, decodeResponse, encodeRequest, MIN_RESPONSE_BYTES } from '../protocol/framing.ts';
 import type { Api, MessageInput, MessageOf } from '../protocol/schema.ts';
+import { tooLongFailure } from '../protocol/string_too_long.ts';
 import { parseVersions } from '../protocol/versions.ts';
+import type { Sendable } from '../protocol/writer.ts';
 import type { ConnectionSecurity } from '../security/login/connection_security.ts';
 import { isSameUser, type LoginConnection, logIn } from './log_in.ts';
 import { isTlsAlert, MAY_BE_FULL, USE_LOGIN, USE_TLS } from './mismatches.ts';
@@ -235,8 +237,8 @@ export class PeerConnection implements ConnectionHandler {
     const version = this.#chooseVersion(api, options);
     if (failed(version)) return NotSent.because(version);
     if (this.#closedBecause !== undefined) return NotSent.because(this.#closedBecause);
-    this.#write(api, version, typeof request === 'function' ? request(version) : request);
-    return undefined;
+    const written = this.#write(api, version, typeof request === 'function' ? request(version) : request);
+    return failed(written) ? written : undefined;
   }
 
   /** Makes a request wait until the connection is open. @returns undefined if it can be sent at once */
@@ -288,6 +290,7 @@ export class PeerConnection implements ConnectionHandler {
     }
     return new Promise(resolve => {
       const correlationId = this.#write(api, version, request);
+      if (failed(correlationId)) return resolve(correlationId);
       const timer = this.#options.clock.startTimer(timeoutMs, () => {
         // Responses come in order, so the later ones will not come either.
         const { message, code } = this.#timedOut(api, timeoutMs);
@@ -298,14 +301,19 @@ export class PeerConnection implements ConnectionHandler {
   }
 
   /** @returns the correlation id of the request */
-  #write(api: Api, version: number, request: MessageInput<Api['request']>): number {
+  #write(api: Api, version: number, request: MessageInput<Api['request']>): number | NotSent {
     const correlationId = this.#nextCorrelationId;
     this.#nextCorrelationId = (correlationId + 1) & 0x7fffffff;
     const { clientId, traffic } = this.#options;
-    const { chunks, sizeBytes } = encodeRequest(api, version, { correlationId, clientId }, request);
+    let frame: Sendable;
+    try {
+      frame = encodeRequest(api, version, { correlationId, clientId }, request);
+    } catch (error) {
+      return NotSent.because(tooLongFailure(error));
+    }
     traffic.requests++;
-    traffic.outgoingBytes += sizeBytes;
-    this.#connection?.write(chunks);
+    traffic.outgoingBytes += frame.sizeBytes;
+    this.#connection?.write(frame.chunks);
     return correlationId;
   }
 

@@ -107,7 +107,7 @@ function sizeOf(parts: readonly Part[], sizes: Sizes): number {
 /**
  * Encodes parts one after the other into one buffer. Record payloads are not copied: they are chunks of their own.
  * @throws {UnsupportedField} if the version can't carry the value of a field that must not be dropped
- * @throws {RangeError} if a string is too long
+ * @throws {StringTooLong} if a string is too long
  */
 function encodeParts(parts: readonly Part[]): Sendable {
   const sizes = new Sizes();

@@ -3,6 +3,7 @@ import { highHalf, lowHalf } from '../model/int64.ts';
 import { MAX_STRING_BYTES } from '../model/limits.ts';
 import type { FileRange } from '../model/ports.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
+import { StringTooLong } from './string_too_long.ts';
 
 /** Record batches in memory, or in a file that the system sends. */
 export type Payload = Buffer | FileRange;
@@ -53,14 +54,12 @@ export class Sizes {
 
   /**
    * The size of a string without its length.
-   * @throws {RangeError} above {@link MAX_STRING_BYTES}
+   * @throws {StringTooLong} above {@link MAX_STRING_BYTES}
    */
   string(text: string): number {
     const length = Buffer.byteLength(text);
     if (length > MAX_STRING_BYTES) {
-      throw new RangeError(
-        `Cannot encode a string of ${length} bytes: at most ${MAX_STRING_BYTES} are allowed`,
-      );
+      throw new StringTooLong(length);
     }
     return this.push(length);
   }

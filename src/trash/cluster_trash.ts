@@ -1,15 +1,15 @@
-import type { TrashAnswer, TrashCall, TrashRequest, TrashResponse } from '../messages/trash/trash_calls.ts';
+import type { TrashAnswer, TrashRequest, TrashResponse } from '../messages/trash/trash_calls.ts';
 import { isRestorable, type TrashEntry } from '../metadata/image/trash_image.ts';
 import { trashRetentionMs } from '../metadata/trash_rules.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
+import type { TrashCall } from '../peers/calls/trash_calls.ts';
+import { TRASH_CALLS } from '../peers/calls/trash_calls.ts';
 import { CutReports } from './cut_reports.ts';
 import { LocalCopies } from './local_copies.ts';
 import { type TrashParts, within } from './trash_parts.ts';
 
-/** A broker counts as away if it does not answer in this time. */
-export const TRASH_CALL_MS = 5_000;
 /** The latest time that a `Date` can have. */
 const LAST_DATE_MS = 8.64e15;
 
@@ -95,13 +95,13 @@ export class ClusterTrash {
 
   /** Asks all running brokers. @param own the answer of this one */
   async #askAll<Answer>(
-    call: TrashCall,
+    call: TrashCall<'toBrokers'>,
     own: Promise<Answer | Failure>,
   ): Promise<(Answer | TrashResponse | Failure)[]> {
     const { askBroker, clock, image, nodeId } = this.#parts;
     const others = [...image().cluster.brokers.values()].filter(({ id, fenced }) => !fenced && id !== nodeId);
     const [answer, answers] = await Promise.all([
-      within(clock, TRASH_CALL_MS, own),
+      within(clock, TRASH_CALLS.toBrokers[call.operation].timeoutMs, own),
       Promise.all(others.map(({ id }) => askBroker(id, call))),
     ]);
     return [answer ?? new Failure(Errors.REQUEST_TIMED_OUT, `Broker ${nodeId} is busy`), ...answers];

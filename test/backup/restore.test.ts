@@ -12,6 +12,8 @@ import { GroupConsumer } from '../../src/client/group/group_consumer.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
+import { IMPORT_CALLS } from '../../src/peers/calls/import_calls.ts';
+import { sendCall } from '../support/private_calls.ts';
 import { ADMIN, openClient, securitySettings } from '../support/secured_world.ts';
 import { numbered, ok } from '../trash/trash_world.ts';
 import { BackupWorld } from './backup_world.ts';
@@ -192,7 +194,7 @@ test('an administrator restores the users, ACLs, quotas and settings that the cl
   const alice = openClient(world, 'alice', { ...ADMIN, username: 'alice', password: 'old' });
   for (const operation of ['list', 'create', 'append', 'seal', 'sealLogs', 'addUsers', 'open'] as const) {
     const answer = await world.time.run(
-      callImports(alice, { operation, topic: 'orders', owner: 'restore:1' }),
+      sendCall(alice, IMPORT_CALLS, { operation, topic: 'orders', owner: 'restore:1' }),
     );
     assert.equal(failed(answer) && answer.code, Errors.CLUSTER_AUTHORIZATION_FAILED);
   }

@@ -7,11 +7,11 @@ import { createAcls } from '../../src/client/admin/acls.ts';
 import { describeBackup } from '../../src/client/admin/backup.ts';
 import { setPassword } from '../../src/client/admin/users.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
-import { DeleteTopics } from '../../src/messages/20_delete_topics.ts';
 import { AlterClientQuotas } from '../../src/messages/49_alter_client_quotas.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
-import { backupAnswerIn, backupRequest } from '../../src/peers/backup_call.ts';
+import { BACKUP_CALLS } from '../../src/peers/calls/backup_calls.ts';
 import { aclOf } from '../support/acls.ts';
+import { sendCall } from '../support/private_calls.ts';
 import { ADMIN, openClient, securitySettings } from '../support/secured_world.ts';
 import { numbered, ok } from '../trash/trash_world.ts';
 import { BackupWorld } from './backup_world.ts';
@@ -116,12 +116,7 @@ test('a restore point has users, ACLs, quotas and settings, and its calls need A
   assert.equal(ok(await run(describeBackup(admin)))?.problem, '');
   const alice = openClient(world, 'alice', { ...ADMIN, username: 'alice' });
   assert.match(String(await run(describeBackup(alice))), /DESCRIBE/);
-  assert.match(
-    String(
-      backupAnswerIn(await run(alice.request('any', DeleteTopics, backupRequest({ operation: 'hold' })))),
-    ),
-    /CLUSTER_ACTION/,
-  );
+  assert.match(String(await run(sendCall(alice, BACKUP_CALLS, { operation: 'hold' }))), /CLUSTER_ACTION/);
 });
 
 test('requests do not grow with partitions, and an idle cluster writes nothing', async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { callImports } from '../../src/client/admin/imports.ts';
-import type { ImportCall } from '../../src/messages/imports/import_calls.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
+import type { ImportCall } from '../../src/peers/calls/import_calls.ts';
 import { ok } from '../trash/trash_world.ts';
 import { BackupWorld } from './backup_world.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { denialOf, type RequiredRight } from '../../src/handlers/authorization/rights.ts';
 import { rightsDocument } from '../../src/handlers/authorization/rights_document.ts';
 import { API_TABLE } from '../../src/node/features/all_features.ts';
+import { denialOf, type RequiredRight } from '../../src/security/rights.ts';
 
 /*
  * The rights that Kafka's broker and controller check, by API key. `each` is checked for every resource that the

@@ -7,11 +7,12 @@ import { readClientSettings } from '../../src/cli/read_client_settings.ts';
 import { ALL_ACLS, createAcls, deleteAcls, listAcls } from '../../src/client/admin/acls.ts';
 import { describeConfigs } from '../../src/client/admin/configs.ts';
 import { setPassword } from '../../src/client/admin/users.ts';
-import { CLIENT_OPERATIONS } from '../../src/messages/mirror/mirror_calls.ts';
 import { sourceSecurity } from '../../src/mirror/source/source_security.ts';
+import { MIRROR_CALLS, type MirrorCall } from '../../src/peers/calls/mirror_calls.ts';
 import { aclText } from '../../src/security/acl/acl.ts';
 import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 import { aclOf } from '../support/acls.ts';
+import { sendCall } from '../support/private_calls.ts';
 import { ADMIN } from '../support/secured_world.ts';
 import { ok, TARGET, TwoClusters } from './two_clusters.ts';
 
@@ -86,8 +87,12 @@ test('a mirror names the permissions that it lacks, copies ACLs, and keeps its s
 
   ok(await both.run(setPassword(both.target, 'alice', ADMIN.password)));
   const alice = both.connect(TARGET, 'alice');
-  for (const operation of [...CLIENT_OPERATIONS, 'report', 'commit', 'store', 'seal'] as const) {
-    assert.match(String(await both.call(operation, {}, alice)), /CLUSTER_AUTHORIZATION_FAILED/);
+  const ofClients = Object.keys(MIRROR_CALLS.fromClients) as MirrorCall['operation'][];
+  for (const operation of [...ofClients, 'report', 'commit', 'store', 'seal'] as const) {
+    assert.match(
+      String(await both.run(sendCall(alice, MIRROR_CALLS, { operation, mirror: 'm' }))),
+      /CLUSTER_AUTHORIZATION_FAILED/,
+    );
   }
   ok(await both.switch('promote'));
   assert.deepEqual(configs.mirrors.definitions.get('m')!.security, []);

@@ -9,7 +9,8 @@ import { OffsetFetch } from '../../src/messages/09_offset_fetch.ts';
 import { DeleteTopics } from '../../src/messages/20_delete_topics.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
-import { trashAnswerIn, trashRequest } from '../../src/peers/trash_call.ts';
+import { answerIn, carrierOf } from '../../src/peers/calls/call_codec.ts';
+import { TRASH_CALLS } from '../../src/peers/calls/trash_calls.ts';
 import { CONTROLLER_PORT } from '../support/cluster_world.ts';
 import { openClient } from '../support/secured_world.ts';
 import { numbered, ok, TrashWorld } from './trash_world.ts';
@@ -130,11 +131,18 @@ test('copies that a restore holds do not give way, also after a restart, until i
   const world = await withOrders(1);
   await world.delete('orders');
   const entryId = (await world.items())[0]!.id;
-  const begin = trashRequest({ operation: 'begin', entryId, target: 'orders' });
-  const { targetId } = ok(trashAnswerIn(await world.ask(1, DeleteTopics, begin, { port: CONTROLLER_PORT })));
+  const begin = ok(carrierOf(TRASH_CALLS, { operation: 'begin', entryId, target: 'orders' }));
+  const { targetId } = ok(
+    answerIn(TRASH_CALLS, await world.ask(1, DeleteTopics, begin, { port: CONTROLLER_PORT })),
+  );
   ok(
-    trashAnswerIn(
-      await world.ask(1, DeleteTopics, trashRequest({ operation: 'prepare', entryId, targetId })),
+    answerIn(
+      TRASH_CALLS,
+      await world.ask(
+        1,
+        DeleteTopics,
+        ok(carrierOf(TRASH_CALLS, { operation: 'prepare', entryId, targetId })),
+      ),
     ),
   );
   await world.cutPower();
@@ -200,7 +208,7 @@ test('above trash.max.bytes the oldest logs go, and the list says so', async () 
 test('a malformed call is refused', async () => {
   const world = await TrashWorld.start(1);
   const request = { topics: [], timeoutMs: 0, trashCall: Buffer.from([0, 0, 9]) };
-  assert.match(String(trashAnswerIn(await world.ask(1, DeleteTopics, request))), /INVALID_REQUEST/);
+  assert.match(String(answerIn(TRASH_CALLS, await world.ask(1, DeleteTopics, request))), /INVALID_REQUEST/);
 });
 
 test('offsets that could not be written at the restore move when a consumer asks for them', async () => {

@@ -4,10 +4,10 @@ import { createAcls } from '../../src/client/admin/acls.ts';
 import { createTopics, deleteTopics } from '../../src/client/admin/topics.ts';
 import { listTrash, purgeItem, restoreTopic } from '../../src/client/admin/trash.ts';
 import { setPassword } from '../../src/client/admin/users.ts';
-import { DeleteTopics } from '../../src/messages/20_delete_topics.ts';
-import { trashAnswerIn, trashRequest } from '../../src/peers/trash_call.ts';
+import { TRASH_CALLS } from '../../src/peers/calls/trash_calls.ts';
 import { aclOf } from '../support/acls.ts';
 import { ClusterWorld } from '../support/cluster_world.ts';
+import { sendCall } from '../support/private_calls.ts';
 import { ADMIN, openClient, securitySettings } from '../support/secured_world.ts';
 import { ok } from './trash_world.ts';
 
@@ -36,10 +36,8 @@ test('a restore needs READ and DELETE on the old name and CREATE on the new one,
   assert.deepEqual(ok(await run(listTrash(alice))).items, []);
   assert.match(String(await run(purgeItem(alice, item))), /needs the right DELETE/);
   for (const operation of ['measure', 'prepare', 'begin', 'commit', 'remove', 'cut'] as const) {
-    const answer = trashAnswerIn(
-      await run(alice.request('any', DeleteTopics, trashRequest({ operation, entryId: item.id }))),
-    );
-    assert.match(String(answer), /CLUSTER_ACTION|does not answer/);
+    const answer = await run(sendCall(alice, TRASH_CALLS, { operation, entryId: item.id }));
+    assert.match(String(answer), /CLUSTER_ACTION/);
   }
   await allow('DESCRIBE', 'orders');
   const restore = () => run(restoreTopic(alice, { topic: 'orders', as: 'mine' }));

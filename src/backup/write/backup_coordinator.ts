@@ -19,7 +19,6 @@ const RETRY_MS = 1_000;
 /** The longest time until any other failed round is repeated, and between two reports. */
 const REPEAT_MS = 10_000;
 /** The time that a copy may take longer than the interval. */
-export const COPY_TIMEOUT_MS = 300_000;
 /**
  * Retention waits for a backup that keeps up, so the records that such a backup skips were deleted by clients. They
  * count as a gap once the backup is this much late.
@@ -188,7 +187,7 @@ export class BackupCoordinator {
           headId: header.id,
           chains: orders,
         } as const;
-        return ask(parts, id, call, COPY_TIMEOUT_MS + parts.node.current.backupIntervalMs);
+        return ask(parts, id, call, parts.node.current.backupIntervalMs);
       }),
     );
   }

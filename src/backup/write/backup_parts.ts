@@ -1,9 +1,10 @@
-import type { BackupCall, BackupResponse } from '../../messages/backup/backup_calls.ts';
+import type { BackupResponse } from '../../messages/backup/backup_calls.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import type { NodeId, Uuid } from '../../model/ids.ts';
 import type { Clock, Logger, Random } from '../../model/ports.ts';
+import type { BackupCall } from '../../peers/calls/backup_calls.ts';
 import type { ReplicaManager } from '../../replica/replica_manager.ts';
 import type { DynamicSettings } from '../../settings/dynamic_settings.ts';
 import type { TransactionCoordinator } from '../../transaction/transaction_coordinator.ts';
@@ -21,7 +22,7 @@ export interface BackupParts {
   readonly transactions: TransactionCoordinator;
   readonly clusterId: () => string;
   readonly image: () => MetadataImage;
-  readonly askBroker: (id: NodeId, call: BackupCall, timeoutMs: number) => Promise<BackupResponse | Failure>;
+  readonly askBroker: (id: NodeId, call: BackupCall, extraMs?: number) => Promise<BackupResponse | Failure>;
 }
 
 /** The reason why a round makes no restore point. */

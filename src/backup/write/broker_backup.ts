@@ -1,11 +1,11 @@
 import type { HoldSource } from '../../log/log_types.ts';
 import type { BackupAnswer, BackupRequest, BackupStatus } from '../../messages/backup/backup_calls.ts';
-import { Errors } from '../../model/error_codes.ts';
-import { Failure, failed } from '../../model/failure.ts';
+import { type Failure, failed } from '../../model/failure.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
 import { StoreFailure } from '../../model/object_store.ts';
 import type { Timer } from '../../model/ports.ts';
-import { BackupCoordinator, COPY_TIMEOUT_MS } from './backup_coordinator.ts';
+import { BACKUP_CALLS, type ReceivedBackupCall } from '../../peers/calls/backup_calls.ts';
+import { BackupCoordinator } from './backup_coordinator.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
 import { currentLayout, isBackedUp } from './layout.ts';
 import { LocalCut, OTHER_LAYOUT } from './local_cut.ts';
@@ -14,6 +14,7 @@ import { StatusKeeper } from './status_keeper.ts';
 
 /** A broker's part in the backup: it answers the coordinator's calls, and may be the coordinator. */
 export class BrokerBackup implements HoldSource {
+  readonly name = 'the backup';
   readonly keeper: StatusKeeper;
   uploadedBytes = 0;
   readonly #parts: BackupParts;
@@ -22,7 +23,6 @@ export class BrokerBackup implements HoldSource {
   readonly #savedEnds = new WeakMap<object, Offset>();
   #cut: LocalCut | undefined;
   /** Closes a cut whose coordinator is gone. */
-  readonly name = 'the backup';
   #timer: Timer | undefined;
   /** One copy runs at a time, which bounds the memory when the store hangs. */
   #isCopying = false;
@@ -54,7 +54,7 @@ export class BrokerBackup implements HoldSource {
     this.#closeCut();
   }
 
-  async handle(request: BackupRequest): Promise<BackupAnswer | Failure> {
+  async handle(request: ReceivedBackupCall): Promise<BackupAnswer | Failure> {
     const { layoutDigest, operation, roundId } = request;
     if (operation === 'prepare') return (await this.#prepare(request)) ?? {};
     if (operation === 'report') return this.#reported(request);
@@ -74,8 +74,6 @@ export class BrokerBackup implements HoldSource {
       case 'trim':
         cut.close();
         return { copies: cut.trim(request.chains) };
-      default:
-        return new Failure(Errors.INVALID_REQUEST, 'The call about the backup is unknown');
     }
   }
 
@@ -92,7 +90,8 @@ export class BrokerBackup implements HoldSource {
     this.#closeCut();
     if (this.#isCopying) return obstacle('the uploads of an earlier round have not ended');
     this.#cut = new LocalCut(this.#parts, roundId);
-    this.#timer = clock.startTimer(COPY_TIMEOUT_MS + node.current.backupIntervalMs, () => this.#closeCut());
+    const roundMs = BACKUP_CALLS.toBrokers.copy.timeoutMs + node.current.backupIntervalMs;
+    this.#timer = clock.startTimer(roundMs, () => this.#closeCut());
     return await this.#cut.prepare(layout);
   }
 

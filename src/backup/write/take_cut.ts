@@ -1,6 +1,7 @@
-import type { BackupCall, BackupResponse } from '../../messages/backup/backup_calls.ts';
+import type { BackupResponse } from '../../messages/backup/backup_calls.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { NodeId } from '../../model/ids.ts';
+import type { BackupCall } from '../../peers/calls/backup_calls.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
 import type { Layout } from './layout.ts';
 
@@ -21,7 +22,6 @@ import type { Layout } from './layout.ts';
  * The store has no part in these steps, and can't delay a commit.
  */
 
-const STEP_TIMEOUT_MS = 10_000;
 const FENCING_LOOK_MS = 500;
 
 export interface Round {
@@ -34,7 +34,7 @@ export function ask(
   parts: BackupParts,
   id: NodeId,
   call: BackupCall,
-  timeoutMs = STEP_TIMEOUT_MS,
+  extraMs = 0,
 ): Promise<BackupResponse | Failure> {
   const asked = parts.image().cluster.brokers.get(id)?.incarnationId;
   return new Promise(resolve => {
@@ -45,7 +45,7 @@ export function ask(
       else timer = parts.clock.startTimer(FENCING_LOOK_MS, look);
     };
     let timer = parts.clock.startTimer(FENCING_LOOK_MS, look);
-    void parts.askBroker(id, call, timeoutMs).then(answer => {
+    void parts.askBroker(id, call, extraMs).then(answer => {
       timer.cancel();
       resolve(failed(answer) ? new Failure(answer.code, `Broker ${id}: ${answer.message}`) : answer);
     });

@@ -104,14 +104,18 @@ class DispatchedRequest implements PendingRequest {
     const { api, version, clientId } = request;
     const body = decodeRequestBody(api, version, request.body);
     if (failed(body)) return { close: body.message };
-    this.#counter = this.#options.statistics.begun(api, version, body);
     const context: RequestContext = { handler, apiVersion: version, clientId, client };
     const services = this.#options.services();
     const meter = new WorkMeter(context, services);
     const answer = handler.handle(body, context, services);
     meter.pause();
+    const { call } = context;
+    const { statistics } = this.#options;
+    this.#counter =
+      call === undefined ? statistics.begun(api, version, body) : statistics.begunCall(call.name);
     if (context.isThrottled) this.isPipelined = false;
     const encode = (response: Answer): RequestOutcome => {
+      if (!(response instanceof NoResponse)) this.#counter!.answered(call ?? response);
       const outcome = this.#encode(response, meter.throttleMs(response));
       const { closeReason, sent } = context;
       const isPlain = closeReason === undefined && sent === undefined;
@@ -128,7 +132,6 @@ class DispatchedRequest implements PendingRequest {
         ? { frame: undefined, muteMs }
         : { close: response.closeReason };
     }
-    this.#counter!.answered(response);
     const throttled = muteMs > 0 ? { ...response, throttleTimeMs: muteMs } : response;
     return { frame: encodeResponse(api, version, correlationId, throttled), muteMs };
   }

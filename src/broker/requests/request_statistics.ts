@@ -2,7 +2,7 @@ import { Fetch, type FetchRequest } from '../../messages/01_fetch.ts';
 import type { Clock } from '../../model/ports.ts';
 import { RecentHistogram } from '../../model/recent_histogram.ts';
 import type { Api } from '../../protocol/schema.ts';
-import { errorCounter } from './response_errors.ts';
+import { countOwnError, type ErrorCounter, errorCounter } from './response_errors.ts';
 
 /** The consecutive stages of a request, in milliseconds. */
 export interface RequestTimes {
@@ -81,13 +81,13 @@ const KEPT_REQUESTS = 32;
  */
 export class RequestCounter {
   readonly #kinds: readonly RequestKind[];
-  readonly #errorsOf: ReturnType<typeof errorCounter>;
+  readonly #errorsOf: ErrorCounter;
   readonly #values = new Float64Array(KEPT_REQUESTS * VALUES);
   #length = 0;
 
-  constructor(api: Api, kinds: readonly RequestKind[]) {
+  constructor(kinds: readonly RequestKind[], errorsOf: ErrorCounter) {
     this.#kinds = kinds;
-    this.#errorsOf = errorCounter(api);
+    this.#errorsOf = errorsOf;
   }
 
   begun(version: number): void {
@@ -133,8 +133,8 @@ const FOLLOWER_FETCH = -1;
 export class RequestStatistics {
   readonly #clock: Clock;
   readonly #kinds = new Map<string, RequestKind>();
-  /** By API key. */
-  readonly #counters = new Map<number, RequestCounter>();
+  /** By API key, or by the name of a private call. */
+  readonly #counters = new Map<number | string, RequestCounter>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -154,10 +154,18 @@ export class RequestStatistics {
       const kinds = [this.#kind(api.name)];
       if (api.key === Fetch.key)
         kinds.push(this.#kind(key === FOLLOWER_FETCH ? 'FetchFollower' : 'FetchConsumer'));
-      counter = new RequestCounter(api, kinds);
+      counter = new RequestCounter(kinds, errorCounter(api));
       this.#counters.set(key, counter);
     }
     counter.begun(version);
+    return counter;
+  }
+
+  /** Counts a private call. @returns the counter for an object with its `errorCode` */
+  begunCall(name: string): RequestCounter {
+    const counter = this.#counters.get(name) ?? new RequestCounter([this.#kind(name)], countOwnError);
+    this.#counters.set(name, counter);
+    counter.begun(0);
     return counter;
   }
 

@@ -7,11 +7,17 @@ type Visit = (value: Readonly<Record<string, unknown>>, count: Count) => void;
 const ERROR_FIELD = 'errorCode';
 const NO_ERROR = 0;
 
+export type ErrorCounter = (response: unknown, count: Count) => void;
+
+/** For an answer that has one error code. */
+export const countOwnError: ErrorCounter = (answer, count) =>
+  count((answer as { errorCode: number }).errorCode);
+
 /**
  * Makes a function that finds all error codes in the responses of an API, at every depth. A response of an API without
  * error codes counts as one success.
  */
-export function errorCounter(api: Api): (response: unknown, count: Count) => void {
+export function errorCounter(api: Api): ErrorCounter {
   const visit = visitorOf(api.response.fields);
   return (response, count) => {
     if (visit === undefined) count(NO_ERROR);

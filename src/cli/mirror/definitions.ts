@@ -1,6 +1,6 @@
 import { callMirrors } from '../../client/admin/mirrors.ts';
-import type { MirrorCall } from '../../messages/mirror/mirror_calls.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import type { MirrorCall } from '../../peers/calls/mirror_calls.ts';
 import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
 import type { Action } from '../run_action.ts';

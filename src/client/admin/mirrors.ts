@@ -1,6 +1,4 @@
-import { CreatePartitions } from '../../messages/37_create_partitions.ts';
 import type {
-  MirrorCall,
   MirrorReport,
   MirrorResponse,
   PartitionReport,
@@ -8,31 +6,22 @@ import type {
 } from '../../messages/mirror/mirror_calls.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { mirrorAnswerIn, mirrorRequest } from '../../peers/mirror_call.ts';
+import type { MirrorCall } from '../../peers/calls/mirror_calls.ts';
+import { MIRROR_CALLS } from '../../peers/calls/mirror_calls.ts';
 import type { ClusterClient } from '../cluster_client.ts';
+import { callCluster } from './private_call.ts';
 
 /** The error of a broker that can't read from the source. A client would take the real one for its own connection's. */
 export const SOURCE_UNREACHABLE = Errors.REPLICA_NOT_AVAILABLE;
-
-/** A broker talks to the source and to all other brokers before it answers. */
-const CHANGE_TIMEOUT_MS = 120_000;
-const STATUS_TIMEOUT_MS = 15_000;
-/** A failover is urgent, and another broker can finish it if the first one has died without a word. */
-const FAILOVER_ATTEMPT_MS = 20_000;
 
 export async function callMirrors(
   client: ClusterClient,
   call: MirrorCall,
 ): Promise<MirrorResponse | Failure> {
-  const timeoutMs = call.operation === 'status' ? STATUS_TIMEOUT_MS : CHANGE_TIMEOUT_MS;
   const lane = client.openLane();
-  const response = await client.request('any', CreatePartitions, mirrorRequest(call), {
-    timeoutMs,
-    attemptTimeoutMs: call.operation === 'failover' ? FAILOVER_ATTEMPT_MS : timeoutMs,
-    lane,
-  });
+  const answer = await callCluster(client, call, { family: MIRROR_CALLS, target: 'any', lane });
   client.closeLane(lane);
-  return mirrorAnswerIn(response);
+  return answer;
 }
 
 /** Null while it is unknown. */

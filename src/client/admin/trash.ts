@@ -1,13 +1,14 @@
-import { DeleteTopics } from '../../messages/20_delete_topics.ts';
-import type { TrashCall, TrashResponse } from '../../messages/trash/trash_calls.ts';
+import type { TrashResponse } from '../../messages/trash/trash_calls.ts';
 import { Errors, isRetriable } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import type { TrashItem } from '../../model/trash_item.ts';
 import { wait } from '../../model/wait.ts';
-import { trashAnswerIn, trashRequest } from '../../peers/trash_call.ts';
+import type { TrashCall } from '../../peers/calls/trash_calls.ts';
+import { TRASH_CALLS } from '../../peers/calls/trash_calls.ts';
 import type { ClusterClient, Target } from '../cluster_client.ts';
 import { findLogBounds } from '../log_bounds.ts';
+import { callCluster } from './private_call.ts';
 
 interface Trash {
   /** Newest first. */
@@ -49,8 +50,6 @@ const PASSING: ReadonlySet<number> = new Set([
   Errors.REQUEST_TIMED_OUT,
   Errors.NETWORK_EXCEPTION,
 ]);
-/** A broker may wait for the controller and for other brokers in turn. */
-const CALL_TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
 /** The time that a restore waits for the leaders of the new topic. */
 const SERVING_MS = 10_000;
@@ -61,15 +60,8 @@ export async function ask(
   what: string,
   target: Target = 'controller',
 ): Promise<TrashResponse | Failure> {
-  const response = await client.request(target, DeleteTopics, trashRequest(call), {
-    timeoutMs: Math.max(CALL_TIMEOUT_MS, client.timeouts.apiTimeoutMs),
-    attemptTimeoutMs: CALL_TIMEOUT_MS,
-    errorOf: each => {
-      const answer = trashAnswerIn(each);
-      return failed(answer) && PASSING.has(answer.code) ? answer : undefined;
-    },
-  });
-  const answer = trashAnswerIn(response);
+  const mayPass = ({ code }: Failure) => PASSING.has(code);
+  const answer = await callCluster(client, call, { family: TRASH_CALLS, target, mayPass });
   return failed(answer) ? new Failure(answer.code, `${what}: ${answer.message}`) : answer;
 }
 

@@ -9,6 +9,7 @@ import { Failure, failed } from '../../model/failure.ts';
 import { asLeaderEpoch, asPartitionIndex } from '../../model/ids.ts';
 import { MAX_METADATA_BATCH_RECORDS } from '../../model/limits.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
+import type { ReceivedImportCall } from '../../peers/calls/import_calls.ts';
 import {
   encodeImportMark,
   IMPORT_MARK_KEY,
@@ -32,7 +33,7 @@ type Fields<Name extends keyof ImportRequest = never> = Pick<ImportRequest, 'own
 
 export function changeImport(
   context: ControllerContext,
-  request: ImportRequest,
+  request: ReceivedImportCall<'toController'>,
 ): Decision<ImportAnswer> | Failure {
   const decided = (records: Records) =>
     failed(records)
@@ -49,12 +50,6 @@ export function changeImport(
       return decided(addStoredUsers(context, request.users));
     case 'open':
       return separately({}, openSealed(context, request));
-    default:
-      // Only a broker that does not know these calls forwards the others.
-      return new Failure(
-        Errors.UNSUPPORTED_VERSION,
-        'A broker runs a release without restores and mirrors: upgrade it first',
-      );
   }
 }
 

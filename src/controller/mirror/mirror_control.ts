@@ -6,6 +6,7 @@ import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_rec
 import { aclIdPrefix, mirroredTopics, unchangedMirror } from '../../metadata/mirror_rules.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import type { ReceivedMirrorCall } from '../../peers/calls/mirror_calls.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision, separately } from '../decision.ts';
 import { createAcls } from '../security/acl_changes.ts';
@@ -17,18 +18,19 @@ const MAX_MIRRORS = 100;
 
 export function changeMirror(
   context: ControllerContext,
-  call: MirrorRequest,
+  call: ReceivedMirrorCall<'toController'>,
 ): Decision<MirrorAnswer> | Failure {
-  if (call.operation === 'store') {
+  const { operation } = call;
+  if (operation === 'store') {
     const records = storeMirror(context, call);
     return failed(records) ? records : separately({}, call.isDryRun ? [] : records);
   }
   const { image } = context;
-  if (call.operation === 'remove' && image.configs.mirrors.definitions.get(call.mirror) === undefined)
+  if (operation === 'remove' && image.configs.mirrors.definitions.get(call.mirror) === undefined)
     return atomically({});
   const mirror = unchangedMirror(image, call);
   if (failed(mirror)) return mirror;
-  if (call.operation === 'remove') {
+  if (operation === 'remove') {
     return (
       checkNoTopics(context, mirror) ??
       separately({}, [
@@ -38,7 +40,7 @@ export function changeMirror(
     );
   }
   const records =
-    call.operation === 'acls' ? changeAcls(context, mirror, call) : changeMirroredTopic(context, call);
+    operation === 'acls' ? changeAcls(context, mirror, call) : changeMirroredTopic(context, operation, call);
   return failed(records) ? records : atomically({}, records);
 }
 

@@ -24,6 +24,7 @@ import { TrashChanges } from '../trash/trash_changes.ts';
  *     seal      ends the copy
  */
 
+type TopicChange = 'follow' | 'adopt' | 'keep' | 'discard' | 'stop' | 'seal';
 type Records = readonly MetadataRecord[] | Failure;
 
 const MAX_MIRRORED_TOPICS = 50_000;
@@ -32,23 +33,25 @@ const SET = 0;
 const refuse = (topic: string, why: string) =>
   new Failure(Errors.POLICY_VIOLATION, `Cannot mirror ${topic}: ${why}`);
 
-export function changeMirroredTopic(context: ControllerContext, call: MirrorRequest): Records {
+export function changeMirroredTopic(
+  context: ControllerContext,
+  operation: TopicChange,
+  call: MirrorRequest,
+): Records {
   const { image } = context;
   const known = image.configs.mirrors.topics.get(call.topic);
   const entry = known?.mirror === call.mirror ? known : undefined;
   if (entry !== undefined && isSwitched(entry)) return [];
   const live = entry !== undefined && isMirrored(image, entry) ? entry : undefined;
-  if (call.operation === 'follow')
-    return live === undefined ? create(context, call) : update(context, live, call);
-  if (call.operation === 'adopt') return live === undefined ? adopt(context, call) : [];
-  if (call.operation === 'discard')
-    return entry?.topicId === call.topicId ? discard(context, entry, call) : [];
+  if (operation === 'follow') return live === undefined ? create(context, call) : update(context, live, call);
+  if (operation === 'adopt') return live === undefined ? adopt(context, call) : [];
+  if (operation === 'discard') return entry?.topicId === call.topicId ? discard(context, entry, call) : [];
   if (live?.topicId !== call.topicId)
     return new Failure(
       Errors.INVALID_UPDATE_VERSION,
       `The topic ${call.topic} was deleted meanwhile: try again`,
     );
-  switch (call.operation) {
+  switch (operation) {
     case 'keep':
       return store(context, { ...live, state: 'mirroring', switchOffsets: [] });
     case 'stop':
@@ -68,8 +71,6 @@ export function changeMirroredTopic(context: ControllerContext, call: MirrorRequ
           stops: [],
         }),
       );
-    default:
-      return new Failure(Errors.INVALID_REQUEST, 'A controller does not answer this call about mirrors');
   }
 }
 

@@ -1,16 +1,10 @@
-import {
-  type Capability,
-  type CapableNode,
-  hasCapability,
-  isKafka,
-  OWN_RELEASE,
-  titleOf,
-} from '../../metadata/capabilities.ts';
+import { type CapableNode, hasCapability, isKafka, OWN_RELEASE } from '../../metadata/capabilities.ts';
 import type { BrokerRegistration } from '../../metadata/image/broker_registration.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { releaseFromRecord, releaseToRecord } from '../../metadata/image/node_release.ts';
 import { findTieredTopic } from '../../metadata/tiered_topics.ts';
 import { importOf } from '../../metadata/topic_import.ts';
+import { type Capability, titleOf } from '../../model/capability.ts';
 import { TRANSACTION_STATE_TOPIC } from '../../model/topic_name.ts';
 import type { VoterReleases } from '../../raft/older_voters.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';

@@ -6,6 +6,7 @@ import { Failure } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
 import { asNodeId, asUuid } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
+import type { ReceivedTrashCall } from '../../peers/calls/trash_calls.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
 import { beginRestore, cancelRestore, commitRestore } from './topic_restore.ts';
@@ -37,7 +38,10 @@ export class TrashControl {
   }
 
   /** Every call may be repeated. */
-  decide(context: ControllerContext, request: TrashRequest): Decision<TrashAnswer> | Failure {
+  decide(
+    context: ControllerContext,
+    request: ReceivedTrashCall<'toController'>,
+  ): Decision<TrashAnswer> | Failure {
     const { operation, entryId, target, targetId } = request;
     if (operation === 'cut') return atomically({}, listCuts(context, request));
     if (operation === 'branch') return atomically({}, listBranch(context, request));
@@ -58,11 +62,6 @@ export class TrashControl {
         return atomically({}, isThisAttempt ? cancelRestore(context, entry) : []);
       case 'remove':
         return atomically({}, new TrashChanges(context).purgeEntry(entry));
-      default:
-        return new Failure(
-          Errors.INVALID_REQUEST,
-          'A controller does not answer this call about the trash: ask a broker',
-        );
     }
   }
 

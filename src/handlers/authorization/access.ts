@@ -7,9 +7,9 @@ import {
   RESOURCE_OPERATIONS,
   type ResourceType,
 } from '../../security/operations.ts';
+import { DENIED, partsOf, RESOURCE_NAMES, type RequiredRight, type Right } from '../../security/rights.ts';
 import type { RequestContext } from '../request_context.ts';
 import { ALL_OPERATIONS, operationBit } from './authorized_operations.ts';
-import { DENIED, partsOf, RESOURCE_NAMES, type RequiredRight, type Right } from './rights.ts';
 
 /** The rights of a request's client. Names of resources are left out for the cluster. */
 export interface Access {
@@ -101,12 +101,17 @@ class LimitedAccess implements Access {
 
 /** Returns what the client may do. Without an authorizer, and for this node itself, that is everything. */
 export function accessOf(
-  { client, handler }: RequestContext,
+  { call, client, handler }: RequestContext,
   { authorizer }: { readonly authorizer: Authorizer },
 ): Access {
   if (!authorizer.isEnabled || client.isThisNode === true) return FULL_ACCESS;
   const { host, listenerName: listener, principal } = client;
-  return new LimitedAccess(authorizer, { host, listener, principal, request: handler.api.name });
+  return new LimitedAccess(authorizer, {
+    host,
+    listener,
+    principal,
+    request: call?.name ?? handler.api.name,
+  });
 }
 
 /** The field of requests that names the resource of a right. */
@@ -131,7 +136,7 @@ export function checkRequest(
 ): Failure | undefined {
   const access = accessOf(context, services);
   if (access === FULL_ACCESS) return undefined;
-  for (const required of context.handler.rights) {
+  for (const required of (context.call ?? context.handler).rights) {
     if (!isForWholeRequests(required)) continue;
     const { right, or } = required;
     const field = NAME_FIELDS[partsOf(right)[1]];

@@ -1,6 +1,6 @@
 import { ERROR_NAMES } from '../../model/error_codes.ts';
+import { denialOf, partsOf, RESOURCE_NAMES, type RequiredRight, type Right } from '../../security/rights.ts';
 import type { ApiHandler } from '../api_handler.ts';
-import { denialOf, partsOf, RESOURCE_NAMES, type RequiredRight, type Right } from './rights.ts';
 
 const HEAD = `# ACLs for each API
 
@@ -18,19 +18,36 @@ Nodes need permissions for the requests that they send to each other, too. Put t
 |---|---|---|---|
 `;
 
-/** The rights that the APIs need, as a page of Markdown. */
+const CALLS_HEAD = `
+## Odradek's own calls
+
+The commands for trash, backups, restores and mirrors make [calls that Kafka lacks](apis.md#odradeks-own-calls). The audit
+log names them as here. The calls between nodes need \`CLUSTER_ACTION\` on the cluster.
+
+| call | permission | for | without it |
+|---|---|---|---|
+`;
+
+/** The rights that the APIs and the private calls of clients need, as a page of Markdown. */
 export function rightsDocument(handlers: readonly ApiHandler[]): string {
-  const rows = handlers.flatMap(({ api, rights }) => {
-    const name = `${api.name} (${api.key})`;
-    if (rights.length === 0) return [[name, 'none', '', '']];
-    return rights.map((required, at) => [
-      at === 0 ? name : '',
-      rightText(required),
-      required.for ?? '',
-      denialText(required),
-    ]);
-  });
-  return `${HEAD}${rows.map(cells => `| ${cells.join(' | ')} |\n`).join('')}`;
+  const apis = handlers.map(({ api, rights }) => rowsOf(`${api.name} (${api.key})`, rights));
+  const calls = handlers
+    .flatMap(handler => handler.calls)
+    .filter(({ route }) => route === 'fromClients')
+    .map(({ name, rights }) => rowsOf(name, rights));
+  return [HEAD, ...apis, CALLS_HEAD, ...calls].join('');
+}
+
+function rowsOf(name: string, rights: readonly RequiredRight[]): string {
+  const rows = rights.map((required, at) => [
+    at === 0 ? name : '',
+    rightText(required),
+    required.for ?? '',
+    denialText(required),
+  ]);
+  return (rows.length > 0 ? rows : [[name, 'none', '', '']])
+    .map(cells => `| ${cells.join(' | ')} |\n`)
+    .join('');
 }
 
 function rightText({ right, or, each }: RequiredRight): string {

@@ -1,21 +1,17 @@
 import { importBatches } from '../../imports/import_batches.ts';
 import { sealLog } from '../../imports/seal_log.ts';
-import type { CreateTopics } from '../../messages/19_create_topics.ts';
-import { type ImportAnswer, ImportRequest, ImportResponse } from '../../messages/imports/import_calls.ts';
+import type { ImportAnswer, ImportRequest } from '../../messages/imports/import_calls.ts';
 import { lastImportOf } from '../../metadata/topic_import.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import type { MessageInput } from '../../protocol/schema.ts';
-import { decodeVersioned, encodeVersioned } from '../../protocol/stored.ts';
+import { IMPORT_CALLS } from '../../peers/calls/import_calls.ts';
 import { auditChanges } from '../audit_changes.ts';
-import { accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
+import { serveCalls } from '../calls/serve_calls.ts';
 import { findPartition } from '../find_partition.ts';
 import type { RequestContext } from '../request_context.ts';
 
-export type ImportUses = Services<
-  'audit' | 'authorizer' | 'clock' | 'controller' | 'imports' | 'metadata' | 'replicas'
->;
+type ImportUses = Services<'audit' | 'clock' | 'controller' | 'imports' | 'metadata' | 'replicas'>;
 
 /** Each seal reads a batch, and keeps a file open until its fsync. */
 const SEALS_AT_ONCE = 32;
@@ -23,42 +19,24 @@ const NO_BYTES = Buffer.alloc(0);
 
 type Answer = Promise<ImportAnswer | Failure>;
 
-/** Answers a call about imported topics (`messages/imports/import_calls.ts`). */
-export async function handleImportCall(
-  [call = NO_BYTES]: readonly Buffer[],
-  context: RequestContext,
-  services: ImportUses,
-): Promise<MessageInput<typeof CreateTopics.response>> {
-  const request = decodeVersioned(ImportRequest, call);
-  const answer = failed(request) ? request : await answerTo(request.value, context, services);
-  const value = failed(answer) ? { errorCode: answer.code, errorMessage: answer.message } : answer;
-  return { topics: [], importAnswer: encodeVersioned(ImportResponse, 0, value) };
-}
-
-async function answerTo(request: ImportRequest, context: RequestContext, services: ImportUses): Answer {
-  const isAtController = context.client.listenerKind === 'controller';
-  const isFromNode = isAtController || request.operation === 'sealLogs';
-  const denied = accessOf(context, services).check(isFromNode ? 'CLUSTER_ACTION Cluster' : 'ALTER Cluster');
-  if (denied !== undefined) return denied;
-  if (isAtController)
-    return await services.controller.decideHere(({ controller }) => controller.changeImport(request));
-  switch (request.operation) {
-    case 'list':
-      return await list(services);
-    case 'create':
-      return await create(request, context, services);
-    case 'append':
-      return await append(request, services);
-    case 'seal':
-      return (await services.imports.seal(request)) ?? {};
-    case 'addUsers':
-      return await addUsers(request, context, services);
-    case 'sealLogs':
-      return await sealLogs(request, services);
-    default:
-      return new Failure(Errors.INVALID_REQUEST, 'A broker does not answer this call about imports');
-  }
-}
+export const SERVED_IMPORT_CALLS = serveCalls(IMPORT_CALLS, {
+  async fromClients(call, context, services): Answer {
+    switch (call.operation) {
+      case 'list':
+        return await list(services);
+      case 'create':
+        return await create(call, context, services);
+      case 'append':
+        return await append(call, services);
+      case 'seal':
+        return (await services.imports.seal(call)) ?? {};
+      case 'addUsers':
+        return await addUsers(call, context, services);
+    }
+  },
+  toBrokers: (call, _context, services) => sealLogs(call, services),
+  toController: (controller, call) => controller.changeImport(call),
+});
 
 async function list({ controller, metadata }: ImportUses): Answer {
   if (!(await controller.caughtUp()))

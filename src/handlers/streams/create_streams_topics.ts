@@ -3,7 +3,7 @@ import { CreateTopics } from '../../messages/19_create_topics.ts';
 import { Errors } from '../../model/error_codes.ts';
 import type { Services } from '../broker_services.ts';
 import type { RequestContext } from '../request_context.ts';
-import { createTopics } from '../topics/19_create_topics.ts';
+import { handleCreateTopics } from '../topics/19_create_topics.ts';
 
 const CREATE_TIMEOUT_MS = 10_000;
 const DEFAULT_REPLICATION = -1;
@@ -36,7 +36,7 @@ export async function createStreamsTopics(
   };
   const handler = services.handlers.find(({ api }) => api === CreateTopics)!;
   const apiVersion = handler.versions.highest;
-  const response = await createTopics(request, { ...context, handler, apiVersion }, services);
+  const response = await handleCreateTopics(request, { ...context, handler, apiVersion }, services);
   const failed = response.topics.find(
     ({ errorCode }) => errorCode !== Errors.NONE && errorCode !== Errors.TOPIC_ALREADY_EXISTS,
   );

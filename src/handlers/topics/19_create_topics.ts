@@ -1,4 +1,4 @@
-import { CreateTopics, type CreateTopicsRequest } from '../../messages/19_create_topics.ts';
+import { CreateTopics } from '../../messages/19_create_topics.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
@@ -6,26 +6,14 @@ import { CLUSTER_METADATA_TOPIC } from '../../model/topic_name.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { type Access, accessOf, sortOut } from '../authorization/access.ts';
 import { decidedByController } from '../decided_by_controller.ts';
-import { handleImportCall, type ImportUses } from '../imports/import_calls.ts';
 import { withMutationQuota } from '../quotas/mutation_quota.ts';
-import type { RequestContext } from '../request_context.ts';
 
 type TopicResponse = MessageInput<(typeof CreateTopics)['response']>['topics'][number];
 
 /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
 const FIRST_STRICT_VERSION = 6;
 
-export function handleCreateTopics(
-  request: CreateTopicsRequest,
-  context: RequestContext,
-  services: ImportUses,
-) {
-  return request.importCall === null
-    ? createTopics(request, context, services)
-    : handleImportCall(request.importCall, context, services);
-}
-
-export const createTopics = decidedByController(
+export const handleCreateTopics = decidedByController(
   CreateTopics,
   async (here, request, context) => {
     const access = accessOf(context, here);

@@ -1,14 +1,10 @@
-import { DeleteTopics, type DeleteTopicsRequest } from '../../messages/20_delete_topics.ts';
+import { DeleteTopics } from '../../messages/20_delete_topics.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { auditChanges } from '../audit_changes.ts';
 import { accessOf } from '../authorization/access.ts';
-import { type BackupUses, handleBackupCall } from '../backup/backup_calls.ts';
-import type { Services } from '../broker_services.ts';
 import { decidedByController } from '../decided_by_controller.ts';
 import { withMutationQuota } from '../quotas/mutation_quota.ts';
-import type { RequestContext } from '../request_context.ts';
-import { handleTrashCall, type TrashUses } from '../trash/trash_calls.ts';
 
 /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
 const FIRST_STRICT_VERSION = 5;
@@ -16,18 +12,7 @@ const FIRST_STRICT_VERSION = 5;
 /** From this version on, requests can name topics by id. */
 const FIRST_VERSION_BY_ID = 6;
 
-export function handleDeleteTopics(
-  request: DeleteTopicsRequest,
-  context: RequestContext,
-  services: Services<'replicas'> & TrashUses & BackupUses,
-) {
-  if (request.backupCall !== null) return handleBackupCall(request.backupCall, context, services);
-  return request.trashCall === null
-    ? deleteTopics(request, context, services)
-    : handleTrashCall(request.trashCall, context, services);
-}
-
-const deleteTopics = decidedByController(
+export const handleDeleteTopics = decidedByController(
   DeleteTopics,
   async (here, request, context) => {
     const access = accessOf(context, here);

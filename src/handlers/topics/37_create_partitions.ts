@@ -1,27 +1,14 @@
-import { CreatePartitions, type CreatePartitionsRequest } from '../../messages/37_create_partitions.ts';
+import { CreatePartitions } from '../../messages/37_create_partitions.ts';
 import { failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
 import { accessOf, sortOut } from '../authorization/access.ts';
-import type { Services } from '../broker_services.ts';
 import { decidedByController } from '../decided_by_controller.ts';
-import { handleMirrorCall, type MirrorUses } from '../mirror/mirror_calls.ts';
 import { withMutationQuota } from '../quotas/mutation_quota.ts';
-import type { RequestContext } from '../request_context.ts';
 
 /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
 const FIRST_STRICT_VERSION = 3;
 
-export function handleCreatePartitions(
-  request: CreatePartitionsRequest,
-  context: RequestContext,
-  services: Services<'replicas'> & MirrorUses,
-) {
-  return request.mirrorCall === null
-    ? createPartitions(request, context, services)
-    : handleMirrorCall(request.mirrorCall, context, services);
-}
-
-const createPartitions = decidedByController(
+export const handleCreatePartitions = decidedByController(
   CreatePartitions,
   async (here, request, context) => {
     const access = accessOf(context, here);

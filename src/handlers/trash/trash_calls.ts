@@ -1,75 +1,53 @@
 import { notInTrash } from '../../controller/trash/trash_control.ts';
-import type { DeleteTopics } from '../../messages/20_delete_topics.ts';
-import { type TrashAnswer, TrashRequest, TrashResponse } from '../../messages/trash/trash_calls.ts';
+import type { TrashAnswer, TrashRequest } from '../../messages/trash/trash_calls.ts';
 import type { TrashEntry } from '../../metadata/image/trash_image.ts';
-import { Errors } from '../../model/error_codes.ts';
-import { Failure, failed } from '../../model/failure.ts';
-import type { MessageInput } from '../../protocol/schema.ts';
-import { decodeVersioned, encodeVersioned } from '../../protocol/stored.ts';
+import { type Failure, failed } from '../../model/failure.ts';
+import { TRASH_CALLS } from '../../peers/calls/trash_calls.ts';
 import { auditChanges } from '../audit_changes.ts';
 import { type Access, accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
+import { serveCalls } from '../calls/serve_calls.ts';
 import type { RequestContext } from '../request_context.ts';
-import type { LossUses } from './loss_calls.ts';
 import { acceptLoss, listLosses } from './loss_calls.ts';
 
-export type TrashUses = Services<'audit' | 'authorizer' | 'controller' | 'trash'> & LossUses;
+type TrashUses = Services<'audit' | 'authorizer' | 'trash'>;
 
 type Answer = Promise<TrashAnswer | Failure>;
 
-/** Answers a call about the trash (`messages/trash/trash_calls.ts`). */
-export async function handleTrashCall(
-  call: Buffer,
-  context: RequestContext,
-  services: TrashUses,
-): Promise<MessageInput<typeof DeleteTopics.response>> {
-  const request = decodeVersioned(TrashRequest, call);
-  const handle = context.client.listenerKind === 'controller' ? atController : atBroker;
-  const answer = failed(request) ? request : await handle(request.value, context, services);
-  const value = failed(answer) ? { errorCode: answer.code, errorMessage: answer.message } : answer;
-  return { responses: [], trashAnswer: encodeVersioned(TrashResponse, 0, value) };
-}
+export const SERVED_TRASH_CALLS = serveCalls(TRASH_CALLS, {
+  async fromClients(call, context, services): Answer {
+    switch (call.operation) {
+      case 'list':
+        return await list(call.target, context, services);
+      case 'restore':
+        return await restore(call, context, services);
+      case 'purge':
+        return await purge(call.entryId, context, services);
+      case 'losses':
+        return listLosses(context, services);
+      case 'accept':
+        return await acceptLoss(call, context, services);
+    }
+  },
+  toBrokers({ entryId, operation, targetId }, _context, { trash }): Answer {
+    switch (operation) {
+      case 'measure':
+        return trash.local.measure();
+      case 'prepare':
+        return trash.local.prepare(entryId, targetId);
+    }
+  },
+  toController: (controller, call) => controller.changeTrash(call),
+});
 
-async function atController(request: TrashRequest, context: RequestContext, services: TrashUses): Answer {
-  // Only a broker without a trash forwards the call of a client.
-  if (['list', 'restore', 'purge', 'losses', 'accept'].includes(request.operation)) {
-    return new Failure(
-      Errors.UNSUPPORTED_VERSION,
-      'A broker runs a release without a trash: upgrade it first',
-    );
-  }
-  const denied = accessOf(context, services).check('CLUSTER_ACTION Cluster');
-  return (
-    denied ?? (await services.controller.decideHere(({ controller }) => controller.changeTrash(request)))
-  );
-}
-
-async function atBroker(request: TrashRequest, context: RequestContext, services: TrashUses): Answer {
-  const { trash } = services;
-  const { entryId, target, targetId } = request;
+/** @param wanted empty for all topics */
+function list(wanted: string, context: RequestContext, services: TrashUses): Answer {
   const access = accessOf(context, services);
-  switch (request.operation) {
-    case 'list':
-      return await trash.list(
-        topic =>
-          (target === '' || topic === target) &&
-          (access.allows('DESCRIBE Topic', topic) || access.allows('DELETE Cluster')),
-      );
-    case 'restore':
-      return await restore(request, context, services);
-    case 'purge':
-      return await purge(entryId, context, services);
-    case 'losses':
-      return listLosses(context, services);
-    case 'accept':
-      return await acceptLoss(request, context, services);
-    case 'measure':
-      return access.check('CLUSTER_ACTION Cluster') ?? (await trash.local.measure());
-    case 'prepare':
-      return access.check('CLUSTER_ACTION Cluster') ?? (await trash.local.prepare(entryId, targetId));
-    default:
-      return new Failure(Errors.INVALID_REQUEST, 'A broker does not answer this call about the trash');
-  }
+  return services.trash.list(
+    topic =>
+      (wanted === '' || topic === wanted) &&
+      (access.allows('DESCRIBE Topic', topic) || access.allows('DELETE Cluster')),
+  );
 }
 
 /** The topic whose permissions apply to an entry. */

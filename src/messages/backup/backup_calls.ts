@@ -15,22 +15,7 @@ import {
 } from '../../protocol/schema.ts';
 import { CHAIN_CHANGE_FIELDS, CHAIN_FIELDS, GAP_FIELDS } from './backup_manifest.ts';
 
-/*
- * Calls about the backup. Like those about the trash, they travel in a tagged field of a DeleteTopics request without
- * topics. Clients send `status`. The others are the steps of a round (backup/write/take_cut.ts).
- */
-
-type Operation =
-  | 'status'
-  | 'prepare'
-  | 'hold'
-  | 'cut offsets'
-  | 'cut records'
-  | 'release'
-  | 'copy'
-  // Replaces `copy` while the backup has too many extents.
-  | 'trim'
-  | 'report';
+/* The messages of the calls in `peers/calls/backup_calls.ts`. */
 
 const POINT_FIELDS = {
   sequence: float64('0+'),
@@ -82,7 +67,6 @@ export const BackupRequest = message(
   },
 );
 export type BackupRequest = MessageOf<typeof BackupRequest>;
-export type BackupCall = MessageInput<typeof BackupRequest> & { readonly operation: Operation };
 export type ChainOrder = BackupRequest['chains'][number];
 export type BackupStatus = BackupRequest['status'][number];
 

@@ -13,31 +13,14 @@ import {
   uuid,
 } from '../../protocol/schema.ts';
 
-/*
- * Calls about imported topics. They travel in a tagged field of a CreateTopics request without topics, which Kafka and
- * older releases answer without doing anything.
- */
-
-type Operation =
-  // From a client to a broker.
-  | 'list'
-  | 'append'
-  // From a client to a broker, and from there to the controller.
-  | 'create'
-  | 'seal'
-  | 'addUsers'
-  // From a broker to the leaders of a topic.
-  | 'sealLogs'
-  // From a broker to the controller.
-  | 'adopt'
-  | 'open';
+/* The messages of the calls in `peers/calls/import_calls.ts`. */
 
 export const ImportRequest = message(
   { name: 'ImportRequest', versions: '0', flexible: '0+' },
   {
     operation: string('0+'),
-    owner: string('0+'),
-    records: records('0+'),
+    owner: string('0+', { default: '' }),
+    records: records('0+', { ignorable: true }),
     topic: string('0+', { tag: 0 }),
     topicId: uuid('0+', { tag: 1 }),
     partitionCount: int32('0+', { tag: 2 }),
@@ -67,7 +50,6 @@ export const ImportRequest = message(
   },
 );
 export type ImportRequest = MessageOf<typeof ImportRequest>;
-export type ImportCall = Partial<MessageInput<typeof ImportRequest>> & { readonly operation: Operation };
 
 export const ImportResponse = message(
   { name: 'ImportResponse', versions: '0', flexible: '0+' },

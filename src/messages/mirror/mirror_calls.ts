@@ -13,37 +13,7 @@ import {
 } from '../../protocol/schema.ts';
 import { MIRROR_FIELDS, PROPERTY } from './mirror_entries.ts';
 
-/*
- * Calls about mirrors. They travel in a tagged field of a CreatePartitions request without topics, which Kafka and older
- * releases answer without doing anything.
- */
-
-export const CLIENT_OPERATIONS = [
-  'status',
-  'create',
-  'reverse',
-  'alter',
-  'pause',
-  'resume',
-  'promote',
-  'failover',
-  'delete',
-] as const;
-
-type Operation =
-  | (typeof CLIENT_OPERATIONS)[number]
-  // Between brokers.
-  | 'report'
-  | 'groups'
-  | 'commit'
-  // From a broker to the controller.
-  | 'store'
-  | 'remove'
-  | 'acls'
-  | TopicOperation;
-
-/** The changes of one mirrored topic: see `controller/mirror/mirrored_topics.ts`. */
-type TopicOperation = 'follow' | 'adopt' | 'keep' | 'discard' | 'stop' | 'seal';
+/* The messages of the calls in `peers/calls/mirror_calls.ts`. */
 
 const OPTIONAL = { nullable: '0+', default: null } as const;
 
@@ -121,7 +91,6 @@ export const MirrorRequest = message(
   },
 );
 export type MirrorRequest = MessageOf<typeof MirrorRequest>;
-export type MirrorCall = MessageInput<typeof MirrorRequest> & { readonly operation: Operation };
 
 /** A leader's knowledge of a mirrored partition. Unknown numbers are -1. */
 const PARTITION_REPORT = {

@@ -12,28 +12,7 @@ import {
 } from '../../protocol/schema.ts';
 import { TRASH_PARTITIONS } from './trash_entry.ts';
 
-/*
- * Calls about the trash. They travel in a tagged field of a DeleteTopics request without topics, which Kafka and older
- * releases answer without doing anything.
- */
-
-type Operation =
-  // From a client to a broker.
-  | 'list'
-  | 'restore'
-  | 'purge'
-  | 'losses'
-  | 'accept'
-  // Between brokers.
-  | 'measure'
-  | 'prepare'
-  // From a broker to the controller.
-  | 'begin'
-  | 'commit'
-  | 'cancel'
-  | 'remove'
-  | 'cut'
-  | 'branch';
+/* The messages of the calls in `peers/calls/trash_calls.ts`. */
 
 /** The checked copies of an entry's partitions, by broker. */
 const REPORTS = {
@@ -74,7 +53,6 @@ export const TrashRequest = message(
   },
 );
 export type TrashRequest = MessageOf<typeof TrashRequest>;
-export type TrashCall = MessageInput<typeof TrashRequest> & { readonly operation: Operation };
 export type BrokerReport = TrashRequest['reports'][number];
 export type CopyReport = BrokerReport['copies'][number];
 export type Cut = TrashRequest['cuts'][number];

@@ -1,4 +1,5 @@
 import type { ApiHandler } from '../../handlers/api_handler.ts';
+import { withCalls } from '../../handlers/calls/serve_calls.ts';
 import { BACKUP } from './backup.ts';
 import { CLOCKS } from './clocks.ts';
 import { CLUSTER } from './cluster.ts';
@@ -34,9 +35,9 @@ export const FEATURES = FeatureList.EMPTY.with(SECURITY)
   .with(CLUSTER);
 
 /**
- * The APIs that this node serves, with the versions that it answers. ApiVersions advertises these and no others.
- * Kafka's declaration of an API names the listeners that serve it.
+ * The APIs that this node serves, with the versions that it answers and the private calls that they carry.
+ * ApiVersions advertises these and no others. Kafka's declaration of an API names the listeners that serve it.
  */
-export const API_TABLE: readonly ApiHandler[] = [...FEATURES.apis].sort(
-  (one, other) => one.api.key - other.api.key,
-);
+export const API_TABLE: readonly ApiHandler[] = FEATURES.apis
+  .map(row => withCalls(row, FEATURES.calls))
+  .sort((one, other) => one.api.key - other.api.key);

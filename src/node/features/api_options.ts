@@ -1,7 +1,7 @@
 /*
  * Rights and options that several APIs have in common.
  */
-import type { RequiredRight } from '../../handlers/authorization/rights.ts';
+import type { RequiredRight } from '../../security/rights.ts';
 
 type Rights = readonly RequiredRight[];
 

@@ -3,6 +3,7 @@ import type { CoreParts } from '../../broker/start/services.ts';
 import type { StartContext } from '../../broker/start/start_context.ts';
 import type { ApiHandler } from '../../handlers/api_handler.ts';
 import type { FeatureServices } from '../../handlers/broker_services.ts';
+import type { ServedCalls } from '../../handlers/calls/serve_calls.ts';
 import { assert } from '../../model/assert.ts';
 import type { MetricFamily } from '../../monitor/metric.ts';
 import type { NodeSource } from '../../monitor/scrape_source.ts';
@@ -16,11 +17,12 @@ export interface RunningFeature extends FeatureHooks {
 }
 
 /**
- * One subject of a node, declared in one place: its APIs, and a start that returns its services, metrics and hooks.
+ * One subject of a node, declared in one place: its APIs and private calls, and a start that returns its services, metrics and hooks.
  * `Provides` names the services that it makes, and `Needs` those that it takes from other features.
  */
 export interface Feature<Provides extends ServiceName = never, Needs extends ServiceName = never> {
   readonly apis: readonly ApiHandler[];
+  readonly calls?: ServedCalls;
   readonly start: (
     context: StartContext,
     parts: CoreParts & Pick<FeatureServices, Needs>,
@@ -34,13 +36,21 @@ type StartAll<Services> = (
 
 /** Features in the order of their start. The compiler refuses one that comes before a service that it needs. */
 export class FeatureList<Provided extends ServiceName> {
-  static readonly EMPTY = new FeatureList<never>([], () => ({ services: {}, features: [] }));
+  static readonly EMPTY = new FeatureList<never>({ apis: [], calls: [] }, () => ({
+    services: {},
+    features: [],
+  }));
 
   readonly apis: readonly ApiHandler[];
+  readonly calls: readonly ServedCalls[];
   readonly start: StartAll<Pick<FeatureServices, Provided>>;
 
-  private constructor(apis: readonly ApiHandler[], start: StartAll<Pick<FeatureServices, Provided>>) {
+  private constructor(
+    { apis, calls }: Pick<FeatureList<never>, 'apis' | 'calls'>,
+    start: StartAll<Pick<FeatureServices, Provided>>,
+  ) {
     this.apis = apis;
+    this.calls = calls;
     this.start = start;
   }
 
@@ -50,7 +60,8 @@ export class FeatureList<Provided extends ServiceName> {
     for (const { api } of feature.apis) {
       assert(!this.apis.some(other => other.api === api), `two features serve ${api.name}`);
     }
-    return new FeatureList([...this.apis, ...feature.apis], (context, parts) => {
+    const rows = { apis: [...this.apis, ...feature.apis], calls: this.calls.concat(feature.calls ?? []) };
+    return new FeatureList(rows, (context, parts) => {
       const earlier = this.start(context, parts);
       const running = feature.start(context, { ...parts, ...earlier.services });
       return {

@@ -1,38 +1,28 @@
+import { SERVED_IMPORT_CALLS } from '../../handlers/imports/import_calls.ts';
 import { TopicImports } from '../../imports/topic_imports.ts';
-import { CreateTopics } from '../../messages/19_create_topics.ts';
-import { Errors } from '../../model/error_codes.ts';
-import { Failure, failed } from '../../model/failure.ts';
-import { importAnswerIn, importRequest } from '../../peers/import_call.ts';
-import { PeerClient } from '../../peers/peer_client.ts';
+import { failed } from '../../model/failure.ts';
+import { IMPORT_CALLS } from '../../peers/calls/import_calls.ts';
+import { NodeCalls } from '../../peers/calls/node_calls.ts';
 import { IMPORT_MARK_KEY } from '../../settings/import_mark.ts';
 import type { Feature } from './feature.ts';
 
-const CALL_MS = 10_000;
-
-/** Topics that are restored or mirrored from another cluster. Their calls arrive with CreateTopics. */
+/** Topics that are restored or mirrored from another cluster. */
 export const IMPORTS: Feature<'imports', 'producerIds'> = {
   apis: [],
+  calls: SERVED_IMPORT_CALLS,
   start({ loggers, node, ports }, { channel, cluster, metadata, producerIds, toBrokers }) {
-    // Its calls wait for replicas, and would hold up other requests on a shared connection.
-    const peers = new PeerClient(toBrokers);
+    const calls = new NodeCalls(IMPORT_CALLS, { channel, cluster, toBrokers });
     const imports = new TopicImports({
       nodeId: node.current.nodeId,
       clock: ports.clock,
       logger: loggers.of('replica'),
       image: () => metadata.image,
       askController: async call => {
-        const answer = importAnswerIn(await channel.send(CreateTopics, importRequest(call), CALL_MS));
+        const answer = await calls.askController(call);
         if (!failed(answer)) await channel.caughtUp();
         return answer;
       },
-      askBroker: async (id, call) => {
-        const endpoint = cluster.endpoint(id);
-        if (endpoint === undefined)
-          return new Failure(Errors.LEADER_NOT_AVAILABLE, 'A partition has no leader');
-        return importAnswerIn(
-          await peers.send(endpoint, CreateTopics, importRequest(call), { timeoutMs: CALL_MS }),
-        );
-      },
+      askBroker: calls.askBroker,
     });
     metadata.subscribe('broker', {
       metadataChanged: delta => {
@@ -45,7 +35,7 @@ export const IMPORTS: Feature<'imports', 'producerIds'> = {
     });
     const stop = () => {
       imports.stop();
-      peers.close();
+      calls.close();
     };
     return { services: { imports }, stop };
   },

@@ -1,23 +1,21 @@
-import { DeleteTopics } from '../../messages/20_delete_topics.ts';
+import { SERVED_TRASH_CALLS } from '../../handlers/trash/trash_calls.ts';
 import type { TopicChange } from '../../metadata/image/metadata_delta.ts';
-import { Errors } from '../../model/error_codes.ts';
-import { Failure } from '../../model/failure.ts';
-import { PeerClient } from '../../peers/peer_client.ts';
-import { trashAnswerIn, trashRequest } from '../../peers/trash_call.ts';
-import { ClusterTrash, TRASH_CALL_MS } from '../../trash/cluster_trash.ts';
+import { NodeCalls } from '../../peers/calls/node_calls.ts';
+import { TRASH_CALLS } from '../../peers/calls/trash_calls.ts';
+import { ClusterTrash } from '../../trash/cluster_trash.ts';
 import { TrashKeeper } from '../../trash/trash_keeper.ts';
 import type { TrashParts } from '../../trash/trash_parts.ts';
 import type { Feature } from './feature.ts';
 
-/** The trash, from which deleted topics and records are restored. Its calls arrive with DeleteTopics. */
+/** The trash, from which deleted topics and records are restored. */
 export const TRASH: Feature<'trash', 'groups'> = {
   apis: [],
+  calls: SERVED_TRASH_CALLS,
   start(
     { incarnationId, node, ports },
     { channel, cluster, directories, groups, metadata, replicas, toBrokers },
   ) {
-    // Its calls take seconds, and would hold up other requests on a shared connection.
-    const peers = new PeerClient(toBrokers);
+    const calls = new NodeCalls(TRASH_CALLS, { channel, cluster, toBrokers });
     let isStopped = false;
     const parts: TrashParts = {
       nodeId: node.current.nodeId,
@@ -27,16 +25,8 @@ export const TRASH: Feature<'trash', 'groups'> = {
       image: () => metadata.image,
       ...directories.trash,
       replicas,
-      askController: async call =>
-        trashAnswerIn(await channel.send(DeleteTopics, trashRequest(call), TRASH_CALL_MS)),
-      askBroker: async (id, call) => {
-        const endpoint = cluster.endpoint(id);
-        if (endpoint === undefined)
-          return new Failure(Errors.BROKER_NOT_AVAILABLE, `Broker ${id} has no listener`);
-        return trashAnswerIn(
-          await peers.send(endpoint, DeleteTopics, trashRequest(call), { timeoutMs: TRASH_CALL_MS }),
-        );
-      },
+      askController: calls.askController,
+      askBroker: calls.askBroker,
       caughtUp: () => channel.caughtUp(),
       isStopped: () => isStopped,
     };
@@ -55,7 +45,7 @@ export const TRASH: Feature<'trash', 'groups'> = {
     const stop = () => {
       isStopped = true;
       keeper.stop();
-      peers.close();
+      calls.close();
     };
     return { services: { trash }, stop };
   },

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { denialOf } from '../../../src/handlers/authorization/rights.ts';
 import { API_TABLE } from '../../../src/node/features/all_features.ts';
 import { ALLOW_ALL, type Authorizer, type Requester } from '../../../src/security/authorizer.ts';
 import { CLUSTER_NAME } from '../../../src/security/operations.ts';
+import { denialOf } from '../../../src/security/rights.ts';
 import { authorizerWith } from '../../support/acls.ts';
 import { SingleNode } from '../../support/single_node.ts';
 import type { Answers } from '../kafka_answers.ts';

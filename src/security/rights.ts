@@ -1,9 +1,9 @@
-import { type ErrorCode, Errors } from '../../model/error_codes.ts';
-import type { Operation, RESOURCE_OPERATIONS, ResourceType } from '../../security/operations.ts';
+import { type ErrorCode, Errors } from '../model/error_codes.ts';
+import type { Operation, RESOURCE_OPERATIONS, ResourceType } from './operations.ts';
 
 /*
  * The rights that Kafka asks for, as each API's row in its feature declares them. Rights that all requests of an API
- * need on one resource are checked from the table, before the handler runs. Handlers check the others: see access.ts.
+ * need on one resource are checked from the table, before the handler runs. Handlers check the others.
  */
 
 /** An operation on a type of resource: `READ Topic`. */

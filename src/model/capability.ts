@@ -1,0 +1,20 @@
+/**
+ * The things that not every release can do, with their names in messages. The keys are stored in the metadata, and must
+ * not change. `metadata/capabilities.ts` tells which nodes have them.
+ */
+export const CAPABILITY_TITLES = {
+  transactions: 'transactions',
+  'health.reports': 'health reports',
+  'share.groups': 'share groups',
+  'case.sensitive.disks': 'topics that differ only in letter case',
+  backup: 'backups',
+  demotion: 'demotion of impaired brokers',
+  imports: 'restores and mirrors',
+  objections: "objections to a leader's log",
+  'tiered.storage': 'tiered storage',
+  trash: 'a trash',
+} as const;
+
+export type Capability = keyof typeof CAPABILITY_TITLES;
+
+export const titleOf = (capability: Capability): string => CAPABILITY_TITLES[capability];
