@@ -38,6 +38,8 @@ interface NewTopic extends Imported {
   /** -1 for the default. */
   readonly replicationFactor: number;
   readonly configs: Properties;
+  /** The names in `configs` that the topic needs only where a broker has another default. */
+  readonly inherited?: readonly string[];
 }
 
 type Outcome = Promise<Failure | undefined>;

@@ -8,6 +8,15 @@ export const RELEASE_TAG = 10_080;
  */
 export const NODE_RELEASE = struct(
   '0+',
-  { version: string('0+'), capabilities: array('0+', 'string') },
+  {
+    version: string('0+'),
+    capabilities: array('0+', 'string'),
+    /** A broker's defaults for topics from its configuration, by the names of topic settings. Null if they are unknown. */
+    topicDefaults: array(
+      '0+',
+      { name: string('0+'), value: string('0+') },
+      { nullable: '0+', default: null, tag: 0 },
+    ),
+  },
   { tag: RELEASE_TAG },
 );

@@ -1,6 +1,8 @@
 import { CAPABILITY_TITLES, type Capability, titleOf } from '../model/capability.ts';
 import type { NodeId } from '../model/ids.ts';
 import { VERSION } from '../model/version.ts';
+import { configuredDefaults } from '../settings/broker_defaults.ts';
+import type { DynamicSettings } from '../settings/dynamic_settings.ts';
 import { METADATA_VERSION_FEATURE } from './features.ts';
 import type { BrokerRegistration } from './image/broker_registration.ts';
 import type { ClusterImage } from './image/cluster_image.ts';
@@ -32,10 +34,16 @@ const IMPLIED: Partial<Record<Capability, (node: CapableNode) => boolean>> = {
 export const OWN_RELEASE: NodeRelease = { version: VERSION, capabilities: Object.keys(CAPABILITY_TITLES) };
 
 /** The release that this broker registers: one capability depends on its disks. */
-export function brokerRelease({ ignoresCase }: { readonly ignoresCase: boolean }): NodeRelease {
-  if (!ignoresCase) return OWN_RELEASE;
+export function brokerRelease(
+  node: DynamicSettings,
+  { ignoresCase }: { readonly ignoresCase: boolean },
+): NodeRelease {
   const lacking: Capability = 'case.sensitive.disks';
-  return { ...OWN_RELEASE, capabilities: OWN_RELEASE.capabilities.filter(name => name !== lacking) };
+  return {
+    version: VERSION,
+    capabilities: OWN_RELEASE.capabilities.filter(name => !ignoresCase || name !== lacking),
+    topicDefaults: Array.from(configuredDefaults(node), ([name, value]) => ({ name, value })),
+  };
 }
 
 /** The nodes that need a capability: the brokers in service, or all brokers and voters, also those that are down. */

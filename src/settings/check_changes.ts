@@ -4,7 +4,8 @@
  */
 
 import { Errors } from '../model/error_codes.ts';
-import { Failure } from '../model/failure.ts';
+import { Failure, failed } from '../model/failure.ts';
+import { withDefaults } from './broker_defaults.ts';
 import type { ResolvedBroker } from './broker_settings.ts';
 import { applyChanges, type ConfigChange, tableOf } from './config_changes.ts';
 import { hasPlaceholder } from './config_providers.ts';
@@ -18,20 +19,30 @@ import { tieredTopicProblem } from './tier_settings.ts';
 import { topicSettings } from './topic_settings.ts';
 import { cut, notAllowed, type Properties } from './values.ts';
 
-interface ProposedChanges {
+interface Cluster {
+  /** The settings of this node: they have the limits of groups. */
+  readonly broker: ResolvedBroker;
+  /** The brokers' defaults for topics, each of which must fit a topic's settings. By default they are this node's. */
+  readonly defaultsOfBrokers?: readonly Properties[];
+}
+
+interface ProposedChanges extends Cluster {
   readonly resource: ConfigResource;
   readonly changes: readonly ConfigChange[];
   /** The settings of the resource before the changes. */
   readonly current: Properties;
-  /** The settings of this node: they have the defaults of topics and the limits of groups. */
-  readonly broker: ResolvedBroker;
 }
 
 /**
  * Checks changes of any resource. For another broker it checks each setting by itself; only that broker can check them
  * together (`DynamicSettings.check`).
  */
-export function checkChanges({ resource, changes, current, broker }: ProposedChanges): Failure | undefined {
+export function checkChanges({
+  resource,
+  changes,
+  current,
+  ...cluster
+}: ProposedChanges): Failure | undefined {
   const refused = checkResource(resource);
   if (refused !== undefined) return refused;
   if (resource.type === ConfigResourceType.BROKER) return checkBrokerChanges(resource.name, changes);
@@ -41,16 +52,13 @@ export function checkChanges({ resource, changes, current, broker }: ProposedCha
     if (wrong !== undefined) return wrong;
   }
   const after = applyChanges(current, changes);
-  if (resource.type === ConfigResourceType.TOPIC) return checkTopicTogether(after, broker);
-  if (resource.type === ConfigResourceType.GROUP) return checkGroupTogether(after, broker.values);
+  if (resource.type === ConfigResourceType.TOPIC) return checkTopic(after, cluster);
+  if (resource.type === ConfigResourceType.GROUP) return checkGroupTogether(after, cluster.broker.values);
   return undefined;
 }
 
 /** Checks the configs of a CreateTopics request. @returns the settings of the new topic */
-export function newTopicConfigs(
-  entries: readonly ConfigChange[],
-  broker: ResolvedBroker,
-): Properties | Failure {
+export function newTopicConfigs(entries: readonly ConfigChange[], cluster: Cluster): Properties | Failure {
   const own = new Map<string, string>();
   for (const { name, value } of entries) {
     if (value === null) return invalid(`${cut(name)} has no value: leave it out to use the default`);
@@ -59,7 +67,7 @@ export function newTopicConfigs(
     const wrong = checkValue(ConfigResourceType.TOPIC, name, value);
     if (wrong !== undefined) return wrong;
   }
-  return checkTopicTogether(own, broker) ?? own;
+  return checkTopic(own, cluster) ?? own;
 }
 
 const KINDS: Readonly<Record<number, string>> = {
@@ -89,6 +97,15 @@ function adviceFor(type: number, name: string, names: readonly string[]): string
   }
   const near = nearestName(name, names);
   return near === undefined ? `they have ${names.join(', ')}` : `did you mean ${near}?`;
+}
+
+function checkTopic(
+  own: Properties,
+  { broker, defaultsOfBrokers = [new Map()] }: Cluster,
+): Failure | undefined {
+  return defaultsOfBrokers
+    .map(defaults => checkTopicTogether(withDefaults(own, defaults), broker))
+    .find(failed);
 }
 
 function checkTopicTogether(own: Properties, broker: ResolvedBroker): Failure | undefined {

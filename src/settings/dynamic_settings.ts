@@ -61,6 +61,11 @@ export class DynamicSettings {
     return this.#layers;
   }
 
+  /** The settings of this node without those set at run time. */
+  atStart(): DynamicSettings {
+    return new DynamicSettings(this.#configuration);
+  }
+
   /**
    * Replaces one layer or both by the settings of the metadata, and notifies subscribers of changes.
    * @returns for the log: which settings are ignored, and why

@@ -13,6 +13,7 @@ import { Errors } from '../../src/model/error_codes.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import { IMPORT_CALLS } from '../../src/peers/calls/import_calls.ts';
+import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 import { sendCall } from '../support/private_calls.ts';
 import { ADMIN, openClient, securitySettings } from '../support/secured_world.ts';
 import { numbered, ok } from '../trash/trash_world.ts';
@@ -208,6 +209,20 @@ test('the defaults of the new brokers delete no restored records', async () => {
   ok(await restore(target));
   const { config } = ok(target.machine(1).services!.replicas.partition('orders', asPartitionIndex(0)));
   assert.deepEqual([config.retentionMs, config.cleanupPolicy.compact], [604_800_000, false]);
+});
+
+test('a restored topic keeps its retention if one broker has another default, and inherits what all share', async () => {
+  const target = new BackupWorld(3, NO_BACKUP);
+  target.machine(4).settings = ['log.retention.hours=1'];
+  await target.start();
+  ok(await restore(copyBackup(await withOrders(), target)));
+  const own = target
+    .machine(1)
+    .services!.metadata.image.configs.of({ type: ConfigResourceType.TOPIC, name: 'orders' });
+  assert.deepEqual(
+    ['retention.ms', 'cleanup.policy'].map(name => own.get(name)),
+    ['604800000', undefined],
+  );
 });
 
 test('with consent, a restore leaves out what a lost pack had, and names it', async () => {

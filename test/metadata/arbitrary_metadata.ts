@@ -27,8 +27,12 @@ const features = fc.uniqueArray(
   { maxLength: 3, selector: feature => feature.name },
 );
 const release = fc.oneof(
-  fc.constant({ version: '', capabilities: [] as string[] }),
-  fc.record({ version: name, capabilities: fc.array(name, { maxLength: 2 }) }),
+  fc.constant({ version: '', capabilities: [] as string[], topicDefaults: null }),
+  fc.record({
+    version: name,
+    capabilities: fc.array(name, { maxLength: 2 }),
+    topicDefaults: fc.option(fc.array(fc.record({ name, value: name }), { maxLength: 2 })),
+  }),
 );
 
 const broker = fc.record<MetadataRecordValue<'RegisterBrokerRecord'>>({

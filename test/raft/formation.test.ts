@@ -234,7 +234,7 @@ test('a node of another cluster stops with a clear failure', async () => {
   );
   const request = { clusterId: OTHER_CLUSTER, topics: [] };
   const answer = await world.leader!.node.handleVote(
-    { ...request, voterId: -1, release: { version: '', capabilities: [] } },
+    { ...request, voterId: -1, release: { version: '', capabilities: [], topicDefaults: null } },
     { version: 2 },
   );
   assert.equal(answer.errorCode, Errors.INCONSISTENT_CLUSTER_ID);

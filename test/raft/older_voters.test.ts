@@ -13,7 +13,8 @@ async function quorum() {
     const isCurrent = () => !older.has(member.id);
     member.overrides = {
       releases: {
-        announced: () => (isCurrent() && older.size > 0 ? { version: '1', capabilities: [] } : undefined),
+        announced: () =>
+          isCurrent() && older.size > 0 ? { version: '1', capabilities: [], topicDefaults: null } : undefined,
         whyTooOld: (id, announced) =>
           isCurrent() && !announced?.version && (older.has(id) || dropped.has(id)) ? 'too old' : undefined,
       },

@@ -389,7 +389,7 @@ test('the configs of CreateTopics are checked', () => {
   const make = (entries: Record<string, string | null>) =>
     newTopicConfigs(
       Object.entries(entries).map(([name, value]) => ({ name, value })),
-      BROKER,
+      { broker: BROKER },
     );
   assert.deepEqual(make({ 'retention.ms': '5' }), new Map([['retention.ms', '5']]));
   const code = (result: unknown) => (result instanceof Failure ? ERROR_NAMES.get(result.code) : result);
@@ -401,5 +401,5 @@ test('the configs of CreateTopics are checked', () => {
     { name: 'retention.ms', value: '5' },
     { name: 'retention.ms', value: '6' },
   ];
-  assert.equal(code(newTopicConfigs(twice, BROKER)), 'INVALID_REQUEST');
+  assert.equal(code(newTopicConfigs(twice, { broker: BROKER })), 'INVALID_REQUEST');
 });

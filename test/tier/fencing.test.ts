@@ -73,7 +73,7 @@ test('a voter is too old only while a topic is tiered, and if it is not Kafka an
       zkMigrationReady: false,
       endPoints: [],
       features: [{ name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion }],
-      release: { version: '', capabilities: [] },
+      release: { version: '', capabilities: [], topicDefaults: null },
     });
   }
   const releases = voterReleases(() => builder.image);

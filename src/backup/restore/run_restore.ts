@@ -3,7 +3,6 @@ import type { ClusterClient } from '../../client/cluster_client.ts';
 import { commitOffsets, fetchOffsets } from '../../client/group/group_offsets.ts';
 import { Deadline } from '../../client/retries.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
-import { CreateTopics } from '../../messages/19_create_topics.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -93,7 +92,7 @@ export class RestoreRun {
 
   async #createTopics(): Outcome {
     const topics = this.#topics.filter(({ state }) => state === 'new');
-    const inherited = topics.length === 0 ? [] : await this.#differingDefaults(topics[0]!.name);
+    const inherited = this.#formerDefaults();
     let done = 0;
     const failure = await this.#each(topics, (topic, lane) => {
       this.#watcher.progress('topics', done++, topics.length);
@@ -104,15 +103,11 @@ export class RestoreRun {
     );
   }
 
-  /** The settings that topics inherited from the source's brokers, and would not inherit here. */
-  async #differingDefaults(name: string): Promise<Properties> {
-    const topics = [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
-    const response = await this.#client.request('controller', CreateTopics, { topics, validateOnly: true });
-    const here = (failed(response) ? undefined : response.topics[0]?.configs) ?? [];
+  /** The settings that topics inherited from the source's brokers. */
+  #formerDefaults(): Properties {
     const defaults = new Map(this.#plan.point.metadata.topicDefaults.map(each => [each.name, each.value]));
     for (const key of RETENTION_SETTINGS)
       if (!defaults.has(key)) defaults.set(key, TOPIC_SETTINGS[key].defaultText!);
-    for (const each of here) if (defaults.get(each.name) === each.value) defaults.delete(each.name);
     return defaults;
   }
 
@@ -127,6 +122,7 @@ export class RestoreRun {
         partitionCount: source.partitionCount,
         replicationFactor,
         configs: Array.from(configs, ([name, value]) => ({ name, value })),
+        inherited: [...configs.keys()].filter(name => !planned.configs.has(name)),
         sourceProducerId: this.#plan.point.metadata.nextProducerId + LATER_PRODUCER_IDS,
       },
       { lane },

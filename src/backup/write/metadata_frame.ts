@@ -1,9 +1,9 @@
 import { BackupMetadata } from '../../messages/backup/backup_manifest.ts';
+import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import { importOf } from '../../metadata/topic_import.ts';
 import { ANY } from '../../security/acl/acl.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
-import { ConfigSource, describeTopic } from '../../settings/describe_configs.ts';
 import { entryOf, type Table } from '../../settings/setting.ts';
 import { WHOLE_CLUSTER } from '../../settings/storage.ts';
 import { BROKER_SETTINGS, GROUP_SETTINGS, TOPIC_SETTINGS } from '../../settings/tables.ts';
@@ -23,6 +23,7 @@ const ALL_ACLS = {
 /** Encodes the cluster's metadata for a manifest. */
 export function metadataFrame({ image, node }: BackupParts, topics: readonly TopicImage[]): Buffer {
   const { acls, clientQuotas, configs, nextProducerId, scramCredentials } = image();
+  const { chosenDefaults } = EffectiveSettings.in({ image: image(), node });
   const settingsOf = (type: number, resource: string, table: Table) =>
     [...configs.of({ type, name: resource })].flatMap(([name, value]) => {
       // An unknown name may be that of a secret.
@@ -39,12 +40,7 @@ export function metadataFrame({ image, node }: BackupParts, topics: readonly Top
       settings: settingsOf(ConfigResourceType.TOPIC, name, TOPIC_SETTINGS),
       isImporting: importOf(configs, name)?.state === 'importing',
     })),
-    topicDefaults: describeTopic(node, new Map()).flatMap(({ configSource, name, value }) => {
-      const isBuiltIn =
-        configSource === ConfigSource.DEFAULT &&
-        value === entryOf<Table[string]>(TOPIC_SETTINGS, name)?.defaultText;
-      return isBuiltIn || value === null ? [] : { name, value };
-    }),
+    topicDefaults: Array.from(chosenDefaults, ([name, value]) => ({ name, value })),
     clusterSettings: settingsOf(ConfigResourceType.BROKER, WHOLE_CLUSTER, BROKER_SETTINGS),
     groupSettings: Array.from(configs.namesOf(ConfigResourceType.GROUP), group => ({
       group,

@@ -54,7 +54,7 @@ export function makeMembership(
     clusterId: directories.identity.clusterId ?? '',
     incarnationId,
     listeners: () => served.endpointsOf(node.current.advertisedListeners),
-    release: brokerRelease(directories),
+    release: brokerRelease(node, directories),
     rack: brokerRack ?? null,
     machine: brokerMachine ?? null,
     directories: directories.onlineDirectoryIds,

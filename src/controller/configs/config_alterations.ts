@@ -3,6 +3,7 @@ import type {
   IncrementalAlterConfigsRequest,
   IncrementalAlterConfigsResponse,
 } from '../../messages/44_incremental_alter_configs.ts';
+import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import { ELIGIBLE_LEADER_REPLICAS_FEATURE } from '../../metadata/features.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { hasCordonedDirectories } from '../../metadata/metadata_version.ts';
@@ -113,8 +114,10 @@ function alterOne(
   // AlterConfigs removes all settings that it does not name.
   const changes = asked.filter(({ name, value }) => name !== IMPORT_MARK_KEY || value !== null);
   const broker = context.node.resolved;
+  const { defaultsOfBrokers } = EffectiveSettings.in(context);
   const wrong =
-    checkChanges({ resource, changes, current, broker }) ?? checkCluster(context, resource, changes);
+    checkChanges({ resource, changes, current, broker, defaultsOfBrokers }) ??
+    checkCluster(context, resource, changes);
   if (wrong !== undefined) return wrong;
   const { type: resourceType, name: resourceName } = resource;
   const records = changes.map(({ name, value }) =>

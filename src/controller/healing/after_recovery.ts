@@ -1,3 +1,4 @@
+import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { FORMER_MIN_ISR, RECOVERY_STATE, WANTED_REPLICAS } from '../../metadata/recovery_state.ts';
@@ -22,20 +23,25 @@ export function finishRecovery(context: ControllerContext): MetadataRecord[] {
   if (voterCount !== state.voterCount || lostBrokers.length !== state.lostBrokers.length) {
     records.push(storedRecord(RECOVERY_STATE, { ...state, voterCount, lostBrokers }));
   }
+  const settings = EffectiveSettings.in(context);
   for (const topic of image.topics.all()) {
     if (records.length >= MAX_RECORDS) break;
-    records.push(...finishTopic(context, topic));
+    records.push(...finishTopic(context, settings, topic));
   }
   return records;
 }
 
-function finishTopic({ image, settings }: MetadataView, { name, partitions }: TopicImage): MetadataRecord[] {
+function finishTopic(
+  { image }: ControllerContext,
+  settings: EffectiveSettings,
+  { name, partitions }: TopicImage,
+): MetadataRecord[] {
   const own = image.configs.of({ type: ConfigResourceType.TOPIC, name });
   if (!own.has(FORMER_MIN_ISR) && !own.has(WANTED_REPLICAS)) return [];
-  const { minInsyncReplicas, recoveryMinInsyncReplicas, recoveryReplicas } = topicSettings(settings, own);
+  const { minInsyncReplicas, recoveryMinInsyncReplicas, recoveryReplicas } = settings.of(own);
   const records: MetadataRecord[] = [];
   if (own.has(FORMER_MIN_ISR)) {
-    const needed = recoveryMinInsyncReplicas || settings.minInsyncReplicas;
+    const needed = recoveryMinInsyncReplicas || settings.of(new Map()).minInsyncReplicas;
     const hasEnough = partitions.every(
       ({ isr, replicas }) => isr.length >= Math.min(needed, Math.max(replicas.length, recoveryReplicas)),
     );

@@ -1,5 +1,6 @@
 import type { ImportAnswer, ImportRequest } from '../../messages/imports/import_calls.ts';
 import { findIncapableNode } from '../../metadata/capabilities.ts';
+import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { topicConfigRecord } from '../../metadata/stored_record.ts';
@@ -77,19 +78,23 @@ function checkNewImport(
 /** Creates a topic with its mark. It gets no more replicas than the cluster has brokers. */
 export function createImported(
   context: ControllerContext,
-  request: Fields<'configs' | 'partitionCount' | 'replicationFactor'>,
+  request: Fields<'configs' | 'partitionCount' | 'replicationFactor'> & Partial<Fields<'inherited'>>,
 ): Records {
   const { image } = context;
   const { owner, topic, partitionCount } = request;
   if (importOf(image.configs, topic)?.owner === owner) return [];
   const refused = checkNewImport(context, request);
   if (refused !== undefined) return refused;
+  const here = EffectiveSettings.in(context);
+  const inherited = new Set(request.inherited);
   const asked = {
     name: topic,
     numPartitions: partitionCount,
     replicationFactor: Math.min(request.replicationFactor, image.cluster.brokers.size),
     assignments: [],
-    configs: request.configs.filter(({ name }) => name !== IMPORT_MARK_KEY),
+    configs: request.configs.filter(
+      ({ name, value }) => name !== IMPORT_MARK_KEY && !(inherited.has(name) && here.isDefault(name, value)),
+    ),
   };
   if (partitionCount > MAX_METADATA_BATCH_RECORDS)
     return new Failure(

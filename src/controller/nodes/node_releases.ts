@@ -26,12 +26,17 @@ const MAX_CAPABILITIES = 256;
 const MAX_NAME_CHARACTERS = 128;
 
 /** @param node its name in the message: `Broker 3` */
-export function checkRelease(node: string, { version, capabilities }: NodeRelease): Failure | undefined {
-  const fits = (name: string) => name.length <= MAX_NAME_CHARACTERS;
-  if (capabilities.length <= MAX_CAPABILITIES && fits(version) && capabilities.every(fits)) return undefined;
+export function checkRelease(
+  node: string,
+  { version, capabilities, topicDefaults }: NodeRelease,
+): Failure | undefined {
+  const texts = [...capabilities, ...(topicDefaults ?? []).flatMap(({ name, value }) => [name, value])];
+  const fits = (text: string) => text.length <= MAX_NAME_CHARACTERS;
+  const count = Math.max(capabilities.length, topicDefaults?.length ?? 0);
+  if (count <= MAX_CAPABILITIES && fits(version) && texts.every(fits)) return undefined;
   return new Failure(
     Errors.INVALID_REGISTRATION,
-    `${node} reports more than ${MAX_CAPABILITIES} capabilities, or a version or capability of more than ${MAX_NAME_CHARACTERS} characters`,
+    `${node} reports more than ${MAX_CAPABILITIES} capabilities or defaults for topics, or a version, capability or default of more than ${MAX_NAME_CHARACTERS} characters`,
   );
 }
 

@@ -1,11 +1,12 @@
 import { findIncapableNode } from '../../metadata/capabilities.ts';
+import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { findTieredTopic, isTiered } from '../../metadata/tiered_topics.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import { isInternalTopic, REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
-import { topicSettings } from '../../settings/topic_settings.ts';
+import { type TopicSettings, topicSettings } from '../../settings/topic_settings.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { ControllerContext } from '../controller_context.ts';
 
@@ -20,14 +21,15 @@ export function checkTierChange(
 }
 
 function tierProblem(
-  { image, settings }: ControllerContext,
+  { image, node, settings }: ControllerContext,
   name: string,
   after: Properties,
 ): string | undefined {
   const configsOf = (topic: string) => image.configs.of({ type: ConfigResourceType.TOPIC, name: topic });
   const catalogProblem = (configs: Properties) => {
-    const { cleanupPolicy, retentionBytes, retentionMs } = topicSettings(settings, configs);
-    if (!cleanupPolicy.compact && retentionBytes < 0 && retentionMs < 0) return undefined;
+    const deletes = ({ cleanupPolicy, retentionBytes, retentionMs }: TopicSettings) =>
+      cleanupPolicy.compact || retentionBytes >= 0 || retentionMs >= 0;
+    if (!EffectiveSettings.in({ image, node }).atAnyBroker(configs, deletes)) return undefined;
     return `${REMOTE_METADATA_TOPIC} lists all remote segments, so it needs retention.ms=-1, retention.bytes=-1 and no compaction`;
   };
   const isCatalog = name === REMOTE_METADATA_TOPIC;

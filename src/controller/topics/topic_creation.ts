@@ -1,5 +1,6 @@
 import type { CreateTopicsRequest, CreateTopicsResponse } from '../../messages/19_create_topics.ts';
 import { hasCapability } from '../../metadata/capabilities.ts';
+import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import { collisionForm } from '../../metadata/image/topics_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { Errors } from '../../model/error_codes.ts';
@@ -15,9 +16,10 @@ import {
 } from '../../model/topic_name.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
+import { normalText } from '../../settings/broker_defaults.ts';
 import { newTopicConfigs } from '../../settings/check_changes.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
-import { describeTopic } from '../../settings/describe_configs.ts';
+import { ConfigSource, describeTopic } from '../../settings/describe_configs.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
@@ -144,7 +146,8 @@ function createTopic(
   charge: ChargeMutations,
 ): CreatedTopic | Failure {
   const { name } = request;
-  const asked = newTopicConfigs(request.configs, context.node.resolved);
+  const { defaults, defaultsOfBrokers } = EffectiveSettings.in(context);
+  const asked = newTopicConfigs(request.configs, { broker: context.node.resolved, defaultsOfBrokers });
   if (failed(asked)) return asked;
   const untierable = checkTierChange(context, name, asked);
   if (untierable !== undefined) return untierable;
@@ -178,13 +181,19 @@ function createTopic(
       numPartitions: replicasOf.length,
       replicationFactor: replicasOf[0]!.length,
       configs: describeTopic(context.node, configs)
-        .map(({ name, value, readOnly, configSource, isSensitive }) => ({
-          name,
-          value,
-          readOnly,
-          configSource,
-          isSensitive,
-        }))
+        .map(({ name, value, readOnly, configSource, isSensitive }) => {
+          const inherited = configs.has(name) ? undefined : defaults.get(name);
+          // This node's own default may not be that of the brokers.
+          const isOther =
+            inherited !== undefined && inherited !== value && inherited !== normalText(name, value ?? '');
+          return {
+            name,
+            value: isOther ? inherited : value,
+            readOnly,
+            configSource: isOther ? ConfigSource.STATIC : configSource,
+            isSensitive,
+          };
+        })
         .sort((left, right) => (left.name < right.name ? -1 : 1)),
     },
   };

@@ -1,5 +1,6 @@
 import type { Cut } from '../../messages/trash/trash_calls.ts';
 import type { TrashPartition } from '../../messages/trash/trash_entry.ts';
+import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import {
   configsOf,
@@ -9,7 +10,6 @@ import {
 } from '../../metadata/image/trash_image.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { findBrokerWithoutTrash, keepsCutsOf, trashRetentionMs } from '../../metadata/trash_rules.ts';
-import { failed } from '../../model/failure.ts';
 import { asNodeId } from '../../model/ids.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
@@ -21,7 +21,6 @@ import {
   type Retention,
   retentionLimits,
 } from '../../settings/retention_limits.ts';
-import { topicSettings } from '../../settings/topic_settings.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { ControllerContext } from '../controller_context.ts';
 
@@ -32,6 +31,12 @@ const MAX_LOWERED_TOPICS = 3_000;
 
 /** So much of a topic's name leaves room for the suffix of a branch. */
 const MAX_BRANCH_STEM = 219;
+
+const UNLIMITED: Retention = {
+  cleanupPolicy: { compact: false, delete: false },
+  retentionBytes: -1,
+  retentionMs: -1,
+};
 
 export const NO_OFFSETS = {
   cutStart: 0n,
@@ -54,6 +59,10 @@ export class TrashChanges {
     this.#trash = context.image.configs.trash;
     this.#slots = this.#trash.freeSlots();
     this.#isOn = trashRetentionMs(context.image, context.settings) > 0;
+  }
+
+  get #settings(): EffectiveSettings {
+    return EffectiveSettings.in(this.#context);
   }
 
   /** Puts a deleted topic into the trash. @returns undefined if the trash does not take it */
@@ -94,7 +103,7 @@ export class TrashChanges {
     const inSync = known?.partitions[0]?.inSync ?? [];
     if (known !== undefined && (known.state !== 'kept' || inSync.includes(brokerId))) return [];
     const name = `${topic.name.slice(0, MAX_BRANCH_STEM)}.branch-${index}-${partition.cleanSinceEpoch}`;
-    const maxMessageBytes = topicSettings(this.#context.settings, this.#configsOf(topic)).maxMessageBytes;
+    const { maxMessageBytes } = this.#settings.of(this.#configsOf(topic));
     const configs = {
       'cleanup.policy': 'delete',
       'retention.ms': '-1',
@@ -134,48 +143,40 @@ export class TrashChanges {
   /** Marks the topics whose retention a change of settings lowers. */
   settingsChanged(resource: ConfigResource, changes: readonly ConfigChange[]): MetadataRecord[] {
     if (!this.#isOn || !changes.some(({ name }) => RETENTION_SETTING.test(name))) return [];
-    const { image, node, settings } = this.#context;
+    const { image } = this.#context;
+    const present = this.#settings;
     const before = image.configs.of(resource);
     const after = applyChanges(before, changes);
-    if (resource.type === ConfigResourceType.TOPIC) {
-      return this.#markLowered(
-        image.topics.byName(resource.name)!,
-        topicSettings(settings, before),
-        topicSettings(settings, after),
-      );
-    }
+    if (resource.type === ConfigResourceType.TOPIC)
+      return this.#markLowered(image.topics.byName(resource.name)!, present.of(before), { own: after });
     if (resource.type !== ConfigResourceType.BROKER) return [];
-    const scope = resource.name === '' ? 'cluster' : 'broker';
-    const ofRetention = (all: Properties) =>
-      new Map([...all].filter(([name]) => RETENTION_SETTING.test(name)));
-    const [old, next] = [node.propose(scope, ofRetention(before)), node.propose(scope, ofRetention(after))];
-    if (failed(old) || failed(next)) return [];
+    const settings = EffectiveSettings.after(this.#context, { owner: resource.name, settings: after });
     const records: MetadataRecord[] = [];
     for (const topic of image.topics.all()) {
       if (records.length >= MAX_LOWERED_TOPICS) break;
       const own = this.#configsOf(topic);
-      records.push(...this.#markLowered(topic, topicSettings(old, own), topicSettings(next, own)));
+      records.push(...this.#markLowered(topic, present.of(own), { own, settings }));
     }
     return records;
   }
 
   /** Marks a restored topic: nothing expired while it was in the trash, so its retention may delete all of it at once. */
-  markRestored(topic: Pick<TopicImage, 'id' | 'name'>, configs: Properties): MetadataRecord[] {
-    const after = topicSettings(this.#context.settings, configs);
-    const unlimited = { cleanupPolicy: after.cleanupPolicy, retentionBytes: -1, retentionMs: -1 };
-    return this.#isOn ? this.#markLowered(topic, unlimited, after) : [];
+  markRestored(topic: Pick<TopicImage, 'id' | 'name'>, own: Properties): MetadataRecord[] {
+    return this.#isOn ? this.#markLowered(topic, UNLIMITED, { own }) : [];
   }
 
+  /** Marks a topic if any broker is going to keep less of it than `before`. */
   #markLowered(
     topic: Pick<TopicImage, 'id' | 'name'>,
     before: Retention,
-    after: Retention,
+    { own, settings = this.#settings }: { readonly own: Properties; readonly settings?: EffectiveSettings },
   ): MetadataRecord[] {
-    if (!keepsCutsOf(topic.name) || !isRetentionLowered(before, after)) return [];
-    const { nowMs, settings } = this.#context;
+    if (!keepsCutsOf(topic.name) || !settings.atAnyBroker(own, after => isRetentionLowered(before, after)))
+      return [];
+    const { nowMs } = this.#context;
     const mark = this.#trash.find('lowered', topic.id);
     const last = retentionLimits(before);
-    const first = mark === undefined ? last : retentionLimits(topicSettings(settings, configsOf(mark)));
+    const first = mark === undefined ? last : retentionLimits(settings.of(configsOf(mark)));
     const text = (limit: number) => String(limit > Number.MAX_SAFE_INTEGER ? -1 : limit);
     const configs = [
       { name: 'cleanup.policy', value: 'delete' },

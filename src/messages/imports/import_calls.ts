@@ -47,6 +47,8 @@ export const ImportRequest = message(
       },
       { tag: 12 },
     ),
+    /** The names in `configs` that the source's topic inherited. It gets those that it would not inherit here. */
+    inherited: array('0+', 'string', { tag: 13 }),
   },
 );
 export type ImportRequest = MessageOf<typeof ImportRequest>;

@@ -1,10 +1,10 @@
 import { findLogBounds } from '../../client/log_bounds.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import type { TopicReport } from '../../messages/mirror/mirror_calls.ts';
+import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
-import { topicSettings } from '../../settings/topic_settings.ts';
 import type { SyncRound } from '../sync/sync_topics.ts';
 
 /**
@@ -16,12 +16,16 @@ export async function findOutdatedTopics(
   { parts, source, sourceTopics }: SyncRound,
   topics: readonly TopicReport[],
 ): Promise<{ outdated: Set<string>; unknown: Map<string, Failure> }> {
+  const here = EffectiveSettings.in({ image: parts.image(), node: parts.node });
   const partitions = topics
     .filter(({ name }) => sourceTopics.has(name))
     .flatMap(({ name, sinceMs, switchOffsets }) => {
       const own = parts.image().configs.of({ type: ConfigResourceType.TOPIC, name });
-      const { cleanupPolicy, deleteRetentionMs } = topicSettings(parts.node.current, own);
-      const isLate = cleanupPolicy.compact && parts.ports.clock.nowMs() - Number(sinceMs) > deleteRetentionMs;
+      const ageMs = parts.ports.clock.nowMs() - Number(sinceMs);
+      const isLate = here.atAnyBroker(
+        own,
+        each => each.cleanupPolicy.compact && ageMs > each.deleteRetentionMs,
+      );
       return switchOffsets.map((offset, index) => ({
         topic: name,
         partition: asPartitionIndex(index),

@@ -1,4 +1,5 @@
 import type { ClusterClient } from '../../client/cluster_client.ts';
+import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { isSwitched, type Mirror } from '../../metadata/image/mirror_image.ts';
 import { isMirrored } from '../../metadata/mirror_rules.ts';
@@ -11,7 +12,7 @@ import { basedOn, type MirrorParts, mapLimited } from '../mirror_parts.ts';
 import { matcherOf } from '../name_pattern.ts';
 import { gatherTopics } from '../reports.ts';
 import { isOtherTopic, type SourceTopic } from '../source/source_client.ts';
-import { configChanges, KEEP_EVERYTHING, readTopicConfigs, topicDefaults } from './topic_configs.ts';
+import { configChanges, KEEP_EVERYTHING, readTopicConfigs } from './topic_configs.ts';
 
 /** One look at the source, and the version of the mirror that was known before it. */
 export interface SyncRound {
@@ -61,7 +62,7 @@ export async function syncTopics(round: SyncRound): Promise<{ failures: string[]
     followed.map(({ name }) => name),
   );
   if (failed(described)) return { failures: [described.message], warnings: [] };
-  const defaults = topicDefaults(parts.node);
+  const here = EffectiveSettings.in({ image: parts.image(), node: parts.node });
   const unread: string[] = [];
   let stopped: Promise<ReadonlySet<string>> | undefined;
   const results = await mapLimited(followed, async ({ highestEpoch, name, partitionCount, topicId }) => {
@@ -72,7 +73,7 @@ export async function syncTopics(round: SyncRound): Promise<{ failures: string[]
     if (failed(entries)) unread.push(name);
     const own = image.configs.of({ type: ConfigResourceType.TOPIC, name });
     const fallback = local === undefined ? KEEP_EVERYTHING : [];
-    let configs = failed(entries) ? fallback : configChanges(entries, { defaults, own });
+    let configs = failed(entries) ? fallback : configChanges(entries, { here, own });
     if (local !== undefined && configs.length > 0) {
       stopped ??= stoppedTopics(round);
       if ((await stopped).has(name)) configs = [];

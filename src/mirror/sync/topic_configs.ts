@@ -1,8 +1,7 @@
 import { type ConfigEntry, describeConfigs } from '../../client/admin/configs.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
+import type { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { describeTopic } from '../../settings/describe_configs.ts';
-import type { DynamicSettings } from '../../settings/dynamic_settings.ts';
 import { entryOf, type Setting } from '../../settings/setting.ts';
 import { TOPIC_SETTINGS } from '../../settings/tables/topic.ts';
 import type { Properties } from '../../settings/values.ts';
@@ -55,19 +54,15 @@ export function omittedConfigs(entries: readonly ConfigEntry[]): { local: string
   };
 }
 
-export function topicDefaults(node: DynamicSettings): ReadonlyMap<string, string | null> {
-  return new Map(describeTopic(node, new Map()).map(({ name, value }) => [name, value]));
-}
-
 /** The settings to change, so that a topic behaves as at the source. */
 export function configChanges(
   entries: readonly ConfigEntry[],
-  { defaults, own }: { readonly defaults: ReadonlyMap<string, string | null>; readonly own: Properties },
+  { here, own }: { readonly here: EffectiveSettings; readonly own: Properties },
 ): { name: string; value: string }[] {
   return entries
     .filter(({ name, source, value }) => {
       if (own.has(name)) return own.get(name) !== value;
-      return source === 'topic' || (defaults.get(name) !== value && RECORD_SETTING.test(name));
+      return source === 'topic' || (RECORD_SETTING.test(name) && !here.isDefault(name, value ?? ''));
     })
     .filter(entry => !LOCAL_SETTING.test(entry.name) && isSupported(entry))
     .map(({ name, value }) => ({ name, value: value! }));

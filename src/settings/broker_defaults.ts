@@ -1,0 +1,90 @@
+import { ConfigSource, describeTopic } from './describe_configs.ts';
+import type { DynamicSettings } from './dynamic_settings.ts';
+import { TOPIC_DEFAULTS } from './synonyms.ts';
+import { TOPIC_SETTINGS } from './tables.ts';
+import type { Properties } from './values.ts';
+
+/* The defaults that a broker gives to topics, as texts under the names of topic settings. */
+
+type Name = keyof typeof TOPIC_DEFAULTS;
+
+/** Those of a broker without settings. */
+export const BUILT_IN_DEFAULTS: Properties = new Map(
+  (Object.keys(TOPIC_DEFAULTS) as Name[]).flatMap(name => {
+    const text: string | null = TOPIC_SETTINGS[name].defaultText;
+    return text === null ? [] : [[name, text] as const];
+  }),
+);
+
+const CONFIGURED = new WeakMap<DynamicSettings, Properties>();
+
+/** The defaults that a node has got at its start. Unlike those set at run time, no other node can see them by itself. */
+export function configuredDefaults(node: DynamicSettings): Properties {
+  let defaults = CONFIGURED.get(node);
+  if (defaults === undefined) {
+    const described = describeTopic(node.atStart(), new Map());
+    defaults = new Map(
+      described.flatMap(({ configSource, name, value }) => {
+        const builtIn = BUILT_IN_DEFAULTS.get(name);
+        const isBuiltIn = configSource === ConfigSource.DEFAULT && value === builtIn;
+        return builtIn === undefined || value === null || isBuiltIn ? [] : [[name, value] as const];
+      }),
+    );
+    CONFIGURED.set(node, defaults);
+  }
+  return defaults;
+}
+
+/** The defaults among broker settings that were set at run time. */
+export function defaultsAmong(settings: Properties): [name: string, text: string][] {
+  return (Object.keys(TOPIC_DEFAULTS) as Name[]).flatMap(name => {
+    const text = settings.get(TOPIC_DEFAULTS[name]);
+    return text === undefined ? [] : [[name, text]];
+  });
+}
+
+/** A text in the one form that equal values share; undefined if the topic setting does not allow it. */
+export function normalText(name: string, text: string): string | undefined {
+  const value = BUILT_IN_DEFAULTS.has(name) ? TOPIC_SETTINGS[name as Name].parse(text) : undefined;
+  if (value === undefined) return undefined;
+  if (Array.isArray(value)) return value.toSorted().join(',');
+  // A long may have more digits than a number keeps.
+  return typeof value === 'number' && !Number.isSafeInteger(value) ? text.trim() : String(value);
+}
+
+type Choice = (one: string, other: string) => string;
+
+const higher: Choice = (one, other) => (Number(other) > Number(one) ? other : one);
+const noLimitOrHigher: Choice = (one, other) =>
+  [one, other].find(text => Number(text) < 0) ?? higher(one, other);
+const off: Choice = (one, other) => (one === 'false' ? one : other);
+
+/** Of two values, the one with which a topic takes and keeps more records. */
+const KEEPS_MORE: Partial<Record<Name, Choice>> = {
+  'cleanup.policy': (one, other) =>
+    one
+      .split(',')
+      .filter(policy => other.split(',').includes(policy))
+      .join(','),
+  'retention.ms': noLimitOrHigher,
+  'retention.bytes': noLimitOrHigher,
+  'delete.retention.ms': higher,
+  'min.compaction.lag.ms': higher,
+  'max.compaction.lag.ms': higher,
+  'max.message.bytes': higher,
+  'message.timestamp.before.max.ms': higher,
+  'message.timestamp.after.max.ms': higher,
+  'min.insync.replicas': higher,
+  'unclean.leader.election.enable': off,
+  'write.caching': off,
+};
+
+/** Chooses between two normal texts of a default. It is the first if the setting has no part in what a topic keeps. */
+export function keepingMore(name: string, one: string, other: string): string {
+  return KEEPS_MORE[name as Name]?.(one, other) ?? one;
+}
+
+/** A topic's own settings, and the defaults for the others. */
+export function withDefaults(own: Properties, defaults: Properties): Properties {
+  return own.size === 0 ? defaults : new Map([...defaults, ...own]);
+}
