@@ -1,6 +1,6 @@
 import type { NodeId } from '../model/ids.ts';
 import { splitList } from '../settings/setting.ts';
-import { STORAGE_KEYS, StoredSetting } from '../settings/storage.ts';
+import { STORAGE_KEYS, StoredSetting, TOPIC_STORAGE_KEYS } from '../settings/storage.ts';
 
 /* The notes that `odradek cluster recover` leaves in the metadata. The controller removes each one when it is done. */
 
@@ -27,6 +27,6 @@ export const RECOVERY_STATE = new StoredSetting<RecoveryState>(STORAGE_KEYS.reco
 });
 
 /** A topic's own `min.insync.replicas` before the recovery lowered it to 1; 0 if it had none. */
-export const FORMER_MIN_ISR = 'recovery.min.insync.replicas';
+export const FORMER_MIN_ISR = TOPIC_STORAGE_KEYS.formerMinIsr;
 /** The number of replicas to which a rebuilt topic grows. */
-export const WANTED_REPLICAS = 'recovery.replicas';
+export const WANTED_REPLICAS = TOPIC_STORAGE_KEYS.wantedReplicas;

@@ -1,6 +1,6 @@
 import { isUuid } from '../model/uuid.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
-import { FORMER_TOPIC_IDS } from '../settings/storage.ts';
+import { TOPIC_STORAGE_KEYS } from '../settings/storage.ts';
 import { TOPIC_SETTINGS } from '../settings/tables.ts';
 import type { Properties } from '../settings/values.ts';
 import type { MetadataImage } from './image/metadata_image.ts';
@@ -23,13 +23,14 @@ export function findTieredTopic({ configs }: MetadataImage): string | undefined 
 
 /** The ids that a topic had before it was restored from the trash. Its older remote segments belong to them. */
 export function formerIdsOf(configs: Properties): string[] {
-  return configs.get(FORMER_TOPIC_IDS)?.split(',').filter(isUuid) ?? [];
+  return configs.get(TOPIC_STORAGE_KEYS.formerIds)?.split(',').filter(isUuid) ?? [];
 }
 
 /** Adapts the settings of a topic that is restored from the trash. Restored records are a copy, with a tier of their own. */
 export function inheritTier(configs: Map<string, string>, { kind, topicId }: TrashEntry): void {
-  if (kind !== 'topic') configs.delete(FORMER_TOPIC_IDS);
-  else if (isTiered(configs)) configs.set(FORMER_TOPIC_IDS, [...formerIdsOf(configs), topicId].join(','));
+  if (kind !== 'topic') configs.delete(TOPIC_STORAGE_KEYS.formerIds);
+  else if (isTiered(configs))
+    configs.set(TOPIC_STORAGE_KEYS.formerIds, [...formerIdsOf(configs), topicId].join(','));
 }
 
 /** The ids whose remote segments a topic or the trash may need. */

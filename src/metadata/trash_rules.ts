@@ -8,6 +8,11 @@ export function findBrokerWithoutTrash({ cluster }: MetadataImage): string | und
   return findIncapableNode(cluster, 'trash', 'unfenced brokers');
 }
 
+/** Whether all nodes read an entry and its supplement as one. */
+export function allowsSupplements({ cluster }: MetadataImage): boolean {
+  return findIncapableNode(cluster, 'trash.supplements', { voterIds: [] }) === undefined;
+}
+
 /** The time for which the trash keeps what is deleted now; 0 if it keeps nothing. */
 export function trashRetentionMs(image: MetadataImage, settings: BrokerSettings): number {
   return findBrokerWithoutTrash(image) === undefined ? settings.trashRetentionMs : 0;

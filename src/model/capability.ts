@@ -13,6 +13,7 @@ export const CAPABILITY_TITLES = {
   objections: "objections to a leader's log",
   'tiered.storage': 'tiered storage',
   trash: 'a trash',
+  'trash.supplements': 'supplements to entries of the trash',
 } as const;
 
 export type Capability = keyof typeof CAPABILITY_TITLES;

@@ -1,14 +1,14 @@
+import { TOPIC_STORAGE_KEYS } from './storage.ts';
 import type { Properties } from './values.ts';
 
-/** The hidden topic setting with the mark. It is in no table, so clients can neither see nor set it. */
-export const IMPORT_MARK_KEY = 'import.state';
+export const IMPORT_MARK_KEY = TOPIC_STORAGE_KEYS.importState;
 
 /** The mark of a topic that gets, or once got, the batches of another cluster: see imports/README.md. */
 export interface ImportMark {
   readonly state: 'importing' | 'sealing' | 'sealed';
   /** Leader epochs up to this one may be the source's. Once the topic is sealed, its own are higher. */
   readonly epoch: number;
-  /** `mirror:NAME` or `restore:ID`. */
+  /** `mirror:NAME`, `restore:ID`, or `trash` for a topic that has come back from there in the middle of an import. */
   readonly owner: string;
 }
 

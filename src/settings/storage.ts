@@ -8,9 +8,10 @@ import type { Properties } from './values.ts';
  * Odradek's own state in the metadata is stored in hidden broker settings, because Kafka and older releases keep
  * settings that they don't know, but stop at unknown records. Keys and encodings must stay readable after a rollback.
  *
- * To store something new, declare a setting with `hidden` and `ours` in tables/, add its key here, and create a
- * `StoredSetting` where its type is known. The active controller writes one with `storedRecord`; other nodes and
- * commands send the encoded value with IncrementalAlterConfigs.
+ * To store something new, declare a setting with `hidden` and `ours` in tables/, and add its key here. For one small
+ * value, create a `StoredSetting` where its type is known. The active controller writes one with `storedRecord`; other
+ * nodes and commands send the encoded value with IncrementalAlterConfigs. Values that grow with the cluster are rows of
+ * a `StoredTable` (`metadata/image/stored_table.ts`). New values are versioned messages (`encodeChecked`).
  */
 
 export const STORAGE_KEYS = {
@@ -26,8 +27,13 @@ export const STORAGE_KEYS = {
   trashEntry: 'trash.entry',
 } as const satisfies Record<string, keyof typeof BROKER_SETTINGS>;
 
-/** A topic setting that is in no table: see `formerIdsOf`. */
-export const FORMER_TOPIC_IDS = 'tier.former.ids';
+/** The hidden settings of topics. The first two are in no table, so clients can neither see nor set them. */
+export const TOPIC_STORAGE_KEYS = {
+  importState: 'import.state',
+  formerIds: 'tier.former.ids',
+  formerMinIsr: 'recovery.min.insync.replicas',
+  wantedReplicas: 'recovery.replicas',
+} as const;
 
 type StorageKey = (typeof STORAGE_KEYS)[keyof typeof STORAGE_KEYS];
 
@@ -95,5 +101,5 @@ export function storedMarkers<Marker extends string>(key: StorageKey): StoredSet
  * choice, so they are described only to clients that ask for them by name.
  */
 export function isStorage(name: string): boolean {
-  return name === FORMER_TOPIC_IDS || Object.values<string>(STORAGE_KEYS).includes(name);
+  return name === TOPIC_STORAGE_KEYS.formerIds || Object.values<string>(STORAGE_KEYS).includes(name);
 }

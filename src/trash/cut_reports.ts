@@ -1,6 +1,6 @@
-import { joinCuts } from '../controller/trash/trash_changes.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import type { Cut } from '../messages/trash/trash_calls.ts';
+import { joinCuts } from '../metadata/image/trash_supplements.ts';
 import { keepsCutsOf, trashRetentionMs } from '../metadata/trash_rules.ts';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';

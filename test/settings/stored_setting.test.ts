@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigsImage } from '../../src/metadata/image/configs_image.ts';
 import { ConfigResourceType } from '../../src/settings/config_resource.ts';
-import { STORAGE_KEYS, storedMarkers } from '../../src/settings/storage.ts';
+import { STORAGE_KEYS, storedMarkers, TOPIC_STORAGE_KEYS } from '../../src/settings/storage.ts';
 import { BROKER_SETTINGS } from '../../src/settings/tables.ts';
 
 const markers = storedMarkers(STORAGE_KEYS.securityHistory);
@@ -23,6 +23,12 @@ test('the keys are those that earlier releases wrote, and all hidden settings of
   assert.deepEqual(Object.values(STORAGE_KEYS).sort(), keys);
   const hidden = Object.values(BROKER_SETTINGS).filter(({ hidden, ours }) => hidden && ours);
   assert.deepEqual(hidden.map(({ name }) => name).sort(), [...keys, 'internal.backup.max.extents'].sort());
+  assert.deepEqual(Object.values(TOPIC_STORAGE_KEYS).sort(), [
+    'import.state',
+    'recovery.min.insync.replicas',
+    'recovery.replicas',
+    'tier.former.ids',
+  ]);
 });
 
 test('a value belongs to its owner, and is decoded once for each change', () => {

@@ -35,7 +35,7 @@ export function changeMirror(
       checkNoTopics(context, mirror) ??
       separately({}, [
         ...forgetTopics(context, mirror),
-        image.configs.mirrors.definitions.recordToRemove(mirror.name),
+        ...image.configs.mirrors.definitions.recordsToRemove(mirror.name),
       ])
     );
   }
@@ -49,8 +49,8 @@ function storeMirror(context: ControllerContext, call: MirrorRequest): MetadataR
   const mirror = call.definitions[0] as Mirror | undefined;
   if (mirror?.name !== call.mirror)
     return new Failure(Errors.INVALID_REQUEST, 'The call has no mirror to store');
-  const record = definitions.recordToStore(mirror);
-  if (record === undefined) {
+  const records = definitions.recordsToStore(mirror);
+  if (records === undefined) {
     return new Failure(
       Errors.POLICY_VIOLATION,
       "The mirror's settings are larger than 24 KB: use a trust store with only the source's certificate authority",
@@ -58,13 +58,13 @@ function storeMirror(context: ControllerContext, call: MirrorRequest): MetadataR
   }
   const known = definitions.get(mirror.name);
   // The broker repeats a call whose answer was lost.
-  if (known !== undefined && JSON.stringify(definitions.recordToStore(known)) === JSON.stringify(record))
+  if (known !== undefined && JSON.stringify(definitions.recordsToStore(known)) === JSON.stringify(records))
     return [];
-  if (call.revision === 0) return checkNewMirror(context, mirror) ?? [record];
+  if (call.revision === 0) return checkNewMirror(context, mirror) ?? records;
   const before = unchangedMirror(context.image, call);
   if (failed(before)) return before;
-  if (mirror.state === 'switched') return checkNoTopics(context, mirror) ?? [record];
-  return before.state === 'switched' ? [...forgetTopics(context, mirror), record] : [record];
+  if (mirror.state === 'switched') return checkNoTopics(context, mirror) ?? records;
+  return before.state === 'switched' ? [...forgetTopics(context, mirror), ...records] : records;
 }
 
 function checkNewMirror({ image, voterIds }: ControllerContext, { name }: Mirror): Failure | undefined {
@@ -96,7 +96,7 @@ function checkNoTopics({ image }: ControllerContext, { name }: Mirror): Failure 
 
 function forgetTopics({ image }: ControllerContext, mirror: Mirror): MetadataRecord[] {
   const { mirrors } = image.configs;
-  return mirrors.topicsOf(mirror.name).map(({ name }) => mirrors.topics.recordToRemove(name));
+  return mirrors.topicsOf(mirror.name).flatMap(({ name }) => mirrors.topics.recordsToRemove(name));
 }
 
 function changeAcls(

@@ -79,8 +79,11 @@ const joined = (...parts: Records[]): Records => parts.find(failed) ?? (parts as
 /** The offsets of a switch are left out if they don't fit. A reversal then copies the whole topic. */
 function store({ image }: ControllerContext, entry: MirroredTopic): Records {
   const { topics } = image.configs.mirrors;
-  const record = topics.recordToStore(entry) ?? topics.recordToStore({ ...entry, switchOffsets: [] });
-  return record === undefined ? refuse(entry.name, 'too many of its partitions have stopped') : [record];
+  return (
+    topics.recordsToStore(entry) ??
+    topics.recordsToStore({ ...entry, switchOffsets: [] }) ??
+    refuse(entry.name, 'too many of its partitions have stopped')
+  );
 }
 
 const owned = (call: MirrorRequest) => ({ ...call, owner: importOwner(call.mirror) });
@@ -158,8 +161,8 @@ function discard(
   { deletesTopics }: MirrorRequest,
 ): Records {
   const { image, settings } = context;
-  const forget = image.configs.mirrors.topics.recordToRemove(entry.name);
-  if (!isMirrored(image, entry)) return [forget];
+  const forget = image.configs.mirrors.topics.recordsToRemove(entry.name);
+  if (!isMirrored(image, entry)) return forget;
   if (!deletesTopics && entry.state !== 'reversing') return [];
   if (!settings.deleteTopicEnable)
     return new Failure(
@@ -175,5 +178,5 @@ function discard(
       'the source does not continue it, and the trash is off. Save its records and delete the topic, or turn the trash on.',
     );
   }
-  return [metadataRecord('RemoveTopicRecord', 0, { topicId: topic.id }), ...kept, forget];
+  return [metadataRecord('RemoveTopicRecord', 0, { topicId: topic.id }), ...kept, ...forget];
 }

@@ -8,8 +8,14 @@ import {
   type TrashEntry,
   type TrashImage,
 } from '../../metadata/image/trash_image.ts';
+import { joinCuts } from '../../metadata/image/trash_supplements.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
-import { findBrokerWithoutTrash, keepsCutsOf, trashRetentionMs } from '../../metadata/trash_rules.ts';
+import {
+  allowsSupplements,
+  findBrokerWithoutTrash,
+  keepsCutsOf,
+  trashRetentionMs,
+} from '../../metadata/trash_rules.ts';
 import { asNodeId } from '../../model/ids.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
@@ -209,9 +215,11 @@ export class TrashChanges {
     }
     const sorted = [...partitions.values()].sort((one, other) => one.index - other.index);
     const changedMs = BigInt(this.#context.nowMs);
-    return (
-      this.#trash.recordsToStore({ ...entry, ...this.#describe(topic), changedMs, partitions: sorted }) ?? []
-    );
+    const grown = { ...entry, ...this.#describe(topic), changedMs, partitions: sorted };
+    const supplement = allowsSupplements(this.#context.image)
+      ? this.#trash.recordsToSupplement(grown, () => this.#newEntry('records', topic))
+      : undefined;
+    return supplement ?? this.#trash.recordsToStore(grown) ?? [];
   }
 
   #entryToExtend(topic: TopicImage, cuts: readonly Cut[]): TrashEntry | undefined {
@@ -262,16 +270,7 @@ export class TrashChanges {
       target: '',
       targetId: ZERO_UUID,
       branchOf: '',
+      supplementOf: ZERO_UUID,
     };
   }
-}
-
-type CutRange = Pick<Cut, 'cutStart' | 'cutEnd'>;
-
-/** The smallest range that contains both. */
-export function joinCuts(one: CutRange, other: CutRange): CutRange {
-  return {
-    cutStart: one.cutStart < other.cutStart ? one.cutStart : other.cutStart,
-    cutEnd: one.cutEnd > other.cutEnd ? one.cutEnd : other.cutEnd,
-  };
 }

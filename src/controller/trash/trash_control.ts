@@ -1,6 +1,7 @@
 import type { TrashAnswer, TrashRequest } from '../../messages/trash/trash_calls.ts';
 import { isRestorable, type TrashEntry } from '../../metadata/image/trash_image.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
+import { allowsSupplements } from '../../metadata/trash_rules.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
@@ -65,7 +66,7 @@ export class TrashControl {
     }
   }
 
-  /** Removes entries that have expired or exceed the limits, and ends abandoned restores. */
+  /** Removes entries that have expired or exceed the limits, and ends abandoned restores. Writes entries whole for an older node. */
   sweep(context: ControllerContext): MetadataRecord[] {
     const { trash } = context.image.configs;
     const records: MetadataRecord[] = [];
@@ -85,6 +86,8 @@ export class TrashControl {
         !isBeingFollowed(context, entry, this.#watchedMs(entry))
       ) {
         records.push(...trash.recordsToRemove(entry));
+      } else if (trash.hasSupplement(entry) && !allowsSupplements(context.image)) {
+        records.push(...(trash.recordsToStore(entry) ?? []));
       }
     }
     return records;

@@ -49,6 +49,8 @@ export const TrashEntryValue = message(
     targetId: uuid('0+'),
     /** The topic whose permissions apply, if the entry is a branch of one of its partitions. */
     branchOf: string('0+', { tag: 0 }),
+    /** The id of the entry to which this row adds, if it is a supplement (`metadata/image/trash_supplements.ts`). */
+    supplementOf: uuid('0+', { tag: 1 }),
   },
 );
 export type TrashEntryValue = MessageOf<typeof TrashEntryValue>;

@@ -1,8 +1,10 @@
 import { type ConfigResource, ConfigResourceType } from '../../settings/config_resource.ts';
+import { STORAGE_KEYS } from '../../settings/storage.ts';
 import type { Properties } from '../../settings/values.ts';
 import { type MetadataRecord, type MetadataRecordValue, metadataRecord } from '../metadata_record.ts';
 import type { MetadataDelta } from './metadata_delta.ts';
 import { MirrorImage } from './mirror_image.ts';
+import type { ReadSetting, TableKey } from './stored_table.ts';
 import { TrashImage } from './trash_image.ts';
 
 const NO_CONFIGS: Properties = new Map();
@@ -11,9 +13,16 @@ const NO_CONFIGS: Properties = new Map();
 export class ConfigsImage {
   /** Settings by resource type and name. A resource without settings has no entry. The inner maps are immutable. */
   readonly #resources = new Map<number, Map<string, Properties>>();
-  /** The entries of the trash, which are stored as settings. */
   readonly trash = new TrashImage();
   readonly mirrors = new MirrorImage();
+  /** The readers of the tables that are stored as settings. */
+  readonly #tables: Readonly<
+    Record<TableKey, { settingChanged(brokerId: string, read: ReadSetting): void }>
+  > = {
+    [STORAGE_KEYS.trashEntry]: this.trash,
+    [STORAGE_KEYS.mirrorDefinition]: this.mirrors.definitions,
+    [STORAGE_KEYS.mirrorTopic]: this.mirrors.topics,
+  };
 
   /** The resource's own settings, without defaults. */
   of({ type, name }: ConfigResource): Properties {
@@ -46,6 +55,9 @@ export class ConfigsImage {
     if (record.value === null) after.delete(record.name);
     else after.set(record.name, record.value);
     this.#set(resource, before, after, delta);
+    if (resource.type !== ConfigResourceType.BROKER || !Object.hasOwn(this.#tables, record.name)) return;
+    const read = (name: string) => this.of({ type: resource.type, name }).get(record.name) ?? '';
+    this.#tables[record.name as TableKey].settingChanged(resource.name, read);
   }
 
   /** Removes the settings of a deleted topic. */
@@ -77,8 +89,5 @@ export class ConfigsImage {
     else byName.delete(resource.name);
     if (byName.size > 0) this.#resources.set(resource.type, byName);
     else this.#resources.delete(resource.type);
-    if (resource.type !== ConfigResourceType.BROKER) return;
-    this.trash.settingsChanged(resource.name, this);
-    this.mirrors.settingsChanged(resource.name, this);
   }
 }

@@ -1,13 +1,10 @@
 import { MirroredTopicValue, MirrorValue } from '../../messages/mirror/mirror_entries.ts';
-import { decodeChecked, encodeChecked } from '../../records/checked_message.ts';
-import { ConfigResourceType } from '../../settings/config_resource.ts';
-import { STORAGE_KEYS, StoredSetting } from '../../settings/storage.ts';
-import { type MetadataRecord, metadataRecord } from '../metadata_record.ts';
+import type { Message, MessageInput, MessageOf } from '../../protocol/schema.ts';
+import { STORAGE_KEYS } from '../../settings/storage.ts';
+import type { MetadataRecord } from '../metadata_record.ts';
+import { type ReadSetting, StoredTable, type TableKey } from './stored_table.ts';
 
-/*
- * The mirrors of the cluster and their topics. Each is stored in a hidden setting of a broker that can't exist, with a
- * negative id. So no client can describe or change it, and the source's secrets never leave the nodes.
- */
+/* The mirrors of the cluster and their topics. No client can read a stored table, so the source's secrets never leave the nodes. */
 
 /**
  *     running ↔ paused            by the operator
@@ -33,94 +30,65 @@ export const isSwitched = ({ state }: { readonly state: string }): boolean =>
 /** The owner of a mirror's imported topics. */
 export const importOwner = (mirror: string): string => `mirror:${mirror}`;
 
-const MIRROR = new StoredSetting<Mirror | undefined>(STORAGE_KEYS.mirrorDefinition, {
-  encode: mirror => encodeChecked(MirrorValue, mirror!),
-  decode: text => decodeChecked(MirrorValue, text) as Mirror | undefined,
-});
-const TOPIC = new StoredSetting<MirroredTopic | undefined>(STORAGE_KEYS.mirrorTopic, {
-  encode: topic => encodeChecked(MirroredTopicValue, topic!),
-  decode: text => decodeChecked(MirroredTopicValue, text) as MirroredTopic | undefined,
-});
+/** A table whose rows have unique names. */
+class NamedRows<M extends Message, Value extends MessageOf<M> & MessageInput<M> & { readonly name: string }> {
+  readonly #table: StoredTable<M, Value>;
+  #slots = new Map<string, number>();
 
-/** Far from the ids with which the trash begins. Sharing one does no harm. */
-const FIRST_OWNER = -(2 ** 30);
-
-type Configs = Parameters<typeof MIRROR.read>[0];
-
-/** Values with unique names, each under a broker id of its own. */
-class NamedEntries<Value extends { readonly name: string }> {
-  readonly #setting: StoredSetting<Value | undefined>;
-  #byOwner = new Map<number, Value>();
-  #owners = new Map<string, number>();
-  #lowestOwner = FIRST_OWNER;
-
-  constructor(setting: StoredSetting<Value | undefined>) {
-    this.#setting = setting;
+  constructor(key: TableKey, message: M) {
+    this.#table = new StoredTable(key, message);
   }
 
   get size(): number {
-    return this.#byOwner.size;
+    return this.#table.size;
   }
 
   all(): Value[] {
-    return [...this.#byOwner.values()];
+    return this.#table.all();
   }
 
   get(name: string): Value | undefined {
-    return this.#byOwner.get(this.#owners.get(name) ?? 0);
+    return this.#table.get(this.#slots.get(name) ?? 0);
   }
 
   /** A decision may add one new name only. @returns undefined if the value is too large */
-  recordToStore(value: Value): MetadataRecord | undefined {
-    const text = this.#setting.encode(value);
-    return text === undefined ? undefined : this.#record(value.name, text);
+  recordsToStore(value: Value): MetadataRecord[] | undefined {
+    const slot = this.#slots.get(value.name) ?? this.#table.freeSlots().next().value;
+    return this.#table.recordsToStore(slot, value);
   }
 
-  recordToRemove(name: string): MetadataRecord {
-    return this.#record(name, null);
+  recordsToRemove(name: string): MetadataRecord[] {
+    const slot = this.#slots.get(name);
+    return slot === undefined ? [] : this.#table.recordsToRemove(slot);
   }
 
-  #record(name: string, value: string | null): MetadataRecord {
-    const resourceName = String(this.#owners.get(name) ?? this.#lowestOwner - 1);
-    return metadataRecord('ConfigRecord', 0, {
-      resourceType: ConfigResourceType.BROKER,
-      resourceName,
-      name: this.#setting.key,
-      value,
-    });
+  settingChanged(brokerId: string, read: ReadSetting): void {
+    const change = this.#table.reload(brokerId, read);
+    if (change === undefined) return;
+    if (change.before !== undefined) this.#slots.delete(change.before.name);
+    const value = this.#table.get(change.slot);
+    if (value !== undefined) this.#slots.set(value.name, change.slot);
   }
 
-  settingsChanged(owner: number, configs: Configs): void {
-    const before = this.#byOwner.get(owner);
-    if (before !== undefined) this.#owners.delete(before.name);
-    const value = this.#setting.read(configs, String(owner));
-    if (value === undefined) return void this.#byOwner.delete(owner);
-    this.#byOwner.set(owner, value);
-    this.#owners.set(value.name, owner);
-    this.#lowestOwner = Math.min(this.#lowestOwner, owner);
-  }
-
-  copyFrom(other: NamedEntries<Value>): void {
-    this.#byOwner = new Map(other.#byOwner);
-    this.#owners = new Map(other.#owners);
-    this.#lowestOwner = other.#lowestOwner;
+  copyFrom(other: NamedRows<M, Value>): void {
+    this.#table.copyFrom(other.#table);
+    this.#slots = new Map(other.#slots);
   }
 }
 
 export class MirrorImage {
-  readonly definitions = new NamedEntries(MIRROR);
+  readonly definitions = new NamedRows<typeof MirrorValue, Mirror>(
+    STORAGE_KEYS.mirrorDefinition,
+    MirrorValue,
+  );
   /** An entry outlives its topic: compare the topic id. */
-  readonly topics = new NamedEntries(TOPIC);
+  readonly topics = new NamedRows<typeof MirroredTopicValue, MirroredTopic>(
+    STORAGE_KEYS.mirrorTopic,
+    MirroredTopicValue,
+  );
 
   topicsOf(mirror: string): MirroredTopic[] {
     return this.topics.all().filter(topic => topic.mirror === mirror);
-  }
-
-  /** Called when the settings of a broker have changed. */
-  settingsChanged(owner: string, configs: Configs): void {
-    if (!(Number(owner) < FIRST_OWNER)) return;
-    this.definitions.settingsChanged(Number(owner), configs);
-    this.topics.settingsChanged(Number(owner), configs);
   }
 
   copyFrom(other: MirrorImage): void {

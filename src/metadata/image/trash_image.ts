@@ -1,18 +1,15 @@
 import type { Cut } from '../../messages/trash/trash_calls.ts';
 import { TrashEntryValue, type TrashPartition } from '../../messages/trash/trash_entry.ts';
-import { MAX_STRING_BYTES } from '../../model/limits.ts';
-import { decodeChecked, encodeChecked } from '../../records/checked_message.ts';
-import { ConfigResourceType } from '../../settings/config_resource.ts';
-import { STORAGE_KEYS, StoredSetting } from '../../settings/storage.ts';
+import { ZERO_UUID } from '../../model/uuid.ts';
+import { STORAGE_KEYS } from '../../settings/storage.ts';
 import type { Properties } from '../../settings/values.ts';
-import { type MetadataRecord, metadataRecord } from '../metadata_record.ts';
+import type { MetadataRecord } from '../metadata_record.ts';
+import { type ReadSetting, StoredTable } from './stored_table.ts';
+import { isSupplementOf, joinRows, partitionsToAdd } from './trash_supplements.ts';
 
 /*
  * The catalog of the trash. It says what can be restored; the brokers have the files (`log/trash/`), and erase those
- * that no entry needs.
- *
- * An entry is stored in a hidden setting of brokers that can't exist, with ids below -1: no node applies such settings,
- * and no client can change them. Each entry has a slot of several ids, since it may be longer than one setting.
+ * that no entry needs. An entry is a row of a stored table, and may have a supplement in a second one.
  */
 
 /**
@@ -33,31 +30,23 @@ export interface TrashEntry extends TrashEntryValue {
   readonly state: 'kept' | 'restoring' | 'restored';
 }
 
-const PART = new StoredSetting<string>(STORAGE_KEYS.trashEntry, {
-  encode: text => text,
-  decode: text => text,
-});
-/** Enough for a topic with 10,000 partitions, also after its restore. */
-const PARTS_PER_SLOT = 32;
-/** Kafka reads the ids of brokers as 32-bit integers. */
-const LAST_SLOT = 2 ** 31 / PARTS_PER_SLOT - 1;
 const NO_ENTRIES: readonly TrashEntry[] = [];
 
-const ownerOf = (slot: number, part: number): string => String(-(slot * PARTS_PER_SLOT + part));
-
-interface Stored {
-  readonly entry: TrashEntry;
-  readonly sizeBytes: number;
-}
-
 export class TrashImage {
-  readonly #bySlot = new Map<number, Stored>();
+  readonly #table = new StoredTable<typeof TrashEntryValue, TrashEntryValue>(
+    STORAGE_KEYS.trashEntry,
+    TrashEntryValue,
+  );
+  /** The slots of the rows that form an entry or may come to, by the id of their base. The lists are immutable. */
+  #families = new Map<string, readonly number[]>();
+  /** By the slot of an entry. */
+  #supplementSlots = new Map<number, number>();
+  readonly #bySlot = new Map<number, TrashEntry>();
   readonly #byId = new Map<string, TrashEntry>();
   /** Oldest first. The lists are immutable. */
   readonly #byTopicId = new Map<string, readonly TrashEntry[]>();
   /** The entries that are restoring or restored. */
   readonly #byTargetId = new Map<string, TrashEntry>();
-  #lastSlot = 0;
   /** Undefined after a change. */
   #sorted: readonly TrashEntry[] | undefined;
 
@@ -76,8 +65,12 @@ export class TrashImage {
   }
 
   /** The space that an entry takes in the metadata. */
-  sizeBytesOf({ slot }: Pick<TrashEntry, 'slot'>): number {
-    return this.#bySlot.get(slot)?.sizeBytes ?? 0;
+  sizeBytesOf({ slot }: TrashEntry): number {
+    return this.#table.sizeBytesOf(slot) + this.#table.sizeBytesOf(this.#supplementSlots.get(slot) ?? 0);
+  }
+
+  hasSupplement({ slot }: TrashEntry): boolean {
+    return this.#supplementSlots.has(slot);
   }
 
   ofTopic(topicId: string): readonly TrashEntry[] {
@@ -130,67 +123,96 @@ export class TrashImage {
     return undefined;
   }
 
-  /** The slots for new entries. */
-  *freeSlots(): Generator<number, never> {
-    for (let slot = this.#lastSlot; ; ) {
-      slot = (slot % LAST_SLOT) + 1;
-      if (!this.#bySlot.has(slot)) yield slot;
-    }
+  /** The slots for the new entries of one decision. */
+  freeSlots(): Generator<number, never> {
+    return this.#table.freeSlots();
   }
 
   /** The records that add or replace an entry, for one batch. @returns undefined if the entry is too large */
   recordsToStore(entry: TrashEntry): MetadataRecord[] | undefined {
-    const text = encodeChecked(TrashEntryValue, entry);
-    return text.length > PARTS_PER_SLOT * MAX_STRING_BYTES ? undefined : this.#recordsOf(entry.slot, text);
+    const records = this.#table.recordsToStore(entry.slot, { ...entry, supplementOf: ZERO_UUID });
+    return records && [...this.#recordsToRemoveSupplement(entry), ...records];
   }
 
-  recordsToRemove({ slot }: TrashEntry): MetadataRecord[] {
-    return this.#recordsOf(slot, '');
+  /**
+   * The records that store an entry of records whose ranges have grown, in a supplement.
+   * @param newRow makes an empty entry of the same topic, in a free slot
+   * @returns undefined if the entry should be written whole
+   */
+  recordsToSupplement(entry: TrashEntry, newRow: () => TrashEntry): MetadataRecord[] | undefined {
+    const base = this.#table.get(entry.slot);
+    const partitions = base && partitionsToAdd(base, entry);
+    if (partitions === undefined) return undefined;
+    const known = this.#supplementSlots.get(entry.slot);
+    const { createdMs, id, sequence, slot } = known === undefined ? newRow() : this.#rowAt(known);
+    return this.#table.recordsToStore(slot, {
+      ...entry,
+      createdMs,
+      id,
+      sequence,
+      partitions,
+      supplementOf: entry.id,
+    });
   }
 
-  #recordsOf(slot: number, text: string): MetadataRecord[] {
-    const length = Math.ceil(Math.max(text.length, this.sizeBytesOf({ slot })) / MAX_STRING_BYTES);
-    return Array.from({ length }, (_, part) =>
-      metadataRecord('ConfigRecord', 0, {
-        resourceType: ConfigResourceType.BROKER,
-        resourceName: ownerOf(slot, part),
-        name: PART.key,
-        value: text.slice(part * MAX_STRING_BYTES, (part + 1) * MAX_STRING_BYTES) || null,
-      }),
-    );
+  recordsToRemove(entry: TrashEntry): MetadataRecord[] {
+    return [...this.#recordsToRemoveSupplement(entry), ...this.#table.recordsToRemove(entry.slot)];
   }
 
-  /** Called when the settings of a broker have changed. An entry is missing while only some of its parts are new. */
-  settingsChanged(owner: string, configs: Parameters<typeof PART.text>[0]): void {
-    const slot = Math.floor(-Number(owner) / PARTS_PER_SLOT);
-    if (!(slot >= 1)) return;
-    this.#remove(slot);
-    let text = '';
-    for (let part = 0; part < PARTS_PER_SLOT && text.length === part * MAX_STRING_BYTES; part++) {
-      text += PART.text(configs, ownerOf(slot, part));
+  #recordsToRemoveSupplement({ slot }: TrashEntry): MetadataRecord[] {
+    const supplement = this.#supplementSlots.get(slot);
+    return supplement === undefined ? [] : this.#table.recordsToRemove(supplement);
+  }
+
+  settingChanged(brokerId: string, read: ReadSetting): void {
+    const change = this.#table.reload(brokerId, read);
+    if (change === undefined) return;
+    const { slot, before } = change;
+    const after = this.#table.get(slot);
+    if (before !== undefined) this.#regroup(familyOf(before), slots => slots.filter(each => each !== slot));
+    if (after !== undefined) this.#regroup(familyOf(after), slots => [...slots, slot]);
+  }
+
+  /** Makes the entries of a family of rows again. A snapshot has the rows in any order. */
+  #regroup(baseId: string, change: (slots: readonly number[]) => number[]): void {
+    const former = this.#families.get(baseId) ?? [];
+    for (const slot of former) this.#remove(slot);
+    const slots = change(former).sort((one, other) => one - other);
+    if (slots.length > 0) this.#families.set(baseId, slots);
+    else this.#families.delete(baseId);
+    const rows = slots.map(slot => this.#rowAt(slot));
+    const base = rows.find(({ id }) => id === baseId);
+    const supplement = base && rows.find(row => isSupplementOf(base, row));
+    for (const row of rows) {
+      if (row === supplement) this.#supplementSlots.set(base!.slot, row.slot);
+      else this.#add(row === base && supplement !== undefined ? joinRows(row, supplement) : row);
     }
-    const value = decodeChecked(TrashEntryValue, text);
-    if (value !== undefined) this.#add({ entry: { slot, ...value } as TrashEntry, sizeBytes: text.length });
+  }
+
+  #rowAt(slot: number): TrashEntry {
+    return { slot, ...this.#table.get(slot) } as TrashEntry;
   }
 
   copyFrom(other: TrashImage): void {
-    for (const stored of other.#bySlot.values()) this.#add(stored);
+    this.#table.copyFrom(other.#table);
+    this.#families = new Map(other.#families);
+    this.#supplementSlots = new Map(other.#supplementSlots);
+    for (const entry of other.#bySlot.values()) this.#add(entry);
   }
 
-  #add(stored: Stored): void {
-    const { entry } = stored;
-    this.#bySlot.set(entry.slot, stored);
+  #add(entry: TrashEntry): void {
+    this.#bySlot.set(entry.slot, entry);
     this.#byId.set(entry.id, entry);
     this.#byTopicId.set(entry.topicId, [...this.ofTopic(entry.topicId), entry].sort(byAge));
     if (entry.state !== 'kept') this.#byTargetId.set(entry.targetId, entry);
-    this.#lastSlot = Math.max(this.#lastSlot, entry.slot);
     this.#sorted = undefined;
   }
 
   #remove(slot: number): void {
-    const entry = this.#bySlot.get(slot)?.entry;
+    const entry = this.#bySlot.get(slot);
     if (entry === undefined) return;
     this.#bySlot.delete(slot);
+    this.#supplementSlots.delete(slot);
     this.#byId.delete(entry.id);
     this.#byTargetId.delete(entry.targetId);
     const others = this.ofTopic(entry.topicId).filter(each => each !== entry);
@@ -199,6 +221,9 @@ export class TrashImage {
     this.#sorted = undefined;
   }
 }
+
+const familyOf = ({ id, supplementOf }: TrashEntryValue): string =>
+  supplementOf === ZERO_UUID ? id : supplementOf;
 
 const byAge = (one: TrashEntry, other: TrashEntry): number =>
   Number(one.sequence - other.sequence) || one.slot - other.slot;
