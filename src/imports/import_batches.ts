@@ -1,4 +1,5 @@
 import type { PartitionLog } from '../log/partition_log.ts';
+import { assert } from '../model/assert.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asOffset, minOffset, type Offset } from '../model/ids.ts';
@@ -44,6 +45,7 @@ export async function importBatches(
     );
   const refused = appendNew(partition, log, foreign);
   if (refused !== undefined) return refused;
+  assert(log.endOffset >= (foreign.endOffset ?? 0n), 'an import would be confirmed below its end');
   const start = minOffset(asOffset(foreign.logStartOffset ?? 0n), log.endOffset);
   // An await here would keep the records in memory until they are committed.
   return finishImport(partition, log, { start, isLast: foreign.isLast === true });

@@ -1,5 +1,6 @@
 import { endMarker } from '../coordinator/end_marker.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
+import { assert } from '../model/assert.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { Clock } from '../model/ports.ts';
@@ -56,6 +57,10 @@ function abortOpen(partition: Partition, log: PartitionLog, nowMs: number): Fail
 }
 
 function appendAtEnd(partition: Partition, log: PartitionLog, batch: RecordBatch): Failure | undefined {
+  assert(
+    sealingLog(partition) === log,
+    'a marker or a seal would go into a log that is not being sealed here',
+  );
   batch.baseOffset = log.endOffset;
   batch.partitionLeaderEpoch = partition.leaderEpoch;
   return partition.appendImported(batch.buffer);

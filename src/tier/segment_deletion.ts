@@ -1,8 +1,11 @@
+import { isRestorable } from '../metadata/image/trash_image.ts';
 import { RECOVERY_STATE } from '../metadata/recovery_state.ts';
 import { topicIdsInUse } from '../metadata/tiered_topics.ts';
+import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
 import { STORE_TIMEOUT_MS } from '../model/object_store.ts';
+import { isUuid } from '../model/uuid.ts';
 import { type RemoteSegment, SegmentState } from './catalog/remote_segments.ts';
 import { objectKey, SUFFIXES } from './objects/manifest.ts';
 import type { ReadParts } from './remote_log.ts';
@@ -78,6 +81,12 @@ export async function sweepDeletedTopics(shared: ReadParts): Promise<Failure | u
   const stillInUse = topicIdsInUse(image);
   const gone = unknown.filter(
     ({ metadataOffset, owner }) => metadataOffset <= image.lastOffset && !stillInUse.has(owner.id),
+  );
+  const isWanted = ({ owner: { id } }: RemoteSegment) =>
+    (isUuid(id) && image.topics.byId(id) !== undefined) || image.configs.trash.ofTopic(id).some(isRestorable);
+  assert(
+    !gone.some(isWanted),
+    'the remote segments of a topic that exists or can be restored would be deleted',
   );
   return await deleteSegments(shared, gone, () => !parts.isStopped());
 }

@@ -5,6 +5,7 @@ import { isExpired } from '../log/retention/retention_plan.ts';
 import type { TaskSlots } from '../log/task_slots.ts';
 import type { LocalSegment } from '../log/tiering/log_tiering.ts';
 import { isRestorable } from '../metadata/image/trash_image.ts';
+import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { asLeaderEpoch, asOffset, maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import type { Pacer } from '../model/pacer.ts';
@@ -391,7 +392,11 @@ export class TieredReplica {
         !this.#isInTrash(segment)
       );
     };
-    return await deleteSegments(this.#shared, segments.filter(isUnneeded), isCurrent);
+    const unneeded = segments.filter(isUnneeded);
+    const isRead = (segment: RemoteSegment) =>
+      used.has(segment) && segment.endOffset > this.#log.logStartOffset;
+    assert(!unneeded.some(isRead), 'a remote segment above the log start would be deleted');
+    return await deleteSegments(this.#shared, unneeded, isCurrent);
   }
 
   #isInTrash({ endOffset: cutEnd, startOffset: cutStart }: RemoteSegment): boolean {

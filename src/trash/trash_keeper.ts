@@ -10,6 +10,7 @@ import {
   type TrashEntry,
   type TrashImage,
 } from '../metadata/image/trash_image.ts';
+import { assert } from '../model/assert.ts';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import type { LeaderEpoch } from '../model/ids.ts';
@@ -166,7 +167,7 @@ export class TrashKeeper implements TrashPolicy {
       if (this.#actionFor(folder) === undefined) continue;
       await logs.use(folder, () => {
         const action = this.#actionFor(folder);
-        if (action === 'erase') logs.erase(folder);
+        if (action === 'erase') this.#erase(folder);
         if (action === 'release') restore.release(folder);
       });
     }
@@ -174,6 +175,18 @@ export class TrashKeeper implements TrashPolicy {
       await pacer.turn();
       if (isStopped()) return;
     }
+  }
+
+  #erase(folder: TrashFolder): void {
+    const { entryId, isLog } = folder.manifest;
+    const entry = this.#catalog.byId(entryId);
+    // A log of records is only a copy that a restore has assembled.
+    const isCopy = isLog && entry?.kind === 'records' && entry.state === 'kept';
+    assert(
+      entry === undefined || !isRestorable(entry) || isCopy,
+      'files that can be restored would be erased',
+    );
+    this.#parts.logs.erase(folder);
   }
 
   /** Offsets that a lowered retention has cut, and that the catalog lacks. */

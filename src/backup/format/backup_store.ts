@@ -88,7 +88,9 @@ export class BackupStore {
     do {
       const page = await this.#retried(() => this.objects.list(prefix, after));
       if (failed(page)) return yield page;
-      yield page.objects.map(({ key }) => key).filter(key => sequenceIn(key) !== undefined);
+      yield page.objects
+        .map(({ key }) => key)
+        .filter(key => key.startsWith(prefix) && sequenceIn(key) !== undefined);
       after = page.next;
     } while (after !== undefined);
   }

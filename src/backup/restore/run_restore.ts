@@ -3,6 +3,7 @@ import type { ClusterClient } from '../../client/cluster_client.ts';
 import { commitOffsets, fetchOffsets } from '../../client/group/group_offsets.ts';
 import { Deadline } from '../../client/retries.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
+import { assert } from '../../model/assert.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -12,6 +13,7 @@ import type { PeerClient } from '../../peers/peer_client.ts';
 import { TOPIC_SETTINGS } from '../../settings/tables.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { BackupStore } from '../format/backup_store.ts';
+import type { PointPartition } from '../read/restore_point.ts';
 import { addAccess, addSettings } from './cluster_state.ts';
 import { copyPartition } from './copy_partition.ts';
 import { findEarlierRestores, isToCopy, type PlannedTopic, type RestorePlan } from './plan_restore.ts';
@@ -49,6 +51,8 @@ export class RestoreRun {
   readonly #topics: readonly PlannedTopic[];
   /** The topics that another run has finished since the plan was made. */
   readonly #finished = new Set<PlannedTopic>();
+  /** The partitions with records that this run has copied to their end. */
+  readonly #copied = new Set<PointPartition>();
   #failure: Failure | undefined;
 
   constructor(
@@ -158,6 +162,7 @@ export class RestoreRun {
         warnOfDamage: this.#plan.skipsDamaged ? text => this.#watcher.warn(text) : undefined,
         obstacle: () => this.#failure,
       });
+      if (failure === undefined) this.#copied.add(partition);
       return failure?.code === Errors.POLICY_VIOLATION ? await this.#unlessFinished(topic, failure) : failure;
     });
   }
@@ -211,7 +216,13 @@ export class RestoreRun {
   }
 
   #seal(): Outcome {
-    return this.#each(this.#topics, async ({ name: topic, owner, source }, lane) => {
+    return this.#each(this.#topics, async (planned, lane) => {
+      const { name: topic, owner, source } = planned;
+      const isWhole = source.partitions.every(each => each.endOffset <= 0n || this.#copied.has(each));
+      assert(
+        isWhole || this.#finished.has(planned),
+        'a topic would be sealed before all of its records are there',
+      );
       const sourceEpoch =
         source.partitions.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch), 0) + LATER_EPOCHS;
       const answer = await callImports(

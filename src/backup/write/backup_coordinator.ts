@@ -1,11 +1,13 @@
 import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
 import { findIncapableNode } from '../../metadata/capabilities.ts';
+import { assert } from '../../model/assert.ts';
 import { counted, grouped } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { Pacer } from '../../model/pacer.ts';
 import type { Timer } from '../../model/ports.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
+import { chainKey } from '../format/chain.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
 import { coordinatorIn, currentLayout } from './layout.ts';
 import { ManifestWriter } from './manifest_writer.ts';
@@ -18,7 +20,6 @@ import { ask, prepareCut, type Round, takeCut } from './take_cut.ts';
 const RETRY_MS = 1_000;
 /** The longest time until any other failed round is repeated, and between two reports. */
 const REPEAT_MS = 10_000;
-/** The time that a copy may take longer than the interval. */
 /**
  * Retention waits for a backup that keeps up, so the records that such a backup skips were deleted by clients. They
  * count as a gap once the backup is this much late.
@@ -145,6 +146,10 @@ export class BackupCoordinator {
     );
     const unfinished =
       full ?? answers.find(failed) ?? (problem === undefined ? undefined : obstacle(problem));
+    assert(
+      layout.partitions.every(each => chains.has(chainKey(each))),
+      'a manifest would lack a partition',
+    );
     const unwritten = await writer.commit({
       chains,
       metadataFrame: frame,

@@ -1,4 +1,5 @@
 import { ChainFrame } from '../../messages/backup/backup_manifest.ts';
+import { assert } from '../../model/assert.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { Pacer } from '../../model/pacer.ts';
 import { type BackupStore, MANIFESTS, manifestKey, PACKS, sequenceIn } from '../format/backup_store.ts';
@@ -11,14 +12,24 @@ import { damaged, decodeFrame } from '../format/frames.ts';
 export async function collectGarbage(store: BackupStore, oldest: number): Promise<Failure | undefined> {
   const used = await packsOf(store, oldest);
   if (failed(used)) return used;
+  const erase = (keys: readonly string[]) => {
+    for (const key of keys) {
+      const sequence = sequenceIn(key)!;
+      const isGarbage = key.startsWith(PACKS)
+        ? sequence <= oldest && !used.has(key.slice(PACKS.length))
+        : sequence < oldest;
+      assert(isGarbage, 'an object that a restore point needs would be deleted');
+    }
+    return store.delete(keys);
+  };
   for await (const keys of store.list(MANIFESTS, manifestKey(oldest))) {
-    const failure = failed(keys) ? keys : await store.delete(keys.filter(key => sequenceIn(key)! < oldest));
+    const failure = failed(keys) ? keys : await erase(keys.filter(key => sequenceIn(key)! < oldest));
     if (failure !== undefined) return failure;
   }
   for await (const keys of store.list(PACKS)) {
     if (failed(keys)) return keys;
     const old = keys.filter(key => sequenceIn(key)! <= oldest);
-    const failure = await store.delete(old.filter(key => !used.has(key.slice(PACKS.length))));
+    const failure = await erase(old.filter(key => !used.has(key.slice(PACKS.length))));
     if (failure !== undefined || old.length < keys.length) return failure;
   }
   return undefined;

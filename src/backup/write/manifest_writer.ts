@@ -1,4 +1,5 @@
 import { ChainFrame, type Gap, ManifestHeader } from '../../messages/backup/backup_manifest.ts';
+import { assert } from '../../model/assert.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { Pacer } from '../../model/pacer.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
@@ -92,6 +93,14 @@ export class ManifestWriter {
     }
     const header = { hasMetadata: isFull || !isSameMetadata, chainFrameCount: frames.length, ...next };
     if (header.hasMetadata) frames.unshift(content.metadataFrame);
+    assert(
+      this.#catalog === before && header.previousId === before.header.id,
+      'two manifests are written at once',
+    );
+    assert(
+      content.isRepair !== true || (isFull && !content.isPoint),
+      'a repair depends on lost objects, or counts as a restore point',
+    );
     const failure = await store.putManifest(
       header,
       Buffer.concat([encodeFrame(ManifestHeader, header), ...frames]),

@@ -1,4 +1,5 @@
 import type { Extent } from '../../messages/backup/backup_manifest.ts';
+import { assert } from '../../model/assert.ts';
 import type { Failure } from '../../model/failure.ts';
 import { crc32c } from '../../records/crc32c.ts';
 import { PACKS, packName } from '../format/backup_store.ts';
@@ -79,6 +80,10 @@ export class PackWriter {
   async finish(): Promise<Failure | undefined> {
     await this.#endPack();
     await Promise.all(this.#uploads);
+    assert(
+      this.failure !== undefined || this.#openBytes === 0,
+      'a manifest would name a pack that was not uploaded',
+    );
     // Each attempt would else leave its packs until they expire, and keep a full store full.
     if (this.failure !== undefined) void this.#parts.store.objects.delete(this.#keys);
     return this.failure;

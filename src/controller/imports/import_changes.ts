@@ -5,6 +5,7 @@ import { PartitionRegistration } from '../../metadata/image/partition_registrati
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { topicConfigRecord } from '../../metadata/stored_record.ts';
 import { importOf, lastImportOf } from '../../metadata/topic_import.ts';
+import { assert } from '../../model/assert.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asLeaderEpoch, asPartitionIndex } from '../../model/ids.ts';
@@ -108,6 +109,10 @@ export function createImported(
   );
   const { errorCode, errorMessage } = response.topics[0]!;
   if (errorCode !== Errors.NONE) return new Failure(errorCode as ErrorCode, errorMessage ?? '');
+  assert(
+    records.some(({ type }) => type === 'TopicRecord'),
+    'an import would take over a topic that it has not created',
+  );
   return [...records, markRecord(topic, { state: 'importing', epoch: -1, owner })];
 }
 

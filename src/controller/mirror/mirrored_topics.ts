@@ -2,6 +2,7 @@ import type { MirrorRequest } from '../../messages/mirror/mirror_calls.ts';
 import { importOwner, isSwitched, type MirroredTopic } from '../../metadata/image/mirror_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { isMirrored } from '../../metadata/mirror_rules.ts';
+import { assert } from '../../model/assert.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
@@ -178,5 +179,9 @@ function discard(
       'the source does not continue it, and the trash is off. Save its records and delete the topic, or turn the trash on.',
     );
   }
+  assert(
+    topic.id === entry.topicId && !isSwitched(entry),
+    'a mirror would delete a topic that is not its copy',
+  );
   return [metadataRecord('RemoveTopicRecord', 0, { topicId: topic.id }), ...kept, ...forget];
 }

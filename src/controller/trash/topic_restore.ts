@@ -8,6 +8,7 @@ import { hasDirectories } from '../../metadata/metadata_version.ts';
 import { RECOVERY_STATE, WANTED_REPLICAS } from '../../metadata/recovery_state.ts';
 import { inheritTier } from '../../metadata/tiered_topics.ts';
 import { findBrokerWithoutTrash } from '../../metadata/trash_rules.ts';
+import { assert } from '../../model/assert.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
@@ -85,6 +86,7 @@ export function commitRestore(
   entry: TrashEntry,
   { allowsIncomplete, reports }: TrashRequest,
 ): Result {
+  assert(entry.state === 'restoring', 'a restore is committed before the brokers hold their copies');
   const { image, nowMs } = context;
   const current = reports.filter(report => isCurrent(context, report));
   const plan = planPartitions(entry, current);
@@ -204,6 +206,10 @@ function registrationOf(
   const replicas = replicasOf(context, partition, active);
   const copyAt = (id: NodeId) => best.find(({ brokerId }) => brokerId === id);
   const isr = replicas.filter(id => (best.length === 0 ? active.includes(id) : copyAt(id) !== undefined));
+  assert(
+    best.every(({ brokerId }) => isr.includes(brokerId)),
+    'a best copy of a restored partition is not in sync',
+  );
   const directoryOf = (id: NodeId) => {
     const copy = hasDirectories(metadataVersion) ? copyAt(id) : undefined;
     return copy === undefined

@@ -1,5 +1,6 @@
 import type { Cut } from '../../messages/trash/trash_calls.ts';
 import { TrashEntryValue, type TrashPartition } from '../../messages/trash/trash_entry.ts';
+import { assert } from '../../model/assert.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
 import { STORAGE_KEYS } from '../../settings/storage.ts';
 import type { Properties } from '../../settings/values.ts';
@@ -130,6 +131,10 @@ export class TrashImage {
 
   /** The records that add or replace an entry, for one batch. @returns undefined if the entry is too large */
   recordsToStore(entry: TrashEntry): MetadataRecord[] | undefined {
+    assert(
+      (this.#table.get(entry.slot) ?? entry).id === entry.id,
+      'an entry of the trash would replace another',
+    );
     const records = this.#table.recordsToStore(entry.slot, { ...entry, supplementOf: ZERO_UUID });
     return records && [...this.#recordsToRemoveSupplement(entry), ...records];
   }
@@ -156,6 +161,10 @@ export class TrashImage {
   }
 
   recordsToRemove(entry: TrashEntry): MetadataRecord[] {
+    assert(
+      this.#bySlot.get(entry.slot) === entry,
+      'an entry of the trash is removed by an outdated copy of it',
+    );
     return [...this.#recordsToRemoveSupplement(entry), ...this.#table.recordsToRemove(entry.slot)];
   }
 

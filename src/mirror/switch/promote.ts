@@ -2,6 +2,7 @@ import { type IsolationLevel, listOffsets } from '../../client/list_offsets.ts';
 import { LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import type { MirrorAnswer, MirrorRequest, TopicReport } from '../../messages/mirror/mirror_calls.ts';
 import type { Mirror } from '../../metadata/image/mirror_image.ts';
+import { assert } from '../../model/assert.ts';
 import { counted, listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -109,6 +110,14 @@ async function finish(
     warnings.push(
       `These groups are already used in this cluster, and keep the offsets that they have here: ${listed(kept, 10)}.`,
     );
+  assert(
+    findLag(selection.topics, ends).length === 0,
+    'a promotion would seal a partition that lacks records',
+  );
+  assert(
+    mirror.revision > round.mirror.revision,
+    'an earlier copy of offsets could arrive after the promotion',
+  );
   const obstacle =
     (await checkSamePartitions(round, selection)) ??
     (await checkQuiet(round, topics, ends)) ??

@@ -1,5 +1,6 @@
 import type { MirrorRequest, TopicReport } from '../../messages/mirror/mirror_calls.ts';
 import { isSwitched, type Mirror } from '../../metadata/image/mirror_image.ts';
+import { assert } from '../../model/assert.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -60,8 +61,12 @@ export async function selectTopics(
 export async function sealTopics(
   parts: MirrorParts,
   mirror: Mirror,
-  { isPlanned, isWhole, topics }: Selection & { readonly isPlanned: boolean },
+  { isPlanned, isWhole, matches, topics }: Selection & { readonly isPlanned: boolean },
 ): Promise<Failure | undefined> {
+  assert(
+    topics.every(({ name }) => matches(name)),
+    'a switch would seal a topic that was not chosen',
+  );
   const unseenIds = BigInt(Math.floor(UNSEEN_PRODUCER_IDS * (1 + parts.ports.random.fraction())));
   const seal = ({ name, partitionCount, partitions, state, topicId }: TopicReport) => {
     const switchOffsets = Array.from({ length: partitionCount }, () => -1n);

@@ -1,6 +1,7 @@
 import { Produce } from '../../messages/00_produce.ts';
 import { Fetch } from '../../messages/01_fetch.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../../messages/02_list_offsets.ts';
+import { assert } from '../../model/assert.ts';
 import { type ErrorCode, Errors, errorText } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Uuid } from '../../model/ids.ts';
@@ -11,7 +12,7 @@ import { buildBatch } from '../../records/build_batch.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
 import { readRecords } from '../../records/read_records.ts';
 import { type TierParts, unavailable } from '../tier_parts.ts';
-import { type RemoteSegment, RemoteSegments, stateRecord } from './remote_segments.ts';
+import { type RemoteSegment, RemoteSegments, SegmentState, stateRecord } from './remote_segments.ts';
 
 const TIMEOUT_MS = 10_000;
 /** About 2,000 records, which are applied in one turn of the event loop. */
@@ -50,6 +51,11 @@ export class CatalogShard {
   /** Stores a new state of segments, and applies it. After a failure it may be stored or not. */
   async change(segments: readonly RemoteSegment[], state: number): Promise<Failure | undefined> {
     if (segments.length === 0) return undefined;
+    const hasManifests = segments.every(({ manifestCrc }) => manifestCrc >= 0);
+    assert(
+      state !== SegmentState.copied || hasManifests,
+      'a segment would count as copied without its manifest',
+    );
     const { clock, nodeId } = this.#parts;
     const timestamp = BigInt(clock.nowMs());
     const author = { brokerId: nodeId, eventTimestampMs: timestamp };

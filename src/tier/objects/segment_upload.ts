@@ -4,6 +4,7 @@ import type { AbortedTransaction } from '../../log/indexes/transaction_index.ts'
 import { LEADER_EPOCH_FORMAT } from '../../log/leader_epochs.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { LocalStart } from '../../log/tiering/remote_part.ts';
+import { assert } from '../../model/assert.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { maxOffset, type Offset } from '../../model/ids.ts';
 import type { ByteRange } from '../../model/object_store.ts';
@@ -60,6 +61,10 @@ export class SegmentUpload {
     };
     const joined = Buffer.concat(INDEX_NAMES.map(name => indexes[name]));
     const checksums = { indexes: crc32c(joined), blocks: this.#blockCrcs };
+    assert(
+      this.#blockCrcs.length === Math.ceil(this.#sizeBytes / BLOCK_BYTES),
+      'a block of a segment has no checksum',
+    );
     const manifest = encodeManifest(segment, { checksums, indexes, sizeBytes: this.#sizeBytes });
     const lastBlock = {
       position: Math.max(0, this.#blockCrcs.length - 1) * BLOCK_BYTES,
