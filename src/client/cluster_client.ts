@@ -3,6 +3,7 @@ import { type ErrorCode, Errors, errorText, isRetriable } from '../model/error_c
 import { Failure, failed } from '../model/failure.ts';
 import { NO_NODE, type NodeId } from '../model/ids.ts';
 import { NO_SECURITY } from '../model/security.ts';
+import { Deadline } from '../model/tasks/deadline.ts';
 import { wait } from '../model/wait.ts';
 import { PeerClient } from '../peers/peer_client.ts';
 import type { RequestOf } from '../peers/peer_connection.ts';
@@ -12,7 +13,7 @@ import { ConnectionSecurity } from '../security/login/connection_security.ts';
 import { type ClientTimeouts, type ClusterClientOptions, DEFAULT_TIMEOUTS } from './client_options.ts';
 import type { ClusterMetadata } from './cluster_metadata.ts';
 import { MetadataKeeper } from './metadata_keeper.ts';
-import { backoffMs, Deadline } from './retries.ts';
+import { retryPauseMs } from './retries.ts';
 import { partitionKey, type TopicPartition } from './topic_partition.ts';
 
 /** A consumer group or a transactional id. */
@@ -206,7 +207,7 @@ export class ClusterClient {
       if (this.#isClosed || deadline.isOver || !this.#mayHelp(target, failure.code)) return failure;
       if (options.isWanted?.() === false) return failure;
       this.#distrust(target);
-      const waitMs = backoffMs(failures, this.timeouts, random);
+      const waitMs = retryPauseMs(failures, this.timeouts, random);
       // The last error tells the caller more than a timeout would.
       if (waitMs >= deadline.leftMs) return failure;
       await wait(clock, waitMs);

@@ -14,9 +14,10 @@ import {
   type NodeId,
   type Offset,
 } from '../model/ids.ts';
+import { Deadline } from '../model/tasks/deadline.ts';
 import { wait } from '../model/wait.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { backoffMs, Deadline } from './retries.ts';
+import { retryPauseMs } from './retries.ts';
 import { groupByTopic, partitionKey, type TopicPartition } from './topic_partition.ts';
 
 /** `isolation.level`: whether a consumer also gets records of transactions that are not committed. */
@@ -81,7 +82,7 @@ export async function listOffsets(
     for (const answer of answers) for (const [key, result] of answer) results.set(key, result);
     open = asked.filter(query => !isFinal(results.get(partitionKey(query))));
     if (open.length === 0) break;
-    const waitMs = backoffMs(failures, client.timeouts, random);
+    const waitMs = retryPauseMs(failures, client.timeouts, random);
     if (client.isClosed || waitMs >= deadline.leftMs) break;
     client.markMetadataStale();
     await wait(clock, waitMs);

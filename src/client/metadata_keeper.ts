@@ -3,13 +3,14 @@ import { type ErrorCode, Errors, errorText, isRetriable } from '../model/error_c
 import { Failure, failed } from '../model/failure.ts';
 import { MAX_WATCHED_TOPICS } from '../model/limits.ts';
 import { shuffled } from '../model/shuffled.ts';
+import { Deadline } from '../model/tasks/deadline.ts';
 import { wait } from '../model/wait.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
 import { formatHostPort } from '../settings/address.ts';
 import type { ClientPorts, ClientTimeouts } from './client_options.ts';
 import { ClusterMetadata } from './cluster_metadata.ts';
-import { backoffMs, Deadline } from './retries.ts';
+import { retryPauseMs } from './retries.ts';
 
 interface MetadataKeeperOptions {
   readonly ports: ClientPorts;
@@ -172,7 +173,7 @@ export class MetadataKeeper {
       if (deadline.isOver || isFinal) break;
     }
     this.#failures++;
-    this.#notBeforeMs = clock.monotonicMs() + backoffMs(this.#failures, this.#options.timeouts, random);
+    this.#notBeforeMs = clock.monotonicMs() + retryPauseMs(this.#failures, this.#options.timeouts, random);
     return failure;
   }
 

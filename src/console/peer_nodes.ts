@@ -6,6 +6,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { TlsSettings } from '../model/security.ts';
+import { backoffMs } from '../model/tasks/backoff.ts';
 import { formatHttpAddress, type HttpAddress, parseHttpAddress } from '../settings/address.ts';
 import type { Me } from './api/session.ts';
 import type { ConsoleNode } from './console_node.ts';
@@ -140,9 +141,9 @@ export class PeerNodes {
     peer.looking ??= this.#find(id).then(found => {
       peer.looking = undefined;
       peer.failures = failed(found) ? peer.failures + 1 : 0;
-      const retryMs = FIRST_RETRY_MS * 2 ** (peer.failures - 1);
       peer.nextMs =
-        clock.monotonicMs() + Math.min(ADDRESS_FRESH_MS, failed(found) ? retryMs : ADDRESS_FRESH_MS);
+        clock.monotonicMs() +
+        (failed(found) ? backoffMs(peer.failures, FIRST_RETRY_MS, ADDRESS_FRESH_MS) : ADDRESS_FRESH_MS);
       // If the broker does not answer, it may just be busy, so the old address stays.
       const isSilent = failed(found) && found.code === Errors.NETWORK_EXCEPTION;
       if (!isSilent || typeof peer.found !== 'string') peer.found = found;

@@ -1,4 +1,5 @@
 import type { Clock } from '../model/ports.ts';
+import { backoffMs } from '../model/tasks/backoff.ts';
 import { Refusal } from './refusal.ts';
 
 interface Count {
@@ -53,8 +54,7 @@ export class WrongPasswords {
       count.failures++;
       count.lastMs = nowMs;
       if (count.failures >= free) {
-        count.waitUntilMs =
-          nowMs + Math.min(MAX_WAIT_MS, FIRST_WAIT_MS * 2 ** Math.min(count.failures - free, 16));
+        count.waitUntilMs = nowMs + backoffMs(count.failures - free + 1, FIRST_WAIT_MS, MAX_WAIT_MS);
       }
       this.#counts.delete(key);
       this.#counts.set(key, count);

@@ -10,6 +10,7 @@ import {
 } from '../model/ids.ts';
 import { MAX_COORDINATOR_BATCH_BYTES } from '../model/limits.ts';
 import type { Timer } from '../model/ports.ts';
+import { backoffMs } from '../model/tasks/backoff.ts';
 import { wait } from '../model/wait.ts';
 import { buildBatch } from '../records/build_batch.ts';
 import { readControlRecord } from '../records/control_records.ts';
@@ -101,18 +102,16 @@ export class ShardHost<Shard extends CoordinatorShard> {
   async load(): Promise<void> {
     const { partition, clock, logger } = this.#options;
     const startedMs = clock.monotonicMs();
-    let pauseMs = FIRST_RELOAD_MS;
     let end = await this.#replay();
-    while (failed(end) && this.#state === 'loading') {
+    for (let failures = 1; failed(end) && this.#state === 'loading'; failures++) {
       logger.error('Cannot load a coordinator: its partition cannot be read', {
         partition,
         error: end.toString(),
       });
       // A scrub replaces damaged batches by those of another replica.
       if (end.code !== Errors.CORRUPT_MESSAGE) return this.stop(end.message);
-      await wait(this.#options.clock, pauseMs);
+      await wait(this.#options.clock, backoffMs(failures, FIRST_RELOAD_MS, MAX_RELOAD_MS));
       if (this.#isStopped()) return;
-      pauseMs = Math.min(2 * pauseMs, MAX_RELOAD_MS);
       this.#clearTimers();
       this.#shard = this.#options.createShard(partition, this.#shardTimers());
       end = await this.#replay();

@@ -58,8 +58,8 @@ function abortOpen(partition: Partition, log: PartitionLog, nowMs: number): Fail
 
 function appendAtEnd(partition: Partition, log: PartitionLog, batch: RecordBatch): Failure | undefined {
   assert(
-    sealingLog(partition) === log,
-    'a marker or a seal would go into a log that is not being sealed here',
+    partition.config.importMark?.state === 'sealing',
+    'a seal would go into a log that still takes batches',
   );
   batch.baseOffset = log.endOffset;
   batch.partitionLeaderEpoch = partition.leaderEpoch;

@@ -31,21 +31,3 @@ export const basedOn = ({ id, name, revision }: Mirror) => ({ mirror: name, mirr
 export function unfencedBrokers({ cluster }: MetadataImage): NodeId[] {
   return [...cluster.brokers.values()].filter(broker => !broker.fenced).map(broker => broker.id);
 }
-
-/** The number of requests of one task that are in flight together. */
-const MAX_CONCURRENT_REQUESTS = 32;
-
-export function* chunksOf<Item>(items: readonly Item[], size: number): Generator<Item[]> {
-  for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size);
-}
-
-/** Maps items with a limited number of calls at a time. */
-export async function mapLimited<Item, Result>(
-  items: readonly Item[],
-  call: (item: Item) => Promise<Result>,
-): Promise<Result[]> {
-  const results: Result[] = [];
-  for (const chunk of chunksOf(items, MAX_CONCURRENT_REQUESTS))
-    results.push(...(await Promise.all(chunk.map(call))));
-  return results;
-}

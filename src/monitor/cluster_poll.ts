@@ -1,10 +1,11 @@
 import { aliveBrokerNodes, type BrokerNode } from '../handlers/cluster_view.ts';
-import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../messages/02_list_offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../messages/02_list_offsets.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
-import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import { MAX_WATCHED_GROUPS } from '../model/limits.ts';
+import { chunksOf } from '../model/tasks/in_chunks.ts';
 import { GROUP_OFFSETS_TOPIC } from '../model/topic_name.ts';
+import { askOffsets } from '../peers/partition_reads.ts';
 import type { PeerSender } from '../peers/peer_sender.ts';
 import type { ClusterOffsets, GroupView } from './cluster_offsets.ts';
 import { GroupPoll, type ListedGroup } from './group_poll.ts';
@@ -76,49 +77,21 @@ export class ClusterPoll {
   }
 
   async #pollPartitions(node: BrokerNode): Promise<void> {
-    const led: { topic: string; index: number }[] = [];
+    const led: { topic: string; partition: number }[] = [];
     this.#options.image().topics.forEachPartition((partition, index, { name }) => {
-      if (partition.leader === node.id) led.push({ topic: name, index });
+      if (partition.leader === node.id) led.push({ topic: name, partition: index });
     });
-    for (let at = 0; at < led.length; at += PARTITIONS_A_REQUEST) {
-      const some = led.slice(at, at + PARTITIONS_A_REQUEST);
-      const oldest = await this.#listOffsets(node, some, EARLIEST_TIMESTAMP);
-      const end = await this.#listOffsets(node, some, LATEST_TIMESTAMP);
-      for (const { topic, index } of some) {
-        const key = `${topic}-${index}`;
-        const [first, last] = [oldest.get(key), end.get(key)];
-        if (first !== undefined && last !== undefined)
-          this.#options.offsets.set(topic, index, { oldest: first, end: last });
-        else this.#options.offsets.markStale(topic, index);
+    const { offsets, peers } = this.#options;
+    const peer = { peers, endpoint: node, timeoutMs: TIMEOUT_MS };
+    for (const some of chunksOf(led, PARTITIONS_A_REQUEST)) {
+      const starts = await askOffsets(peer, some, { timestamp: EARLIEST_TIMESTAMP });
+      const ends = await askOffsets(peer, some, { timestamp: LATEST_TIMESTAMP });
+      for (const [at, { topic, partition }] of some.entries()) {
+        const [oldest, end] = [starts[at]!, ends[at]!];
+        if (failed(oldest) || failed(end)) offsets.markStale(topic, partition);
+        else offsets.set(topic, partition, { oldest, end });
       }
     }
-  }
-
-  async #listOffsets(
-    node: BrokerNode,
-    partitions: readonly { readonly topic: string; readonly index: number }[],
-    timestamp: bigint,
-  ): Promise<ReadonlyMap<string, bigint>> {
-    const topics = new Map<string, { partitionIndex: number; timestamp: bigint }[]>();
-    for (const { topic, index } of partitions) {
-      const wanted = topics.get(topic) ?? [];
-      wanted.push({ partitionIndex: index, timestamp });
-      topics.set(topic, wanted);
-    }
-    const request = {
-      replicaId: -1,
-      isolationLevel: 0,
-      topics: [...topics].map(([name, wanted]) => ({ name, partitions: wanted })),
-    };
-    const response = await this.#options.peers.send(node, ListOffsets, request, { timeoutMs: TIMEOUT_MS });
-    const found = new Map<string, bigint>();
-    if (failed(response)) return found;
-    for (const { name, partitions: answers } of response.topics) {
-      for (const { partitionIndex, errorCode, offset } of answers) {
-        if (errorCode === Errors.NONE) found.set(`${name}-${partitionIndex}`, offset);
-      }
-    }
-    return found;
   }
 }
 

@@ -1,4 +1,5 @@
 import { asLeaderEpoch, type NodeId } from '../model/ids.ts';
+import { backoffMs } from '../model/tasks/backoff.ts';
 import type { EpochRequests } from './epoch_requests.ts';
 import type { QuorumCore } from './quorum_core.ts';
 import type {
@@ -152,7 +153,7 @@ export class Elections {
   }
 
   #backoffMs(): number {
-    const boundMs = Math.min(this.#core.settings.electionBackoffMaxMs, FIRST_BACKOFF_MS * 2 ** this.#lost);
+    const boundMs = backoffMs(this.#lost + 1, FIRST_BACKOFF_MS, this.#core.settings.electionBackoffMaxMs);
     return boundMs * this.#core.random.fraction();
   }
 
@@ -270,9 +271,8 @@ export class Elections {
   /** Time for which this voter waits for those before it. Each false alarm makes it longer. */
   #turnMs(leaderId: NodeId): number {
     const { settings, random } = this.#core;
-    const pauseMs = this.#alarms === 0 ? 0 : FIRST_BACKOFF_MS * 2 ** Math.min(this.#alarms, 10);
-    return (
-      this.#place(leaderId) * TURN_MS + Math.min(pauseMs, settings.electionBackoffMaxMs) * random.fraction()
-    );
+    const pauseMs =
+      this.#alarms === 0 ? 0 : backoffMs(this.#alarms + 1, FIRST_BACKOFF_MS, settings.electionBackoffMaxMs);
+    return this.#place(leaderId) * TURN_MS + pauseMs * random.fraction();
   }
 }

@@ -1,6 +1,7 @@
 import { Errors } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { Clock } from '../model/ports.ts';
+import { backoffMs } from '../model/tasks/backoff.ts';
 import type { Endpoint, PeerSender, SendOptions } from '../peers/peer_sender.ts';
 import type { Api, MessageInput, MessageOf } from '../protocol/schema.ts';
 
@@ -94,9 +95,9 @@ export class PeerRequests {
   }
 
   #pause(lane: Lane): void {
-    const backoffMs = this.#options.retryBackoffMs * 2 ** Math.min(lane.failures, MAX_DOUBLINGS);
-    lane.failures++;
-    lane.readyAtMs = this.#ports.clock.monotonicMs() + backoffMs;
+    const { retryBackoffMs } = this.#options;
+    const pauseMs = backoffMs(++lane.failures, retryBackoffMs, retryBackoffMs * 2 ** MAX_DOUBLINGS);
+    lane.readyAtMs = this.#ports.clock.monotonicMs() + pauseMs;
   }
 
   /** Called when the role changes: responses to earlier requests are ignored from now on. Backoffs stay. */

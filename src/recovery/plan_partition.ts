@@ -3,11 +3,9 @@ import { ELIGIBLE_LEADER_REPLICAS_FEATURE } from '../metadata/features.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { LeaderRecoveryState, PartitionRegistration } from '../metadata/image/partition_registration.ts';
 import { asLeaderEpoch, NO_NODE, type NodeId, type Uuid } from '../model/ids.ts';
+import { epochBeyond } from '../model/margins.ts';
 import { isReservedUuid } from '../model/uuid.ts';
 import type { SurvivingLog, Survivor } from './survivor.ts';
-
-/** Added to the epochs of the quorum and of all partitions: the lost nodes may have used higher ones than are known. */
-export const EPOCH_MARGIN = 100_000;
 
 /** The reasons why a partition may lack acknowledged records. */
 export const RISKS = {
@@ -73,8 +71,8 @@ export function planPartition(facts: PartitionFacts): {
     addingReplicas: [],
     leader: NO_NODE,
     leaderRecoveryState: LeaderRecoveryState.recovered,
-    leaderEpoch: asLeaderEpoch(lastEpoch + EPOCH_MARGIN),
-    partitionEpoch: (before?.partitionEpoch ?? 0) + EPOCH_MARGIN,
+    leaderEpoch: asLeaderEpoch(epochBeyond(lastEpoch)),
+    partitionEpoch: epochBeyond(before?.partitionEpoch ?? 0),
   });
   return { after, risk };
 }

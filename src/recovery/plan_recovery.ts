@@ -10,6 +10,7 @@ import { RECOVERY_STATE } from '../metadata/recovery_state.ts';
 import { storedRecord } from '../metadata/stored_record.ts';
 import type { Failure } from '../model/failure.ts';
 import { asLeaderEpoch, asOffset, asProducerId, type NodeId, type Uuid } from '../model/ids.ts';
+import { epochBeyond, metadataOffsetBeyond, producerIdBeyond } from '../model/margins.ts';
 import { randomUuid, ZERO_UUID } from '../model/uuid.ts';
 import { compareOffsetAndEpoch } from '../raft/offset_and_epoch.ts';
 import { SUPPORTED_KRAFT_VERSIONS } from '../raft/quorum_settings.ts';
@@ -24,15 +25,12 @@ import {
 import { CLUSTER_NAME, RESOURCE_TYPES, type ResourceType } from '../security/operations.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
 import { WHOLE_CLUSTER } from '../settings/storage.ts';
-import { EPOCH_MARGIN } from './plan_partition.ts';
 import { TopicPlan } from './plan_topics.ts';
 import { highest } from './read_logs.ts';
 import { imageOf } from './read_metadata.ts';
 import type { NewStart } from './stopped_node.ts';
 import { type RecoveryInput, refusal, type Survivor } from './survivor.ts';
 
-/** Added to the next producer id, and to the offset of the metadata log, from which broker epochs are taken. */
-const COUNTER_MARGIN = 1_000_000_000n;
 /** Nodes from before more recoveries than this are refused like those of any other cluster. */
 const MAX_FORMER_IDS = 100;
 /** The principal of ACLs that exist only to turn `allow.everyone.if.no.acl.found` off for a resource. */
@@ -127,7 +125,8 @@ export function planRecovery(input: RecoveryInput): RecoveryPlan | Failure {
   for (const acl of closing) if (!image.acls.has(acl)) image.acls.add(acl);
   const kept = [...topics.unused, ...unlistedTrash(brokers, image)];
   const usedIds = survivors.flatMap(({ logs }) => logs.map(log => log.highestProducerId));
-  image.nextProducerId = asProducerId(highest([image.nextProducerId, ...usedIds]) + COUNTER_MARGIN);
+  // Without chance, since all survivors must make the same plan.
+  image.nextProducerId = asProducerId(producerIdBeyond(highest([image.nextProducerId, ...usedIds]), 0));
   const formerVoters = copy?.voters.map(({ key }) => key.id) ?? [];
   const nodes = new Set([...image.cluster.brokers.keys(), ...formerVoters]);
   const lostNodes = [...nodes]
@@ -141,8 +140,8 @@ export function planRecovery(input: RecoveryInput): RecoveryPlan | Failure {
     .filter(({ type }) => type !== 'RegisterBrokerRecord' && type !== 'RegisterControllerRecord')
     .map(encodeMetadataRecord);
   const id = {
-    offset: asOffset(highest([lastChange, copy?.end.offset ?? 0n]) + COUNTER_MARGIN),
-    epoch: asLeaderEpoch((copy?.end.epoch ?? 0) + EPOCH_MARGIN),
+    offset: asOffset(metadataOffsetBeyond(highest([lastChange, copy?.end.offset ?? 0n]))),
+    epoch: asLeaderEpoch(epochBeyond(copy?.end.epoch ?? 0)),
   };
   const voters = votersAmong(survivors);
   return {

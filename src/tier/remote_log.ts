@@ -22,9 +22,9 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asOffset, maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { MAX_TIMER_MS } from '../model/limits.ts';
+import { withTimeout } from '../model/tasks/deadline.ts';
 import { splitBatches } from '../records/split_batches.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
-import { within } from '../trash/trash_parts.ts';
 import type { Catalog } from './catalog/catalog.ts';
 import type { CatalogShard } from './catalog/catalog_shard.ts';
 import { type Extent, Extents } from './catalog/extents.ts';
@@ -244,7 +244,7 @@ export class RemoteLog implements RemotePart {
     const { clock, settings } = this.#shared.parts;
     const timeoutMs = Math.min(requestedMs ?? settings().remoteListOffsetsRequestTimeoutMs, MAX_TIMER_MS);
     const finding = async () => ({ found: await this.#run(this.#find(timestamp, endOffset)) });
-    const result = await within(clock, timeoutMs, finding());
+    const result = await withTimeout(clock, timeoutMs, finding());
     if (result === undefined)
       return new Failure(Errors.REQUEST_TIMED_OUT, `Tiered storage did not answer within ${timeoutMs} ms`);
     return failed(result.found) && result.found.code === Errors.OFFSET_OUT_OF_RANGE

@@ -4,11 +4,12 @@ import { trashRetentionMs } from '../metadata/trash_rules.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
+import { withTimeout } from '../model/tasks/deadline.ts';
 import type { TrashCall } from '../peers/calls/trash_calls.ts';
 import { TRASH_CALLS } from '../peers/calls/trash_calls.ts';
 import { CutReports } from './cut_reports.ts';
 import { LocalCopies } from './local_copies.ts';
-import { type TrashParts, within } from './trash_parts.ts';
+import type { TrashParts } from './trash_parts.ts';
 
 /** The latest time that a `Date` can have. */
 const LAST_DATE_MS = 8.64e15;
@@ -101,7 +102,7 @@ export class ClusterTrash {
     const { askBroker, clock, image, nodeId } = this.#parts;
     const others = [...image().cluster.brokers.values()].filter(({ id, fenced }) => !fenced && id !== nodeId);
     const [answer, answers] = await Promise.all([
-      within(clock, TRASH_CALLS.toBrokers[call.operation].timeoutMs, own),
+      withTimeout(clock, TRASH_CALLS.toBrokers[call.operation].timeoutMs, own),
       Promise.all(others.map(({ id }) => askBroker(id, call))),
     ]);
     return [answer ?? new Failure(Errors.REQUEST_TIMED_OUT, `Broker ${nodeId} is busy`), ...answers];

@@ -5,8 +5,9 @@ import { keepsCutsOf, trashRetentionMs } from '../metadata/trash_rules.ts';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
 import type { Offset } from '../model/ids.ts';
+import { withTimeout } from '../model/tasks/deadline.ts';
 import { wait } from '../model/wait.ts';
-import { type TrashParts, within } from './trash_parts.ts';
+import type { TrashParts } from './trash_parts.ts';
 
 /** DeleteRecords works without a controller, so it waits no longer than this for its entry. */
 const LISTING_MS = 1_000;
@@ -32,7 +33,7 @@ export class CutReports {
     const { highWatermark, logStartOffset: cutStart, partition: index, topic, topicId } = log;
     if (topicId === undefined || cutEnd <= cutStart || cutEnd > highWatermark) return;
     if (!keepsCutsOf(topic) || trashRetentionMs(image(), settings()) === 0) return;
-    await within(clock, LISTING_MS, this.report({ topicId, index, cutStart, cutEnd }));
+    await withTimeout(clock, LISTING_MS, this.report({ topicId, index, cutStart, cutEnd }));
   }
 
   isPending(partition: Pick<Cut, 'topicId' | 'index'>): boolean {

@@ -7,7 +7,8 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asPartitionIndex, asUuid } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
-import { type TrashParts, within } from './trash_parts.ts';
+import { withTimeout } from '../model/tasks/deadline.ts';
+import type { TrashParts } from './trash_parts.ts';
 
 /** A call is answered after this time, even if the copies are not ready. */
 const PREPARE_WAIT_MS = 2_000;
@@ -65,7 +66,7 @@ export class LocalCopies {
     for (const [id, attempt] of this.#attempts)
       if (this.#restoring(id, attempt.targetId) === undefined) this.#attempts.delete(id);
     if (!this.#attempts.has(entryId)) this.#attempts.set(entryId, { targetId, report: this.#holdAll(entry) });
-    const report = await within(clock, PREPARE_WAIT_MS, this.#attempts.get(entryId)!.report);
+    const report = await withTimeout(clock, PREPARE_WAIT_MS, this.#attempts.get(entryId)!.report);
     if (report === undefined) return { isPending: true, reports: [] };
     return failed(report) ? report : { isPending: false, reports: [report] };
   }

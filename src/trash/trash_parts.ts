@@ -25,14 +25,3 @@ export interface TrashParts {
   readonly caughtUp: () => Promise<unknown>;
   readonly isStopped: () => boolean;
 }
-
-/** Waits for a result, but no longer than the timeout. The work goes on after that. */
-export function within<T>(clock: Clock, timeoutMs: number, work: Promise<T>): Promise<T | undefined> {
-  return new Promise(resolve => {
-    const timer = clock.startTimer(timeoutMs, () => resolve(undefined));
-    void work.then(result => {
-      timer.cancel();
-      resolve(result);
-    });
-  });
-}

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type AbortedTransaction, FetchedRecords } from '../../src/client/consumer/fetched_records.ts';
+import { FetchedRecords } from '../../src/client/consumer/fetched_records.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asOffset, asProducerEpoch, asProducerId } from '../../src/model/ids.ts';
+import type { AbortedTransaction } from '../../src/records/aborted_batches.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
 import { buildControlBatch } from '../../src/records/control_records.ts';
 

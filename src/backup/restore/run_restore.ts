@@ -1,13 +1,14 @@
 import { callImports } from '../../client/admin/imports.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { commitOffsets, fetchOffsets } from '../../client/group/group_offsets.ts';
-import { Deadline } from '../../client/retries.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import { assert } from '../../model/assert.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
+import { epochBeyond, producerIdBeyond } from '../../model/margins.ts';
+import { Deadline } from '../../model/tasks/deadline.ts';
 import { wait } from '../../model/wait.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
 import { TOPIC_SETTINGS } from '../../settings/tables.ts';
@@ -20,9 +21,6 @@ import { findEarlierRestores, isToCopy, type PlannedTopic, type RestorePlan } fr
 
 /** The number of partitions, topics or groups in work at a time. Each partition holds up to about 50 MB. */
 const WORKERS = 6;
-/** The source went on after the restore point, and its clients may remember later epochs and producer ids. */
-const LATER_EPOCHS = 1_000;
-const LATER_PRODUCER_IDS = 1_000_000n;
 /** The time without progress after which a wait for the cluster ends. */
 const PATIENCE_MS = 60_000;
 const POLL_MS = 100;
@@ -49,6 +47,7 @@ export class RestoreRun {
   readonly #plan: RestorePlan;
   readonly #watcher: RestoreWatcher;
   readonly #topics: readonly PlannedTopic[];
+  readonly #sourceProducerId: bigint;
   /** The topics that another run has finished since the plan was made. */
   readonly #finished = new Set<PlannedTopic>();
   /** The partitions with records that this run has copied to their end. */
@@ -64,6 +63,10 @@ export class RestoreRun {
     this.#watcher = parts.watcher;
     this.#plan = plan;
     this.#topics = plan.topics.filter(isToCopy);
+    this.#sourceProducerId = producerIdBeyond(
+      plan.point.metadata.nextProducerId,
+      parts.client.ports.random.fraction(),
+    );
   }
 
   async run(): Outcome {
@@ -127,7 +130,7 @@ export class RestoreRun {
         replicationFactor,
         configs: Array.from(configs, ([name, value]) => ({ name, value })),
         inherited: [...configs.keys()].filter(name => !planned.configs.has(name)),
-        sourceProducerId: this.#plan.point.metadata.nextProducerId + LATER_PRODUCER_IDS,
+        sourceProducerId: this.#sourceProducerId,
       },
       { lane },
     );
@@ -223,8 +226,9 @@ export class RestoreRun {
         isWhole || this.#finished.has(planned),
         'a topic would be sealed before all of its records are there',
       );
-      const sourceEpoch =
-        source.partitions.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch), 0) + LATER_EPOCHS;
+      const sourceEpoch = epochBeyond(
+        source.partitions.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch), 0),
+      );
       const answer = await callImports(
         this.#client,
         { operation: 'seal', topic, owner, sourceEpoch },

@@ -1,5 +1,6 @@
 import type { End } from '../../cluster/serve_process.ts';
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
+import { backoffMs } from '../../model/tasks/backoff.ts';
 import { wait } from '../../model/wait.ts';
 import { ExitCode } from '../exit_codes.ts';
 import type { BrokerChild } from './broker_child.ts';
@@ -24,7 +25,8 @@ interface Kept {
   readonly plan: BrokerPlan;
   child: BrokerChild | undefined;
   startedMs: number;
-  pauseMs: number;
+  /** The number of its processes in a row that have ended early. */
+  failures: number;
   /** Set while the broker waits to be started again. */
   timer: Timer | undefined;
 }
@@ -53,7 +55,7 @@ export class BrokerKeeper {
       plan,
       child: undefined,
       startedMs: 0,
-      pauseMs: FIRST_PAUSE_MS,
+      failures: 0,
       timer: undefined,
     }));
     this.#over = new Promise(resolve => {
@@ -114,9 +116,8 @@ export class BrokerKeeper {
       this.stop();
       return;
     }
-    if (clock.monotonicMs() - broker.startedMs >= STEADY_MS) broker.pauseMs = FIRST_PAUSE_MS;
-    const { pauseMs } = broker;
-    broker.pauseMs = Math.min(MAX_PAUSE_MS, 2 * pauseMs);
+    if (clock.monotonicMs() - broker.startedMs >= STEADY_MS) broker.failures = 0;
+    const pauseMs = backoffMs(++broker.failures, FIRST_PAUSE_MS, MAX_PAUSE_MS);
     logger.error(`Broker ${how}: it starts again in ${pauseMs / 1_000} s`, { brokerId });
     broker.timer = clock.startTimer(pauseMs, () => this.#start(broker));
   }

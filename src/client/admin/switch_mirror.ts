@@ -2,10 +2,10 @@ import type { MirrorResponse } from '../../messages/mirror/mirror_calls.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors, isRetriable } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { Deadline } from '../../model/tasks/deadline.ts';
 import { wait } from '../../model/wait.ts';
 import type { MirrorCall } from '../../peers/calls/mirror_calls.ts';
 import type { ClusterClient } from '../cluster_client.ts';
-import { Deadline } from '../retries.ts';
 import { callMirrors, SOURCE_UNREACHABLE } from './mirrors.ts';
 
 const POLL_MS = 250;

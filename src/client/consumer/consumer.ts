@@ -12,11 +12,12 @@ import {
   type Offset,
 } from '../../model/ids.ts';
 import type { Timer } from '../../model/ports.ts';
+import { Deadline } from '../../model/tasks/deadline.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
 import type { Record } from '../../records/record.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { listOffsets, type OffsetQuery } from '../list_offsets.ts';
-import { backoffMs, Deadline } from '../retries.ts';
+import { retryPauseMs } from '../retries.ts';
 import { partitionKey, type TopicPartition } from '../topic_partition.ts';
 import { AssignedPartition, type StartPosition } from './assigned_partition.ts';
 import { type ConsumerOptions, DEFAULT_CONSUMER_OPTIONS } from './consumer_options.ts';
@@ -368,7 +369,7 @@ export class Consumer {
   #delay(state: AssignedPartition): void {
     const { clock, random } = this.#client.ports;
     state.failures++;
-    state.retryAtMs = clock.monotonicMs() + backoffMs(state.failures, this.#client.timeouts, random);
+    state.retryAtMs = clock.monotonicMs() + retryPauseMs(state.failures, this.#client.timeouts, random);
   }
 
   /** Finds the offsets of partitions that start at a time or at an end of the log. */

@@ -2,16 +2,11 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asLeaderEpoch, type LeaderEpoch, type Offset, offsetAfter } from '../../model/ids.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';
-import { readControlRecord } from '../../records/control_records.ts';
+import { AbortedBatches, type AbortedTransaction } from '../../records/aborted_batches.ts';
 import { readRecords } from '../../records/read_records.ts';
 import type { Record } from '../../records/record.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { splitBatches } from '../../records/split_batches.ts';
-
-export interface AbortedTransaction {
-  readonly producerId: bigint;
-  readonly firstOffset: bigint;
-}
 
 interface FetchedPartition {
   /** The partition's name for errors: `orders-0`. */
@@ -32,10 +27,7 @@ export class FetchedRecords {
   readonly #fetched: FetchedPartition;
   readonly #batches: readonly RecordBatch[];
   readonly #failure: Failure | undefined;
-  /** Aborted transactions that start after the current batch, by first offset. */
-  readonly #aborted: AbortedTransaction[];
-  /** Producers with an open transaction at this point of the log that is aborted later. */
-  readonly #abortedProducers = new Set<bigint>();
+  readonly #aborted: AbortedBatches;
   #nextBatch = 0;
   /** The records of the current batch. */
   #records: readonly Record[] = [];
@@ -50,9 +42,7 @@ export class FetchedRecords {
     this.#batches = batches;
     this.#failure = failure;
     this.#position = fetched.position;
-    this.#aborted = [...(fetched.abortedTransactions ?? [])].sort((left, right) =>
-      left.firstOffset < right.firstOffset ? -1 : 1,
-    );
+    this.#aborted = new AbortedBatches(fetched.abortedTransactions);
   }
 
   /** The offset after the last record that was returned or skipped. */
@@ -96,27 +86,11 @@ export class FetchedRecords {
       );
     }
     this.#epoch = batch.partitionLeaderEpoch;
-    while (this.#aborted[0] !== undefined && this.#aborted[0].firstOffset <= batch.lastOffset) {
-      this.#abortedProducers.add(this.#aborted.shift()!.producerId);
-    }
-    if (batch.isControl) return this.#passControl(batch);
-    const isAborted = batch.isTransactional && this.#abortedProducers.has(batch.producerId);
-    if (isAborted || batch.lastOffset < this.#position) return undefined;
+    if (this.#aborted.isAborted(batch) || batch.isControl || batch.lastOffset < this.#position)
+      return undefined;
     const records = readRecords(batch, MAX_RECORD_BYTES);
     if (failed(records)) return records;
     this.#records = records;
-    return undefined;
-  }
-
-  /** Ends an aborted transaction at its marker: later records of the producer belong to another transaction. */
-  #passControl(batch: RecordBatch): Failure | undefined {
-    if (!this.#abortedProducers.has(batch.producerId)) return undefined;
-    const records = readRecords(batch, MAX_RECORD_BYTES);
-    if (failed(records)) return records;
-    for (const record of records) {
-      const control = readControlRecord(record);
-      if (!failed(control) && control.type === 'ABORT') this.#abortedProducers.delete(batch.producerId);
-    }
     return undefined;
   }
 }

@@ -1,8 +1,8 @@
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { Deadline } from '../../model/tasks/deadline.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { findLogBounds } from '../log_bounds.ts';
-import { Deadline } from '../retries.ts';
 import { partitionKey, type TopicPartition } from '../topic_partition.ts';
 import { type ConsumedRecord, Consumer } from './consumer.ts';
 

@@ -8,7 +8,7 @@ import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import type { ClusterClient } from '../cluster_client.ts';
-import { backoffMs } from '../retries.ts';
+import { retryPauseMs } from '../retries.ts';
 import { partitionKey, type TopicPartition } from '../topic_partition.ts';
 import type { Committer } from './group_offsets.ts';
 import type { GroupOptions } from './group_options.ts';
@@ -151,7 +151,7 @@ export class ConsumerMember implements Membership {
         }
       }
       failures++;
-      await this.#pause(backoffMs(failures, this.#client.timeouts, random));
+      await this.#pause(retryPauseMs(failures, this.#client.timeouts, random));
     }
   }
 

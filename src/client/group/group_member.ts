@@ -8,7 +8,7 @@ import type { Timer } from '../../model/ports.ts';
 import { wait } from '../../model/wait.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
 import type { ClusterClient, Target } from '../cluster_client.ts';
-import { backoffMs } from '../retries.ts';
+import { retryPauseMs } from '../retries.ts';
 import { partitionKey, type TopicPartition } from '../topic_partition.ts';
 import type { Assignor, GroupMemberFacts } from './assignor.ts';
 import type { Committer } from './group_offsets.ts';
@@ -166,7 +166,7 @@ export class GroupMember implements Membership {
       if (failure.code === Errors.MEMBER_ID_REQUIRED || failure.code === Errors.REBALANCE_IN_PROGRESS)
         continue;
       failures++;
-      await wait(clock, backoffMs(failures, this.#client.timeouts, random));
+      await wait(clock, retryPauseMs(failures, this.#client.timeouts, random));
     }
   }
 

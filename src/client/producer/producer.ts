@@ -10,7 +10,7 @@ import type { PeerClient } from '../../peers/peer_client.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import type { TopicMetadata } from '../cluster_metadata.ts';
-import { backoffMs } from '../retries.ts';
+import { retryPauseMs } from '../retries.ts';
 import { groupByTopic, partitionKey } from '../topic_partition.ts';
 import { type Delivered, DeliveryFailure, isRefusal, type ProducerRecord } from './delivery.ts';
 import { MemoryBudget } from './memory_budget.ts';
@@ -494,7 +494,7 @@ export class Producer {
   #putBack({ batch, queue }: Sent, isLeaderKnown: boolean): void {
     const { clock, random } = this.#client.ports;
     batch.failures++;
-    const waitMs = isLeaderKnown ? 0 : backoffMs(batch.failures, this.#client.timeouts, random);
+    const waitMs = isLeaderKnown ? 0 : retryPauseMs(batch.failures, this.#client.timeouts, random);
     batch.retryAtMs = clock.monotonicMs() + waitMs;
     queue.putBack(batch);
   }

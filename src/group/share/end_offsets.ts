@@ -1,7 +1,7 @@
-import { LATEST_TIMESTAMP, ListOffsets } from '../../messages/02_list_offsets.ts';
-import { Errors } from '../../model/error_codes.ts';
+import { LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import { failed } from '../../model/failure.ts';
 import type { NodeId } from '../../model/ids.ts';
+import { askOffsets } from '../../peers/partition_reads.ts';
 import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
 
 /** Partition indexes by the name of their topic. */
@@ -21,7 +21,6 @@ interface EndOffsetsOptions {
 }
 
 const TIMEOUT_MS = 5_000;
-const CONSUMER = -1;
 
 /**
  * Asks the leaders of partitions for the offsets after the last committed records. This broker does not ask itself: the
@@ -32,7 +31,7 @@ export async function endOffsets(
   { leader, own, peers }: EndOffsetsOptions,
 ): Promise<EndOffsets> {
   const ends = new Map<string, Map<number, bigint>>();
-  const byLeader = new Map<NodeId, { endpoint: Endpoint; topics: Map<string, number[]> }>();
+  const byLeader = new Map<NodeId, { endpoint: Endpoint; led: { topic: string; partition: number }[] }>();
   for (const [topic, partitions] of asked) {
     const ofTopic = new Map<number, bigint>();
     ends.set(topic, ofTopic);
@@ -46,31 +45,18 @@ export async function endOffsets(
       }
       const found = leader(topic, partition);
       if (found === undefined) continue;
-      const its = byLeader.get(found.id) ?? { endpoint: found.endpoint, topics: new Map() };
+      const its = byLeader.get(found.id) ?? { endpoint: found.endpoint, led: [] };
       byLeader.set(found.id, its);
-      const known = its.topics.get(topic);
-      if (known === undefined) its.topics.set(topic, [partition]);
-      else known.push(partition);
+      its.led.push({ topic, partition });
     }
   }
   await Promise.all(
-    Array.from(byLeader.values(), async ({ endpoint, topics }) => {
-      const request = {
-        replicaId: CONSUMER,
-        isolationLevel: 0,
-        topics: Array.from(topics, ([name, partitions]) => ({
-          name,
-          partitions: partitions.map(partitionIndex => ({ partitionIndex, timestamp: LATEST_TIMESTAMP })),
-        })),
-        timeoutMs: TIMEOUT_MS,
-      };
-      const response = await peers.send(endpoint, ListOffsets, request, { timeoutMs: TIMEOUT_MS });
-      if (failed(response)) return;
-      for (const { name, partitions } of response.topics) {
-        for (const { errorCode, offset, partitionIndex } of partitions) {
-          if (errorCode === Errors.NONE) ends.get(name)?.set(partitionIndex, offset);
-        }
-      }
+    Array.from(byLeader.values(), async ({ endpoint, led }) => {
+      const found = await askOffsets({ peers, endpoint, timeoutMs: TIMEOUT_MS }, led, {
+        timestamp: LATEST_TIMESTAMP,
+      });
+      for (const [at, end] of found.entries())
+        if (!failed(end)) ends.get(led[at]!.topic)!.set(led[at]!.partition, end);
     }),
   );
   return ends;

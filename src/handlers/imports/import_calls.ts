@@ -4,6 +4,7 @@ import type { ImportAnswer, ImportRequest } from '../../messages/imports/import_
 import { lastImportOf } from '../../metadata/topic_import.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { chunksOf } from '../../model/tasks/in_chunks.ts';
 import { IMPORT_CALLS } from '../../peers/calls/import_calls.ts';
 import { auditChanges } from '../audit_changes.ts';
 import type { Services } from '../broker_services.ts';
@@ -87,8 +88,8 @@ async function append(request: ImportRequest, services: ImportUses): Answer {
 }
 
 async function sealLogs({ indexes, topic, topicId }: ImportRequest, services: ImportUses): Answer {
-  for (let at = 0; at < indexes.length; at += SEALS_AT_ONCE) {
-    const seals = indexes.slice(at, at + SEALS_AT_ONCE).map(async index => {
+  for (const some of chunksOf(indexes, SEALS_AT_ONCE)) {
+    const seals = some.map(async index => {
       const partition = findPartition(topic, index, services);
       if (failed(partition)) return partition;
       return partition.topicId === topicId

@@ -1,14 +1,15 @@
 import { hasTransactions } from '../../controller/nodes/older_brokers.ts';
-import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../../messages/02_list_offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import { DeleteTopics } from '../../messages/20_delete_topics.ts';
 import { findIncapableNode } from '../../metadata/capabilities.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import type { MetadataPublisher } from '../../metadata/metadata_publisher.ts';
 import { type ErrorCode, Errors, errorText } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import type { NodeId } from '../../model/ids.ts';
+import { groupBy } from '../../model/group_by.ts';
 import type { Logger } from '../../model/ports.ts';
 import { TRANSACTION_STATE_TOPIC } from '../../model/topic_name.ts';
+import { askOffsets } from '../../peers/partition_reads.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
 import type { ReplicaCluster } from '../../replica/replica_cluster.ts';
 import type { ControllerChannel } from '../controller_channel.ts';
@@ -25,7 +26,6 @@ interface TransactionTopicOptions {
 }
 
 const REQUEST_TIMEOUT_MS = 10_000;
-const CONSUMER = -1;
 
 const unavailable = (text: string): Failure => new Failure(Errors.COORDINATOR_NOT_AVAILABLE, text);
 
@@ -106,42 +106,21 @@ export class TransactionTopic {
   }
 
   async #hasRecords({ name, partitions }: TopicImage): Promise<boolean | Failure> {
-    const byLeader = new Map<number, number[]>();
-    for (const [index, { leader }] of partitions.entries()) {
-      byLeader.set(leader, [...(byLeader.get(leader) ?? []), index]);
-    }
-    for (const [leader, indexes] of byLeader) {
-      const earliest = await this.#offsets(name, leader as NodeId, {
-        indexes,
-        timestamp: EARLIEST_TIMESTAMP,
-      });
-      if (failed(earliest)) return earliest;
-      const latest = await this.#offsets(name, leader as NodeId, { indexes, timestamp: LATEST_TIMESTAMP });
-      if (failed(latest)) return latest;
-      if (indexes.some(index => earliest.get(index) !== latest.get(index))) return true;
-    }
-    return false;
-  }
-
-  async #offsets(
-    name: string,
-    leader: NodeId,
-    { indexes, timestamp }: { readonly indexes: readonly number[]; readonly timestamp: bigint },
-  ): Promise<ReadonlyMap<number, bigint> | Failure> {
     const { cluster, peers } = this.#options;
-    const endpoint = cluster.endpoint(leader);
-    const partitions = indexes.map(partitionIndex => ({ partitionIndex, timestamp }));
-    const request = { replicaId: CONSUMER, isolationLevel: 0, topics: [{ name, partitions }], timeoutMs: 0 };
-    const response =
-      endpoint === undefined
-        ? undefined
-        : await peers.send(endpoint, ListOffsets, request, { timeoutMs: REQUEST_TIMEOUT_MS });
-    const found = response === undefined || failed(response) ? [] : (response.topics[0]?.partitions ?? []);
-    if (found.length === indexes.length && found.every(({ errorCode }) => errorCode === Errors.NONE)) {
-      return new Map(found.map(({ partitionIndex, offset }) => [partitionIndex, offset]));
-    }
-    return unavailable(
+    const all = partitions.map(({ leader }, partition) => ({ topic: name, partition, leader }));
+    const unknown = unavailable(
       `The topic ${name} was not created for transactions, and its leaders do not say whether it is empty: try again`,
     );
+    for (const [leader, led] of groupBy(all, each => each.leader)) {
+      const endpoint = cluster.endpoint(leader);
+      if (endpoint === undefined) return unknown;
+      const peer = { peers, endpoint, timeoutMs: REQUEST_TIMEOUT_MS };
+      const starts = await askOffsets(peer, led, { timestamp: EARLIEST_TIMESTAMP });
+      if (starts.some(failed)) return unknown;
+      const ends = await askOffsets(peer, led, { timestamp: LATEST_TIMESTAMP });
+      if (ends.some(failed)) return unknown;
+      if (starts.some((start, at) => start !== ends[at])) return true;
+    }
+    return false;
   }
 }

@@ -162,8 +162,8 @@ export class TrashImage {
 
   recordsToRemove(entry: TrashEntry): MetadataRecord[] {
     assert(
-      this.#bySlot.get(entry.slot) === entry,
-      'an entry of the trash is removed by an outdated copy of it',
+      this.#bySlot.get(entry.slot)?.id === entry.id,
+      'the removal of an entry of the trash would remove another',
     );
     return [...this.#recordsToRemoveSupplement(entry), ...this.#table.recordsToRemove(entry.slot)];
   }

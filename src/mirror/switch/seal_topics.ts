@@ -4,20 +4,14 @@ import { assert } from '../../model/assert.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { epochBeyond, producerIdBeyond } from '../../model/margins.ts';
+import { mapLimited } from '../../model/tasks/in_chunks.ts';
 import { store } from '../definitions.ts';
-import { basedOn, type MirrorParts, mapLimited } from '../mirror_parts.ts';
+import { basedOn, type MirrorParts } from '../mirror_parts.ts';
 import { ALL_NAMES, checkPattern, matcherOf } from '../name_pattern.ts';
 import { gatherTopics } from '../reports.ts';
 
 /* The steps that a promotion and a failover share. */
-
-/** The source may have had elections that the mirror has not seen, but its clients have. */
-const UNSEEN_EPOCHS = 1_000;
-/**
- * The source's newest producers may have no records in the copy, and it goes on giving out ids. A switch skips at least
- * this many. The exact number is random, so that two clusters that both skip don't end up at the same ids.
- */
-const UNSEEN_PRODUCER_IDS = 2 ** 40;
 
 export interface Selection {
   readonly topics: readonly TopicReport[];
@@ -67,7 +61,7 @@ export async function sealTopics(
     topics.every(({ name }) => matches(name)),
     'a switch would seal a topic that was not chosen',
   );
-  const unseenIds = BigInt(Math.floor(UNSEEN_PRODUCER_IDS * (1 + parts.ports.random.fraction())));
+  const chance = parts.ports.random.fraction();
   const seal = ({ name, partitionCount, partitions, state, topicId }: TopicReport) => {
     const switchOffsets = Array.from({ length: partitionCount }, () => -1n);
     for (const { highWatermark, index, stopReason, transactionOffset } of partitions) {
@@ -83,9 +77,11 @@ export async function sealTopics(
       topicId,
       isPlanned,
       switchOffsets,
-      sourceEpoch: (parts.image().configs.mirrors.topics.get(name)?.sourceEpoch ?? 0) + UNSEEN_EPOCHS,
-      sourceProducerId:
-        unseenIds + partitions.reduce((most, { highestProducerId: id }) => (id > most ? id : most), -1n),
+      sourceEpoch: epochBeyond(parts.image().configs.mirrors.topics.get(name)?.sourceEpoch ?? 0),
+      sourceProducerId: producerIdBeyond(
+        partitions.reduce((most, { highestProducerId: id }) => (id > most ? id : most), -1n),
+        chance,
+      ),
     });
   };
   const failure = (await mapLimited(topics, seal)).find(failed);

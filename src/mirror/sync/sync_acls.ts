@@ -3,9 +3,10 @@ import type { Mirror } from '../../metadata/image/mirror_image.ts';
 import { aclIdPrefix } from '../../metadata/mirror_rules.ts';
 import { listed } from '../../model/counted.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { chunksOf } from '../../model/tasks/in_chunks.ts';
 import { type Acl, aclText, PATTERN_TYPES, PERMISSION_TYPES, WILDCARD } from '../../security/acl/acl.ts';
 import { RESOURCE_TYPES } from '../../security/operations.ts';
-import { basedOn, chunksOf } from '../mirror_parts.ts';
+import { basedOn } from '../mirror_parts.ts';
 import { matcherOf } from '../name_pattern.ts';
 import type { SyncRound } from './sync_topics.ts';
 

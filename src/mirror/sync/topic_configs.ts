@@ -2,10 +2,10 @@ import { type ConfigEntry, describeConfigs } from '../../client/admin/configs.ts
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { chunksOf } from '../../model/tasks/in_chunks.ts';
 import { entryOf, type Setting } from '../../settings/setting.ts';
 import { TOPIC_SETTINGS } from '../../settings/tables/topic.ts';
 import type { Properties } from '../../settings/values.ts';
-import { chunksOf } from '../mirror_parts.ts';
 
 /** Settings about a cluster's own replicas and disks. Each cluster keeps its own. */
 const LOCAL_SETTING =

@@ -1,7 +1,6 @@
 import { readGroupRecord } from '../../group/group_records.ts';
 import { type BrokerNode, brokerNode } from '../../handlers/cluster_view.ts';
-import { Fetch } from '../../messages/01_fetch.ts';
-import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../../messages/02_list_offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
@@ -10,6 +9,7 @@ import { MAX_COORDINATOR_BATCH_BYTES } from '../../model/limits.ts';
 import { Pacer } from '../../model/pacer.ts';
 import type { Clock } from '../../model/ports.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
+import { askOffsets, fetchOnce, type Peer } from '../../peers/partition_reads.ts';
 import type { PeerSender } from '../../peers/peer_sender.ts';
 import { eachRecord } from '../../records/read_records.ts';
 import { splitBatches } from '../../records/split_batches.ts';
@@ -33,8 +33,6 @@ const PARTITION_BYTES = 1024 * 1024;
 const RESPONSE_BYTES = 8 * 1024 * 1024;
 /** After this many fetches from a broker, the rest is left to the next round. */
 const MAX_ROUND_FETCHES = 20;
-/** Later versions of Fetch identify topics by id. */
-const NAMED_TOPICS_VERSION = 12;
 
 /**
  * Reads the commits of all groups from `__consumer_offsets`, as Burrow does. Unlike OffsetFetch, this shows each commit
@@ -95,69 +93,42 @@ export class CommitTail {
   /** Begins at the first commit of the last half hour, or at the end of a partition without one. */
   async #findStart(node: BrokerNode, partitions: readonly number[]): Promise<void> {
     const sinceMs = BigInt(this.#options.clock.nowMs() - PAST_MS);
-    const since = await this.#listOffsets(node, partitions, sinceMs);
-    const end = await this.#listOffsets(node, partitions, LATEST_TIMESTAMP);
-    for (const index of partitions) {
-      const found = since.get(index);
-      const start = found !== undefined && found >= 0n ? found : end.get(index);
-      if (start !== undefined) this.#next.set(index, start);
+    const since = await this.#offsetsAt(node, partitions, sinceMs);
+    const ends = await this.#offsetsAt(node, partitions, LATEST_TIMESTAMP);
+    for (const [at, index] of partitions.entries()) {
+      const found = since[at]!;
+      const start = !failed(found) && found >= 0n ? found : ends[at]!;
+      if (!failed(start)) this.#next.set(index, start);
     }
   }
 
-  async #listOffsets(
-    node: BrokerNode,
-    partitions: readonly number[],
-    timestamp: bigint,
-  ): Promise<ReadonlyMap<number, bigint>> {
-    const request = {
-      replicaId: -1,
-      isolationLevel: 0,
-      topics: [
-        {
-          name: GROUP_OFFSETS_TOPIC,
-          partitions: partitions.map(partitionIndex => ({ partitionIndex, timestamp })),
-        },
-      ],
-    };
-    const response = await this.#options.peers.send(node, ListOffsets, request, { timeoutMs: TIMEOUT_MS });
-    const found = new Map<number, bigint>();
-    if (failed(response)) return found;
-    for (const { partitions: answers } of response.topics) {
-      for (const { partitionIndex, errorCode, offset } of answers)
-        if (errorCode === Errors.NONE) found.set(partitionIndex, offset);
-    }
-    return found;
+  #peer(endpoint: BrokerNode): Peer {
+    return { peers: this.#options.peers, endpoint, timeoutMs: TIMEOUT_MS };
+  }
+
+  #offsetsAt(node: BrokerNode, partitions: readonly number[], timestamp: bigint) {
+    const asked = partitions.map(partition => ({ topic: GROUP_OFFSETS_TOPIC, partition }));
+    return askOffsets(this.#peer(node), asked, { timestamp });
   }
 
   /** @returns how many partitions had new commits; undefined when the broker did not answer */
   async #fetch(node: BrokerNode, partitions: readonly number[]): Promise<number | undefined> {
     if (partitions.length === 0) return 0;
-    const request = {
-      maxWaitMs: 0,
-      minBytes: 0,
+    const reads = partitions.map(partition => ({
+      topic: GROUP_OFFSETS_TOPIC,
+      partition,
+      offset: this.#next.get(partition)!,
+      maxBytes: PARTITION_BYTES,
+    }));
+    const answers = await fetchOnce(this.#peer(node), reads, {
       maxBytes: RESPONSE_BYTES,
-      isolationLevel: 1,
-      topics: [
-        {
-          topic: GROUP_OFFSETS_TOPIC,
-          partitions: partitions.map(partition => ({
-            partition,
-            fetchOffset: this.#next.get(partition)!,
-            partitionMaxBytes: PARTITION_BYTES,
-          })),
-        },
-      ],
-      forgottenTopicsData: [],
-    };
-    const response = await this.#options.peers.send(node, Fetch, request, {
-      timeoutMs: TIMEOUT_MS,
-      maxVersion: NAMED_TOPICS_VERSION,
+      onlyCommitted: true,
     });
-    if (failed(response) || response.errorCode !== Errors.NONE) return undefined;
+    if (answers.every(failed)) return undefined;
     let moved = 0;
-    for (const { partitionIndex, errorCode, records } of response.responses.flatMap(
-      each => each.partitions,
-    )) {
+    for (const answer of answers) {
+      if (failed(answer)) continue;
+      const { partitionIndex, errorCode, records } = answer;
       if (errorCode === Errors.OFFSET_OUT_OF_RANGE) await this.#startAgain(node, partitionIndex);
       if (errorCode !== Errors.NONE) continue;
       const before = this.#next.get(partitionIndex);
@@ -168,9 +139,8 @@ export class CommitTail {
   }
 
   async #startAgain(node: BrokerNode, partition: number): Promise<void> {
-    const earliest = await this.#listOffsets(node, [partition], EARLIEST_TIMESTAMP);
-    const start = earliest.get(partition);
-    if (start !== undefined) this.#next.set(partition, start);
+    const [start] = await this.#offsetsAt(node, [partition], EARLIEST_TIMESTAMP);
+    if (!failed(start)) this.#next.set(partition, start!);
   }
 
   async #read(partition: number, bytes: Buffer): Promise<void> {

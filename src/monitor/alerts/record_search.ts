@@ -1,15 +1,14 @@
 import { FetchedRecords } from '../../client/consumer/fetched_records.ts';
-import { groupByTopic, partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
+import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { brokerNode } from '../../handlers/cluster_view.ts';
-import { Fetch, type FetchResponse } from '../../messages/01_fetch.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
-import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { asOffset, asPartitionIndex, NO_NODE, type NodeId } from '../../model/ids.ts';
 import { MAX_WATCHED_GROUP_PARTITIONS } from '../../model/limits.ts';
 import { Pacer } from '../../model/pacer.ts';
 import type { Clock } from '../../model/ports.ts';
-import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
+import { type FetchedPartition, fetchOnce, unlessRefused } from '../../peers/partition_reads.ts';
+import type { PeerSender } from '../../peers/peer_sender.ts';
 import type { ClusterOffsets } from '../cluster_offsets.ts';
 
 /** The offset of the first record that a consumer at `offset` would get, or a lower bound of it. */
@@ -39,8 +38,7 @@ const RESPONSE_BYTES = 4 * 1024 * 1024;
 const PARTITIONS_A_FETCH = 1_000;
 /** After this many fetches from a broker, the rest is left to the next round. */
 const MAX_ROUND_FETCHES = 20;
-/** Later versions of Fetch identify topics by id. */
-const OPTIONS = { timeoutMs: 5_000, maxVersion: 12 };
+const TIMEOUT_MS = 5_000;
 
 /**
  * Finds out whether the lag of a group consists of records. Offsets also count transaction markers and aborted or deleted
@@ -92,44 +90,29 @@ export class RecordSearch {
   }
 
   async #searchAt(leader: NodeId, open: Set<Search>): Promise<void> {
-    const { clock, image, listenerName } = this.#options;
-    const node = brokerNode(image(), leader, listenerName());
-    if (node === undefined) return;
+    const { clock, image, listenerName, peers } = this.#options;
+    const endpoint = brokerNode(image(), leader, listenerName());
+    if (endpoint === undefined) return;
     const pacer = new Pacer(clock);
     for (let fetches = 0; fetches < MAX_ROUND_FETCHES && open.size > 0; fetches++) {
-      const asked = takeForFetch(open);
-      const response = await this.#fetch(node, [...asked.values()]);
-      if (failed(response)) return;
-      for (const { partitions, topic } of response.responses) {
-        for (const answer of partitions) {
-          const search = asked.get(
-            partitionKey({ topic, partition: asPartitionIndex(answer.partitionIndex) }),
-          );
-          if (search !== undefined && advance(search, answer)) open.add(search);
-          if (pacer.step()) await pacer.rest();
-        }
+      const asked = [...takeForFetch(open).values()];
+      const answers = await fetchOnce(
+        { peers, endpoint, timeoutMs: TIMEOUT_MS },
+        asked.map(({ maxBytes, partition, position, topic }) => ({
+          topic,
+          partition,
+          offset: position,
+          maxBytes,
+        })),
+        { maxBytes: RESPONSE_BYTES, onlyCommitted: true },
+      );
+      if (answers.every(failed)) return;
+      for (const [at, search] of asked.entries()) {
+        const answer = unlessRefused(answers[at]!);
+        if (!failed(answer) && advance(search, answer)) open.add(search);
+        if (pacer.step()) await pacer.rest();
       }
     }
-  }
-
-  #fetch(node: Endpoint, searches: readonly Search[]) {
-    const topics = Array.from(groupByTopic(searches), ([topic, some]) => ({
-      topic,
-      partitions: some.map(({ maxBytes, partition, position }) => ({
-        partition,
-        fetchOffset: position,
-        partitionMaxBytes: maxBytes,
-      })),
-    }));
-    const request = {
-      maxWaitMs: 0,
-      minBytes: 0,
-      maxBytes: RESPONSE_BYTES,
-      isolationLevel: 1,
-      topics,
-      forgottenTopicsData: [],
-    };
-    return this.#options.peers.send(node, Fetch, request, OPTIONS);
   }
 }
 
@@ -146,8 +129,7 @@ function takeForFetch(open: Set<Search>): ReadonlyMap<string, Search> {
 }
 
 /** @returns whether the search needs another fetch */
-function advance(search: Search, answer: FetchResponse['responses'][number]['partitions'][number]): boolean {
-  if (answer.errorCode !== Errors.NONE) return false;
+function advance(search: Search, answer: FetchedPartition): boolean {
   const records = new FetchedRecords({
     name: partitionKey(search),
     bytes: Buffer.concat(answer.records ?? []),

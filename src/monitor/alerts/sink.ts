@@ -1,6 +1,7 @@
 import type { Failure } from '../../model/failure.ts';
 import { MAX_NOTIFICATIONS_OF_SINK } from '../../model/limits.ts';
 import type { Clock, Logger, Timer } from '../../model/ports.ts';
+import { backoffMs } from '../../model/tasks/backoff.ts';
 import { NotTaken } from './alert_transport.ts';
 
 export interface SinkStatus {
@@ -134,8 +135,7 @@ export class Sink {
 
   #retryLater(leastMs: number): void {
     if (this.#isClosed) return;
-    const backoffMs = Math.min(LAST_RETRY_MS, FIRST_RETRY_MS * 2 ** (this.#attempts - 1));
-    const delayMs = Math.max(leastMs, backoffMs);
+    const delayMs = Math.max(leastMs, backoffMs(this.#attempts, FIRST_RETRY_MS, LAST_RETRY_MS));
     this.#pause = this.#clock.startTimer(delayMs, () => {
       this.#pause = undefined;
       void this.#run();

@@ -1,5 +1,6 @@
 import { MAX_IDENTITY_DOCUMENT_BYTES } from '../../model/limits.ts';
 import type { Clock, KeySet, Logger, SignatureVerdict, Timer, Web } from '../../model/ports.ts';
+import { backoffMs } from '../../model/tasks/backoff.ts';
 import { addressProblem, shownAddress } from '../../settings/identity_address.ts';
 import type { OauthValidation } from '../../settings/listener_security.ts';
 
@@ -82,7 +83,7 @@ export class KeySource {
     const delayMs =
       problem === undefined
         ? jwksRefreshMs
-        : Math.min(jwksMaxRetryBackoffMs, jwksRetryBackoffMs * 2 ** (this.#failures - 1));
+        : backoffMs(this.#failures, jwksRetryBackoffMs, jwksMaxRetryBackoffMs);
     this.#next = clock.startTimer(delayMs, () => this.#read());
   }
 

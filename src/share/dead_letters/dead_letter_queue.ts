@@ -3,6 +3,7 @@ import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { NodeId, Uuid } from '../../model/ids.ts';
 import type { Clock, Logger } from '../../model/ports.ts';
+import { backoffMs } from '../../model/tasks/backoff.ts';
 import { wait } from '../../model/wait.ts';
 import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
 import { buildBatch, type RecordInput } from '../../records/build_batch.ts';
@@ -119,13 +120,11 @@ export class DeadLetterQueue {
     { given, counts }: { readonly given: GivenUp; readonly counts: DeadLetterCounts },
   ): Promise<Failure | undefined> {
     const { buffer } = buildBatch(records);
-    let pauseMs = FIRST_PAUSE_MS;
     for (let attempt = 1; ; attempt++) {
       counts.requests++;
       const failure = await this.#send(topic, given.partition.index, buffer);
       if (failure === undefined || FINAL.has(failure.code) || attempt === ATTEMPTS) return failure;
-      await wait(this.#options.clock, pauseMs);
-      pauseMs *= 2;
+      await wait(this.#options.clock, backoffMs(attempt, FIRST_PAUSE_MS, Infinity));
     }
   }
 

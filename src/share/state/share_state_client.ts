@@ -2,6 +2,7 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { NodeId, PartitionIndex } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
+import { backoffMs } from '../../model/tasks/backoff.ts';
 import { wait } from '../../model/wait.ts';
 import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
 import type { MessageInput, MessageOf } from '../../protocol/schema.ts';
@@ -62,16 +63,15 @@ export class ShareStateClient implements ShareStates {
     const { clock } = this.#options;
     const { groupId, tasks } = tasksOf(request, NO_COORDINATOR);
     const deadlineMs = clock.monotonicMs() + RETRY_MS;
-    let pauseMs = FIRST_PAUSE_MS;
     let open: readonly Task[] = tasks;
-    for (;;) {
+    for (let attempt = 1; ; attempt++) {
+      const pauseMs = backoffMs(attempt, FIRST_PAUSE_MS, MAX_PAUSE_MS);
       const missing = await this.#options.cluster.ready();
       if (missing === undefined) await this.#ask(api, groupId, open);
       else for (const task of open) task.answer = refusal(task.question, missing);
       open = open.filter(task => this.#isTemporary(task));
       if (open.length === 0 || this.#isClosed || clock.monotonicMs() + pauseMs > deadlineMs) break;
       await wait(clock, pauseMs);
-      pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
     }
     return responseOf<A>(tasks);
   }

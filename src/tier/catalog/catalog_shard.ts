@@ -1,13 +1,12 @@
 import { Produce } from '../../messages/00_produce.ts';
-import { Fetch } from '../../messages/01_fetch.ts';
-import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../../messages/02_list_offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import { assert } from '../../model/assert.ts';
 import { type ErrorCode, Errors, errorText } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Uuid } from '../../model/ids.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';
 import { REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
-import type { Api, MessageInput, MessageOf } from '../../protocol/schema.ts';
+import { askOffsets, fetchOnce, type Peer, unlessRefused } from '../../peers/partition_reads.ts';
 import { buildBatch } from '../../records/build_batch.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
 import { readRecords } from '../../records/read_records.ts';
@@ -64,12 +63,13 @@ export class CatalogShard {
     );
     const partitionData = [{ index: this.#index, records: [buffer] }];
     const topicData = [{ name: REMOTE_METADATA_TOPIC, topicId: this.#topicId, partitionData }];
-    const answer = await this.#ask(
-      Produce,
-      { transactionalId: null, acks: -1, timeoutMs: TIMEOUT_MS, topicData },
-      ({ responses }) => responses[0]?.partitionResponses[0],
-    );
-    return failed(answer) ? answer : this.refresh();
+    const peer = this.#leader();
+    if (failed(peer)) return peer;
+    const request = { transactionalId: null, acks: -1, timeoutMs: TIMEOUT_MS, topicData };
+    const response = await peer.peers.send(peer.endpoint, Produce, request, { timeoutMs: TIMEOUT_MS });
+    if (failed(response)) return this.#problem(response.message);
+    const code = response.responses[0]?.partitionResponses[0]?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR;
+    return code === Errors.NONE ? this.refresh() : this.#problem(errorText(code as ErrorCode));
   }
 
   async #readToEnd(): Promise<Failure | undefined> {
@@ -91,25 +91,27 @@ export class CatalogShard {
   }
 
   async #offsetAt(timestamp: bigint): Promise<bigint | Failure> {
-    const partitions = [{ partitionIndex: this.#index, currentLeaderEpoch: -1, timestamp }];
-    const answer = await this.#ask(
-      ListOffsets,
-      { replicaId: -1, isolationLevel: 0, topics: [{ name: REMOTE_METADATA_TOPIC, partitions }] },
-      ({ topics }) => topics[0]?.partitions[0],
-    );
-    return failed(answer) ? answer : answer.offset;
+    const peer = this.#leader();
+    if (failed(peer)) return peer;
+    const [offset] = await askOffsets(peer, [{ topic: REMOTE_METADATA_TOPIC, partition: this.#index }], {
+      timestamp,
+    });
+    return failed(offset) ? this.#problem(offset.message) : offset!;
   }
 
   /** @returns the next offset */
-  async #readFrom(fetchOffset: bigint): Promise<bigint | Failure> {
-    const partitions = [{ partition: this.#index, fetchOffset, partitionMaxBytes: FETCH_BYTES }];
-    const topics = [{ topic: REMOTE_METADATA_TOPIC, topicId: this.#topicId, partitions }];
-    const answer = await this.#ask(
-      Fetch,
-      { maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] },
-      ({ responses }) => responses[0]?.partitions[0],
-    );
-    if (failed(answer)) return answer;
+  async #readFrom(offset: bigint): Promise<bigint | Failure> {
+    const peer = this.#leader();
+    if (failed(peer)) return peer;
+    const read = {
+      topic: REMOTE_METADATA_TOPIC,
+      topicId: this.#topicId,
+      partition: this.#index,
+      offset,
+      maxBytes: FETCH_BYTES,
+    };
+    const answer = unlessRefused((await fetchOnce(peer, [read], { maxBytes: FETCH_BYTES }))[0]!);
+    if (failed(answer)) return this.#problem(answer.message);
     const batches = intactBatches(answer.records ?? []);
     if (failed(batches)) return this.#problem(batches.message);
     let invalid = 0;
@@ -119,26 +121,19 @@ export class CatalogShard {
       for (const { value } of records) if (value !== null && !this.segments.apply(value)) invalid++;
     }
     if (invalid > 0) {
-      const fields = { partition: this.#index, fromOffset: fetchOffset, records: invalid };
+      const fields = { partition: this.#index, fromOffset: offset, records: invalid };
       this.#parts.logger.warn(`Skipped records of ${REMOTE_METADATA_TOPIC} that describe no segment`, fields);
     }
     return batches.at(-1)?.nextOffset ?? this.#problem('its leader has changed');
   }
 
-  async #ask<A extends Api, Answer extends { readonly errorCode: number }>(
-    api: A,
-    request: MessageInput<A['request']>,
-    answerIn: (response: MessageOf<A['response']>) => Answer | undefined,
-  ): Promise<Answer | Failure> {
+  #leader(): Peer | Failure {
     const { endpoint, image, isStopped, peers } = this.#parts;
     const leader = image().topics.byId(this.#topicId)?.partitions[this.#index]?.leader;
     const place = leader === undefined || isStopped() ? undefined : endpoint(leader);
-    if (place === undefined) return this.#problem('it has no leader');
-    const response = await peers.send(place, api, request, { timeoutMs: TIMEOUT_MS });
-    if (failed(response)) return this.#problem(response.message);
-    const answer = answerIn(response);
-    if (answer?.errorCode === Errors.NONE) return answer;
-    return this.#problem(errorText((answer?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR) as ErrorCode));
+    return place === undefined
+      ? this.#problem('it has no leader')
+      : { peers, endpoint: place, timeoutMs: TIMEOUT_MS };
   }
 
   #problem(why: string): Failure {

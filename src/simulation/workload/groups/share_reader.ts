@@ -1,5 +1,4 @@
 import type { ClusterClient } from '../../../client/cluster_client.ts';
-import { Deadline } from '../../../client/retries.ts';
 import { ShareGroupHeartbeat } from '../../../messages/76_share_group_heartbeat.ts';
 import {
   ShareFetch,
@@ -9,6 +8,7 @@ import {
 import { Errors, isRetriable } from '../../../model/error_codes.ts';
 import { failed } from '../../../model/failure.ts';
 import { asNodeId, asPartitionIndex, type NodeId } from '../../../model/ids.ts';
+import { Deadline } from '../../../model/tasks/deadline.ts';
 import { randomUuid } from '../../../model/uuid.ts';
 import { wait } from '../../../model/wait.ts';
 import type { SeededRandom } from '../../seeded_random.ts';
