@@ -2,9 +2,13 @@ import type { BrokerProcess } from '../broker_process.ts';
 import type { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { DamageInvariants } from './damage_invariants.ts';
+import { DeliveryInvariant } from './delivery_invariant.ts';
+import { ElectionInvariants } from './election_invariants.ts';
 import { EligibilityInvariants } from './eligibility_invariants.ts';
+import { FollowerInvariant } from './follower_invariant.ts';
 import { Ledgers } from './ledger.ts';
 import { LogStartInvariants } from './log_start/log_start_invariants.ts';
+import { MetadataFetchInvariants } from './metadata_fetch_invariants.ts';
 import { MetadataInvariants } from './metadata_invariants.ts';
 import { PartitionInvariants } from './partition_invariants.ts';
 import { QuorumInvariants } from './quorum_invariants.ts';
@@ -20,6 +24,9 @@ export class Invariants {
   readonly #watched = new WeakSet<BrokerProcess>();
   readonly #ledgers = new Ledgers();
   readonly #quorum: QuorumInvariants;
+  readonly #delivery: DeliveryInvariant;
+  readonly #elections: ElectionInvariants;
+  readonly #fetches: MetadataFetchInvariants;
   readonly #damage: DamageInvariants;
   readonly #votes: VoteInvariants;
   readonly #metadata: MetadataInvariants;
@@ -32,6 +39,9 @@ export class Invariants {
     const fail = (text: string) => world.fail(text);
     this.#world = world;
     this.#quorum = new QuorumInvariants(fail);
+    this.#delivery = new DeliveryInvariant(fail);
+    this.#elections = new ElectionInvariants(fail);
+    this.#fetches = new MetadataFetchInvariants(fail);
     this.#damage = new DamageInvariants(fail, world.marks);
     this.#votes = new VoteInvariants(fail);
     this.#metadata = new MetadataInvariants(world, options);
@@ -40,11 +50,15 @@ export class Invariants {
     this.#transactions = new TransactionInvariants(fail, ledgers);
     this.#tables = new TableInvariants(fail);
     const starts = new LogStartInvariants(world);
+    const followers = new FollowerInvariant(fail);
     this.#partitions = new PartitionInvariants({
       fail,
       ledgers,
       marks: world.marks,
-      visited: (node, partition, ledger) => starts.check(node, partition, ledger),
+      visited: (node, partition, ledger) => {
+        starts.check(node, partition, ledger);
+        followers.check(node.name, partition, ledger);
+      },
       changed: (node, partition) => this.#tables.check(node, partition),
       shrank: (node, partition) => this.#eligibility.replicaShrank(node, partition),
       leaderChanged: (node, partition) => this.#transactions.checkLeader(node, partition),
@@ -54,7 +68,12 @@ export class Invariants {
   /** The services of a node's process exist, and have done nothing yet. */
   opened(node: WorldNode, process: BrokerProcess): void {
     this.#watched.add(process);
+    const { quorum } = process.services!;
+    // First, so that it sees the listeners of the other invariants.
+    this.#delivery.opened(node.name, quorum);
     this.#quorum.opened(node, process);
+    this.#elections.opened(node, quorum);
+    this.#fetches.opened(node, process.broker.parts.quorumPeers);
     this.#damage.opened(node, process);
     this.#votes.opened(node, process);
     this.#metadata.opened(node, process);
@@ -84,6 +103,7 @@ export class Invariants {
       if (process?.services === undefined || process.clock.lastEvent !== executedCount) continue;
       if (!this.#watched.has(process)) continue;
       this.#quorum.check(node, process);
+      this.#elections.check(node, process.services.quorum);
       this.#damage.check(node, process);
       this.#transactions.noteDecisions(process);
       this.#world.starts.noteClock(node);
