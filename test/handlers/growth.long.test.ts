@@ -6,7 +6,7 @@ import { ZERO_UUID } from '../../src/model/uuid.ts';
 import { API_TABLE } from '../../src/node/features/all_features.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
 import { subtopology } from '../group/streams/streams_client.ts';
-import { ReplicaWorld } from '../support/replica_world.ts';
+import { BareReplicas } from '../support/bare_replicas.ts';
 import { SingleNode } from '../support/single_node.ts';
 import { type FieldValues, sizedRequest } from '../support/sized_request.ts';
 import { steps } from '../support/steps.ts';
@@ -253,7 +253,7 @@ test('ten times the topics cost each handler and the timers about ten times the 
 test('fetches of followers cost no more with ten times the partitions, while nothing happens in them', async () => {
   // In half a second each follower fetches 25 times, but the other timers run at most once.
   const halfSecond = async (partitions: number) => {
-    const world = new ReplicaWorld({ partitions, settings: ['replica.fetch.wait.max.ms=20'] });
+    const world = new BareReplicas({ partitions, settings: ['replica.fetch.wait.max.ms=20'] });
     await world.start();
     await world.time.advance(5_000);
     return await steps(() => world.time.advance(500));

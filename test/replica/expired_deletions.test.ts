@@ -5,9 +5,9 @@ import { readRecords } from '../../src/records/read_records.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
 import { splitBatches } from '../../src/records/split_batches.ts';
 import { logFilesOf } from '../../src/simulation/simulated_log_files.ts';
+import type { BareBroker } from '../support/bare_broker.ts';
+import { BareReplicas } from '../support/bare_replicas.ts';
 import { batchOf, from, markerOf, NOW, ok } from '../support/log_world.ts';
-import type { ReplicaMachine } from '../support/replica_machine.ts';
-import { ReplicaWorld } from '../support/replica_world.ts';
 
 const TOPIC = {
   'cleanup.policy': 'compact',
@@ -17,34 +17,34 @@ const TOPIC = {
 };
 const tombstone = () => buildBatch([{ timestamp: NOW, key: Buffer.from('account'), value: null }]).buffer;
 
-async function write(world: ReplicaWorld, batch: Buffer): Promise<void> {
+async function write(world: BareReplicas, batch: Buffer): Promise<void> {
   const leader = world.leader();
   ok(leader.partition().append(new RecordBatch(batch), { requiredAcks: -1, origin: 'coordinator' }));
   await world.until(() => leader.log().highWatermark === leader.log().endOffset, 'committed');
 }
 
-async function compactLeader(world: ReplicaWorld, times: number): Promise<void> {
+async function compactLeader(world: BareReplicas, times: number): Promise<void> {
   for (let round = 0; round < times; round++) {
     await write(world, batchOf('x', { key: 'filler' }));
     await world.time.run(world.leader().directories.runDatedTasks());
   }
 }
 
-async function rejoin(world: ReplicaWorld, id: number): Promise<void> {
+async function rejoin(world: BareReplicas, id: number): Promise<void> {
   await world.time.run(world.machine(id).start());
   await world.time.advance(500);
   await world.until(() => world.partition().isr.some(each => each === id), 'in sync');
 }
 
-function hasAccount(machine: ReplicaMachine): boolean {
+function hasAccount(machine: BareBroker): boolean {
   return logFilesOf(machine.disk, machine.log().directory)
     .flatMap(file => splitBatches(file.read(0, file.sizeBytes)).batches)
     .some(batch => ok(readRecords(batch, 1_000)).some(({ key }) => String(key) === 'account'));
 }
 
 /** Broker 3 has a value, and is away when it is deleted. */
-async function deleteWhileAway(compactions: number): Promise<ReplicaWorld> {
-  const world = await new ReplicaWorld({ topic: TOPIC }).start();
+async function deleteWhileAway(compactions: number): Promise<BareReplicas> {
+  const world = await new BareReplicas({ topic: TOPIC }).start();
   await write(world, batchOf('open', { key: 'account' }));
   world.machine(3).kill();
   await write(world, tombstone());
@@ -78,7 +78,7 @@ test('a follower that returns before the tombstone expires keeps its log', async
 });
 
 test('a follower that was away while an abort marker expired does not commit the aborted records', async () => {
-  const world = await new ReplicaWorld({ topic: TOPIC }).start();
+  const world = await new BareReplicas({ topic: TOPIC }).start();
   await write(world, batchOf('x', { key: 'filler' }));
   await write(world, batchOf('aborted', { key: 'account', ...from(1n, 0), isTransactional: true }));
   world.machine(3).kill();

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpenFiles } from '../../src/log/files/open_files.ts';
 import { SimulatedMount } from '../../src/simulation/simulated_mount.ts';
+import { BareReplicas } from '../support/bare_replicas.ts';
 import { ok } from '../support/log_world.ts';
 import { producerBatch } from '../support/partition_world.ts';
-import { ReplicaWorld } from '../support/replica_world.ts';
 
 const PARTITIONS = 160;
 const KEPT_FILES = 20;
@@ -17,7 +17,7 @@ for (const caching of ['false', 'true']) {
     });
     context.after(() => Reflect.deleteProperty(SimulatedMount.prototype, 'maxKeptFiles'));
     const topic = { 'write.caching': caching };
-    const world = await new ReplicaWorld({ brokers: 2, partitions: PARTITIONS, syncMs: 5, topic }).start();
+    const world = await new BareReplicas({ brokers: 2, partitions: PARTITIONS, syncMs: 5, topic }).start();
     let mostOpen = 0;
     const { open } = OpenFiles.prototype;
     context.mock.method(

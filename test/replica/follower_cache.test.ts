@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { BufferPool } from '../../src/model/buffer_pool.ts';
 import { SimulatedHandle } from '../../src/simulation/simulated_handle.ts';
+import { BareReplicas, type BareReplicasOptions } from '../support/bare_replicas.ts';
 import fc from '../support/properties.ts';
-import { ReplicaWorld, type ReplicaWorldOptions } from '../support/replica_world.ts';
 
 const MIB = 2 ** 20;
 const SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
 
 /** Replicates 17 MB to one follower. @returns the parts of files that may leave the page cache, in MB */
-async function uncached(options: ReplicaWorldOptions): Promise<number[][]> {
+async function uncached(options: BareReplicasOptions): Promise<number[][]> {
   const uncache = mock.method(SimulatedHandle.prototype, 'uncache');
   try {
-    const world = await new ReplicaWorld({ brokers: 2, ...options }).start();
+    const world = await new BareReplicas({ brokers: 2, ...options }).start();
     await world.time.advance(1_000);
     for (let round = 0; round < 34; round++) {
       world.leader().produce('v', 0, { valueBytes: MIB / 2 });
@@ -67,10 +67,10 @@ async function withOverwrites(work: () => Promise<void>): Promise<number> {
 /** Produces rounds of batches with these sizes to two partitions, and compares the follower's records with them. */
 async function replicate(
   rounds: readonly (readonly number[])[],
-  options: ReplicaWorldOptions = {},
+  options: BareReplicasOptions = {},
 ): Promise<void> {
-  const world = await new ReplicaWorld({ brokers: 2, partitions: 2, ...options }).start();
-  world.tryElect(1, 1);
+  const world = await new BareReplicas({ brokers: 2, partitions: 2, ...options }).start();
+  world.elect(1, 1);
   await world.time.advance(1_000);
   const expected: string[][] = [[], []];
   for (const [round, sizes] of rounds.entries()) {
@@ -105,7 +105,7 @@ test('a follower whose records are read keeps the memory of responses', async ()
 
 test('a new replica of a log that starts inside a large batch gets the right records', async () => {
   const count = await withOverwrites(async () => {
-    const world = await new ReplicaWorld({ brokers: 3 }).start();
+    const world = await new BareReplicas({ brokers: 3 }).start();
     world.reassign([1, 2]);
     await world.time.advance(1_000);
     world.leader().produce('first', 0, { count: 20, valueBytes: 10_000 });

@@ -7,8 +7,8 @@ import { Errors } from '../../src/model/error_codes.ts';
 import { asUuid } from '../../src/model/ids.ts';
 import { API_TABLE } from '../../src/node/features/all_features.ts';
 import { decode, encodeToBuffer } from '../../src/protocol/codec.ts';
-import type { ReplicaMachine } from '../support/replica_machine.ts';
-import { ReplicaWorld } from '../support/replica_world.ts';
+import type { BareBroker } from '../support/bare_broker.ts';
+import { BareReplicas } from '../support/bare_replicas.ts';
 
 const VERSION = 17;
 
@@ -26,7 +26,7 @@ const SELECTOR = 'replica.selector.class=org.apache.kafka.common.replica.RackAwa
 const RACKS = { 1: 'east', 2: 'west', 3: 'west' };
 
 const start = (settings: readonly string[] = [SELECTOR]) =>
-  new ReplicaWorld({ racks: RACKS, settings }).start();
+  new BareReplicas({ racks: RACKS, settings }).start();
 
 interface Asked {
   readonly rackId?: string;
@@ -35,7 +35,7 @@ interface Asked {
 }
 
 /** The result of a consumer's fetch of the partition, without a wait. */
-async function fetchFrom(world: ReplicaWorld, machine: ReplicaMachine, asked: Asked = {}) {
+async function fetchFrom(world: BareReplicas, machine: BareBroker, asked: Asked = {}) {
   const { rackId = '', fetchOffset = 0n, version = VERSION } = asked;
   const { topicId, topic } = machine.partition();
   const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1_000_000, currentLeaderEpoch: 0 }];
@@ -54,7 +54,7 @@ async function fetchFrom(world: ReplicaWorld, machine: ReplicaMachine, asked: As
 const bytesOf = (records: unknown): number =>
   ((records as readonly Buffer[] | null) ?? []).reduce((sum, chunk) => sum + chunk.length, 0);
 
-async function produced(world: ReplicaWorld): Promise<void> {
+async function produced(world: BareReplicas): Promise<void> {
   const sent = world.machine(1).produce('v');
   await world.until(() => sent.outcome === 'acknowledged', 'acknowledged');
   await world.until(

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
-import { ReplicaWorld } from '../support/replica_world.ts';
+import { BareReplicas } from '../support/bare_replicas.ts';
 
 const acknowledged = (sent: { outcome: unknown }) => sent.outcome === 'acknowledged';
 
 test('records are acknowledged when they are on the disks of all replicas', async () => {
-  const world = await new ReplicaWorld({ syncMs: 3 }).start();
+  const world = await new BareReplicas({ syncMs: 3 }).start();
   const leader = world.leader();
   const sent = Array.from({ length: 20 }, (_, at) => leader.produce(`v${at}`));
   await world.until(() => sent.every(acknowledged), 'all are acknowledged', 200);
@@ -23,7 +23,7 @@ test('records are acknowledged when they are on the disks of all replicas', asyn
 });
 
 test('a record is not acknowledged while an in-sync replica has it only in its page cache', async () => {
-  const world = await new ReplicaWorld().start();
+  const world = await new BareReplicas().start();
   const slow = world.machine(3);
   slow.disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 100 } : undefined);
   const sent = world.leader().produce('v');
@@ -35,7 +35,7 @@ test('a record is not acknowledged while an in-sync replica has it only in its p
 });
 
 test('with write.caching, a record is acknowledged when it is in the page caches', async () => {
-  const world = await new ReplicaWorld({ topic: { 'write.caching': 'true' } }).start();
+  const world = await new BareReplicas({ topic: { 'write.caching': 'true' } }).start();
   const first = world.leader().produce('first');
   await world.until(() => acknowledged(first), 'the mark of write caching is on the disks');
   for (const id of world.ids) {
@@ -46,7 +46,7 @@ test('with write.caching, a record is acknowledged when it is in the page caches
 });
 
 test('followers get the high watermark with the next response', async () => {
-  const world = await new ReplicaWorld().start();
+  const world = await new BareReplicas().start();
   const sent = world.leader().produce('v');
   await world.until(() => acknowledged(sent), 'acknowledged');
   await world.until(
@@ -57,7 +57,7 @@ test('followers get the high watermark with the next response', async () => {
 });
 
 test('a slow partition does not delay the others', async () => {
-  const world = await new ReplicaWorld({ partitions: 4, brokers: 2 }).start();
+  const world = await new BareReplicas({ partitions: 4, brokers: 2 }).start();
   const leader = world.machine(1);
   const follower = world.machine(2);
   const slowIndex = 0;
@@ -74,7 +74,7 @@ test('a slow partition does not delay the others', async () => {
 });
 
 test('one request fetches many partitions', async () => {
-  const world = await new ReplicaWorld({ partitions: 30 }).start();
+  const world = await new BareReplicas({ partitions: 30 }).start();
   await world.time.advance(1_000);
   const sent = world.ids.flatMap(id => {
     const machine = world.machine(id);
@@ -87,7 +87,7 @@ test('one request fetches many partitions', async () => {
 });
 
 test('a dead follower leaves the in-sync replicas, and joins them again when it has caught up', async () => {
-  const world = await new ReplicaWorld({ topic: { 'min.insync.replicas': '2' } }).start();
+  const world = await new BareReplicas({ topic: { 'min.insync.replicas': '2' } }).start();
   world.machine(3).kill();
   const sent = world.leader().produce('while it is away');
   await world.until(() => acknowledged(sent), 'acknowledged without it', 2_000);
@@ -98,7 +98,7 @@ test('a dead follower leaves the in-sync replicas, and joins them again when it 
 });
 
 test('after a long time without records, a new one is acknowledged as fast as ever', async () => {
-  const world = await new ReplicaWorld({ partitions: 6 }).start();
+  const world = await new BareReplicas({ partitions: 6 }).start();
   await world.time.advance(10_000);
   for (let index = 0; index < 6; index++) {
     const sent = world.leader(index).produce('v', index);
@@ -107,7 +107,7 @@ test('after a long time without records, a new one is acknowledged as fast as ev
 });
 
 test('an idle follower counts as caught up at its last fetch, however long ago it got a record', async () => {
-  const world = await new ReplicaWorld({ settings: ['replica.lag.time.max.ms=1000'] }).start();
+  const world = await new BareReplicas({ settings: ['replica.lag.time.max.ms=1000'] }).start();
   await world.time.advance(10_000);
   world.network.block(['host3'], ['host1']);
   const sent = world.leader().produce('v');
@@ -120,7 +120,7 @@ test('an idle follower counts as caught up at its last fetch, however long ago i
 });
 
 test('a follower that hangs leaves the in-sync replicas after replica.lag.time.max.ms, although its broker is alive', async () => {
-  const world = await new ReplicaWorld({ settings: ['replica.lag.time.max.ms=1000'] }).start();
+  const world = await new BareReplicas({ settings: ['replica.lag.time.max.ms=1000'] }).start();
   world.network.block(['host3'], ['host1']);
   const sent = world.leader().produce('v');
   await world.time.advance(500);
@@ -131,8 +131,25 @@ test('a follower that hangs leaves the in-sync replicas after replica.lag.time.m
   await world.until(() => world.partition().isr.length === 3, 'back in sync', 40_000);
 });
 
+test('a follower leaves and joins the in-sync replicas although no answer of the controller arrives', async () => {
+  const world = await new BareReplicas({ settings: ['replica.lag.time.max.ms=1000'] }).start();
+  const leader = world.leader();
+  world.losesAnswers = true;
+  world.network.block(['host3'], ['host1']);
+  const without = leader.produce('without');
+  await world.until(() => acknowledged(without), 'acknowledged without it', 3_000);
+  assert.deepEqual(world.partition().isr, [1, 2]);
+  world.network.heal();
+  await world.until(() => world.partition().isr.length === 3, 'back in sync', 40_000);
+  // The leader has had no answer, and waits for the follower all the same.
+  world.machine(3).disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 300 } : undefined);
+  const sent = leader.produce('with');
+  await world.until(() => acknowledged(sent), 'acknowledged with it', 2_000);
+  assert.equal(world.machine(3).log().durableOffset, 2n);
+});
+
 test('below min.insync.replicas, new and waiting produces fail', async () => {
-  const world = await new ReplicaWorld({ topic: { 'min.insync.replicas': '2' } }).start();
+  const world = await new BareReplicas({ topic: { 'min.insync.replicas': '2' } }).start();
   const leader = world.leader();
   world.machine(2).kill();
   world.machine(3).kill();
@@ -148,7 +165,7 @@ test('below min.insync.replicas, new and waiting produces fail', async () => {
 });
 
 test('an in-sync replica becomes the next leader and continues with its log', async () => {
-  const world = await new ReplicaWorld({ topic: { 'min.insync.replicas': '2' } }).start();
+  const world = await new BareReplicas({ topic: { 'min.insync.replicas': '2' } }).start();
   const before = Array.from({ length: 5 }, (_, at) => world.machine(1).produce(`before${at}`));
   await world.until(() => before.every(acknowledged), 'acknowledged');
   world.machine(1).crash();
@@ -168,7 +185,7 @@ test('an in-sync replica becomes the next leader and continues with its log', as
 });
 
 test('a controlled change of the leader causes no wait', async () => {
-  const world = await new ReplicaWorld().start();
+  const world = await new BareReplicas().start();
   const sent = world.machine(1).produce('v');
   await world.until(() => acknowledged(sent), 'acknowledged');
   world.elect(2);
@@ -180,7 +197,7 @@ test('a controlled change of the leader causes no wait', async () => {
 });
 
 test('waiting produces fail when their leader loses its role', async () => {
-  const world = await new ReplicaWorld().start();
+  const world = await new BareReplicas().start();
   world.network.partition(['host1'], ['host2', 'host3']);
   const sent = world.machine(1).produce('v');
   await world.time.advance(20);
@@ -190,7 +207,7 @@ test('waiting produces fail when their leader loses its role', async () => {
 });
 
 test('a reassignment copies the log to the new replicas, which then replace the old ones', async () => {
-  const world = await new ReplicaWorld({ brokers: 4 }).start();
+  const world = await new BareReplicas({ brokers: 4 }).start();
   world.reassign([1, 2, 3]);
   await world.until(() => !world.machine(4).partitionExists(), 'the fourth gives its replica up');
   const sent = Array.from({ length: 50 }, (_, at) => world.machine(1).produce(`v${at}`));
@@ -203,7 +220,7 @@ test('a reassignment copies the log to the new replicas, which then replace the 
 });
 
 test('a deletion of records is acknowledged when all replicas have deleted them', async () => {
-  const world = await new ReplicaWorld().start();
+  const world = await new BareReplicas().start();
   const sent = Array.from({ length: 10 }, (_, at) => world.machine(1).produce(`v${at}`));
   await world.until(() => sent.every(acknowledged), 'acknowledged');
   await world.time.advance(5_000);
@@ -223,7 +240,7 @@ test('a deletion of records is acknowledged when all replicas have deleted them'
 });
 
 test('the log of a new replica starts where the log of its leader starts', async () => {
-  const world = await new ReplicaWorld().start();
+  const world = await new BareReplicas().start();
   world.machine(3).kill();
   const sent = Array.from({ length: 10 }, (_, at) => world.machine(1).produce(`v${at}`));
   await world.until(() => sent.every(acknowledged), 'acknowledged', 5_000);
@@ -241,7 +258,7 @@ test('the log of a new replica starts where the log of its leader starts', async
 });
 
 test('replicas in a failed log directory leave the in-sync replicas, and the leader continues', async () => {
-  const world = await new ReplicaWorld().start();
+  const world = await new BareReplicas().start();
   world.machine(2).disk.faults = ({ kind }) => (kind === 'sync' ? { code: 'EIO' } : undefined);
   const sent = world.machine(1).produce('v');
   await world.time.advance(100);
@@ -251,7 +268,7 @@ test('replicas in a failed log directory leave the in-sync replicas, and the lea
 });
 
 /** Produces a large batch every millisecond, without waiting for acknowledgements. */
-async function stream(world: ReplicaWorld, ms: number, afterEach = (): void => {}): Promise<void> {
+async function stream(world: BareReplicas, ms: number, afterEach = (): void => {}): Promise<void> {
   for (let round = 0; round < ms; round++) {
     world.leader().produce('v', 0, { valueBytes: 9_000 });
     await world.time.advance(1);
@@ -261,7 +278,7 @@ async function stream(world: ReplicaWorld, ms: number, afterEach = (): void => {
 
 test('a follower with a slow disk stays in sync, although it is never at the end of the log', async () => {
   const settings = ['replica.lag.time.max.ms=500'];
-  const world = await new ReplicaWorld({ syncMs: 0.2, settings }).start();
+  const world = await new BareReplicas({ syncMs: 0.2, settings }).start();
   await stream(world, 1_500);
   world.machine(3).disk.faults = ({ kind }) => (kind === 'sync' ? { delayMs: 60 } : undefined);
   await stream(world, 2_000, () => assert.deepEqual(world.partition().isr, [1, 2, 3]));

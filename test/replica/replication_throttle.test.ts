@@ -6,8 +6,8 @@ import { ReplicationThrottle } from '../../src/replica/replication_throttle.ts';
 import { loadConfiguration } from '../../src/settings/configuration.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
+import { BareReplicas } from '../support/bare_replicas.ts';
 import { settingsOf } from '../support/partition_world.ts';
-import { ReplicaWorld } from '../support/replica_world.ts';
 
 function settings(overrides: readonly string[]) {
   const configuration = loadConfiguration({ overrides, hostname: 'test' });
@@ -62,7 +62,7 @@ test('only the configured replicas are throttled', () => {
 for (const side of ['leader', 'follower']) {
   test(`the ${side} throttles a replica that catches up, but not an in-sync one`, async () => {
     const rate = 2_000;
-    const world = await new ReplicaWorld({
+    const world = await new BareReplicas({
       settings: [`${side}.replication.throttled.rate=${rate}`, 'replica.fetch.max.bytes=1000'],
       topic: { [`${side}.replication.throttled.replicas`]: '*' },
     }).start();

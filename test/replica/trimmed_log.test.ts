@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { Errors } from '../../src/model/error_codes.ts';
 import { asOffset } from '../../src/model/ids.ts';
 import { CompressionType } from '../../src/records/record_batch.ts';
-import type { ReplicaMachine } from '../support/replica_machine.ts';
-import { ReplicaWorld, type ReplicaWorldOptions } from '../support/replica_world.ts';
+import type { BareBroker } from '../support/bare_broker.ts';
+import { BareReplicas, type BareReplicasOptions } from '../support/bare_replicas.ts';
 
 const BATCH = { count: 20 };
 const RETRIABLE: ReadonlySet<number> = new Set([
@@ -15,9 +15,9 @@ const RETRIABLE: ReadonlySet<number> = new Set([
 /** A topic with a batch of 20 records and a second batch. The first `deleted` records are deleted. */
 async function trimmed(
   deleted: bigint,
-  options: ReplicaWorldOptions & { readonly compression?: CompressionType } = {},
-): Promise<ReplicaWorld> {
-  const world = await new ReplicaWorld({ brokers: 4, ...options }).start();
+  options: BareReplicasOptions & { readonly compression?: CompressionType } = {},
+): Promise<BareReplicas> {
+  const world = await new BareReplicas({ brokers: 4, ...options }).start();
   world.reassign([1, 2, 3]);
   await world.until(() => world.partition().replicas.length === 3, 'it has three replicas');
   const { compression = CompressionType.none } = options;
@@ -27,12 +27,12 @@ async function trimmed(
   return world;
 }
 
-async function produced(world: ReplicaWorld, value: string, options = {}): Promise<void> {
+async function produced(world: BareReplicas, value: string, options = {}): Promise<void> {
   const sent = world.leader().produce(value, 0, options);
   await world.until(() => sent.outcome === 'acknowledged', `${value} is acknowledged`, 5_000);
 }
 
-async function trim(world: ReplicaWorld, offset: bigint): Promise<void> {
+async function trim(world: BareReplicas, offset: bigint): Promise<void> {
   for (;;) {
     const { errorCode } = await world.time.run(world.leader().deleteRecords(offset));
     if (errorCode === Errors.NONE) return;
@@ -42,10 +42,10 @@ async function trim(world: ReplicaWorld, offset: bigint): Promise<void> {
   }
 }
 
-const inSync = (world: ReplicaWorld, id: number) => () => world.partition().isr.some(each => each === id);
+const inSync = (world: BareReplicas, id: number) => () => world.partition().isr.some(each => each === id);
 
 /** Checks that the replica leads, starts at the first record that is not deleted, and has all records from there on. */
-async function leads(world: ReplicaWorld, machine: ReplicaMachine, start: bigint): Promise<void> {
+async function leads(world: BareReplicas, machine: BareBroker, start: bigint): Promise<void> {
   await world.until(inSync(world, machine.id), `broker ${machine.id} is in sync`, 10_000);
   if (world.partition().leader !== machine.id) world.elect(machine.id);
   await world.until(() => machine.partition().isLeader, 'it leads', 5_000);

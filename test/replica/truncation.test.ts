@@ -2,29 +2,29 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_NODE } from '../../src/model/ids.ts';
 import { batchesOf } from '../../src/simulation/stored_batches.ts';
-import type { Sent } from '../support/replica_machine.ts';
-import { ReplicaWorld, type ReplicaWorldOptions } from '../support/replica_world.ts';
+import type { Sent } from '../support/bare_broker.ts';
+import { BareReplicas, type BareReplicasOptions } from '../support/bare_replicas.ts';
 
 const acknowledged = (sent: Sent) => sent.outcome === 'acknowledged';
 
-async function start(options: ReplicaWorldOptions = {}): Promise<ReplicaWorld> {
-  return await new ReplicaWorld({ brokers: 2, ...options }).start();
+async function start(options: BareReplicasOptions = {}): Promise<BareReplicas> {
+  return await new BareReplicas({ brokers: 2, ...options }).start();
 }
 
-async function produced(world: ReplicaWorld, value: string): Promise<void> {
+async function produced(world: BareReplicas, value: string): Promise<void> {
   const sent = world.leader().produce(value);
   await world.until(() => acknowledged(sent), `${value} is acknowledged`, 5_000);
 }
 
-const leads = (world: ReplicaWorld, id: number) => () =>
+const leads = (world: BareReplicas, id: number) => () =>
   world.partition().leader === id &&
   world.machine(id).isUp &&
   world.machine(id).hasOpened &&
   world.machine(id).partition().isLeader;
 
-const allInSync = (world: ReplicaWorld) => () => world.partition().isr.length === world.ids.length;
+const allInSync = (world: BareReplicas) => () => world.partition().isr.length === world.ids.length;
 
-async function converge(world: ReplicaWorld): Promise<string[]> {
+async function converge(world: BareReplicas): Promise<string[]> {
   await world.until(allInSync(world), 'all are in sync', 20_000);
   await produced(world, 'at-the-end');
   const [first, ...others] = await Promise.all(world.ids.map(id => world.machine(id).log().endOffset));

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ReplicaWorld } from '../support/replica_world.ts';
+import { BareReplicas } from '../support/bare_replicas.ts';
 
 const PARTITIONS = 30;
 const SYNC_MS = 3;
 const RECORDS_PER_MS = 2;
 
 test('a steady load on many partitions is acknowledged within three fsyncs', async () => {
-  const world = await new ReplicaWorld({
+  const world = await new BareReplicas({
     partitions: PARTITIONS,
     syncMs: SYNC_MS,
     parallelSyncs: 10,

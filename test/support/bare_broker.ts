@@ -21,7 +21,6 @@ import { Fetch } from '../../src/messages/01_fetch.ts';
 import { ListOffsets } from '../../src/messages/02_list_offsets.ts';
 import { ApiVersions } from '../../src/messages/18_api_versions.ts';
 import { MetadataImage } from '../../src/metadata/image/metadata_image.ts';
-import { Errors } from '../../src/model/error_codes.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
 import {
   asBrokerEpoch,
@@ -33,7 +32,6 @@ import {
   type Uuid,
 } from '../../src/model/ids.ts';
 import { ZERO_UUID } from '../../src/model/uuid.ts';
-import { wait } from '../../src/model/wait.ts';
 import { API_TABLE } from '../../src/node/features/all_features.ts';
 import { PeerClient } from '../../src/peers/peer_client.ts';
 import { recordBytes } from '../../src/records/read_records.ts';
@@ -52,13 +50,13 @@ import { SimulatedDisk } from '../../src/simulation/simulated_disk.ts';
 import type { CrashMode } from '../../src/simulation/simulated_file.ts';
 import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
 import { SimulatedProcess } from '../../src/simulation/simulated_process.ts';
+import { type BareReplicas, directoryOf, incarnationOf, TOPIC } from './bare_replicas.ts';
 import { batchOf, type TestBatch } from './log_world.ts';
-import { directoryOf, incarnationOf, type ReplicaWorld, TOPIC } from './replica_world.ts';
 
 const SERVED = new Set<number>([Fetch.key, ListOffsets.key, ApiVersions.key]);
 const MAX_BATCH_BYTES = 1_000_000;
 const UNKNOWN_EPOCH = asBrokerEpoch(-1n);
-/** Time that the controller's decision takes to a broker that it can reach. */
+/** Time that the controller's decision takes to a broker. */
 const METADATA_LATENCY_MS = 1;
 
 /** A batch that was produced, the offset of its first record, and its result. */
@@ -70,8 +68,8 @@ export interface Sent {
 }
 
 /** The machine of one broker, whose processes run one after the other. */
-export class ReplicaMachine {
-  readonly #world: ReplicaWorld;
+export class BareBroker {
+  readonly #world: BareReplicas;
   readonly id: NodeId;
   disk!: SimulatedDisk;
   #process!: SimulatedProcess;
@@ -87,11 +85,8 @@ export class ReplicaMachine {
   #isTelling = false;
   #runs = 0;
   isUp = false;
-  isPaused = false;
-  /** Whether a process is opening its directories. */
-  isStarting = false;
 
-  constructor(world: ReplicaWorld, id: NodeId) {
+  constructor(world: BareReplicas, id: NodeId) {
     this.#world = world;
     this.id = id;
     this.replaceDisk();
@@ -113,14 +108,9 @@ export class ReplicaMachine {
     return this.#process.clock;
   }
 
-  get isRunning(): boolean {
-    return this.isUp && !this.isPaused;
-  }
-
   /** Starts a process. */
   async start(): Promise<void> {
-    assert.ok(!this.isUp && !this.isStarting, 'no process runs');
-    this.isStarting = true;
+    assert.ok(!this.isUp, 'no process runs');
     this.#runs++;
     const world = this.#world;
     this.#process = new SimulatedProcess(world.network.host(`host${this.id}`), this.disk);
@@ -251,10 +241,6 @@ export class ReplicaMachine {
     assert.ok(!failed(port), String(port));
     listeners.serve('broker');
     this.isUp = true;
-    this.isStarting = false;
-    while (!world.isHeard(this.id)) {
-      await wait(clock, 20);
-    }
     this.brokerEpoch = world.register(this.id, this.#runs, directories.previousBrokerEpoch);
     this.wake();
   }
@@ -264,24 +250,12 @@ export class ReplicaMachine {
     if (this.#isTelling || !this.isUp) return;
     this.#isTelling = true;
     const { clock } = this;
-    // Scheduled outside of the process, which may be paused or dead by then.
+    // Scheduled outside of the process, which may be dead by then.
     this.#world.time.schedule(METADATA_LATENCY_MS, () => {
       this.#isTelling = false;
       if (!this.isUp) return;
-      if (clock !== this.clock) {
-        this.wake();
-        return;
-      }
-      if (!this.#world.isHeard(this.id)) this.#wakeLater();
-      else this.#apply();
-    });
-  }
-
-  #wakeLater(): void {
-    this.#isTelling = true;
-    this.#world.time.schedule(20, () => {
-      this.#isTelling = false;
-      this.wake();
+      if (clock === this.clock) this.#apply();
+      else this.wake();
     });
   }
 
@@ -304,7 +278,6 @@ export class ReplicaMachine {
   kill(): void {
     this.#process.kill();
     this.isUp = false;
-    this.isPaused = false;
   }
 
   /** Cuts the power: what was not synced is lost, and no peer is told. */
@@ -314,26 +287,6 @@ export class ReplicaMachine {
     this.disk.crash(mode);
     this.#world.network.host(`host${this.id}`).powerOff();
     this.isUp = false;
-    this.isPaused = false;
-  }
-
-  /** Shuts the process down. */
-  async shutDown(): Promise<void> {
-    this.replicas.close();
-    await this.directories.close({ brokerEpoch: this.brokerEpoch });
-    this.kill();
-  }
-
-  /** Suspends the process. Its sockets stay open. */
-  pause(): void {
-    this.isPaused = true;
-    this.clock.pause();
-  }
-
-  resume(): void {
-    this.isPaused = false;
-    this.clock.resume();
-    this.wake();
   }
 
   partition(index = 0): Partition {
@@ -361,7 +314,7 @@ export class ReplicaMachine {
     const sent: Sent = { value, offset: appended.firstOffset, outcome: 'waiting' };
     partition.whenCommitted((appended.lastOffset + 1n) as Offset, failure => {
       // The result of a dead process reaches no client.
-      if (this.isRunning) sent.outcome = failure ?? 'acknowledged';
+      if (this.isUp) sent.outcome = failure ?? 'acknowledged';
     });
     return sent;
   }
@@ -375,17 +328,15 @@ export class ReplicaMachine {
   }
 
   /** The values in the log, by the base offsets of their batches. */
-  async values(index = 0, upTo?: bigint): Promise<Map<bigint, string>> {
+  async values(index = 0): Promise<Map<bigint, string>> {
     const log = this.log(index);
     const values = new Map<bigint, string>();
-    const end = (upTo ?? log.endOffset) as Offset;
+    const end = log.endOffset;
     let next = log.logStartOffset;
     while (next < end) {
       const read = await this.#world.time.run(
         Promise.resolve(log.read(next, { maxBytes: 1_000_000, upTo: end, minOneBatch: true })),
       );
-      // The log is being truncated, or the process has died.
-      if (failed(read) && (read.code === Errors.REPLICA_NOT_AVAILABLE || !this.isRunning)) break;
       assert.ok(!failed(read), String(read));
       if (read.sizeBytes === 0) break;
       for (const chunk of read.chunks) {
@@ -405,7 +356,7 @@ export class ReplicaMachine {
     const facts = `${role.kind} in ${partition.leaderEpoch}, ${log.logStartOffset} to ${log.endOffset}, committed ${log.highWatermark}, durable ${log.durableOffset}, epochs ${epochs}`;
     const followers = leadership?.followers.map(each => `${each.id} at ${each.endOffset}`).join(', ');
     const known = leadership === undefined ? '' : `; in sync ${leadership.maximalIsr}; ${followers}`;
-    return `${this.id}: ${this.isPaused ? 'paused, ' : ''}${facts}${known}`;
+    return `${this.id}: ${facts}${known}`;
   }
 }
 

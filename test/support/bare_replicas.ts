@@ -45,7 +45,7 @@ import { DynamicSettings } from '../../src/settings/dynamic_settings.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
 import { SimulatedNetwork } from '../../src/simulation/simulated_network.ts';
 import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
-import { ReplicaMachine } from './replica_machine.ts';
+import { BareBroker } from './bare_broker.ts';
 
 export const TOPIC = 'events';
 const TOPIC_ID = asUuid(Buffer.alloc(16, 'the topic of tests').toString('base64url'));
@@ -54,7 +54,7 @@ export const directoryOf = (broker: number): string =>
 /** The latency between a broker and the controller, one way. */
 const CONTROLLER_LATENCY_MS = 0.5;
 const SESSION_MS = 300;
-const LOST_REQUEST_MS = 100;
+const LOST_ANSWER_MS = 100;
 
 /** A request as the decoder returns it. */
 function decoded<M extends Message>(message: M, input: MessageInput<M>): MessageOf<M> {
@@ -64,7 +64,7 @@ function decoded<M extends Message>(message: M, input: MessageInput<M>): Message
   return result;
 }
 
-export interface ReplicaWorldOptions {
+export interface BareReplicasOptions {
   readonly seed?: number;
   readonly brokers?: number;
   readonly partitions?: number;
@@ -78,27 +78,25 @@ export interface ReplicaWorldOptions {
 }
 
 /**
- * Brokers that replicate one topic, each on its own machine. Their controller never fails, and makes its decisions
- * with the real code on its own image. Its changes reach a broker a little later, in order, but not while the two are
- * cut off from each other. A broker that it does not hear from is fenced.
+ * Brokers that have only their logs and replicas, and replicate one topic, each on its own machine. Only what a test does
+ * goes wrong. There is no quorum: the controller's code decides on an image in this class, and its changes reach the
+ * brokers a little later. A broker whose process has ended is fenced.
  */
-export class ReplicaWorld {
+export class BareReplicas {
   readonly time = new SimulatedTime();
   readonly random: SeededRandom;
   readonly network: SimulatedNetwork;
   readonly image = new MetadataImage();
-  readonly options: ReplicaWorldOptions;
+  readonly options: BareReplicasOptions;
   readonly node: DynamicSettings;
   /** All metadata records, in order. */
   readonly records: MetadataRecord[] = [];
-  readonly machines = new Map<NodeId, ReplicaMachine>();
-  /** Brokers that are cut off from the controller. */
-  readonly cut = new Set<NodeId>();
-  /** The probability that a response of the controller is lost. */
-  lostAnswers = 0;
+  readonly machines = new Map<NodeId, BareBroker>();
+  /** Whether the controller's answers to AlterPartition are lost. Its decisions take effect all the same. */
+  losesAnswers = false;
   readonly #lastHeardMs = new Map<NodeId, number>();
 
-  constructor(options: ReplicaWorldOptions = {}) {
+  constructor(options: BareReplicasOptions = {}) {
     this.options = options;
     this.random = new SeededRandom(options.seed ?? 1);
     this.network = new SimulatedNetwork({ time: this.time, random: this.random.fork() });
@@ -109,7 +107,7 @@ export class ReplicaWorld {
     }
     for (let id = 1; id <= (options.brokers ?? 3); id++) {
       const nodeId = asNodeId(id);
-      this.machines.set(nodeId, new ReplicaMachine(this, nodeId));
+      this.machines.set(nodeId, new BareBroker(this, nodeId));
     }
   }
 
@@ -126,7 +124,7 @@ export class ReplicaWorld {
     return [...this.machines.keys()];
   }
 
-  machine(id: number): ReplicaMachine {
+  machine(id: number): BareBroker {
     return this.machines.get(asNodeId(id))!;
   }
 
@@ -223,23 +221,17 @@ export class ReplicaWorld {
     return asBrokerEpoch(decision.response.brokerEpoch as bigint);
   }
 
-  /** Whether the broker and the controller can reach each other. */
-  isHeard(id: NodeId): boolean {
-    return !this.cut.has(id) && this.machine(id).isRunning;
-  }
-
   /** Fences brokers that the controller does not hear from, and unfences the others, periodically. */
   #checkSessions(): void {
     const { nowMs } = this.time;
     for (const [id, machine] of this.machines) {
       const broker = this.image.cluster.brokers.get(id);
       if (broker === undefined) continue;
-      if (this.isHeard(id) && broker.epoch === machine.brokerEpoch) this.#lastHeardMs.set(id, nowMs);
+      const isHeard = machine.isUp && broker.epoch === machine.brokerEpoch;
+      if (isHeard) this.#lastHeardMs.set(id, nowMs);
       const isGone = nowMs - this.#lastHeardMs.get(id)! > SESSION_MS;
       if (isGone && !broker.fenced) this.commit(fenceBrokers(this.#context, new Set([id])));
-      const isReady =
-        this.isHeard(id) && broker.epoch === machine.brokerEpoch && machine.hasRead(broker.registeredAt);
-      if (isReady && broker.fenced) this.#unfence(broker);
+      if (isHeard && broker.fenced && machine.hasRead(broker.registeredAt)) this.#unfence(broker);
     }
     this.time.schedule(20, () => this.#checkSessions());
   }
@@ -250,27 +242,21 @@ export class ReplicaWorld {
     this.commit(handOver(this.#context, departures, partitionsToHandOver(this.image, departures).urgent));
   }
 
-  /** Answers AlterPartition of a broker. The request or the response may get lost. */
+  /** Answers AlterPartition of a broker. */
   async alterPartition(
     id: NodeId,
     input: MessageInput<typeof AlterPartitionRequestMessage>,
   ): Promise<MessageOf<typeof AlterPartitionResponse> | Failure> {
     const { clock } = this.machine(id);
-    const pass = (ms: number) => wait(clock, ms);
-    await pass(CONTROLLER_LATENCY_MS);
-    const lost = new Failure(Errors.REQUEST_TIMED_OUT, 'the controller did not answer');
-    if (!this.isHeard(id)) {
-      await pass(LOST_REQUEST_MS);
-      return lost;
-    }
+    await wait(clock, CONTROLLER_LATENCY_MS);
     const request: AlterPartitionRequest = decoded(AlterPartitionRequestMessage, input);
     const decision = alterPartition(this.#context, request);
     if (!failed(decision)) this.commit(decision.records);
-    await pass(CONTROLLER_LATENCY_MS);
-    if (!this.isHeard(id) || this.random.fraction() < this.lostAnswers) {
-      await pass(LOST_REQUEST_MS);
-      return lost;
+    if (this.losesAnswers) {
+      await wait(clock, LOST_ANSWER_MS);
+      return new Failure(Errors.REQUEST_TIMED_OUT, 'the controller did not answer');
     }
+    await wait(clock, CONTROLLER_LATENCY_MS);
     if (failed(decision)) return decided(decision);
     return decoded(AlterPartitionResponse, decision.response);
   }
@@ -280,7 +266,7 @@ export class ReplicaWorld {
   }
 
   /** The leader according to the controller. */
-  leader(index = 0): ReplicaMachine {
+  leader(index = 0): BareBroker {
     const { leader } = this.partition(index);
     assert.notEqual(leader, NO_NODE, 'there is a leader');
     return this.machine(leader);
@@ -288,12 +274,6 @@ export class ReplicaWorld {
 
   /** Makes another replica the leader, like a preferred election. */
   elect(leader: number, index = 0): void {
-    this.tryElect(leader, index);
-    assert.equal(this.partition(index).leader, leader);
-  }
-
-  /** Like {@link elect}, but does nothing if the replica can't lead. */
-  tryElect(leader: number, index = 0): void {
     const { partition, topic } = this.#place(index);
     const rotated = [asNodeId(leader), ...partition.replicas.filter(id => id !== leader)];
     const changer = new PartitionChanger(this.#context);
@@ -304,6 +284,7 @@ export class ReplicaWorld {
     );
     assert.ok(record !== undefined, 'something changes');
     this.commit([record]);
+    assert.equal(this.partition(index).leader, leader);
   }
 
   /** Changes the replicas of the partition, like a reassignment. */
