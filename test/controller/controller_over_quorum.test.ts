@@ -11,11 +11,11 @@ import { asNodeId } from '../../src/model/ids.ts';
 import { loadConfiguration } from '../../src/settings/configuration.ts';
 import { DynamicSettings } from '../../src/settings/dynamic_settings.ts';
 import { contentOf } from '../metadata/arbitrary_metadata.ts';
-import { QuorumMachine } from '../support/quorum_machine.ts';
+import { SingleVoter } from '../support/single_voter.ts';
 import { directoryOf, incarnationOf, request } from './harness.ts';
 
 /** A controller with the real quorum on a simulated disk. */
-async function boot(machine: QuorumMachine, maxBytesBetweenSnapshots = 1 << 30) {
+async function boot(machine: SingleVoter, maxBytesBetweenSnapshots = 1 << 30) {
   const node = await machine.open();
   assert.ok(!failed(node), String(node));
   machine.node = node;
@@ -53,7 +53,7 @@ async function boot(machine: QuorumMachine, maxBytesBetweenSnapshots = 1 << 30) 
 type Booted = Awaited<ReturnType<typeof boot>>;
 
 async function startBroker(
-  machine: QuorumMachine,
+  machine: SingleVoter,
   { node, controller, publisher }: Booted,
   id: number,
   run = 0,
@@ -96,7 +96,7 @@ const create = (...names: string[]) =>
   });
 
 test('answered changes survive a power failure, and unanswered ones are lost', async () => {
-  const machine = new QuorumMachine();
+  const machine = new SingleVoter();
   const first = await boot(machine);
   await startBroker(machine, first, 1);
   const answer = await machine.time.run(first.controller.createTopics(create('kept')));
@@ -122,7 +122,7 @@ test('answered changes survive a power failure, and unanswered ones are lost', a
 });
 
 test('loading a snapshot of the publisher gives the same state', async () => {
-  const machine = new QuorumMachine();
+  const machine = new SingleVoter();
   const first = await boot(machine, 2000);
   await startBroker(machine, first, 1);
   for (let index = 0; index < 20; index++) {
@@ -142,7 +142,7 @@ test('loading a snapshot of the publisher gives the same state', async () => {
 });
 
 test('a broker that does not come back is fenced when its session expires', async () => {
-  const machine = new QuorumMachine();
+  const machine = new SingleVoter();
   const booted = await boot(machine);
   await startBroker(machine, booted, 1);
   const fenced = () => booted.publisher.image.cluster.brokers.get(asNodeId(1))?.fenced === true;

@@ -3,35 +3,36 @@ import { test } from 'node:test';
 import { Fetch, type FetchRequest } from '../../src/messages/01_fetch.ts';
 import { failed } from '../../src/model/failure.ts';
 import { DEFAULT_QUORUM_SETTINGS } from '../../src/raft/quorum_settings.ts';
-import { type QuorumMember, QuorumWorld } from '../support/quorum_world.ts';
+import { BareQuorum } from '../support/bare_quorum.ts';
+import type { QuorumMember } from '../support/bare_quorum_member.ts';
 
 const CLUSTER = 'MDEyMzQ1Njc4OWFiY2RlZg';
 /** Kafka's timeouts, with the latencies of a network and disks in one place. */
 const REAL = { settings: DEFAULT_QUORUM_SETTINGS, latencyMs: 0.3, syncMs: 2 };
 
-const others = (world: QuorumWorld, member: QuorumMember) => world.all.filter(each => each !== member);
+const others = (world: BareQuorum, member: QuorumMember) => world.all.filter(each => each !== member);
 
 /** Runs until another node leads; returns how long that took. */
-async function failover(world: QuorumWorld, old: QuorumMember): Promise<number> {
+async function failover(world: BareQuorum, old: QuorumMember): Promise<number> {
   const startedMs = world.time.nowMs;
   await world.until(() => world.leader !== undefined && world.leader !== old);
   return world.time.nowMs - startedMs;
 }
 
 test('formatted voters elect a leader within 200 ms, and commit the same records', async () => {
-  const world = new QuorumWorld({ voters: 3, observers: 1, formattedAs: CLUSTER, ...REAL });
+  const world = new BareQuorum({ voters: 3, observers: 1, formattedAs: CLUSTER, ...REAL });
   await world.startAll();
   await world.untilLeader();
   assert(world.time.nowMs < 200, `it took ${world.time.nowMs} ms`);
   await world.commit('a', 'b');
   await world.commit('c');
-  assert.deepEqual(world.checker.values, ['a', 'b', 'c']);
+  assert.deepEqual(world.values, ['a', 'b', 'c']);
   assert.equal(world.leader!.node.status.kraftVersion, 0, 'static voters stay static');
 });
 
 test('another node leads within 100 ms after the leader is killed', async () => {
   for (let seed = 1; seed <= 20; seed++) {
-    const world = new QuorumWorld({ voters: 3, seed, ...REAL });
+    const world = new BareQuorum({ voters: 3, seed, ...REAL });
     await world.startAll();
     await world.commit('a');
     const old = world.leader!;
@@ -46,7 +47,7 @@ test('another node leads within 100 ms after the leader is killed', async () => 
 
 test('another node leads within 50 ms when the leader shuts down', async () => {
   for (let seed = 1; seed <= 20; seed++) {
-    const world = new QuorumWorld({ voters: 3, seed, ...REAL });
+    const world = new BareQuorum({ voters: 3, seed, ...REAL });
     await world.startAll();
     await world.commit('a');
     const old = world.leader!;
@@ -64,7 +65,7 @@ test('another node leads within 50 ms when the leader shuts down', async () => {
 });
 
 test('another node leads after the fetch timeout when the leader loses power', async () => {
-  const world = new QuorumWorld({ voters: 3, ...REAL });
+  const world = new BareQuorum({ voters: 3, ...REAL });
   await world.startAll();
   await world.commit('a');
   const old = world.leader!;
@@ -74,7 +75,7 @@ test('another node leads after the fetch timeout when the leader loses power', a
 });
 
 test('a leader without a majority resigns, and the record that it could not commit is dropped', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const old = world.leader!;
@@ -89,11 +90,11 @@ test('a leader without a majority resigns, and the record that it could not comm
   assert(failed(old.node.propose(old.listener.leader!.epoch, [Buffer.from('late')])));
   world.heal();
   await world.commit('b');
-  assert.deepEqual(world.checker.values, ['a', 'b']);
+  assert.deepEqual(world.values, ['a', 'b']);
 });
 
 test('a follower that returns from a network partition does not unseat the leader', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
@@ -112,7 +113,7 @@ test('a follower that returns from a network partition does not unseat the leade
 });
 
 test('a follower whose connections the leader refuses does not unseat it', async () => {
-  const world = new QuorumWorld({ voters: 3, ...REAL });
+  const world = new BareQuorum({ voters: 3, ...REAL });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
@@ -131,7 +132,7 @@ test('a follower whose connections the leader refuses does not unseat it', async
 });
 
 test('a leader is replaced when its messages no longer reach the followers', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const old = world.leader!;
@@ -143,9 +144,9 @@ test('a leader is replaced when its messages no longer reach the followers', asy
 
 test('records of an earlier epoch are not committed by counting replicas', async () => {
   // Figure 8 of the Raft paper: a record on a majority may still be overwritten until the leader has committed a
-  // record of its own epoch. Reads return one batch, so that a follower gets the old record before any of the new
+  // record of its own epoch. A fetch returns one batch, so that a follower gets the old record before any of the new
   // epoch.
-  const world = new QuorumWorld({ voters: 5, formattedAs: CLUSTER, shortReads: 1 });
+  const world = new BareQuorum({ voters: 5, formattedAs: CLUSTER, settings: { fetchMaxBytes: 1 } });
   await world.startAll();
   await world.commit('a');
   const first = world.leader!;
@@ -162,7 +163,7 @@ test('records of an earlier epoch are not committed by counting replicas', async
   );
   const offset = first.node.propose(first.node.leaderAndEpoch.epoch, [Buffer.from('old')]);
   assert(!failed(offset));
-  await world.until(() => second.log.stable.endOffset > offset);
+  await world.until(() => second.syncedEnd > offset);
   // The next leader writes its first record, which no other node gets.
   let lonely: QuorumMember | undefined;
   world.onLog = (member, message, fields) => {
@@ -179,7 +180,7 @@ test('records of an earlier epoch are not committed by counting replicas', async
       others(world, member).map(each => each.id),
     );
   };
-  await world.until(() => lonely !== undefined && lonely.log.stable.endOffset > offset);
+  await world.until(() => lonely !== undefined && lonely.syncedEnd > offset);
   lonely!.kill();
   // One of the first two leads again. A third one fetches the old record and acknowledges it; nothing else gets
   // through.
@@ -203,11 +204,11 @@ test('records of an earlier epoch are not committed by counting replicas', async
   await first.start();
   await second.start();
   await world.commit('last');
-  assert.deepEqual(world.checker.values, ['a', 'new', 'last']);
+  assert.deepEqual(world.values, ['a', 'new', 'last']);
 });
 
 test("a log that diverges from the leader's is truncated, even if it is longer", async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const old = world.leader!;
@@ -224,12 +225,12 @@ test("a log that diverges from the leader's is truncated, even if it is longer",
   next.node.propose(next.node.leaderAndEpoch.epoch, [Buffer.from('b')]);
   world.heal();
   await world.commit('c');
-  assert.deepEqual(world.checker.values, ['a', 'b', 'c']);
+  assert.deepEqual(world.values, ['a', 'b', 'c']);
   assert.equal(old.log.endOffset, next.log.endOffset);
 });
 
 test('a restarted voter remembers its vote and its epoch', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const epochs = world.all.map(member => member.node.leaderAndEpoch.epoch);

@@ -3,19 +3,19 @@ import { test } from 'node:test';
 import { RemoveRaftVoter } from '../../src/messages/81_remove_raft_voter.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
-import { asOffset } from '../../src/model/ids.ts';
 import { DEFAULT_QUORUM_SETTINGS } from '../../src/raft/quorum_settings.ts';
-import { type QuorumMember, QuorumWorld } from '../support/quorum_world.ts';
+import { BareQuorum } from '../support/bare_quorum.ts';
+import type { QuorumMember } from '../support/bare_quorum_member.ts';
 
 const CLUSTER = 'MDEyMzQ1Njc4OWFiY2RlZg';
 const OTHER_CLUSTER = 'AAAAAAAAAAAAAAAAAAAABQ';
 const REAL = { settings: DEFAULT_QUORUM_SETTINGS, latencyMs: 0.3, syncMs: 2 };
 
-const clusters = (world: QuorumWorld) => new Set(world.all.map(member => member.clusterId));
+const clusters = (world: BareQuorum) => new Set(world.all.map(member => member.clusterId));
 
 test('voters without data create one cluster, with their directory ids in the log', async () => {
   for (const voters of [2, 3, 5]) {
-    const world = new QuorumWorld({ voters, observers: 1, ...REAL });
+    const world = new BareQuorum({ voters, observers: 1, ...REAL });
     await world.startAll();
     await world.untilLeader();
     assert(world.time.nowMs < 500, `${voters} voters took ${world.time.nowMs} ms`);
@@ -32,7 +32,7 @@ test('voters without data create one cluster, with their directory ids in the lo
 });
 
 test('a cluster is created only when every voter runs and none has data', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   const lines: string[] = [];
   world.onLog = (_, message) => lines.push(message);
   await world.time.run(Promise.all([1, 2].map(id => world.member(id).launch())));
@@ -45,7 +45,7 @@ test('a cluster is created only when every voter runs and none has data', async 
 
 test('a cluster whose creation was interrupted by a crash is created again', async () => {
   for (let seed = 1; seed <= 40; seed++) {
-    const world = new QuorumWorld({ voters: 3, seed, syncMs: 4 });
+    const world = new BareQuorum({ voters: 3, seed, syncMs: 4 });
     await world.startAll();
     await world.advance(0.5 * seed);
     for (const member of world.all) member.crash();
@@ -56,7 +56,7 @@ test('a cluster whose creation was interrupted by a crash is created again', asy
 });
 
 test('a cluster is created again when its creator loses its disk before other voters have records', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.until(() => world.member(1).clusterId !== undefined);
   const first = world.member(1).clusterId;
@@ -68,7 +68,7 @@ test('a cluster is created again when its creator loses its disk before other vo
 });
 
 test('a voter that lost its disk does not vote, catches up, and rejoins with its new directory', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
@@ -89,7 +89,7 @@ test('a voter that lost its disk does not vote, catches up, and rejoins with its
 });
 
 /** A voter loses its disk and asks the leader to remove its old directory, but never gets the answer. */
-async function loseDiskAndAnswer(world: QuorumWorld): Promise<QuorumMember> {
+async function loseDiskAndAnswer(world: BareQuorum): Promise<QuorumMember> {
   const lost = world.all.find(member => !member.leads)!;
   world.onSend = ({ from, to, api }) => {
     if (api === RemoveRaftVoter) world.blocked.add(`${to}>${from}`);
@@ -101,11 +101,11 @@ async function loseDiskAndAnswer(world: QuorumWorld): Promise<QuorumMember> {
   return lost;
 }
 
-const isVoter = (world: QuorumWorld, { node, directoryId }: QuorumMember) =>
+const isVoter = (world: BareQuorum, { node, directoryId }: QuorumMember) =>
   world.leader?.node.status.voters.isVoter({ id: node.nodeId, directoryId }) === true;
 
 test('a voter joins again although the answer to the removal of its old directory was lost', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const lost = await loseDiskAndAnswer(world);
@@ -118,7 +118,7 @@ test('a voter joins again although the answer to the removal of its old director
 });
 
 test('a voter joins again after a restart between the removal of its old directory and the answer', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const lost = await loseDiskAndAnswer(world);
@@ -130,7 +130,7 @@ test('a voter joins again after a restart between the removal of its old directo
 });
 
 test('a voter joins again after a restart, although snapshots have replaced the removal of its old directory', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const lost = await loseDiskAndAnswer(world);
@@ -138,8 +138,7 @@ test('a voter joins again after a restart, although snapshots have replaced the 
   world.blocked.clear();
   for (const value of ['b', 'c']) {
     await world.commit(value);
-    const { listener, node } = world.leader!;
-    assert(!failed(await world.time.run(node.takeSnapshot(asOffset(listener.end), listener.values))));
+    await world.leader!.takeSnapshot();
   }
   await lost.start();
   await world.until(() => isVoter(world, lost), 10_000);
@@ -152,7 +151,7 @@ test('a voter joins again after a restart, although snapshots have replaced the 
 });
 
 test('a voter with a new disk joins after a restart, although the leader never saw its old directory', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
@@ -172,7 +171,7 @@ test('a voter with a new disk joins after a restart, although the leader never s
 });
 
 test('two voters that lost their disks create no cluster while a third may have data', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const id = world.member(3).clusterId;
@@ -189,7 +188,7 @@ test('two voters that lost their disks create no cluster while a third may have 
 });
 
 test('a static voter that lost its disk votes again once its forgotten votes can do no harm', async () => {
-  const world = new QuorumWorld({ voters: 3, formattedAs: CLUSTER });
+  const world = new BareQuorum({ voters: 3, formattedAs: CLUSTER });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
@@ -213,7 +212,7 @@ test('a static voter that lost its disk votes again once its forgotten votes can
 });
 
 test('a node of another cluster stops with a clear failure', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const stray = world.all.find(member => !member.leads)!;
@@ -242,7 +241,7 @@ test('a node of another cluster stops with a clear failure', async () => {
 });
 
 test('an observer with an empty directory learns the cluster id from the leader', async () => {
-  const world = new QuorumWorld({ voters: 1, observers: 2 });
+  const world = new BareQuorum({ voters: 1, observers: 2 });
   await world.startAll();
   await world.commit('a');
   assert.equal(clusters(world).size, 1);
@@ -256,7 +255,7 @@ test('an observer with an empty directory learns the cluster id from the leader'
 });
 
 test('an observer with an empty directory finds the next leader when the first one is gone', async () => {
-  const world = new QuorumWorld({ voters: 3, observers: 1 });
+  const world = new BareQuorum({ voters: 3, observers: 1 });
   await world.startAll();
   await world.commit('a');
   const observer = world.member(101);
@@ -273,7 +272,7 @@ test('an observer with an empty directory finds the next leader when the first o
 
 test('a voter whose data is missing creates no cluster, but joins one', async () => {
   const missingData = new Failure(Errors.INVALID_CONFIG, 'the volume is not mounted');
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   world.member(3).overrides = { missingData };
   await world.startAll();
   await world.advance(10_000);
@@ -291,7 +290,7 @@ test('a voter whose data is missing creates no cluster, but joins one', async ()
 });
 
 test('a single voter stops when its data is missing', async () => {
-  const world = new QuorumWorld({ voters: 1 });
+  const world = new BareQuorum({ voters: 1 });
   let stopped: string | undefined;
   world.member(1).overrides = {
     missingData: new Failure(Errors.INVALID_CONFIG, 'the volume is not mounted'),

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Fetch, type FetchResponse } from '../../src/messages/01_fetch.ts';
 import type { MessageOf } from '../../src/protocol/schema.ts';
-import { QuorumWorld } from '../support/quorum_world.ts';
+import { BareQuorum } from '../support/bare_quorum.ts';
 
 test('a leader tells its followers of a large change before it applies the change', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;

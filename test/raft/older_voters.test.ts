@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_QUORUM_SETTINGS } from '../../src/raft/quorum_settings.ts';
-import { QuorumWorld } from '../support/quorum_world.ts';
+import { BareQuorum } from '../support/bare_quorum.ts';
 
 /** Three voters. The first follower is the one that would lead next. */
 async function quorum() {
-  const world = new QuorumWorld({ voters: 3, settings: DEFAULT_QUORUM_SETTINGS });
+  const world = new BareQuorum({ voters: 3, settings: DEFAULT_QUORUM_SETTINGS });
   const older = new Set<number>();
   /** Current voters whose registrations have lost their releases. */
   const dropped = new Set<number>();
@@ -67,7 +67,7 @@ test('an older voter with a longer log wins at once, and is replaced when the ma
   assert.equal(second.node.leaderAndEpoch.epoch, epoch + 1);
   assert.equal(second.node.whyLeaderTooOld, undefined);
   await world.commit('c');
-  assert.deepEqual(world.checker.values, ['a', 'b', 'c']);
+  assert.deepEqual(world.values, ['a', 'b', 'c']);
 });
 
 test('an older voter wins if only it reaches a majority', async () => {

@@ -10,7 +10,8 @@ import { failed } from '../../src/model/failure.ts';
 import { decode, encodeToBuffer } from '../../src/protocol/codec.ts';
 import type { Message, MessageInput, MessageOf } from '../../src/protocol/schema.ts';
 import { parseVersions } from '../../src/protocol/versions.ts';
-import { type QuorumMember, QuorumWorld } from '../support/quorum_world.ts';
+import { BareQuorum } from '../support/bare_quorum.ts';
+import type { QuorumMember } from '../support/bare_quorum_member.ts';
 
 const TOPIC = '__cluster_metadata';
 const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ';
@@ -45,8 +46,8 @@ function errors(answer: {
 
 async function start(
   voters = 3,
-): Promise<{ world: QuorumWorld; leader: QuorumMember; follower: QuorumMember }> {
-  const world = new QuorumWorld({ voters, observers: 1 });
+): Promise<{ world: BareQuorum; leader: QuorumMember; follower: QuorumMember }> {
+  const world = new BareQuorum({ voters, observers: 1 });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;

@@ -5,14 +5,15 @@ import { failed } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asUuid, type Offset } from '../../src/model/ids.ts';
 import { readBootstrapCheckpoint } from '../../src/raft/bootstrap_checkpoint.ts';
 import { metadataLogDirectory } from '../../src/raft/partition_metadata_log.ts';
-import { MACHINE_DIRECTORY, QuorumMachine, type QuorumRecorder } from '../support/quorum_machine.ts';
+import { DATA_DIRECTORY, type QuorumRecorder } from '../support/quorum_parts.ts';
+import { SingleVoter } from '../support/single_voter.ts';
 
 const KAFKA_DIRECTORY = new URL('../fixtures/raft/kafka-4.3.1/', import.meta.url);
-const LOG_DIRECTORY = metadataLogDirectory(MACHINE_DIRECTORY);
+const LOG_DIRECTORY = metadataLogDirectory(DATA_DIRECTORY);
 const text = (value: string) => Buffer.from(value);
 
 /** Proposes one batch and waits until it is committed. */
-async function commit(machine: QuorumMachine, recorder: QuorumRecorder, values: string[]): Promise<Offset> {
+async function commit(machine: SingleVoter, recorder: QuorumRecorder, values: string[]): Promise<Offset> {
   const offset = machine.node.propose(machine.node.leaderAndEpoch.epoch, values.map(text));
   assert(!failed(offset), String(offset));
   await machine.time.runUntil(() => recorder.end > offset);
@@ -20,7 +21,7 @@ async function commit(machine: QuorumMachine, recorder: QuorumRecorder, values: 
 }
 
 test('a single voter creates its cluster and leads within milliseconds, also after a power failure', async () => {
-  const machine = new QuorumMachine();
+  const machine = new SingleVoter();
   const recorder = await machine.start();
   assert(machine.time.nowMs < 25, `it led after ${machine.time.nowMs} ms`);
   assert.equal(machine.node.clusterId, machine.clusterId);
@@ -40,7 +41,7 @@ test('a single voter creates its cluster and leads within milliseconds, also aft
 });
 
 test('proposals in one turn of the event loop share a sync', async () => {
-  const machine = new QuorumMachine();
+  const machine = new SingleVoter();
   const recorder = await machine.start();
   const { epoch } = machine.node.leaderAndEpoch;
   await commit(machine, recorder, ['first']);
@@ -51,7 +52,7 @@ test('proposals in one turn of the event loop share a sync', async () => {
 });
 
 test('a proposal for another epoch is refused, and so is one that is too large', async () => {
-  const machine = new QuorumMachine();
+  const machine = new SingleVoter();
   await machine.start();
   const stale = machine.node.propose(asLeaderEpoch(0), [text('x')]);
   assert(failed(stale));
@@ -62,7 +63,7 @@ test('a proposal for another epoch is refused, and so is one that is too large',
 });
 
 test('a snapshot replaces the log before it', async () => {
-  const machine = new QuorumMachine();
+  const machine = new SingleVoter();
   machine.segmentBytes = 4096;
   machine.retentionBytes = 0;
   let recorder = await machine.start();
@@ -86,7 +87,7 @@ test('a snapshot replaces the log before it', async () => {
 });
 
 test('the node continues in a directory that Kafka 4.3.1 formatted and wrote', async () => {
-  const machine = new QuorumMachine();
+  const machine = new SingleVoter();
   const directory = new URL('__cluster_metadata-0/', KAFKA_DIRECTORY);
   const files = readdirSync(directory).map(name => [name, readFileSync(new URL(name, directory))] as const);
   await machine.install(Object.fromEntries(files));
@@ -100,7 +101,7 @@ test('the node continues in a directory that Kafka 4.3.1 formatted and wrote', a
 });
 
 test('a single voter with another directory id is an observer, and does not lead', async () => {
-  const machine = new QuorumMachine();
+  const machine = new SingleVoter();
   await machine.start();
   machine.crash();
   machine.directoryId = asUuid('dOZjIaJjR3GlZqKUxBsH8g');
@@ -113,17 +114,17 @@ test('a single voter with another directory id is an observer, and does not lead
 });
 
 test("the bootstrap.checkpoint of Kafka's formatting tool can be read", async () => {
-  const machine = new QuorumMachine();
+  const machine = new SingleVoter();
   await machine.boot();
-  assert.equal(await readBootstrapCheckpoint(machine.disk, MACHINE_DIRECTORY), undefined);
-  const file = machine.disk.open(`${MACHINE_DIRECTORY}/bootstrap.checkpoint`, 'create');
+  assert.equal(await readBootstrapCheckpoint(machine.disk, DATA_DIRECTORY), undefined);
+  const file = machine.disk.open(`${DATA_DIRECTORY}/bootstrap.checkpoint`, 'create');
   const bytes = readFileSync(new URL('bootstrap.checkpoint', KAFKA_DIRECTORY));
   file.write(0, [bytes]);
-  const values = await machine.time.run(readBootstrapCheckpoint(machine.disk, MACHINE_DIRECTORY));
+  const values = await machine.time.run(readBootstrapCheckpoint(machine.disk, DATA_DIRECTORY));
   assert(values !== undefined && !failed(values));
   assert.equal(values.length, 6);
   file.truncate(bytes.length - 1);
-  const cut = await machine.time.run(readBootstrapCheckpoint(machine.disk, MACHINE_DIRECTORY));
+  const cut = await machine.time.run(readBootstrapCheckpoint(machine.disk, DATA_DIRECTORY));
   assert(failed(cut));
   assert.match(cut.toString(), /^CORRUPT_MESSAGE: .* a batch is incomplete at byte 336/);
 });

@@ -1,20 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FetchSnapshot } from '../../src/messages/59_fetch_snapshot.ts';
-import { failed } from '../../src/model/failure.ts';
-import type { Offset } from '../../src/model/ids.ts';
-import { type QuorumMember, QuorumWorld } from '../support/quorum_world.ts';
-
-/** Takes a snapshot of the member's state, and deletes the log before it. */
-async function snapshot(world: QuorumWorld, member: QuorumMember): Promise<bigint> {
-  const { end, values } = member.listener;
-  const id = await world.time.run(member.node.takeSnapshot(end as Offset, values));
-  assert(!failed(id), String(id));
-  return id.endOffset;
-}
+import { BareQuorum } from '../support/bare_quorum.ts';
+import type { QuorumMember } from '../support/bare_quorum_member.ts';
 
 test('a replica that lacks the start of the log gets the latest snapshot, and then the log', async () => {
-  const world = new QuorumWorld({ voters: 3, observers: 1 });
+  const world = new BareQuorum({ voters: 3, observers: 1 });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
@@ -22,33 +13,33 @@ test('a replica that lacks the start of the log gets the latest snapshot, and th
   late.kill();
   world.member(101).kill();
   for (let index = 0; index < 10; index++) await world.commit(`b${index}`);
-  await snapshot(world, leader);
+  await leader.takeSnapshot();
   await world.commit('c');
   // The first snapshot is deleted when there is a second.
-  const end = await snapshot(world, leader);
+  const end = await leader.takeSnapshot();
   assert.equal(leader.log.startOffset, end);
   await late.start();
   await world.member(101).start();
   await world.commit('d');
   assert.equal(late.log.startOffset, end);
-  assert.deepEqual(late.listener.values.map(String), world.checker.values);
+  assert.deepEqual(late.listener.values, world.values);
   late.crash();
   await late.start();
   await world.commit('e');
-  assert.deepEqual(late.listener.values.map(String), world.checker.values);
+  assert.deepEqual(late.listener.values, world.values);
 });
 
 test('a large snapshot is fetched in pieces, and a lost piece is fetched again', async () => {
-  const world = new QuorumWorld({ voters: 3, settings: { requestTimeoutMs: 1_000, fetchTimeoutMs: 2_000 } });
+  const world = new BareQuorum({ voters: 3, settings: { requestTimeoutMs: 1_000, fetchTimeoutMs: 2_000 } });
   await world.startAll();
   const leader = await world.untilLeader();
   const late = world.all.find(member => member !== leader)!;
   late.kill();
   const value = 'x'.repeat(3_000_000);
   for (let index = 0; index < 9; index++) await world.commit(`${index}${value}`);
-  await snapshot(world, leader);
+  await leader.takeSnapshot();
   await world.commit('more');
-  await snapshot(world, leader);
+  await leader.takeSnapshot();
   const positions: bigint[] = [];
   world.onSend = ({ api, from, request }) => {
     if (api !== FetchSnapshot || from !== late.id) return;
@@ -65,15 +56,15 @@ test('a large snapshot is fetched in pieces, and a lost piece is fetched again',
   assert(positions.length >= 5, `it came in ${positions.length} pieces`);
   assert.equal(positions[0], 0n);
   assert.equal(positions[1], positions[2], 'the lost piece is fetched again');
-  assert.equal(late.listener.values.length, world.checker.values.length);
+  assert.equal(late.listener.values.length, world.values.length);
 });
 
 test("invalid FetchSnapshot requests get Kafka's error codes", async () => {
-  const world = new QuorumWorld({ voters: 1, observers: 1 });
+  const world = new BareQuorum({ voters: 1, observers: 1 });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
-  const end = await snapshot(world, leader);
+  const end = await leader.takeSnapshot();
   const { epoch } = leader.node.leaderAndEpoch;
   const good = {
     partition: 0,

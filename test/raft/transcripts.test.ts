@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_QUORUM_SETTINGS } from '../../src/raft/quorum_settings.ts';
-import { QuorumWorld, type Sent } from '../support/quorum_world.ts';
+import { BareQuorum, type Sent } from '../support/bare_quorum.ts';
 
 /*
  * The requests, roles and votes of a quorum, line by line: `1 > 2 vote …` is a request from node 1 to node 2, `1
@@ -68,7 +68,7 @@ class Transcript {
   readonly #lines: string[] = [];
   readonly #isShown: (line: string) => boolean;
 
-  constructor(world: QuorumWorld, isShown: (line: string) => boolean = () => true) {
+  constructor(world: BareQuorum, isShown: (line: string) => boolean = () => true) {
     this.#isShown = isShown;
     world.onSend = sent => this.#add(line(sent));
     world.onLog = (member, message, fields) => {
@@ -90,7 +90,7 @@ class Transcript {
 const noFetches = (text: string) => !text.includes('fetch');
 
 test('an election of static voters', async () => {
-  const world = new QuorumWorld({ voters: 3, formattedAs: CLUSTER, ...REAL });
+  const world = new BareQuorum({ voters: 3, formattedAs: CLUSTER, ...REAL });
   const transcript = new Transcript(world, noFetches);
   await world.startAll();
   await world.untilLeader();
@@ -116,13 +116,13 @@ test('an election of static voters', async () => {
 });
 
 test('the creation of a cluster by two voters', async () => {
-  const world = new QuorumWorld({ voters: 2, ...REAL });
+  const world = new BareQuorum({ voters: 2, ...REAL });
   const transcript = new Transcript(world, noFetches);
   await world.startAll();
   await world.untilLeader();
   assert.deepEqual(transcript.take(), [
-    '2 > 1 pre-vote in 0, log end 0/0, of no cluster',
     '1 > 2 pre-vote in 0, log end 0/0, of no cluster',
+    '2 > 1 pre-vote in 0, log end 0/0, of no cluster',
     '2 > 1 pre-vote in 0, log end 0/0, of no cluster',
     '1 a cluster was founded',
     '1 prospective in 0',
@@ -140,7 +140,7 @@ test('the creation of a cluster by two voters', async () => {
 });
 
 test("an election after the leader's process ended", async () => {
-  const world = new QuorumWorld({ voters: 3, formattedAs: CLUSTER, ...REAL });
+  const world = new BareQuorum({ voters: 3, formattedAs: CLUSTER, ...REAL });
   await world.startAll();
   await world.commit('a');
   await world.advance(10);
@@ -167,7 +167,7 @@ test("an election after the leader's process ended", async () => {
 });
 
 test('an election when the leader shuts down', async () => {
-  const world = new QuorumWorld({ voters: 3, formattedAs: CLUSTER, ...REAL });
+  const world = new BareQuorum({ voters: 3, formattedAs: CLUSTER, ...REAL });
   await world.startAll();
   await world.commit('a');
   await world.advance(10);
@@ -202,7 +202,7 @@ test('an election when the leader shuts down', async () => {
 });
 
 test('the fetches that commit a record', async () => {
-  const world = new QuorumWorld({ voters: 3, formattedAs: CLUSTER, ...REAL });
+  const world = new BareQuorum({ voters: 3, formattedAs: CLUSTER, ...REAL });
   await world.startAll();
   await world.commit('a');
   await world.advance(10);
@@ -211,7 +211,7 @@ test('the fetches that commit a record', async () => {
   assert.deepEqual(transcript.take(), [
     '3 > 1 fetch at 3/1 in 1',
     '2 > 1 fetch at 3/1 in 1',
-    '2 > 1 fetch at 3/1 in 1',
     '3 > 1 fetch at 3/1 in 1',
+    '2 > 1 fetch at 3/1 in 1',
   ]);
 });

@@ -7,12 +7,13 @@ import { ERROR_NAMES } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { randomUuid } from '../../src/model/uuid.ts';
 import type { Api } from '../../src/protocol/schema.ts';
-import { type QuorumMember, QuorumWorld } from '../support/quorum_world.ts';
+import { BareQuorum } from '../support/bare_quorum.ts';
+import type { QuorumMember } from '../support/bare_quorum_member.ts';
 
 const CLUSTER = 'MDEyMzQ1Njc4OWFiY2RlZg';
 
 /** Sends a request to a member, and returns the name of the error. */
-async function ask(world: QuorumWorld, member: QuorumMember, api: Api, request: object): Promise<string> {
+async function ask(world: BareQuorum, member: QuorumMember, api: Api, request: object): Promise<string> {
   const answer = await world.time.run(member.handle(api, request as never, 0));
   return ERROR_NAMES.get((answer as { errorCode: number }).errorCode)!;
 }
@@ -35,11 +36,11 @@ function removal(member: QuorumMember, overrides: object = {}) {
   return { clusterId: null, voterId: member.id, voterDirectoryId: member.directoryId, ...overrides };
 }
 
-const voterIds = (world: QuorumWorld) =>
+const voterIds = (world: BareQuorum) =>
   world.leader!.node.status.voters.voters.map(voter => voter.key.id).sort();
 
 test('voters are added and removed one at a time, and so is the leader', async () => {
-  const world = new QuorumWorld({ voters: 1, observers: 2 });
+  const world = new BareQuorum({ voters: 1, observers: 2 });
   await world.startAll();
   await world.commit('a');
   const [first, second, third] = world.all as [QuorumMember, QuorumMember, QuorumMember];
@@ -64,7 +65,7 @@ for (const [what, api, requestOf] of [
   ['a removal', RemoveRaftVoter, (leader: QuorumMember) => removal(leader)],
 ] as const) {
   test(`${what} is refused by a node that finds out only then that it no longer leads`, async () => {
-    const world = new QuorumWorld({ voters: 3, observers: 1 });
+    const world = new BareQuorum({ voters: 3, observers: 1 });
     await world.startAll();
     await world.commit('a');
     const leader = world.leader!;
@@ -77,7 +78,7 @@ for (const [what, api, requestOf] of [
 }
 
 test("invalid changes of the voters get Kafka's error codes", async () => {
-  const world = new QuorumWorld({ voters: 3, observers: 1 });
+  const world = new BareQuorum({ voters: 3, observers: 1 });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
@@ -109,14 +110,14 @@ test("invalid changes of the voters get Kafka's error codes", async () => {
 });
 
 test("the only voter can't be removed", async () => {
-  const world = new QuorumWorld({ voters: 1 });
+  const world = new BareQuorum({ voters: 1 });
   await world.startAll();
   await world.commit('a');
   assert.equal(await ask(world, world.leader!, RemoveRaftVoter, removal(world.leader!)), 'INVALID_REQUEST');
 });
 
 test('a second change is refused until the first is committed', async () => {
-  const world = new QuorumWorld({ voters: 3, observers: 1 });
+  const world = new BareQuorum({ voters: 3, observers: 1 });
   await world.startAll();
   await world.commit('a');
   await world.advance(300);
@@ -133,7 +134,7 @@ test('a second change is refused until the first is committed', async () => {
 });
 
 test("a change that can't be committed times out, and fails when the leader resigns", async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
@@ -156,7 +157,7 @@ test("a change that can't be committed times out, and fails when the leader resi
 });
 
 test('controllers with controller.quorum.auto.join.enable become voters', async () => {
-  const world = new QuorumWorld({ voters: 1, observers: 2, autoJoin: true });
+  const world = new BareQuorum({ voters: 1, observers: 2, autoJoin: true });
   await world.startAll();
   await world.until(() => world.leader !== undefined && voterIds(world).length === 3, 30_000);
   await world.commit('a');
@@ -165,7 +166,7 @@ test('controllers with controller.quorum.auto.join.enable become voters', async 
 });
 
 test('a voter reports its new endpoint to the leader', async () => {
-  const world = new QuorumWorld({ voters: 3 });
+  const world = new BareQuorum({ voters: 3 });
   await world.startAll();
   await world.commit('a');
   const member = world.all.find(each => !each.leads)!;
@@ -180,7 +181,7 @@ test('a voter reports its new endpoint to the leader', async () => {
 });
 
 test('an update of a voter is refused when it is outdated, malformed or for an observer', async () => {
-  const world = new QuorumWorld({ voters: 3, observers: 1 });
+  const world = new BareQuorum({ voters: 3, observers: 1 });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
@@ -213,7 +214,7 @@ test('an update of a voter is refused when it is outdated, malformed or for an o
 });
 
 test('the upgrade of kraft.version writes static voters into the log', async () => {
-  const world = new QuorumWorld({ voters: 3, observers: 1, formattedAs: CLUSTER });
+  const world = new BareQuorum({ voters: 3, observers: 1, formattedAs: CLUSTER });
   await world.startAll();
   await world.commit('a');
   const leader = world.leader!;
