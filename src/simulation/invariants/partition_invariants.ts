@@ -409,8 +409,10 @@ export class PartitionInvariants {
   }
 }
 
-function noteLoss({ lost, leaders }: Ledger, { id }: WorldNode): void {
-  lost.set(id, Math.max(-1, ...leaders.keys()));
+/** The first leader of a restored topic counts the replicas' records from its election on, before it opens its log. */
+function noteLoss({ epochsLearned, lost, leaders }: Ledger, { id }: WorldNode): void {
+  const firstEpoch = epochsLearned[0]?.leaderEpoch ?? -1;
+  lost.set(id, Math.max(firstEpoch > 0 ? firstEpoch : -1, ...leaders.keys()));
 }
 
 /**
