@@ -1,5 +1,5 @@
 /*
- * npm run chaos:rollback [-- --older PROGRAM] [--current PROGRAM]: an operator ignores the manual, and rolls combined nodes
+ * npm run chaos -- rollback [--older PROGRAM] [--current PROGRAM]: an operator ignores the manual, and rolls combined nodes
  * back to 0.1.0 while one topic is tiered and another is mirrored. No remote record may be lost.
  */
 import assert from 'node:assert/strict';

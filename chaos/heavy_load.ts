@@ -1,5 +1,5 @@
 /*
- * npm run chaos:load [-- OPTIONS]: three nodes on loopback carry many partitions, cold readers and an exactly-once
+ * npm run chaos -- load [OPTIONS]: three nodes on loopback carry many partitions, cold readers and an exactly-once
  * application on a compacted topic, and are restarted in turn. See README.md.
  */
 import { mkdirSync, mkdtempSync, openSync, rmSync, statfsSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { killAll, start } from '../conformance/runner/children.ts';
 import { NodeProcess } from './node_process.ts';
 import { progress, THIS_BUILD } from './session.ts';
 
-const USAGE = `npm run chaos:load [-- OPTIONS]
+const USAGE = `npm run chaos -- load [OPTIONS]
   --minutes M     how long nodes are restarted under load (10)
   --partitions N  partitions of the cold readers' topic, each with three replicas (1000)
   --readers N     cold readers (500)
@@ -40,8 +40,13 @@ function readOptions() {
         port: { type: 'string', default: '29400' },
         python: { type: 'string' },
         keep: { type: 'boolean', default: false },
+        help: { type: 'boolean', default: false },
       },
     });
+    if (values.help) {
+      console.log(USAGE);
+      process.exit(0);
+    }
     if (!(Number(values.minutes) > 0)) throw new Error('--minutes must be a number above 0');
     for (const name of ['partitions', 'readers', 'port'] as const) {
       if (!/^[1-9]\d*$/.test(values[name])) throw new Error(`--${name} must be a whole number above 0`);

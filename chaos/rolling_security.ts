@@ -1,5 +1,5 @@
 /*
- * npm run chaos:security [-- --keep] [--require-all]: three brokers without security get TLS and logins step by step, as
+ * npm run chaos -- security [--keep] [--require-all]: three brokers without security get TLS and logins step by step, as
  * Kafka's documentation describes it, while librdkafka's clients are at work. No client may get an error.
  */
 import { writeFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /*
- * npm run chaos:upgrade [-- --from first|second|last] [--rounds N] [--keep] [--require-all]: three brokers of an earlier
+ * npm run chaos -- upgrade [--from first|second|last] [--rounds N] [--keep] [--require-all]: three brokers of an earlier
  * release (by default the last) go to this build, one by one, and back, while librdkafka's clients are at work. No client
  * may get an error or see an anomaly, and no node may report damage.
  */

@@ -53,8 +53,13 @@ function readOptions() {
         'exactly-once': { type: 'boolean', default: false },
         keep: { type: 'boolean', default: false },
         'require-all': { type: 'boolean', default: false },
+        help: { type: 'boolean', default: false },
       },
     });
+    if (values.help) {
+      console.log(USAGE);
+      process.exit(0);
+    }
     const [minutes, seed, brokers] = [Number(values.minutes), Number(values.seed), Number(values.brokers)];
     const faults = values.faults?.split(',') ?? FAULTS.map(({ name }) => name);
     const unknown = faults.find(name => !FAULTS.some(fault => fault.name === name));

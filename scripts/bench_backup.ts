@@ -1,5 +1,5 @@
 /*
- * npm run bench:backup [-- OPTIONS]: the cost of a backup at a fixed rate of writes, and the rate of its restore beside
+ * npm run bench -- backup [OPTIONS]: the cost of a backup at a fixed rate of writes, and the rate of its restore beside
  * that of plain downloads. Six partitions, acks=all, records of 100 KB. Small batches would use up two cores, and
  * then grow to make room for the backup, which hides its CPU time.
  */
@@ -29,7 +29,7 @@ import { createTopic } from './bench/own_client.ts';
 import { endedProgramsSeconds } from './bench/process_cost.ts';
 import { Report } from './bench/report.ts';
 
-const USAGE = `npm run bench:backup [-- OPTIONS]
+const USAGE = `npm run bench -- backup [OPTIONS]
   --s3         SeaweedFS on this machine (needs weed in the PATH), instead of a folder
   --aside      SeaweedFS keeps its data in memory and gets only idle CPU time (Linux)
   --nodes N    nodes of each cluster (3)

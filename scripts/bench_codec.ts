@@ -1,5 +1,5 @@
 /*
- * npm run bench:codec [-- FILTER]: what decoding and encoding the messages of the hot paths cost, in nanoseconds and
+ * npm run bench -- codec [FILTER]: what decoding and encoding the messages of the hot paths cost, in nanoseconds and
  * in bytes of heap allocated per operation. The best of many short rounds: other work on the machine only makes it slower.
  */
 import os from 'node:os';
@@ -168,7 +168,7 @@ function runFor(milliseconds: number, run: () => unknown, runsAtOnce: number): n
 
 function heapTaken(runs: number, run: () => unknown): number {
   if (globalThis.gc === undefined) {
-    throw new Error('run it by `npm run bench:codec`, which exposes the collector');
+    throw new Error('run it by `npm run bench -- codec`, which exposes the collector');
   }
   globalThis.gc();
   const before = process.memoryUsage().heapUsed;

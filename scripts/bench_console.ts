@@ -1,5 +1,5 @@
 /*
- * npm run bench:console: how fast the console's page is with 2,000 partitions and 500 groups, in the machine's Chromium:
+ * npm run bench -- console: how fast the console's page is with 2,000 partitions and 500 groups, in the machine's Chromium:
  * until it can be used, while it scrolls, and until the end of a broker is drawn. The node answers from memory: what is
  * measured is the page.
  */

@@ -1,5 +1,5 @@
 /*
- * npm run bench:failover [-- OPTIONS]: how long nothing is acknowledged when the leader of a partition goes, as
+ * npm run bench -- failover [OPTIONS]: how long nothing is acknowledged when the leader of a partition goes, as
  * librdkafka's producer sees it. Three nodes, replication 3, acks=all; beside Apache Kafka each of them in turn.
  */
 import { once } from 'node:events';
@@ -16,7 +16,7 @@ import { inFolder } from './bench/in_folder.ts';
 import { activeController, createClient, createTopic, leadersOf } from './bench/own_client.ts';
 import { Report } from './bench/report.ts';
 
-const USAGE = `npm run bench:failover [-- OPTIONS]
+const USAGE = `npm run bench -- failover [OPTIONS]
   --signal KILL|TERM|STOP  what the leader gets: killed, stopped in order, hung for a while (KILL)
   --times N                how often (10)
   --beside-kafka           the same against Apache Kafka in the same run (needs Java and Maven, or --kafka-libs)

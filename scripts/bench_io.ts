@@ -1,5 +1,5 @@
 /*
- * npm run bench:io: what the sockets, the files, the start of the program and the simulated time cost. CPU seconds of
+ * npm run bench -- io: what the sockets, the files, the start of the program and the simulated time cost. CPU seconds of
  * this process alone: the other end of a connection runs in a process of its own.
  */
 import { fork, spawnSync } from 'node:child_process';

@@ -1,4 +1,4 @@
-/* npm run bench:latency [-- OPTIONS]: makes the table and the plot of docs/performance.md. */
+/* npm run bench -- latency [OPTIONS]: makes the table and the plot of docs/performance.md. */
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -21,7 +21,7 @@ function wholeSeconds(text: string): number {
   return Number(text);
 }
 
-const options = new Command('npm run bench:latency --')
+const options = new Command('npm run bench -- latency')
   .description('Measures latency and CPU time. Needs Linux, a C compiler, a JDK, Maven and Python.')
   .addOption(
     new Option('--engines <names...>', 'this build, Apache Kafka, the last release')

@@ -1,5 +1,5 @@
 /*
- * npm run bench:log: what the partition log costs on this machine's disk: appends beside the bare writes, recovery,
+ * npm run bench -- log: what the partition log costs on this machine's disk: appends beside the bare writes, recovery,
  * reads from the disk, and many logs that are not used. Takes about 4 GB in the system's temporary folder.
  */
 import fs from 'node:fs';

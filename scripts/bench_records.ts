@@ -1,5 +1,5 @@
 /*
- * npm run bench:records: what record batches cost: the leader's checks, splitting, building and reading, and each codec
+ * npm run bench -- records: what record batches cost: the leader's checks, splitting, building and reading, and each codec
  * in its native and its portable form. The best of many short rounds: other work on the machine only makes it slower.
  */
 

@@ -1,5 +1,5 @@
 /*
- * npm run check-history -- [--subscribes] [--single-sends] [--retries-blindly] [--json] FILE…: looks for anomalies in histories
+ * npm run check -- history [--subscribes] [--single-sends] [--retries-blindly] [--json] FILE…: looks for anomalies in histories
  * (docs/reference/history-format.md). Ends with 0 when there are none, 1 when there are, 2 when a file is no history.
  */
 import { createReadStream } from 'node:fs';
@@ -46,7 +46,7 @@ const { values, positionals } = parseArgs({
   },
 });
 if (positionals.length === 0) {
-  console.error('Give the history to check: npm run check-history -- FILE');
+  console.error('Give the history to check: npm run check -- history FILE');
   process.exit(2);
 }
 for (const path of positionals) {

@@ -1,4 +1,4 @@
-/* npm run wat: compiles the programs in WebAssembly's text format into the modules beside them. */
+/* npm run build -- wat: compiles the programs in WebAssembly's text format into the modules beside them. */
 import fs from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import wabt from 'wabt';
@@ -14,7 +14,7 @@ export async function compileWat(file: string): Promise<{ readonly path: string;
   }).toBinary({});
   const text = Buffer.from(buffer).toString('base64');
   const name = file.split('/').at(-1)!;
-  const source = `/** Compiled from ${name} by \`npm run wat\`. */
+  const source = `/** Compiled from ${name} by \`npm run build -- wat\`. */
 export const PROGRAM = Buffer.from(
   '${text}',
   'base64',

@@ -1,4 +1,4 @@
-/* npm run docs:cli: writes docs/reference/cli.md from the declarations of the commands. */
+/* npm run docs -- cli: writes docs/reference/cli.md from the declarations of the commands. */
 import fs from 'node:fs';
 import { cliDocument } from '../src/cli/cli_document.ts';
 import { buildProgram } from '../src/cli/program.ts';

@@ -1,5 +1,5 @@
 /*
- * npm run docs:screenshots [-- DIR] [NAME…]: pictures of the console's pages in light and dark, into docs/screenshots/ (or
+ * npm run docs -- screenshots [DIR] [NAME…]: pictures of the console's pages in light and dark, into docs/screenshots/ (or
  * DIR), all or those whose names contain one of NAME. The cluster in them is that of the page's tests. Needs Chromium.
  */
 import fs from 'node:fs';

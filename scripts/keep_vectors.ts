@@ -1,5 +1,5 @@
 /*
- * npm run vectors:keep -- DIR: makes the compact set of golden vectors that the tests carry, test/fixtures/vectors,
+ * npm run vectors -- keep DIR: makes the compact set of golden vectors that the tests carry, test/fixtures/vectors,
  * out of a folder that `npm run vectors` takes. Of each message and version it keeps a line with every field full and
  * one with nulls and empty arrays inside, and of the newest version one with unknown tagged fields. Of record batches it
  * keeps one of each case and codec, and all broken ones, without the words about them.
@@ -11,7 +11,7 @@ import { FIXTURES } from './vectors/fixtures.ts';
 
 const [folder] = process.argv.slice(2);
 if (folder === undefined) {
-  console.error('Usage: npm run vectors:keep -- DIR');
+  console.error('Usage: npm run vectors -- keep DIR');
   process.exit(2);
 }
 

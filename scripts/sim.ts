@@ -32,7 +32,7 @@ const USAGE = `npm run sim [-- OPTIONS]
 ${PROFILE_USAGE}
   --every-branch    fails unless the runs reach every counted branch
   --chaos SECONDS   how long things go wrong in each cluster
-  --history FOLDER  writes what the clients saw, for npm run check-history
+  --history FOLDER  writes what the clients saw, for npm run check -- history
   --until-found     ends with the first that is found, as it is
   --json            the report as JSON
   --mutants [NAME…] puts deliberate bugs into the code, one at a time, and shows that each is found
@@ -181,7 +181,7 @@ function misused(problem: string): never {
   process.exit(2);
 }
 
-/** Writes the histories of a run into files, one a topic, for npm run check-history. */
+/** Writes the histories of a run into files, one a topic, for npm run check -- history. */
 function historyWriter(directory: string, seed: number): NonNullable<SimulationOptions['onHistory']> {
   fs.mkdirSync(directory, { recursive: true });
   const files = new Map<string, number>();

@@ -1,5 +1,5 @@
 /*
- * npm run test:examples [-- NODE [NAME…]]: installs the packed package into copies of examples/testing/, and runs their
+ * npm run suite -- examples [NODE [NAME…]]: installs the packed package into copies of examples/testing/, and runs their
  * tests there with the executable of Node that is named, or with its own. Names leave out the other examples. Closes
  * with `N passed, N failed`. `confluent` runs only when it is named: its client downloads a library from GitHub.
  */

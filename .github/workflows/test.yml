@@ -31,11 +31,11 @@ jobs:
           cache: npm
       - run: npm ci
       - name: Install the package and run brokers
-        run: npm run test:systems -- npm pnpm yarn-classic yarn
+        run: npm run suite -- systems npm pnpm yarn-classic yarn
         shell: bash
       - name: Checks and tests
         if: runner.os == 'Linux'
-        run: npm run ok
+        run: npm run check && npm test
       - name: Tests that need no Linux tools
         if: runner.os != 'Linux'
         run: npm test -- --pure

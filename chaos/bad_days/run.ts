@@ -1,4 +1,4 @@
-/* npm run chaos:bad-days [-- OPTIONS]: measures the table of bad days in docs/reliability.md. See ../README.md. */
+/* npm run chaos -- bad-days [OPTIONS]: measures the table of bad days in docs/reliability.md. See ../README.md. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { observe } from './observe.ts';
 import { clientsSaw, failuresOf, firstAlert, healthSaid } from './verdict.ts';
 
 const NAMES = DAYS.map(({ name }) => name);
-const USAGE = `npm run chaos:bad-days [-- OPTIONS]
+const USAGE = `npm run chaos -- bad-days [OPTIONS]
   --days A,B         only these: ${NAMES.join(', ')}
   --engines A,B      odradek, kafka or both (odradek)
   --minutes M        duration of the day "busy" (10)
@@ -32,8 +32,13 @@ function readOptions() {
         python: { type: 'string' },
         'kafka-libs': { type: 'string' },
         keep: { type: 'boolean', default: false },
+        help: { type: 'boolean', default: false },
       },
     });
+    if (values.help) {
+      console.log(USAGE);
+      process.exit(0);
+    }
     const [days, engines] = [values.days.split(','), values.engines.split(',')];
     const unknown =
       days.find(name => !NAMES.includes(name)) ?? engines.find(name => !['odradek', 'kafka'].includes(name));

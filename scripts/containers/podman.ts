@@ -18,7 +18,7 @@ export const logsOf = (container: string) => exec('sh', '-c', 'podman logs "$0" 
 
 export function workPath(name: string): string {
   const folder = process.env['CONTAINER_TESTS'];
-  if (folder === undefined) throw new Error('Start this suite with "npm run test:containers"');
+  if (folder === undefined) throw new Error('Start this suite with "npm run suite -- containers"');
   return path.join(folder, name);
 }
 

@@ -1,5 +1,5 @@
 /*
- * npm run test:containers: tests a release with podman, compose, Testcontainers and Kubernetes' API server. It needs
+ * npm run suite -- containers: tests a release with podman, compose, Testcontainers and Kubernetes' API server. It needs
  * Linux and root. No image is pulled, and containers run in a network namespace of their own.
  */
 import { spawnSync } from 'node:child_process';
@@ -20,7 +20,7 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
 const ISOLATE =
   'ip link set lo up && mkdir -p /run/containers && mount -t tmpfs none /run/containers && exec "$@"';
 
-const command = new Command('npm run test:containers --')
+const command = new Command('npm run suite -- containers')
   .addArgument(new Argument('[suites...]').choices(Object.keys(PROGRAMS)))
   .option('--folder <folder>', 'keep the images and downloads there')
   .option('--no-build', "use the folder's release")

@@ -1,5 +1,5 @@
 /*
- * npm run bench:mirror [-- --megabytes 2000 --seconds 10]: a mirror into Odradek beside MirrorMaker 2 into Kafka, from the
+ * npm run bench -- mirror [--megabytes 2000 --seconds 10]: a mirror into Odradek beside MirrorMaker 2 into Kafka, from the
  * same Kafka, one after the other. Needs Java 17 and Maven. docs/performance.md has the method.
  */
 import assert from 'node:assert/strict';

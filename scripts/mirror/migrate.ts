@@ -1,5 +1,5 @@
 /*
- * npm run test:migration: docs/operations/migrate-from-kafka.md with real Apache Kafka and real clients, while every broker of
+ * npm run suite -- migration: docs/operations/migrate-from-kafka.md with real Apache Kafka and real clients, while every broker of
  * both clusters is killed once. Needs Java 17, Maven and Python.
  */
 import assert from 'node:assert/strict';

@@ -1,5 +1,5 @@
 /*
- * npm run test:systems [-- TARGET… OPTIONS]: installs the package with each package manager and for other systems, and
+ * npm run suite -- systems [TARGET… OPTIONS]: installs the package with each package manager and for other systems, and
  * runs smoke.ts there. A target whose tools are missing fails. Closes with `N passed, N failed`.
  *
  *   --keep DIR            work in this folder, and leave it
@@ -18,7 +18,7 @@ const FOREIGN_NODE = '22.20.0';
 const ARM_LIBRARIES = '/usr/aarch64-linux-gnu';
 const NPM = [
   process.execPath,
-  process.env['npm_execpath'] ?? misused('Start this with: npm run test:systems'),
+  process.env['npm_execpath'] ?? misused('Start this with: npm run suite -- systems'),
 ];
 
 /** Both steps get the folder of a project, which has the packed file and `smoke.mjs`. */

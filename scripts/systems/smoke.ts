@@ -1,5 +1,5 @@
 /*
- * The smoke test of `npm run test:systems`. It is bundled, and runs on the Node under test, in a project that has
+ * The smoke test of `npm run suite -- systems`. It is bundled, and runs on the Node under test, in a project that has
  * installed the package. It reports to `smoke.log`, because Node under Wine can't write to a Unix pipe.
  */
 import assert from 'node:assert/strict';

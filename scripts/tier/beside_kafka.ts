@@ -2,7 +2,7 @@
  * Apache Kafka with Aiven's plugin and Odradek take turns on one data folder and one tier. Each reads what the other has
  * tiered, and continues it. Then both read the same objects against the clock. Needs Java 17 and Maven.
  *
- *     npm run test:tier -- [--megabytes 512] [--jars FOLDER]
+ *     npm run suite -- tier [--megabytes 512] [--jars FOLDER]
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

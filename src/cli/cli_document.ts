@@ -3,7 +3,7 @@ import { ExitCode } from './exit_codes.ts';
 
 const HEAD = `# Commands
 
-This page lists all commands. \`npm run docs:cli\` generates it from the help texts that \`odradek COMMAND --help\` prints.
+This page lists all commands. \`npm run docs -- cli\` generates it from the help texts that \`odradek COMMAND --help\` prints.
 
 The commands use Kafka's protocol, so they also work with Apache Kafka. The exception is \`alert\`, which uses the HTTP API
 of the nodes.

@@ -5,7 +5,7 @@ import type { ServedApi } from './served_api.ts';
 
 const HEAD = `# Protocol APIs
 
-All APIs of Kafka 4.4, with the versions that Odradek serves. \`npm run docs:rights\` generates this page.
+All APIs of Kafka 4.4, with the versions that Odradek serves. \`npm run docs -- rights\` generates this page.
 \`odradek api-versions\` asks a running cluster.
 
 | key | API | versions | listeners |

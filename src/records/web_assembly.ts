@@ -7,7 +7,7 @@ declare const WebAssembly: {
   readonly Instance: new (module: object, imports?: object) => { readonly exports: unknown };
 };
 
-/** Starts a program that `npm run wat` has compiled. @throws if this process cannot run WebAssembly */
+/** Starts a program that `npm run build -- wat` has compiled. @throws if this process cannot run WebAssembly */
 export function instantiate<Exports>(program: Uint8Array): Exports {
   return new WebAssembly.Instance(new WebAssembly.Module(program)).exports as Exports;
 }

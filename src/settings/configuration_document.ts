@@ -39,7 +39,7 @@ const SUBJECTS: readonly (readonly [title: string, table: Table])[] = [
 
 const HEAD = `# Settings
 
-This page is generated from \`src/settings/tables/\` by \`npm run docs:configuration\`.
+This page is generated from \`src/settings/tables/\` by \`npm run docs -- configuration\`.
 
 Settings have Kafka's names, types, defaults and ranges. **Odradek** marks settings that Kafka does not have. A few defaults differ:
 \`process.roles\`, \`node.id\`, \`listeners\`, \`controller.listener.names\` and \`log.dir\`, so that a single node starts without any

@@ -13,7 +13,7 @@ const program = buildProgram({ terminal: processTerminal(), exitCode: 0 });
 
 test('docs/reference/cli.md is up to date', () => {
   const written = fs.readFileSync('docs/reference/cli.md', 'utf8').replaceAll('\r\n', '\n');
-  assert.equal(written, cliDocument(program), 'run npm run docs:cli');
+  assert.equal(written, cliDocument(program), 'run npm run docs -- cli');
 });
 
 test('invalid arguments exit with 2, and the error says what is valid', async () => {

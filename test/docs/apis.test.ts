@@ -6,5 +6,5 @@ import { API_TABLE } from '../../src/node/features/all_features.ts';
 
 test('docs/reference/apis.md is up to date', () => {
   const written = fs.readFileSync('docs/reference/apis.md', 'utf8').replaceAll('\r\n', '\n');
-  assert.equal(written, apisDocument(API_TABLE), 'Run npm run docs:rights');
+  assert.equal(written, apisDocument(API_TABLE), 'Run npm run docs -- rights');
 });

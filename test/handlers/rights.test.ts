@@ -137,5 +137,5 @@ test('every API that this node serves declares the rights that Kafka checks', ()
 
 test('docs/reference/acls.md is up to date', () => {
   const written = fs.readFileSync('docs/reference/acls.md', 'utf8');
-  assert.equal(written, rightsDocument(API_TABLE), 'write it anew with npm run docs:rights');
+  assert.equal(written, rightsDocument(API_TABLE), 'write it anew with npm run docs -- rights');
 });

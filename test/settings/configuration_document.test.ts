@@ -11,7 +11,7 @@ import {
 
 test('docs/reference/configuration.md is up to date', () => {
   const kept = fs.readFileSync('docs/reference/configuration.md', 'utf8');
-  assert.ok(kept === configurationDocument(), 'it is not: run npm run docs:configuration');
+  assert.ok(kept === configurationDocument(), 'it is not: run npm run docs -- configuration');
 });
 
 test('the page has every setting', () => {

@@ -1,4 +1,4 @@
-/* Sweeps of seeds. `npm test` runs a part of each; `npm run test:all` and `npm test -- --all FILTER` run them whole. */
+/* Sweeps of seeds. `npm test` runs a part of each; `npm test -- --all` runs them whole. */
 
 const isFullSweep = process.env['ODRADEK_TEST_SWEEP'] !== 'short';
 

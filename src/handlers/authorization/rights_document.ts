@@ -5,7 +5,7 @@ import type { ApiHandler } from '../api_handler.ts';
 const HEAD = `# ACLs for each API
 
 The permissions that Kafka's clients need. Nodes check them if \`authorizer.class.name\` is set; otherwise every client can
-send every request. The table lists the APIs that Odradek serves. \`npm run docs:rights\` makes it from
+send every request. The table lists the APIs that Odradek serves. \`npm run docs -- rights\` makes it from
 \`src/node/features/all_features.ts\`.
 
 A permission is an operation on a resource, as in Kafka's ACLs. \`READ\`, \`WRITE\`, \`DELETE\` and \`ALTER\` include

@@ -1,4 +1,4 @@
-;; Decompresses blocks of LZ4. `npm run wat` compiles this file into lz4_decoder.ts.
+;; Decompresses blocks of LZ4. `npm run build -- wat` compiles this file into lz4_decoder.ts.
 (module
   ;; lz4_memory.ts lays it out. Output and input need 32 bytes of room after them: copies go in steps of up to 32 bytes.
   ;; It never grows: after one ArrayBuffer is detached, V8 compiles all code with buffers again, and makes it slower.

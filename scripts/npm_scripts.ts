@@ -1,0 +1,110 @@
+/* The npm scripts that have subcommands. package.json starts each of them with run.ts. */
+import type { Script } from './subcommands.ts';
+
+export const SCRIPTS: Readonly<Record<string, Script>> = {
+  build: {
+    main: { file: 'scripts/build.ts', summary: 'bundles src/ into dist/, or into a folder', takesPath: true },
+    subcommands: {
+      wat: { file: 'scripts/compile_wat.ts', summary: 'compiles src/**/*.wat into the modules beside them' },
+    },
+  },
+  check: {
+    main: { file: 'scripts/check.ts', summary: 'types, lint, format and the rules for modules' },
+    subcommands: {
+      history: { file: 'scripts/check_history.ts', summary: 'looks for anomalies in histories of clients' },
+    },
+  },
+  vectors: {
+    main: { file: 'scripts/vectors.ts', summary: 'checks the golden vectors of a folder', takesPath: true },
+    subcommands: {
+      keep: { file: 'scripts/keep_vectors.ts', summary: "makes the tests' fixtures from such a folder" },
+    },
+  },
+  docs: {
+    subcommands: {
+      cli: { file: 'scripts/docs_cli.ts', summary: 'writes the reference of commands' },
+      configuration: { file: 'scripts/docs_configuration.ts', summary: 'writes the reference of settings' },
+      rights: { file: 'scripts/docs_rights.ts', summary: 'writes the references of ACLs and APIs' },
+      screenshots: { file: 'scripts/docs_screenshots.ts', summary: "takes pictures of the console's pages" },
+    },
+  },
+  chaos: {
+    main: { file: 'chaos/run.ts', summary: 'random faults of processes, disks and network', hasHelp: true },
+    subcommands: {
+      'bad-days': {
+        file: 'chaos/bad_days/run.ts',
+        summary: 'sick machines, with default settings',
+        hasHelp: true,
+      },
+      load: { file: 'chaos/heavy_load.ts', summary: 'restarts under a heavy load', hasHelp: true },
+      network: { file: 'chaos/network_trouble.ts', summary: 'each network fault once' },
+      rollback: { file: 'chaos/early_rollback.ts', summary: 'a rollback to 0.1.0 with tier and mirror' },
+      security: { file: 'chaos/rolling_security.ts', summary: 'a plain cluster gets TLS and logins' },
+      upgrade: { file: 'chaos/rolling_upgrade.ts', summary: 'a rolling upgrade from a release, and back' },
+    },
+  },
+  suite: {
+    subcommands: {
+      package: {
+        file: 'scripts/test_package.ts',
+        summary: 'the package, installed from a file and from git',
+      },
+      examples: { file: 'scripts/test_examples.ts', summary: 'the examples of tests with odradek/testing' },
+      systems: {
+        file: 'scripts/systems/run.ts',
+        summary: 'the package with npm, pnpm, Yarn, Wine and arm64',
+      },
+      containers: {
+        file: 'scripts/containers/run.ts',
+        summary: 'image and chart in real containers',
+        hasHelp: true,
+      },
+      migration: {
+        file: 'scripts/mirror/migrate.ts',
+        summary: 'a migration from Apache Kafka while brokers are killed',
+        buildsFirst: true,
+      },
+      tier: {
+        file: 'scripts/tier/beside_kafka.ts',
+        summary: 'one tier, used by Apache Kafka and Odradek in turn',
+        buildsFirst: true,
+      },
+    },
+  },
+  bench: {
+    main: { file: 'scripts/bench.ts', summary: 'throughput and CPU time of nodes under load', hasHelp: true },
+    subcommands: {
+      backup: {
+        file: 'scripts/bench_backup.ts',
+        summary: 'the cost of a backup, and the rate of a restore',
+        hasHelp: true,
+      },
+      codec: {
+        file: 'scripts/bench_codec.ts',
+        summary: 'decoding and encoding of messages',
+        nodeOptions: ['--expose-gc', '--min-semi-space-size=64', '--max-semi-space-size=64'],
+      },
+      console: { file: 'scripts/bench_console.ts', summary: "the console's page in Chromium" },
+      failover: {
+        file: 'scripts/bench_failover.ts',
+        summary: 'the pause when a leader is killed, stopped or hung',
+        hasHelp: true,
+      },
+      io: { file: 'scripts/bench_io.ts', summary: 'sockets, files, simulated time and the start' },
+      latency: {
+        file: 'scripts/bench_latency.ts',
+        summary: 'the table and the plot of docs/performance.md',
+        hasHelp: true,
+      },
+      log: {
+        file: 'scripts/bench_log.ts',
+        summary: 'appends, recovery and reads of a log',
+        nodeOptions: ['--expose-gc'],
+      },
+      mirror: { file: 'scripts/mirror/beside_mirror_maker.ts', summary: 'a mirror beside MirrorMaker 2' },
+      monitor: { file: 'scripts/bench_monitor.ts', summary: 'statistics of requests, and a scrape' },
+      records: { file: 'scripts/bench_records.ts', summary: 'checks, building and compression of batches' },
+      testing: { file: 'scripts/bench_testing.ts', summary: 'the start of a cluster in a test' },
+    },
+  },
+};
