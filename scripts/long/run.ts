@@ -1,0 +1,37 @@
+/* npm run test:long [-- STEP… OPTIONS]: the tests that only a release needs. They take hours. */
+import path from 'node:path';
+import { ROOT } from '../subcommands.ts';
+import { runLongSuite } from './long_suite.ts';
+import type { Step } from './step.ts';
+
+const npm = (name: string, line: string): Step => ({ name, command: ['npm', 'run', ...line.split(' ')] });
+
+/** With `--require-all` a machine that lacks a tool fails a step. Otherwise the step would be skipped, and pass. */
+const STEPS: readonly Step[] = [
+  npm('systems', 'suite -- systems'),
+  npm('chaos', 'chaos -- --minutes 30 --require-all'),
+  npm('exactly-once', 'chaos -- --exactly-once --minutes 10 --require-all'),
+  npm('load', 'chaos -- load --minutes 10'),
+  npm('bad-days', 'chaos -- bad-days'),
+  npm('upgrade-first', 'chaos -- upgrade --from first --require-all'),
+  npm('upgrade-second', 'chaos -- upgrade --from second --require-all'),
+  npm('upgrade-last', 'chaos -- upgrade --rounds 2 --require-all'),
+  npm('rollback', 'chaos -- rollback'),
+  npm('files-second', 'conformance -- --require-all --only files-second'),
+  npm('simulation', 'sim -- --hours 24 --every-branch'),
+  npm('mutants', 'sim -- --mutants'),
+  npm('file-sweep', 'sim -- --files --jobs 2'),
+  { name: 'ci', command: ['.ci/run', '--long'] },
+  npm('tier', 'suite -- tier'),
+  npm('migration', 'suite -- migration'),
+  npm('mirror-benchmark', 'bench -- mirror'),
+  npm('containers', 'suite -- containers'),
+];
+
+await runLongSuite({
+  root: ROOT,
+  // Not below node_modules, which the step "ci" installs again.
+  folder: path.join(ROOT, '.ci/.cache/long'),
+  build: npm('build', 'build'),
+  steps: STEPS,
+});
