@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { javaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
 import { killAll } from '../../conformance/runner/children.ts';
-import { type BenchEngine, kafkaEngine, odradekEngine } from '../../scripts/bench/bench_cluster.ts';
+import { type BenchEngine, kafkaEngine, odradekEngine } from '../../scripts/bench/clusters/bench_cluster.ts';
 import { progress, THIS_BUILD } from '../session.ts';
 import { DAYS } from './days.ts';
 import { observe } from './observe.ts';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { end, hasEnded, signalGroup, start } from '../../conformance/runner/children.ts';
 import { READY_TIMEOUT_MS } from '../../conformance/runner/ready.ts';
-import type { BenchEngine } from '../../scripts/bench/bench_cluster.ts';
-import { metadataOf } from '../../scripts/bench/own_client.ts';
+import type { BenchEngine } from '../../scripts/bench/clusters/bench_cluster.ts';
+import { metadataOf } from '../../scripts/bench/clusters/own_client.ts';
 import { Sickness } from '../sickness.ts';
 
 export const HOST = '127.0.0.1';

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { javaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
 import { commandOptions } from '../../conformance/security/logins.ts';
 import { SecuredNodes } from '../../conformance/security/secured_nodes.ts';
-import { inFolder } from '../bench/in_folder.ts';
+import { inFolder } from '../bench/runner/in_folder.ts';
 import { type Application, type Applications, PATIENCE_MS, startApplications } from './applications.ts';
 import { type Site, startKafka, startOdradek } from './sites.ts';
 import { progress, workshopIn } from './tools.ts';

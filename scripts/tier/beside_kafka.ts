@@ -22,8 +22,8 @@ import { Fetch } from '../../src/messages/01_fetch.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import { splitBatches } from '../../src/records/split_batches.ts';
-import { BenchCluster, kafkaEngine, odradekEngine } from '../bench/bench_cluster.ts';
-import { clientPorts, createClient } from '../bench/own_client.ts';
+import { BenchCluster, kafkaEngine, odradekEngine } from '../bench/clusters/bench_cluster.ts';
+import { clientPorts, createClient } from '../bench/clusters/own_client.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
 const PLUGIN = 'io.aiven.kafka.tieredstorage';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareCosts } from '../../scripts/bench/compare_costs.ts';
+import { compareCosts } from '../../scripts/bench/throughput/compare_costs.ts';
 
 /** Rounds in which the last release needs 1 s and this build so much. */
 const rounds = (...costs: readonly number[]) => costs.map(ours => ({ ours, theirs: 1 }));

@@ -1,5 +1,5 @@
-import type { BenchCluster, BenchEngine } from '../bench_cluster.ts';
-import { quantile } from '../report.ts';
+import type { BenchCluster, BenchEngine } from '../clusters/bench_cluster.ts';
+import { quantile } from '../runner/report.ts';
 import type { WarmUp } from './warm_up.ts';
 
 interface Row {

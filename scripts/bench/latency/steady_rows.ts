@@ -6,15 +6,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Sickness } from '../../../chaos/sickness.ts';
 import { end, start } from '../../../conformance/runner/children.ts';
 import { ConfigResourceType } from '../../../src/settings/config_resource.ts';
-import { BenchCluster } from '../bench_cluster.ts';
+import { BenchCluster } from '../clusters/bench_cluster.ts';
 import {
   activeController,
   alterConfig,
   createClient,
   createTopic,
   untilLeadersAnswer,
-} from '../own_client.ts';
-import { quantile, rounded } from '../report.ts';
+} from '../clusters/own_client.ts';
+import { quantile, rounded } from '../runner/report.ts';
 import { describeLoad, LOADS, SMALL, type SteadyLoad } from './loads.ts';
 import { Producers, type ProducerTools, topicOf } from './producers.ts';
 import { measure, type Run } from './results.ts';

@@ -6,10 +6,10 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import { type Browser, chromium, type Page } from 'playwright-core';
-import { findChromium } from '../test/console/page/support/browser.ts';
-import { FixtureData } from '../test/console/page/support/fixture_data.ts';
-import { buildPage, FixtureNode } from '../test/console/page/support/fixture_node.ts';
-import { quantile } from './bench/report.ts';
+import { findChromium } from '../../test/console/page/support/browser.ts';
+import { FixtureData } from '../../test/console/page/support/fixture_data.ts';
+import { buildPage, FixtureNode } from '../../test/console/page/support/fixture_node.ts';
+import { quantile } from './runner/report.ts';
 
 const RUNS = 5;
 

@@ -1,13 +1,13 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { buildRelease } from '../../conformance/runner/last_release.ts';
-import { BenchCluster, odradekEngine } from './bench_cluster.ts';
+import { buildRelease } from '../../../conformance/runner/last_release.ts';
+import { BenchCluster, odradekEngine } from '../clusters/bench_cluster.ts';
+import type { LoadTarget } from '../clusters/load.ts';
+import { OwnLoad } from '../clusters/own_load.ts';
+import { quantile } from '../runner/report.ts';
 import { type Comparison, compareCosts } from './compare_costs.ts';
-import type { LoadTarget } from './load.ts';
-import { OwnLoad } from './own_load.ts';
 import { makeTopic } from './phases.ts';
-import { quantile } from './report.ts';
 
 interface BesideReleaseOptions {
   readonly folder: string;
@@ -56,7 +56,7 @@ export async function compareWithRelease({
   program,
   progress,
 }: BesideReleaseOptions): Promise<string> {
-  const cache = path.join(import.meta.dirname, '../../conformance/.cache');
+  const cache = path.join(import.meta.dirname, '../../../conformance/.cache');
   fs.mkdirSync(cache, { recursive: true });
   const release = await buildRelease({ cache, logPath: path.join(folder, 'build.log'), progress }, 'last');
   const ours = await start('this build', program, folder);

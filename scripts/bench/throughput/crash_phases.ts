@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BenchCluster } from './bench_cluster.ts';
-import { BATCH_BYTES, type LoadTarget } from './load.ts';
-import { createClient, createTopic, leadersOf } from './own_client.ts';
-import { OwnLoad } from './own_load.ts';
+import type { BenchCluster } from '../clusters/bench_cluster.ts';
+import { BATCH_BYTES, type LoadTarget } from '../clusters/load.ts';
+import { createClient, createTopic, leadersOf } from '../clusters/own_client.ts';
+import { OwnLoad } from '../clusters/own_load.ts';
 import type { Phase } from './phases.ts';
 
 /* The time that a node takes to start after kill -9, when it has to check its logs. */

@@ -1,7 +1,7 @@
-import { ConfigResourceType } from '../../src/settings/config_resource.ts';
-import type { BenchCluster } from './bench_cluster.ts';
+import { ConfigResourceType } from '../../../src/settings/config_resource.ts';
+import type { BenchCluster } from '../clusters/bench_cluster.ts';
+import { alterConfig, createTopic } from '../clusters/own_client.ts';
 import type { JavaLoad } from './java_load.ts';
-import { alterConfig, createTopic } from './own_client.ts';
 import type { Phase } from './phases.ts';
 
 const PARTITIONS = 3;

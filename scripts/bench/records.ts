@@ -5,33 +5,33 @@
 
 import os from 'node:os';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { buildBatch, type RecordInput } from '../src/records/build_batch.ts';
+import { buildBatch, type RecordInput } from '../../src/records/build_batch.ts';
 import {
   checkProducedBytes,
   checkProducedHeader,
   checkProducedRecords,
-} from '../src/records/check_produced.ts';
+} from '../../src/records/check_produced.ts';
 import {
   compressLz4,
   decompressLz4,
   fastLz4,
   type Lz4Blocks,
   portableLz4,
-} from '../src/records/compression/lz4.ts';
+} from '../../src/records/compression/lz4.ts';
 import {
   compressSnappy,
   decompressSnappy,
   nativeSnappy,
   portableSnappy,
   type SnappyBlocks,
-} from '../src/records/compression/snappy.ts';
-import { decompressZstd, nativeZstd, type ZstdCodec } from '../src/records/compression/zstd.ts';
-import { WebAssemblyZstd } from '../src/records/compression/zstd_wasm.ts';
-import { crc32c, portableCrc32c } from '../src/records/crc32c.ts';
-import { eachRecord, readRecords } from '../src/records/read_records.ts';
-import type { RecordBatch } from '../src/records/record_batch.ts';
-import { splitBatches } from '../src/records/split_batches.ts';
-import { type RecordRules, validateRecords } from '../src/records/validate_records.ts';
+} from '../../src/records/compression/snappy.ts';
+import { decompressZstd, nativeZstd, type ZstdCodec } from '../../src/records/compression/zstd.ts';
+import { WebAssemblyZstd } from '../../src/records/compression/zstd_wasm.ts';
+import { crc32c, portableCrc32c } from '../../src/records/crc32c.ts';
+import { eachRecord, readRecords } from '../../src/records/read_records.ts';
+import type { RecordBatch } from '../../src/records/record_batch.ts';
+import { splitBatches } from '../../src/records/split_batches.ts';
+import { type RecordRules, validateRecords } from '../../src/records/validate_records.ts';
 
 const WARM_UP_MS = 200;
 const ROUND_MS = 5;

@@ -18,13 +18,13 @@ import { Produce } from '../../src/messages/00_produce.ts';
 import { LATEST_TIMESTAMP } from '../../src/messages/02_list_offsets.ts';
 import { orThrow } from '../../src/model/failure.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
-import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from '../bench/bench_cluster.ts';
-import { inFolder } from '../bench/in_folder.ts';
-import { clientPorts, createClient, createTopic, untilLeadersAnswer } from '../bench/own_client.ts';
-import { prepareBatch } from '../bench/own_load.ts';
-import { costOf } from '../bench/process_cost.ts';
-import { quantile, Report } from '../bench/report.ts';
-import { odradek, PROGRAM, progress, workshopIn, writeProperties } from './tools.ts';
+import { odradek, PROGRAM, progress, workshopIn, writeProperties } from '../mirror/tools.ts';
+import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
+import { clientPorts, createClient, createTopic, untilLeadersAnswer } from './clusters/own_client.ts';
+import { prepareBatch } from './clusters/own_load.ts';
+import { costOf } from './clusters/process_cost.ts';
+import { inFolder } from './runner/in_folder.ts';
+import { quantile, Report } from './runner/report.ts';
 
 const TOPIC = 'bench';
 const PARTITIONS = 6;
@@ -193,7 +193,10 @@ async function measure(copy: Copy): Promise<void> {
 async function classPathWithMirrorMaker(): Promise<string> {
   const workshop = workshopIn(folder);
   const kafka = await javaClassPath(workshop);
-  const [pom, into] = [path.join(import.meta.dirname, 'pom.xml'), path.join(workshop.cache, 'mirror-maker')];
+  const [pom, into] = [
+    path.join(import.meta.dirname, 'mirror/pom.xml'),
+    path.join(workshop.cache, 'mirror-maker'),
+  ];
   const only = '-DincludeArtifactIds=connect-mirror,connect-mirror-client';
   const args = ['-q', '-B', '-f', pom, 'dependency:copy-dependencies', only, `-DoutputDirectory=${into}`];
   await build(workshop, {

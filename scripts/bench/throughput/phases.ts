@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BenchCluster } from './bench_cluster.ts';
+import type { BenchCluster } from '../clusters/bench_cluster.ts';
+import type { Load, LoadTarget, ProducePlan, Throughput } from '../clusters/load.ts';
+import { createTopic, deleteTopic, untilLeadersAnswer } from '../clusters/own_client.ts';
+import { OwnLoad } from '../clusters/own_load.ts';
+import { endedProgramsSeconds, lostTime } from '../clusters/process_cost.ts';
+import { type Measure, quantile } from '../runner/report.ts';
 import { JavaLoad } from './java_load.ts';
-import type { Load, LoadTarget, ProducePlan, Throughput } from './load.ts';
-import { createTopic, deleteTopic, untilLeadersAnswer } from './own_client.ts';
-import { OwnLoad } from './own_load.ts';
-import { endedProgramsSeconds, lostTime } from './process_cost.ts';
-import { type Measure, quantile } from './report.ts';
 
 /** Takes down what was measured. */
 type Note = (measure: Measure, value: number) => void;

@@ -1,4 +1,4 @@
-import type { Endpoint } from '../../src/peers/peer_sender.ts';
+import type { Endpoint } from '../../../src/peers/peer_sender.ts';
 
 /** Where a load goes. */
 export interface LoadTarget {

@@ -3,20 +3,20 @@
  * in bytes of heap allocated per operation. The best of many short rounds: other work on the machine only makes it slower.
  */
 import os from 'node:os';
-import { Produce } from '../src/messages/00_produce.ts';
-import { Fetch } from '../src/messages/01_fetch.ts';
-import { Metadata } from '../src/messages/03_metadata.ts';
-import { API_BY_KEY } from '../src/messages/apis.ts';
-import { failed } from '../src/model/failure.ts';
+import { Produce } from '../../src/messages/00_produce.ts';
+import { Fetch } from '../../src/messages/01_fetch.ts';
+import { Metadata } from '../../src/messages/03_metadata.ts';
+import { API_BY_KEY } from '../../src/messages/apis.ts';
+import { failed } from '../../src/model/failure.ts';
 import {
   decodeRequestBody,
   decodeRequestHeader,
   decodeResponse,
   encodeRequest,
   encodeResponse,
-} from '../src/protocol/framing.ts';
-import type { Api, Message, MessageInput } from '../src/protocol/schema.ts';
-import { bytesOf, type Sendable } from '../src/protocol/writer.ts';
+} from '../../src/protocol/framing.ts';
+import type { Api, Message, MessageInput } from '../../src/protocol/schema.ts';
+import { bytesOf, type Sendable } from '../../src/protocol/writer.ts';
 
 const WARM_UP_MS = 300;
 const ROUND_MS = 2;

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ConsumerGroupHeartbeat } from '../../src/messages/68_consumer_group_heartbeat.ts';
-import { type ErrorCode, isRetriable } from '../../src/model/error_codes.ts';
-import type { PeerClient } from '../../src/peers/peer_client.ts';
-import type { Endpoint } from '../../src/peers/peer_sender.ts';
-import { expectNoError, okay } from './own_load.ts';
+import { ConsumerGroupHeartbeat } from '../../../src/messages/68_consumer_group_heartbeat.ts';
+import { type ErrorCode, isRetriable } from '../../../src/model/error_codes.ts';
+import type { PeerClient } from '../../../src/peers/peer_client.ts';
+import type { Endpoint } from '../../../src/peers/peer_sender.ts';
+import { expectNoError, okay } from '../clusters/own_load.ts';
 
 const TIMEOUT_MS = 30_000;
 const REBALANCE_TIMEOUT_MS = 300_000;

@@ -11,23 +11,23 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { start } from '../conformance/runner/children.ts';
-import { type BackupStore, MANIFESTS, PACKS } from '../src/backup/format/backup_store.ts';
-import { loadRestorePoint } from '../src/backup/read/restore_point.ts';
-import { produceLoad } from '../src/cli/bench/load.ts';
-import { withBackup } from '../src/cli/open_backup.ts';
-import { parseCount } from '../src/cli/parse.ts';
-import { describeBackup } from '../src/client/admin/backup.ts';
-import { ClusterClient } from '../src/client/cluster_client.ts';
-import { orThrow } from '../src/model/failure.ts';
-import { realPorts } from '../test/support/real_broker.ts';
-import { S3_ENVIRONMENT, startS3Server } from '../test/support/s3_servers.ts';
-import { until } from '../test/support/until.ts';
-import { BenchCluster, odradekEngine } from './bench/bench_cluster.ts';
-import { inFolder } from './bench/in_folder.ts';
-import { createTopic } from './bench/own_client.ts';
-import { endedProgramsSeconds } from './bench/process_cost.ts';
-import { Report } from './bench/report.ts';
+import { start } from '../../conformance/runner/children.ts';
+import { type BackupStore, MANIFESTS, PACKS } from '../../src/backup/format/backup_store.ts';
+import { loadRestorePoint } from '../../src/backup/read/restore_point.ts';
+import { produceLoad } from '../../src/cli/bench/load.ts';
+import { withBackup } from '../../src/cli/open_backup.ts';
+import { parseCount } from '../../src/cli/parse.ts';
+import { describeBackup } from '../../src/client/admin/backup.ts';
+import { ClusterClient } from '../../src/client/cluster_client.ts';
+import { orThrow } from '../../src/model/failure.ts';
+import { realPorts } from '../../test/support/real_broker.ts';
+import { S3_ENVIRONMENT, startS3Server } from '../../test/support/s3_servers.ts';
+import { until } from '../../test/support/until.ts';
+import { BenchCluster, odradekEngine } from './clusters/bench_cluster.ts';
+import { createTopic } from './clusters/own_client.ts';
+import { endedProgramsSeconds } from './clusters/process_cost.ts';
+import { inFolder } from './runner/in_folder.ts';
+import { Report } from './runner/report.ts';
 
 const USAGE = `npm run bench -- backup [OPTIONS]
   --s3         SeaweedFS on this machine (needs weed in the PATH), instead of a folder
@@ -37,7 +37,7 @@ const USAGE = `npm run bench -- backup [OPTIONS]
   --seconds N  the time of the measured load (30)
   --times N    rounds (3)`;
 
-const PROGRAM = path.join(import.meta.dirname, '../bin/odradek');
+const PROGRAM = path.join(import.meta.dirname, '../../bin/odradek');
 const TOPIC = 'bench';
 const PARTITIONS = 6;
 const RECORD_BYTES = 100_000;

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { start } from '../../conformance/runner/children.ts';
+import { start } from '../../../conformance/runner/children.ts';
 import {
   BATCH_BYTES,
   LINGER_MS,
@@ -7,7 +7,7 @@ import {
   type LoadTarget,
   type ProducePlan,
   type Throughput,
-} from './load.ts';
+} from '../clusters/load.ts';
 
 const TOOLS = 'org.apache.kafka.tools';
 

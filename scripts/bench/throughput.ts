@@ -8,22 +8,22 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { javaClassPath } from '../conformance/clients.ts';
-import { MissingTool } from '../conformance/runner/toolchain.ts';
-import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from './bench/bench_cluster.ts';
-import { setUpTls } from './bench/bench_tls.ts';
-import { compareWithRelease } from './bench/beside_release.ts';
-import { makeCrashPhases } from './bench/crash_phases.ts';
-import { GROUP_NODE_SETTINGS, makeGroupPhases } from './bench/group_phases.ts';
-import { inFolder } from './bench/in_folder.ts';
-import { JavaLoad } from './bench/java_load.ts';
-import type { Load } from './bench/load.ts';
-import { deleteTopic } from './bench/own_client.ts';
-import { OwnLoad } from './bench/own_load.ts';
-import { makePhases, makeTopic, type Phase } from './bench/phases.ts';
-import { Report, rounded } from './bench/report.ts';
-import { makeTransactionPhases } from './bench/transaction_phases.ts';
-import { makeWidePhases } from './bench/wide_phases.ts';
+import { javaClassPath } from '../../conformance/clients.ts';
+import { MissingTool } from '../../conformance/runner/toolchain.ts';
+import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
+import type { Load } from './clusters/load.ts';
+import { deleteTopic } from './clusters/own_client.ts';
+import { OwnLoad } from './clusters/own_load.ts';
+import { inFolder } from './runner/in_folder.ts';
+import { Report, rounded } from './runner/report.ts';
+import { setUpTls } from './throughput/bench_tls.ts';
+import { compareWithRelease } from './throughput/beside_release.ts';
+import { makeCrashPhases } from './throughput/crash_phases.ts';
+import { GROUP_NODE_SETTINGS, makeGroupPhases } from './throughput/group_phases.ts';
+import { JavaLoad } from './throughput/java_load.ts';
+import { makePhases, makeTopic, type Phase } from './throughput/phases.ts';
+import { makeTransactionPhases } from './throughput/transaction_phases.ts';
+import { makeWidePhases } from './throughput/wide_phases.ts';
 
 const USAGE = `npm run bench [-- OPTIONS]
   --nodes N         nodes of a cluster: 1 (the default) or 3
@@ -117,7 +117,7 @@ function progress(text: string): void {
 async function findKafka(): Promise<string | undefined> {
   if (options.load === 'own' && !options['beside-kafka']) return undefined;
   if (options['kafka-libs'] !== undefined) return path.join(options['kafka-libs'], '*');
-  const cache = path.join(import.meta.dirname, '../conformance/.cache');
+  const cache = path.join(import.meta.dirname, '../../conformance/.cache');
   fs.mkdirSync(cache, { recursive: true });
   try {
     return await javaClassPath({ cache, logPath: path.join(folder, 'build.log'), progress });
@@ -134,7 +134,7 @@ async function main(): Promise<void> {
     loggingFile,
     'rootLogger.level=error\nrootLogger.appenderRef.out.ref=out\nappender.out.type=Console\nappender.out.name=out\n',
   );
-  const program = path.resolve(options.program ?? path.join(import.meta.dirname, '../bin/odradek'));
+  const program = path.resolve(options.program ?? path.join(import.meta.dirname, '../../bin/odradek'));
   if (options['beside-last-release']) {
     console.log(await compareWithRelease({ folder, program, progress }));
     return;

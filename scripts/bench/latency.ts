@@ -3,18 +3,18 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { javaClassPath, librdkafkaPython } from '../conformance/clients.ts';
-import { buildRelease } from '../conformance/runner/last_release.ts';
-import { type BenchEngine, kafkaEngine, odradekEngine } from './bench/bench_cluster.ts';
-import { inFolder } from './bench/in_folder.ts';
-import { plotOf } from './bench/latency/plot.ts';
-import type { ProducerTools } from './bench/latency/producers.ts';
-import { type Results, type Run, tableOf } from './bench/latency/results.ts';
-import { measureSteadyRows, STEADY_ROWS } from './bench/latency/steady_rows.ts';
-import { measureStorageRows, STORAGE_ROWS } from './bench/latency/storage_rows.ts';
+import { javaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
+import { buildRelease } from '../../conformance/runner/last_release.ts';
+import { type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
+import { plotOf } from './latency/plot.ts';
+import type { ProducerTools } from './latency/producers.ts';
+import { type Results, type Run, tableOf } from './latency/results.ts';
+import { measureSteadyRows, STEADY_ROWS } from './latency/steady_rows.ts';
+import { measureStorageRows, STORAGE_ROWS } from './latency/storage_rows.ts';
+import { inFolder } from './runner/in_folder.ts';
 
 const NAMES = { odradek: 'Odradek', kafka: 'Kafka', release: 'last release' } as const;
-const cache = path.join(import.meta.dirname, '../conformance/.cache');
+const cache = path.join(import.meta.dirname, '../../conformance/.cache');
 
 function wholeSeconds(text: string): number {
   if (!/^[1-9]\d{0,3}$/.test(text)) throw new InvalidArgumentError('Use a whole number from 1 to 9999.');
@@ -76,7 +76,7 @@ async function engineOf(key: keyof typeof NAMES, tools: ProducerTools): Promise<
   const program =
     key === 'release'
       ? (options.release ?? (await buildRelease(workshop, 'last')))
-      : (options.program ?? path.join(import.meta.dirname, '../bin/odradek'));
+      : (options.program ?? path.join(import.meta.dirname, '../../bin/odradek'));
   fs.accessSync(program, fs.constants.X_OK);
   return { ...odradekEngine(path.resolve(program)), name: NAMES[key] };
 }

@@ -4,14 +4,14 @@
  *     requests   the statistics of one Produce and one Fetch, as the dispatcher and the handlers keep them
  *     scrape     /metrics of a node with so many partitions as a leader, written out in pieces
  */
-import { RequestStatistics } from '../src/broker/requests/request_statistics.ts';
-import { NodeClock } from '../src/io/node_clock.ts';
-import { Produce } from '../src/messages/00_produce.ts';
-import { Fetch } from '../src/messages/01_fetch.ts';
-import { expose } from '../src/monitor/exposition.ts';
-import { gauges, type MetricFamily, type Sample } from '../src/monitor/metric.ts';
-import type { Api } from '../src/protocol/schema.ts';
-import { TopicStatistics } from '../src/replica/topic_statistics.ts';
+import { RequestStatistics } from '../../src/broker/requests/request_statistics.ts';
+import { NodeClock } from '../../src/io/node_clock.ts';
+import { Produce } from '../../src/messages/00_produce.ts';
+import { Fetch } from '../../src/messages/01_fetch.ts';
+import { expose } from '../../src/monitor/exposition.ts';
+import { gauges, type MetricFamily, type Sample } from '../../src/monitor/metric.ts';
+import type { Api } from '../../src/protocol/schema.ts';
+import { TopicStatistics } from '../../src/replica/topic_statistics.ts';
 
 const REQUESTS = 1_000_000;
 const PARTITIONS = 2_000;

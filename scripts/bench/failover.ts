@@ -9,12 +9,12 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { javaClassPath, librdkafkaPython } from '../conformance/clients.ts';
-import { start } from '../conformance/runner/children.ts';
-import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from './bench/bench_cluster.ts';
-import { inFolder } from './bench/in_folder.ts';
-import { activeController, createClient, createTopic, leadersOf } from './bench/own_client.ts';
-import { Report } from './bench/report.ts';
+import { javaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
+import { start } from '../../conformance/runner/children.ts';
+import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
+import { activeController, createClient, createTopic, leadersOf } from './clusters/own_client.ts';
+import { inFolder } from './runner/in_folder.ts';
+import { Report } from './runner/report.ts';
 
 const USAGE = `npm run bench -- failover [OPTIONS]
   --signal KILL|TERM|STOP  what the leader gets: killed, stopped in order, hung for a while (KILL)
@@ -31,7 +31,7 @@ const SOCKET_TIMEOUT_MS = 1_000;
 
 const options = readOptions();
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-bench-'));
-const cache = path.join(import.meta.dirname, '../conformance/.cache');
+const cache = path.join(import.meta.dirname, '../../conformance/.cache');
 const progress = (text: string) => console.error(text);
 
 function misused(text: string): never {
@@ -84,7 +84,7 @@ async function failOver(cluster: BenchCluster, python: string, topic: string) {
   const wasController = bootstrap[controller - 1]?.port === leader.port;
   const socketTimeoutMs = options.signal === 'STOP' ? SOCKET_TIMEOUT_MS : null;
   const order = JSON.stringify({ bootstrap: cluster.address, topic, socketTimeoutMs });
-  const program = path.join(import.meta.dirname, 'bench/failover_load.py');
+  const program = path.join(import.meta.dirname, 'failover/load.py');
   const load = start({ file: python, args: [program, order] }, ['pipe', 'pipe', 'inherit']);
   const ended = once(load, 'exit');
   let outcome: Outcome | undefined;
@@ -107,7 +107,7 @@ async function main(): Promise<void> {
   fs.mkdirSync(cache, { recursive: true });
   const workshop = { cache, logPath: path.join(folder, 'build.log'), progress };
   const python = await librdkafkaPython(workshop);
-  const engines: BenchEngine[] = [odradekEngine(path.join(import.meta.dirname, '../bin/odradek'))];
+  const engines: BenchEngine[] = [odradekEngine(path.join(import.meta.dirname, '../../bin/odradek'))];
   if (options['beside-kafka']) {
     const loggingFile = path.join(folder, 'log4j2.properties');
     fs.writeFileSync(loggingFile, 'rootLogger.level=off\n');

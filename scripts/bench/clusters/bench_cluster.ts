@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Command, end, hasEnded, signalGroup, start } from '../../conformance/runner/children.ts';
+import { type Command, end, hasEnded, signalGroup, start } from '../../../conformance/runner/children.ts';
 import { metadataOf } from './own_client.ts';
 import { costOf, exactCpuSeconds, type ProcessCost } from './process_cost.ts';
 

@@ -1,13 +1,13 @@
-import { Produce } from '../../src/messages/00_produce.ts';
-import { Fetch } from '../../src/messages/01_fetch.ts';
-import { ListOffsets } from '../../src/messages/02_list_offsets.ts';
-import { Errors } from '../../src/model/error_codes.ts';
-import { type Failure, failed } from '../../src/model/failure.ts';
-import type { PeerClient } from '../../src/peers/peer_client.ts';
-import type { Endpoint } from '../../src/peers/peer_sender.ts';
-import { buildBatch } from '../../src/records/build_batch.ts';
-import { CompressionType } from '../../src/records/record_batch.ts';
-import { splitBatches } from '../../src/records/split_batches.ts';
+import { Produce } from '../../../src/messages/00_produce.ts';
+import { Fetch } from '../../../src/messages/01_fetch.ts';
+import { ListOffsets } from '../../../src/messages/02_list_offsets.ts';
+import { Errors } from '../../../src/model/error_codes.ts';
+import { type Failure, failed } from '../../../src/model/failure.ts';
+import type { PeerClient } from '../../../src/peers/peer_client.ts';
+import type { Endpoint } from '../../../src/peers/peer_sender.ts';
+import { buildBatch } from '../../../src/records/build_batch.ts';
+import { CompressionType } from '../../../src/records/record_batch.ts';
+import { splitBatches } from '../../../src/records/split_batches.ts';
 import { BATCH_BYTES, type Load, type LoadTarget, type ProducePlan, type Throughput } from './load.ts';
 import { createClient, leadersOf } from './own_client.ts';
 

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import process from 'node:process';
-import { killAll } from '../../conformance/runner/children.ts';
+import { killAll } from '../../../conformance/runner/children.ts';
 
 /**
  * Runs the work of a bench that keeps its nodes in a folder: the folder goes with it, and so does every process that was
