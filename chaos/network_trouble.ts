@@ -1,6 +1,7 @@
 /*
- * npm run chaos -- network [--only TEXT] [--rounds N] [--keep] [--require-all]: what the network does to one broker at a time, with real
- * processes: the cluster goes on meanwhile, is whole again afterwards, and the clients saw no anomaly.
+ * npm run chaos -- network [--only TEXT] [--rounds N] [--keep] [--require-all]: what the network does to one broker at
+ * a time, with real processes: the cluster goes on meanwhile, is whole again afterwards, and the clients saw no
+ * anomaly.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';

@@ -87,6 +87,11 @@ export async function javaClassPath(workshop: Workshop): Promise<string> {
   return `${join(into, 'classes')}:${join(into, 'libs')}/*`;
 }
 
+/** Where Java finds Kafka's classes: in a folder of jars that the user has named, or else in the cache. */
+export async function kafkaClassPath(workshop: Workshop, libs: string | undefined): Promise<string> {
+  return libs === undefined ? await javaClassPath(workshop) : join(libs, '*');
+}
+
 const JVM = ['-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 
 const javaTools: Client = {

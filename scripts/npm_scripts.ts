@@ -1,5 +1,11 @@
 /* The npm scripts that have subcommands. package.json starts each of them with run.ts. */
-import type { Script } from './subcommands.ts';
+import type { Program, Script } from './subcommands.ts';
+
+const benchmark = (name: string, summary: string): Program => ({
+  file: `scripts/bench/${name}.ts`,
+  summary,
+  hasHelp: true,
+});
 
 export const SCRIPTS: Readonly<Record<string, Script>> = {
   build: {
@@ -72,43 +78,22 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
     },
   },
   bench: {
-    main: {
-      file: 'scripts/bench/throughput.ts',
-      summary: 'throughput and CPU time of nodes under load',
-      hasHelp: true,
-    },
+    main: benchmark('throughput', 'throughput and CPU time of nodes under load'),
     subcommands: {
-      backup: {
-        file: 'scripts/bench/backup.ts',
-        summary: 'the cost of a backup, and the rate of a restore',
-        hasHelp: true,
-      },
+      backup: benchmark('backup', 'the cost of a backup, and the rate of a restore'),
       codec: {
-        file: 'scripts/bench/codec.ts',
-        summary: 'decoding and encoding of messages',
+        ...benchmark('codec', 'decoding and encoding of messages'),
         nodeOptions: ['--expose-gc', '--min-semi-space-size=64', '--max-semi-space-size=64'],
       },
-      console: { file: 'scripts/bench/console.ts', summary: "the console's page in Chromium" },
-      failover: {
-        file: 'scripts/bench/failover.ts',
-        summary: 'the pause when a leader is killed, stopped or hung',
-        hasHelp: true,
-      },
-      io: { file: 'scripts/bench/io.ts', summary: 'sockets, files, simulated time and the start' },
-      latency: {
-        file: 'scripts/bench/latency.ts',
-        summary: 'the table and the plot of docs/performance.md',
-        hasHelp: true,
-      },
-      log: {
-        file: 'scripts/bench/log.ts',
-        summary: 'appends, recovery and reads of a log',
-        nodeOptions: ['--expose-gc'],
-      },
-      mirror: { file: 'scripts/bench/mirror.ts', summary: 'a mirror beside MirrorMaker 2' },
-      monitor: { file: 'scripts/bench/monitor.ts', summary: 'statistics of requests, and a scrape' },
-      records: { file: 'scripts/bench/records.ts', summary: 'checks, building and compression of batches' },
-      testing: { file: 'scripts/bench/testing.ts', summary: 'the start of a cluster in a test' },
+      console: benchmark('console', "the console's page in Chromium"),
+      failover: benchmark('failover', 'the pause when a leader is killed, stopped or hung'),
+      io: benchmark('io', 'sockets, files, simulated time and the start'),
+      latency: benchmark('latency', 'the table and the plot of docs/performance.md'),
+      log: { ...benchmark('log', 'appends, recovery and reads of a log'), nodeOptions: ['--expose-gc'] },
+      mirror: benchmark('mirror', 'a mirror beside MirrorMaker 2'),
+      monitor: benchmark('monitor', 'statistics of requests, and a scrape'),
+      records: benchmark('records', 'checks, building and compression of batches'),
+      testing: benchmark('testing', 'the start of a cluster in a test'),
     },
   },
 };

@@ -54,7 +54,7 @@ function runOrExplain(program: Program, args: readonly string[]): Choice {
   return program.hasHelp ? { run: { program, args: ['--help'] } } : { help: firstCommentOf(program) };
 }
 
-function firstCommentOf({ file, summary }: Program): string {
+export function firstCommentOf({ file, summary }: Program): string {
   const comment = /^\/\*(.*?)\*\//s.exec(fs.readFileSync(path.join(ROOT, file), 'utf8'))?.[1];
   return comment?.replaceAll(/^ \* ?/gm, '').trim() ?? summary;
 }

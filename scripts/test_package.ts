@@ -1,7 +1,7 @@
 /*
- * npm run suite -- package [[--packed] NODE…]: installs Odradek as its users do, in empty folders, from a packed file and from the
- * git URL of this repository (its last commit). There it starts a node, produces and consumes, with each executable of
- * Node that is named, or with its own. The git URL needs a build, and is tried with the last one only;
+ * npm run suite -- package [[--packed] NODE…]: installs Odradek as its users do, in empty folders, from a packed file
+ * and from the git URL of this repository (its last commit). There it starts a node, produces and consumes, with each
+ * executable of Node that is named, or with its own. The git URL needs a build, and is tried with the last one only;
  * `--packed` leaves it out. Closes with `N passed, N failed`.
  */
 import fs from 'node:fs';

@@ -28,6 +28,16 @@ export interface Workshop {
   progress(text: string): void;
 }
 
+/** The cache of built clients and releases, which all suites share. */
+export const CACHE = join(import.meta.dirname, '../../conformance/.cache');
+
+/** A workshop with its log in the folder of a run. */
+export const workshopIn = (folder: string, progress: Workshop['progress']): Workshop => ({
+  cache: CACHE,
+  logPath: join(folder, 'setup.log'),
+  progress,
+});
+
 interface Tool {
   readonly file: string;
   /** Prints the version. */

@@ -1,22 +1,18 @@
 /*
- * npm run bench -- backup [OPTIONS]: the cost of a backup at a fixed rate of writes, and the rate of its restore beside
- * that of plain downloads. Six partitions, acks=all, records of 100 KB. Small batches would use up two cores, and
- * then grow to make room for the backup, which hides its CPU time.
+ * The cost of a backup at a fixed rate of writes, and the rate of its restore beside that of plain downloads. Six
+ * partitions, acks=all, records of 100 KB. Small batches would use up two cores, and then grow to make room for the
+ * backup, which hides its CPU time.
  */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { parseArgs } from 'node:util';
 import { start } from '../../conformance/runner/children.ts';
 import { type BackupStore, MANIFESTS, PACKS } from '../../src/backup/format/backup_store.ts';
 import { loadRestorePoint } from '../../src/backup/read/restore_point.ts';
 import { produceLoad } from '../../src/cli/bench/load.ts';
 import { withBackup } from '../../src/cli/open_backup.ts';
-import { parseCount } from '../../src/cli/parse.ts';
 import { describeBackup } from '../../src/client/admin/backup.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
 import { orThrow } from '../../src/model/failure.ts';
@@ -26,16 +22,9 @@ import { until } from '../../test/support/until.ts';
 import { BenchCluster, odradekEngine } from './clusters/bench_cluster.ts';
 import { createTopic } from './clusters/own_client.ts';
 import { endedProgramsSeconds } from './clusters/process_cost.ts';
-import { inFolder } from './runner/in_folder.ts';
+import { inFolder, makeFolder, progress } from './runner/in_folder.ts';
+import { benchmark, wholeNumber } from './runner/options.ts';
 import { Report } from './runner/report.ts';
-
-const USAGE = `npm run bench -- backup [OPTIONS]
-  --s3         SeaweedFS on this machine (needs weed in the PATH), instead of a folder
-  --aside      SeaweedFS keeps its data in memory and gets only idle CPU time (Linux)
-  --nodes N    nodes of each cluster (3)
-  --rate N     MB a second (10)
-  --seconds N  the time of the measured load (30)
-  --times N    rounds (3)`;
 
 const PROGRAM = path.join(import.meta.dirname, '../../bin/odradek');
 const TOPIC = 'bench';
@@ -44,44 +33,18 @@ const RECORD_BYTES = 100_000;
 const WARM_UP_SECONDS = 10;
 const PARALLEL_DOWNLOADS = 6;
 
-const options = readOptions();
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-bench-'));
+const options = benchmark('backup')
+  .option('--s3', 'SeaweedFS on this machine (needs weed in the PATH), instead of a folder')
+  .option('--aside', 'SeaweedFS keeps its data in memory and gets only idle CPU time (Linux)')
+  .option('--nodes <n>', 'nodes of each cluster', wholeNumber, 3)
+  .option('--rate <n>', 'MB a second', wholeNumber, 10)
+  .option('--seconds <n>', 'the time of the measured load', wholeNumber, 30)
+  .option('--times <n>', 'rounds', wholeNumber, 3)
+  .parse()
+  .opts<{ s3?: true; aside?: true; nodes: number; rate: number; seconds: number; times: number }>();
+const folder = makeFolder();
 const costs = new Report(['with a backup', 'without']);
 const rates = new Report(['restore', 'download']);
-
-function readOptions() {
-  try {
-    const text = { type: 'string' } as const;
-    const { values } = parseArgs({
-      options: {
-        s3: { type: 'boolean' },
-        aside: { type: 'boolean', default: false },
-        help: { type: 'boolean' },
-        nodes: text,
-        rate: text,
-        seconds: text,
-        times: text,
-      },
-    });
-    if (values.help) {
-      console.log(USAGE);
-      process.exit(0);
-    }
-    const count = (name: 'nodes' | 'rate' | 'seconds' | 'times', byDefault: number) =>
-      orThrow(parseCount(values[name] ?? String(byDefault), `--${name}`));
-    return {
-      s3: values.s3 || values.aside,
-      isAside: values.aside,
-      nodes: count('nodes', 3),
-      rate: count('rate', 10),
-      seconds: count('seconds', 30),
-      times: count('times', 3),
-    };
-  } catch (error) {
-    console.error(`${(error as Error).message}\n\n${USAGE}`);
-    process.exit(2);
-  }
-}
 
 async function withCluster(url: string, use: (cluster: BenchCluster) => Promise<void>): Promise<void> {
   const cluster = await BenchCluster.start(odradekEngine(PROGRAM), options.nodes, {
@@ -180,11 +143,12 @@ async function measureRestore(cluster: BenchCluster, url: string, bytes: number)
 
 await inFolder(folder, async () => {
   Object.assign(process.env, S3_ENVIRONMENT);
-  const s3 = options.s3 ? await startS3Server('weed', options) : undefined;
+  const isAside = options.aside === true;
+  const s3 = options.s3 || isAside ? await startS3Server('weed', { isAside }) : undefined;
   const url = s3?.url ?? pathToFileURL(path.join(folder, 'backup')).href;
   try {
     for (let round = 1; round <= options.times; round++) {
-      console.error(`Round ${round} of ${options.times}`);
+      progress(`Round ${round} of ${options.times}`);
       await withCluster('', cluster => measureLoad(cluster, 'without'));
       await withCluster(url, cluster => measureLoad(cluster, 'with a backup'));
       await withBackup(url, async store => {

@@ -1,8 +1,8 @@
 /*
- * npm run bench -- codec [FILTER]: what decoding and encoding the messages of the hot paths cost, in nanoseconds and
- * in bytes of heap allocated per operation. The best of many short rounds: other work on the machine only makes it slower.
+ * What decoding and encoding the messages of the hot paths cost, in nanoseconds and in bytes of heap allocated per
+ * operation. The best of many short rounds: other work on the machine only makes it slower.
  */
-import os from 'node:os';
+
 import { Produce } from '../../src/messages/00_produce.ts';
 import { Fetch } from '../../src/messages/01_fetch.ts';
 import { Metadata } from '../../src/messages/03_metadata.ts';
@@ -17,10 +17,13 @@ import {
 } from '../../src/protocol/framing.ts';
 import type { Api, Message, MessageInput } from '../../src/protocol/schema.ts';
 import { bytesOf, type Sendable } from '../../src/protocol/writer.ts';
+import { describeMachine } from './runner/machine.ts';
+import { benchmark } from './runner/options.ts';
+import { median } from './runner/statistics.ts';
+import { rowPrinter } from './runner/table.ts';
+import { bestNanoseconds, repeat } from './runner/timing.ts';
 
-const WARM_UP_MS = 300;
-const ROUND_MS = 2;
-const ROUNDS = 300;
+const ROUNDS = { warmUpMs: 300, roundMs: 2, rounds: 300, callsAtOnce: 100 };
 /** Little enough that nothing is collected while it is counted, and enough to be exact. */
 const COUNTED_BYTES = 20_000_000;
 
@@ -151,45 +154,28 @@ const cases: readonly Case[] = [
   ...response('Metadata 12 response, 100 partitions', Metadata, 12, metadataResponse(100)),
 ];
 
-/** Keeps the results alive until the next, so that no run is optimized away. */
-let kept: unknown;
-
-function runFor(milliseconds: number, run: () => unknown, runsAtOnce: number): number {
-  const start = performance.now();
-  let runs = 0;
-  let elapsed: number;
-  do {
-    for (let count = 0; count < runsAtOnce; count++) kept = run();
-    runs += runsAtOnce;
-    elapsed = performance.now() - start;
-  } while (elapsed < milliseconds);
-  return (elapsed * 1e6) / runs;
-}
-
 function heapTaken(runs: number, run: () => unknown): number {
   if (globalThis.gc === undefined) {
     throw new Error('run it by `npm run bench -- codec`, which exposes the collector');
   }
   globalThis.gc();
   const before = process.memoryUsage().heapUsed;
-  for (let count = 0; count < runs; count++) kept = run();
+  repeat(runs, run);
   return (process.memoryUsage().heapUsed - before) / runs;
 }
 
 /** Heap that a run takes; the bytes of buffers are beside it. The middle of several, in case garbage was collected. */
 function allocatedBytes(run: () => unknown): number {
   const runs = Math.ceil(COUNTED_BYTES / heapTaken(100, run));
-  return times(9, () => heapTaken(runs, run)).sort((left, right) => left - right)[4]!;
+  return median(times(9, () => heapTaken(runs, run)))!;
 }
 
-const filter = process.argv[2] ?? '';
-const cpu = os.cpus()[0]?.model.trim() ?? 'unknown CPU';
-console.log(`Node ${process.version}, ${cpu}, ${os.platform()} ${os.arch()}`);
-for (const [name, run] of cases.filter(([each]) => each.includes(filter))) {
-  runFor(WARM_UP_MS, run, 100);
-  const best = Math.min(...times(ROUNDS, () => runFor(ROUND_MS, run, 100)));
-  console.log(
-    `${name.padEnd(48)} ${best.toFixed(0).padStart(7)} ns ${allocatedBytes(run).toFixed(0).padStart(8)} bytes`,
-  );
-}
-if (kept === undefined) console.log('nothing was measured');
+const command = benchmark('codec').argument('[filter]', 'only the cases whose name contains it').parse();
+const [filter = ''] = command.args;
+const chosen = cases.filter(([name]) => name.includes(filter));
+if (chosen.length === 0)
+  command.error(`No case has "${filter}" in its name. There are:\n${cases.map(([name]) => name).join('\n')}`);
+const row = rowPrinter(48, 10, 14);
+console.log(describeMachine());
+for (const [name, run] of chosen)
+  row(name, `${bestNanoseconds(run, ROUNDS).toFixed(0)} ns`, `${allocatedBytes(run).toFixed(0)} bytes`);

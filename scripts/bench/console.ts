@@ -1,15 +1,15 @@
 /*
- * npm run bench -- console: how fast the console's page is with 2,000 partitions and 500 groups, in the machine's Chromium:
- * until it can be used, while it scrolls, and until the end of a broker is drawn. The node answers from memory: what is
- * measured is the page.
+ * How fast the console's page is with 2,000 partitions and 500 groups, in the machine's Chromium: until it can be used,
+ * while it scrolls, and until the end of a broker is drawn. The node answers from memory: what is measured is the page.
  */
 import fs from 'node:fs';
-import os from 'node:os';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { findChromium } from '../../test/console/page/support/browser.ts';
 import { FixtureData } from '../../test/console/page/support/fixture_data.ts';
 import { buildPage, FixtureNode } from '../../test/console/page/support/fixture_node.ts';
-import { quantile } from './runner/report.ts';
+import { describeMachine, machineLoad } from './runner/machine.ts';
+import { benchmark } from './runner/options.ts';
+import { quantile } from './runner/statistics.ts';
 
 const RUNS = 5;
 
@@ -108,14 +108,13 @@ async function several(measure: () => Promise<number>): Promise<string> {
   return `${part(times, 0.5)} ms (${part(times, 0)} to ${part(times, 1)})`;
 }
 
+benchmark('console').parse();
 const folder = await buildPage();
 const sizes = fs
   .readdirSync(folder)
   .map(name => `${name}: ${Math.ceil(fs.statSync(`${folder}/${name}`).size / 1024)} KB`);
 console.log(sizes.join(', '));
-console.log(
-  `${os.availableParallelism()} cores, load ${os.loadavg()[0]!.toFixed(1)}, Node ${process.version}; medians of ${RUNS}`,
-);
+console.log(`${describeMachine()}, load ${machineLoad()}; medians of ${RUNS}`);
 const browser = await chromium.launch({
   executablePath: findChromium()!,
   args: ['--no-sandbox', '--disable-gpu'],

@@ -1,67 +1,41 @@
 /*
- * npm run bench -- failover [OPTIONS]: how long nothing is acknowledged when the leader of a partition goes, as
- * librdkafka's producer sees it. Three nodes, replication 3, acks=all; beside Apache Kafka each of them in turn.
+ * How long nothing is acknowledged when the leader of a partition goes, as librdkafka's producer sees it. Three nodes,
+ * replication 3, acks=all; beside Apache Kafka each of them in turn.
  */
 import { once } from 'node:events';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { javaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
+import { Option } from 'commander';
+import { kafkaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
 import { start } from '../../conformance/runner/children.ts';
+import { workshopIn } from '../../conformance/runner/toolchain.ts';
 import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
 import { activeController, createClient, createTopic, leadersOf } from './clusters/own_client.ts';
-import { inFolder } from './runner/in_folder.ts';
+import { inFolder, makeFolder, progress } from './runner/in_folder.ts';
+import { machineLoad } from './runner/machine.ts';
+import { BESIDE_KAFKA, benchmark, KAFKA_LIBS, wholeNumber } from './runner/options.ts';
 import { Report } from './runner/report.ts';
 
-const USAGE = `npm run bench -- failover [OPTIONS]
-  --signal KILL|TERM|STOP  what the leader gets: killed, stopped in order, hung for a while (KILL)
-  --times N                how often (10)
-  --beside-kafka           the same against Apache Kafka in the same run (needs Java and Maven, or --kafka-libs)
-  --kafka-libs DIR         a folder with Apache Kafka's jars, instead of fetching them with Maven`;
-
 const SIGNALS = { KILL: 'SIGKILL', TERM: 'SIGTERM', STOP: 'SIGSTOP' } as const;
-const isSignal = (text: string): text is keyof typeof SIGNALS => text in SIGNALS;
 /** Longer than anybody needs to find another leader. */
 const PATIENCE_MS = { Odradek: 6_000, Kafka: 20_000 } as const;
 /** A client that waits longer for an answer would measure its own patience with a node that hangs. */
 const SOCKET_TIMEOUT_MS = 1_000;
 
-const options = readOptions();
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-bench-'));
-const cache = path.join(import.meta.dirname, '../../conformance/.cache');
-const progress = (text: string) => console.error(text);
-
-function misused(text: string): never {
-  console.error(`${text}\n\n${USAGE}`);
-  process.exit(2);
-}
-
-function readOptions() {
-  try {
-    const { values } = parseArgs({
-      options: {
-        signal: { type: 'string', default: 'KILL' },
-        times: { type: 'string', default: '10' },
-        'beside-kafka': { type: 'boolean', default: false },
-        'kafka-libs': { type: 'string' },
-        help: { type: 'boolean', default: false },
-      },
-    });
-    if (values.help) {
-      console.log(USAGE);
-      process.exit(0);
-    }
-    const { signal } = values;
-    if (!isSignal(signal)) return misused(`--signal: KILL, TERM or STOP, not ${signal}`);
-    if (!/^[1-9]\d?$/.test(values.times)) misused(`--times: from 1 to 99, not ${values.times}`);
-    return { ...values, signal, times: Number(values.times) };
-  } catch (error) {
-    return misused((error as Error).message);
-  }
-}
+const options = benchmark('failover')
+  .addOption(
+    new Option('--signal <name>', 'what the leader gets: killed, stopped in order, hung for a while')
+      .choices(Object.keys(SIGNALS))
+      .default('KILL'),
+  )
+  .option('--times <n>', 'how often', wholeNumber, 10)
+  .addOption(BESIDE_KAFKA)
+  .addOption(KAFKA_LIBS)
+  .parse()
+  .opts<{ signal: keyof typeof SIGNALS; times: number; besideKafka?: true; kafkaLibs?: string }>();
+const folder = makeFolder();
 
 interface Outcome {
   readonly gapMs: number;
@@ -104,15 +78,13 @@ async function failOver(cluster: BenchCluster, python: string, topic: string) {
 }
 
 async function main(): Promise<void> {
-  fs.mkdirSync(cache, { recursive: true });
-  const workshop = { cache, logPath: path.join(folder, 'build.log'), progress };
+  const workshop = workshopIn(folder, progress);
   const python = await librdkafkaPython(workshop);
   const engines: BenchEngine[] = [odradekEngine(path.join(import.meta.dirname, '../../bin/odradek'))];
-  if (options['beside-kafka']) {
+  if (options.besideKafka) {
     const loggingFile = path.join(folder, 'log4j2.properties');
     fs.writeFileSync(loggingFile, 'rootLogger.level=off\n');
-    const libs = options['kafka-libs'];
-    const classPath = libs === undefined ? await javaClassPath(workshop) : path.join(libs, '*');
+    const classPath = await kafkaClassPath(workshop, options.kafkaLibs);
     engines.push(kafkaEngine(classPath, loggingFile));
   }
   const report = new Report(engines.map(({ name }) => name));
@@ -138,9 +110,8 @@ async function main(): Promise<void> {
     }
   }
   await Promise.all(clusters.map(cluster => cluster.stop()));
-  const load = os.loadavg()[0]!.toFixed(1);
   console.log(
-    `\n${options.times} times, medians (least–most); Node ${process.version}; load ${load} at the end.`,
+    `\n${options.times} times, medians (least–most); Node ${process.version}; load ${machineLoad()} at the end.`,
   );
   console.log(`Records that failed, were lost, doubled or reordered: ${wrong}.\n\n${report.table()}`);
   if (wrong > 0) process.exitCode = 1;

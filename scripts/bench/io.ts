@@ -1,13 +1,10 @@
 /*
- * npm run bench -- io: what the sockets, the files, the start of the program and the simulated time cost. CPU seconds of
- * this process alone: the other end of a connection runs in a process of its own.
+ * What the sockets, the files, the start of the program and the simulated time cost. CPU seconds of this process alone:
+ * the other end of a connection runs in a process of its own.
  */
 import { fork, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import net from 'node:net';
-import os from 'node:os';
 import path from 'node:path';
-import tls from 'node:tls';
 import { makeIdentity, pemOf } from '../../src/cli/secure/certificates.ts';
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import { NodeNetwork } from '../../src/io/node_network.ts';
@@ -16,65 +13,22 @@ import type { TlsSettings } from '../../src/model/security.ts';
 import { listenerTls } from '../../src/settings/tls_settings.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
+import { makeFolder } from './runner/in_folder.ts';
+import { benchmark } from './runner/options.ts';
+import { rowPrinter } from './runner/table.ts';
+import { type Cost, startWatch } from './runner/timing.ts';
 
 const GIB = 2 ** 30;
 const MIB = 2 ** 20;
 const QUIET: Logger = { debug() {}, info() {}, warn() {}, error() {}, with: () => QUIET };
 
-interface Cost {
-  readonly cpuSeconds: number;
-  readonly wallSeconds: number;
-}
-
-function startWatch(): () => Cost {
-  const cpu = process.cpuUsage();
-  const startedMs = performance.now();
-  return () => {
-    const { user, system } = process.cpuUsage(cpu);
-    return { cpuSeconds: (user + system) / 1e6, wallSeconds: (performance.now() - startedMs) / 1e3 };
-  };
-}
-
-function row(what: string, value: string): void {
-  console.log(`| ${what.padEnd(58)} | ${value.padStart(24)} |`);
-}
+const row = rowPrinter(58, 24);
 
 /** The cheapest of some runs: what is above it is other programs' doing. */
 async function best(runs: number, run: () => Promise<Cost> | Cost): Promise<Cost> {
   const costs: Cost[] = [];
   for (let count = 0; count < runs; count++) costs.push(await run());
   return costs.reduce((left, right) => (right.cpuSeconds < left.cpuSeconds ? right : left));
-}
-
-/** The other end, in a process of its own: takes everything, or sends `total` bytes in writes of `chunkBytes`. */
-function playPeer([role, port, chunkBytes, total]: readonly string[]): void {
-  if (role === 'take') {
-    const onread = { buffer: Buffer.alloc(MIB), callback: () => true };
-    const socket = net.connect({ host: '127.0.0.1', port: Number(port), onread });
-    socket.on('close', () => process.exit());
-    return;
-  }
-  const chunk = Buffer.alloc(Number(chunkBytes), 'x');
-  let left = Number(total);
-  const place = { host: '127.0.0.1', port: Number(port) };
-  const start = (): void => {
-    const pump = (): void => {
-      while (left > 0) {
-        left -= chunk.length;
-        if (!socket.write(chunk)) {
-          socket.once('drain', pump);
-          return;
-        }
-      }
-      socket.end();
-    };
-    pump();
-  };
-  // This process has made the certificate itself.
-  const socket =
-    role === 'send with TLS'
-      ? tls.connect({ ...place, rejectUnauthorized: false }, start)
-      : net.connect(place, start);
 }
 
 /** Serves one connection from a peer; `serve` says how, the cost is that until it is closed. */
@@ -91,9 +45,12 @@ async function serveOnce(
     };
     network.listen('127.0.0.1', 0, accept, security).then(listener => {
       const [role, ...rest] = peer;
-      fork(import.meta.filename, ['peer', role!, String(listener.port), ...rest]).on('exit', () => {
-        void listener.close();
-      });
+      fork(path.join(import.meta.dirname, 'io/peer.ts'), [role!, String(listener.port), ...rest]).on(
+        'exit',
+        () => {
+          void listener.close();
+        },
+      );
     }, reject);
   });
 }
@@ -217,15 +174,13 @@ function benchStart(): void {
   }
 }
 
-if (process.argv[2] === 'peer') playPeer(process.argv.slice(3));
-else {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-bench-'));
-  try {
-    await benchNetwork();
-    await benchDisk(folder);
-    await benchTime();
-    benchStart();
-  } finally {
-    fs.rmSync(folder, { recursive: true, force: true });
-  }
+benchmark('io').parse();
+const folder = makeFolder();
+try {
+  await benchNetwork();
+  await benchDisk(folder);
+  await benchTime();
+  benchStart();
+} finally {
+  fs.rmSync(folder, { recursive: true, force: true });
 }

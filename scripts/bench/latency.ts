@@ -1,45 +1,43 @@
-/* npm run bench -- latency [OPTIONS]: makes the table and the plot of docs/performance.md. */
+/*
+ * Latency and CPU time: makes the table and the plot of docs/performance.md. Needs Linux, a C compiler, a JDK, Maven
+ * and Python.
+ */
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
-import { Command, InvalidArgumentError, Option } from 'commander';
-import { javaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
+import { Option } from 'commander';
+import { kafkaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
 import { buildRelease } from '../../conformance/runner/last_release.ts';
+import { CACHE, workshopIn } from '../../conformance/runner/toolchain.ts';
 import { type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
 import { plotOf } from './latency/plot.ts';
 import type { ProducerTools } from './latency/producers.ts';
 import { type Results, type Run, tableOf } from './latency/results.ts';
 import { measureSteadyRows, STEADY_ROWS } from './latency/steady_rows.ts';
 import { measureStorageRows, STORAGE_ROWS } from './latency/storage_rows.ts';
-import { inFolder } from './runner/in_folder.ts';
+import { inFolder, makeFolder, progress } from './runner/in_folder.ts';
+import { describeMachine } from './runner/machine.ts';
+import { benchmark, KAFKA_LIBS, PROGRAM, wholeNumber } from './runner/options.ts';
 
 const NAMES = { odradek: 'Odradek', kafka: 'Kafka', release: 'last release' } as const;
-const cache = path.join(import.meta.dirname, '../../conformance/.cache');
 
-function wholeSeconds(text: string): number {
-  if (!/^[1-9]\d{0,3}$/.test(text)) throw new InvalidArgumentError('Use a whole number from 1 to 9999.');
-  return Number(text);
-}
-
-const options = new Command('npm run bench -- latency')
-  .description('Measures latency and CPU time. Needs Linux, a C compiler, a JDK, Maven and Python.')
+const options = benchmark('latency')
   .addOption(
     new Option('--engines <names...>', 'this build, Apache Kafka, the last release')
       .choices(Object.keys(NAMES))
       .default(['odradek', 'kafka']),
   )
   .addOption(new Option('--only <rows...>', 'the rows to measure').choices([...STEADY_ROWS, ...STORAGE_ROWS]))
-  .option('--seconds <n>', 'the duration of each load', wholeSeconds, 20)
-  .option('--warm-up <seconds>', 'the longest warm-up', wholeSeconds, 600)
+  .option('--seconds <n>', 'the duration of each load', wholeNumber, 20)
+  .option('--warm-up <seconds>', 'the longest warm-up', wholeNumber, 600)
   .option(
     '--out <dir>',
     'the folder for results.json, table.md and p99.svg; its other rows are kept',
-    path.join(cache, 'latency'),
+    path.join(CACHE, 'latency'),
   )
   .option('--report', 'only make the table and the plot from the saved results')
-  .option('--program <file>', "another build's bin/odradek, instead of this one")
+  .addOption(PROGRAM)
   .option('--release <file>', "the last release's bin/odradek, instead of building it")
-  .option('--kafka-libs <dir>', "a folder with Apache Kafka's jars, instead of fetching them with Maven")
+  .addOption(KAFKA_LIBS)
   .option('--python <file>', 'a Python with confluent-kafka, instead of installing it')
   .parse()
   .opts<{
@@ -55,16 +53,12 @@ const options = new Command('npm run bench -- latency')
     python?: string;
   }>();
 
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-bench-'));
-const workshop = {
-  cache,
-  logPath: path.join(folder, 'build.log'),
-  progress: (text: string) => console.error(text),
-};
+const folder = makeFolder();
+const workshop = workshopIn(folder, progress);
 const resultsFile = path.join(options.out, 'results.json');
 
 function loadResults(): Results {
-  const machine = `${os.availableParallelism()} × ${os.cpus()[0]?.model}, ${os.type()} ${os.arch()}, Node ${process.version}`;
+  const machine = describeMachine();
   if (!fs.existsSync(resultsFile) && !options.report) return { machine, rows: {} };
   const saved = JSON.parse(fs.readFileSync(resultsFile, 'utf8')) as Results;
   if (saved.machine === machine || options.report) return saved;
@@ -85,26 +79,24 @@ async function measureEngines(results: Results): Promise<void> {
   if (process.platform !== 'linux') throw new Error('This benchmark needs Linux: use `npm run bench` here');
   const tools = {
     python: options.python ?? (await librdkafkaPython(workshop)),
-    classPath:
-      options.kafkaLibs === undefined ? await javaClassPath(workshop) : path.join(options.kafkaLibs, '*'),
+    classPath: await kafkaClassPath(workshop, options.kafkaLibs),
     loggingFile: path.join(folder, 'log4j2.properties'),
   };
   fs.writeFileSync(tools.loggingFile, 'rootLogger.level=off\n');
   // One engine runs at a time, because an idle cluster takes CPU time too.
   for (const engine of await Promise.all(options.engines.map(key => engineOf(key, tools)))) {
-    const progress = (text: string) =>
-      console.error(`${Math.round(process.uptime())} s, ${engine.name}: ${text}`);
+    const tell = (text: string) => progress(`${Math.round(process.uptime())} s, ${engine.name}: ${text}`);
     const run: Run = {
       engine,
       folder: fs.mkdtempSync(path.join(folder, 'run-')),
       seconds: options.seconds,
       maxWarmUpSeconds: options.warmUp,
       wants: id => options.only?.includes(id) ?? true,
-      progress,
+      progress: tell,
       note(id, row) {
         results.rows[id] = { ...results.rows[id], [engine.name]: row };
         fs.writeFileSync(resultsFile, `${JSON.stringify(results, undefined, 2)}\n`);
-        progress(
+        tell(
           tableOf({ ...results, rows: { [id]: results.rows[id] } }, [engine.name])
             .split('\n')
             .at(-1)!,

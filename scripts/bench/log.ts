@@ -1,10 +1,8 @@
 /*
- * npm run bench -- log: what the partition log costs on this machine's disk: appends beside the bare writes, recovery,
- * reads from the disk, and many logs that are not used. Takes about 4 GB in the system's temporary folder.
+ * What the partition log costs on this machine's disk: appends beside the bare writes, recovery, reads from the disk,
+ * and many logs that are not used. Takes about 4 GB in the system's temporary folder.
  */
 import fs from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
 import { NodeClock } from '../../src/io/node_clock.ts';
 import { NodeDisk } from '../../src/io/node_disk.ts';
 import { NodeRandom } from '../../src/io/node_random.ts';
@@ -19,6 +17,10 @@ import { asLeaderEpoch, asOffset, asPartitionIndex, asUuid } from '../../src/mod
 import type { Logger } from '../../src/model/ports.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
 import { crc32c } from '../../src/records/crc32c.ts';
+import { makeFolder } from './runner/in_folder.ts';
+import { benchmark } from './runner/options.ts';
+import { rowPrinter } from './runner/table.ts';
+import { startWatch } from './runner/timing.ts';
 
 const QUIET: Logger = { debug() {}, info() {}, warn() {}, error() {}, with: () => QUIET };
 const MANY = 2_000;
@@ -50,7 +52,9 @@ const CONFIG: LogConfig = {
   flushMs: 2 ** 63,
 };
 
-const root = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-bench-')).replaceAll('\\', '/');
+benchmark('log').parse();
+const row = rowPrinter(62, 12, 14);
+const root = makeFolder().replaceAll('\\', '/');
 
 function services(): LogServices {
   const disk = new NodeDisk();
@@ -100,17 +104,14 @@ async function open(
 
 /** Runs something, and says how fast it was and what it took of the processor for each gigabyte. */
 async function measure(what: string, bytes: number, run: () => Promise<void> | void): Promise<void> {
-  const cpu = process.cpuUsage();
-  const startedMs = performance.now();
+  const watch = startWatch();
   await run();
-  const seconds = (performance.now() - startedMs) / 1e3;
-  const { user, system } = process.cpuUsage(cpu);
-  const cpuSeconds = (user + system) / 1e6;
-  row(what, `${Math.round(bytes / 1e6 / seconds)} MB/s`, `${((cpuSeconds * 1e9) / bytes).toFixed(2)} s/GB`);
-}
-
-function row(what: string, first: string, second: string): void {
-  console.log(`| ${what.padEnd(62)} | ${first.padStart(12)} | ${second.padStart(14)} |`);
+  const { cpuSeconds, wallSeconds } = watch();
+  row(
+    what,
+    `${Math.round(bytes / 1e6 / wallSeconds)} MB/s`,
+    `${((cpuSeconds * 1e9) / bytes).toFixed(2)} s/GB`,
+  );
 }
 
 function batchOf(sizeBytes: number): Buffer {
@@ -195,11 +196,10 @@ async function benchRecovery(): Promise<void> {
 
 /** Milliseconds of the wall and of the processor. */
 async function took<T>(what: string, run: () => Promise<T>): Promise<T> {
-  const cpu = process.cpuUsage();
-  const startedMs = performance.now();
+  const watch = startWatch();
   const result = await run();
-  const { user, system } = process.cpuUsage(cpu);
-  row(what, `${Math.round(performance.now() - startedMs)} ms`, `CPU ${Math.round((user + system) / 1e3)} ms`);
+  const { cpuSeconds, wallSeconds } = watch();
+  row(what, `${Math.round(1e3 * wallSeconds)} ms`, `CPU ${Math.round(1e3 * cpuSeconds)} ms`);
   return result;
 }
 

@@ -1,30 +1,30 @@
 /*
- * npm run bench -- mirror [--megabytes 2000 --seconds 10]: a mirror into Odradek beside MirrorMaker 2 into Kafka, from the
- * same Kafka, one after the other. Needs Java 17 and Maven. docs/performance.md has the method.
+ * A mirror into Odradek beside MirrorMaker 2 into Kafka, from the same Kafka, one after the other. Needs Java 17 and
+ * Maven. docs/performance.md has the method.
  */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 import { javaClassPath } from '../../conformance/clients.ts';
 import { end, start } from '../../conformance/runner/children.ts';
-import { build } from '../../conformance/runner/toolchain.ts';
-import { parseCount } from '../../src/cli/parse.ts';
+import { build, workshopIn } from '../../conformance/runner/toolchain.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
 import { listOffsets } from '../../src/client/list_offsets.ts';
 import { Produce } from '../../src/messages/00_produce.ts';
 import { LATEST_TIMESTAMP } from '../../src/messages/02_list_offsets.ts';
 import { orThrow } from '../../src/model/failure.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
-import { odradek, PROGRAM, progress, workshopIn, writeProperties } from '../mirror/tools.ts';
+import { odradek, PROGRAM, progress, writeProperties } from '../mirror/tools.ts';
 import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
 import { clientPorts, createClient, createTopic, untilLeadersAnswer } from './clusters/own_client.ts';
 import { prepareBatch } from './clusters/own_load.ts';
 import { costOf } from './clusters/process_cost.ts';
-import { inFolder } from './runner/in_folder.ts';
-import { quantile, Report } from './runner/report.ts';
+import { inFolder, makeFolder } from './runner/in_folder.ts';
+import { benchmark, wholeNumber } from './runner/options.ts';
+import { Report } from './runner/report.ts';
+import { quantile } from './runner/statistics.ts';
 
 const TOPIC = 'bench';
 const PARTITIONS = 6;
@@ -36,12 +36,14 @@ const POLL_MS = 25;
 const BURST_MS = 100;
 const PATIENCE_MS = 300_000;
 
-const { values } = parseArgs({
-  options: { megabytes: { type: 'string', default: '2000' }, seconds: { type: 'string', default: '10' } },
-});
-const backlog = orThrow(parseCount(values.megabytes, '--megabytes')) * RECORDS_PER_MB;
-const steadyMs = orThrow(parseCount(values.seconds, '--seconds')) * 1e3;
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-bench-'));
+const options = benchmark('mirror')
+  .option('--megabytes <n>', 'the size of the backlog', wholeNumber, 2000)
+  .option('--seconds <n>', 'the duration of the steady load', wholeNumber, 10)
+  .parse()
+  .opts<{ megabytes: number; seconds: number }>();
+const backlog = options.megabytes * RECORDS_PER_MB;
+const steadyMs = options.seconds * 1e3;
+const folder = makeFolder();
 const logging = writeProperties(path.join(folder, 'log4j2.properties'), {
   rootLogger: 'WARN, out',
   'appender.out.type': 'Console',
@@ -109,11 +111,11 @@ async function produce({ cluster }: Side, records: number): Promise<void> {
     records: [batch.buffer],
   }));
   const request = { acks: -1, timeoutMs: PATIENCE_MS, topicData: [{ name: TOPIC, partitionData }] };
-  const options = { timeoutMs: PATIENCE_MS, maxVersion: LAST_PRODUCE_BY_NAME };
+  const limits = { timeoutMs: PATIENCE_MS, maxVersion: LAST_PRODUCE_BY_NAME };
   let left = Math.ceil(records / PARTITIONS / batch.records);
   const send = async () => {
     while (left-- > 0) {
-      const { responses } = orThrow(await writer.send(cluster.bootstrap[0]!, Produce, request, options));
+      const { responses } = orThrow(await writer.send(cluster.bootstrap[0]!, Produce, request, limits));
       for (const { errorCode } of responses[0]!.partitionResponses)
         assert.equal(errorCode, 0, 'The source refuses records');
     }
@@ -191,7 +193,7 @@ async function measure(copy: Copy): Promise<void> {
 }
 
 async function classPathWithMirrorMaker(): Promise<string> {
-  const workshop = workshopIn(folder);
+  const workshop = workshopIn(folder, progress);
   const kafka = await javaClassPath(workshop);
   const [pom, into] = [
     path.join(import.meta.dirname, 'mirror/pom.xml'),

@@ -1,9 +1,10 @@
 /*
- * npm run bench -- monitor: what measuring costs. CPU time of this process, so that others on the machine count little.
+ * What measuring costs. CPU time of this process, so that others on the machine count little.
  *
  *     requests   the statistics of one Produce and one Fetch, as the dispatcher and the handlers keep them
  *     scrape     /metrics of a node with so many partitions as a leader, written out in pieces
  */
+
 import { RequestStatistics } from '../../src/broker/requests/request_statistics.ts';
 import { NodeClock } from '../../src/io/node_clock.ts';
 import { Produce } from '../../src/messages/00_produce.ts';
@@ -12,6 +13,8 @@ import { expose } from '../../src/monitor/exposition.ts';
 import { gauges, type MetricFamily, type Sample } from '../../src/monitor/metric.ts';
 import type { Api } from '../../src/protocol/schema.ts';
 import { TopicStatistics } from '../../src/replica/topic_statistics.ts';
+import { benchmark } from './runner/options.ts';
+import { startWatch } from './runner/timing.ts';
 
 const REQUESTS = 1_000_000;
 const PARTITIONS = 2_000;
@@ -20,10 +23,9 @@ const FAMILIES = 17;
 const SCRAPES = 20;
 
 function cpuMs(work: () => void): number {
-  const before = process.cpuUsage();
+  const watch = startWatch();
   work();
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 1000;
+  return 1000 * watch().cpuSeconds;
 }
 
 function requests(): void {
@@ -95,5 +97,6 @@ function scrape(): void {
   );
 }
 
+benchmark('monitor').parse();
 requests();
 scrape();

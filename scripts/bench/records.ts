@@ -1,9 +1,8 @@
 /*
- * npm run bench -- records: what record batches cost: the leader's checks, splitting, building and reading, and each codec
- * in its native and its portable form. The best of many short rounds: other work on the machine only makes it slower.
+ * What record batches cost: the leader's checks, splitting, building and reading, and each codec in its native and its
+ * portable form. The best of many short rounds: other work on the machine only makes it slower.
  */
 
-import os from 'node:os';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { buildBatch, type RecordInput } from '../../src/records/build_batch.ts';
 import {
@@ -32,10 +31,12 @@ import { eachRecord, readRecords } from '../../src/records/read_records.ts';
 import type { RecordBatch } from '../../src/records/record_batch.ts';
 import { splitBatches } from '../../src/records/split_batches.ts';
 import { type RecordRules, validateRecords } from '../../src/records/validate_records.ts';
+import { describeMachine } from './runner/machine.ts';
+import { benchmark } from './runner/options.ts';
+import { rowPrinter } from './runner/table.ts';
+import { bestNanoseconds } from './runner/timing.ts';
 
-const WARM_UP_MS = 200;
-const ROUND_MS = 5;
-const ROUNDS = 200;
+const ROUNDS = { warmUpMs: 200, roundMs: 5, rounds: 200, callsAtOnce: 1 };
 const MAX_BYTES = 1 << 24;
 const BATCH_BYTES = 128 * 1024;
 
@@ -49,23 +50,7 @@ const RULES: RecordRules = {
 };
 
 /** Microseconds of one call, in the best round. */
-function measure(run: () => unknown): number {
-  const runFor = (durationMs: number) => {
-    const start = performance.now();
-    let calls = 0;
-    let elapsedMs: number;
-    do {
-      run();
-      calls++;
-      elapsedMs = performance.now() - start;
-    } while (elapsedMs < durationMs);
-    return (elapsedMs * 1000) / calls;
-  };
-  runFor(WARM_UP_MS);
-  let best = Number.POSITIVE_INFINITY;
-  for (let round = 0; round < ROUNDS; round++) best = Math.min(best, runFor(ROUND_MS));
-  return best;
-}
+const measure = (run: () => unknown): number => bestNanoseconds(run, ROUNDS) / 1000;
 
 const WORDS =
   'order customer shipped pending amount address street 2026 Berlin Paris invoice total items'.split(' ');
@@ -92,16 +77,14 @@ function batchOf(recordBytes: number, batchBytes: number): RecordBatch {
   return buildBatch(records);
 }
 
-function row(cells: readonly (string | number)[]): void {
-  console.log(`| ${cells.join(' | ')} |`);
-}
+const row = rowPrinter();
 
 function digits(number: number): string {
   return number >= 100 ? number.toFixed(0) : number.toPrecision(2);
 }
 
 function benchChecks(): void {
-  row(['leader’s checks of a batch', 'form', 'checksum', 'header', 'records', 'all']);
+  row('leader’s checks of a batch', 'form', 'checksum', 'header', 'records', 'all');
   for (const [what, recordBytes, batchBytes] of [
     ['128 KB, 128 records', 1024, BATCH_BYTES],
     ['128 KB, 1310 records', 100, BATCH_BYTES],
@@ -115,7 +98,7 @@ function benchChecks(): void {
       () => validateRecords(batch, RULES),
     ];
     const all = () => steps.every(step => step() !== null);
-    row([what, ...[...steps, all].map(step => `${digits(measure(step))} µs`)]);
+    row(what, ...[...steps, all].map(step => `${digits(measure(step))} µs`));
   }
 }
 
@@ -124,20 +107,29 @@ function benchBatches(): void {
   const small = batchOf(1024, 1024);
   const run = Buffer.concat(new Array<Buffer>(1000).fill(small.buffer));
   const records = readRecords(batch, MAX_BYTES) as RecordInput[];
-  row(['operation', 'per batch or record']);
-  row(['split a run of 1 KB batches', `${digits(measure(() => splitBatches(run)))} ns a batch`]);
+  row('operation', 'per batch or record');
+  row('split a run of 1 KB batches', `${digits(measure(() => splitBatches(run)))} ns a batch`);
   const perRecord = (run: () => unknown) =>
     `${digits((measure(run) * 1000) / batch.recordCount)} ns a record`;
-  row(['build', perRecord(() => buildBatch(records))]);
-  row(['read, as views', perRecord(() => eachRecord(batch, MAX_BYTES, () => true))]);
-  row(['read, as objects', perRecord(() => readRecords(batch, MAX_BYTES))]);
+  row(
+    'build',
+    perRecord(() => buildBatch(records)),
+  );
+  row(
+    'read, as views',
+    perRecord(() => eachRecord(batch, MAX_BYTES, () => true)),
+  );
+  row(
+    'read, as objects',
+    perRecord(() => readRecords(batch, MAX_BYTES)),
+  );
   const { buffer } = batch;
   const checksums = {
     'as in a node': crc32c,
     portable: portableCrc32c,
   };
   for (const [name, checksum] of Object.entries(checksums))
-    row([`CRC-32C, ${name}`, speed(measure(() => checksum(buffer)))]);
+    row(`CRC-32C, ${name}`, speed(measure(() => checksum(buffer))));
 }
 
 function speed(microseconds: number): string {
@@ -179,20 +171,21 @@ function benchCodecs(): void {
     ['zstd, WebAssembly', zstdForm(new WebAssemblyZstd())],
   ];
   const plain = batchOf(1024, BATCH_BYTES).payload.subarray(0, BATCH_BYTES);
-  row(['codec', 'compress', 'decompress', 'size left']);
+  row('codec', 'compress', 'decompress', 'size left');
   for (const [name, codec] of codecs) {
     if (codec === undefined) continue;
     const compressed = codec.compress(plain);
-    row([
+    row(
       name,
       speed(measure(() => codec.compress(plain))),
       speed(measure(() => codec.decompress(compressed))),
       `${((compressed.length / plain.length) * 100).toFixed(0)} %`,
-    ]);
+    );
   }
 }
 
-console.log(`Node ${process.versions.node}, ${os.cpus()[0]?.model}`);
+benchmark('records').parse();
+console.log(describeMachine());
 for (const bench of [benchChecks, benchBatches, benchCodecs]) {
   console.log();
   bench();

@@ -8,12 +8,13 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { javaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
+import { workshopIn } from '../../conformance/runner/toolchain.ts';
 import { commandOptions } from '../../conformance/security/logins.ts';
 import { SecuredNodes } from '../../conformance/security/secured_nodes.ts';
 import { inFolder } from '../bench/runner/in_folder.ts';
 import { type Application, type Applications, PATIENCE_MS, startApplications } from './applications.ts';
 import { type Site, startKafka, startOdradek } from './sites.ts';
-import { progress, workshopIn } from './tools.ts';
+import { progress } from './tools.ts';
 
 const COMPACTED = '-c cleanup.policy=compact -c segment.ms=1000 -c min.cleanable.dirty.ratio=0.01';
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-migration-'));
@@ -155,7 +156,7 @@ async function checkCounts(target: Site, streams: Application, written: readonly
 }
 
 await inFolder(folder, async () => {
-  const workshop = workshopIn(folder);
+  const workshop = workshopIn(folder, progress);
   const toolchain = {
     folder,
     classPath: await javaClassPath(workshop),

@@ -3,19 +3,12 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import type { Workshop } from '../../conformance/runner/toolchain.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
 export const PROGRAM = path.join(ROOT, 'bin/odradek');
 
 export const progress = (text: string): void =>
   console.error(`${process.uptime().toFixed(0).padStart(4)} s  ${text}`);
-
-export const workshopIn = (folder: string): Workshop => ({
-  cache: path.join(ROOT, 'conformance/.cache'),
-  logPath: path.join(folder, 'build.log'),
-  progress,
-});
 
 /** Runs the built command and returns its output. Rejects with its message if it fails. */
 export async function odradek(args: readonly string[]): Promise<string> {

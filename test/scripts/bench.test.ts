@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { costOf, endedProgramsSeconds, lostTime } from '../../scripts/bench/clusters/process_cost.ts';
-import { median, Report } from '../../scripts/bench/runner/report.ts';
+import { Report } from '../../scripts/bench/runner/report.ts';
+import { median } from '../../scripts/bench/runner/statistics.ts';
 
 test('medians of any number of runs', () => {
   const cases: [readonly number[], number | undefined][] = [

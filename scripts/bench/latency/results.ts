@@ -1,5 +1,6 @@
 import type { BenchCluster, BenchEngine } from '../clusters/bench_cluster.ts';
-import { quantile } from '../runner/report.ts';
+import { quantile } from '../runner/statistics.ts';
+import { tableRow } from '../runner/table.ts';
 import type { WarmUp } from './warm_up.ts';
 
 interface Row {
@@ -53,7 +54,7 @@ const shown = (value: number): string =>
 /** A table in Markdown. A cell has the figure of each engine, the best in bold. */
 export function tableOf({ rows }: Results, engines: readonly string[]): string {
   const lines = [
-    `| ${engines.join(' / ')} | p50, ms | p99, ms | CPU, cores | other |`,
+    tableRow([engines.join(' / '), 'p50, ms', 'p99, ms', 'CPU, cores', 'other']),
     '|---|--:|--:|--:|--:|',
   ];
   for (const byEngine of Object.values(rows)) {
@@ -70,7 +71,7 @@ export function tableOf({ rows }: Results, engines: readonly string[]): string {
       const cell = texts.map(text => (hasWinner && text === best ? `**${text}**` : text)).join(' / ');
       return key === 'value' ? `${cell} ${unit}` : cell;
     });
-    if (cells.some(cell => cell !== '')) lines.push(`| ${[title, ...cells].join(' | ')} |`);
+    if (cells.some(cell => cell !== '')) lines.push(tableRow([title, ...cells]));
   }
   return lines.join('\n');
 }

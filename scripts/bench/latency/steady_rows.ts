@@ -14,11 +14,12 @@ import {
   createTopic,
   untilLeadersAnswer,
 } from '../clusters/own_client.ts';
-import { quantile, rounded } from '../runner/report.ts';
+import { geometricMean, quantile } from '../runner/statistics.ts';
+import { rounded } from '../runner/table.ts';
 import { describeLoad, LOADS, SMALL, type SteadyLoad } from './loads.ts';
 import { Producers, type ProducerTools, topicOf } from './producers.ts';
 import { measure, type Run } from './results.ts';
-import { geometricMean, warmUp } from './warm_up.ts';
+import { warmUp } from './warm_up.ts';
 
 export const STEADY_ROWS = [...LOADS.map(({ id }) => id), 'failover'];
 

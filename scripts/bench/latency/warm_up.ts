@@ -10,9 +10,6 @@ export interface WarmUp {
   readonly isWarm: boolean;
 }
 
-export const geometricMean = (values: readonly number[]): number =>
-  Math.exp(values.reduce((sum, value) => sum + Math.log(value), 0) / values.length);
-
 /** Whether no figure of the last rounds is clearly better than its best value before them. */
 export function hasStoppedImproving(rounds: readonly Round[]): boolean {
   if (rounds.length <= WINDOW) return false;

@@ -1,6 +1,12 @@
 import fs from 'node:fs';
-import process from 'node:process';
+import os from 'node:os';
+import path from 'node:path';
 import { killAll } from '../../../conformance/runner/children.ts';
+
+export const makeFolder = (): string => fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-bench-'));
+
+/** Tells what happens. It goes to stderr, so that stdout has only results. */
+export const progress = (text: string): void => console.error(text);
 
 /**
  * Runs the work of a bench that keeps its nodes in a folder: the folder goes with it, and so does every process that was

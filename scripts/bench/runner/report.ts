@@ -1,3 +1,6 @@
+import { median } from './statistics.ts';
+import { rounded, tableRow } from './table.ts';
+
 /** Something that was measured: what, of which unit, and whether less is better. */
 export interface Measure {
   readonly what: string;
@@ -41,7 +44,7 @@ export class Report {
         ...(hasRatio ? [ratio] : []),
       ]);
     }
-    return lines.map(cells => `| ${cells.join(' | ')} |`).join('\n');
+    return lines.map(cells => tableRow(cells)).join('\n');
   }
 
   toJSON(): unknown {
@@ -52,27 +55,10 @@ export class Report {
   }
 }
 
-export function median(values: readonly number[]): number | undefined {
-  const sorted = [...values].sort((left, right) => left - right);
-  const middle = sorted.length >> 1;
-  if (sorted.length % 2 === 1) return sorted[middle];
-  return sorted.length === 0 ? undefined : (sorted[middle - 1]! + sorted[middle]!) / 2;
-}
-
-/** The value below which this part of the values is; there must be some. */
-export function quantile(values: readonly number[], part: number): number {
-  const sorted = [...values].sort((left, right) => left - right);
-  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))]!;
-}
-
 /** The median, and behind it how far the runs were apart. */
 function shown(value: number | undefined, values: readonly number[] = []): string {
   if (value === undefined) return '–';
   const text = rounded(value);
   if (values.length < 2) return text;
   return `${text} (${rounded(Math.min(...values))}–${rounded(Math.max(...values))})`;
-}
-
-export function rounded(value: number): string {
-  return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }

@@ -1,11 +1,12 @@
-import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { buildRelease } from '../../../conformance/runner/last_release.ts';
+import { workshopIn } from '../../../conformance/runner/toolchain.ts';
 import { BenchCluster, odradekEngine } from '../clusters/bench_cluster.ts';
 import type { LoadTarget } from '../clusters/load.ts';
 import { OwnLoad } from '../clusters/own_load.ts';
-import { quantile } from '../runner/report.ts';
+import { machineLoad } from '../runner/machine.ts';
+import { quantile } from '../runner/statistics.ts';
+import { tableRow } from '../runner/table.ts';
 import { type Comparison, compareCosts } from './compare_costs.ts';
 import { makeTopic } from './phases.ts';
 
@@ -56,9 +57,7 @@ export async function compareWithRelease({
   program,
   progress,
 }: BesideReleaseOptions): Promise<string> {
-  const cache = path.join(import.meta.dirname, '../../../conformance/.cache');
-  fs.mkdirSync(cache, { recursive: true });
-  const release = await buildRelease({ cache, logPath: path.join(folder, 'build.log'), progress }, 'last');
+  const release = await buildRelease(workshopIn(folder, progress), 'last');
   const ours = await start('this build', program, folder);
   const theirs = await start('last release', release, folder);
   try {
@@ -109,9 +108,13 @@ function describe(
   compared: ReadonlyMap<string, Comparison>,
   { rounds }: { readonly rounds: number },
 ): string {
-  const rows = [...compared].map(
-    ([name, { least, most, ratio, verdict }]) =>
-      `| ${name} | ${ratio.toFixed(2)} | ${least.toFixed(2)}–${most.toFixed(2)} | ${verdict === 'too few' ? 'too few rounds: the machine is busy' : verdict} |`,
+  const rows = [...compared].map(([name, { least, most, ratio, verdict }]) =>
+    tableRow([
+      name,
+      ratio.toFixed(2),
+      `${least.toFixed(2)}–${most.toFixed(2)}`,
+      verdict === 'too few' ? 'too few rounds: the machine is busy' : verdict,
+    ]),
   );
   const warnings = [...compared].flatMap(([name, { least, most, ratio, verdict }]) => {
     if (verdict !== 'dearer' && verdict !== 'unclear') return [];
@@ -122,7 +125,7 @@ function describe(
           `unclear: ${name}: seems to take ${more}, but the rounds differ too much: run it again on a quiet machine`,
         ];
   });
-  return `CPU time and latency of a node beside the last release, ${rounds} rounds; other programs: load ${os.loadavg()[0]!.toFixed(1)} at the end.
+  return `CPU time and latency of a node beside the last release, ${rounds} rounds; other programs: load ${machineLoad()} at the end.
 
 | work | this build / last release | nine of ten times between | verdict |
 | --- | --: | --: | --- |

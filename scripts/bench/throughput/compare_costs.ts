@@ -1,4 +1,4 @@
-import { median } from '../runner/report.ts';
+import { median } from '../runner/statistics.ts';
 
 /** The costs of the same work in this build, divided by those in the last release. */
 export interface Comparison {

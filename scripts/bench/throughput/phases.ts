@@ -4,7 +4,8 @@ import type { Load, LoadTarget, ProducePlan, Throughput } from '../clusters/load
 import { createTopic, deleteTopic, untilLeadersAnswer } from '../clusters/own_client.ts';
 import { OwnLoad } from '../clusters/own_load.ts';
 import { endedProgramsSeconds, lostTime } from '../clusters/process_cost.ts';
-import { type Measure, quantile } from '../runner/report.ts';
+import type { Measure } from '../runner/report.ts';
+import { quantile } from '../runner/statistics.ts';
 import { JavaLoad } from './java_load.ts';
 
 /** Takes down what was measured. */
