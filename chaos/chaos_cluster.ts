@@ -14,10 +14,10 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from '../conformance/runner/children.ts';
+import type { Command } from '../harness/children.ts';
+import { flipMetadataBit, Sickness, type Symptoms } from '../harness/sickness.ts';
 import type { NetworkLab } from './network_lab.ts';
 import { NodeProcess } from './node_process.ts';
-import { flipMetadataBit, Sickness, type Symptoms } from './sickness.ts';
 
 export const BROKER_PORT = 9092;
 export const CONTROLLER_PORT = 9093;

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { type Command, hasEnded, signalGroup, start } from '../conformance/runner/children.ts';
+import { type Command, hasEnded, signalGroup, start } from '../harness/children.ts';
 import { type CheckReport, checkHistory } from '../src/checker/check_history.ts';
 import { History, type HistoryEvent } from '../src/checker/history.ts';
 import { formatEvent, parseEvent } from '../src/checker/history_format.ts';

@@ -1,9 +1,9 @@
 /* The faults. Each begins, lasts for a while, and is repaired. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { FOREVER_MS, type Symptoms, YEAR_SECONDS } from '../harness/sickness.ts';
 import type { SeededRandom } from '../src/simulation/seeded_random.ts';
 import { type ChaosCluster, hostOf } from './chaos_cluster.ts';
 import type { NodeProcess } from './node_process.ts';
-import { FOREVER_MS, type Symptoms, YEAR_SECONDS } from './sickness.ts';
 import { until } from './until.ts';
 
 export interface FaultWorld {

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { librdkafkaPython } from '../conformance/clients.ts';
-import { killAll, start } from '../conformance/runner/children.ts';
+import { killAll, start } from '../harness/children.ts';
 import { NodeProcess } from './node_process.ts';
 import { progress, THIS_BUILD } from './session.ts';
 

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { Command } from '../conformance/runner/children.ts';
+import type { Command } from '../harness/children.ts';
 
 /** The faults of a link in one direction. */
 interface LinkRule {

@@ -2,8 +2,8 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, type WriteStream } from 'node:fs';
-import { type Command, hasEnded, signalGroup, start } from '../conformance/runner/children.ts';
 import { expectReady, untilReady } from '../conformance/runner/ready.ts';
+import { type Command, hasEnded, signalGroup, start } from '../harness/children.ts';
 
 interface NodeProcessOptions {
   readonly id: number;

@@ -5,7 +5,7 @@
  */
 import { execFile } from 'node:child_process';
 import { parseArgs, promisify } from 'node:util';
-import { buildRelease, RELEASES, type Release } from '../conformance/runner/last_release.ts';
+import { buildRelease, RELEASES, type Release } from '../harness/last_release.ts';
 import { VERSION } from '../src/model/version.ts';
 import { BROKER_PORT, hostOf, type Program } from './chaos_cluster.ts';
 import { damageAlerts, damageInLog } from './damage_reports.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { franzGoProgram, javaClassPath, librdkafkaPython } from '../conformance/clients.ts';
-import type { Workshop } from '../conformance/runner/toolchain.ts';
+import type { Workshop } from '../harness/toolchain.ts';
 import { SeededRandom } from '../src/simulation/seeded_random.ts';
 import type { Program } from './chaos_cluster.ts';
 import { chooseFault, FAULTS, type FaultWorld } from './faults.ts';

@@ -1,14 +1,14 @@
 /* The clients of the suite: how each one's program is built and started, and which of the common cases it can't do. */
 import { join } from 'node:path';
+import type { Command } from '../harness/children.ts';
+import { buildRelease } from '../harness/last_release.ts';
+import { build, requireTool, TOOLS, type Workshop } from '../harness/toolchain.ts';
 import { COMMON_CASES, type CommonCase, LOGIN_CASES, SHARE_CASES, STREAMS_CASE } from './cases.ts';
 import { cases as fileCases, secondReleaseCases } from './files/cases.ts';
 import { cases as interopCases } from './interop/cases.ts';
 import { cases as javaToolCases, loginCases as javaToolLoginCases } from './java-tools/cases.ts';
 import { cases as commandCases, loginCases as commandLoginCases } from './odradek-cli/cases.ts';
 import { cases as prometheusCases } from './prometheus/cases.ts';
-import type { Command } from './runner/children.ts';
-import { buildRelease } from './runner/last_release.ts';
-import { build, requireTool, TOOLS, type Workshop } from './runner/toolchain.ts';
 import {
   type ClientOptions,
   commandOptions,

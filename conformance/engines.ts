@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { start } from './runner/children.ts';
+import { start } from '../harness/children.ts';
 import type { Engine } from './runner/node.ts';
 
 const here = import.meta.dirname;

@@ -6,15 +6,15 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { type Command, killAll } from '../harness/children.ts';
+import { MissingTool, type Workshop } from '../harness/toolchain.ts';
 import { CLUSTER_CASES, SECURED_CASES } from './cases.ts';
 import { CLIENTS, type Client, javaClassPath } from './clients.ts';
 import { commandEngine, kafkaEngine, odradekEngine } from './engines.ts';
-import { type Command, killAll } from './runner/children.ts';
 import { Cluster } from './runner/cluster.ts';
 import { type Engine, Node, type NodeUnderTest } from './runner/node.ts';
 import { Report } from './runner/report.ts';
 import { runCases } from './runner/run_cases.ts';
-import { MissingTool, type Workshop } from './runner/toolchain.ts';
 import { SECURITY_MODES, SecuredNodes, type SecurityMode } from './security/secured_nodes.ts';
 
 const USAGE = `npm run conformance [-- OPTIONS]

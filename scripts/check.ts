@@ -33,7 +33,7 @@ function report(what: string, findings: readonly Finding[]): boolean {
   return findings.length === 0;
 }
 
-const files = ['src', 'test', 'scripts', 'chaos', 'conformance']
+const files = ['src', 'test', 'scripts', 'chaos', 'conformance', 'harness']
   .flatMap(folder => [...globSync(folder, '.ts'), ...globSync(folder, '.tsx')])
   .filter(path => !path.includes('/node_modules/'))
   .map(path => ({ path, source: readFileSync(path) }));

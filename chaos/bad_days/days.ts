@@ -1,11 +1,11 @@
 /* The bad days, and the behaviour that each requires beyond "no record is lost and no node exits". */
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { end, start } from '../../conformance/runner/children.ts';
+import { end, start } from '../../harness/children.ts';
+import { FOREVER_MS, flipMetadataBit, type Symptoms, YEAR_SECONDS } from '../../harness/sickness.ts';
 import { deleteTopics } from '../../src/client/admin/topics.ts';
 import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { grouped } from '../../src/model/counted.ts';
-import { FOREVER_MS, flipMetadataBit, type Symptoms, YEAR_SECONDS } from '../sickness.ts';
 import { produceOnceEach, reconnectWithTls } from './crowds.ts';
 import type { Machines, SickNode } from './sick_cluster.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { javaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
-import { killAll } from '../../conformance/runner/children.ts';
+import { killAll } from '../../harness/children.ts';
 import { type BenchEngine, kafkaEngine, odradekEngine } from '../../scripts/bench/clusters/bench_cluster.ts';
 import { progress, THIS_BUILD } from '../session.ts';
 import { DAYS } from './days.ts';

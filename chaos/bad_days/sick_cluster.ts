@@ -2,11 +2,11 @@ import { type ChildProcess, execFileSync, spawnSync } from 'node:child_process';
 import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { end, hasEnded, signalGroup, start } from '../../conformance/runner/children.ts';
 import { READY_TIMEOUT_MS } from '../../conformance/runner/ready.ts';
+import { end, hasEnded, signalGroup, start } from '../../harness/children.ts';
+import { metadataOf } from '../../harness/own_client.ts';
+import { Sickness } from '../../harness/sickness.ts';
 import type { BenchEngine } from '../../scripts/bench/clusters/bench_cluster.ts';
-import { metadataOf } from '../../scripts/bench/clusters/own_client.ts';
-import { Sickness } from '../sickness.ts';
 
 export const HOST = '127.0.0.1';
 const IDS = [1, 2, 3];

@@ -1,4 +1,4 @@
-import { killAll } from '../runner/children.ts';
+import { killAll } from '../../harness/children.ts';
 import { runProgram } from '../support/program.ts';
 import { cases, secondReleaseCases } from './cases.ts';
 

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { createWriteStream, mkdirSync, mkdtempSync, rmSync, type WriteStream, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { environment, hasEnded } from '../../harness/children.ts';
+import { freePorts } from '../../harness/free_ports.ts';
 import { kafkaEngine, odradekEngine } from '../engines.ts';
-import { environment, hasEnded } from '../runner/children.ts';
-import { freePorts } from '../runner/free_ports.ts';
 import type { Engine } from '../runner/node.ts';
 import { expectReady, untilReady } from '../runner/ready.ts';
 

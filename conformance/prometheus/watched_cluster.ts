@@ -5,9 +5,9 @@ import { createWriteStream, mkdirSync, mkdtempSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { type Command, end, hasEnded, signalGroup, start } from '../../harness/children.ts';
+import { freePorts } from '../../harness/free_ports.ts';
 import { odradekEngine } from '../engines.ts';
-import { type Command, end, hasEnded, signalGroup, start } from '../runner/children.ts';
-import { freePorts } from '../runner/free_ports.ts';
 import { READY_TIMEOUT_MS } from '../runner/ready.ts';
 import { until } from '../support/wait.ts';
 import { RULES } from './rules.ts';

@@ -3,8 +3,8 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, mkdirSync, type WriteStream, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Command, end, hasEnded, signalGroup, start } from './children.ts';
-import { freePorts } from './free_ports.ts';
+import { type Command, end, hasEnded, signalGroup, start } from '../../harness/children.ts';
+import { freePorts } from '../../harness/free_ports.ts';
 import { expectReady, untilReady } from './ready.ts';
 
 /**

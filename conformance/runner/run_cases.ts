@@ -6,7 +6,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { type Command, end, start } from './children.ts';
+import { type Command, end, start } from '../../harness/children.ts';
 import type { NodeUnderTest } from './node.ts';
 import type { Report } from './report.ts';
 

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { signalGroup } from '../../conformance/runner/children.ts';
+import { signalGroup } from '../../harness/children.ts';
 
 export interface Step {
   readonly name: string;

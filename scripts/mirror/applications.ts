@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { type Command, hasEnded, start } from '../../conformance/runner/children.ts';
 import { javaOptions, librdkafkaOptions, nodeOptions } from '../../conformance/security/logins.ts';
 import { until, within } from '../../conformance/support/wait.ts';
+import { type Command, hasEnded, start } from '../../harness/children.ts';
 import { QUICK_JVM, type Site } from './sites.ts';
 import { writeProperties } from './tools.ts';
 

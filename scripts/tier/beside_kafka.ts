@@ -12,6 +12,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { clientPorts, createClient } from '../../harness/own_client.ts';
 import { createTopics } from '../../src/client/admin/topics.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Consumer } from '../../src/client/consumer/consumer.ts';
@@ -23,7 +24,6 @@ import { type Failure, failed } from '../../src/model/failure.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import { splitBatches } from '../../src/records/split_batches.ts';
 import { BenchCluster, kafkaEngine, odradekEngine } from '../bench/clusters/bench_cluster.ts';
-import { clientPorts, createClient } from '../bench/clusters/own_client.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
 const PLUGIN = 'io.aiven.kafka.tieredstorage';

@@ -8,7 +8,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { CreateBucketCommand, type S3Client } from '@aws-sdk/client-s3';
-import { freePorts } from '../../conformance/runner/free_ports.ts';
+import { freePorts } from '../../harness/free_ports.ts';
 import { createClient, DeleteObjectCommand, PutObjectCommand } from '../../src/io/stores/s3_client.ts';
 import type { S3Location } from '../../src/model/object_store.ts';
 import { until } from './until.ts';

@@ -4,8 +4,8 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Command, end, hasEnded, signalGroup, start } from '../../../conformance/runner/children.ts';
-import { metadataOf } from './own_client.ts';
+import { type Command, end, hasEnded, signalGroup, start } from '../../../harness/children.ts';
+import { metadataOf } from '../../../harness/own_client.ts';
 import { costOf, exactCpuSeconds, type ProcessCost } from './process_cost.ts';
 
 /** Kafka takes about 90 s with 8,000 partitions on two cores. */

@@ -1,3 +1,4 @@
+import { createClient, leadersOf } from '../../../harness/own_client.ts';
 import { Produce } from '../../../src/messages/00_produce.ts';
 import { Fetch } from '../../../src/messages/01_fetch.ts';
 import { ListOffsets } from '../../../src/messages/02_list_offsets.ts';
@@ -9,7 +10,6 @@ import { buildBatch } from '../../../src/records/build_batch.ts';
 import { CompressionType } from '../../../src/records/record_batch.ts';
 import { splitBatches } from '../../../src/records/split_batches.ts';
 import { BATCH_BYTES, type Load, type LoadTarget, type ProducePlan, type Throughput } from './load.ts';
-import { createClient, leadersOf } from './own_client.ts';
 
 const TIMEOUT_MS = 60_000;
 const REQUESTS_IN_FLIGHT = 5;

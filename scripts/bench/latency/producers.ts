@@ -9,7 +9,7 @@
 import type { ChildProcess } from 'node:child_process';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { type Command, end, start } from '../../../conformance/runner/children.ts';
+import { type Command, end, start } from '../../../harness/children.ts';
 import type { ProducerName, SteadyLoad } from './loads.ts';
 
 export interface ProducerTools {

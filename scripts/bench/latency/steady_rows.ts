@@ -3,17 +3,17 @@ import { execFileSync } from 'node:child_process';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Sickness } from '../../../chaos/sickness.ts';
-import { end, start } from '../../../conformance/runner/children.ts';
-import { ConfigResourceType } from '../../../src/settings/config_resource.ts';
-import { BenchCluster } from '../clusters/bench_cluster.ts';
+import { end, start } from '../../../harness/children.ts';
 import {
   activeController,
   alterConfig,
   createClient,
   createTopic,
   untilLeadersAnswer,
-} from '../clusters/own_client.ts';
+} from '../../../harness/own_client.ts';
+import { Sickness } from '../../../harness/sickness.ts';
+import { ConfigResourceType } from '../../../src/settings/config_resource.ts';
+import { BenchCluster } from '../clusters/bench_cluster.ts';
 import { geometricMean, quantile } from '../runner/statistics.ts';
 import { rounded } from '../runner/table.ts';
 import { describeLoad, LOADS, SMALL, type SteadyLoad } from './loads.ts';

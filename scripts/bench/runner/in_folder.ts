@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { killAll } from '../../../conformance/runner/children.ts';
+import { killAll } from '../../../harness/children.ts';
 
 export const makeFolder = (): string => fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-bench-'));
 

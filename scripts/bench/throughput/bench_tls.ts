@@ -1,9 +1,9 @@
 /* Certificates for benchmarks with TLS, in the settings that Odradek, Apache Kafka and their clients share. */
 import fs from 'node:fs';
 import path from 'node:path';
+import { secureClients } from '../../../harness/own_client.ts';
 import { certificatePemOf, makeIdentity, pemOf } from '../../../src/cli/secure/certificates.ts';
 import { clientTls } from '../../../src/settings/tls_settings.ts';
-import { secureClients } from '../clusters/own_client.ts';
 
 interface BenchTls {
   /** Lines of server.properties. */

@@ -1,6 +1,6 @@
 import path from 'node:path';
-import { buildRelease } from '../../../conformance/runner/last_release.ts';
-import { workshopIn } from '../../../conformance/runner/toolchain.ts';
+import { buildRelease } from '../../../harness/last_release.ts';
+import { workshopIn } from '../../../harness/toolchain.ts';
 import { BenchCluster, odradekEngine } from '../clusters/bench_cluster.ts';
 import type { LoadTarget } from '../clusters/load.ts';
 import { OwnLoad } from '../clusters/own_load.ts';

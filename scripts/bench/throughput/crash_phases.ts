@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createClient, createTopic, leadersOf } from '../../../harness/own_client.ts';
 import type { BenchCluster } from '../clusters/bench_cluster.ts';
 import { BATCH_BYTES, type LoadTarget } from '../clusters/load.ts';
-import { createClient, createTopic, leadersOf } from '../clusters/own_client.ts';
 import { OwnLoad } from '../clusters/own_load.ts';
 import type { Phase } from './phases.ts';
 

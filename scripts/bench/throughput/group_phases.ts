@@ -1,4 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  alterConfig,
+  clientPorts,
+  createClient,
+  createTopic,
+  untilLeadersAnswer,
+} from '../../../harness/own_client.ts';
 import { ClusterClient } from '../../../src/client/cluster_client.ts';
 import { GroupConsumer } from '../../../src/client/group/group_consumer.ts';
 import { FindCoordinator } from '../../../src/messages/10_find_coordinator.ts';
@@ -7,13 +14,6 @@ import type { PeerClient } from '../../../src/peers/peer_client.ts';
 import type { Endpoint } from '../../../src/peers/peer_sender.ts';
 import { ConfigResourceType } from '../../../src/settings/config_resource.ts';
 import type { BenchCluster } from '../clusters/bench_cluster.ts';
-import {
-  alterConfig,
-  clientPorts,
-  createClient,
-  createTopic,
-  untilLeadersAnswer,
-} from '../clusters/own_client.ts';
 import { OwnLoad, okay } from '../clusters/own_load.ts';
 import { HeartbeatMember } from './heartbeat_member.ts';
 import type { Phase } from './phases.ts';

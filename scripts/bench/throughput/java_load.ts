@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { start } from '../../../conformance/runner/children.ts';
+import { start } from '../../../harness/children.ts';
 import {
   BATCH_BYTES,
   LINGER_MS,

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createTopic, deleteTopic, untilLeadersAnswer } from '../../../harness/own_client.ts';
 import type { BenchCluster } from '../clusters/bench_cluster.ts';
 import type { Load, LoadTarget, ProducePlan, Throughput } from '../clusters/load.ts';
-import { createTopic, deleteTopic, untilLeadersAnswer } from '../clusters/own_client.ts';
 import { OwnLoad } from '../clusters/own_load.ts';
 import { endedProgramsSeconds, lostTime } from '../clusters/process_cost.ts';
 import type { Measure } from '../runner/report.ts';

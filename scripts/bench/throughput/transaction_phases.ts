@@ -1,6 +1,6 @@
+import { alterConfig, createTopic } from '../../../harness/own_client.ts';
 import { ConfigResourceType } from '../../../src/settings/config_resource.ts';
 import type { BenchCluster } from '../clusters/bench_cluster.ts';
-import { alterConfig, createTopic } from '../clusters/own_client.ts';
 import type { JavaLoad } from './java_load.ts';
 import type { Phase } from './phases.ts';
 

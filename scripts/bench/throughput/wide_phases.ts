@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Produce } from '../../../src/messages/00_produce.ts';
-import { Fetch } from '../../../src/messages/01_fetch.ts';
-import type { PeerClient } from '../../../src/peers/peer_client.ts';
-import { buildBatch } from '../../../src/records/build_batch.ts';
-import type { BenchCluster } from '../clusters/bench_cluster.ts';
-import type { LoadTarget } from '../clusters/load.ts';
 import {
   createClient,
   createTopic,
   deleteTopic,
   leadersOf,
   untilLeadersAnswer,
-} from '../clusters/own_client.ts';
+} from '../../../harness/own_client.ts';
+import { Produce } from '../../../src/messages/00_produce.ts';
+import { Fetch } from '../../../src/messages/01_fetch.ts';
+import type { PeerClient } from '../../../src/peers/peer_client.ts';
+import { buildBatch } from '../../../src/records/build_batch.ts';
+import type { BenchCluster } from '../clusters/bench_cluster.ts';
+import type { LoadTarget } from '../clusters/load.ts';
 import { expectNoError, okay } from '../clusters/own_load.ts';
 import type { Phase } from './phases.ts';
 

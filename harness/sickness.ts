@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from '../conformance/runner/children.ts';
-import { MissingTool } from '../conformance/runner/toolchain.ts';
+import type { Command } from './children.ts';
+import { MissingTool } from './toolchain.ts';
 
 export const FOREVER_MS = 2 ** 31 - 1;
 export const YEAR_SECONDS = 365 * 86_400;

@@ -1,5 +1,5 @@
 /*
- * The clients' toolchains: finding them, and building the clients' programs into a cache beside the suite, so that the
+ * The clients' toolchains: finding them, and building the clients' programs into a cache, so that the
  * next run begins at once. A program is built again when its sources have changed.
  */
 import { createHash } from 'node:crypto';
@@ -29,7 +29,7 @@ export interface Workshop {
 }
 
 /** The cache of built clients and releases, which all suites share. */
-export const CACHE = join(import.meta.dirname, '../../conformance/.cache');
+export const CACHE = join(import.meta.dirname, '../conformance/.cache');
 
 /** A workshop with its log in the folder of a run. */
 export const workshopIn = (folder: string, progress: Workshop['progress']): Workshop => ({

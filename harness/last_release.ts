@@ -10,7 +10,7 @@ import { build, MissingTool, requireTool, TOOLS, type Workshop } from './toolcha
 export const RELEASES = { first: '932f649', second: '0867ca3', last: '769b36e' } as const;
 export type Release = keyof typeof RELEASES;
 
-const repository = join(import.meta.dirname, '../..');
+const repository = join(import.meta.dirname, '..');
 
 /** Builds a release, once. @returns its program @throws {MissingTool} when the history does not have it */
 export async function buildRelease(workshop: Workshop, release: Release): Promise<string> {

@@ -1,22 +1,22 @@
-/* The few requests that the bench sends itself, over the real network. */
+/* The few requests that benchmarks and suites send themselves, over the real network. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClientPorts } from '../../../src/client/client_options.ts';
-import { NodeClock } from '../../../src/io/node_clock.ts';
-import { NodeNetwork } from '../../../src/io/node_network.ts';
-import { NodeRandom } from '../../../src/io/node_random.ts';
-import { Metadata } from '../../../src/messages/03_metadata.ts';
-import { CreateTopics } from '../../../src/messages/19_create_topics.ts';
-import { DeleteTopics } from '../../../src/messages/20_delete_topics.ts';
-import { IncrementalAlterConfigs } from '../../../src/messages/44_incremental_alter_configs.ts';
-import { DescribeQuorum } from '../../../src/messages/55_describe_quorum.ts';
-import { Errors } from '../../../src/model/error_codes.ts';
-import { failed } from '../../../src/model/failure.ts';
-import type { Logger } from '../../../src/model/ports.ts';
-import { type ClientSecurity, NO_SECURITY, type TlsSettings } from '../../../src/model/security.ts';
-import { PeerClient } from '../../../src/peers/peer_client.ts';
-import type { Endpoint } from '../../../src/peers/peer_sender.ts';
-import { ConnectionSecurity } from '../../../src/security/login/connection_security.ts';
-import type { ConfigResource } from '../../../src/settings/config_resource.ts';
+import type { ClientPorts } from '../src/client/client_options.ts';
+import { NodeClock } from '../src/io/node_clock.ts';
+import { NodeNetwork } from '../src/io/node_network.ts';
+import { NodeRandom } from '../src/io/node_random.ts';
+import { Metadata } from '../src/messages/03_metadata.ts';
+import { CreateTopics } from '../src/messages/19_create_topics.ts';
+import { DeleteTopics } from '../src/messages/20_delete_topics.ts';
+import { IncrementalAlterConfigs } from '../src/messages/44_incremental_alter_configs.ts';
+import { DescribeQuorum } from '../src/messages/55_describe_quorum.ts';
+import { Errors } from '../src/model/error_codes.ts';
+import { failed } from '../src/model/failure.ts';
+import type { Logger } from '../src/model/ports.ts';
+import { type ClientSecurity, NO_SECURITY, type TlsSettings } from '../src/model/security.ts';
+import { PeerClient } from '../src/peers/peer_client.ts';
+import type { Endpoint } from '../src/peers/peer_sender.ts';
+import { ConnectionSecurity } from '../src/security/login/connection_security.ts';
+import type { ConfigResource } from '../src/settings/config_resource.ts';
 
 const QUIET: Logger = { debug() {}, info() {}, warn() {}, error() {}, with: () => QUIET };
 const TIMEOUT_MS = 30_000;
