@@ -1,4 +1,5 @@
 /* Brokers that are controllers too, one on each host of a lab, with what the faults need to reach into them. */
+
 import { spawnSync } from 'node:child_process';
 import {
   closeSync,
@@ -6,18 +7,17 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
-  readFileSync,
   rmSync,
   statSync,
   truncateSync,
-  writeFileSync,
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from '../harness/children.ts';
+import { Cluster } from '../harness/cluster.ts';
+import type { Engine } from '../harness/engines.ts';
+import type { NodeProcess } from '../harness/node_process.ts';
 import { flipMetadataBit, Sickness, type Symptoms } from '../harness/sickness.ts';
 import type { NetworkLab } from './network_lab.ts';
-import { NodeProcess } from './node_process.ts';
 
 export const BROKER_PORT = 9092;
 export const CONTROLLER_PORT = 9093;
@@ -27,84 +27,50 @@ const BALLAST = 'ballast';
 /** The largest torn tail: it lies within one segment and is less than a second of work. */
 const MAX_TORN_BYTES = 16_384;
 
-/** Starts a node; `serve` and the file of its settings are added. */
-export type Program = readonly [file: string, ...args: string[]];
+const SETTINGS = [
+  'offsets.topic.num.partitions=5',
+  'group.initial.rebalance.delay.ms=0',
+  'auto.create.topics.enable=false',
+  'log.segment.bytes=1048576',
+  'replica.lag.time.max.ms=3000',
+];
 
 interface ChaosClusterOptions {
   readonly lab: NetworkLab;
   readonly brokers: number;
   readonly folder: string;
-  readonly program: Program;
-  readonly settings?: readonly string[];
+  readonly engine: Engine;
 }
 
 /** The name of a broker's host in the lab. */
 export const hostOf = (id: number): string => `b${id}`;
 
-export class ChaosCluster {
+export class ChaosCluster extends Cluster {
   readonly lab: NetworkLab;
-  readonly nodes: readonly NodeProcess[];
-  readonly #folder: string;
   #hasSmallDisk = false;
 
-  private constructor(lab: NetworkLab, folder: string, nodes: readonly NodeProcess[]) {
-    this.lab = lab;
-    this.#folder = folder;
-    this.nodes = nodes;
-  }
-
-  /** Lays the cluster out and waits until all nodes are ready. */
-  static async start({
-    lab,
-    brokers,
-    folder,
-    program,
-    settings = [],
-  }: ChaosClusterOptions): Promise<ChaosCluster> {
+  constructor({ lab, brokers, folder, engine }: ChaosClusterOptions) {
     const ids = Array.from({ length: brokers }, (_, index) => index + 1);
-    const voters = ids.map(id => `${id}@${lab.address(hostOf(id))}:${CONTROLLER_PORT}`).join();
-    mkdirSync(folder, { recursive: true });
-    const nodes = ids.map(id => {
-      const dataFolder = join(folder, `data${id}`);
-      mkdirSync(dataFolder, { recursive: true });
-      writeFileSync(
-        settingsFile(folder, id),
-        propertiesOf({ id, voters, address: lab.address(hostOf(id)), dataFolder, settings }),
-      );
-      const command = serveCommand(lab, folder, id, program);
-      return new NodeProcess({ id, command, logPath: join(folder, `${id}.log`) });
+    super({
+      engine,
+      folder,
+      places: ids.map(id => ({
+        id,
+        host: lab.address(hostOf(id)),
+        port: BROKER_PORT,
+        controllerPort: CONTROLLER_PORT,
+      })),
+      settings: () => SETTINGS,
+      around: (command, { id }) => lab.on(hostOf(id), new Sickness(folder, id).around(command)),
     });
-    const cluster = new ChaosCluster(lab, folder, nodes);
-    cluster.#mountSmallDisk();
-    await Promise.all(nodes.map(node => node.start()));
-    return cluster;
+    this.lab = lab;
+    for (const { dataFolder } of this.nodes) mkdirSync(dataFolder);
+    this.#mountSmallDisk();
   }
 
-  /** Ends a node in order and starts it again with another program on the same data. */
-  async restartWith(id: number, program: Program): Promise<void> {
-    const node = this.nodes.find(each => each.id === id)!;
-    await node.end('SIGTERM');
-    node.command = serveCommand(this.lab, this.#folder, id, program);
-    await node.start();
-  }
-
-  /** Ends a node in order and starts it again with settings that replace those with the same keys. */
-  async restartSet(id: number, settings: readonly string[]): Promise<void> {
-    const node = this.nodes.find(each => each.id === id)!;
-    await node.end('SIGTERM');
-    const file = settingsFile(this.#folder, id);
-    const keyOf = (line: string) => line.slice(0, line.indexOf('='));
-    const replaced = new Set(settings.map(keyOf));
-    const kept = readFileSync(file, 'utf8')
-      .split('\n')
-      .filter(line => line !== '' && !replaced.has(keyOf(line)));
-    writeFileSync(file, `${[...kept, ...settings].join('\n')}\n`);
-    await node.start();
-  }
-
-  /** The addresses of all brokers at the port of one of their listeners. */
-  bootstrap(port = BROKER_PORT): string {
-    return this.nodes.map(({ id }) => `${this.lab.address(hostOf(id))}:${port}`).join();
+  /** The addresses of all brokers at the port of another listener. */
+  addressAt(port: number): string {
+    return this.bootstrap.map(({ host }) => `${host}:${port}`).join();
   }
 
   /** The broker whose disk can be filled; undefined where no file system could be mounted for it. */
@@ -113,14 +79,14 @@ export class ChaosCluster {
   }
 
   #mountSmallDisk(): void {
-    const target = this.#dataOf(this.nodes.at(-1)!.id);
+    const target = this.nodes.at(-1)!.dataFolder;
     const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${SMALL_DISK_BYTES}`, 'tmpfs', target]);
     this.#hasSmallDisk = mounted.status === 0;
   }
 
   /** Gives a node a sick disk or a wrong clock; `{}` heals it. */
   sicken(id: number, symptoms: Symptoms): void {
-    new Sickness(this.#folder, id).set(symptoms);
+    new Sickness(this.folder, id).set(symptoms);
   }
 
   /** See {@link flipMetadataBit}. */
@@ -130,7 +96,7 @@ export class ChaosCluster {
 
   /** Fills the small disk to its last byte. */
   fillDisk(): void {
-    const file = openSync(join(this.#dataOf(this.nodes.at(-1)!.id), BALLAST), 'w');
+    const file = openSync(join(this.nodes.at(-1)!.dataFolder, BALLAST), 'w');
     const block = Buffer.alloc(1024 * 1024, 1);
     try {
       for (;;) if (writeSync(file, block) < block.length) break;
@@ -142,7 +108,7 @@ export class ChaosCluster {
   }
 
   emptyDisk(): void {
-    rmSync(join(this.#dataOf(this.nodes.at(-1)!.id), BALLAST), { force: true });
+    rmSync(join(this.nodes.at(-1)!.dataFolder, BALLAST), { force: true });
   }
 
   /**
@@ -171,53 +137,14 @@ export class ChaosCluster {
     return torn;
   }
 
-  /** Ends all processes and takes the small disk away. */
-  async stop(): Promise<void> {
-    await Promise.all(this.nodes.map(node => node.end('SIGTERM')));
-    this.unmount();
-  }
-
+  /** Takes the small disk away. */
   unmount(): void {
-    const data = this.#dataOf(this.nodes.at(-1)!.id);
+    const data = this.nodes.at(-1)!.dataFolder;
     if (this.#hasSmallDisk && existsSync(data)) spawnSync('umount', [data]);
     this.#hasSmallDisk = false;
   }
 
   #dataOf(id: number): string {
-    return join(this.#folder, `data${id}`);
+    return this.nodes[id - 1]!.dataFolder;
   }
-}
-
-const settingsFile = (folder: string, id: number): string => join(folder, `${id}.properties`);
-
-function serveCommand(lab: NetworkLab, folder: string, id: number, [file, ...args]: Program): Command {
-  const serve = { file, args: [...args, 'serve', '-c', settingsFile(folder, id)] };
-  return lab.on(hostOf(id), new Sickness(folder, id).around(serve));
-}
-
-interface NodePlace {
-  readonly id: number;
-  readonly voters: string;
-  readonly address: string;
-  readonly dataFolder: string;
-  readonly settings: readonly string[];
-}
-
-function propertiesOf({ id, voters, address, dataFolder, settings }: NodePlace): string {
-  return `${[
-    'process.roles=broker,controller',
-    `node.id=${id}`,
-    `controller.quorum.voters=${voters}`,
-    `listeners=PLAINTEXT://${address}:${BROKER_PORT},CONTROLLER://${address}:${CONTROLLER_PORT}`,
-    `advertised.listeners=PLAINTEXT://${address}:${BROKER_PORT}`,
-    'controller.listener.names=CONTROLLER',
-    'listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
-    `log.dirs=${dataFolder}`,
-    'offsets.topic.num.partitions=5',
-    'group.initial.rebalance.delay.ms=0',
-    'auto.create.topics.enable=false',
-    'log.segment.bytes=1048576',
-    'replica.lag.time.max.ms=3000',
-    ...settings,
-  ].join('\n')}\n`;
 }

@@ -1,7 +1,6 @@
 /* Alerts and log lines about damage on the nodes' disks. A run that damages nothing must have none. */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Alert } from '../src/console/api/alerts.ts';
 import { hostOf } from './chaos_cluster.ts';
@@ -34,8 +33,8 @@ export async function damageAlerts({ cluster: { lab } }: Session, id: number): P
 }
 
 /** The lines about damaged files in a node's log, from all its starts. */
-export function damageInLog({ folder }: Session, id: number): string[] {
-  return readFileSync(join(folder, `${id}.log`), 'utf8')
+export function damageInLog({ cluster }: Session, id: number): string[] {
+  return readFileSync(cluster.nodes[id - 1]!.logPath, 'utf8')
     .split('\n')
     .filter(line => line.includes(DAMAGE_MESSAGE))
     .map(line => `node ${id} logged ${line}`);

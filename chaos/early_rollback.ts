@@ -2,6 +2,7 @@
  * npm run chaos -- rollback [--older PROGRAM] [--current PROGRAM]: an operator ignores the manual, and rolls combined nodes
  * back to 0.1.0 while one topic is tiered and another is mirrored. No remote record may be lost.
  */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -9,10 +10,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { killAll } from '../harness/children.ts';
+import { killAllAtExit } from '../harness/children.ts';
+import { Cluster } from '../harness/cluster.ts';
+import { type Engine, odradekEngine, THIS_BUILD } from '../harness/engines.ts';
 import { buildRelease } from '../harness/last_release.ts';
 import { clientPorts } from '../harness/own_client.ts';
-import { BenchCluster, odradekEngine } from '../scripts/bench/clusters/bench_cluster.ts';
+import { freePlaces, replicationSettings } from '../harness/place.ts';
+import { startServing } from '../harness/serving.ts';
+import { workshopIn } from '../harness/toolchain.ts';
 import { describeCluster, describeQuorum, electLeaders } from '../src/client/admin/cluster.ts';
 import { createTopics } from '../src/client/admin/topics.ts';
 import { ClusterClient } from '../src/client/cluster_client.ts';
@@ -21,8 +26,7 @@ import { Producer } from '../src/client/producer/producer.ts';
 import { Metadata } from '../src/messages/03_metadata.ts';
 import { type Failure, failed } from '../src/model/failure.ts';
 import { asPartitionIndex } from '../src/model/ids.ts';
-import { NodeProcess } from './node_process.ts';
-import { progress, THIS_BUILD } from './session.ts';
+import { progress } from './session.ts';
 
 const PATIENCE_MS = 30_000;
 /** Several rounds of the tier's tasks, and of heartbeats. */
@@ -31,55 +35,46 @@ const RECORDS = 40;
 const partition = asPartitionIndex(0);
 
 const { values } = parseArgs({
-  options: { older: { type: 'string' }, current: { type: 'string', default: THIS_BUILD[0] } },
+  options: { older: { type: 'string' }, current: { type: 'string', default: THIS_BUILD } },
 });
 const folder = fs.mkdtempSync(join(tmpdir(), 'odradek-rollback-'));
-const cache = join(import.meta.dirname, '../conformance/.cache');
-for (const each of [cache, `${folder}/tier`]) fs.mkdirSync(each, { recursive: true });
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
-process.once('exit', killAll);
+fs.mkdirSync(`${folder}/tier`);
+killAllAtExit();
 progress(`logs in ${folder}`);
-const { current } = values;
-const older =
-  values.older ?? (await buildRelease({ cache, logPath: `${folder}/setup.log`, progress }, 'second'));
+const current = odradekEngine(values.current);
+const older: Engine = {
+  ...odradekEngine(values.older ?? (await buildRelease(workshopIn(folder, progress), 'second'))),
+  refuses: ['remote.log.storage.url'],
+};
 
-const STORE = `remote.log.storage.url=file://${folder}/tier`;
-const source = await BenchCluster.start(odradekEngine(current), 1, { folder: `${folder}/source` });
-const cluster = await BenchCluster.start(odradekEngine(current), 3, {
-  folder,
-  settings: [
-    STORE,
-    'remote.log.storage.system.enable=true',
-    'remote.log.manager.task.interval.ms=500',
-    'log.initial.task.delay.ms=500',
-    'offsets.topic.num.partitions=1',
-  ],
-});
-await cluster.stop();
-const nodes = [1, 2, 3].map(
-  id => new NodeProcess({ id, command: serve(id, current), logPath: `${folder}/${id}.log` }),
-);
-await Promise.all(nodes.map(node => node.start()));
+const source = await startCluster(`${folder}/source`, 1, []);
+const cluster = await startCluster(folder, 3, [
+  `remote.log.storage.url=file://${folder}/tier`,
+  'remote.log.storage.system.enable=true',
+  'remote.log.manager.task.interval.ms=500',
+  'log.initial.task.delay.ms=500',
+  'offsets.topic.num.partitions=1',
+]);
+const { nodes } = cluster;
 
-function serve(id: number, program: string) {
-  const settings = fs.readFileSync(`${folder}/${id}.properties`, 'utf8');
-  const file = `${folder}/${id}-now.properties`;
-  fs.writeFileSync(file, program === older ? settings.replace(STORE, '') : settings);
-  return odradekEngine(program).serve(file);
+async function startCluster(into: string, count: number, settings: readonly string[]): Promise<Cluster> {
+  const started = new Cluster({
+    engine: current,
+    folder: into,
+    places: await freePlaces(count),
+    settings: () => [...replicationSettings(count), 'group.initial.rebalance.delay.ms=0', ...settings],
+  });
+  await startServing(started.nodes, { brokers: count });
+  return started;
 }
 
-async function restart(
-  id: number,
-  program: string,
-  signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM',
-): Promise<void> {
+async function restart(id: number, engine: Engine, signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
   const node = nodes[id - 1]!;
   await node.end(signal);
-  node.command = serve(id, program);
+  node.engine = engine;
   // A fenced broker never says that it is ready.
-  const started = node.start();
-  if (program === older) started.catch(() => {});
-  else await started;
+  if (engine === older) node.launch();
+  else await node.start();
   await sleep(SETTLE_MS);
 }
 
@@ -99,7 +94,7 @@ async function use<T>(step: (client: ClusterClient) => Promise<T>, { bootstrap }
 }
 
 const odradek = (...args: string[]): string =>
-  spawnSync(current, [...args, '-B', cluster.address.split(',')[0]!], { encoding: 'utf8' }).stdout;
+  spawnSync(values.current, [...args, '-B', cluster.address.split(',')[0]!], { encoding: 'utf8' }).stdout;
 const metadata = async () =>
   ok(
     await use(client =>
@@ -177,7 +172,7 @@ ok(
 odradek('mirror', 'create', 'standby', '--from', source.address);
 await check('a topic is mirrored', async () => (await partitionsOf('copy')).length > 0);
 await check('the first records are only in the tier', () =>
-  nodes.every(({ id }) => !fs.existsSync(`${folder}/data${id}/tiered-0/${'0'.repeat(20)}.log`)),
+  nodes.every(({ dataFolder }) => !fs.existsSync(`${dataFolder}/tiered-0/${'0'.repeat(20)}.log`)),
 );
 
 progress('node 3 is rolled back, and upgraded again');
@@ -237,9 +232,9 @@ await check('all records are there', hasAllRecords, SETTLE_MS);
 await nodes[2]!.end('SIGTERM');
 await check('node 1 leads the tiered topic', () => leadsTiered(1));
 await check('all records are there', hasAllRecords, SETTLE_MS);
-await check('no node has exited', () => nodes.every(({ surprises }) => surprises.length === 0), 0);
+await check('no node has exited', () => cluster.surprises.length === 0, 0);
 
-await Promise.all([source.stop(), ...nodes.map(node => node.end('SIGKILL'))]);
+await Promise.all([source.stop(), cluster.stop('SIGKILL')]);
 const failures = results.filter(isMet => !isMet).length;
 if (failures === 0) fs.rmSync(folder, { recursive: true });
 console.log(`${results.length - failures} passed, ${failures} failed`);

@@ -1,9 +1,9 @@
 /* The faults. Each begins, lasts for a while, and is repaired. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeProcess } from '../harness/node_process.ts';
 import { FOREVER_MS, type Symptoms, YEAR_SECONDS } from '../harness/sickness.ts';
 import type { SeededRandom } from '../src/simulation/seeded_random.ts';
 import { type ChaosCluster, hostOf } from './chaos_cluster.ts';
-import type { NodeProcess } from './node_process.ts';
 import { until } from './until.ts';
 
 export interface FaultWorld {
@@ -82,9 +82,9 @@ const hanging: Fault = {
   async run({ random, cluster }) {
     const nodes = chosen(random, cluster.nodes, 1);
     const hungMs = between(random, 500, 6000);
-    for (const node of nodes) node.hang();
+    for (const node of nodes) node.signal('SIGSTOP');
     await sleep(hungMs);
-    for (const node of nodes) node.resume();
+    for (const node of nodes) node.signal('SIGCONT');
     return `SIGSTOP of ${names(nodes)} for ${Math.round(hungMs)} ms`;
   },
 };

@@ -2,16 +2,20 @@
  * npm run chaos -- load [OPTIONS]: three nodes on loopback carry many partitions, cold readers and an exactly-once
  * application on a compacted topic, and are restarted in turn. See README.md.
  */
-import { mkdirSync, mkdtempSync, openSync, rmSync, statfsSync } from 'node:fs';
+
+import { mkdtempSync, openSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { librdkafkaPython } from '../conformance/clients.ts';
-import { killAll, start } from '../harness/children.ts';
-import { NodeProcess } from './node_process.ts';
-import { progress, THIS_BUILD } from './session.ts';
+import { killAllAtExit, start } from '../harness/children.ts';
+import { Cluster } from '../harness/cluster.ts';
+import { odradekEngine } from '../harness/engines.ts';
+import { HOST } from '../harness/place.ts';
+import { workshopIn } from '../harness/toolchain.ts';
+import { progress } from './session.ts';
 
 const USAGE = `npm run chaos -- load [OPTIONS]
   --minutes M     how long nodes are restarted under load (10)
@@ -63,40 +67,19 @@ const options = readOptions();
 const folder = mkdtempSync(
   join(statfsSync(tmpdir()).type === TMPFS ? '/var/tmp' : tmpdir(), 'odradek-load-'),
 );
-const brokerAddress = (id: number) => `127.0.0.1:${Number(options.port) + id - 1}`;
-const controllerAddress = (id: number) => brokerAddress(id + IDS.length);
-
-function makeNode(id: number): NodeProcess {
-  const settings = [
-    'process.roles=broker,controller',
-    `node.id=${id}`,
-    `controller.quorum.voters=${IDS.map(each => `${each}@${controllerAddress(each)}`).join()}`,
-    `listeners=PLAINTEXT://${brokerAddress(id)},CONTROLLER://${controllerAddress(id)}`,
-    'controller.listener.names=CONTROLLER',
-    'http.listeners=',
-    `log.dirs=${join(folder, `data${id}`)}`,
-    'auto.create.topics.enable=false',
-    'log.cleaner.backoff.ms=1000',
-  ];
-  const command = { file: THIS_BUILD[0], args: ['serve', ...settings.flatMap(each => ['--override', each])] };
-  return new NodeProcess({ id, command, logPath: join(folder, `${id}.log`) });
-}
-
-function installPython(): Promise<string> {
-  const cache = join(here, '../conformance/.cache');
-  mkdirSync(cache, { recursive: true });
-  return librdkafkaPython({ cache, logPath: join(folder, 'setup.log'), progress });
-}
+const cluster = new Cluster({
+  engine: odradekEngine(),
+  folder,
+  places: IDS.map(id => {
+    const port = Number(options.port) + id - 1;
+    return { id, host: HOST, port, controllerPort: port + IDS.length };
+  }),
+  settings: () => ['http.listeners=', 'auto.create.topics.enable=false', 'log.cleaner.backoff.ms=1000'],
+});
 
 /** Starts heavy_load.py. `answer` returns its next line, and throws if it has found something wrong or has exited. */
 function startClients(python: string) {
-  const args = [
-    join(here, 'heavy_load.py'),
-    IDS.map(brokerAddress).join(),
-    folder,
-    options.partitions,
-    options.readers,
-  ];
+  const args = [join(here, 'heavy_load.py'), cluster.address, folder, options.partitions, options.readers];
   const env = { PYTHONDONTWRITEBYTECODE: '1', PYTHONOPTIMIZE: '' };
   const child = start({ file: python, args, env }, [
     'pipe',
@@ -117,10 +100,11 @@ function startClients(python: string) {
 }
 
 /** @returns the counts of the run. Throws if the clients have found something wrong. */
-async function run(nodes: readonly NodeProcess[]): Promise<string> {
-  const python = options.python ?? (await installPython());
+async function run(): Promise<string> {
+  const { nodes } = cluster;
+  const python = options.python ?? (await librdkafkaPython(workshopIn(folder, progress)));
   progress(`${options.partitions} partitions, ${options.readers} readers; logs in ${folder}`);
-  await Promise.all(nodes.map(node => node.start()));
+  await cluster.start();
   const { input, answer } = startClients(python);
   progress(await answer());
   const endMs = performance.now() + Number(options.minutes) * 60_000;
@@ -141,15 +125,13 @@ async function run(nodes: readonly NodeProcess[]): Promise<string> {
   return `${restarts} restarts; ${await answer()}`;
 }
 
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
-process.once('exit', killAll);
-const nodes = IDS.map(makeNode);
-const clients = await run(nodes).then(
+killAllAtExit();
+const clients = await run().then(
   counts => `ok  clients: ${counts}`,
   (error: Error) => `FAILED  clients: ${error.message}`,
 );
-const exits = nodes.flatMap(node => node.surprises);
-await Promise.all(nodes.map(node => node.end('SIGKILL')));
+const exits = cluster.surprises;
+await cluster.stop('SIGKILL');
 const results = [
   clients,
   exits.length === 0 ? 'ok  no node exited by itself' : `FAILED  ${exits.join(', ')}`,

@@ -63,7 +63,9 @@ async function change(
   { cluster, clients }: Session,
 ): Promise<string | undefined> {
   const before = clients.counts;
-  await cluster.restartSet(id, settings);
+  const node = cluster.nodes[id - 1]!;
+  node.configure(settings);
+  await node.restart('SIGTERM');
   const after = clients.counts.acknowledged;
   const isDone = () => clients.isInSync && clients.counts.acknowledged >= after + WORK;
   if (!(await until(isDone, TO_CONVERGE_MS))) {
@@ -101,7 +103,7 @@ await runSession(
       if (step !== STEPS[0]) continue;
       progress('the clients go to the port with TLS and logins');
       await session.exchangeClients({
-        'bootstrap.servers': cluster.bootstrap(SECURE_PORT),
+        'bootstrap.servers': cluster.addressAt(SECURE_PORT),
         'security.protocol': 'SASL_SSL',
         'sasl.mechanisms': 'SCRAM-SHA-512',
         'sasl.username': ADMIN.name,

@@ -3,13 +3,15 @@
  * release (by default the last) go to this build, one by one, and back, while librdkafka's clients are at work. No client
  * may get an error or see an anomaly, and no node may report damage.
  */
+
 import { execFile } from 'node:child_process';
 import { parseArgs, promisify } from 'node:util';
+import { type Engine, odradekEngine, THIS_BUILD } from '../harness/engines.ts';
 import { buildRelease, RELEASES, type Release } from '../harness/last_release.ts';
 import { VERSION } from '../src/model/version.ts';
-import { BROKER_PORT, hostOf, type Program } from './chaos_cluster.ts';
+import { BROKER_PORT, hostOf } from './chaos_cluster.ts';
 import { damageAlerts, damageInLog } from './damage_reports.ts';
-import { runSession, type Session, THIS_BUILD } from './session.ts';
+import { runSession, type Session } from './session.ts';
 import { until } from './until.ts';
 
 const TO_CONVERGE_MS = 60_000;
@@ -18,14 +20,16 @@ const WORK = 200;
 /** The version that `broker list` shows for a release's brokers. Those of 0.1.0 report none. */
 const VERSIONS: Readonly<Record<Release, string | null>> = { first: null, second: null, last: '0.2.0' };
 
-/** Restarts one broker with another program. @returns what is wrong; undefined when nothing is */
+/** Restarts one broker with another engine. @returns what is wrong; undefined when nothing is */
 async function exchange(
   id: number,
-  program: Program,
+  engine: Engine,
   { cluster, clients }: Session,
 ): Promise<string | undefined> {
   const before = clients.counts;
-  await cluster.restartWith(id, program);
+  const node = cluster.nodes[id - 1]!;
+  node.engine = engine;
+  await node.restart('SIGTERM');
   const after = clients.counts.acknowledged;
   const isDone = () => clients.isInSync && clients.counts.acknowledged >= after + WORK;
   if (!(await until(isDone, TO_CONVERGE_MS))) {
@@ -43,10 +47,12 @@ async function checkVersions(
   expected: string | null,
 ): Promise<string | undefined> {
   const deadline = performance.now() + TO_CONVERGE_MS;
-  const [file, ...args] = THIS_BUILD;
   for (const { id } of nodes) {
     const address = `${lab.address(hostOf(id))}:${BROKER_PORT}`;
-    const list = lab.on(hostOf(id), { file, args: [...args, 'broker', 'list', '-o', 'json', '-B', address] });
+    const list = lab.on(hostOf(id), {
+      file: THIS_BUILD,
+      args: ['broker', 'list', '-o', 'json', '-B', address],
+    });
     for (;;) {
       const { stdout } = await promisify(execFile)(list.file, list.args);
       const versions = (JSON.parse(stdout) as { version: string | null }[]).map(({ version }) => version);
@@ -83,26 +89,26 @@ await runSession(
     brokers: 3,
     keep: values.keep,
     requireAll: values['require-all'],
-    program: async workshop => [await buildRelease(workshop, from)],
+    engine: async workshop => odradekEngine(await buildRelease(workshop, from)),
   },
   async session => {
-    const { cluster, clients, progress, firstProgram } = session;
+    const { cluster, clients, progress, firstEngine } = session;
     const results = new Map<string, string | undefined>();
     const inSync = await until(() => clients.isInSync, TO_CONVERGE_MS);
     results.set('all replicas are in sync at first', inSync ? undefined : 'they are not');
     const ways = [
-      { to: 'this build', program: THIS_BUILD, version: VERSION },
-      { to: RELEASES[from], program: firstProgram, version: VERSIONS[from] },
+      { to: 'this build', engine: odradekEngine(), version: VERSION },
+      { to: RELEASES[from], engine: firstEngine, version: VERSIONS[from] },
     ];
     const damage: string[] = [];
     for (let round = 1; round <= rounds; round++) {
-      for (const { to, program, version } of ways) {
+      for (const { to, engine, version } of ways) {
         for (const { id } of cluster.nodes) {
           // A node forgets its alerts when it stops.
           damage.push(...(await damageAlerts(session, id)));
           progress(`broker ${id} goes to ${to}`);
           const name = `broker ${id} goes to ${to}${rounds === 1 ? '' : ` (${round})`}`;
-          results.set(name, await exchange(id, program, session));
+          results.set(name, await exchange(id, engine, session));
         }
         results.set(`the versions with ${to} (${round})`, await checkVersions(session, version));
       }

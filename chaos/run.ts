@@ -8,9 +8,8 @@ import { parseArgs } from 'node:util';
 import { franzGoProgram, javaClassPath, librdkafkaPython } from '../conformance/clients.ts';
 import type { Workshop } from '../harness/toolchain.ts';
 import { SeededRandom } from '../src/simulation/seeded_random.ts';
-import type { Program } from './chaos_cluster.ts';
 import { chooseFault, FAULTS, type FaultWorld } from './faults.ts';
-import { runSession, type Session, TOPIC } from './session.ts';
+import { type Program, runSession, type Session, TOPIC } from './session.ts';
 
 const USAGE = `npm run chaos [-- OPTIONS]
   --minutes M    how long faults are made (2)

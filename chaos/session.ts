@@ -1,13 +1,15 @@
 /* A lab with a cluster and clients at work in it, from its beginning to the verdict on what the clients saw. */
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { librdkafkaPython } from '../conformance/clients.ts';
-import { killAll } from '../harness/children.ts';
-import { MissingTool, type Workshop } from '../harness/toolchain.ts';
+import { killAllAtExit } from '../harness/children.ts';
+import { type Engine, odradekEngine } from '../harness/engines.ts';
+import { MissingTool, type Workshop, workshopIn } from '../harness/toolchain.ts';
 import { describeReport } from '../src/checker/describe_report.ts';
-import { ChaosCluster, hostOf, type Program } from './chaos_cluster.ts';
+import { ChaosCluster, hostOf } from './chaos_cluster.ts';
 import { ChaosClients } from './clients.ts';
 import { NetworkLab, networkLabProblem } from './network_lab.ts';
 
@@ -19,7 +21,7 @@ const FINISH_TIMEOUT_MS = 300_000;
 const CLIENTS = 'clients';
 const here = import.meta.dirname;
 
-export const THIS_BUILD: Program = [join(here, '../bin/odradek')];
+export type Program = readonly [file: string, ...args: string[]];
 
 interface SessionOptions {
   readonly seed: number;
@@ -28,15 +30,15 @@ interface SessionOptions {
   readonly keep: boolean;
   /** A machine that can't do it is a failure. */
   readonly requireAll: boolean;
-  /** Makes the program that the nodes begin with; this build without it. */
-  readonly program?: (workshop: Workshop) => Promise<Program>;
+  /** Makes the engine that the nodes begin with; this build without it. */
+  readonly engine?: (workshop: Workshop) => Promise<Engine>;
   /** Makes the programs that copy topics exactly once, by name; they are at work instead of workload.py. */
   readonly copiers?: (workshop: Workshop) => Promise<Readonly<Record<string, Program>>>;
 }
 
 export interface Session {
-  /** The program that the nodes began with. */
-  readonly firstProgram: Program;
+  /** The engine that the nodes began with. */
+  readonly firstEngine: Engine;
   readonly cluster: ChaosCluster;
   /** The folder of the run, with settings and logs. */
   readonly folder: string;
@@ -69,8 +71,7 @@ export async function runSession(
   work: (session: Session) => Promise<ReadonlyMap<string, string | undefined>>,
 ): Promise<never> {
   const folder = mkdtempSync(join(tmpdir(), 'odradek-chaos-'));
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
-  process.once('exit', killAll);
+  killAllAtExit();
   let passed = 0;
   let failed = 0;
   const check = (name: string, wrong: string | undefined, good = '') => {
@@ -83,9 +84,9 @@ export async function runSession(
   try {
     const workshop = prepare(folder);
     const python = await librdkafkaPython(workshop);
-    const firstProgram = (await options.program?.(workshop)) ?? THIS_BUILD;
+    const firstEngine = (await options.engine?.(workshop)) ?? odradekEngine();
     const copiers = await options.copiers?.(workshop);
-    await inLab({ ...options, folder, python, firstProgram, copiers }, work, check);
+    await inLab({ ...options, folder, python, firstEngine, copiers }, work, check);
   } catch (error) {
     if (error instanceof MissingTool && !options.requireAll) {
       console.log(`skipped chaos: ${error.message}\n0 passed, 0 failed, 1 skipped`);
@@ -103,13 +104,11 @@ export async function runSession(
 function prepare(folder: string): Workshop {
   const missing = networkLabProblem();
   if (missing !== undefined) throw new MissingTool(missing);
-  const cache = join(here, '../conformance/.cache');
-  mkdirSync(cache, { recursive: true });
-  return { cache, logPath: join(folder, 'setup.log'), progress };
+  return workshopIn(folder, progress);
 }
 
-interface LabOptions extends Omit<SessionOptions, 'program' | 'copiers'> {
-  readonly firstProgram: Program;
+interface LabOptions extends Omit<SessionOptions, 'engine' | 'copiers'> {
+  readonly firstEngine: Engine;
   readonly copiers: Readonly<Record<string, Program>> | undefined;
   readonly folder: string;
   readonly python: string;
@@ -132,7 +131,7 @@ function checkCopy(name: string, clients: ChaosClients, check: Check): void {
 }
 
 async function inLab(
-  { seed, brokers, folder, python, firstProgram, copiers }: LabOptions,
+  { seed, brokers, folder, python, firstEngine, copiers }: LabOptions,
   work: (session: Session) => Promise<ReadonlyMap<string, string | undefined>>,
   check: Check,
 ): Promise<void> {
@@ -142,15 +141,16 @@ async function inLab(
   ]);
   progress(`seed ${seed}, ${brokers} brokers; logs in ${folder}`);
   try {
-    const cluster = await ChaosCluster.start({ lab, brokers, folder, program: firstProgram });
+    const cluster = new ChaosCluster({ lab, brokers, folder, engine: firstEngine });
     process.once('exit', () => cluster.unmount());
+    await cluster.start();
     const script = copiers === undefined ? 'workload.py' : 'exactly_once.py';
     const earlier: ChaosClients[] = [];
     const startClients = async (settings?: Readonly<Record<string, string>>) => {
       const number = earlier.length + 1;
       const topic = number === 1 ? TOPIC : `${TOPIC}-${number}`;
       const common = {
-        bootstrap: cluster.bootstrap(),
+        bootstrap: cluster.address,
         topic,
         partitions: PARTITIONS,
         seed: seed + number - 1,
@@ -163,7 +163,7 @@ async function inLab(
     let clients = await startClients();
     const problems: string[] = [];
     const session: Session = {
-      firstProgram,
+      firstEngine,
       cluster,
       folder,
       get clients() {
@@ -182,11 +182,9 @@ async function inLab(
     await heal(session);
     await clients.finish(FINISH_TIMEOUT_MS);
     const all = [...earlier, clients];
-    problems.push(
-      ...all.flatMap(each => each.problems),
-      ...cluster.nodes.flatMap(({ surprises }) => surprises),
-    );
+    problems.push(...all.flatMap(each => each.problems), ...cluster.surprises);
     await cluster.stop();
+    cluster.unmount();
     progress(`clients: ${JSON.stringify(clients.counts)}`);
     for (const [name, wrong] of checked) check(name, wrong);
     if (copiers === undefined) for (const each of all) checkHistories(each, check);
@@ -202,7 +200,7 @@ async function heal({ cluster, problem }: Session): Promise<void> {
   await cluster.lab.heal();
   cluster.emptyDisk();
   for (const node of cluster.nodes) {
-    node.resume();
+    node.signal('SIGCONT');
     if (!node.isRunning) node.start().catch((error: Error) => problem(error.message));
   }
   await sleep(HEAL_MS);

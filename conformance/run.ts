@@ -2,19 +2,19 @@
  * npm run conformance [-- OPTIONS]: real clients, each in its own language, against a node of the suite's own, or
  * against one that is there already. See README.md for what is covered.
  */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Command, killAll } from '../harness/children.ts';
-import { MissingTool, type Workshop } from '../harness/toolchain.ts';
+import { type Engine, odradekEngine } from '../harness/engines.ts';
+import { CACHE, MissingTool, type Workshop } from '../harness/toolchain.ts';
 import { CLUSTER_CASES, SECURED_CASES } from './cases.ts';
 import { CLIENTS, type Client, javaClassPath } from './clients.ts';
-import { commandEngine, kafkaEngine, odradekEngine } from './engines.ts';
-import { Cluster } from './runner/cluster.ts';
-import { type Engine, Node, type NodeUnderTest } from './runner/node.ts';
+import { commandEngine, smallKafkaEngine } from './engines.ts';
 import { Report } from './runner/report.ts';
 import { runCases } from './runner/run_cases.ts';
+import { TestedCluster, testedPlaces } from './runner/tested_cluster.ts';
 import { SECURITY_MODES, SecuredNodes, type SecurityMode } from './security/secured_nodes.ts';
 
 const USAGE = `npm run conformance [-- OPTIONS]
@@ -173,10 +173,8 @@ class Run {
   }
 
   #workshop(name: string): Workshop {
-    const cache = join(import.meta.dirname, '.cache');
-    mkdirSync(cache, { recursive: true });
     const progress = (text: string) => this.#report.progress(`${name}: ${text}`);
-    return { cache, logPath: join(this.#folder, `${name}-setup.log`), progress };
+    return { cache: CACHE, logPath: join(this.#folder, `${name}-setup.log`), progress };
   }
 
   /** Each client has new nodes, so its cases don't depend on which clients run before or beside it. */
@@ -184,37 +182,33 @@ class Run {
     const { name } = prepared.client;
     const folder = join(this.#folder, `${name}-node`);
     const startedMs = performance.now();
-    let node: NodeUnderTest | undefined;
+    let node: TestedCluster | undefined;
     try {
       if (this.#options.bootstrap === undefined) node = await this.#startNode(folder);
       await this.#runClient(prepared, node);
     } catch (error) {
-      const log = this.#options.brokers === '1' ? 'node.log' : '1/node.log';
-      this.#failed(name, 'start of the node', error, join(folder, log));
+      this.#failed(name, 'start of the node', error, join(folder, '1.log'));
     }
     await node?.stop();
     this.#report.progress(`${name}: done after ${((performance.now() - startedMs) / 1000).toFixed(0)} s`);
   }
 
-  async #startNode(folder: string): Promise<NodeUnderTest> {
+  async #startNode(folder: string): Promise<TestedCluster> {
     this.#engine ??= this.#prepareEngine();
     const engine = await this.#engine;
-    const count = Number(this.#options.brokers);
-    const security = this.#security;
-    return count === 1
-      ? await Node.start(engine, folder, { security })
-      : await Cluster.start(engine, folder, { count, security });
+    const places = await testedPlaces(Number(this.#options.brokers));
+    return await TestedCluster.start(engine, folder, { places, security: this.#security });
   }
 
   async #prepareEngine(): Promise<Engine> {
     const { engine } = this.#options;
     if (engine === undefined) return odradekEngine();
     return engine === 'kafka'
-      ? kafkaEngine(await javaClassPath(this.#workshop('kafka')))
+      ? smallKafkaEngine(await javaClassPath(this.#workshop('kafka')))
       : commandEngine(engine);
   }
 
-  async #runClient({ client, cases, command }: Prepared, node: NodeUnderTest | undefined): Promise<void> {
+  async #runClient({ client, cases, command }: Prepared, node: TestedCluster | undefined): Promise<void> {
     const { name } = client;
     const runnable = cases.filter(each => node !== undefined || !each.startsWith('kill-9'));
     const prefix = `${name}-${Date.now().toString(36)}`;
@@ -239,8 +233,8 @@ class Run {
     }
   }
 
-  #accessOf({ secured }: Client, node: NodeUnderTest | undefined) {
-    if (this.#security === undefined) return { bootstrap: this.#options.bootstrap ?? node!.bootstrap };
+  #accessOf({ secured }: Client, node: TestedCluster | undefined) {
+    if (this.#security === undefined) return { bootstrap: this.#options.bootstrap ?? node!.address };
     return this.#security.accessOf(this.#options.security as SecurityMode, node!, secured!.optionsOf);
   }
 

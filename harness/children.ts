@@ -1,4 +1,4 @@
-/* Every process the suite starts is in a group of its own, and is ended with that group; nothing else is touched. */
+/* A process that a suite starts is in a group of its own, and is ended with that group; nothing else is touched. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 
@@ -10,7 +10,7 @@ export interface Command {
 }
 
 /** The environment of every process: nodes of tests keep no note of their data outside of their folders. */
-export const environment = (more: Command['env'] = {}): NodeJS.ProcessEnv => ({
+const environment = (more: Command['env'] = {}): NodeJS.ProcessEnv => ({
   ...process.env,
   ODRADEK_STATE_DIRECTORY: '',
   ...more,
@@ -18,8 +18,13 @@ export const environment = (more: Command['env'] = {}): NodeJS.ProcessEnv => ({
 
 const running = new Set<ChildProcess>();
 
-export function start({ file, args, env, cwd }: Command, stdio: SpawnOptions['stdio']): ChildProcess {
-  const options: SpawnOptions = { stdio, detached: true, env: environment(env) };
+/** @param sharesGroup leaves the child in the group of this program; only `child.kill` reaches it alone */
+export function start(
+  { file, args, env, cwd }: Command,
+  stdio: SpawnOptions['stdio'],
+  { sharesGroup = false } = {},
+): ChildProcess {
+  const options: SpawnOptions = { stdio, detached: !sharesGroup, env: environment(env) };
   if (cwd !== undefined) options.cwd = cwd;
   const child = spawn(file, args, options);
   running.add(child);
@@ -55,5 +60,14 @@ export async function end(child: ChildProcess, { patienceMs }: { patienceMs: num
 }
 
 export function killAll(): void {
-  for (const child of running) signalGroup(child, 'SIGKILL');
+  for (const child of running) {
+    signalGroup(child, 'SIGKILL');
+    if (!hasEnded(child)) child.kill('SIGKILL');
+  }
+}
+
+/** Lets no child outlive this program, also after Ctrl-C. */
+export function killAllAtExit(): void {
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
+  process.once('exit', killAll);
 }

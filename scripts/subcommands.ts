@@ -24,8 +24,8 @@ export interface Script {
   readonly subcommands: Readonly<Record<string, Program>>;
 }
 
-/** What to do for a command line: report a misuse, or print a help, run a program, or both in this order. */
-export interface Choice {
+/** The answer to a command line: a misuse, or else a help to print, a program to run, or both. */
+interface Choice {
   readonly misuse?: string;
   readonly help?: string;
   readonly run?: { readonly program: Program; readonly args: readonly string[] };

@@ -3,10 +3,12 @@
  * tests there with the executable of Node that is named, or with its own. Names leave out the other examples. Closes
  * with `N passed, N failed`. `confluent` runs only when it is named: its client downloads a library from GitHub.
  */
+
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { librdkafkaPython } from '../conformance/clients.ts';
+import { workshopIn } from '../harness/toolchain.ts';
 import { pack, run } from './packed.ts';
 
 const EXAMPLES = 'examples/testing';
@@ -23,9 +25,7 @@ const counts = { passed: 0, failed: 0 };
 /** Where the programs are that the example needs beside Node. */
 async function programsOf(example: string): Promise<string[]> {
   if (example !== 'python') return [];
-  const cache = path.resolve('conformance/.cache');
-  const logPath = path.join(work, 'python.log');
-  return [path.dirname(await librdkafkaPython({ cache, logPath, progress: () => {} }))];
+  return [path.dirname(await librdkafkaPython(workshopIn(work, () => {})))];
 }
 
 async function tryExample(example: string, packed: string): Promise<void> {

@@ -9,8 +9,9 @@ import os from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { odradekEngine } from '../conformance/engines.ts';
-import { Node } from '../conformance/runner/node.ts';
+import { TestedCluster } from '../conformance/runner/tested_cluster.ts';
+import { killAllAtExit } from '../harness/children.ts';
+import { odradekEngine } from '../harness/engines.ts';
 import { pack, run } from './packed.ts';
 
 /** The codecs with binaries, which the installed package must find. */
@@ -30,19 +31,19 @@ async function tryInstalled(source: string, node: string): Promise<void> {
   for (const [, link] of readme.matchAll(/\]\(([\w./-]+)[#)]/g)) fs.accessSync(path.join(installed, link!));
   const engine = {
     ...odradekEngine(program),
-    command: (file: string) => ({ file: node, args: [program, 'serve', '-c', file] }),
+    serve: (file: string) => ({ file: node, args: [program, 'serve', '-c', file] }),
   };
-  const broker = await Node.start(engine, path.join(place.cwd, 'broker'));
+  const broker = await TestedCluster.start(engine, path.join(place.cwd, 'broker'));
   try {
-    await run(program, ['topic', 'create', 'greetings', '-B', broker.bootstrap], place);
+    await run(program, ['topic', 'create', 'greetings', '-B', broker.address], place);
     for (const codec of CODECS) {
       await run(
         program,
-        ['produce', 'greetings', '--value', codec, '-z', codec, '-B', broker.bootstrap],
+        ['produce', 'greetings', '--value', codec, '-z', codec, '-B', broker.address],
         place,
       );
     }
-    const consumed = await run(program, ['consume', 'greetings', '-e', '-B', broker.bootstrap], place);
+    const consumed = await run(program, ['consume', 'greetings', '-e', '-B', broker.address], place);
     if (consumed !== `${CODECS.join('\n')}\n`)
       throw new Error(`consumed ${JSON.stringify(consumed)} instead of ${CODECS}`);
   } finally {
@@ -55,6 +56,7 @@ const { positionals, values } = parseArgs({
   options: { packed: { type: 'boolean' } },
 });
 const nodes = positionals.length > 0 ? positionals : [process.execPath];
+killAllAtExit();
 let passed = 0;
 let failed = 0;
 try {

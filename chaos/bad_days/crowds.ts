@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
+import { HOST } from '../../harness/place.ts';
 import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Produce } from '../../src/messages/00_produce.ts';
 import { InitProducerId } from '../../src/messages/22_init_producer_id.ts';
@@ -9,7 +10,6 @@ import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asNodeId, asProducerEpoch, asProducerId } from '../../src/model/ids.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
-import { HOST } from './sick_cluster.ts';
 
 const PRODUCERS_AT_ONCE = 50;
 

@@ -10,6 +10,7 @@ import { produceOnceEach, reconnectWithTls } from './crowds.ts';
 import type { Machines, SickNode } from './sick_cluster.ts';
 
 const FAULT_MS = 40_000;
+const STOP_TIMEOUT_MS = 30_000;
 /** The topic of the clients that make trouble. */
 const OTHER = 'other';
 
@@ -41,7 +42,7 @@ export interface Day extends Machines {
 
 function suffer(who: 'victim' | 'controller', symptoms: Symptoms, ms = FAULT_MS): Day['happen'] {
   return async scene => {
-    scene[who].sickness.set(symptoms);
+    scene[who].place.sickness.set(symptoms);
     return await sleep(ms, undefined);
   };
 }
@@ -55,7 +56,7 @@ export const DAYS: readonly Day[] = [
     title: 'two nodes die, the controller among them',
     requires: ['alert', 'red'],
     async happen({ controller, victim }) {
-      await Promise.all([controller.stop('SIGKILL'), victim.stop('SIGKILL')]);
+      await Promise.all([controller.end('SIGKILL'), victim.end('SIGKILL')]);
       return await sleep(FAULT_MS, undefined);
     },
   },
@@ -118,10 +119,10 @@ export const DAYS: readonly Day[] = [
     title: 'a bit flips in a metadata log while another voter is away',
     requires: ['progress'],
     async happen({ controller, victim }) {
-      await victim.stop('SIGTERM');
-      await controller.stop('SIGKILL');
+      await victim.end('SIGTERM', STOP_TIMEOUT_MS);
+      await controller.end('SIGKILL');
       flipMetadataBit(victim.dataFolder, 0.3);
-      victim.start();
+      victim.launch();
       return await sleep(FAULT_MS, undefined);
     },
   },
@@ -132,7 +133,7 @@ export const DAYS: readonly Day[] = [
     async happen({ controller }) {
       return await sleep(
         5_000,
-        `${grouped(await reconnectWithTls(controller.ports.tls, 2_000))} handshakes done`,
+        `${grouped(await reconnectWithTls(controller.place.tlsPort, 2_000))} handshakes done`,
       );
     },
   },

@@ -1,4 +1,5 @@
 /* Runs one bad day on a new cluster, and notes what a producer, the health API and a webhook saw. */
+
 import { once } from 'node:events';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -7,15 +8,17 @@ import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { end, killAll, start } from '../../harness/children.ts';
+import type { Engine } from '../../harness/engines.ts';
 import { clientPorts } from '../../harness/own_client.ts';
-import type { BenchEngine } from '../../scripts/bench/clusters/bench_cluster.ts';
+import { HOST } from '../../harness/place.ts';
+import { startServing } from '../../harness/serving.ts';
 import { describeQuorum } from '../../src/client/admin/cluster.ts';
 import { createTopics } from '../../src/client/admin/topics.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
 import { failed, orThrow } from '../../src/model/failure.ts';
 import { until } from '../until.ts';
 import type { Day, Scene } from './days.ts';
-import { HOST, makeNodes, type SickNode } from './sick_cluster.ts';
+import { SickCluster, type SickNode } from './sick_cluster.ts';
 
 const TOPIC = 'steady';
 /** Records before the fault: ten seconds' worth. */
@@ -23,7 +26,7 @@ const FIRST_RECORDS = 500;
 const LOOK_MS = 250;
 
 interface Setup {
-  readonly engine: BenchEngine;
+  readonly engine: Engine;
   readonly folder: string;
   readonly firstPort: number;
   readonly python: string;
@@ -64,27 +67,27 @@ export async function observe(day: Day, setup: Setup): Promise<Observed> {
     response.end();
   });
   await once(sink.listen(0, HOST), 'listening');
-  const nodes = makeNodes({
+  const cluster = new SickCluster({
     ...day,
     ...setup,
     webhook: `http://${HOST}:${(sink.address() as AddressInfo).port}/`,
   });
-  const bootstrapServers = nodes.map(({ ports }) => ({ host: HOST, port: ports.plain }));
+  const { nodes } = cluster;
   const client = new ClusterClient({
     ports: clientPorts(),
-    bootstrapServers,
+    bootstrapServers: cluster.bootstrap,
     clientId: 'bad-days',
     timeouts: { apiTimeoutMs: 30_000 },
   });
   try {
-    for (const node of nodes) node.start();
-    await Promise.all(nodes.map(node => node.untilReady()));
+    await cluster.format();
+    await startServing(nodes, { brokers: nodes.length });
     return await watch(day, { ...setup, nodes, client, alerts });
   } finally {
     client.close();
-    await Promise.all(nodes.map(node => node.stop('SIGKILL')));
+    await cluster.stop('SIGKILL');
     killAll();
-    for (const node of nodes) node.unmount();
+    cluster.unmount();
     sink.close();
   }
 }
@@ -124,8 +127,8 @@ async function watch(day: Day, running: Running): Promise<Observed> {
   const repairedMs = Date.now() - startMs;
   isOver = true;
   for (const node of nodes) {
-    node.sickness.set({});
-    node.start();
+    node.place.sickness.set({});
+    node.launch();
   }
   producer.stdin!.end();
   await Promise.all([ended, looking]);
@@ -143,7 +146,7 @@ async function watch(day: Day, running: Running): Promise<Observed> {
       .filter(({ doneMs }) => doneMs >= 0),
     health: sinceStart(health),
     alerts: sinceStart(running.alerts),
-    exits: nodes.filter(node => node.hasExitedByItself).length,
+    exits: nodes.filter(node => node.surprises.length > 0).length,
     hasMoved: roles.size > 1,
   };
 }
@@ -174,7 +177,7 @@ async function makeScene(running: Running): Promise<Scene> {
 }
 
 function startClient({ nodes, python }: Running, mode: 'steady' | 'flood', topic: string) {
-  const bootstrap = nodes.map(({ ports }) => `${HOST}:${ports.plain}`).join();
+  const bootstrap = nodes.map(({ place }) => `${HOST}:${place.port}`).join();
   return start({ file: python, args: [join(import.meta.dirname, 'clients.py'), mode, bootstrap, topic] }, [
     'pipe',
     'pipe',
@@ -191,9 +194,9 @@ async function rolesIn(client: ClusterClient): Promise<string> {
   return JSON.stringify([failed(quorum) ? quorum.message : quorum.leaderEpoch, partitions]);
 }
 
-async function healthOf({ ports }: SickNode): Promise<string> {
+async function healthOf({ place }: SickNode): Promise<string> {
   try {
-    const response = await fetch(`http://${HOST}:${ports.http}/api/v1/health`, {
+    const response = await fetch(`http://${HOST}:${place.httpPort}/api/v1/health`, {
       signal: AbortSignal.timeout(2_000),
     });
     return ((await response.json()) as { status: string }).status;

@@ -1,12 +1,14 @@
 /* npm run chaos -- bad-days [OPTIONS]: measures the table of bad days in docs/reliability.md. See ../README.md. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { javaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
-import { killAll } from '../../harness/children.ts';
-import { type BenchEngine, kafkaEngine, odradekEngine } from '../../scripts/bench/clusters/bench_cluster.ts';
-import { progress, THIS_BUILD } from '../session.ts';
+import { kafkaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
+import { killAllAtExit } from '../../harness/children.ts';
+import { type Engine, kafkaEngine, odradekEngine, writeKafkaLogging } from '../../harness/engines.ts';
+import { workshopIn } from '../../harness/toolchain.ts';
+import { progress } from '../session.ts';
 import { DAYS } from './days.ts';
 import { observe } from './observe.ts';
 import { clientsSaw, failuresOf, firstAlert, healthSaid } from './verdict.ts';
@@ -54,21 +56,12 @@ function readOptions() {
 }
 
 const options = readOptions();
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
-process.once('exit', killAll);
+killAllAtExit();
 const folder = mkdtempSync(join(tmpdir(), 'odradek-bad-days-'));
-const workshop = {
-  cache: join(import.meta.dirname, '../../conformance/.cache'),
-  logPath: join(folder, 'setup.log'),
-  progress,
-};
-mkdirSync(workshop.cache, { recursive: true });
+const workshop = workshopIn(folder, progress);
 
-async function makeKafka(): Promise<BenchEngine> {
-  const loggingFile = join(folder, 'log4j2.properties');
-  writeFileSync(loggingFile, 'rootLogger.level=off\n');
-  const libs = options['kafka-libs'];
-  return kafkaEngine(libs === undefined ? await javaClassPath(workshop) : join(libs, '*'), loggingFile);
+async function makeKafka(): Promise<Engine> {
+  return kafkaEngine(await kafkaClassPath(workshop, options['kafka-libs']), writeKafkaLogging(folder, 'off'));
 }
 
 const setup = {
@@ -81,10 +74,10 @@ const days = DAYS.filter(({ name }) => options.days.includes(name));
 const failures: string[] = [];
 console.log("| fault | clients | health | first alert | Apache Kafka's clients |\n|---|---|---|---|---|");
 for (const day of days) {
-  const runOn = (engine: BenchEngine) =>
+  const runOn = (engine: Engine) =>
     observe(day, { ...setup, engine, folder: join(folder, `${day.name}-${engine.name}`) });
   try {
-    const ours = options.engines.includes('odradek') ? await runOn(odradekEngine(THIS_BUILD[0])) : undefined;
+    const ours = options.engines.includes('odradek') ? await runOn(odradekEngine()) : undefined;
     const theirs =
       kafka === undefined || day.isAboutFsync === true ? '-' : clientsSaw(day, await runOn(kafka));
     const cells =

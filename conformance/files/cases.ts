@@ -3,18 +3,19 @@
  * Kafka and under the node, one after the other. The cases start nodes of their own.
  */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { kafkaEngine, odradekEngine } from '../engines.ts';
-import { type Engine, freePlaces, Node, type Ports } from '../runner/node.ts';
+import { type Engine, odradekEngine } from '../../harness/engines.ts';
+import { smallKafkaEngine } from '../engines.ts';
+import { TestedCluster, type TestedPlace, testedPlaces } from '../runner/tested_cluster.ts';
 import type { Case, Scenario } from '../support/program.ts';
 import { dumpEverything } from './dump.ts';
 import { fillTrash, recover } from './mishaps.ts';
 import { loseCoordinatorLog, TransactionsOnDisk } from './transactions.ts';
 import { checkWork, doWork, type Work } from './work.ts';
 
-const kafka = (): Engine => kafkaEngine(process.env['CONFORMANCE_CLASS_PATH']!);
+const kafka = (): Engine => smallKafkaEngine(process.env['CONFORMANCE_CLASS_PATH']!);
 
 const lastRelease = (): Engine => odradekEngine(process.env['CONFORMANCE_LAST_RELEASE']!);
 
@@ -23,16 +24,11 @@ const secondRelease = (): Engine => odradekEngine(process.env['CONFORMANCE_SECON
 /** The first release has no authorizer, and does not start with one. */
 const firstRelease = (): Engine => ({
   ...odradekEngine(process.env['CONFORMANCE_FIRST_RELEASE']!),
-  async prepare(file) {
-    writeFileSync(file, readFileSync(file, 'utf8').replace(/^authorizer\.class\.name=.*\n/m, ''));
-  },
+  refuses: ['authorizer.class.name'],
 });
 
 /** Kafka on a directory that is somebody's already: it is not formatted. */
-function kafkaAsItIs(): Engine {
-  const { name, command, isReady } = kafka();
-  return { name, command, isReady };
-}
+const kafkaAsItIs = (): Engine => ({ ...kafka(), format: undefined });
 
 interface PlaceOptions {
   /** Whether all of its nodes know transactions: the first release does not. */
@@ -47,7 +43,7 @@ class Place {
   readonly transactions: TransactionsOnDisk | undefined;
   #nodes = 0;
   /** The ports of all later nodes, if they must not change. */
-  ports: readonly Ports[] | undefined;
+  ports: readonly TestedPlace[] | undefined;
 
   constructor(scenario: Scenario, { transactions }: PlaceOptions) {
     this.#scenario = scenario;
@@ -55,11 +51,14 @@ class Place {
   }
 
   /** Runs a node: what the nodes before it left must be there, then work is added. */
-  async live(engine: Engine, more: (node: Node, scenario: Scenario) => Promise<void> = async () => {}) {
+  async live(
+    engine: Engine,
+    more: (node: TestedCluster, scenario: Scenario) => Promise<void> = async () => {},
+  ) {
     this.#nodes++;
-    const node = await Node.start(engine, this.folder, this.ports && { place: { id: 1, nodes: this.ports } });
+    const node = await TestedCluster.start(engine, this.folder, { places: this.ports });
     try {
-      const scenario = { ...this.#scenario, bootstrap: node.bootstrap };
+      const scenario = { ...this.#scenario, bootstrap: node.address };
       const name = (suffix: string) => this.#scenario.name(`${this.#nodes}-${suffix}`);
       const own: Scenario = { ...scenario, name };
       for (const work of this.works) await checkWork(own, work);
@@ -72,7 +71,7 @@ class Place {
   }
 
   get data(): string {
-    return join(this.folder, 'data');
+    return join(this.folder, 'data1');
   }
 }
 
@@ -91,8 +90,8 @@ const WITHOUT_TRANSACTIONS: PlaceOptions = { transactions: false };
 const afterMishaps = (other: () => Engine): Case =>
   inPlace(async place => {
     // A recovered quorum is dynamic: its log has the controller's address.
-    place.ports = await freePlaces(1);
-    const fill = async (_: Node, scenario: Scenario) =>
+    place.ports = await testedPlaces(1);
+    const fill = async (_: TestedCluster, scenario: Scenario) =>
       void place.works.push(await fillTrash(scenario, place.data));
     await place.live(odradekEngine(), fill);
     await place.live(other());
@@ -114,8 +113,8 @@ const releaseCases = (name: string, release: () => Engine): Readonly<Record<stri
   }),
 
   [`open-what-the-${name}-release-left-killed`]: inPlace(async place => {
-    await place.live(release(), node => node.kill());
-    await place.live(odradekEngine(), node => node.kill());
+    await place.live(release(), node => node.stop('SIGKILL'));
+    await place.live(odradekEngine(), node => node.stop('SIGKILL'));
     await place.live(release());
   }),
 });
@@ -141,9 +140,9 @@ export const cases: Readonly<Record<string, Case>> = {
 
   'end-a-hanging-transaction': inPlace(async place => {
     await place.live(odradekEngine(), async (node, scenario) => {
-      await node.kill();
+      await node.stop('SIGKILL');
       loseCoordinatorLog(place.data);
-      await node.ensureRunning();
+      await node.start();
       await place.transactions!.endHanging(scenario);
     });
   }),
@@ -163,8 +162,8 @@ export const cases: Readonly<Record<string, Case>> = {
   }),
 
   'open-what-kafka-left-killed': inPlace(async place => {
-    await place.live(kafka(), node => node.kill());
-    await place.live(odradekEngine(), node => node.kill());
+    await place.live(kafka(), node => node.stop('SIGKILL'));
+    await place.live(odradekEngine(), node => node.stop('SIGKILL'));
     await place.live(kafkaAsItIs());
   }),
 
@@ -178,8 +177,8 @@ export const cases: Readonly<Record<string, Case>> = {
   }, WITHOUT_TRANSACTIONS),
 
   'open-what-the-first-release-left-killed': inPlace(async place => {
-    await place.live(firstRelease(), node => node.kill());
-    await place.live(odradekEngine(), node => node.kill());
+    await place.live(firstRelease(), node => node.stop('SIGKILL'));
+    await place.live(odradekEngine(), node => node.stop('SIGKILL'));
     await place.live(firstRelease());
   }, WITHOUT_TRANSACTIONS),
 };

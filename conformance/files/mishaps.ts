@@ -1,16 +1,17 @@
 /* Mistakes and disasters that leave files and metadata which only Odradek knows. */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { THIS_BUILD } from '../../harness/engines.ts';
 import { withAdmin } from '../kafkajs/client.ts';
 import type { Scenario } from '../support/program.ts';
 import { until } from '../support/wait.ts';
 import { doWork, type Work } from './work.ts';
 
-const odradek = (...args: string[]) =>
-  promisify(execFile)(join(import.meta.dirname, '../../bin/odradek'), args);
+const odradek = (...args: string[]) => promisify(execFile)(THIS_BUILD, args);
 
 /** Leaves a deleted topic and cut records in the trash. @returns the work of a topic that was deleted and restored */
 export async function fillTrash(scenario: Scenario, data: string): Promise<Work> {
@@ -32,13 +33,7 @@ export async function fillTrash(scenario: Scenario, data: string): Promise<Work>
 
 /** Recovers the stopped node in a folder, which is no voter without its identity. */
 export async function recover(folder: string): Promise<void> {
-  rmSync(join(folder, 'data/meta.properties'));
-  const { stdout } = await odradek(
-    'cluster',
-    'recover',
-    '-c',
-    join(folder, 'server.properties'),
-    '--execute',
-  );
+  rmSync(join(folder, 'data1/meta.properties'));
+  const { stdout } = await odradek('cluster', 'recover', '-c', join(folder, '1.properties'), '--execute');
   assert.match(stdout, /Recovered\./);
 }

@@ -82,7 +82,7 @@ async function consume(client: KafkaClient, groupId: string, count: number): Pro
 /** Each broker leads and follows the other; each is killed, and led by the other meanwhile. */
 async function takeTurns(cluster: MixedCluster): Promise<void> {
   const client = new kafkajs.Kafka({
-    brokers: cluster.bootstrap.split(','),
+    brokers: cluster.address.split(','),
     retry,
     connectionTimeout: 2000,
     logLevel: kafkajs.logLevel.NOTHING,
@@ -106,14 +106,14 @@ async function takeTurns(cluster: MixedCluster): Promise<void> {
     );
     await write('both');
     for (const make of ['kafka', 'odradek'] as const) {
-      await cluster.kill(make);
+      await cluster.broker(make).end('SIGKILL');
       await waitForLeaders(
         admin,
         `the other leads without ${make}`,
         leader => leader >= 0 && leader !== BROKERS[make],
       );
       await write(`without ${make}`);
-      await cluster.restart(make);
+      await cluster.broker(make).start();
       await waitForLeaders(admin, `${make} is in sync again`, (_, isr) => isr.length === all.length);
     }
     await write('both again');
@@ -131,7 +131,7 @@ const inClusterOf =
       await takeTurns(cluster);
       isDone = true;
     } finally {
-      await cluster.stop({ keep: !isDone });
+      await cluster.close({ keep: !isDone });
     }
   };
 

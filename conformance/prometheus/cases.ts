@@ -71,7 +71,7 @@ async function withCluster(run: (cluster: WatchedCluster) => Promise<void>): Pro
   let isDone = false;
   try {
     await cluster.watching();
-    const load = await Load.start(cluster.bootstrap);
+    const load = await Load.start(cluster.address);
     try {
       await run(cluster);
       isDone = true;
@@ -79,7 +79,7 @@ async function withCluster(run: (cluster: WatchedCluster) => Promise<void>): Pro
       await load.stop();
     }
   } finally {
-    await cluster.stop({ keep: !isDone });
+    await cluster.close({ keep: !isDone });
   }
 }
 
@@ -154,7 +154,7 @@ async function killedNode(cluster: WatchedCluster): Promise<void> {
   };
   // The controller with it: the next one tells of the dead broker.
   const index = controllerId - 1;
-  await cluster.killNode(index);
+  await cluster.nodes[index]!.end('SIGKILL');
   let taken: readonly TakenAlert[] = [];
   const isTold = async () => {
     taken = await takenAlerts(cluster);
@@ -174,7 +174,7 @@ async function killedNode(cluster: WatchedCluster): Promise<void> {
   );
   const fires = async () => (await firingRules(cluster)).includes('UnderReplicatedPartitions');
   await until("Strimzi's rule to fire in Prometheus", fires, { timeoutMs: TIMEOUT_MS });
-  await cluster.startNode(index);
+  await cluster.nodes[index]!.start();
   const isOver = async () => {
     taken = await takenAlerts(cluster);
     return !taken.some(({ labels }) => labels['alertname'] === 'BrokerDown');

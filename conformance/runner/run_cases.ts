@@ -7,8 +7,8 @@ import { once } from 'node:events';
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { type Command, end, start } from '../../harness/children.ts';
-import type { NodeUnderTest } from './node.ts';
 import type { Report } from './report.ts';
+import type { TestedCluster } from './tested_cluster.ts';
 
 interface Access {
   readonly bootstrap: string;
@@ -23,7 +23,7 @@ interface ClientRun {
   /** Where the program connects to, and how. */
   readonly access: Access;
   /** Absent when the node is not the suite's own. */
-  readonly node: NodeUnderTest | undefined;
+  readonly node: TestedCluster | undefined;
   readonly prefix: string;
   readonly logPath: string;
   readonly caseTimeoutMs: number | undefined;
@@ -52,7 +52,7 @@ export async function runCases(run: ClientRun, cases: readonly string[]): Promis
   try {
     let left = [...cases];
     for (let attempt = 1; left.length > 0; attempt++) {
-      await run.node?.ensureRunning();
+      await run.node?.start();
       left = await new ProgramRun(run, log, left, attempt).finished();
     }
   } finally {
@@ -95,14 +95,14 @@ class ProgramRun {
   async finished(): Promise<string[]> {
     const child = this.#child;
     const { node } = this.#run;
-    if (node !== undefined) node.onDeath = what => this.#giveUp(what);
+    if (node !== undefined) node.onSurprise = what => this.#giveUp(what);
     const lines = createInterface({ input: child.stdout! }).on('line', text => this.#onLine(text));
     const before = this.#left.size;
     const how = await Promise.all([once(child, 'exit'), once(lines, 'close')]).then(
       ([[code, signal]]) => `The program ended with ${signal ?? code}`,
       (error: Error) => `The program can't be started: ${error.message}`,
     );
-    if (node !== undefined) node.onDeath = undefined;
+    if (node !== undefined) node.onSurprise = undefined;
     await this.#restart;
     if (this.#current !== undefined) this.#conclude(this.#current.name, this.#endedBecause ?? how);
     const [next] = this.#left;

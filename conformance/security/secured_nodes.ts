@@ -5,6 +5,7 @@
 import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { HOST } from '../../harness/place.ts';
 import {
   certificatePemOf,
   type Identity,
@@ -12,7 +13,7 @@ import {
   makeIdentity,
   pemOf,
 } from '../../src/cli/secure/certificates.ts';
-import { HOST, type NodeUnderTest, type Ports, type Security } from '../runner/node.ts';
+import type { Security, TestedCluster, TestedPlace } from '../runner/tested_cluster.ts';
 import { type CertificateFiles, type ClientOptions, javaTokenOptions, type Login } from './logins.ts';
 
 /** The super user. */
@@ -70,12 +71,12 @@ export class SecuredNodes implements Security {
   /** The access that a client's program gets: its usual one, and by their names all logins that there are. */
   accessOf(
     mode: SecurityMode,
-    { bootstrap, certificateBootstrap }: NodeUnderTest,
+    { address: bootstrap, certificateAddress }: TestedCluster,
     optionsOf: (login: Login) => ClientOptions,
   ): Access & { readonly logins: Readonly<Record<string, Access>> } {
     const logins: Record<string, Access> = { 'without-tls': { bootstrap, options: {} } };
     for (const login of this.#logins) {
-      const at = 'certificate' in login.by ? certificateBootstrap : bootstrap;
+      const at = 'certificate' in login.by ? certificateAddress : bootstrap;
       logins[login.name] = { bootstrap: at, options: optionsOf(login) };
     }
     for (const [name, file] of Object.entries(this.#tokens)) {
@@ -84,9 +85,10 @@ export class SecuredNodes implements Security {
     return { ...logins[USUAL_LOGINS[mode]]!, logins };
   }
 
-  settings({ port, certificatePort, controllerPort }: Ports): string {
+  settings({ port, certificatePort, controllerPort, role }: TestedPlace): string[] {
     const open = `SASL_SSL://${HOST}:${port},SSL://${HOST}:${certificatePort}`;
-    return `listeners=${open},CONTROLLER://${HOST}:${controllerPort}
+    const forQuorum = role === 'broker' ? '' : `,CONTROLLER://${HOST}:${controllerPort}`;
+    return `listeners=${open}${forQuorum}
 advertised.listeners=${open}
 listener.security.protocol.map=CONTROLLER:SSL,SSL:SSL,SASL_SSL:SASL_SSL
 security.inter.broker.protocol=SSL
@@ -107,8 +109,7 @@ sasl.oauthbearer.expected.audience=${AUDIENCE}
 authorizer.class.name=${ORG}.metadata.authorizer.StandardAuthorizer
 super.users=User:node;User:${ADMIN.user}
 first.admin=${ADMIN.user}:${ADMIN.password}
-delegation.token.secret.key=conformance
-`;
+delegation.token.secret.key=conformance`.split('\n');
   }
 
   #write(name: string, text: string): string {

@@ -3,12 +3,14 @@
  * partitions, acks=all, records of 100 KB. Small batches would use up two cores, and then grow to make room for the
  * backup, which hides its CPU time.
  */
+
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { start } from '../../harness/children.ts';
+import { odradekEngine, THIS_BUILD } from '../../harness/engines.ts';
 import { createTopic } from '../../harness/own_client.ts';
 import { type BackupStore, MANIFESTS, PACKS } from '../../src/backup/format/backup_store.ts';
 import { loadRestorePoint } from '../../src/backup/read/restore_point.ts';
@@ -20,13 +22,12 @@ import { orThrow } from '../../src/model/failure.ts';
 import { realPorts } from '../../test/support/real_broker.ts';
 import { S3_ENVIRONMENT, startS3Server } from '../../test/support/s3_servers.ts';
 import { until } from '../../test/support/until.ts';
-import { BenchCluster, odradekEngine } from './clusters/bench_cluster.ts';
+import { BenchCluster } from './clusters/bench_cluster.ts';
 import { endedProgramsSeconds } from './clusters/process_cost.ts';
 import { inFolder, makeFolder, progress } from './runner/in_folder.ts';
 import { benchmark, wholeNumber } from './runner/options.ts';
 import { Report } from './runner/report.ts';
 
-const PROGRAM = path.join(import.meta.dirname, '../../bin/odradek');
 const TOPIC = 'bench';
 const PARTITIONS = 6;
 const RECORD_BYTES = 100_000;
@@ -47,7 +48,7 @@ const costs = new Report(['with a backup', 'without']);
 const rates = new Report(['restore', 'download']);
 
 async function withCluster(url: string, use: (cluster: BenchCluster) => Promise<void>): Promise<void> {
-  const cluster = await BenchCluster.start(odradekEngine(PROGRAM), options.nodes, {
+  const cluster = await BenchCluster.start(odradekEngine(), options.nodes, {
     folder: path.join(folder, randomUUID()),
     settings: [`backup.url=${url}`],
   });
@@ -126,7 +127,7 @@ async function measureDownload(store: BackupStore): Promise<void> {
 async function measureRestore(cluster: BenchCluster, url: string, bytes: number): Promise<void> {
   const [startedMs, brokers, command] = [performance.now(), cluster.cpuSeconds, endedProgramsSeconds()];
   const args = ['backup', 'restore', url, '--execute', '-B', cluster.address];
-  const [code] = await once(start({ file: PROGRAM, args }, ['ignore', 'ignore', 'inherit']), 'exit');
+  const [code] = await once(start({ file: THIS_BUILD, args }, ['ignore', 'ignore', 'inherit']), 'exit');
   if (code !== 0) throw new Error('The restore failed: see above');
   rates.note('restore', { what: 'throughput', unit: 'MB/s' }, bytes / (performance.now() - startedMs) / 1e3);
   rates.note(

@@ -1,5 +1,5 @@
 /*
- * What decoding and encoding the messages of the hot paths cost, in nanoseconds and in bytes of heap allocated per
+ * The cost of decoding and encoding the messages of the hot paths, in nanoseconds and in bytes of heap allocated per
  * operation. The best of many short rounds: other work on the machine only makes it slower.
  */
 

@@ -1,6 +1,7 @@
 /*
- * How fast the console's page is with 2,000 partitions and 500 groups, in the machine's Chromium: until it can be used,
- * while it scrolls, and until the end of a broker is drawn. The node answers from memory: what is measured is the page.
+ * The speed of the console's page with 2,000 partitions and 500 groups, in the machine's Chromium: until it can be
+ * used, while it scrolls, and until the end of a broker is drawn. The node answers from memory: what is measured is the
+ * page.
  */
 import fs from 'node:fs';
 import { type Browser, chromium, type Page } from 'playwright-core';

@@ -1,18 +1,19 @@
 /*
- * How long nothing is acknowledged when the leader of a partition goes, as librdkafka's producer sees it. Three nodes,
+ * The time without acknowledgements when the leader of a partition goes, as librdkafka's producer sees it. Three nodes,
  * replication 3, acks=all; beside Apache Kafka each of them in turn.
  */
+
 import { once } from 'node:events';
-import fs from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Option } from 'commander';
 import { kafkaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
 import { start } from '../../harness/children.ts';
+import { type Engine, kafkaEngine, odradekEngine, writeKafkaLogging } from '../../harness/engines.ts';
 import { activeController, createClient, createTopic, leadersOf } from '../../harness/own_client.ts';
 import { workshopIn } from '../../harness/toolchain.ts';
-import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
+import { BenchCluster } from './clusters/bench_cluster.ts';
 import { inFolder, makeFolder, progress } from './runner/in_folder.ts';
 import { machineLoad } from './runner/machine.ts';
 import { BESIDE_KAFKA, benchmark, KAFKA_LIBS, wholeNumber } from './runner/options.ts';
@@ -54,8 +55,8 @@ async function failOver(cluster: BenchCluster, python: string, topic: string) {
   const { leaders } = await leadersOf(client, bootstrap[0]!, topic);
   const controller = await activeController(client, bootstrap[0]!);
   client.close();
-  const leader = leaders[0]!.endpoint;
-  const wasController = bootstrap[controller - 1]?.port === leader.port;
+  const leader = cluster.nodes.find(({ place }) => place.port === leaders[0]!.endpoint.port)!;
+  const wasController = leader.id === controller;
   const socketTimeoutMs = options.signal === 'STOP' ? SOCKET_TIMEOUT_MS : null;
   const order = JSON.stringify({ bootstrap: cluster.address, topic, socketTimeoutMs });
   const program = path.join(import.meta.dirname, 'failover/load.py');
@@ -66,26 +67,27 @@ async function failOver(cluster: BenchCluster, python: string, topic: string) {
     const line = JSON.parse(text) as { readonly event: string } & Outcome;
     if (line.event === 'done') outcome = line;
     if (line.event !== 'ready') continue;
-    cluster.signal(leader, SIGNALS[options.signal]);
+    leader.signal(SIGNALS[options.signal]);
     await sleep(PATIENCE_MS[cluster.engine.name as keyof typeof PATIENCE_MS]);
     load.stdin!.write('end\n');
   }
   await ended;
   if (outcome === undefined) throw new Error(`The producer ended before it said anything: see above`);
-  if (options.signal === 'STOP') cluster.signal(leader, 'SIGCONT');
-  else await cluster.startAgain(leader);
+  if (options.signal === 'STOP') leader.signal('SIGCONT');
+  else {
+    await leader.ended();
+    await cluster.serve([leader]);
+  }
   return { ...outcome, wasController };
 }
 
 async function main(): Promise<void> {
   const workshop = workshopIn(folder, progress);
   const python = await librdkafkaPython(workshop);
-  const engines: BenchEngine[] = [odradekEngine(path.join(import.meta.dirname, '../../bin/odradek'))];
+  const engines: Engine[] = [odradekEngine()];
   if (options.besideKafka) {
-    const loggingFile = path.join(folder, 'log4j2.properties');
-    fs.writeFileSync(loggingFile, 'rootLogger.level=off\n');
     const classPath = await kafkaClassPath(workshop, options.kafkaLibs);
-    engines.push(kafkaEngine(classPath, loggingFile));
+    engines.push(kafkaEngine(classPath, writeKafkaLogging(folder, 'off')));
   }
   const report = new Report(engines.map(({ name }) => name));
   const clusters: BenchCluster[] = [];

@@ -1,6 +1,6 @@
 /*
- * What the sockets, the files, the start of the program and the simulated time cost. CPU seconds of this process alone:
- * the other end of a connection runs in a process of its own.
+ * The cost of sockets, files, the start of the program and simulated time. CPU seconds of this process alone: the other
+ * end of a connection runs in a process of its own.
  */
 import { fork, spawnSync } from 'node:child_process';
 import fs from 'node:fs';

@@ -2,13 +2,20 @@
  * Latency and CPU time: makes the table and the plot of docs/performance.md. Needs Linux, a C compiler, a JDK, Maven
  * and Python.
  */
+
 import fs from 'node:fs';
 import path from 'node:path';
 import { Option } from 'commander';
 import { kafkaClassPath, librdkafkaPython } from '../../conformance/clients.ts';
+import {
+  type Engine,
+  kafkaEngine,
+  odradekEngine,
+  THIS_BUILD,
+  writeKafkaLogging,
+} from '../../harness/engines.ts';
 import { buildRelease } from '../../harness/last_release.ts';
 import { CACHE, workshopIn } from '../../harness/toolchain.ts';
-import { type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
 import { plotOf } from './latency/plot.ts';
 import type { ProducerTools } from './latency/producers.ts';
 import { type Results, type Run, tableOf } from './latency/results.ts';
@@ -65,12 +72,12 @@ function loadResults(): Results {
   throw new Error(`${resultsFile} was measured on ${saved.machine}: choose another folder with --out`);
 }
 
-async function engineOf(key: keyof typeof NAMES, tools: ProducerTools): Promise<BenchEngine> {
+async function engineOf(key: keyof typeof NAMES, tools: ProducerTools): Promise<Engine> {
   if (key === 'kafka') return kafkaEngine(tools.classPath, tools.loggingFile);
   const program =
     key === 'release'
       ? (options.release ?? (await buildRelease(workshop, 'last')))
-      : (options.program ?? path.join(import.meta.dirname, '../../bin/odradek'));
+      : (options.program ?? THIS_BUILD);
   fs.accessSync(program, fs.constants.X_OK);
   return { ...odradekEngine(path.resolve(program)), name: NAMES[key] };
 }
@@ -80,9 +87,8 @@ async function measureEngines(results: Results): Promise<void> {
   const tools = {
     python: options.python ?? (await librdkafkaPython(workshop)),
     classPath: await kafkaClassPath(workshop, options.kafkaLibs),
-    loggingFile: path.join(folder, 'log4j2.properties'),
+    loggingFile: writeKafkaLogging(folder, 'off'),
   };
-  fs.writeFileSync(tools.loggingFile, 'rootLogger.level=off\n');
   // One engine runs at a time, because an idle cluster takes CPU time too.
   for (const engine of await Promise.all(options.engines.map(key => engineOf(key, tools)))) {
     const tell = (text: string) => progress(`${Math.round(process.uptime())} s, ${engine.name}: ${text}`);

@@ -1,5 +1,5 @@
 /*
- * What the partition log costs on this machine's disk: appends beside the bare writes, recovery, reads from the disk,
+ * The cost of the partition log on this machine's disk: appends beside the bare writes, recovery, reads from the disk,
  * and many logs that are not used. Takes about 4 GB in the system's temporary folder.
  */
 import fs from 'node:fs';

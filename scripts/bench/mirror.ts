@@ -2,6 +2,7 @@
  * A mirror into Odradek beside MirrorMaker 2 into Kafka, from the same Kafka, one after the other. Needs Java 17 and
  * Maven. docs/performance.md has the method.
  */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -9,6 +10,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { javaClassPath } from '../../conformance/clients.ts';
 import { end, start } from '../../harness/children.ts';
+import { type Engine, kafkaEngine, odradekEngine, writeKafkaLogging } from '../../harness/engines.ts';
 import { clientPorts, createClient, createTopic, untilLeadersAnswer } from '../../harness/own_client.ts';
 import { build, workshopIn } from '../../harness/toolchain.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
@@ -17,8 +19,8 @@ import { Produce } from '../../src/messages/00_produce.ts';
 import { LATEST_TIMESTAMP } from '../../src/messages/02_list_offsets.ts';
 import { orThrow } from '../../src/model/failure.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
-import { odradek, PROGRAM, progress, writeProperties } from '../mirror/tools.ts';
-import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
+import { odradek, progress, writeProperties } from '../mirror/tools.ts';
+import { BenchCluster } from './clusters/bench_cluster.ts';
 import { prepareBatch } from './clusters/own_load.ts';
 import { costOf } from './clusters/process_cost.ts';
 import { inFolder, makeFolder } from './runner/in_folder.ts';
@@ -44,11 +46,7 @@ const options = benchmark('mirror')
 const backlog = options.megabytes * RECORDS_PER_MB;
 const steadyMs = options.seconds * 1e3;
 const folder = makeFolder();
-const logging = writeProperties(path.join(folder, 'log4j2.properties'), {
-  rootLogger: 'WARN, out',
-  'appender.out.type': 'Console',
-  'appender.out.name': 'out',
-});
+const logging = writeKafkaLogging(folder, 'warn');
 const report = new Report(['mirror', 'MirrorMaker 2']);
 
 interface Side {
@@ -71,7 +69,7 @@ const writer = createClient();
 const clients: { close(): void }[] = [writer];
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 
-async function startSide(engine: BenchEngine, name: string): Promise<Side> {
+async function startSide(engine: Engine, name: string): Promise<Side> {
   const cluster = await BenchCluster.start(engine, 1, {
     folder: path.join(folder, name),
     settings: [
@@ -260,7 +258,7 @@ await inFolder(folder, async () => {
   await measureMirrorMaker(source, kafka, classPath);
   await kafka.stop();
 
-  const target = await startSide(odradekEngine(PROGRAM), 'odradek');
+  const target = await startSide(odradekEngine(), 'odradek');
   await odradek([
     'mirror',
     'create',

@@ -1,5 +1,5 @@
 /*
- * What measuring costs. CPU time of this process, so that others on the machine count little.
+ * The cost of measuring. CPU time of this process, so that others on the machine count little.
  *
  *     requests   the statistics of one Produce and one Fetch, as the dispatcher and the handlers keep them
  *     scrape     /metrics of a node with so many partitions as a leader, written out in pieces

@@ -1,6 +1,6 @@
 /*
- * What record batches cost: the leader's checks, splitting, building and reading, and each codec in its native and its
- * portable form. The best of many short rounds: other work on the machine only makes it slower.
+ * The cost of record batches: the leader's checks, splitting, building and reading, and each codec in its native and
+ * its portable form. The best of many short rounds: other work on the machine only makes it slower.
  */
 
 import { gunzipSync, gzipSync } from 'node:zlib';

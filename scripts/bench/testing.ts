@@ -1,6 +1,6 @@
 /*
- * How long `startCluster` takes after the import, beside `node -e 0`, and the memory that a cluster of one takes. Each
- * figure is the median of five processes. Needs `npm run build`.
+ * The time that `startCluster` takes after the import, beside `node -e 0`, and the memory that a cluster of one takes.
+ * Each figure is the median of five processes. Needs `npm run build`.
  */
 
 import { spawnSync } from 'node:child_process';

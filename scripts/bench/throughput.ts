@@ -1,17 +1,24 @@
 /*
- * What a node or three cost under load, on their own or beside Apache Kafka in the same run: every phase is run against
- * each of them in turn, so that both see the same machine.
+ * The cost of a node or three under load, on their own or beside Apache Kafka in the same run: every phase is run
+ * against each of them in turn, so that both see the same machine.
  */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { Option } from 'commander';
 import { kafkaClassPath } from '../../conformance/clients.ts';
+import {
+  type Engine,
+  kafkaEngine,
+  odradekEngine,
+  THIS_BUILD,
+  writeKafkaLogging,
+} from '../../harness/engines.ts';
 import { deleteTopic } from '../../harness/own_client.ts';
 import { MissingTool, workshopIn } from '../../harness/toolchain.ts';
-import { BenchCluster, type BenchEngine, kafkaEngine, odradekEngine } from './clusters/bench_cluster.ts';
+import { BenchCluster } from './clusters/bench_cluster.ts';
 import type { Load } from './clusters/load.ts';
 import { OwnLoad } from './clusters/own_load.ts';
 import { inFolder, makeFolder, progress } from './runner/in_folder.ts';
@@ -105,7 +112,6 @@ const runs = options.runs ?? (options.quick ? 1 : 3);
 const megabytes = options.mb ?? (options.quick ? 100 : 500);
 const folder = makeFolder();
 const tls = options.tls ? setUpTls(folder) : undefined;
-const loggingFile = path.join(folder, 'log4j2.properties');
 
 /** Where Java finds Kafka's classes; undefined where there is no Java, or no Maven to fetch them. */
 async function findKafka(): Promise<string | undefined> {
@@ -121,11 +127,8 @@ async function findKafka(): Promise<string | undefined> {
 }
 
 async function main(): Promise<void> {
-  fs.writeFileSync(
-    loggingFile,
-    'rootLogger.level=error\nrootLogger.appenderRef.out.ref=out\nappender.out.type=Console\nappender.out.name=out\n',
-  );
-  const program = path.resolve(options.program ?? path.join(import.meta.dirname, '../../bin/odradek'));
+  const loggingFile = writeKafkaLogging(folder, 'error');
+  const program = path.resolve(options.program ?? THIS_BUILD);
   if (options.besideLastRelease) {
     console.log(await compareWithRelease({ folder, program, progress }));
     return;
@@ -139,7 +142,7 @@ async function main(): Promise<void> {
     options.crash !== undefined
       ? new OwnLoad()
       : new JavaLoad(classPath, loggingFile, tls?.clientFile);
-  const engines: BenchEngine[] = [odradekEngine(program)];
+  const engines: Engine[] = [odradekEngine(program)];
   if (options.besideKafka) engines.push(kafkaEngine(classPath!, loggingFile));
   const report = new Report(engines.map(engine => engine.name));
   for (let run = 1; run <= runs; run++) await benchOnce(engines, load, { run, report });
@@ -148,7 +151,7 @@ async function main(): Promise<void> {
 }
 
 async function benchOnce(
-  engines: readonly BenchEngine[],
+  engines: readonly Engine[],
   load: Load,
   { run, report }: { readonly run: number; readonly report: Report },
 ): Promise<void> {

@@ -98,8 +98,8 @@ async function killEachBroker(sites: readonly Site[], writer: Application): Prom
   const killInTurn = async (site: Site) => {
     for (const node of site.nodes.toReversed()) {
       await writeMore(writer);
-      progress(`SIGKILL for ${site.name} at ${node.bootstrap}`);
-      await node.killAndRestart();
+      progress(`SIGKILL for node ${node.id} of ${site.name}`);
+      await node.restart('SIGKILL');
       await eventually(() => site.run('topic describe -o json').then(expectInSync));
     }
   };
@@ -168,7 +168,7 @@ await inFolder(folder, async () => {
   ]);
   const nodes = [...kafka.nodes, ...target.nodes];
   const deaths: string[] = [];
-  for (const node of nodes) node.onDeath = what => deaths.push(what);
+  for (const node of nodes) node.onSurprise = what => deaths.push(what);
 
   progress('The applications start on Kafka');
   await kafka.run('topic create orders events audit counts joined -p 2');
@@ -194,8 +194,8 @@ await inFolder(folder, async () => {
   console.log(await target.run('mirror status move'));
   await promote(target, before);
   await compareCopies(kafka, target);
-  await Promise.all(kafka.nodes.map(node => node.kill()));
-  await target.nodes[0]!.killAndRestart();
+  await Promise.all(kafka.nodes.map(node => node.end('SIGKILL')));
+  await target.nodes[0]!.restart('SIGKILL');
 
   progress('The applications start on Odradek');
   // One partition's state stays on the disk, and the other's is restored from the mirrored changelogs.
@@ -214,6 +214,6 @@ await inFolder(folder, async () => {
   await checkCounts(target, after.streams, written);
   await target.run('mirror delete move');
   assert.deepEqual(deaths, []);
-  await Promise.all(nodes.map(node => node.stop()));
+  await Promise.all(nodes.map(node => node.end('SIGTERM')));
   console.log('1 passed, 0 failed');
 });

@@ -1,17 +1,17 @@
 /* The two clusters of a migration. Both have SASL_SSL, an authorizer and the same administrator. */
-import fs from 'node:fs';
 import path from 'node:path';
-import { kafkaEngine, odradekEngine } from '../../conformance/engines.ts';
-import { type Engine, freePlaces, Node } from '../../conformance/runner/node.ts';
+import { smallKafkaEngine } from '../../conformance/engines.ts';
+import { TestedCluster, testedPlaces } from '../../conformance/runner/tested_cluster.ts';
 import { type ClientOptions, commandOptions, type Login } from '../../conformance/security/logins.ts';
 import type { SecuredNodes } from '../../conformance/security/secured_nodes.ts';
+import { odradekEngine } from '../../harness/engines.ts';
 import { odradek } from './tools.ts';
 
 export const QUICK_JVM = '-XX:TieredStopAtLevel=1';
 
 export interface Site {
   readonly name: string;
-  readonly nodes: readonly Node[];
+  readonly nodes: TestedCluster['nodes'];
   readonly bootstrap: string;
   /** The administrator's settings for a client. */
   options(optionsOf: (login: Login) => ClientOptions): ClientOptions;
@@ -24,49 +24,42 @@ interface SiteOptions {
   readonly security: SecuredNodes;
 }
 
-const KAFKA_SETTINGS = `min.insync.replicas=1
-transaction.state.log.min.isr=1
-transaction.state.log.num.partitions=2
-offsets.topic.num.partitions=4
-log.cleaner.backoff.ms=1000
-log.cleaner.dedupe.buffer.size=4000000
-`;
+const KAFKA_SETTINGS = [
+  'min.insync.replicas=1',
+  'transaction.state.log.min.isr=1',
+  'transaction.state.log.num.partitions=2',
+  'offsets.topic.num.partitions=4',
+  'log.cleaner.backoff.ms=1000',
+  'log.cleaner.dedupe.buffer.size=4000000',
+];
 
 /** Two brokers, of which the first is the only controller: the fewest JVMs among which leaders can move. */
-export function startKafka(classPath: string, options: SiteOptions): Promise<Site> {
-  const kafka = kafkaEngine(classPath);
-  const engine: Engine = {
-    ...kafka,
-    async prepare(file, admin) {
-      let text = fs.readFileSync(file, 'utf8').replace(/,2@.*/, '');
-      if (text.includes('node.id=2'))
-        text = text.replace('broker,controller', 'broker').replace(/,CONTROLLER:\/\/.*/, '');
-      fs.writeFileSync(file, text + KAFKA_SETTINGS);
-      await kafka.prepare!(file, admin);
+export async function startKafka(classPath: string, { folder, security }: SiteOptions): Promise<Site> {
+  const [first, second] = await testedPlaces(2);
+  const cluster = await TestedCluster.start(
+    smallKafkaEngine(classPath, QUICK_JVM),
+    path.join(folder, 'kafka'),
+    {
+      places: [first!, { ...second!, role: 'broker' }],
+      security,
+      settings: KAFKA_SETTINGS,
     },
-    command: file => ({ ...kafka.command(file), env: { JDK_JAVA_OPTIONS: QUICK_JVM } }),
-  };
-  return startSite(engine, { ...options, name: 'kafka', count: 2 });
+  );
+  return siteOf('kafka', cluster, security);
 }
 
-export const startOdradek = (options: SiteOptions): Promise<Site> =>
-  startSite(odradekEngine(), { ...options, name: 'odradek', count: 3 });
+export async function startOdradek({ folder, security }: SiteOptions): Promise<Site> {
+  const places = await testedPlaces(3);
+  const cluster = await TestedCluster.start(odradekEngine(), path.join(folder, 'odradek'), {
+    places,
+    security,
+  });
+  return siteOf('odradek', cluster, security);
+}
 
-async function startSite(
-  engine: Engine,
-  { folder, security, name, count }: SiteOptions & { name: string; count: number },
-): Promise<Site> {
-  const places = await freePlaces(count);
-  const nodes = await Promise.all(
-    places.map((_, at) =>
-      Node.start(engine, path.join(folder, `${name}${at + 1}`), {
-        place: { id: at + 1, nodes: places },
-        security,
-      }),
-    ),
-  );
-  const bootstrap = nodes.map(node => node.bootstrap).join(',');
-  const options: Site['options'] = optionsOf => security.accessOf('sasl_ssl', nodes[0]!, optionsOf).options;
+function siteOf(name: string, cluster: TestedCluster, security: SecuredNodes): Site {
+  const { nodes, address: bootstrap } = cluster;
+  const options: Site['options'] = optionsOf => security.accessOf('sasl_ssl', cluster, optionsOf).options;
   const common = ['-B', bootstrap, '--profile', String(options(commandOptions)['command-config'])];
   return {
     name,

@@ -1,18 +1,16 @@
 /* The tools that the migration test and the mirror benchmark share. */
+
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
-import path from 'node:path';
 import { promisify } from 'node:util';
-
-const ROOT = path.resolve(import.meta.dirname, '../..');
-export const PROGRAM = path.join(ROOT, 'bin/odradek');
+import { THIS_BUILD } from '../../harness/engines.ts';
 
 export const progress = (text: string): void =>
   console.error(`${process.uptime().toFixed(0).padStart(4)} s  ${text}`);
 
 /** Runs the built command and returns its output. Rejects with its message if it fails. */
 export async function odradek(args: readonly string[]): Promise<string> {
-  return (await promisify(execFile)(PROGRAM, args, { maxBuffer: 2 ** 28 })).stdout;
+  return (await promisify(execFile)(THIS_BUILD, args, { maxBuffer: 2 ** 28 })).stdout;
 }
 
 /** @returns the file */

@@ -4,6 +4,7 @@
  *
  *     npm run suite -- tier [--megabytes 512] [--jars FOLDER]
  */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -12,6 +13,8 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { killAllAtExit } from '../../harness/children.ts';
+import { type Engine, kafkaEngine, odradekEngine, writeKafkaLogging } from '../../harness/engines.ts';
 import { clientPorts, createClient } from '../../harness/own_client.ts';
 import { createTopics } from '../../src/client/admin/topics.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
@@ -23,7 +26,7 @@ import { Fetch } from '../../src/messages/01_fetch.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import { splitBatches } from '../../src/records/split_batches.ts';
-import { BenchCluster, kafkaEngine, odradekEngine } from '../bench/clusters/bench_cluster.ts';
+import { BenchCluster } from '../bench/clusters/bench_cluster.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
 const PLUGIN = 'io.aiven.kafka.tieredstorage';
@@ -54,12 +57,10 @@ for (const profile of ['kafka', 'plugin']) {
 }
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-tier-'));
 fs.mkdirSync(`${folder}/tier`);
-const logging = `${folder}/log4j2.properties`;
-fs.writeFileSync(logging, 'rootLogger = WARN, out\nappender.out.type = Console\nappender.out.name = out\n');
-const kafka = kafkaEngine(path.resolve(options.jars, 'kafka/*'), logging);
-const odradek = odradekEngine(path.join(ROOT, 'bin/odradek'));
-const engine = { ...kafka };
-const cluster = await BenchCluster.start(engine, 1, {
+killAllAtExit();
+const kafka = kafkaEngine(path.resolve(options.jars, 'kafka/*'), writeKafkaLogging(folder, 'warn'));
+const odradek = odradekEngine();
+const cluster = await BenchCluster.start(kafka, 1, {
   folder,
   settings: [
     'remote.log.storage.system.enable=true',
@@ -91,13 +92,16 @@ const client = new ClusterClient({
 const written = new Map<string, string[]>();
 
 function ok<T>(result: T | Failure): T {
-  if (failed(result)) assert.fail(`${engine.name}: ${result}`);
+  if (failed(result)) assert.fail(`${cluster.engine.name}: ${result}`);
   return result;
 }
 
 async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
   for (const endMs = performance.now() + PATIENCE_MS; !(await condition()); await sleep(50))
-    assert.ok(performance.now() < endMs, `${engine.name}: not in time: ${what}. The log is in ${folder}`);
+    assert.ok(
+      performance.now() < endMs,
+      `${cluster.engine.name}: not in time: ${what}. The log is in ${folder}`,
+    );
 }
 
 async function offsetAt(topic: string, timestamp: bigint): Promise<bigint> {
@@ -158,7 +162,7 @@ async function check(topic: string, values: readonly string[]): Promise<void> {
   consumer.close();
   assert.ok(
     read.every(({ value }, at) => Buffer.from(value!).toString() === values[at]),
-    `${engine.name} returns other records of ${topic}`,
+    `${cluster.engine.name} returns other records of ${topic}`,
   );
   const { timestamp } = read.at(-5)!;
   assert.equal(await offsetAt(topic, timestamp), read.find(each => each.timestamp >= timestamp)!.offset);
@@ -169,7 +173,7 @@ async function check(topic: string, values: readonly string[]): Promise<void> {
     async () => (await offsetAt(topic, LATEST_TIERED)) === end - 1n,
   );
   assert.deepEqual([await offsetAt(topic, EARLIEST), await offsetAt(topic, EARLIEST_PENDING)], [0n, -1n]);
-  console.log(`${engine.name} read ${values.length} committed records of ${topic} from the tier`);
+  console.log(`${cluster.engine.name} read ${values.length} committed records of ${topic} from the tier`);
 }
 
 /** Reads `bulk` with the fetch size of a default consumer. The first rounds warm the engine up. */
@@ -181,7 +185,7 @@ async function measure(): Promise<void> {
     for (let fetchOffset = 0n; fetchOffset < end; ) {
       assert.ok(
         performance.now() - startedMs < PATIENCE_MS,
-        `${engine.name} does not return offset ${fetchOffset}`,
+        `${cluster.engine.name} does not return offset ${fetchOffset}`,
       );
       const topics = [{ topic: 'bulk', partitions: [{ partition, fetchOffset, partitionMaxBytes: MIB }] }];
       const { responses } = ok(
@@ -198,14 +202,14 @@ async function measure(): Promise<void> {
     const megabytes = Number(options.megabytes);
     const rate = (1e3 * megabytes) / (performance.now() - startedMs);
     console.log(
-      `${engine.name}, round ${round}: ${rate.toFixed(0)} MB/s, ${((1e3 * (cluster.cpuSeconds - cpuBefore)) / megabytes).toFixed(1)} CPU s/GB`,
+      `${cluster.engine.name}, round ${round}: ${rate.toFixed(0)} MB/s, ${((1e3 * (cluster.cpuSeconds - cpuBefore)) / megabytes).toFixed(1)} CPU s/GB`,
     );
   }
   peers.close();
 }
 
-async function switchTo(next: typeof kafka): Promise<void> {
-  Object.assign(engine, next);
+async function switchTo(next: Engine): Promise<void> {
+  cluster.nodes[0]!.engine = next;
   await cluster.restart();
   for (const [topic, values] of written) await check(topic, values);
 }
@@ -223,7 +227,7 @@ try {
     (await Promise.all(Array.from({ length: 10 }, () => producer.send(record)))).map(ok);
   await offloaded('bulk');
   await measure();
-  fs.appendFileSync(`${folder}/1.properties`, 'rsm.config.compression.enabled=true\n');
+  cluster.nodes[0]!.configure(['rsm.config.compression.enabled=true']);
   await switchTo(kafka);
   await measure();
   await write('ours');

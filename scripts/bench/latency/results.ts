@@ -1,4 +1,5 @@
-import type { BenchCluster, BenchEngine } from '../clusters/bench_cluster.ts';
+import type { Engine } from '../../../harness/engines.ts';
+import type { BenchCluster } from '../clusters/bench_cluster.ts';
 import { quantile } from '../runner/statistics.ts';
 import { tableRow } from '../runner/table.ts';
 import type { WarmUp } from './warm_up.ts';
@@ -23,7 +24,7 @@ export interface Results {
 
 /** The measurement of one engine. */
 export interface Run {
-  readonly engine: BenchEngine;
+  readonly engine: Engine;
   readonly folder: string;
   readonly seconds: number;
   readonly maxWarmUpSeconds: number;

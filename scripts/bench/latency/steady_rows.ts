@@ -71,8 +71,7 @@ export async function measureSteadyRows(run: Run, tools: ProducerTools): Promise
   } finally {
     await producers.stop();
     // The last node of a quorum would wait for a controller.
-    for (const node of cluster.bootstrap) cluster.signal(node, 'SIGKILL');
-    await cluster.stop();
+    await cluster.stop('SIGKILL');
   }
 }
 
@@ -117,10 +116,10 @@ async function measureLoad({ cluster, producers, disks }: Bench, load: SteadyLoa
 async function failOver({ cluster, producers }: Bench): Promise<number> {
   const client = createClient();
   const controller = await activeController(client, cluster.bootstrap[0]!).finally(() => client.close());
-  const victim = cluster.bootstrap.find((_, index) => index + 1 !== controller)!;
+  const victim = cluster.nodes.find(({ id }) => id !== controller)!;
   const [latencies] = await Promise.all([
     producers.run(SMALL, 3),
-    sleep(1000).then(() => cluster.signal(victim, 'SIGKILL')),
+    sleep(1000).then(() => victim.signal('SIGKILL')),
   ]);
   return quantile(latencies, 1);
 }

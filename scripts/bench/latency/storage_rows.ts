@@ -8,7 +8,7 @@ import { Produce } from '../../../src/messages/00_produce.ts';
 import { ListOffsets } from '../../../src/messages/02_list_offsets.ts';
 import type { PeerClient } from '../../../src/peers/peer_client.ts';
 import { buildBatch } from '../../../src/records/build_batch.ts';
-import { BenchCluster, dataFolder } from '../clusters/bench_cluster.ts';
+import { BenchCluster } from '../clusters/bench_cluster.ts';
 import { expectNoError, okay, Reader } from '../clusters/own_load.ts';
 import { BATCHES, FULL_PARTITIONS, FULL_TOPIC, fillPartitions } from './full_segments.ts';
 import { measure, type Run } from './results.ts';
@@ -45,7 +45,7 @@ export async function measureStorageRows(run: Run): Promise<void> {
     await untilEndsAre(target, 0);
     await produceToAll(target);
     await cluster.stop();
-    fillPartitions(dataFolder(folder, 0), target.firstMs);
+    fillPartitions(cluster.nodes[0]!.dataFolder, target.firstMs);
     execFileSync('sync');
     const full = `${FULL_PARTITIONS} full partitions`;
     const startMs = await timed(() => cluster.restart().then(() => untilEndsAre(target, 2 * BATCHES)));

@@ -20,6 +20,7 @@ export async function inFolder(folder: string, work: () => Promise<void>): Promi
       process.exit(1);
     });
   }
+  process.once('exit', killAll);
   try {
     await work();
     fs.rmSync(folder, { recursive: true, force: true });

@@ -1,7 +1,8 @@
 import path from 'node:path';
+import { odradekEngine } from '../../../harness/engines.ts';
 import { buildRelease } from '../../../harness/last_release.ts';
 import { workshopIn } from '../../../harness/toolchain.ts';
-import { BenchCluster, odradekEngine } from '../clusters/bench_cluster.ts';
+import { BenchCluster } from '../clusters/bench_cluster.ts';
 import type { LoadTarget } from '../clusters/load.ts';
 import { OwnLoad } from '../clusters/own_load.ts';
 import { machineLoad } from '../runner/machine.ts';

@@ -53,11 +53,10 @@ export function makeCrashPhases({ megabytes, partitions }: CrashOptions): Phase[
 
 /** @returns the seconds from the command until all partitions have leaders again */
 async function crash(cluster: BenchCluster, target: LoadTarget, partitions: number): Promise<number> {
-  const [node] = cluster.bootstrap;
-  cluster.signal(node!, 'SIGKILL');
-  await cluster.untilEnded(node!);
+  const node = cluster.nodes[0]!;
+  await node.end('SIGKILL');
   const startedMs = performance.now();
-  await cluster.startAgain(node!);
+  await cluster.serve([node]);
   await untilLed(target, partitions);
   return (performance.now() - startedMs) / 1e3;
 }

@@ -162,7 +162,7 @@ async function loseBroker(cluster: BenchCluster, topics: ReadonlyMap<string, num
     // The connection is there when it matters.
     await hasMoved([...topics][0]!);
     const startedMs = performance.now();
-    cluster.signal(victim!, 'SIGKILL');
+    cluster.nodes[1]!.signal('SIGKILL');
     for (const topic of topics) while (!(await hasMoved(topic))) await sleep(10);
     return (performance.now() - startedMs) / 1e3;
   } finally {
