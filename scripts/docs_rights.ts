@@ -1,4 +1,4 @@
-/* npm run docs:rights: writes docs/reference/acls.md and apis.md from the table of APIs. */
+/* npm run docs -- rights: writes docs/reference/acls.md and apis.md from the table of APIs. */
 import fs from 'node:fs';
 import { apisDocument } from '../src/handlers/apis_document.ts';
 import { rightsDocument } from '../src/handlers/authorization/rights_document.ts';

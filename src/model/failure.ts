@@ -11,13 +11,17 @@ export class Failure {
 
   constructor(code: ErrorCode, message: string) {
     this.code = code;
-    this.message =
-      message.length > MAX_FAILURE_TEXT_LENGTH ? `${message.slice(0, MAX_FAILURE_TEXT_LENGTH)}…` : message;
+    this.message = shortText(message);
   }
 
   toString(): string {
     return `${ERROR_NAMES.get(this.code) ?? this.code}: ${this.message}`;
   }
+}
+
+/** An error's text may quote what a client has sent. */
+export function shortText(text: string): string {
+  return text.length > MAX_FAILURE_TEXT_LENGTH ? `${text.slice(0, MAX_FAILURE_TEXT_LENGTH)}…` : text;
 }
 
 export function failed<T>(result: T | Failure): result is Failure {

@@ -4,6 +4,7 @@ import { encodeFrame, malformedFailure, part, read } from './codec.ts';
 import { RequestHeader, ResponseHeader, requestHeaderVersion, responseHeaderVersion } from './headers.ts';
 import { Reader } from './reader.ts';
 import type { Api, Message, MessageInput, MessageOf } from './schema.ts';
+import { StringTooLong, withShortErrors } from './string_too_long.ts';
 import { includesVersion } from './versions.ts';
 import type { Encoded, Sendable } from './writer.ts';
 
@@ -92,17 +93,20 @@ export function decodeRequestBody<Request extends Message>(
   }
 }
 
-/** Encodes the frame of a response, with its size. */
+/** Encodes the frame of a response, with its size. Error texts that quote a long name of the request are shortened. */
 export function encodeResponse<Response extends Message>(
   api: Api<Message, Response>,
   version: number,
   correlationId: number,
   body: MessageInput<Response>,
 ): Sendable {
-  return encodeFrame([
-    part(ResponseHeader, responseHeaderVersion(api, version), { correlationId }),
-    part(api.response, version, body),
-  ]);
+  const header = part(ResponseHeader, responseHeaderVersion(api, version), { correlationId });
+  try {
+    return encodeFrame([header, part(api.response, version, body)]);
+  } catch (error) {
+    if (!(error instanceof StringTooLong)) throw error;
+    return encodeFrame([header, part(api.response, version, withShortErrors(body))]);
+  }
 }
 
 /** The part of a request's header that does not follow from the API and the version. */

@@ -1,5 +1,5 @@
 import { Errors } from '../model/error_codes.ts';
-import { Failure } from '../model/failure.ts';
+import { Failure, shortText } from '../model/failure.ts';
 import { MAX_STRING_BYTES } from '../model/limits.ts';
 
 /** Thrown by an encoder. The text leaves the value out, since it may be a secret. */
@@ -24,4 +24,16 @@ export function unlessTooLong<Encoded>(encode: () => Encoded): Encoded | Failure
   } catch (error) {
     return tooLongFailure(error);
   }
+}
+
+/** A copy of a message whose error texts are no longer than those of a {@link Failure}. */
+export function withShortErrors<Value>(value: Value): Value {
+  if (Array.isArray(value)) return value.map(withShortErrors) as Value;
+  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype)
+    return value;
+  const fields = Object.entries(value).map(([name, inner]) => [
+    name,
+    name === 'errorMessage' && typeof inner === 'string' ? shortText(inner) : withShortErrors(inner),
+  ]);
+  return Object.fromEntries(fields);
 }

@@ -14,7 +14,8 @@ import type { Clock } from '../../model/ports.ts';
 import { ANONYMOUS } from '../../model/principal.ts';
 import type { Endpoint } from '../../peers/peer_sender.ts';
 import { decode, encodeToBuffer } from '../../protocol/codec.ts';
-import type { Api, MessageInput, MessageOf } from '../../protocol/schema.ts';
+import type { Api, Message, MessageInput, MessageOf } from '../../protocol/schema.ts';
+import { unlessTooLong } from '../../protocol/string_too_long.ts';
 import type { KraftNode } from '../../raft/kraft_node.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { RemoteController } from './remote_controller.ts';
@@ -131,12 +132,12 @@ export class ActiveControllerChannel implements ControllerChannel {
     { request, context }: { readonly request: MessageInput<A['request']>; readonly context: RequestContext },
   ): Promise<MessageOf<A['response']> | Failure> {
     const { apiVersion } = context;
-    const decoded = decode(api.request, apiVersion, encodeToBuffer(api.request, apiVersion, request));
+    const decoded = asReceived(api.request, apiVersion, request);
     if (failed(decoded)) return decoded;
     const forwarded = { isNotController: false };
     const answer = await handler.handle(decoded, { ...context, forwarded }, this.#options.services());
     if (forwarded.isNotController) return notController();
-    return decode(api.response, apiVersion, encodeToBuffer(api.response, apiVersion, answer as never));
+    return asReceived(api.response, apiVersion, answer as never);
   }
 
   async caughtUp(): Promise<boolean> {
@@ -213,6 +214,15 @@ export class ActiveControllerChannel implements ControllerChannel {
       this.#waiting.add(wake);
     });
   }
+}
+
+/** A message with all of its fields, as another node would get it. */
+function asReceived<M extends Message>(
+  message: M,
+  version: number,
+  value: MessageInput<M>,
+): MessageOf<M> | Failure {
+  return unlessTooLong(() => decode(message, version, encodeToBuffer(message, version, value)));
 }
 
 /** Errors after which another attempt may reach the active controller. */

@@ -12,6 +12,7 @@ import {
   type RequestFrame,
 } from '../../protocol/framing.ts';
 import type { Api, ListenerKind } from '../../protocol/schema.ts';
+import { tooLongFailure } from '../../protocol/string_too_long.ts';
 import type { PendingRequest, RequestOutcome } from '../connections/client_connection.ts';
 import type { RequestCounter, RequestSizes, RequestStatistics, RequestTimes } from './request_statistics.ts';
 
@@ -133,7 +134,11 @@ class DispatchedRequest implements PendingRequest {
         : { close: response.closeReason };
     }
     const throttled = muteMs > 0 ? { ...response, throttleTimeMs: muteMs } : response;
-    return { frame: encodeResponse(api, version, correlationId, throttled), muteMs };
+    try {
+      return { frame: encodeResponse(api, version, correlationId, throttled), muteMs };
+    } catch (error) {
+      return { close: `Cannot answer ${api.name}. ${tooLongFailure(error).message}` };
+    }
   }
 
   done(times: RequestTimes, sizes: RequestSizes, nowMs: number): void {

@@ -8,7 +8,6 @@ import { CONSUMER_PROTOCOL_TYPE, subscribedTopicsOf } from '../consumer_protocol
 import type { Group } from '../group.ts';
 import type { GroupClient } from '../group_client.ts';
 import { type GroupContext, type GroupResult, NO_RECORDS } from '../group_context.ts';
-import { randomUuidText } from '../member_id.ts';
 import type { ClassicMembers } from '../migration/classic_members.ts';
 import { giveWay } from '../migration/empty_groups.ts';
 import { isSameSet } from '../same_set.ts';
@@ -17,6 +16,7 @@ import { ClassicMember } from './classic_member.ts';
 import { type ClassicRebalance, joinedMembers } from './classic_rebalance.ts';
 import { type JoinResponse, joinRefused, type Respond } from './classic_responses.ts';
 import type { Join } from './join.ts';
+import { newMemberId } from './new_member_id.ts';
 import { groupRecord, newGroupRecord } from './stored_classic_group.ts';
 
 /** The first version in which a new member gets an id before it joins (KIP-394). */
@@ -117,7 +117,7 @@ export class ClassicJoin {
   #joinNew(group: ClassicGroup, join: Join): GroupResult {
     const { request, client, respond } = join;
     const { groupInstanceId, sessionTimeoutMs } = request;
-    const newId = `${groupInstanceId ?? client.clientId}-${randomUuidText(this.#context.random)}`;
+    const newId = newMemberId(groupInstanceId ?? client.clientId, this.#context.random);
     if (groupInstanceId !== null) {
       const replacedId = group.staticMemberId(groupInstanceId);
       const replaced = replacedId === undefined ? undefined : group.member(replacedId);

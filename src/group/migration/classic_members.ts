@@ -15,6 +15,7 @@ import {
   syncRefused,
 } from '../classic/classic_responses.ts';
 import type { Join } from '../classic/join.ts';
+import { newMemberId } from '../classic/new_member_id.ts';
 import type { ConsumerGroup } from '../consumer/consumer_group.ts';
 import type { ClassicFacts, ConsumerMember, MemberFacts } from '../consumer/consumer_member.ts';
 import type { ConsumerMembers } from '../consumer/consumer_members.ts';
@@ -25,7 +26,6 @@ import {
   writeAssignment,
 } from '../consumer_protocol.ts';
 import { classicGroup, type GroupContext, type GroupResult, NO_RECORDS } from '../group_context.ts';
-import { randomUuidText } from '../member_id.ts';
 import { downgrade } from './downgrade.ts';
 
 /** The first version in which a new member gets an id before it joins (KIP-394). */
@@ -58,7 +58,7 @@ export class ClassicMembers {
       respond(joinRefused(NO_MEMBER, problem || Errors.INCONSISTENT_GROUP_PROTOCOL));
       return NO_RECORDS;
     }
-    const newId = `${instanceId ?? client.clientId}-${randomUuidText(this.#context.random)}`;
+    const newId = newMemberId(instanceId ?? client.clientId, this.#context.random);
     const needsId = memberId === NO_MEMBER && instanceId === null;
     if (needsId && client.apiVersion >= FIRST_VERSION_WITH_ASSIGNED_IDS) {
       respond(joinRefused(newId, Errors.MEMBER_ID_REQUIRED));

@@ -5,6 +5,7 @@ import { addressText } from '../../model/ip_address.ts';
 import { FRAME_SIZE_BYTES } from '../../protocol/codec.ts';
 import { decodeRequestBody, decodeRequestHeader, encodeResponse } from '../../protocol/framing.ts';
 import type { Api, MessageInput } from '../../protocol/schema.ts';
+import { unlessTooLong } from '../../protocol/string_too_long.ts';
 import { bytesOf } from '../../protocol/writer.ts';
 import { decodePrincipal } from '../authorization/principal.ts';
 import type { Services } from '../broker_services.ts';
@@ -42,7 +43,8 @@ export async function handleEnvelope(
   if (forwarded.isNotController) return refusal(Errors.NOT_CONTROLLER);
   // Every API that can be forwarded has a response.
   if (answer === undefined) return refusal(Errors.UNKNOWN_SERVER_ERROR);
-  const response = bytesOf(encodeResponse(api, version, correlationId, answer));
+  const response = unlessTooLong(() => bytesOf(encodeResponse(api, version, correlationId, answer)));
+  if (failed(response)) return refusal(response.code);
   return { responseData: response.subarray(FRAME_SIZE_BYTES), errorCode: Errors.NONE };
 }
 
