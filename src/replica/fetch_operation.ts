@@ -15,7 +15,8 @@ import {
   hasOffsetsOf,
   nothingAt,
 } from './fetched_partition.ts';
-import type { AppendWatcher, Partition, Watched } from './partition.ts';
+import type { AppendWatcher, Partition } from './partition.ts';
+import type { Watched } from './partition_progress.ts';
 import { RemoteReads } from './remote_reads.ts';
 import type { FetchPartition } from './session_partitions.ts';
 
@@ -147,7 +148,7 @@ export class FetchOperation implements AppendWatcher {
     for (const target of this.#source) {
       const index = this.#targets.push(target) - 1;
       const { partition } = target;
-      if (this.#isWatching && !failed(partition)) partition.watch(this, this.#watched);
+      if (this.#isWatching && !failed(partition)) partition.watchers.watch(this, this.#watched);
       // Most partitions are read from memory. Awaiting each would cost a turn.
       const reading = this.#read(index, true);
       if (reading !== undefined) await reading;
@@ -206,7 +207,8 @@ export class FetchOperation implements AppendWatcher {
   #watch(): void {
     if (this.#isWatching || this.#waitMs() <= 0) return;
     this.#isWatching = true;
-    for (const { partition } of this.#targets) if (!failed(partition)) partition.watch(this, this.#watched);
+    for (const { partition } of this.#targets)
+      if (!failed(partition)) partition.watchers.watch(this, this.#watched);
   }
 
   progressed(partition: Partition): void {
@@ -247,7 +249,7 @@ export class FetchOperation implements AppendWatcher {
     this.#hasWoken = false;
     for (const target of this.#bounds.idle!.takeWoken()) {
       indexes.push(this.#targets.push(target) - 1);
-      if (!failed(target.partition)) target.partition.watch(this, this.#watched);
+      if (!failed(target.partition)) target.partition.watchers.watch(this, this.#watched);
     }
     return indexes;
   }
@@ -266,7 +268,7 @@ export class FetchOperation implements AppendWatcher {
     this.#bounds.idle?.watch(undefined);
     this.#targets.forEach(({ partition }, at) => {
       if (failed(partition)) return;
-      partition.unwatch(this, this.#watched);
+      partition.watchers.unwatch(this, this.#watched);
       // The wait is over without new records, but the log's offsets may have changed since the first read.
       const result = this.#results[at]!;
       const isEmpty = result.failure === undefined && result.sizeBytes === 0;
@@ -475,7 +477,7 @@ function noteFollower(
 ): Failure | undefined {
   // The read that follows returns the error.
   if (fetchOffset < log.logStartOffset || fetchOffset > log.endOffset) return undefined;
-  return partition.followerFetched(id, {
+  return partition.asLeader.followerFetched(id, {
     fetchOffset: asOffset(fetchOffset),
     logStartOffset: asOffset(logStartOffset),
     brokerEpoch,

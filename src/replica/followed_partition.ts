@@ -18,7 +18,8 @@ import {
 import type { Logger } from '../model/ports.ts';
 import type { Disputes } from './disputes.ts';
 import type { LogStore } from './log_store.ts';
-import type { Partition, Role } from './partition.ts';
+import type { Partition } from './partition.ts';
+import type { Role } from './role.ts';
 
 /** The position from which a follower fetches a partition, with the field names of the request. */
 export interface FetchPosition {
@@ -153,8 +154,8 @@ export class FollowedPartition {
     const { disputes, logger, logs } = this.#guardians;
     const isCommitted = offset < log.highWatermark && (await hasCommittedFrom(log, offset));
     if (isCommitted !== true)
-      return failed(isCommitted) ? isCommitted : await partition.truncateTo(role, offset);
-    const current = partition.followedLog(role);
+      return failed(isCommitted) ? isCommitted : await partition.asFollower.truncateTo(role, offset);
+    const current = partition.asFollower.followedLog(role);
     if (failed(current)) return current;
     const verdict = disputes.judge(partition, offset);
     if (verdict === 'objects') return undefined;
@@ -167,14 +168,14 @@ export class FollowedPartition {
       offsets: offsetsText(offsets),
       isInTrash: branch !== undefined,
     });
-    const failure = await partition.truncateTo(role, offset, branch);
+    const failure = await partition.asFollower.truncateTo(role, offset, branch);
     await branch?.finish();
     return failure;
   }
 
   /** Deletes all records and continues at the start of the leader's log, which has only later ones. */
   startOverAt(offset: Offset): Promise<Failure | undefined> {
-    return this.partition.truncate(this.role, log => {
+    return this.partition.asFollower.truncate(this.role, log => {
       assert(
         offset >= log.endOffset,
         `${this.partition.name} starts over at offset ${offset}, before its end ${log.endOffset}`,
@@ -185,12 +186,12 @@ export class FollowedPartition {
 
   /** Deletes all records, to copy the leader's log again: tombstones or markers that this one lacks have expired. */
   copyAgain(leaderStart: Offset): Promise<Failure | undefined> {
-    return this.partition.truncate(this.role, log => log.truncateFullyAndStartAt(leaderStart));
+    return this.partition.asFollower.truncate(this.role, log => log.truncateFullyAndStartAt(leaderStart));
   }
 
   /** Deletes all records, and continues after those that the leader has moved to tiered storage. */
   async startAfterTier(start: LocalStart, leaderStart: Offset): Promise<Failure | undefined> {
-    const failure = await this.partition.truncate(this.role, log =>
+    const failure = await this.partition.asFollower.truncate(this.role, log =>
       log.tiering.startAfter(start, leaderStart),
     );
     return failure ?? (await this.partition.storeLogStart(this.log));

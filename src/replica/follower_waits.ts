@@ -62,7 +62,7 @@ export class FollowerWaits {
   #awaited(): ReadonlyMap<NodeId, ReadonlySet<NodeId>> {
     const awaited = new Map<NodeId, Set<NodeId>>();
     for (const partition of this.#led) {
-      if (!partition.awaitsCommit) continue;
+      if (!partition.asLeader.awaitsCommit) continue;
       const followers = partition.leadership!.possibleInSync(partition.config.minInsyncReplicas);
       if (followers.length < MIN_REMAINING_REPLICAS) continue;
       for (const { id, endOffset } of followers) {

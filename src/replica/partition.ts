@@ -1,4 +1,3 @@
-import type { BranchKeeper } from '../log/log_truncation.ts';
 import type { Appended } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import type {
@@ -19,67 +18,40 @@ import {
   UNKNOWN_LEADER_EPOCH,
   type Uuid,
 } from '../model/ids.ts';
-import type { Clock } from '../model/ports.ts';
-import { mayUseReserve } from '../model/topic_name.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { whyReadOnly } from '../settings/import_mark.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
 import { AcknowledgedEnd } from './acknowledged_end.ts';
 import { type Admission, writeKindOf } from './admission.ts';
-import { CommitWaiters } from './commit_waiters.ts';
-import { fetchedWriteKind, fullFollowerFailure } from './disk_room.ts';
-import type { FollowerFetch, FollowerProgress } from './follower_progress.ts';
+import { fullFollowerFailure } from './disk_room.ts';
+import { FollowerReplication } from './follower_replication.ts';
 import type { IsrChange } from './isr_change.ts';
-import { type LeaderMoment, PartitionLeadership } from './partition_leadership.ts';
+import { type LeaderEnvironment, LeaderReplication } from './leader_replication.ts';
+import { type PartitionLeadership, skipsEpoch } from './partition_leadership.ts';
+import { PartitionProgress, type Watcher } from './partition_progress.ts';
 import { assertSuccession, type PartitionState } from './partition_state.ts';
 import { type ProduceOptions, ProduceQueue } from './produce_queue.ts';
 import { Refusal } from './refusal.ts';
 import { skipLostEnd } from './repair/lost_end.ts';
-import type { ReplicaCluster } from './replica_cluster.ts';
+import { type Role, sameRole } from './role.ts';
 
-/** Notified when a partition may have more records. `progressed` must not throw. */
-export interface AppendWatcher {
-  /** The watched offset rose, or the partition can no longer be read. */
-  progressed(partition: Partition): void;
-}
-
-/** Consumers wait for committed records, followers for appended ones. */
-export type Watched = 'committed' | 'appended';
+/** Notified when a partition may have more records. */
+export type AppendWatcher = Watcher<Partition>;
 
 /** The leader epoch in a request; -1 when the client does not know it. */
 type RequestedEpoch = number;
 
-/** This broker's role for a partition. Each leader epoch is a new role. */
-export type Role =
-  | { readonly kind: 'none' }
-  | { readonly kind: 'leading'; readonly epoch: LeaderEpoch }
-  | { readonly kind: 'following'; readonly leader: NodeId; readonly epoch: LeaderEpoch };
-
 /** The parts of the broker that all partitions share. */
-export interface PartitionEnvironment {
-  readonly nodeId: NodeId;
-  readonly clock: Clock;
-  readonly cluster: ReplicaCluster;
+export interface PartitionEnvironment extends LeaderEnvironment<Partition> {
   readonly batchThread: BatchThread;
   readonly admission: Admission;
-  /** `replica.lag.time.max.ms` */
-  readonly maxLagMs: () => number;
-  /** `broker.session.timeout.ms`: a broker that has been silent for longer counts as gone. */
-  readonly sessionTimeoutMs: () => number;
-  /**
-   * Whether the controller has not answered this broker for a session timeout. It may have elected other leaders by
-   * now.
-   */
-  readonly isControllerSilent: () => boolean;
   /** Called when the partition has a new role. */
   readonly roleChanged: (partition: Partition, before: Role) => void;
   /** Whether the replica must neither lead nor follow now. Its log is open. */
   readonly standsAside: (partition: Partition, state: PartitionState) => boolean;
   /** Stores the start of a log durably. */
   readonly storeLogStart: (log: PartitionLog) => Promise<Failure | undefined>;
-  /** Sends a change of the in-sync replicas. {@link Partition.isrAnswered} gets the result. */
-  readonly changeIsr: (partition: Partition, change: IsrChange) => void;
 }
 
 interface PartitionOptions {
@@ -89,20 +61,22 @@ interface PartitionOptions {
   readonly config: TopicSettings;
 }
 
-/** Records that were fetched from the leader, with the offsets of its response. */
-interface FetchedRecords {
-  readonly records: Buffer;
-  /** Whether the memory of the records is overwritten after the call. */
-  readonly isLent?: boolean;
-  readonly highWatermark: Offset;
-  readonly logStartOffset: Offset;
-}
+/** The leader's operations for other classes. The partition itself begins and ends its epochs. */
+type AsLeader = Pick<
+  LeaderReplication<Partition>,
+  | 'awaitsCommit'
+  | 'brokersChanged'
+  | 'failCommitsIfIsolated'
+  | 'followerFetched'
+  | 'idleFollower'
+  | 'reviewIsr'
+>;
 
 const NONE: Role = { kind: 'none' };
-const NO_RECORDS = Buffer.alloc(0);
 
 /**
- * A partition with a replica on this broker.
+ * A partition with a replica on this broker: its role, and the appends of its leader. {@link LeaderReplication} and
+ * {@link FollowerReplication} do the work between the replicas.
  *
  *     none (opening) → leading     the log is open, and this broker is the leader in the metadata
  *     none (opening) → following   the log is open, and another broker or none is the leader
@@ -118,27 +92,21 @@ export class Partition {
   readonly topic: string;
   readonly topicId: Uuid;
   readonly index: PartitionIndex;
+  readonly asFollower: FollowerReplication;
+  readonly #leader: LeaderReplication<Partition>;
+  readonly #progress = new PartitionProgress<Partition>(this);
   readonly #environment: PartitionEnvironment;
   #config: TopicSettings;
   #log: PartitionLog | undefined;
   #state: PartitionState | undefined;
-  /** Why the partition can't be used; undefined while it can. */
+  /** The reason for which the partition was closed. Set once. */
   #offline: Failure | undefined;
   #role: Role = NONE;
-  /** Set exactly while this broker leads. */
-  #leadership: PartitionLeadership | undefined;
   #tookOverMs = -Infinity;
-  #isTruncating = false;
   /** Set from the first append with acks=0 or acks=1 until this broker stops leading. */
   #acknowledged: AcknowledgedEnd | undefined;
-  /** Set once the high watermark has risen in this process. The one of a checkpoint may be older than a truncation. */
-  #isHighWatermarkCertain = false;
-  readonly #commits = new CommitWaiters();
-  /** Callbacks that wait until the records below an offset are deleted on all replicas. */
-  readonly #deletions = new CommitWaiters();
   /** Created with the first batch of a client. */
   #produces: ProduceQueue | undefined;
-  readonly #watchers: Record<Watched, Set<AppendWatcher>> = { committed: new Set(), appended: new Set() };
 
   constructor({ topic, topicId, index, config }: PartitionOptions, environment: PartitionEnvironment) {
     this.#environment = environment;
@@ -146,6 +114,16 @@ export class Partition {
     this.topicId = topicId;
     this.index = index;
     this.#config = config;
+    this.#leader = new LeaderReplication<Partition>(this, this.#progress, environment);
+    this.asFollower = new FollowerReplication(this, this.#progress, environment);
+  }
+
+  get asLeader(): AsLeader {
+    return this.#leader;
+  }
+
+  get watchers(): Pick<PartitionProgress<Partition>, 'watch' | 'unwatch'> {
+    return this.#progress;
   }
 
   get name(): string {
@@ -160,9 +138,13 @@ export class Partition {
     return this.#role.kind === 'leading';
   }
 
-  /** Whether the partition can't be used until this broker is restarted. */
+  /** Why the partition can't be used until this broker is restarted; undefined while it can. */
+  get failure(): Failure | undefined {
+    return this.#offline ?? this.#log?.failure;
+  }
+
   get isOffline(): boolean {
-    return this.#offline !== undefined || this.#log?.failure !== undefined;
+    return this.failure !== undefined;
   }
 
   /** The latest state from the metadata. */
@@ -180,7 +162,7 @@ export class Partition {
 
   /** Undefined unless this broker leads. */
   get leadership(): PartitionLeadership | undefined {
-    return this.#leadership;
+    return this.#leader.leadership;
   }
 
   /** The monotonic time at which this broker took the partition over; -Infinity if it is the first leader. */
@@ -195,7 +177,12 @@ export class Partition {
 
   /** In-sync replicas, as far as this broker knows. */
   get isr(): readonly NodeId[] {
-    return this.#leadership?.isr ?? this.#state?.isr ?? [];
+    return this.leadership?.isr ?? this.#state?.isr ?? [];
+  }
+
+  /** The number of in-sync replicas that is needed to commit: at most the number of replicas. */
+  get minIsr(): number {
+    return Math.min(this.#config.minInsyncReplicas, this.replicas.length);
   }
 
   /** The current settings of the topic. */
@@ -206,8 +193,7 @@ export class Partition {
   set config(config: TopicSettings) {
     this.#config = config;
     this.#log?.updateConfig(config);
-    this.#settleMinIsr();
-    this.#advanceHighWatermark();
+    this.#leader.reviewCommits();
   }
 
   /** The log, for uses that don't depend on the role, such as sizes, producers and retention. */
@@ -221,8 +207,8 @@ export class Partition {
     // The partition was closed before the log was open. The caller closes the log.
     if (this.#offline !== undefined) return;
     this.#log = log;
-    log.onDurable(() => this.#advanceHighWatermark());
-    log.onNewStart(() => this.#leadership?.reviewIdle(log));
+    log.onDurable(() => this.#leader.advanceHighWatermark());
+    log.onNewStart(() => this.leadership?.reviewIdle(log));
     this.#takeRole();
   }
 
@@ -233,16 +219,10 @@ export class Partition {
     if (before !== undefined && state.partitionEpoch < before.partitionEpoch) return;
     if (before !== undefined) assertSuccession(this, before, state);
     this.#state = state;
-    if (this.#takeRole() || this.#leadership === undefined) return;
-    const moment = this.#moment();
-    this.#leadership.update(state, moment.nowMs);
-    this.#settleMinIsr();
-    this.#settleDeletions();
-    this.#advanceHighWatermark();
-    this.#proposeIsr(this.#leadership.expand(moment));
+    if (!this.#takeRole()) this.#leader.update(state);
   }
 
-  /** To be called when the replica has begun or ended to stand aside (`disputes.ts`). */
+  /** To be called when the replica has begun or ended to stand aside (`disputes.ts`), and after a truncation. */
   reviewRole(): void {
     this.#takeRole();
   }
@@ -250,18 +230,15 @@ export class Partition {
   /** Begins the role that the metadata has for this broker, if possible. @returns whether it is a new role */
   #takeRole(): boolean {
     const before = this.#role;
-    if (this.#isTruncating && this.#offline === undefined) return false;
+    if (this.asFollower.isTruncating && this.#offline === undefined) return false;
     const role = this.#dueRole();
     if (this.#log !== undefined) this.#log.isFollower = role.kind !== 'leading';
     if (sameRole(before, role)) return false;
     this.#role = role;
-    const leadership = this.#leadership;
-    this.#leadership = undefined;
-    leadership?.wakeFollowers();
-    if (role.kind === 'leading')
-      this.#lead(role.epoch, leadership, before.kind === 'leading' ? before.epoch : -1);
+    const leadership = this.#leader.endEpoch();
+    if (role.kind === 'leading') this.#lead(role.epoch, leadership);
     else if (leadership !== undefined) this.#stopLeading();
-    else this.#notify('committed');
+    else this.#progress.notify('committed');
     this.#environment.roleChanged(this, before);
     return true;
   }
@@ -275,15 +252,12 @@ export class Partition {
     return { kind: 'following', leader, epoch };
   }
 
-  #lead(epoch: LeaderEpoch, before: PartitionLeadership | undefined, lastLedEpoch: number): void {
-    // Another broker may have led in an epoch that this one has skipped.
-    if (epoch !== lastLedEpoch + 1) this.#tookOverMs = this.#environment.clock.monotonicMs();
+  #lead(epoch: LeaderEpoch, before: PartitionLeadership | undefined): void {
+    if (skipsEpoch(before, epoch)) this.#tookOverMs = this.#environment.clock.monotonicMs();
     this.#log!.beginLeaderEpoch(epoch);
     this.#log!.damage.endFirstRepair();
     skipLostEnd(this, 'elected');
-    this.#leadership = new PartitionLeadership(this.#state!, this.#moment(), this.#environment, before);
-    this.#settleMinIsr();
-    this.#advanceHighWatermark();
+    this.#leader.beginEpoch(this.#state!, before);
   }
 
   #stopLeading(): void {
@@ -294,10 +268,9 @@ export class Partition {
         Errors.NOT_LEADER_OR_FOLLOWER,
         `This broker no longer leads ${this.name}: broker ${this.leader} leads it in epoch ${this.leaderEpoch}`,
       );
-    this.#commits.fail(reason);
-    this.#deletions.fail(reason);
-    this.#notify('committed');
-    this.#notify('appended');
+    this.#leader.failWaiters(reason);
+    this.#progress.notify('committed');
+    this.#progress.notify('appended');
   }
 
   /** Closes the partition for good. Requests that wait for it fail with the reason. */
@@ -309,47 +282,6 @@ export class Partition {
     this.#takeRole();
   }
 
-  #moment(): LeaderMoment {
-    return { log: this.#log!, nowMs: this.#environment.clock.monotonicMs(), minIsr: this.#minIsr() };
-  }
-
-  /** The number of in-sync replicas that is needed to commit: at most the number of replicas. */
-  #minIsr(): number {
-    return Math.min(this.#config.minInsyncReplicas, this.#state!.replicas.length);
-  }
-
-  /** @param moment the current one, if the caller has it */
-  #advanceHighWatermark(moment?: LeaderMoment): void {
-    const log = this.#log;
-    const committed = this.#leadership?.committedOffset(moment ?? this.#moment());
-    if (log === undefined || committed === undefined || !log.setHighWatermark(committed)) return;
-    this.#isHighWatermarkCertain = true;
-    this.#commits.release(log.highWatermark);
-    this.#notify('committed');
-  }
-
-  /** Fails waiting produces while there are too few in-sync replicas, instead of letting them time out. */
-  #settleMinIsr(): void {
-    const missing = this.#commits.size > 0 ? this.underMinIsr() : undefined;
-    if (missing === undefined) return;
-    this.#commits.fail(
-      new Failure(
-        Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
-        `${missing}: the records were written, but may be lost`,
-      ),
-    );
-  }
-
-  #settleDeletions(): void {
-    if (this.#deletions.size > 0 && this.lowWatermark !== undefined)
-      this.#deletions.release(this.lowWatermark);
-  }
-
-  #notify(what: Watched): void {
-    const watchers = this.#watchers[what];
-    if (watchers.size > 0) for (const watcher of [...watchers]) watcher.progressed(this);
-  }
-
   /**
    * Returns the log if this broker leads the partition.
    * @param currentEpoch the leader epoch that the client knows; -1 when it does not
@@ -359,31 +291,9 @@ export class Partition {
     return this.#usableLog(currentEpoch, this.isLeader);
   }
 
-  /**
-   * Whether this leader is isolated: it hears neither from the controller nor from all in-sync replicas. Then another
-   * broker may have been elected without its knowledge. If only the controller is silent, the partition stays
-   * available.
-   * @returns NOT_LEADER_OR_FOLLOWER, which makes clients look for the leader elsewhere; undefined when it is not
-   *   isolated
-   */
+  /** See {@link LeaderReplication.isolationFailure}. */
   isolationFailure(orEligible = false): Refusal | undefined {
-    const { isControllerSilent, sessionTimeoutMs } = this.#environment;
-    if (this.#leadership === undefined || !isControllerSilent()) return undefined;
-    const silent = this.#leadership.silentReplica(sessionTimeoutMs(), this.#moment(), orEligible);
-    if (silent === undefined) return undefined;
-    return new Refusal(
-      'isolated',
-      `This broker hears neither from the controller nor from broker ${silent}, a replica of ${this.name}: ` +
-        'another broker may lead by now. Refresh the metadata from other brokers.',
-    );
-  }
-
-  /** If this leader is isolated, fails the produces that wait for a commit. @returns whether it is isolated */
-  failCommitsIfIsolated(): boolean {
-    const failure = this.isolationFailure();
-    if (failure === undefined) return false;
-    if (this.#commits.size > 0) this.#commits.fail(failure);
-    return true;
+    return this.#leader.isolationFailure(orEligible);
   }
 
   /** Like {@link leaderLog}, but also for followers: for consumers that may read from the nearest replica (KIP-392). */
@@ -392,8 +302,7 @@ export class Partition {
   }
 
   #usableLog(currentEpoch: RequestedEpoch, isUsable: boolean): PartitionLog | Failure {
-    if (this.#offline !== undefined) return this.#offline;
-    const problem = this.#log?.failure ?? this.#checkEpoch(currentEpoch);
+    const problem = this.failure ?? this.#checkEpoch(currentEpoch);
     if (problem !== undefined) return problem;
     if (this.#log !== undefined && isUsable) return this.#log;
     const other =
@@ -475,15 +384,8 @@ export class Partition {
       this.#acknowledged ??= new AcknowledgedEnd(log, this.#environment.clock);
       this.#acknowledged.advance();
     }
-    this.#announceAppend(log);
+    this.#leader.appended(log);
     return appended;
-  }
-
-  #announceAppend(log: PartitionLog): void {
-    // With write.caching and without followers, the append already commits the batch.
-    if (log.durableOffset === log.endOffset) this.#advanceHighWatermark();
-    this.#leadership!.reviewIdle(log);
-    this.#notify('appended');
   }
 
   /** Says why the leader refuses writes while the topic is restored or mirrored. */
@@ -503,7 +405,7 @@ export class Partition {
     if (failed(log)) return log;
     const writeKind = writeKindOf(this.topic, 'import');
     const appended = log.appendAsFollower(records, { leaderEpoch: this.leaderEpoch, writeKind });
-    this.#announceAppend(log);
+    this.#leader.appended(log);
     return failed(appended) ? admission.appendFailed(log, appended) : undefined;
   }
 
@@ -516,16 +418,25 @@ export class Partition {
           (await this.storeLogStart(log)));
   }
 
+  /**
+   * Stores the new log start before the next fetch reports it: the leader then counts the records as deleted, so they
+   * must not come back if this broker leads next.
+   */
+  async storeLogStart(log: PartitionLog): Promise<Failure | undefined> {
+    // If the start were stored before the batch that it lies in, a crash could lose that batch.
+    return (await log.awaitDurable(log.endOffset)) ?? (await this.#environment.storeLogStart(log));
+  }
+
   /** Says that too few replicas have room on their disks for new records; undefined if enough have. */
   fullFollowerFailure(): Refusal | undefined {
-    return this.#state && fullFollowerFailure(this.#environment.cluster, this.#state, this.#minIsr());
+    return this.#state && fullFollowerFailure(this.#environment.cluster, this.#state, this.minIsr);
   }
 
   /** Says why acks=all is not possible now; undefined when it is. */
   underMinIsr(): string | undefined {
     const { length } = this.isr;
-    if (this.#state === undefined || length >= this.#minIsr()) return undefined;
-    return `${this.name} has ${counted(length, 'in-sync replica')}, but min.insync.replicas is ${this.#minIsr()}`;
+    if (this.#state === undefined || length >= this.minIsr) return undefined;
+    return `${this.name} has ${counted(length, 'in-sync replica')}, but min.insync.replicas is ${this.minIsr}`;
   }
 
   /**
@@ -534,8 +445,7 @@ export class Partition {
    */
   offsetsUnavailable(): Failure | undefined {
     const { highWatermark } = this.#log!;
-    if (this.#leadership === undefined || highWatermark >= this.#leadership.epochStartOffset)
-      return undefined;
+    if (this.leadership === undefined || highWatermark >= this.leadership.epochStartOffset) return undefined;
     return new Failure(
       Errors.OFFSET_NOT_AVAILABLE,
       `The high watermark of ${this.name} is not known yet in leader epoch ${this.leaderEpoch}: try again`,
@@ -560,18 +470,12 @@ export class Partition {
   whenCommitted(offset: Offset, done: (failure: Failure | undefined) => void): void {
     const log = this.leaderLog();
     if (failed(log)) done(log);
-    else if (log.highWatermark >= offset) done(undefined);
-    else this.#commits.add(offset, done);
-  }
-
-  /** Whether a request waits in {@link whenCommitted}. */
-  get awaitsCommit(): boolean {
-    return this.#commits.size > 0;
+    else this.#leader.whenCommitted(offset, done);
   }
 
   /** The lowest log start of all replicas on live brokers; undefined unless this broker leads. */
   get lowWatermark(): Offset | undefined {
-    return this.#leadership?.lowWatermark(this.#log!);
+    return this.leadership?.lowWatermark(this.#log!);
   }
 
   /**
@@ -581,74 +485,7 @@ export class Partition {
   whenDeleted(offset: Offset, done: (failure: Failure | undefined) => void): void {
     const log = this.leaderLog();
     if (failed(log)) done(log);
-    else if (this.#leadership!.lowWatermark(log) >= offset) done(undefined);
-    else this.#deletions.add(offset, done);
-  }
-
-  /**
-   * Notes a follower's fetch. Call it only if this log has the follower's offset, with the epoch that the follower
-   * names.
-   * @returns UNKNOWN_LEADER_EPOCH when this leader does not know of a replica on the broker; NOT_LEADER_OR_FOLLOWER
-   *   when a newer process of the broker has registered
-   */
-  followerFetched(id: NodeId, report: FollowerFetch): Failure | undefined {
-    const leadership = this.#leadership!;
-    const follower = leadership.follower(id);
-    if (follower === undefined) {
-      return new Failure(
-        Errors.UNKNOWN_LEADER_EPOCH,
-        `Broker ${id} has no replica of ${this.name}, as far as its leader knows in leader epoch ${this.leaderEpoch}: try again`,
-      );
-    }
-    const registered = this.#environment.cluster.brokerEpoch(id);
-    if (registered !== undefined && report.brokerEpoch >= 0n && report.brokerEpoch < registered) {
-      return new Failure(
-        Errors.NOT_LEADER_OR_FOLLOWER,
-        `Broker ${id} fetches ${this.name} with broker epoch ${report.brokerEpoch}, but is registered with ${registered} by now`,
-      );
-    }
-    const hasNews = follower.endOffset !== report.fetchOffset;
-    const moment = this.#moment();
-    this.#log!.expiry.noteCopy(id, report.fetchOffset, moment.nowMs);
-    // A report without an epoch says nothing about the disk of a process that registers later.
-    const isUndated = report.brokerEpoch < 0n && registered !== undefined;
-    leadership.fetched(follower, isUndated ? { ...report, brokerEpoch: registered } : report, moment);
-    this.#settleDeletions();
-    if (leadership.isIncomplete) this.#proposeIsr(leadership.expand(moment));
-    if (hasNews) this.#advanceHighWatermark(moment);
-    return undefined;
-  }
-
-  /** The progress of a follower that has everything; undefined if it lacks something, or has another leader epoch. */
-  idleFollower(id: NodeId, currentEpoch: RequestedEpoch): FollowerProgress | undefined {
-    const log = this.leaderLog(currentEpoch);
-    const follower = this.#leadership?.follower(id);
-    if (failed(log) || follower === undefined) return undefined;
-    return this.#leadership!.isIdle(follower, log) ? follower : undefined;
-  }
-
-  #proposeIsr(change: IsrChange | undefined): void {
-    if (change !== undefined) this.#environment.changeIsr(this, change);
-  }
-
-  /** Brokers were registered, fenced or unfenced: others may join the in-sync replicas, or not any more. */
-  brokersChanged(): void {
-    const leadership = this.#leadership;
-    if (leadership === undefined) return;
-    const { highWatermark, endOffset } = this.#log!;
-    leadership.reviewIdle(this.#log!);
-    const isWaiting = this.#deletions.size > 0 || (leadership.isIncomplete && highWatermark < endOffset);
-    if (isWaiting || leadership.mayExpand) this.reviewIsr();
-  }
-
-  /** Checks the in-sync replicas again, because time has passed or brokers have changed. */
-  reviewIsr(): void {
-    const leadership = this.#leadership;
-    if (leadership === undefined) return;
-    const moment = this.#moment();
-    this.#proposeIsr(leadership.shrink(moment) ?? leadership.expand(moment));
-    this.#settleDeletions();
-    this.#advanceHighWatermark(moment);
+    else this.#leader.whenDeleted(offset, done);
   }
 
   /**
@@ -659,141 +496,15 @@ export class Partition {
     change: IsrChange,
     accepted: Pick<PartitionState, 'isr' | 'leaderEpoch' | 'partitionEpoch'> | undefined,
   ): void {
-    const leadership = this.#leadership;
+    const { leadership } = this;
     if (leadership === undefined) return;
     if (accepted === undefined) leadership.refused(change);
-    else if (leadership.accepted(change, accepted)) {
-      const { isr, partitionEpoch } = accepted;
-      this.#state = { ...this.#state!, isr, partitionEpoch };
-      this.#settleMinIsr();
+    if (accepted === undefined || !leadership.accepted(change, accepted)) {
+      this.#leader.advanceHighWatermark();
+      return;
     }
-    this.#advanceHighWatermark();
+    const { isr, partitionEpoch } = accepted;
+    this.#state = { ...this.#state!, isr, partitionEpoch };
+    this.#leader.reviewCommits();
   }
-
-  /** Returns the follower's log if the partition still has this role. */
-  followedLog(role: Role): PartitionLog | Failure {
-    if (this.#offline !== undefined) return this.#offline;
-    const log = this.#log!;
-    if (log.failure !== undefined) return log.failure;
-    if (this.#role === role && !this.#isTruncating) return log;
-    return new Failure(Errors.NOT_LEADER_OR_FOLLOWER, `The leader of ${this.name} has changed`);
-  }
-
-  /**
-   * Appends fetched records, if the partition still has the role in which they were fetched.
-   * @returns a promise if the follower has to wait for the disk before it may report them to the leader
-   */
-  appendFetched(role: Role, fetched: FetchedRecords): Failure | undefined | Promise<Failure | undefined> {
-    const log = this.followedLog(role);
-    if (failed(log)) return log;
-    return log.beginsInside(fetched.records) ? this.#beginWith(role, fetched) : this.#append(log, fetched);
-  }
-
-  async #beginWith(role: Role, fetched: FetchedRecords): Promise<Failure | undefined> {
-    const records = fetched.isLent === true ? Buffer.from(fetched.records) : fetched.records;
-    const { leaderEpoch } = this;
-    const failure = await this.truncate(role, log => log.beginWith(records, { leaderEpoch }));
-    if (failure !== undefined) return failure;
-    const log = this.followedLog(role);
-    if (failed(log)) return log;
-    // The log now starts inside its first batch, so its start has to be stored. Before, it followed from the files.
-    const appended = await this.#append(log, { ...fetched, records: NO_RECORDS });
-    return appended ?? (await this.storeLogStart(log));
-  }
-
-  #append(
-    log: PartitionLog,
-    { records, isLent, highWatermark, logStartOffset }: FetchedRecords,
-  ): Failure | undefined | Promise<Failure | undefined> {
-    if (records.length > 0) {
-      const isInSync = this.isr.includes(this.#environment.nodeId);
-      const isAwaited = isInSync || this.isr.length < this.#minIsr();
-      const writeKind = mayUseReserve(this.topic)
-        ? 'internal'
-        : fetchedWriteKind(records, { isAwaited, isFull: log.isDiskFull });
-      const appended = log.appendAsFollower(records, {
-        leaderEpoch: this.leaderEpoch,
-        isInSync,
-        isLent,
-        writeKind,
-      });
-      if (failed(appended)) {
-        const isRefused = appended.code === Errors.KAFKA_STORAGE_ERROR && log.failure === undefined;
-        return isRefused
-          ? this.#skipRecords(log, { records: NO_RECORDS, highWatermark, logStartOffset }, appended)
-          : appended;
-      }
-    }
-    if (highWatermark > log.highWatermark && log.setHighWatermark(highWatermark)) {
-      this.#isHighWatermarkCertain = true;
-      this.#notify('committed');
-    }
-    if (logStartOffset <= log.logStartOffset) return undefined;
-    const failure = log.incrementLogStartOffset(logStartOffset, 'the start of the copied log');
-    if (failure === undefined) return this.storeLogStart(log);
-    return failure.code === Errors.OFFSET_OUT_OF_RANGE ? undefined : failure;
-  }
-
-  /** A follower without room still follows its leader's log start: only that frees its disk. */
-  async #skipRecords(log: PartitionLog, offsets: FetchedRecords, refusal: Failure): Promise<Failure> {
-    return (await this.#append(log, offsets)) ?? (await log.awaitDurable(log.endOffset)) ?? refusal;
-  }
-
-  /**
-   * Stores the new log start before the next fetch reports it: the leader then counts the records as deleted, so they
-   * must not come back if this broker leads next.
-   */
-  async storeLogStart(log: PartitionLog): Promise<Failure | undefined> {
-    // If the start were stored before the batch that it lies in, a crash could lose that batch.
-    return (await log.awaitDurable(log.endOffset)) ?? (await this.#environment.storeLogStart(log));
-  }
-
-  /**
-   * Removes a follower's records from `offset` on. An in-sync follower never gives up committed records: it objects, or
-   * stops its node while older nodes would not hear that.
-   */
-  truncateTo(role: Role, offset: Offset, keeper?: BranchKeeper): Promise<Failure | undefined> {
-    return this.truncate(role, log => {
-      const isInSync = this.isr.includes(this.#environment.nodeId);
-      assert(
-        offset >= log.highWatermark ||
-          !isInSync ||
-          !this.#isHighWatermarkCertain ||
-          this.#environment.cluster.hearsObjections(),
-        `${this.name} would lose the committed offsets ${offset} to ${log.highWatermark - 1n} without an unclean ` +
-          `election, because its leader, broker ${this.leader}, lacks them. Copy ${log.directory} before this node starts again.`,
-      );
-      return log.truncateTo(offset, keeper);
-    });
-  }
-
-  /** Runs a task that truncates a follower's log. @returns the result of the task */
-  async truncate(
-    role: Role,
-    task: (log: PartitionLog) => Promise<Failure | undefined>,
-  ): Promise<Failure | undefined> {
-    const log = this.followedLog(role);
-    if (failed(log)) return log;
-    assert(role.kind === 'following', `${this.name} is truncated by its leader`);
-    this.#isTruncating = true;
-    const failure = await task(log);
-    this.#isTruncating = false;
-    this.#takeRole();
-    return failure;
-  }
-
-  /** Notifies the watcher of new records until {@link unwatch}. */
-  watch(watcher: AppendWatcher, what: Watched): void {
-    this.#watchers[what].add(watcher);
-  }
-
-  unwatch(watcher: AppendWatcher, what: Watched): void {
-    this.#watchers[what].delete(watcher);
-  }
-}
-
-function sameRole(left: Role, right: Role): boolean {
-  if (left.kind === 'none' || right.kind === 'none') return left.kind === right.kind;
-  if (left.kind !== right.kind || left.epoch !== right.epoch) return false;
-  return left.kind === 'leading' || right.kind === 'leading' || left.leader === right.leader;
 }

@@ -14,7 +14,7 @@ import type { IsrChange, IsrMember } from './isr_change.ts';
 import type { PartitionState } from './partition_state.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 
-interface LeadershipOptions {
+export interface LeadershipOptions {
   readonly nodeId: NodeId;
   readonly cluster: ReplicaCluster;
   /** `replica.lag.time.max.ms` */
@@ -76,7 +76,7 @@ export class PartitionLeadership {
     this.epochStartOffset = moment.log.endOffset;
     this.#deletedEnd = before === undefined ? UNKNOWN_OFFSET : before.#deletedEnd;
     // Followers may have truncated for the leader of a skipped epoch, and one that is not in sync may have deleted its log.
-    const continues = before !== undefined && state.leaderEpoch <= before.epoch + 1;
+    const continues = before !== undefined && !skipsEpoch(before, state.leaderEpoch);
     const known = continues ? before.followers.filter(({ id }) => state.isr.includes(id)) : [];
     this.#followers = this.#followersOf(state, known);
     for (const follower of this.#followers) {
@@ -315,4 +315,12 @@ export class PartitionLeadership {
     const known = id === nodeId ? cluster.brokerEpoch(id) : this.follower(id)?.brokerEpoch;
     return known ?? UNKNOWN_BROKER_EPOCH;
   }
+}
+
+/**
+ * Whether another broker may have led since this one last did, or before its first epoch.
+ * @param before the leadership that ends, if this broker has led until now
+ */
+export function skipsEpoch(before: PartitionLeadership | undefined, epoch: LeaderEpoch): boolean {
+  return epoch > (before?.epoch ?? -1) + 1;
 }

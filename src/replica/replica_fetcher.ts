@@ -510,7 +510,7 @@ export class ReplicaFetcher {
     if (records.length > 0) this.#uncache(followed);
     const gaps = openGapsIn(records);
     if (gaps.length > 0) closeGapsIn(records);
-    const appended = partition.appendFetched(followed.role, {
+    const appended = partition.asFollower.appendFetched(followed.role, {
       records,
       isLent: this.#options.buffers?.owns(records) === true,
       highWatermark: asOffset(data.highWatermark),

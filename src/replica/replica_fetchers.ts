@@ -2,8 +2,9 @@ import { BufferPool } from '../model/buffer_pool.ts';
 import type { NodeId } from '../model/ids.ts';
 import { NO_NODE } from '../model/ids.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
-import type { Partition, Role } from './partition.ts';
+import type { Partition } from './partition.ts';
 import { ReplicaFetcher, type ReplicaFetcherOptions } from './replica_fetcher.ts';
+import type { Role } from './role.ts';
 
 export interface ReplicaFetchersOptions
   extends Omit<ReplicaFetcherOptions, 'leader' | 'endpoint' | 'peers' | 'buffers'> {

@@ -14,11 +14,12 @@ import { Disputes } from './disputes.ts';
 import { FollowerWaits } from './follower_waits.ts';
 import { type AlterPartitionPort, IsrChangeSender } from './isr_change_sender.ts';
 import type { LogIdentity, LogStore } from './log_store.ts';
-import { Partition, type PartitionEnvironment, type Role } from './partition.ts';
+import { Partition, type PartitionEnvironment } from './partition.ts';
 import type { PartitionState } from './partition_state.ts';
 import type { ReplicaCluster } from './replica_cluster.ts';
 import { ReplicaFetchers, type ReplicaFetchersOptions } from './replica_fetchers.ts';
 import { ReplicationThrottle } from './replication_throttle.ts';
+import type { Role } from './role.ts';
 import { TopicStatistics } from './topic_statistics.ts';
 
 export interface ReplicaManagerOptions {
@@ -142,8 +143,9 @@ export class ReplicaManager {
       if (isShrinkDue) this.#shrinkDueMs = nowMs + replicaLagTimeMaxMs / 2;
       const mayBeIsolated = this.#options.isControllerSilent();
       await this.#eachLed(partition => {
-        if (mayBeIsolated && partition.failCommitsIfIsolated()) this.#options.leaderIsolated(partition);
-        if (isShrinkDue || partition.leadership?.mayExpand === true) partition.reviewIsr();
+        if (mayBeIsolated && partition.asLeader.failCommitsIfIsolated())
+          this.#options.leaderIsolated(partition);
+        if (isShrinkDue || partition.leadership?.mayExpand === true) partition.asLeader.reviewIsr();
       });
       if (this.#isClosed) return;
       void this.#openAwaitingRoom();
@@ -157,7 +159,7 @@ export class ReplicaManager {
 
   /** Brokers were registered, fenced or unfenced, which affects who may be in sync. */
   brokersChanged(): void {
-    void this.#eachLed(partition => partition.brokersChanged());
+    void this.#eachLed(partition => partition.asLeader.brokersChanged());
   }
 
   /** Visits the partitions that this broker leads. Requests run in between if there are many. */

@@ -31,14 +31,14 @@ async function follower(isr = [OTHER, NODE]) {
 
 test('an in-sync follower truncates uncommitted records', async () => {
   const { world, partition } = await follower();
-  await world.time.run(partition.truncateTo(partition.role, asOffset(3n)));
+  await world.time.run(partition.asFollower.truncateTo(partition.role, asOffset(3n)));
   assert.equal(world.log.endOffset, 3n);
 });
 
 test('an in-sync follower stops instead of truncating committed records', async () => {
   const { world, partition } = await follower();
   await assert.rejects(
-    partition.truncateTo(partition.role, asOffset(0n)),
+    partition.asFollower.truncateTo(partition.role, asOffset(0n)),
     /committed offsets 0 to 2 without an unclean election/,
   );
   assert.equal(world.log.endOffset, 4n);
@@ -46,7 +46,7 @@ test('an in-sync follower stops instead of truncating committed records', async 
 
 test('a follower truncates committed records after an unclean election', async () => {
   const { world, partition } = await follower([OTHER]);
-  await world.time.run(partition.truncateTo(partition.role, asOffset(0n)));
+  await world.time.run(partition.asFollower.truncateTo(partition.role, asOffset(0n)));
   assert.equal(world.log.endOffset, 0n);
 });
 
@@ -57,7 +57,7 @@ test('a follower does not start over inside its log, and a leader truncates noth
     /before its end 4/,
   );
   const leader = await new PartitionWorld().leading();
-  await assert.rejects(leader.truncateTo(leader.role, asOffset(0n)), /truncated by its leader/);
+  await assert.rejects(leader.asFollower.truncateTo(leader.role, asOffset(0n)), /truncated by its leader/);
 });
 
 test('leader epochs only rise, and each has one leader', async () => {

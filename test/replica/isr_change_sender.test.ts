@@ -39,7 +39,7 @@ beforeEach(async () => {
   // Broker 2 has caught up, but is not in sync.
   partition.apply(stateOf({ replicas: [NODE, OTHER], isr: [NODE], partitionEpoch: 4 }));
   const report = { fetchOffset: 0n, logStartOffset: 0n, brokerEpoch: 7n };
-  assert.equal(partition.followerFetched(OTHER, report as never), undefined);
+  assert.equal(partition.asLeader.followerFetched(OTHER, report as never), undefined);
   assert.equal(world.isrChanges.length, 1);
 });
 
@@ -106,7 +106,7 @@ test('a refused change can be proposed again', async () => {
     changes.submit(partition, world.isrChanges.at(-1)!);
     await world.time.advance(1);
     assert.equal(partition.leadership?.pending, undefined, String(code));
-    partition.reviewIsr();
+    partition.asLeader.reviewIsr();
     assert.notEqual(partition.leadership?.pending, undefined, 'proposed again');
   }
 });

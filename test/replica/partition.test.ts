@@ -144,19 +144,19 @@ test('an isolated leader sends its clients elsewhere', async () => {
   partition.apply(stateOf({ replicas: [NODE, follower], isr: [NODE, follower], partitionEpoch: 1 }));
   const fetched = () => {
     const report = { fetchOffset: 0n as never, logStartOffset: 0n as never, brokerEpoch: -1n as never };
-    assert.equal(partition.followerFetched(follower, report), undefined);
+    assert.equal(partition.asLeader.followerFetched(follower, report), undefined);
   };
   fetched();
   ok(partition.append(producerBatch(), ALL));
   const commit = commitOf(partition, 1n);
   await world.time.advance(SESSION_TIMEOUT_MS + 1);
   // Only the follower is silent. The controller will remove it from the in-sync replicas.
-  partition.failCommitsIfIsolated();
+  partition.asLeader.failCommitsIfIsolated();
   assert.equal(partition.isolationFailure(), undefined);
   world.isControllerSilent = true;
   assert.equal(refused(partition.append(producerBatch(), ALL)).code, Errors.NOT_LEADER_OR_FOLLOWER);
   assert.equal(commit.result, undefined);
-  partition.failCommitsIfIsolated();
+  partition.asLeader.failCommitsIfIsolated();
   assert.match(
     commit.result ?? '',
     /^NOT_LEADER_OR_FOLLOWER: .*neither from the controller nor from broker 2/,

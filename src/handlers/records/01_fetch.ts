@@ -198,7 +198,7 @@ function restIdle(
     const { partition } = targets[at]!;
     const { want, failure, sizeBytes, divergingEpoch } = result;
     if (failed(partition) || failure !== undefined || sizeBytes > 0 || divergingEpoch !== undefined) return;
-    const follower = partition.idleFollower(id, want.currentLeaderEpoch);
+    const follower = partition.asLeader.idleFollower(id, want.currentLeaderEpoch);
     if (follower !== undefined && hasOffsetsOf(partition.log!, result)) idle.add(at, follower);
   });
 }

@@ -21,7 +21,8 @@ export async function acceptLostLog(
     const state = start === undefined || failed(start) ? start : await start.load();
     if (failed(state)) return state;
     const failure =
-      state && (await partition.truncate(role, () => log.tiering.startAfter(state, log.logStartOffset)));
+      state &&
+      (await partition.asFollower.truncate(role, () => log.tiering.startAfter(state, log.logStartOffset)));
     if (failure !== undefined) return failure;
     if (areAllRunning) log.damage.acceptedEnd = { offset: log.endOffset, endOffset: lostEnd };
   }

@@ -82,7 +82,7 @@ export class SharePartition implements AppendWatcher {
     this.partition = partition;
     this.#leaderEpoch = partition.leaderEpoch;
     this.#ports = ports;
-    partition.watch(this, 'committed');
+    partition.watchers.watch(this, 'committed');
     void this.#load();
   }
 
@@ -184,7 +184,7 @@ export class SharePartition implements AppendWatcher {
   close(reason: Failure): void {
     if (this.#closed !== undefined) return;
     this.#closed = reason;
-    this.partition.unwatch(this, 'committed');
+    this.partition.watchers.unwatch(this, 'committed');
     this.#lockTimer?.cancel();
     this.#retryTimer?.cancel();
     this.#ports.closed(this);

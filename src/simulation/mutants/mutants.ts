@@ -53,7 +53,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'start-inside-refused',
     bug: 'a follower refuses a batch that begins before its log, although the log of the leader starts inside of it',
-    file: 'replica/partition.ts',
+    file: 'replica/follower_replication.ts',
     find: 'log.beginsInside(fetched.records)',
     replace: 'false',
     profile: TRIMS,
@@ -103,7 +103,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'skip-truncation',
     bug: 'a follower does not truncate what its leader does not have',
     file: 'replica/followed_partition.ts',
-    find: 'isCommitted : await partition.truncateTo(role, offset);',
+    find: 'isCommitted : await partition.asFollower.truncateTo(role, offset);',
     replace: 'isCommitted : undefined;',
   },
   {
@@ -131,7 +131,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'idle-for-good',
     bug: 'the fetches of a follower skip an idle partition, although it has new records',
-    file: 'replica/partition.ts',
+    file: 'replica/leader_replication.ts',
     find: 'this.#leadership!.reviewIdle(log);',
     replace: '',
   },
