@@ -20,7 +20,7 @@ interface DurabilityOwner {
     sync(): Promise<void>;
   };
   /** Called when {@link Durability.durableOffset} has risen after a sync. */
-  readonly durableListener: ((offset: Offset) => void) | undefined;
+  announceDurable(): void;
   /** Called whenever {@link Durability.durableOffset} has risen. */
   changed(): void;
   /** Called when a sync failed. Rethrows errors that are not of the disk. */
@@ -182,7 +182,7 @@ export class Durability {
     this.#release();
     if (!rose) return;
     this.#owner.changed();
-    this.#owner.durableListener?.(this.#durableOffset);
+    this.#owner.announceDurable();
   }
 
   #release(): void {

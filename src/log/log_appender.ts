@@ -177,7 +177,7 @@ export class LogAppender {
     } catch (error) {
       return core.fail(error);
     }
-    core.endOffset = offsetAfter(lastOffset, 1);
+    core.appendedUpTo(offsetAfter(lastOffset, 1));
     if (isLent) core.tail.appendLent(chunk, firstOffset, core.endOffset);
     else core.tail.append(chunk, firstOffset, core.endOffset);
     const { logStartOffset } = core;

@@ -13,20 +13,38 @@ import { findCachedRange, readSegments } from './log_reader.ts';
 import type { LogRead } from './log_types.ts';
 import { emptyRead, withMore } from './log_types.ts';
 import type { BatchChunks, ReadBounds } from './segments/tail_cache.ts';
-import type { Found } from './tiering/both_parts.ts';
-import { readRemote } from './tiering/both_parts.ts';
+import type { Found, SplitLog } from './tiering/both_parts.ts';
+import { abortedTransactions, offsetForTimestamp, readRemote } from './tiering/both_parts.ts';
 import type { Lookup } from './timestamp_lookup.ts';
 import { findMaxTimestamp, findTimestamp } from './timestamp_lookup.ts';
 
-/** The reads of a log: see {@link PartitionLog}. A read starts again if its segments change under it. */
+/** The parts of a log that {@link LogReads} needs. It changes none of the offsets. */
+type ReadLog = SplitLog &
+  Pick<
+    LogCore,
+    | 'damage'
+    | 'endOffset'
+    | 'exclusively'
+    | 'fail'
+    | 'failure'
+    | 'isTruncating'
+    | 'logStartOffset'
+    | 'segments'
+    | 'services'
+    | 'tail'
+    | 'truncationCount'
+  >;
+
+/** The reads and lookups of a log. A read starts again if its segments change under it. */
 export class LogReads {
   /** The log's state. It is replaced when the log moves to another log directory. */
-  readonly #current: () => LogCore;
+  readonly #current: () => ReadLog;
 
-  constructor(current: () => LogCore) {
+  constructor(current: () => ReadLog) {
     this.#current = current;
   }
 
+  /** See {@link PartitionLog.read}. */
   read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
     const read = this.#read(startOffset, bounds);
     const complete = (found: LogRead | Failure) => {
@@ -91,6 +109,7 @@ export class LogReads {
     return this.#readCachedRange(startOffset, bounded) ?? this.#readFromDisk(startOffset, bounded);
   }
 
+  /** Like {@link read}, but also below the log start offset, as long as the segments exist. */
   async readDeleted(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {
     const { logStartOffset, segments } = this.#current();
     const isKept = () => startOffset >= segments.first.baseOffset && this.#refusal() === undefined;
@@ -162,15 +181,38 @@ export class LogReads {
     }
   }
 
-  findTimestamp(timestamp: bigint): Promise<Found> {
-    return this.#find(lookup => findTimestamp(this.#current().segments, timestamp, lookup));
+  /**
+   * Finds the first record whose timestamp is `timestamp` or later; undefined if there is none.
+   * @returns INVALID_RECORD, CORRUPT_MESSAGE or MESSAGE_TOO_LARGE if a batch can't be read; KAFKA_STORAGE_ERROR
+   */
+  async offsetForTimestamp(timestamp: bigint, tierTimeoutMs?: number): Promise<Found> {
+    const findLocal = () => this.#find(lookup => findTimestamp(this.#current().segments, timestamp, lookup));
+    return offsetForTimestamp(this.#current(), timestamp, findLocal, tierTimeoutMs);
   }
 
-  findMaxTimestamp(): Promise<Found> {
+  /**
+   * Finds the first record with the largest timestamp (KIP-734); undefined if no record has one. Fails as
+   * {@link offsetForTimestamp} does.
+   */
+  async maxTimestamp(): Promise<Found> {
     return this.#find(lookup => findMaxTimestamp(this.#current().segments, lookup));
   }
 
-  abortedTransactions(startOffset: Offset, endOffset: Offset): Promise<AbortedTransaction[] | Failure> {
+  /**
+   * The aborted transactions with records from `startOffset` to below `endOffset`, in the order of their markers.
+   * Consumers with `read_committed` skip their records.
+   */
+  async abortedTransactions(
+    startOffset: Offset,
+    endOffset: Offset,
+  ): Promise<readonly AbortedTransaction[] | Failure> {
+    return abortedTransactions(this.#current(), startOffset, endOffset, () =>
+      this.localAborts(startOffset, endOffset),
+    );
+  }
+
+  /** The {@link abortedTransactions} whose markers are in local segments. */
+  localAborts(startOffset: Offset, endOffset: Offset): Promise<readonly AbortedTransaction[] | Failure> {
     return this.#find(async ({ pacer }) => {
       const { damage, segments } = this.#current();
       const { transactionsRefusal } = damage;

@@ -1,13 +1,11 @@
-import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { minOffset, type Offset } from '../model/ids.ts';
 import { DiskError } from '../model/ports.ts';
 import { replayFrom } from './damage/replay.ts';
 import { lowerSyncedMark } from './damage/synced_mark.ts';
 import { DamagedIndex } from './indexes/damaged_index.ts';
-import type { LogCore } from './log_core.ts';
+import type { LogCore, LogOffsets } from './log_core.ts';
 import { assertOffsetOrder } from './offset_order.ts';
-import { loadProducers } from './producers/producer_loader.ts';
 import { Segment } from './segments/segment.ts';
 import type { LocalStart } from './tiering/remote_part.ts';
 
@@ -61,8 +59,12 @@ export class LogTruncation {
       await keeper?.copyEnd(active, await active.cutAt(offset));
       await active.truncateTo(offset);
       await active.file.sync();
-      core.logStartOffset = minOffset(core.logStartOffset, active.endOffset);
-      await this.#end(active.endOffset);
+      const { endOffset } = active;
+      await this.#end({
+        logStartOffset: minOffset(core.logStartOffset, endOffset),
+        highWatermark: minOffset(core.highWatermark, endOffset),
+        endOffset,
+      });
     });
   }
 
@@ -77,14 +79,13 @@ export class LogTruncation {
     return this.#truncating(async () => {
       const { offset } = start;
       const old = await this.#deleteFiles(offset);
-      await core.markTiered(true);
+      await core.tieredMark.store(true);
       core.epochs.clear();
       for (const { leaderEpoch, startOffset } of start.epochs) core.epochs.assign(leaderEpoch, startOffset);
       core.epochs.truncateFromStart(logStartOffset);
       await core.persistence.storeStart(offset, start.producerSnapshot);
       this.#replaceSegments(old, offset);
-      core.logStartOffset = logStartOffset;
-      await this.#end(offset, { hasSnapshot: true });
+      await this.#end({ logStartOffset, highWatermark: offset, endOffset: offset }, { hasSnapshot: true });
       core.producers.countAsWritten();
     });
   }
@@ -94,17 +95,14 @@ export class LogTruncation {
     refill?: () => Failure | undefined,
   ): Promise<Failure | undefined> {
     const core = this.#core;
-    assert(!core.isTruncating, `${core.directory} is truncated twice at the same time`);
-    core.isTruncating = true;
-    core.truncationCount++;
+    core.beginTruncation();
     const result = await core.exclusively(() =>
       task().catch(error => {
         // A truncation can't be left half done, so the log fails.
         throw error instanceof DamagedIndex ? new DiskError(error.code, error.path, error.message) : error;
       }),
     );
-    core.truncationCount++;
-    core.isTruncating = false;
+    core.endTruncation();
     return failed(result) ? result : refill?.();
   }
 
@@ -118,8 +116,7 @@ export class LogTruncation {
   async #deleteAll(offset: Offset, keeper?: BranchKeeper): Promise<void> {
     this.#replaceSegments(await this.#deleteFiles(offset, keeper), offset);
     this.#core.epochs.clear();
-    this.#core.logStartOffset = offset;
-    await this.#end(offset);
+    await this.#end({ logStartOffset: offset, highWatermark: offset, endOffset: offset });
   }
 
   async #deleteFiles(offset: Offset, keeper?: BranchKeeper): Promise<readonly Segment[]> {
@@ -143,30 +140,22 @@ export class LogTruncation {
       Segment.create(environment, offset, { createdMs: services.clock.nowMs() }),
     ]);
     producers.clear(offset);
-    this.#core.highWatermark = offset;
   }
 
-  /** Updates everything that depends on the segments, which now end at `offset`. */
-  async #end(offset: Offset, { hasSnapshot = false } = {}): Promise<void> {
+  /** Updates everything that depends on the segments, which now have these offsets. */
+  async #end(offsets: LogOffsets, { hasSnapshot = false } = {}): Promise<void> {
     const core = this.#core;
-    const { segments, producers, snapshots, services, options, environment } = core;
-    core.endOffset = offset;
-    core.highWatermark = minOffset(core.highWatermark, offset);
+    const { segments, producers } = core;
+    const offset = offsets.endOffset;
+    core.truncatedTo(offsets);
     core.tail.truncateTo(offset);
     core.epochs.truncateFromEnd(offset);
     await core.persistence.truncated(offset);
-    if (core.isMarkedTiered) await core.markTiered(true);
+    if (core.tieredMark.isSet) await core.tieredMark.store(true);
     if (producers.isEmpty && !hasSnapshot) {
       producers.clear(offset);
     } else {
-      const loaded = await loadProducers(environment, {
-        clock: services.clock,
-        epochs: core.epochs,
-        segments: segments.all,
-        snapshots,
-        endOffset: offset,
-        producerIdExpirationMs: options.producerIdExpirationMs(),
-      });
+      const loaded = await core.loadProducers(segments.all, { endOffset: offset });
       producers.replaceWith(loaded);
       producers.replicated(core.highWatermark);
     }

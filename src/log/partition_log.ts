@@ -2,23 +2,17 @@ import type { ListedLog } from '../messages/storage/inventory.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asOffset, type LeaderEpoch, type Offset, type PartitionIndex, type Uuid } from '../model/ids.ts';
-import { DiskError } from '../model/ports.ts';
+import type { DiskError } from '../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
 import { acceptFollowerBatches } from './append_checks.ts';
 import type { DeletionExpiry, ExpiryMark } from './compaction/deletion_expiry.ts';
 import type { LogDamage } from './damage/log_damage.ts';
 import { LogRepair } from './damage/log_repair.ts';
 import { awaitFileBudget } from './files/file_budget.ts';
-import { FileState, PARTITION_METADATA_FILE } from './files/file_names.ts';
-import { findTopicId, writePartitionMetadata } from './files/partition_metadata.ts';
-import type { AbortedTransaction } from './indexes/transaction_index.ts';
-import { FileWatch } from './inventory/file_watch.ts';
-import { FolderDisk } from './inventory/folder_disk.ts';
 import type { EpochEnd, EpochEntry } from './leader_epochs.ts';
 import { LogAppender } from './log_appender.ts';
 import type { LogConfig } from './log_config.ts';
-import { LogCore } from './log_core.ts';
-import { copyState } from './log_exchange.ts';
+import type { LogCore } from './log_core.ts';
 import { LogReads } from './log_reads.ts';
 import type { BranchKeeper } from './log_truncation.ts';
 import { LogTruncation } from './log_truncation.ts';
@@ -31,21 +25,18 @@ import type {
   OpenLogOptions,
   StartReason,
 } from './log_types.ts';
-import { PartitionLogger } from './partition_logger.ts';
+import { type OpenedLog, openLog } from './open_log.ts';
 import type { ProducerEntry } from './producers/producer_entry.ts';
 import type { OpenTransaction, ProducerGate } from './producers/producer_state.ts';
-import { clearFailedSync, markFailedSync, writeAgain } from './recovery/failed_sync_mark.ts';
-import { type LoadedLog, loadLog } from './recovery/log_loader.ts';
+import { markFailedSync } from './recovery/failed_sync_mark.ts';
 import type { RecoveryReport } from './recovery/recovery.ts';
 import type { TierView } from './retention/holds.ts';
 import { LogRetention } from './retention/log_retention.ts';
 import type { RetentionPlan } from './retention/retention_plan.ts';
 import { baseOffsetAt, lastOffsetAt } from './segments/batch_headers.ts';
-import { Segment } from './segments/segment.ts';
-import type { SegmentEnvironment } from './segments/segment_environment.ts';
-import { type ReplacementOptions, SegmentReplacement } from './segments/segment_replacement.ts';
+import type { Segment } from './segments/segment.ts';
+import { SegmentReplacement } from './segments/segment_replacement.ts';
 import type { ReadBounds } from './segments/tail_cache.ts';
-import { abortedTransactions, type Found, offsetForTimestamp } from './tiering/both_parts.ts';
 import { LogTiering } from './tiering/log_tiering.ts';
 
 /**
@@ -63,29 +54,26 @@ export class PartitionLog {
   #core: LogCore;
   #appender: LogAppender;
   #truncation: LogTruncation;
-  readonly #reads = new LogReads(() => this.#core);
+  /** Lookups by time, aborted transactions, and deleted records. */
+  readonly reads = new LogReads(() => this.#core);
   /** The report of the recovery when the log was opened. */
   readonly recoveryReport: RecoveryReport;
   /** Whether the log had the mark of a log that may lack acknowledged records when it was opened. */
   readonly isMarkedIncomplete: boolean;
   /** Whether the last process acknowledged records before their fsync. */
   readonly wasCaching: boolean;
-  #topicId: Uuid | undefined;
-  /** Whether another replica decides where the log starts. Retention then deletes only what is below the start. */
-  isFollower = false;
+  /** The topic id; undefined in a log that was written before topics had ids. */
+  readonly topicId: Uuid | undefined;
+  #isFollower = false;
 
-  private constructor(
-    core: LogCore,
-    topicId: Uuid | undefined,
-    { report, isMarkedIncomplete, wasCaching }: LoadedLog,
-  ) {
+  private constructor({ core, topicId, loaded }: OpenedLog) {
     this.#core = core;
     this.#appender = new LogAppender(core);
     this.#truncation = new LogTruncation(core);
-    this.#topicId = topicId;
-    this.recoveryReport = report;
-    this.isMarkedIncomplete = isMarkedIncomplete;
-    this.wasCaching = wasCaching;
+    this.topicId = topicId;
+    this.recoveryReport = loaded.report;
+    this.isMarkedIncomplete = loaded.isMarkedIncomplete;
+    this.wasCaching = loaded.wasCaching;
   }
 
   /**
@@ -93,67 +81,8 @@ export class PartitionLog {
    * checked first.
    * @returns KAFKA_STORAGE_ERROR if the disk fails; INCONSISTENT_TOPIC_ID
    */
-  static async open(services: LogServices, options: OpenLogOptions): Promise<PartitionLog | Failure> {
-    const { clock, files, indexCache } = services;
-    const disk = new FolderDisk(services.disk);
-    const { directory } = options;
-    let core: LogCore | undefined;
-    let fileWatch: FileWatch | undefined;
-    const environment: SegmentEnvironment = {
-      disk,
-      files,
-      indexCache,
-      logger: new PartitionLogger(services.logger, `${options.topic}-${options.partition}`),
-      directory,
-      indexIntervalBytes: () => (core?.config ?? options.config).indexIntervalBytes,
-      askForSync: () => core?.durability.request(),
-      diskFailed: error => core?.fail(error),
-      fileDamaged: (path, problem) => options.owner.fileDamaged?.(path, problem),
-      indexDamaged: (baseOffset, error) => fileWatch?.rebuildIndexes(baseOffset, error),
-      segmentMissing: baseOffset => fileWatch?.recreate(baseOffset) === true,
-    };
-    try {
-      const isNew = !disk.exists(directory);
-      if (isNew) disk.makeDirectory(directory);
-      const topicId = findTopicId(disk, directory, options.topicId);
-      if (failed(topicId)) return topicId;
-      const loaded = await loadLog(environment, {
-        clock,
-        isNew: isNew && options.listed === undefined,
-        isClean: options.isClean && !isNew,
-        listed: options.listed,
-        syncedEnd: options.syncedEnd ?? asOffset(0n),
-        config: options.config,
-        highWatermark: options.highWatermark,
-        recoveryPoint: options.recoveryPoint,
-        logStartOffset: options.logStartOffset,
-        producerIdExpirationMs: options.producerIdExpirationMs(),
-      });
-      core = new LogCore(services, options, environment, loaded);
-      fileWatch = new FileWatch(core);
-      core.fileWatch = fileWatch;
-      disk.watch = fileWatch;
-      if (!isNew) core.expiry.load();
-      if (core.hasRemoteRecords) await core.markTiered(true);
-      if (topicId.isToBeWritten)
-        core.persistence.writtenAt(writePartitionMetadata(disk, directory, topicId.id));
-      else if (topicId.id !== undefined && (!loaded.isStored || core.endOffset === 0n)) {
-        // The last process may not have synced the file. Without it, a later topic of this name would adopt the log.
-        const path = `${directory}/${PARTITION_METADATA_FILE}`;
-        if (loaded.hadFailedSync || loaded.lacksFirstSync) writeAgain(disk, path);
-        core.persistence.writtenAt(path);
-      }
-      if (!loaded.isStored || topicId.isToBeWritten) makeDurable(core);
-      if (loaded.hadFailedSync) void trustOnceSynced(core);
-      return new PartitionLog(core, topicId.id, loaded);
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      options.owner.diskFailed(error);
-      return new Failure(
-        Errors.KAFKA_STORAGE_ERROR,
-        `Cannot open the log in ${directory}: ${error.message}. Check the disk and start the broker again.`,
-      );
-    }
+  static open(services: LogServices, options: OpenLogOptions): Promise<PartitionLog | Failure> {
+    return openLog(services, options, opened => new PartitionLog(opened));
   }
 
   get topic(): string {
@@ -168,9 +97,13 @@ export class PartitionLog {
     return this.#core.directory;
   }
 
-  /** The topic id; undefined in a log that was written before topics had ids. */
-  get topicId(): Uuid | undefined {
-    return this.#topicId;
+  /** Whether another replica decides where the log starts. Retention then deletes only what is below the start. */
+  get isFollower(): boolean {
+    return this.#isFollower;
+  }
+
+  setFollower(isFollower: boolean): void {
+    this.#isFollower = isFollower;
   }
 
   get config(): LogConfig {
@@ -178,7 +111,7 @@ export class PartitionLog {
   }
 
   updateConfig(config: LogConfig): void {
-    this.#core.config = config;
+    this.#core.updateConfig(config);
   }
 
   /** Set when the log has failed or was closed. Nothing works any more then. */
@@ -197,7 +130,7 @@ export class PartitionLog {
   }
 
   get tiering(): LogTiering {
-    return new LogTiering(this.#core);
+    return new LogTiering(this.#core, this.#truncation);
   }
 
   /** Records below are on all in-sync replicas, as far as this broker knows. */
@@ -263,12 +196,12 @@ export class PartitionLog {
 
   /** Sets the function that is called when {@link durableOffset} has risen after a sync. There is one at a time. */
   onDurable(listener: ((offset: Offset) => void) | undefined): void {
-    this.#core.durableListener = listener;
+    this.#core.onDurable(listener);
   }
 
   /** Sets the function that is called when {@link logStartOffset} has risen. There is one at a time. */
   onNewStart(listener: (() => void) | undefined): void {
-    this.#core.startListener = listener;
+    this.#core.onNewStart(listener);
   }
 
   /** Resolves when everything below `offset` may be acknowledged, or with a failure if that will never happen. */
@@ -384,47 +317,7 @@ export class PartitionLog {
    *   is being truncated, and at damaged records; CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR
    */
   read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
-    return this.#reads.read(startOffset, bounds);
-  }
-
-  /** Like {@link read}, but also below the log start offset, as long as the segments exist. */
-  readDeleted(startOffset: Offset, bounds: ReadBounds): Promise<LogRead | Failure> {
-    return this.#reads.readDeleted(startOffset, bounds);
-  }
-
-  /**
-   * Finds the first record whose timestamp is `timestamp` or later; undefined if there is none.
-   * @returns INVALID_RECORD, CORRUPT_MESSAGE or MESSAGE_TOO_LARGE if a batch can't be read; KAFKA_STORAGE_ERROR
-   */
-  async offsetForTimestamp(timestamp: bigint, tierTimeoutMs?: number): Promise<Found> {
-    const findLocal = () => this.#reads.findTimestamp(timestamp);
-    return offsetForTimestamp(this.#core, timestamp, findLocal, tierTimeoutMs);
-  }
-
-  /**
-   * Finds the first record with the largest timestamp (KIP-734); undefined if no record has one. Fails as
-   * {@link offsetForTimestamp} does.
-   */
-  async maxTimestamp(): Promise<Found> {
-    return this.#reads.findMaxTimestamp();
-  }
-
-  /**
-   * The aborted transactions with records from `startOffset` to below `endOffset`, in the order of their markers.
-   * Consumers with `read_committed` skip their records.
-   */
-  async abortedTransactions(
-    startOffset: Offset,
-    endOffset: Offset,
-  ): Promise<readonly AbortedTransaction[] | Failure> {
-    return abortedTransactions(this.#core, startOffset, endOffset, () =>
-      this.localAborts(startOffset, endOffset),
-    );
-  }
-
-  /** The {@link abortedTransactions} whose markers are in local segments. */
-  localAborts(startOffset: Offset, endOffset: Offset): Promise<readonly AbortedTransaction[] | Failure> {
-    return this.#reads.abortedTransactions(startOffset, endOffset);
+    return this.reads.read(startOffset, bounds);
   }
 
   /** The leader epochs of the log, in rising order. The last one may have no records yet. */
@@ -527,14 +420,9 @@ export class PartitionLog {
     return this.#truncation.truncateFullyAndStartAt(offset);
   }
 
-  /** The segments that no longer grow and are on the disk with their indexes, up to the first damaged one: they can be compacted. */
-  get closedSegments(): readonly Segment[] {
-    const { damage, segments, persistence } = this.#core;
-    if (damage.isAdopting) return [];
-    const damaged = segments.all.findIndex(({ file }) => file.holes.length > 0);
-    return segments.all
-      .slice(0, damaged < 0 ? -1 : damaged)
-      .filter(segment => segment.endOffset <= persistence.recoveryPoint);
+  /** The operations with which a compaction replaces segments. */
+  get replacement(): SegmentReplacement {
+    return new SegmentReplacement(this.#core);
   }
 
   get expiry(): DeletionExpiry {
@@ -586,33 +474,6 @@ export class PartitionLog {
   }
 
   /**
-   * Creates a segment for a compaction. It is not part of the log, and is removed when the log is next loaded. Batches
-   * are added with {@link Segment.append}, aborted transactions to the indexes in {@link Segment.growing}.
-   * @throws {DiskError}
-   */
-  createCleanedSegment(baseOffset: Offset): Segment {
-    const { environment, services } = this.#core;
-    return Segment.create(environment, baseOffset, {
-      createdMs: services.clock.nowMs(),
-      state: FileState.cleaned,
-    });
-  }
-
-  /**
-   * Replaces closed segments with the cleaned ones that were made from them. Both start at the same offset. Readers see
-   * either the old segments or the new ones, and so does the next process after a crash.
-   * @returns OPERATION_NOT_ATTEMPTED if an old segment was deleted or truncated meanwhile. The cleaned segments are
-   *   removed then.
-   */
-  replaceSegments(
-    old: readonly Segment[],
-    cleaned: readonly Segment[],
-    options: ReplacementOptions,
-  ): Promise<Failure | undefined> {
-    return new SegmentReplacement(this.#core).replace(old, cleaned, options);
-  }
-
-  /**
    * Switches the log to the files of a copy in another log directory. The copy gets the files of this log. This happens
    * only if both have the same records, and neither is being truncated.
    * @returns whether it happened
@@ -620,12 +481,10 @@ export class PartitionLog {
   exchangeFiles(copy: PartitionLog): boolean {
     const old = this.#core;
     const next = copy.#core;
-    if (!copyState(old, next)) return false;
-    next.damage.listener = old.damage.listener;
-    old.damage.endFirstRepair();
+    if (!next.takeOver(old)) return false;
     this.#use(next);
     copy.#use(old);
-    next.durableListener?.(next.durability.durableOffset);
+    next.announceDurable();
     return true;
   }
 
@@ -657,13 +516,13 @@ export class PartitionLog {
   async close(): Promise<Offset | Failure> {
     const { persistence } = this.#core;
     const failure = await this.#core.exclusively(() => persistence.checkpoint({ isFinal: true }));
-    this.#end(this.#gone('closed'));
+    this.#core.close(this.#gone('closed'));
     return failure ?? persistence.recoveryPoint;
   }
 
   /** Closes the log without making anything durable, because its directory is about to be deleted. */
   async discard(): Promise<void> {
-    this.#end(this.#gone('deleted'));
+    this.#core.close(this.#gone('deleted'));
     await this.#core.exclusively(async () => {});
   }
 
@@ -683,7 +542,7 @@ export class PartitionLog {
     deletion.cancel();
     // The sync that is running may fail after the process has ended, when nobody can leave the mark any more.
     if (durability.isSyncing) markFailedSync(environment.disk, directory);
-    this.#end(failure);
+    this.#core.close(failure);
   }
 
   #gone(state: 'closed' | 'deleted'): Failure {
@@ -692,24 +551,4 @@ export class PartitionLog {
       `The log of ${this.#core.name} is ${state} at this broker`,
     );
   }
-
-  #end(failure: Failure): void {
-    const { deletion, segments } = this.#core;
-    this.#core.failure ??= failure;
-    this.#core.end(this.#core.failure);
-    deletion.finish();
-    for (const segment of segments.all) segment.close();
-  }
-}
-
-/** Syncs the files as they were found, because the process that wrote them may not have done so. */
-function makeDurable({ persistence, segments, durability }: LogCore): void {
-  persistence.renamed();
-  for (const { file } of segments.all) if (file.isUnsynced) persistence.written(file);
-  durability.request();
-}
-
-/** Removes the mark of a failed sync once the log, which was written again, is on the disk. */
-async function trustOnceSynced({ environment, directory, durability }: LogCore): Promise<void> {
-  if ((await durability.awaitSynced()) === undefined) clearFailedSync(environment.disk, directory);
 }

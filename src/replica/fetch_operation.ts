@@ -450,7 +450,7 @@ export class FetchOperation implements AppendWatcher {
     if (failed(read)) return failedFetch(want, read);
     const aborted =
       isReadCommitted && read.sizeBytes > 0
-        ? await log.abortedTransactions(asOffset(want.fetchOffset), read.nextOffset)
+        ? await log.reads.abortedTransactions(asOffset(want.fetchOffset), read.nextOffset)
         : [];
     // The tombstones or markers of these records may have expired meanwhile.
     if (failed(aborted) || log.expiry.count !== count) {

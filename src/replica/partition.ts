@@ -232,7 +232,7 @@ export class Partition {
     const before = this.#role;
     if (this.asFollower.isTruncating && this.#offline === undefined) return false;
     const role = this.#dueRole();
-    if (this.#log !== undefined) this.#log.isFollower = role.kind !== 'leading';
+    this.#log?.setFollower(role.kind !== 'leading');
     if (sameRole(before, role)) return false;
     this.#role = role;
     const leadership = this.#leader.endEpoch();

@@ -206,7 +206,7 @@ export class RemoteLog implements RemotePart {
     for (let offset = markersFrom; ; ) {
       const isLocal = () => offset >= this.#log.localLogStartOffset;
       const wasLacking = this.#log.tiering.lacksProducers;
-      const local = isLocal() ? yield* need(this.#log.localAborts(offset, endOffset)) : undefined;
+      const local = isLocal() ? yield* need(this.#log.reads.localAborts(offset, endOffset)) : undefined;
       if (local !== undefined && (wasLacking || this.#log.tiering.lacksProducers))
         yield unavailable('The producer snapshot at the local log start is lost, and is being rebuilt');
       if (local !== undefined && isLocal()) return found.concat(local);

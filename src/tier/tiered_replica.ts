@@ -64,7 +64,7 @@ export class TieredReplica {
     this.#partition = partition;
     this.#log = log;
     this.#remote = new RemoteLog(shared, log);
-    log.tiering.remote = this.#remote;
+    log.tiering.useRemote(this.#remote);
   }
 
   review(): void {
@@ -295,7 +295,7 @@ export class TieredReplica {
     const stateAtEnd = await log.tiering.stateAt(endOffset);
     if (stateAtEnd === undefined || failed(stateAtEnd)) return stateAtEnd;
     const sizeBytes = await log.tiering.restOfSegment(startOffset);
-    const found = await log.localAborts(startOffset, endOffset);
+    const found = await log.reads.localAborts(startOffset, endOffset);
     if (failed(found)) return found;
     if (failed(sizeBytes) || !isCurrent()) return undefined;
     const aborts = found.filter(({ lastOffset }) => lastOffset < endOffset);

@@ -103,7 +103,9 @@ async function tableAt(world: ClusterWorld, node: Machine): Promise<Map<string, 
   for (let offset = log.logStartOffset; offset < log.endOffset; ) {
     const bounds = { maxBytes: world.random.pick([1, 10_000]), upTo: log.endOffset, minOneBatch: true };
     const read = ok(await world.time.run(Promise.resolve(log.read(offset, bounds))));
-    const found = ok(await world.time.run(Promise.resolve(log.abortedTransactions(offset, read.nextOffset))));
+    const found = ok(
+      await world.time.run(Promise.resolve(log.reads.abortedTransactions(offset, read.nextOffset))),
+    );
     const ahead = found.toSorted((one, other) => Number(one.firstOffset - other.firstOffset));
     const aborting = new Set<bigint>();
     for (const batch of splitBatches(Buffer.concat(read.chunks)).batches) {

@@ -457,7 +457,7 @@ for (const [type, bytes, isRunning, expected] of [
     } else await start(world, node);
     await world.time.advance(2_000);
     const log = partitionOf(node).log!;
-    const aborted = ok(await world.time.run(log.abortedTransactions(asOffset(0n), log.endOffset)));
+    const aborted = ok(await world.time.run(log.reads.abortedTransactions(asOffset(0n), log.endOffset)));
     assert.deepEqual(
       aborted.map(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]),
       expected,

@@ -13,8 +13,8 @@ test('ListOffsets starts many searches by time in several turns, and answers in 
   await world.time.advance(1_000);
   const turns: number[] = [];
   for (const log of world.machine(1).services!.directories.logs()) {
-    const search = log.offsetForTimestamp.bind(log);
-    t.mock.method(log, 'offsetForTimestamp', (timestamp: bigint) => {
+    const search = log.reads.offsetForTimestamp.bind(log.reads);
+    t.mock.method(log.reads, 'offsetForTimestamp', (timestamp: bigint) => {
       turns.push(world.time.executedCount);
       return search(timestamp);
     });

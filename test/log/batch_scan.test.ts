@@ -163,7 +163,7 @@ test('a log with damaged files has only records that were written, in their orde
             if (failed(read))
               assert.match(ERROR_NAMES.get(read.code)!, /^(CORRUPT_MESSAGE|REPLICA_NOT_AVAILABLE)$/);
           }
-          await world.run(again.offsetForTimestamp(NOW));
+          await world.run(again.reads.offsetForTimestamp(NOW));
           append(again, batchOf('next'));
           ok(await world.run(again.close()));
           assert.deepEqual(world.diskErrors, []);

@@ -237,9 +237,9 @@ class CrashRun {
 
   /** A compaction that removes no records, and merges two segments. */
   async merge(): Promise<void> {
-    const old = this.log.closedSegments.slice(0, 2);
+    const old = this.log.replacement.closedSegments.slice(0, 2);
     if (old.length < 2) return;
-    const cleaned = this.log.createCleanedSegment(old[0]!.baseOffset);
+    const cleaned = this.log.replacement.createSegment(old[0]!.baseOffset);
     for (const segment of old) {
       const content = await this.wait(segment.file.read(0, segment.sizeBytes));
       const { batches } = splitBatches(content);
@@ -249,7 +249,9 @@ class CrashRun {
       cleaned.append(content, indexed);
     }
     this.good(
-      await this.wait(this.log.replaceSegments(old, [cleaned], { truncations: this.log.truncationCount })),
+      await this.wait(
+        this.log.replacement.replace(old, [cleaned], { truncations: this.log.truncationCount }),
+      ),
     );
     await this.check();
   }

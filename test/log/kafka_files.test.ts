@@ -97,7 +97,7 @@ for (const life of Object.keys(LIVES) as Life[]) {
   test(`the transactions of a log that Kafka left ${life} are known`, async () => {
     const { world, log } = await opened(life, 'txn');
     log.setHighWatermark(log.endOffset);
-    const aborted = ok(await world.run(log.abortedTransactions(asOffset(0n), log.endOffset)));
+    const aborted = ok(await world.run(log.reads.abortedTransactions(asOffset(0n), log.endOffset)));
     // Two for each run of the broker, and one that was open at the end of the first run.
     assert.equal(aborted.length, life === 'closed' ? 3 : 5);
     const batches = await world.batches(log);

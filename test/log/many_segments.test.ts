@@ -33,7 +33,7 @@ async function roll(world: LogWorld, log: PartitionLog): Promise<void> {
 
 /** The first offsets of the aborted transactions in a range. */
 async function aborted(world: LogWorld, log: PartitionLog, start: number, end: number): Promise<number[]> {
-  const found = ok(await world.run(log.abortedTransactions(at(start), at(end))));
+  const found = ok(await world.run(log.reads.abortedTransactions(at(start), at(end))));
   return found.map(({ firstOffset }) => Number(firstOffset));
 }
 
@@ -54,9 +54,9 @@ test('a request visits few of many segments', async t => {
     await roll(world, log);
   }
   const ask = async () => {
-    assert.equal(ok(await world.run(log.offsetForTimestamp(NOW + 190n)))?.offset, 190n);
-    assert.equal(await world.run(log.offsetForTimestamp(NOW + 200n)), undefined);
-    assert.equal(ok(await world.run(log.maxTimestamp()))?.offset, 199n);
+    assert.equal(ok(await world.run(log.reads.offsetForTimestamp(NOW + 190n)))?.offset, 190n);
+    assert.equal(await world.run(log.reads.offsetForTimestamp(NOW + 200n)), undefined);
+    assert.equal(ok(await world.run(log.reads.maxTimestamp()))?.offset, 199n);
     assert.deepEqual(await aborted(world, log, 0, 1), []);
     assert.equal(log.sizeBytes, 200 * batchOf('a').length);
   };
@@ -95,8 +95,8 @@ test('lookups agree with a model through rolls, truncations, deletions and resta
     const start = first + below(pairs.length - first);
     const wanted = pairs[start]!.timestamp;
     const expected = pairs.findIndex(({ timestamp }, index) => index >= first && timestamp >= wanted);
-    assert.equal(ok(await world.run(log.offsetForTimestamp(wanted)))?.offset, at(2 * expected));
-    const latest = ok(await world.run(log.maxTimestamp()))!;
+    assert.equal(ok(await world.run(log.reads.offsetForTimestamp(wanted)))?.offset, at(2 * expected));
+    const latest = ok(await world.run(log.reads.maxTimestamp()))!;
     assert.ok(pairs.slice(first).every(({ timestamp }) => timestamp <= latest.timestamp));
     assert.deepEqual(
       await aborted(world, log, 2 * start, 2 * pairs.length),
@@ -130,7 +130,7 @@ test('a damaged page of a transaction index is never skipped, and the next start
     TRANSACTION_INDEX,
     world.content(TRANSACTION_INDEX).fill(0, position, position + TRANSACTION_INDEX_ENTRY_BYTES),
   );
-  const result = await world.run(log.abortedTransactions(at(8192), at(8194)));
+  const result = await world.run(log.reads.abortedTransactions(at(8192), at(8194)));
   assert.equal(refused(result).code, Errors.KAFKA_STORAGE_ERROR);
   world.kill();
   assert.deepEqual(await aborted(world, await world.open({ isClean: true }), 8192, 8194), [8192]);
@@ -163,7 +163,7 @@ test('a failing disk does not pass for a segment without aborts', async t => {
     return open(path, mode);
   });
   assert.equal(
-    refused(await world.run(log.abortedTransactions(at(0), at(2)))).code,
+    refused(await world.run(log.reads.abortedTransactions(at(0), at(2)))).code,
     Errors.KAFKA_STORAGE_ERROR,
   );
 });

@@ -25,7 +25,7 @@ async function grow(world: LogWorld, log: PartitionLog, times: bigint[], count: 
 async function compare(world: LogWorld, log: PartitionLog, times: readonly bigint[]): Promise<void> {
   assert.equal(log.endOffset, BigInt(times.length));
   for (let offset = times.length - 1; offset >= 0; offset -= 171) {
-    const found = ok(await world.run(log.offsetForTimestamp(times[offset]!)));
+    const found = ok(await world.run(log.reads.offsetForTimestamp(times[offset]!)));
     assert.equal(found?.offset, BigInt(times.findIndex(time => time >= times[offset]!)));
     const bounds = { maxBytes: 1, upTo: log.endOffset, minOneBatch: true };
     const read = ok(await world.run(Promise.resolve(log.read(asOffset(BigInt(offset)), bounds))));

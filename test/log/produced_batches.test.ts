@@ -208,10 +208,10 @@ for (const [codec, compression] of Object.entries(CompressionType)) {
         const result = log.appendAsLeader(buffer, { leaderEpoch: EPOCH, origin: 'client' });
         assert.ok(!failed(result), String(result));
       }
-      const found = await world.time.run(log.offsetForTimestamp(NOW - 985n));
+      const found = await world.time.run(log.reads.offsetForTimestamp(NOW - 985n));
       assert.ok(found !== undefined && !failed(found));
       assert.equal(found.offset, 15n);
-      const latest = await world.time.run(log.maxTimestamp());
+      const latest = await world.time.run(log.reads.maxTimestamp());
       assert.ok(latest !== undefined && !failed(latest));
       assert.deepEqual([latest.offset, latest.timestamp], [29n, NOW - 971n]);
     });

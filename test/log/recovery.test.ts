@@ -114,7 +114,7 @@ test('missing and corrupt indexes are rebuilt', async () => {
         }
         const log = await world.open({ config: SMALL, isClean });
         await expectEqual(world, log, before);
-        const found = ok(await world.time.run(log.offsetForTimestamp(1n)));
+        const found = ok(await world.time.run(log.reads.offsetForTimestamp(1n)));
         assert.equal(found?.offset, 0n);
         append(log, batchOf('more'));
         await world.durable(log);
@@ -251,7 +251,7 @@ test('open and aborted transactions are known after a kill and after a clean shu
       log.setHighWatermark(log.endOffset);
       return {
         lastStableOffset: log.lastStableOffset,
-        aborted: ok(await world.time.run(log.abortedTransactions(asOffset(0n), log.endOffset))),
+        aborted: ok(await world.time.run(log.reads.abortedTransactions(asOffset(0n), log.endOffset))),
         producers: [...log.producers].map(({ producerId, transactionFirstOffset, coordinatorEpoch }) => [
           producerId,
           transactionFirstOffset,

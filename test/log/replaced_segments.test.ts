@@ -17,9 +17,9 @@ async function compactable(world: LogWorld) {
   const old = log.segments[1]!;
   const content = old.file.readNow(0, old.sizeBytes);
   const { lastOffset, maxTimestamp, sizeBytes } = new RecordBatch(content);
-  const cleaned = log.createCleanedSegment(old.baseOffset);
+  const cleaned = log.replacement.createSegment(old.baseOffset);
   cleaned.append(content, [{ lastOffset, maxTimestamp, sizeBytes, position: 0 }]);
-  const replace = () => log.replaceSegments([old], [cleaned], { truncations: log.truncationCount });
+  const replace = () => log.replacement.replace([old], [cleaned], { truncations: log.truncationCount });
   const read = async () => log.read(old.baseOffset, { maxBytes: 1, upTo: log.endOffset, minOneBatch: true });
   return { content, log, old, read, replace };
 }

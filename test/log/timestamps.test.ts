@@ -34,14 +34,14 @@ test('a timestamp lookup finds the first record that is not earlier, with any co
         for (let probe = -30; probe < batches.length * 20 + 70; probe += 7) {
           const wanted = NOW - 100_000n + BigInt(probe);
           const expected = records.find(record => record.timestamp >= wanted && record.offset >= start);
-          const found = ok(await world.run(log.offsetForTimestamp(wanted)));
+          const found = ok(await world.run(log.reads.offsetForTimestamp(wanted)));
           assert.deepEqual(
             found && { timestamp: found.timestamp, offset: found.offset },
             expected,
             `probe ${probe}`,
           );
         }
-        const found = ok(await world.run(log.maxTimestamp()));
+        const found = ok(await world.run(log.reads.maxTimestamp()));
         // The segment with the log start offset also has deleted records, and their timestamps count.
         const [segment] = log.segments;
         const kept = records.filter(record => record.offset >= segment!.baseOffset);
@@ -58,6 +58,6 @@ test('records without timestamps are not found by a timestamp lookup', async () 
   const world = new LogWorld();
   const log = await world.open();
   append(log, batchOf('a', { timestamp: -1n }));
-  assert.equal(ok(await world.run(log.offsetForTimestamp(0n))), undefined);
-  assert.equal(ok(await world.run(log.maxTimestamp())), undefined);
+  assert.equal(ok(await world.run(log.reads.offsetForTimestamp(0n))), undefined);
+  assert.equal(ok(await world.run(log.reads.maxTimestamp())), undefined);
 });

@@ -38,7 +38,7 @@ test('a truncation at any offset also updates leader epochs, indexes and produce
           log.leaderEpochs.map(entry => entry.startOffset),
           epochs,
         );
-        const largest = ok(await world.run(log.maxTimestamp()));
+        const largest = ok(await world.run(log.reads.maxTimestamp()));
         assert.equal(largest?.timestamp, at === 0n ? undefined : NOW + at - 1n);
         // The producer continues after its last batch that is left.
         const sequences = [...log.producers].map(({ batches }) => batches.at(-1)?.lastSequence);
@@ -155,9 +155,9 @@ test('a transaction whose marker was truncated is open again', async () => {
   ok(log.appendAsLeader(markerOf('ABORT', 1n), { leaderEpoch: asLeaderEpoch(3), origin: 'coordinator' }));
   log.setHighWatermark(log.endOffset);
   assert.equal(log.lastStableOffset, 3n);
-  assert.equal(ok(await world.run(log.abortedTransactions(asOffset(0n), asOffset(3n)))).length, 1);
+  assert.equal(ok(await world.run(log.reads.abortedTransactions(asOffset(0n), asOffset(3n)))).length, 1);
   await cut(world, log, 2n);
   log.setHighWatermark(log.endOffset);
   assert.equal(log.lastStableOffset, 0n);
-  assert.equal(ok(await world.run(log.abortedTransactions(asOffset(0n), asOffset(3n)))).length, 0);
+  assert.equal(ok(await world.run(log.reads.abortedTransactions(asOffset(0n), asOffset(3n)))).length, 0);
 });

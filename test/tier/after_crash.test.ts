@@ -21,5 +21,5 @@ test('such segments of a log without a tier can be compacted after the next chec
   await world.write('local', 0, 50);
   await world.cutPower();
   await world.time.advance(6_000);
-  assert.equal(world.replica(1, 'local').log!.closedSegments.length, 3);
+  assert.equal(world.replica(1, 'local').log!.replacement.closedSegments.length, 3);
 });

@@ -191,7 +191,11 @@ export class LogCopier {
     if (this.#parts.clock.monotonicMs() > this.#deadlineMs || this.packs.addedBytes > this.#maxBytes)
       return obstacle(`the copy is catching up, at offset ${offset} of ${cut.endOffset}`);
     // DeleteRecords may have passed the start of the cut by now.
-    const read = await cut.log.readDeleted(offset, { maxBytes, upTo: cut.endOffset, minOneBatch: true });
+    const read = await cut.log.reads.readDeleted(offset, {
+      maxBytes,
+      upTo: cut.endOffset,
+      minOneBatch: true,
+    });
     if (failed(read)) return read;
     if (read.sizeBytes === 0 && read.hasMore) return obstacle(`offset ${offset} can't be read yet`);
     const [gap] = read.chunks.flatMap(openGapsIn);

@@ -196,8 +196,8 @@ async function find(
   const tierTimeoutMs = request.timeoutMs > 0 ? request.timeoutMs : undefined;
   const found =
     timestamp === MAX_TIMESTAMP
-      ? await log.maxTimestamp()
-      : await log.offsetForTimestamp(timestamp, tierTimeoutMs);
+      ? await log.reads.maxTimestamp()
+      : await log.reads.offsetForTimestamp(timestamp, tierTimeoutMs);
   if (failed(found)) return found;
   if (found !== undefined && found.offset < visibleEnd) return found;
   return unavailable ?? NOTHING;

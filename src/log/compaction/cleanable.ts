@@ -29,7 +29,7 @@ export async function findCleanableRange(
   nowMs: number,
   holds: readonly HoldSource[] = [],
 ): Promise<CleanableRange | undefined> {
-  const closed = log.closedSegments;
+  const closed = log.replacement.closedSegments;
   const last = closed.at(-1);
   if (last === undefined || log.isTruncating) return undefined;
   // A transaction that loses its marker is open again, and the values that it has displaced would be missing.

@@ -79,8 +79,7 @@ export class DeletionExpiry {
   #mark: ExpiryMark | undefined;
   /** Copies that lack committed records: at most one for each broker, a move, a backup and a repair. Times are monotonic. */
   #copies: Map<Copier, { readonly offset: Offset; readonly readMs: number }> | undefined;
-  /** See {@link Expired.count}. */
-  count = 0;
+  #count = 0;
 
   constructor(log: ExpiringLog) {
     this.#log = log;
@@ -98,6 +97,21 @@ export class DeletionExpiry {
       error: mark.message,
     });
     this.#mark = epochs.latest && { endOffset: highWatermark, leaderEpoch: epochs.latest.leaderEpoch };
+  }
+
+  /** See {@link Expired.count}. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** To be called when the log has lost expired tombstones or markers. */
+  expired(): void {
+    this.#count++;
+  }
+
+  /** To be called when this log takes the place of another. Its readers see that as an expiry. */
+  takeOver(other: DeletionExpiry): void {
+    this.#count = other.count + 1;
   }
 
   /** See {@link Expired.endOffset}. */

@@ -67,7 +67,7 @@ export class LogCompaction {
     this.#log = log;
     this.#options = options;
     this.#truncationCount = log.truncationCount;
-    this.#segments = log.closedSegments;
+    this.#segments = log.replacement.closedSegments;
     this.#damageCount = log.damage.foundCount;
   }
 
@@ -104,7 +104,7 @@ export class LogCompaction {
     }
     await this.#log.reviewFiles();
     if (this.#log.damage.foundCount > this.#damageCount) return this.#stopped('it is damaged');
-    const aborted = await this.#log.abortedTransactions(start, end);
+    const aborted = await this.#log.reads.abortedTransactions(start, end);
     if (failed(aborted)) return this.#interruption() ?? aborted;
     const latest = await this.#readLatest({ firstDirty, end, aborted });
     if (failed(latest)) return latest;
@@ -200,7 +200,7 @@ export class LogCompaction {
   /** Writes one segment that replaces the group. */
   async #cleanGroup(group: readonly Segment[], cleaning: BatchCleaning): Promise<Failure | undefined> {
     const output = new SegmentWriter(
-      this.#log.createCleanedSegment(group[0]!.baseOffset),
+      this.#log.replacement.createSegment(group[0]!.baseOffset),
       this.#options.bufferBytes,
     );
     let isReplacing = false;
@@ -211,7 +211,7 @@ export class LogCompaction {
       this.#bytesAfter += changed ? output.segment.sizeBytes : sizeOf(group);
       if (!changed) return undefined;
       isReplacing = true;
-      return await this.#log.replaceSegments(group, [output.segment], {
+      return await this.#log.replacement.replace(group, [output.segment], {
         truncations: this.#truncationCount,
         expiredEnd: cleaning.takeExpiredEnd(),
       });

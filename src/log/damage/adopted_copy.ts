@@ -9,6 +9,9 @@ import type { LogCore } from '../log_core.ts';
 import { endMarkerOf } from '../producers/batch_effects.ts';
 import { Segment } from '../segments/segment.ts';
 
+/** The parts of a log that {@link AdoptedCopy} needs. */
+type AdoptingLog = Pick<LogCore, 'config' | 'environment' | 'options' | 'segments' | 'services'>;
+
 export const COPY_BYTES = 1024 * 1024;
 
 /** The start of a compacted log as another replica has it. Its aborted batches have no records. */
@@ -23,7 +26,7 @@ export interface Adoption {
 /** The segments that replace the first ones of a log: one for each, and more where the other replica has compacted less. */
 export class AdoptedCopy {
   readonly segments: Segment[] = [];
-  readonly #core: LogCore;
+  readonly #core: AdoptingLog;
   readonly #old: readonly Segment[];
   /** The number of old segments that have a copy. */
   #reached = 0;
@@ -32,7 +35,7 @@ export class AdoptedCopy {
   /** The aborted transactions of the last reached segment, by the offsets of their markers. */
   #aborted = new Map<Offset, AbortedTransaction>();
 
-  constructor(core: LogCore, old: readonly Segment[]) {
+  constructor(core: AdoptingLog, old: readonly Segment[]) {
     this.#core = core;
     this.#old = old;
   }

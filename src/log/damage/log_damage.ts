@@ -150,6 +150,12 @@ export class LogDamage {
     this.firstRepair = undefined;
   }
 
+  /** To be called when this log takes the place of another. */
+  takeOver(other: LogDamage): void {
+    this.listener = other.listener;
+    other.endFirstRepair();
+  }
+
   /** Whether the repair has something to do or to watch. */
   get needsCare(): boolean {
     const count = this.#places.length + this.losses.length + this.forks.length + this.markedSegments.length;

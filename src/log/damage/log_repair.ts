@@ -5,19 +5,25 @@ import { BATCH_OVERHEAD_BYTES, type RecordBatch } from '../../records/record_bat
 import { segmentBatches } from '../compaction/segment_batches.ts';
 import { SegmentWriter } from '../compaction/segment_writer.ts';
 import { writeFileDurably } from '../files/durable_file.ts';
-import { FileState } from '../files/file_names.ts';
 import { fillerOf, type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
 import { isMissingFile } from '../files/open_files.ts';
 import type { LogCore } from '../log_core.ts';
-import { Segment } from '../segments/segment.ts';
-import { type ReplacementOptions, SegmentReplacement } from '../segments/segment_replacement.ts';
+import type { Segment } from '../segments/segment.ts';
+import {
+  type ReplacementOptions,
+  type RewrittenLog,
+  SegmentReplacement,
+} from '../segments/segment_replacement.ts';
 import { sizeOf } from '../size_of.ts';
 import { isOutOfSpace } from '../space/reserve_file.ts';
 import { AdoptedCopy, type Adoption, COPY_BYTES } from './adopted_copy.ts';
 import { keepLostBytes, type Loss, lossPath, writeDamagedSegments } from './damage_files.ts';
 import type { DamagedPlace, Substitutes } from './log_damage.ts';
 import { correctedMarker, substitutesFor } from './lost_markers.ts';
-import { replayFrom } from './replay.ts';
+import { type ReplayedLog, replayFrom } from './replay.ts';
+
+/** The parts of a log that {@link LogRepair} needs. It changes none of the offsets. */
+type RepairedLog = ReplayedLog & RewrittenLog & Pick<LogCore, 'config' | 'options' | 'roll'>;
 
 /** The batches of a hole. Those of a large one arrive while they are written. */
 export type HoleBatches = readonly RecordBatch[] | AsyncIterable<RecordBatch | 'interrupted'>;
@@ -30,12 +36,16 @@ interface Replacement extends ReplacementOptions {
 
 /** The changes to a log's files that repair damage or accept it. One runs at a time. A disk error fails the log. */
 export class LogRepair {
-  readonly #core: LogCore;
-  /** The room that {@link adopt} is expected to need. */
-  adoptionBytes = 0;
+  readonly #core: RepairedLog;
+  #adoptionBytes = 0;
 
-  constructor(core: LogCore) {
+  constructor(core: RepairedLog) {
     this.#core = core;
+  }
+
+  /** The room that {@link adopt} is expected to need. */
+  get adoptionBytes(): number {
+    return this.#adoptionBytes;
   }
 
   /** Whether the operator has removed the file of a loss that reaches past the end of the log. */
@@ -49,7 +59,7 @@ export class LogRepair {
   /** Completes earlier repairs, stores which segments are damaged, and forgets the losses whose files the operator has removed. */
   async updateFiles(): Promise<void> {
     const { damage, directory, environment } = this.#core;
-    if (damage.places.length === 0) this.adoptionBytes = 0;
+    if (damage.places.length === 0) this.#adoptionBytes = 0;
     await this.#exclusively(async () => {
       const isThere = (loss: Loss) => environment.disk.exists(lossPath(directory, loss));
       damage.losses = damage.losses.filter(isThere);
@@ -157,7 +167,7 @@ export class LogRepair {
    */
   async rewrite(segment: Segment, repairs: ReadonlyMap<Hole, HoleBatches>): Promise<boolean> {
     const core = this.#core;
-    const { truncationCount: truncations, damage, environment, services } = core;
+    const { truncationCount: truncations, damage } = core;
     const { holes } = segment.file;
     const places = damage.places.filter(place => place.segment === segment);
     const repaired = places.filter(
@@ -166,8 +176,7 @@ export class LogRepair {
     if (damage.isCompacting || !(await this.#close(segment))) return false;
     const isDone = await this.#attempt(async () => {
       if (core.options.owner.makeRoom?.(segment.sizeBytes) === false) return false;
-      const options = { createdMs: services.clock.nowMs(), state: FileState.cleaned };
-      const copy = Segment.create(environment, segment.baseOffset, options);
+      const copy = new SegmentReplacement(core).createSegment(segment.baseOffset);
       const isCopied = await this.#attempt(() => copySegment(segment, copy, repairs));
       if (isCopied !== true || segment.file.holes !== holes) {
         copy.remove();
@@ -190,8 +199,8 @@ export class LogRepair {
     const { damage, endOffset, options, segments } = this.#core;
     const old = segments.all.filter(({ baseOffset }) => baseOffset < adoption.endOffset);
     if (old.length === 0 || adoption.endOffset > endOffset || damage.isCompacting) return 'interrupted';
-    this.adoptionBytes = Math.max(this.adoptionBytes, sizeOf(old));
-    if (options.owner.makeRoom?.(this.adoptionBytes) === false) return 'no room';
+    this.#adoptionBytes = Math.max(this.#adoptionBytes, sizeOf(old));
+    if (options.owner.makeRoom?.(this.#adoptionBytes) === false) return 'no room';
     damage.isAdopting = true;
     try {
       return (await this.#attempt(() => this.#adopt(old, adoption))) ?? 'interrupted';
@@ -207,7 +216,8 @@ export class LogRepair {
     const result = await this.#attempt(() => copy.write(adoption));
     if (result !== 'written') {
       // The next attempt should not fill the disk just as far.
-      if (result === 'no room') this.adoptionBytes = 2 * Math.max(this.adoptionBytes, sizeOf(copy.segments));
+      if (result === 'no room')
+        this.#adoptionBytes = 2 * Math.max(this.#adoptionBytes, sizeOf(copy.segments));
       for (const segment of copy.segments) segment.remove();
       if (result === 'damaged') await damage.inspect(old.at(-1)!);
       return result === 'no room' ? result : 'interrupted';

@@ -4,7 +4,6 @@ import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts
 import { fillerOf, type Hole, reframed } from '../files/holes.ts';
 import type { LogCore } from '../log_core.ts';
 import type { ProducerEntry } from '../producers/producer_entry.ts';
-import { loadProducers } from '../producers/producer_loader.ts';
 import { batchSizeAt } from '../segments/batch_headers.ts';
 import type { DamagedPlace, Substitutes } from './log_damage.ts';
 
@@ -14,6 +13,9 @@ import type { DamagedPlace, Substitutes } from './log_damage.ts';
  * coordinators and compaction all understand. The transaction index names them, unless it was rebuilt without the hole.
  * Then every transaction that may have ended there is aborted.
  */
+
+/** The parts of a log that tell which transactions were open. */
+type TransactionalLog = Pick<LogCore, 'epochs' | 'loadProducers' | 'persistence' | 'segments'>;
 
 const MARKER_BYTES = 78;
 
@@ -30,7 +32,7 @@ export function correctedMarker(bytes: Buffer, hole: Hole): RecordBatch | undefi
 }
 
 /** To be run exclusively. @throws {DiskError} */
-export async function substitutesFor(core: LogCore, place: DamagedPlace): Promise<Substitutes> {
+export async function substitutesFor(core: TransactionalLog, place: DamagedPlace): Promise<Substitutes> {
   const { hole, segment, wasSkippedByReplay } = place;
   const producers = await producersInDoubt(core, place);
   if (producers.length === 0) return 'no markers';
@@ -57,7 +59,10 @@ export async function substitutesFor(core: LogCore, place: DamagedPlace): Promis
 }
 
 /** The producers whose transaction may have ended in the hole. */
-async function producersInDoubt(core: LogCore, { hole, segment }: DamagedPlace): Promise<ProducerEntry[]> {
+async function producersInDoubt(
+  core: TransactionalLog,
+  { hole, segment }: DamagedPlace,
+): Promise<ProducerEntry[]> {
   const sizeBytes = hole.endPosition - hole.position;
   const header = await segment.file.readStored(hole.position, Math.min(sizeBytes, BATCH_OVERHEAD_BYTES));
   const isOneBatch = header.length === BATCH_OVERHEAD_BYTES && batchSizeAt(header, 0) === sizeBytes;
@@ -65,14 +70,9 @@ async function producersInDoubt(core: LogCore, { hole, segment }: DamagedPlace):
   const batch = isOneBatch ? new RecordBatch(header) : undefined;
   const { all } = core.segments;
   await core.persistence.storeClosed();
-  const { producers } = await loadProducers(core.environment, {
-    clock: core.services.clock,
-    epochs: core.epochs,
-    segments: all.slice(0, all.indexOf(segment) + 1),
-    snapshots: core.snapshots,
+  const { producers } = await core.loadProducers(all.slice(0, all.indexOf(segment) + 1), {
     endOffset: hole.offset,
     endPosition: hole.position,
-    producerIdExpirationMs: core.options.producerIdExpirationMs(),
   });
   const open = [...producers].filter(({ transactionFirstOffset }) => transactionFirstOffset !== undefined);
   // Zeroed bytes name producer 0, but no control batch with one record.

@@ -3,11 +3,28 @@ import { writeFile } from '../files/durable_file.ts';
 import { SegmentIndexes } from '../indexes/segment_indexes.ts';
 import type { LogCore } from '../log_core.ts';
 import { applyToProducers } from '../producers/batch_effects.ts';
-import { loadProducers, snapshotPath } from '../producers/producer_loader.ts';
+import { snapshotPath } from '../producers/producer_loader.ts';
 import { encodeProducerSnapshot } from '../producers/producer_snapshot.ts';
 import type { ProducerState } from '../producers/producer_state.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import type { Segment } from '../segments/segment.ts';
+
+/** The parts of a log that a replay needs. */
+export type ReplayedLog = Pick<
+  LogCore,
+  | 'damage'
+  | 'directory'
+  | 'endOffset'
+  | 'environment'
+  | 'fail'
+  | 'highWatermark'
+  | 'listing'
+  | 'loadProducers'
+  | 'persistence'
+  | 'producers'
+  | 'segments'
+  | 'snapshots'
+>;
 
 interface ReplayOptions {
   /** The producer state at the start of the first segment, in place of its snapshot. */
@@ -21,7 +38,11 @@ interface ReplayOptions {
  * repaired that the recovery had to skip. Appends go on meanwhile. To be run exclusively. After an error the log has
  * failed, and the next start does the work.
  */
-export async function replayFrom(core: LogCore, offset: Offset, options: ReplayOptions = {}): Promise<void> {
+export async function replayFrom(
+  core: ReplayedLog,
+  offset: Offset,
+  options: ReplayOptions = {},
+): Promise<void> {
   for (const place of core.damage.places) place.substitutes = undefined;
   try {
     await core.persistence.storeClosed();
@@ -32,17 +53,12 @@ export async function replayFrom(core: LogCore, offset: Offset, options: ReplayO
   }
 }
 
-async function replay(core: LogCore, first: Segment, { known, isAlone }: ReplayOptions): Promise<void> {
+async function replay(core: ReplayedLog, first: Segment, { known, isAlone }: ReplayOptions): Promise<void> {
   const { environment, segments, snapshots, persistence } = core;
   const producers =
     known ??
-    (await loadProducers(environment, {
-      clock: core.services.clock,
-      epochs: core.epochs,
-      segments: segments.all.slice(0, segments.all.indexOf(first) + 1),
-      snapshots,
+    (await core.loadProducers(segments.all.slice(0, segments.all.indexOf(first) + 1), {
       endOffset: first.baseOffset,
-      producerIdExpirationMs: core.options.producerIdExpirationMs(),
     }));
   const bases = new Set(segments.all.map(({ baseOffset }) => baseOffset));
   const stale = new Set(snapshots.filter(offset => offset > first.baseOffset && !bases.has(offset)));
@@ -69,7 +85,7 @@ async function replay(core: LogCore, first: Segment, { known, isAlone }: ReplayO
 
 /** @returns the next segment; undefined at the end of the log, which then has the new producer state */
 async function replaySegment(
-  core: LogCore,
+  core: ReplayedLog,
   segment: Segment,
   producers: ProducerState,
 ): Promise<Segment | undefined> {

@@ -10,7 +10,7 @@ export function awaitFileBudget({
   durability,
   services: { disk, files },
   syncSlots,
-}: LogCore): Promise<void> | undefined {
+}: Pick<LogCore, 'durability' | 'services' | 'syncSlots'>): Promise<void> | undefined {
   if (syncSlots.waitingCount < MIN_QUEUED_SYNCS || durability.isSyncing) return undefined;
   const { maxKeptFiles = Infinity } = disk;
   const isExceeded = () => files.openCount > maxKeptFiles && syncSlots.waitingCount >= MIN_QUEUED_SYNCS;

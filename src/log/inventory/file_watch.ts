@@ -1,7 +1,7 @@
 import type { Offset } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
 import type { Disk } from '../../model/ports.ts';
-import { replayFrom } from '../damage/replay.ts';
+import { type ReplayedLog, replayFrom } from '../damage/replay.ts';
 import { META_PROPERTIES_FILE } from '../directories/meta_properties.ts';
 import { SharedTask } from '../directories/shared_task.ts';
 import { FileSuffix, PARTITION_METADATA_FILE, segmentFileName } from '../files/file_names.ts';
@@ -13,20 +13,27 @@ import type { Segment } from '../segments/segment.ts';
 import { readFirstChecksum, setAsideForeign } from './foreign_segments.ts';
 import { resize, segmentSizes, setAsideIfOutdated, sizeProblem } from './restore_segments.ts';
 
+/** The parts of a log that {@link FileWatch} needs. */
+type WatchedLog = ReplayedLog &
+  Pick<
+    LogCore,
+    'cachingMark' | 'config' | 'exclusively' | 'failure' | 'options' | 'services' | 'truncationCount'
+  >;
+
 /**
  * Keeps the files of an open log in place. The log knows what they must be, so one that is removed or cut under it is
  * made again: an index from the batches, a segment from zeros, which become a hole for the repair. The metadata log and
  * logs in the trash have no inventory and no repair, and fail instead.
  */
 export class FileWatch implements WatchedFiles {
-  readonly #core: LogCore;
+  readonly #core: WatchedLog;
   /** The segments whose indexes are being rebuilt. */
   #rebuilding: Set<Offset> | undefined;
   /** The segments whose files have got zeros, and have not been searched for holes since. */
   #unsearched: Set<Segment> | undefined;
   #review: SharedTask | undefined;
 
-  constructor(core: LogCore) {
+  constructor(core: WatchedLog) {
     this.#core = core;
   }
 

@@ -25,8 +25,8 @@ import { ProducerState } from '../producers/producer_state.ts';
 import { scanHeadersNow } from '../segments/batch_scan.ts';
 import { Segment } from '../segments/segment.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
-import { readMarkedStart } from '../tiering/marked_start.ts';
 import { TIERED_MARK } from '../tiering/remote_part.ts';
+import { readMarkedStart } from '../tiering/tiered_mark.ts';
 import { CACHING_MARK } from './caching_mark.ts';
 import { FAILED_SYNC_MARK } from './failed_sync_mark.ts';
 import { INCOMPLETE_MARK } from './incomplete_mark.ts';
@@ -191,7 +191,7 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
   };
 }
 
-/** A stored start inside the local segments gives up the whole tier, so the mark has to confirm it (`marked_start.ts`). */
+/** A stored start inside the local segments gives up the whole tier, so the mark has to confirm it (`tiered_mark.ts`). */
 function confirmedStart(
   { config, logStartOffset: stored }: LoadOptions,
   segments: readonly Segment[],

@@ -25,8 +25,14 @@ interface HeldLog {
   readonly isFollower: boolean;
 }
 
+/** The parts of a log's state that its holds depend on. */
+export type HeldState = Pick<
+  LogCore,
+  'highWatermark' | 'logStartOffset' | 'options' | 'persistence' | 'segments' | 'services'
+>;
+
 /** All reasons to keep segments of a log now. */
-export function holdsOf(log: HeldLog, core: LogCore, tier: TierView | undefined): Hold[] {
+export function holdsOf(log: HeldLog, core: HeldState, tier: TierView | undefined): Hold[] {
   const { highWatermark, logStartOffset, options, persistence, segments, services } = core;
   const { config, isFollower } = log;
   const holds: Hold[] = [

@@ -5,19 +5,41 @@ import { isMissingFile } from '../files/open_files.ts';
 import type { LogCore } from '../log_core.ts';
 import type { SegmentKeeper } from '../log_types.ts';
 import type { Segment } from '../segments/segment.ts';
-import type { TierView } from './holds.ts';
+import type { HeldState, TierView } from './holds.ts';
 import { holdsOf } from './holds.ts';
 import type { Hold, RetentionFacts, RetentionLimits, RetentionPlan } from './retention_plan.ts';
 import { expiredEnd, firstHold, isExpired, NO_LIMITS, planRetention } from './retention_plan.ts';
-import { confirmAge, confirmedLatestMs, latestMsOf } from './segment_age.ts';
+import { type AgingLog, confirmAge, confirmedLatestMs, latestMsOf } from './segment_age.ts';
+
+/** The parts of a log that {@link LogRetention} needs. Of the offsets, it changes only the log start. */
+type RetainedLog = AgingLog &
+  HeldState &
+  Pick<
+    LogCore,
+    | 'config'
+    | 'directory'
+    | 'endOffset'
+    | 'environment'
+    | 'fail'
+    | 'failure'
+    | 'hasRemoteRecords'
+    | 'isTruncating'
+    | 'localLogStartOffset'
+    | 'removeSegments'
+    | 'roll'
+    | 'startAt'
+    | 'startReason'
+    | 'tail'
+    | 'tieredMark'
+  >;
 
 /** Carries out the plans of `retention_plan.ts`. Nothing else deletes the oldest segments of a log. */
 export class LogRetention {
   readonly #log: Parameters<typeof holdsOf>[0];
-  readonly #core: LogCore;
+  readonly #core: RetainedLog;
   readonly #tier: TierView | undefined;
 
-  constructor(log: Parameters<typeof holdsOf>[0], core: LogCore, tier: TierView | undefined) {
+  constructor(log: Parameters<typeof holdsOf>[0], core: RetainedLog, tier: TierView | undefined) {
     this.#log = log;
     this.#core = core;
     this.#tier = tier;
@@ -99,8 +121,8 @@ export class LogRetention {
     const core = this.#core;
     const count = await this.#deleteRecords();
     // A release without tiers would leave the mark on a log whose stored start it does not keep up to date.
-    if (core.isMarkedTiered && core.config.remoteStorageEnable !== true && !core.hasRemoteRecords)
-      await core.markTiered(false);
+    if (core.tieredMark.isSet && core.config.remoteStorageEnable !== true && !core.hasRemoteRecords)
+      await core.tieredMark.store(false);
     return this.#tier === undefined ? count : count + (await this.#deleteCopies());
   }
 
@@ -124,7 +146,7 @@ export class LogRetention {
       core.startAt(start.offset, start.reason);
     }
     if (old.length === 0) return 0;
-    if (config.remoteStorageEnable !== true && core.isMarkedTiered) await core.markTiered(false);
+    if (config.remoteStorageEnable !== true && core.tieredMark.isSet) await core.tieredMark.store(false);
     await options.owner.storeListing?.();
     for (const segment of old) {
       assert(segment.endOffset <= core.logStartOffset, `${segment.file.path} is deleted above the log start`);
@@ -141,7 +163,7 @@ export class LogRetention {
     const { releasedEnd } = planRetention(this.#facts());
     const copies = segments.all.slice(0, -1).filter(({ endOffset }) => endOffset <= releasedEnd);
     if (copies.length === 0 || core.failure !== undefined) return 0;
-    await core.markTiered(true);
+    await core.tieredMark.store(true);
     // The tier lacks records that were cut before their segment was copied.
     const isCut = segments.first.baseOffset < core.logStartOffset;
     const keep = isCut ? await options.owner.keeperOf?.(core.logStartOffset) : undefined;

@@ -8,19 +8,25 @@ import type { LogCore } from '../log_core.ts';
 import { scanBatches } from '../segments/batch_scan.ts';
 import type { Segment } from '../segments/segment.ts';
 
+/** The parts of a log that confirm the age of its segments. */
+export type AgingLog = Pick<
+  LogCore,
+  'damage' | 'exclusively' | 'listing' | 'segments' | 'services' | 'truncationCount'
+>;
+
 /** Undefined unless the batches have confirmed the segment's largest timestamp. @throws {DiskError} */
-export function confirmedLatestMs(core: LogCore, segment: Segment): number | undefined {
+export function confirmedLatestMs(core: AgingLog, segment: Segment): number | undefined {
   const { confirmedTimestamp } = segment;
   return confirmedTimestamp === undefined ? undefined : latestMsOf(core, segment, confirmedTimestamp);
 }
 
 /** The time of the last write counts if no record has a timestamp. @throws {DiskError} */
-export function latestMsOf({ services }: LogCore, { file }: Segment, timestamp: bigint): number {
+export function latestMsOf({ services }: AgingLog, { file }: Segment, timestamp: bigint): number {
   return timestamp >= 0n ? Number(timestamp) : Math.floor(services.disk.modifiedMs(file.path));
 }
 
 /** Finds a segment's largest timestamp in its batches, unless they have confirmed it already. @throws {DiskError} */
-export async function confirmAge(core: LogCore, segment: Segment): Promise<void> {
+export async function confirmAge(core: AgingLog, segment: Segment): Promise<void> {
   if (segment.confirmedTimestamp !== undefined) return;
   const { truncationCount } = core;
   const { baseOffset: minOffset, file } = segment;

@@ -4,7 +4,26 @@ import { Failure } from '../../model/failure.ts';
 import { type Offset, UNKNOWN_LEADER_EPOCH } from '../../model/ids.ts';
 import { FileState } from '../files/file_names.ts';
 import type { LogCore } from '../log_core.ts';
-import type { Segment } from './segment.ts';
+import { Segment } from './segment.ts';
+
+/** The parts of a log that {@link SegmentReplacement} needs. */
+export type RewrittenLog = Pick<
+  LogCore,
+  | 'damage'
+  | 'deleteFiles'
+  | 'environment'
+  | 'epochs'
+  | 'exclusively'
+  | 'expiry'
+  | 'fileWatch'
+  | 'listing'
+  | 'name'
+  | 'persistence'
+  | 'segments'
+  | 'services'
+  | 'tail'
+  | 'truncationCount'
+>;
 
 export interface ReplacementOptions {
   /** The log's truncation count when the old segments began to be read. */
@@ -14,18 +33,47 @@ export interface ReplacementOptions {
 }
 
 /**
- * Replaces segments with those that a compaction has made from them: see {@link PartitionLog}. After a crash, either
+ * Replaces segments with those that a compaction has made from them. After a crash, either
  * the old segments are there or the new ones, because each step is on the disk before the next one: the content of the
  * new segments, their `.swap` names, the `.deleted` names of the old segments, and the final names of the new ones.
  * After the second step, the rest is done when the log is next loaded (temporary_files.ts).
  */
 export class SegmentReplacement {
-  readonly #core: LogCore;
+  readonly #core: RewrittenLog;
 
-  constructor(core: LogCore) {
+  constructor(core: RewrittenLog) {
     this.#core = core;
   }
 
+  /** The segments that no longer grow and are on the disk with their indexes, up to the first damaged one: they can be compacted. */
+  get closedSegments(): readonly Segment[] {
+    const { damage, segments, persistence } = this.#core;
+    if (damage.isAdopting) return [];
+    const damaged = segments.all.findIndex(({ file }) => file.holes.length > 0);
+    return segments.all
+      .slice(0, damaged < 0 ? -1 : damaged)
+      .filter(segment => segment.endOffset <= persistence.recoveryPoint);
+  }
+
+  /**
+   * Creates a segment for {@link replace}. It is not part of the log, and is removed when the log is next loaded. Batches
+   * are added with {@link Segment.append}, aborted transactions to the indexes in {@link Segment.growing}.
+   * @throws {DiskError}
+   */
+  createSegment(baseOffset: Offset): Segment {
+    const { environment, services } = this.#core;
+    return Segment.create(environment, baseOffset, {
+      createdMs: services.clock.nowMs(),
+      state: FileState.cleaned,
+    });
+  }
+
+  /**
+   * Replaces closed segments with the cleaned ones that were made from them. Both start at the same offset. Readers see
+   * either the old segments or the new ones.
+   * @returns OPERATION_NOT_ATTEMPTED if an old segment was deleted or truncated meanwhile. The cleaned segments are
+   *   removed then.
+   */
   async replace(
     old: readonly Segment[],
     cleaned: readonly Segment[],
@@ -89,7 +137,7 @@ export class SegmentReplacement {
     for (const segment of cleaned) segment.rename(FileState.live);
     await disk.syncDirectory(directory);
     segments.replace(new Set(old), cleaned);
-    if (hasExpired) this.#core.expiry.count++;
+    if (hasExpired) this.#core.expiry.expired();
     tail.dropBefore(old.at(-1)!.endOffset);
     for (const segment of cleaned) segment.releaseIndexes();
     return true;

@@ -10,15 +10,18 @@ import type { Remote } from './remote_part.ts';
 
 /* Questions that the tier or the local segments answer. The border between them may rise while one is under way. */
 
+/** The parts of a log that tell where its records are. */
+export type SplitLog = Pick<LogCore, 'hasRemoteRecords' | 'localLogStartOffset' | 'name' | 'remote'>;
+
 type Aborted = readonly AbortedTransaction[] | Failure;
 export type Found = FoundTimestamp | undefined | Failure;
 
-export function readRemote(core: LogCore, startOffset: Offset, bounds: ReadBounds): Remote<LogRead> {
+export function readRemote(core: SplitLog, startOffset: Offset, bounds: ReadBounds): Remote<LogRead> {
   return core.remote?.read(startOffset, bounds) ?? noTier(core);
 }
 
 export async function abortedTransactions(
-  core: LogCore,
+  core: SplitLog,
   startOffset: Offset,
   endOffset: Offset,
   findLocal: () => Promise<Aborted>,
@@ -30,7 +33,7 @@ export async function abortedTransactions(
 }
 
 export async function offsetForTimestamp(
-  core: LogCore,
+  core: SplitLog,
   timestamp: bigint,
   findLocal: () => Promise<Found>,
   tierTimeoutMs: number | undefined,
@@ -41,7 +44,7 @@ export async function offsetForTimestamp(
   return (await core.remote.offsetForTimestamp(timestamp, core.localLogStartOffset, tierTimeoutMs)) ?? local;
 }
 
-function noTier({ localLogStartOffset, name }: LogCore): Failure {
+function noTier({ localLogStartOffset, name }: SplitLog): Failure {
   return new Failure(
     Errors.REPLICA_NOT_AVAILABLE,
     `The records of ${name} below offset ${localLogStartOffset} are in tiered storage, which is off at this broker: set remote.log.storage.system.enable=true`,

@@ -1,16 +1,32 @@
 import type { Failure } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
-import { replayFrom } from '../damage/replay.ts';
+import { type ReplayedLog, replayFrom } from '../damage/replay.ts';
 import { isMissingFile } from '../files/open_files.ts';
 import type { LogCore } from '../log_core.ts';
-import { LogTruncation } from '../log_truncation.ts';
-import { loadProducers } from '../producers/producer_loader.ts';
+import type { LogTruncation } from '../log_truncation.ts';
 import { encodeProducerSnapshot } from '../producers/producer_snapshot.ts';
 import type { ProducerState } from '../producers/producer_state.ts';
-import { confirmAge, confirmedLatestMs, latestMsOf } from '../retention/segment_age.ts';
+import { type AgingLog, confirmAge, confirmedLatestMs, latestMsOf } from '../retention/segment_age.ts';
 import { lastOffsetAt } from '../segments/batch_headers.ts';
 import { scanHeadersNow } from '../segments/batch_scan.ts';
 import type { LocalStart, RemotePart } from './remote_part.ts';
+
+/** The parts of a log that {@link LogTiering} needs. It changes none of the offsets. */
+type TieredLog = AgingLog &
+  ReplayedLog &
+  Pick<
+    LogCore,
+    | 'epochs'
+    | 'failure'
+    | 'hasRemoteRecords'
+    | 'localLogStartOffset'
+    | 'logStartOffset'
+    | 'remote'
+    | 'tieredMark'
+    | 'useRemote'
+  >;
+
+type Truncation = Pick<LogTruncation, 'startAfterTier'>;
 
 export interface LocalSegment {
   readonly baseOffset: Offset;
@@ -22,28 +38,30 @@ export interface LocalSegment {
 
 /** The operations of a log that only tiered storage needs. */
 export class LogTiering {
-  readonly #core: LogCore;
+  readonly #core: TieredLog;
+  readonly #truncation: Truncation;
 
-  constructor(core: LogCore) {
+  constructor(core: TieredLog, truncation: Truncation) {
     this.#core = core;
+    this.#truncation = truncation;
   }
 
   get remote(): RemotePart | undefined {
     return this.#core.remote;
   }
 
-  set remote(remote: RemotePart | undefined) {
-    this.#core.remote = remote;
+  useRemote(remote: RemotePart): void {
+    this.#core.useRemote(remote);
   }
 
   get isMarked(): boolean {
-    return this.#core.isMarkedTiered;
+    return this.#core.tieredMark.isSet;
   }
 
   /** Stores the log start offset in the mark, if the log still has one. A disk error fails the log. */
   async updateMark(): Promise<void> {
     const core = this.#core;
-    await core.exclusively(() => core.markTiered(core.isMarkedTiered));
+    await core.exclusively(() => core.tieredMark.store(core.tieredMark.isSet));
   }
 
   /** The segments that have records from the log start offset on. */
@@ -100,16 +118,9 @@ export class LogTiering {
   stateAt(offset: Offset): Promise<LocalStart | Failure | undefined> {
     const core = this.#core;
     return core.exclusively(async () => {
-      const { environment, epochs, options, segments, services, snapshots } = core;
+      const { epochs, segments } = core;
       if (segments.floor(offset)?.baseOffset !== offset) return undefined;
-      const { producers } = await loadProducers(environment, {
-        clock: services.clock,
-        epochs,
-        segments: segments.all,
-        snapshots,
-        endOffset: offset,
-        producerIdExpirationMs: options.producerIdExpirationMs(),
-      });
+      const { producers } = await core.loadProducers(segments.all, { endOffset: offset });
       return {
         offset,
         epochs: epochs.entries.filter(({ startOffset }) => startOffset < offset),
@@ -140,6 +151,6 @@ export class LogTiering {
 
   /** Deletes all local records. The tier has those from `logStartOffset` to `start`. Durable when the promise resolves. */
   startAfter(start: LocalStart, logStartOffset: Offset): Promise<Failure | undefined> {
-    return new LogTruncation(this.#core).startAfterTier(start, logStartOffset);
+    return this.#truncation.startAfterTier(start, logStartOffset);
   }
 }

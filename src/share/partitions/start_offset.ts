@@ -18,7 +18,9 @@ export async function startOffsetOf(
   await partition.awaitAcknowledged();
   const [, duration] = reset.split(':');
   const found =
-    duration === undefined ? undefined : await log.offsetForTimestamp(BigInt(nowMs - durationMs(duration)));
+    duration === undefined
+      ? undefined
+      : await log.reads.offsetForTimestamp(BigInt(nowMs - durationMs(duration)));
   if (failed(found)) return found;
   // A new leader does not know yet how far its predecessor had committed.
   const failure = await new Promise<Failure | undefined>(resolve =>

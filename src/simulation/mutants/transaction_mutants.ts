@@ -35,8 +35,8 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     name: 'open-passed',
     bug: 'the last stable offset passes open transactions',
     file: 'log/log_core.ts',
-    find: 'const unstable = this.producers.firstUnstableOffset;',
-    replace: 'const unstable = this.producers.isEmpty ? this.producers.firstUnstableOffset : undefined;',
+    find: 'const unstable = this.#producers.firstUnstableOffset;',
+    replace: 'const unstable = this.#producers.isEmpty ? this.#producers.firstUnstableOffset : undefined;',
   },
   {
     name: 'marker-not-replicated',

@@ -38,7 +38,9 @@ function adopt({ log }: CompactionWorld, endOffset = 8n) {
 
 async function abortedOffsets(world: CompactionWorld): Promise<bigint[]> {
   const { log } = world;
-  const aborted = await world.run(Promise.resolve(log.abortedTransactions(asOffset(0n), log.endOffset)));
+  const aborted = await world.run(
+    Promise.resolve(log.reads.abortedTransactions(asOffset(0n), log.endOffset)),
+  );
   return ok(aborted).map(({ firstOffset }) => firstOffset);
 }
 

@@ -86,7 +86,7 @@ test('an abort marker stays in the transaction index, for fetches that have alre
   transact(world, 2, ['other', 'x'], 'COMMIT');
   await compactNextDay(world);
   await compactNextDay(world);
-  const aborted = ok(await world.run(world.log.abortedTransactions(asOffset(0n), asOffset(3n))));
+  const aborted = ok(await world.run(world.log.reads.abortedTransactions(asOffset(0n), asOffset(3n))));
   assert.deepEqual(
     aborted.map(({ firstOffset }) => firstOffset),
     [2n],

@@ -106,7 +106,7 @@ test('lost batches are kept in a file and skipped, and stay known after a restar
   const lost = '00000000000000000002-00000000000000000006.lost';
   assert.deepEqual(world.content(lost), damaged.subarray(place.hole.position, place.hole.endPosition));
   assert.deepEqual(world.content(FIRST), damaged);
-  assert.deepEqual(log.closedSegments, []);
+  assert.deepEqual(log.replacement.closedSegments, []);
   const served = await world.batches(log);
   assert.deepEqual(shown(served.filter(batch => batch.recordCount === 2)), shown(batches.toSpliced(1, 2)));
   assert.ok(await world.run(log.repair.rewrite(place.segment, new Map())));
@@ -244,7 +244,7 @@ test('a repaired marker aborts its transaction, also if the process ends during 
       await world.durable(log);
     }
     await world.time.advance(1_000);
-    const aborted = () => world.run(log.abortedTransactions(asOffset(0n), log.endOffset));
+    const aborted = () => world.run(log.reads.abortedTransactions(asOffset(0n), log.endOffset));
     const [before, marker, intact] = [await aborted(), (await world.batches(log))[1]!, world.content(FIRST)];
     world.kill();
     flip(world, marker, 65);
@@ -418,5 +418,5 @@ test('a lookup by time does not pass damaged records', async () => {
   const { world, batches } = await stopped(true);
   flip(world, batches[0]!, 36);
   const log = await world.open({ config, isClean: true });
-  assert.equal(refused(await world.run(log.offsetForTimestamp(0n))).code, Errors.REPLICA_NOT_AVAILABLE);
+  assert.equal(refused(await world.run(log.reads.offsetForTimestamp(0n))).code, Errors.REPLICA_NOT_AVAILABLE);
 });

@@ -171,7 +171,7 @@ test('a transaction index that is gone, cut or changed is rebuilt, at a start or
       const { world } = await stopped();
       if (!isOpen) fault(world);
       const log = await started(world);
-      const aborts = () => world.run(log.abortedTransactions(asOffset(1n), log.endOffset));
+      const aborts = () => world.run(log.reads.abortedTransactions(asOffset(1n), log.endOffset));
       if (isOpen) {
         fault(world);
         refused(await aborts());
@@ -193,7 +193,7 @@ test('a cut time index makes retention delete nothing young, with or without an 
     if (!hasInventory) world.disk.remove('/data/.inventory');
     const log = await started(world);
     assert.equal(await world.run(log.deleteOldSegments()), 0);
-    assert.equal(ok(await world.run(log.offsetForTimestamp(NOW)))?.offset, 3n);
+    assert.equal(ok(await world.run(log.reads.offsetForTimestamp(NOW)))?.offset, 3n);
   }
 });
 
@@ -202,7 +202,7 @@ test('deleting all indexes is harmless, and is not reported', async () => {
   for (const name of world.names()) if (name.endsWith('index')) world.disk.remove(`${LOG_DIRECTORY}/${name}`);
   const log = await started(world);
   assert.deepEqual(shown(await world.batches(log)), shown(batches));
-  assert.equal(ok(await world.run(log.abortedTransactions(asOffset(1n), log.endOffset))).length, 1);
+  assert.equal(ok(await world.run(log.reads.abortedTransactions(asOffset(1n), log.endOffset))).length, 1);
   assert.deepEqual([reported(world), [...world.directories.wholeLogs()]], [[], [log]]);
 });
 

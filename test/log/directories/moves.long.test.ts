@@ -144,7 +144,7 @@ test('a log moves again and again while it is read, compacted and scrubbed', asy
   const bounds = { maxBytes: 3_000, minOneBatch: true };
   const work = Promise.all([
     again(async () => ok(await log.read(asOffset(0n), { ...bounds, upTo: log.endOffset }))),
-    again(async () => ok(await log.offsetForTimestamp(1n))),
+    again(async () => ok(await log.reads.offsetForTimestamp(1n))),
     again(async () => {
       const { damage, segments } = log;
       for (const segment of [...segments]) await damage.inspect(segment);
@@ -191,7 +191,7 @@ test('producers and their transactions continue after a move', async () => {
   await world.durable(log);
   log.setHighWatermark(log.endOffset);
   assert.equal(log.lastStableOffset, log.endOffset);
-  const aborted = ok(await world.run(log.abortedTransactions(asOffset(0n), log.endOffset)));
+  const aborted = ok(await world.run(log.reads.abortedTransactions(asOffset(0n), log.endOffset)));
   assert.deepEqual(
     aborted.map(({ producerId, firstOffset }) => [producerId, firstOffset]),
     [
