@@ -133,3 +133,16 @@ export function epochOfBatch(
 ): LeaderEpoch | undefined {
   return epochs.epochAt(offset) ?? epochs.epochAt(offsetAfter(endOffset, -1));
 }
+
+/**
+ * Whether the known epochs give a batch another epoch than its header, which no checksum covers. False if they don't know
+ * its offsets.
+ */
+export function contradictsEpoch(
+  epochs: Pick<LeaderEpochs, 'epochAt'>,
+  leaderEpoch: number,
+  offset: Offset,
+  endOffset: Offset,
+): boolean {
+  return (epochOfBatch(epochs, offset, endOffset) ?? leaderEpoch) !== leaderEpoch;
+}

@@ -6,7 +6,7 @@ import { FileSuffix } from '../files/file_names.ts';
 import { fillerOf, type Hole, offsetsText } from '../files/holes.ts';
 import { isMissingFile } from '../files/open_files.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
-import { epochOfBatch } from '../leader_epochs.ts';
+import { contradictsEpoch } from '../leader_epochs.ts';
 import type { LogConfig } from '../log_config.ts';
 import type { LogServices } from '../log_types.ts';
 import type { ProducerState } from '../producers/producer_state.ts';
@@ -343,7 +343,7 @@ export class LogDamage {
     let hasUnknownEpochs = false;
     const visit = ({ offset, endOffset, leaderEpoch }: CheckedBatch) => {
       if (offset !== expected) gapCount++;
-      hasUnknownEpochs ||= (epochOfBatch(core.epochs, offset, endOffset) ?? leaderEpoch) !== leaderEpoch;
+      hasUnknownEpochs ||= contradictsEpoch(core.epochs, leaderEpoch, offset, endOffset);
       expected = endOffset;
     };
     const found = await findHoles(

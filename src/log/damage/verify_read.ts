@@ -3,7 +3,7 @@ import type { Offset } from '../../model/ids.ts';
 import { minOffset } from '../../model/ids.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
-import { epochOfBatch } from '../leader_epochs.ts';
+import { contradictsEpoch } from '../leader_epochs.ts';
 import type { SegmentList } from '../segments/segment_list.ts';
 import type { BatchChunks } from '../segments/tail_cache.ts';
 
@@ -37,7 +37,7 @@ export async function verifyRead(
   for (const { baseOffset, nextOffset, partitionLeaderEpoch: epoch } of batches) {
     if (baseOffset < expected || nextOffset > source.endOffset) return 'corrupt';
     followsGap = baseOffset > expected;
-    const hasOtherEpoch = (epochOfBatch(epochs, baseOffset, nextOffset) ?? epoch) !== epoch;
+    const hasOtherEpoch = contradictsEpoch(epochs, epoch, baseOffset, nextOffset);
     if (hasOtherEpoch && !source.hasUnknownEpochs && !first.hasUnknownEpochs) return 'unusual';
     if (followsGap && !isCompacted && !source.hasGaps && !first.hasGaps) return 'unusual';
     expected = nextOffset;

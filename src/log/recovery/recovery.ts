@@ -8,7 +8,7 @@ import { FileState } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import { SegmentIndexes } from '../indexes/segment_indexes.ts';
 import type { EpochEntry, LeaderEpochs } from '../leader_epochs.ts';
-import { epochOfBatch } from '../leader_epochs.ts';
+import { contradictsEpoch, epochOfBatch } from '../leader_epochs.ts';
 import { applyToProducers } from '../producers/batch_effects.ts';
 import { loadProducers, snapshotPath } from '../producers/producer_loader.ts';
 import { encodeProducerSnapshot } from '../producers/producer_snapshot.ts';
@@ -290,8 +290,8 @@ export class Recovery {
     const visit = ({ batch, position, sizeBytes }: ScannedBatch): void => {
       const { lastOffset, maxTimestamp, partitionLeaderEpoch, baseOffset } = batch;
       if (expected < synced.endOffset) {
-        const epoch = epochOfBatch(synced, baseOffset, batch.nextOffset) ?? partitionLeaderEpoch;
-        isSuspect ||= baseOffset !== expected || epoch !== partitionLeaderEpoch;
+        const hasOtherEpoch = contradictsEpoch(synced, partitionLeaderEpoch, baseOffset, batch.nextOffset);
+        isSuspect ||= baseOffset !== expected || hasOtherEpoch;
         expected = batch.nextOffset;
         if (expected <= synced.endOffset) syncedPosition = position + sizeBytes;
       }
