@@ -93,7 +93,7 @@ export class FollowedPartition {
    */
   async begin(): Promise<Failure | undefined> {
     const { log } = this;
-    if (log.damage.firstRepair !== undefined) await log.damage.firstRepair.tried;
+    if (log.damage.firstRepair !== undefined) await log.damage.firstRepair;
     if (log.latestLeaderEpoch === undefined && log.endOffset > log.highWatermark) {
       const failure = await this.truncateTo(log.highWatermark);
       if (failure !== undefined) return failure;

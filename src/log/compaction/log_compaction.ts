@@ -78,7 +78,7 @@ export class LogCompaction {
    */
   async run(cleanable: CleanableRange): Promise<CompactionReport | Failure> {
     const { damage } = this.#log;
-    damage.isCompacting = true;
+    damage.setCompacting(true);
     try {
       const result = await this.#run(cleanable);
       if (!failed(result) || result.code !== Errors.CORRUPT_MESSAGE) return result;
@@ -91,7 +91,7 @@ export class LogCompaction {
       // Retention may delete segments while they are read, and a person may remove the output.
       return this.#interruption() ?? this.#stopped('a file was deleted');
     } finally {
-      damage.isCompacting = false;
+      damage.setCompacting(false);
     }
   }
 

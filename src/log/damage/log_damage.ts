@@ -70,47 +70,86 @@ export class LogDamage {
   /** The records below were written by an earlier process, and not checked at the start. */
   readonly #uncheckedEnd: Offset;
   #inspecting: Promise<unknown> | undefined;
-  /** The losses that have a file. */
-  losses: readonly Loss[];
-  /** The branches that were given up, and have a file. */
-  forks: readonly Loss[];
-  /** The losses that reached past the end of the log when it was opened. A follower gets these records again by replication. */
-  readonly cutLosses: Set<Loss>;
-  /** The offsets to skip if the log is elected as it is, after its loss was accepted. */
-  acceptedEnd: Loss | undefined;
-  /** The number of places that were found since the log was opened. */
-  foundCount = 0;
-  /** Called when damage is found. */
-  listener: (() => void) | undefined;
-  /** The segments that the file `.damaged` names. */
-  markedSegments: readonly Offset[];
-  /** The first repaired place whose records the producer state still lacks. One replay serves many repairs. */
-  awaitsReplay: DamagedPlace | undefined;
-  /** Set while the cleaner works on the log. A repair must not write segments of the same names then. */
-  isCompacting = false;
-  /** Set while a repair writes the start of the log again, which keeps the cleaner away for the same reason. */
-  isAdopting = false;
-  /** While set, the replica does not follow its leader, and so stays out of the in-sync replicas. */
-  firstRepair: { readonly tried: Promise<void>; readonly end: () => void } | undefined;
+  #losses: readonly Loss[];
+  #forks: readonly Loss[];
+  readonly #cutLosses: Set<Loss>;
+  #acceptedEnd: Loss | undefined;
+  #foundCount = 0;
+  #listener: (() => void) | undefined;
+  #markedSegments: readonly Offset[];
+  #awaitsReplay: DamagedPlace | undefined;
+  #isCompacting = false;
+  #isAdopting = false;
+  #firstRepair: { readonly tried: Promise<void>; readonly end: () => void } | undefined;
 
   constructor(core: WatchedLog, { segments, recoveryPoint, losses, markedSegments, report }: LoadedLog) {
     this.#core = core;
     this.#uncheckedEnd = recoveryPoint;
     const { loss } = report;
-    this.forks = losses.filter(({ isFork }) => isFork);
+    this.#forks = losses.filter(({ isFork }) => isFork);
     const isEarlier = (each: Loss) =>
       !each.isFork && (each.offset !== loss?.offset || each.endOffset !== loss.endOffset);
     const earlier = losses.filter(isEarlier);
-    this.losses = loss === undefined ? earlier : [...earlier, loss];
-    this.cutLosses = new Set(this.losses.filter(({ endOffset }) => endOffset > segments.at(-1)!.endOffset));
-    this.markedSegments = markedSegments;
+    this.#losses = loss === undefined ? earlier : [...earlier, loss];
+    this.#cutLosses = new Set(this.#losses.filter(({ endOffset }) => endOffset > segments.at(-1)!.endOffset));
+    this.#markedSegments = markedSegments;
     for (const segment of segments) this.#add(segment, segment.file.holes, true);
     if (this.places.length === 0) return;
     let end = () => {};
     const tried = new Promise<void>(resolve => {
       end = resolve;
     });
-    this.firstRepair = { tried, end };
+    this.#firstRepair = { tried, end };
+  }
+
+  /** The losses that have a file. */
+  get losses(): readonly Loss[] {
+    return this.#losses;
+  }
+
+  /** The branches that were given up, and have a file. */
+  get forks(): readonly Loss[] {
+    return this.#forks;
+  }
+
+  /** The losses that reached past the end of the log when it was opened. A follower gets these records again by replication. */
+  get cutLosses(): ReadonlySet<Loss> {
+    return this.#cutLosses;
+  }
+
+  /** The offsets to skip if the log is elected as it is, after its loss was accepted. */
+  get acceptedEnd(): Loss | undefined {
+    return this.#acceptedEnd;
+  }
+
+  /** The number of places that were found since the log was opened. */
+  get foundCount(): number {
+    return this.#foundCount;
+  }
+
+  /** The segments that the file `.damaged` names. */
+  get markedSegments(): readonly Offset[] {
+    return this.#markedSegments;
+  }
+
+  /** The first repaired place whose records the producer state still lacks. One replay serves many repairs. */
+  get awaitsReplay(): DamagedPlace | undefined {
+    return this.#awaitsReplay;
+  }
+
+  /** Set while the cleaner works on the log. A repair must not write segments of the same names then. */
+  get isCompacting(): boolean {
+    return this.#isCompacting;
+  }
+
+  /** Set while a repair writes the start of the log again, which keeps the cleaner away for the same reason. */
+  get isAdopting(): boolean {
+    return this.#isAdopting;
+  }
+
+  /** Resolves after the first repair. While set, the replica does not follow its leader, and so stays out of sync. */
+  get firstRepair(): Promise<void> | undefined {
+    return this.#firstRepair?.tried;
   }
 
   /** The damaged places, in the order of their offsets. Those whose records were deleted or truncated are gone. */
@@ -134,32 +173,91 @@ export class LogDamage {
 
   /** The end of the records that were on the disk after the log's present end; 0 if there are none, or that was accepted. */
   get lostEnd(): Offset {
-    const ends = this.losses.filter(loss => this.cutLosses.has(loss)).map(({ endOffset }) => endOffset);
+    const ends = this.#losses.filter(loss => this.#cutLosses.has(loss)).map(({ endOffset }) => endOffset);
     return ends.filter(end => end > this.#core.endOffset).reduce(maxOffset, asOffset(0n));
   }
 
   /** Whether the log has lost all its local records. As a leader it would give out their offsets again. */
   get isLost(): boolean {
     return (
-      this.losses.length > 0 && this.lostEnd > 0n && this.#core.endOffset === this.#core.localLogStartOffset
+      this.#losses.length > 0 && this.lostEnd > 0n && this.#core.endOffset === this.#core.localLogStartOffset
     );
   }
 
+  /** Sets the function that is called when damage is found, and calls it if the log needs care already. */
+  onDamage(listener: () => void): void {
+    this.#listener = listener;
+    if (this.needsCare) listener();
+  }
+
+  /** Calls the function of {@link onDamage}. */
+  announce(): void {
+    this.#listener?.();
+  }
+
+  /** To be called when a loss or a fork has got its file. It replaces one of the same kind and offsets. */
+  addLoss(loss: Loss): void {
+    const isOther = ({ offset, endOffset }: Loss) => offset !== loss.offset || endOffset !== loss.endOffset;
+    if (loss.isFork === true) this.#forks = [...this.#forks.filter(isOther), loss];
+    else this.#losses = [...this.#losses.filter(isOther), loss];
+  }
+
+  /** Forgets the losses and forks whose files are gone. */
+  forgetLosses(isGone: (loss: Loss) => boolean): void {
+    this.#losses = this.#losses.filter(loss => !isGone(loss));
+    this.#forks = this.#forks.filter(fork => !isGone(fork));
+  }
+
+  /** Takes a loss out of {@link cutLosses}: its records are back, or replication will not bring them. */
+  stopExpecting(loss: Loss): void {
+    this.#cutLosses.delete(loss);
+  }
+
+  acceptEnd(loss: Loss): void {
+    this.#acceptedEnd = loss;
+  }
+
+  /** To be called when `.damaged` was written. */
+  segmentsMarked(baseOffsets: readonly Offset[]): void {
+    this.#markedSegments = baseOffsets;
+  }
+
+  /** To be called when a place has its records again. */
+  repaired(place: DamagedPlace): void {
+    const { hole, wasSkippedByReplay } = place;
+    if (wasSkippedByReplay && (this.#awaitsReplay?.hole.offset ?? hole.offset) >= hole.offset)
+      this.#awaitsReplay = place;
+  }
+
+  /** To be called when the producer state has the records of all repairs so far. */
+  replayed(): void {
+    this.#awaitsReplay = undefined;
+  }
+
+  setCompacting(isCompacting: boolean): void {
+    this.#isCompacting = isCompacting;
+  }
+
+  setAdopting(isAdopting: boolean): void {
+    this.#isAdopting = isAdopting;
+  }
+
   endFirstRepair(): void {
-    this.firstRepair?.end();
-    this.firstRepair = undefined;
+    this.#firstRepair?.end();
+    this.#firstRepair = undefined;
   }
 
   /** To be called when this log takes the place of another. */
   takeOver(other: LogDamage): void {
-    this.listener = other.listener;
+    this.#listener = other.#listener;
     other.endFirstRepair();
   }
 
   /** Whether the repair has something to do or to watch. */
   get needsCare(): boolean {
-    const count = this.#places.length + this.losses.length + this.forks.length + this.markedSegments.length;
-    return count > 0 || this.firstRepair !== undefined;
+    const count =
+      this.#places.length + this.#losses.length + this.#forks.length + this.#markedSegments.length;
+    return count > 0 || this.#firstRepair !== undefined;
   }
 
   #add(segment: Segment, holes: readonly Hole[], wasSkippedByReplay: boolean): void {
@@ -182,8 +280,8 @@ export class LogDamage {
         problem,
       });
     }
-    this.foundCount += holes.length;
-    this.listener?.();
+    this.#foundCount += holes.length;
+    this.#listener?.();
   }
 
   /** The first damaged place that a reader from `offset` on would meet. */
@@ -220,7 +318,7 @@ export class LogDamage {
 
   /** Refuses to vouch for the records from an offset on. A loss may look like any gap in a compacted log. */
   lossRefusal(offset: Offset): Failure | undefined {
-    const loss = this.losses.find(({ endOffset }) => endOffset > offset);
+    const loss = this.#losses.find(({ endOffset }) => endOffset > offset);
     const { directory } = this.#core.environment;
     return (
       loss &&
@@ -247,7 +345,7 @@ export class LogDamage {
   /** A place whose records are missing from the producer state, and may still be repaired. */
   get #unreplayed(): DamagedPlace | undefined {
     return (
-      this.awaitsReplay ??
+      this.#awaitsReplay ??
       this.places.find(({ state, wasSkippedByReplay }) => wasSkippedByReplay && state !== 'skipped')
     );
   }
@@ -298,7 +396,7 @@ export class LogDamage {
       // A read that starts in a gap may have come from the next segment.
       const next = !failed(read) && read.nextOffset <= first.endOffset ? undefined : segments.after(first);
       for (const segment of [first, next]) {
-        if (segment === undefined || this.foundCount !== foundCount) return;
+        if (segment === undefined || this.#foundCount !== foundCount) return;
         await this.inspect(segment);
       }
     })().finally(() => {

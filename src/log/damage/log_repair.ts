@@ -61,9 +61,7 @@ export class LogRepair {
     const { damage, directory, environment } = this.#core;
     if (damage.places.length === 0) this.#adoptionBytes = 0;
     await this.#exclusively(async () => {
-      const isThere = (loss: Loss) => environment.disk.exists(lossPath(directory, loss));
-      damage.losses = damage.losses.filter(isThere);
-      damage.forks = damage.forks.filter(isThere);
+      damage.forgetLosses(loss => !environment.disk.exists(lossPath(directory, loss)));
       await this.#replay();
       await this.#markSegments();
     });
@@ -80,7 +78,7 @@ export class LogRepair {
     }
     if (bases.join() === damage.markedSegments.join()) return;
     await writeDamagedSegments(environment.disk, directory, bases);
-    damage.markedSegments = bases;
+    damage.segmentsMarked(bases);
   }
 
   /** The batches of a hole without another replica: from memory, or from the disk if their checksum confirms a correction. */
@@ -144,8 +142,7 @@ export class LogRepair {
   async #reindex(place: DamagedPlace): Promise<void> {
     const { damage } = this.#core;
     const { hole, segment, wasSkippedByReplay } = place;
-    if (wasSkippedByReplay && (damage.awaitsReplay?.hole.offset ?? hole.offset) >= hole.offset)
-      damage.awaitsReplay = place;
+    damage.repaired(place);
     const isNext = (each: DamagedPlace) => each.wasSkippedByReplay && each.state === 'waiting';
     if (wasSkippedByReplay && !damage.places.some(isNext)) await this.#replay();
     else if (wasSkippedByReplay || segment.hasPartialIndexes)
@@ -157,7 +154,7 @@ export class LogRepair {
     const { damage } = this.#core;
     if (damage.awaitsReplay === undefined) return;
     await replayFrom(this.#core, damage.awaitsReplay.hole.offset);
-    damage.awaitsReplay = undefined;
+    damage.replayed();
   }
 
   /**
@@ -201,11 +198,11 @@ export class LogRepair {
     if (old.length === 0 || adoption.endOffset > endOffset || damage.isCompacting) return 'interrupted';
     this.#adoptionBytes = Math.max(this.#adoptionBytes, sizeOf(old));
     if (options.owner.makeRoom?.(this.#adoptionBytes) === false) return 'no room';
-    damage.isAdopting = true;
+    damage.setAdopting(true);
     try {
       return (await this.#attempt(() => this.#adopt(old, adoption))) ?? 'interrupted';
     } finally {
-      damage.isAdopting = false;
+      damage.setAdopting(false);
     }
   }
 
@@ -282,8 +279,7 @@ export class LogRepair {
     const isKept = await this.#exclusively(async () => {
       if (!damage.places.includes(place)) return false;
       await keepLostBytes(environment, place.segment.file, place.hole);
-      const others = damage.losses.filter(loss => loss.offset !== offset || loss.endOffset !== endOffset);
-      damage.losses = [...others, { offset, endOffset }];
+      damage.addLoss({ offset, endOffset });
       return true;
     });
     return isKept === true;
@@ -294,10 +290,9 @@ export class LogRepair {
     const { damage, directory, environment } = this.#core;
     await this.#exclusively(async () => {
       await writeFileDurably(environment.disk, lossPath(directory, loss), '');
-      const kind = loss.isFork === true ? 'forks' : 'losses';
-      damage[kind] = [...damage[kind].filter(each => lossPath('', each) !== lossPath('', loss)), loss];
+      damage.addLoss(loss);
     });
-    damage.listener?.();
+    damage.announce();
   }
 
   /** Removes the files of all losses and forks, because the operator has accepted them. */
@@ -307,21 +302,21 @@ export class LogRepair {
       for (const loss of [...damage.losses, ...damage.forks])
         environment.disk.remove(lossPath(directory, loss));
       await environment.disk.syncDirectory(directory);
-      damage.losses = [];
-      damage.forks = [];
+      damage.forgetLosses(() => true);
     });
   }
 
   /** Removes the file of a loss whose records are back in the log. */
   async forget(loss: Loss): Promise<void> {
     await this.#exclusively(async () => this.#forgetLosses(each => each === loss));
-    this.#core.damage.cutLosses.delete(loss);
+    this.#core.damage.stopExpecting(loss);
   }
 
   #forgetLosses(isRepaired: (loss: Loss) => boolean): void {
     const { damage, directory, environment } = this.#core;
-    for (const loss of damage.losses.filter(isRepaired)) environment.disk.remove(lossPath(directory, loss));
-    damage.losses = damage.losses.filter(loss => !isRepaired(loss));
+    const repaired = damage.losses.filter(isRepaired);
+    for (const loss of repaired) environment.disk.remove(lossPath(directory, loss));
+    damage.forgetLosses(loss => repaired.includes(loss));
   }
 
   async #exclusively<T>(task: () => Promise<T>): Promise<T | undefined> {

@@ -24,7 +24,7 @@ export async function acceptLostLog(
       state &&
       (await partition.asFollower.truncate(role, () => log.tiering.startAfter(state, log.logStartOffset)));
     if (failure !== undefined) return failure;
-    if (areAllRunning) log.damage.acceptedEnd = { offset: log.endOffset, endOffset: lostEnd };
+    if (areAllRunning) log.damage.acceptEnd({ offset: log.endOffset, endOffset: lostEnd });
   }
   if (partition.replicas.length > 1) return undefined;
   skipLostEnd(partition, 'accepted');

@@ -83,14 +83,11 @@ export class ReplicaRepair {
 
   /** To be called when the log of a partition is open. */
   watch(partition: Partition): void {
-    const damage = partition.log?.damage;
-    if (damage === undefined) return;
-    damage.listener = () => {
+    partition.log?.damage.onDamage(() => {
       this.#damaged.add(partition);
       if (partition.isLeader) this.#options.leaderDamaged();
       this.#schedule(0);
-    };
-    if (damage.needsCare) damage.listener();
+    });
   }
 
   /** The partitions whose readers wait for a repair, those that this broker leads first. */
@@ -191,7 +188,7 @@ export class ReplicaRepair {
     const { isMirrored } = partition.config;
     for (const loss of damage.cutLosses) {
       const isFinal = partition.isLeader && !isMirrored;
-      if (isFinal || !damage.losses.includes(loss)) damage.cutLosses.delete(loss);
+      if (isFinal || !damage.losses.includes(loss)) damage.stopExpecting(loss);
       else if (isCopied || (partition.isLeader && log.highWatermark >= loss.endOffset))
         await repair.forget(loss);
     }
