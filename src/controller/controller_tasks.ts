@@ -1,7 +1,8 @@
-import { metadataRecord } from '../metadata/metadata_record.ts';
+import { type MetadataRecord, metadataRecord } from '../metadata/metadata_record.ts';
 import { groupBy } from '../model/group_by.ts';
 import type { NodeId } from '../model/ids.ts';
 import type { Clock, Logger, Timer } from '../model/ports.ts';
+import { RepeatedTask } from '../model/tasks/repeated_task.ts';
 import type { ActiveController } from './active_controller.ts';
 import type { ControllerContext } from './controller_context.ts';
 import { atomically, separately } from './decision.ts';
@@ -36,8 +37,9 @@ export class ControllerTasks {
   readonly #active: ActiveController;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  /** The timer for the next run of each task. */
-  readonly #timers = new Map<string, Timer>();
+  readonly #tasks: RepeatedTask[] = [];
+  readonly #uncleanElections: RepeatedTask;
+  #sessionTimer: Timer | undefined;
   #idleOffset: bigint;
   readonly #healing: SelfHealing;
   #healingObstacle: string | undefined;
@@ -49,14 +51,40 @@ export class ControllerTasks {
     this.#idleOffset = active.lastProposedOffset;
     this.#healing = new SelfHealing(clock);
     this.#scheduleSessionCheck();
-    this.#scheduleBalancing();
-    this.#scheduleUncleanElections();
-    this.#scheduleNoOpRecord();
-    this.#scheduleHealing();
-    this.#scheduleSurvey();
-    this.#scheduleTokenSweep();
-    this.#scheduleTrashSweep();
-    this.#scheduleOffsetsReview();
+    this.#inRounds(
+      () => active.settings.leaderImbalanceCheckIntervalSeconds * 1000,
+      () => this.#balance(),
+    );
+    this.#uncleanElections = this.#inRounds(
+      () => active.settings.uncleanLeaderElectionIntervalMs,
+      () => this.#electUnclean(),
+    );
+    if (active.settings.metadataMaxIdleIntervalMs > 0)
+      this.#every(
+        () => active.settings.metadataMaxIdleIntervalMs,
+        () => this.#writeIfIdle(),
+      );
+    // A round may wait for disk reports, and must not delay the next.
+    this.#every(
+      () => active.settings.selfHealingIntervalMs,
+      () => void this.#heal(),
+    );
+    this.#every(
+      () => SURVEY_INTERVAL_MS,
+      () => this.#survey(),
+    );
+    this.#every(
+      () => active.settings.delegationTokenExpiryCheckIntervalMs,
+      () => this.#sweepTokens(),
+    );
+    this.#every(
+      () => TRASH_SWEEP_MS,
+      () => this.#propose(atomically, active.trash.sweep(active)),
+    );
+    this.#every(
+      () => OFFSETS_REVIEW_MS,
+      () => this.#propose(separately, reviewOffsetsMinIsr(active)),
+    );
   }
 
   /** Why replicas of dead brokers are not rebuilt; undefined when nothing prevents it. */
@@ -65,13 +93,13 @@ export class ControllerTasks {
   }
 
   stop(): void {
-    for (const timer of this.#timers.values()) timer.cancel();
-    this.#timers.clear();
+    this.#sessionTimer?.cancel();
+    for (const task of this.#tasks) void task.stop();
   }
 
   /** Holds unclean elections soon, because a topic may allow them now. */
   electUncleanSoon(): void {
-    this.#schedule('unclean elections', 0, () => this.#electUnclean());
+    this.#uncleanElections.runIn(0);
   }
 
   /** Fences silent brokers and elects new leaders for their partitions. */
@@ -85,9 +113,25 @@ export class ControllerTasks {
     void this.#active.decide(make);
   }
 
-  #schedule(task: string, delayMs: number, run: () => void): void {
-    this.#timers.get(task)?.cancel();
-    this.#timers.set(task, this.#clock.startTimer(delayMs, run));
+  #propose(batched: typeof atomically, records: readonly MetadataRecord[]): void {
+    if (records.length > 0) this.#run(() => batched(undefined, records));
+  }
+
+  #every(intervalMs: () => number, task: () => void): RepeatedTask {
+    const repeated = new RepeatedTask({ clock: this.#clock, delayMs: intervalMs(), intervalMs, task });
+    this.#tasks.push(repeated);
+    return repeated;
+  }
+
+  /** @param round returns whether it has left elections for another round, which then follows soon */
+  #inRounds(intervalMs: () => number, round: () => boolean): RepeatedTask {
+    let hasMore = false;
+    return this.#every(
+      () => (hasMore ? ELECTION_PAUSE_MS : intervalMs()),
+      () => {
+        hasMore = round();
+      },
+    );
   }
 
   /** Schedules the next check for when a session may expire, or earlier, to notice pauses of this process. */
@@ -95,7 +139,7 @@ export class ControllerTasks {
     const untilExpiryMs = Math.max(0, this.#active.liveness.untilExpiryMs()) + 1;
     const delayMs = Math.min(untilExpiryMs, MAX_SESSION_CHECK_MS);
     const dueMs = this.#clock.monotonicMs() + delayMs;
-    this.#schedule('sessions', delayMs, () => this.#checkSessions(dueMs));
+    this.#sessionTimer = this.#clock.startTimer(delayMs, () => this.#checkSessions(dueMs));
   }
 
   #checkSessions(dueMs: number): void {
@@ -116,28 +160,14 @@ export class ControllerTasks {
     }
   }
 
-  #scheduleBalancing(): void {
-    const { leaderImbalanceCheckIntervalSeconds } = this.#active.settings;
-    this.#schedule('balancing', leaderImbalanceCheckIntervalSeconds * 1000, () => this.#balance());
-  }
-
-  #balance(): void {
+  #balance(): boolean {
     const isOn = this.#active.settings.autoLeaderRebalanceEnable;
-    const hasMore = isOn && this.#elect('partitions moved back to their preferred leaders', balanceLeaders);
-    if (hasMore) this.#schedule('balancing', ELECTION_PAUSE_MS, () => this.#balance());
-    else this.#scheduleBalancing();
+    return isOn && this.#elect('partitions moved back to their preferred leaders', balanceLeaders);
   }
 
-  #scheduleUncleanElections(): void {
-    const { uncleanLeaderElectionIntervalMs } = this.#active.settings;
-    this.#schedule('unclean elections', uncleanLeaderElectionIntervalMs, () => this.#electUnclean());
-  }
-
-  #electUnclean(): void {
+  #electUnclean(): boolean {
     this.#active.survey.begin();
-    const hasMore = this.#elect('unclean elections: records may be lost', electUncleanLeaders);
-    if (hasMore) this.#schedule('unclean elections', ELECTION_PAUSE_MS, () => this.#electUnclean());
-    else this.#scheduleUncleanElections();
+    return this.#elect('unclean elections: records may be lost', electUncleanLeaders);
   }
 
   /** @returns whether there is more to elect */
@@ -151,17 +181,13 @@ export class ControllerTasks {
     return elected.hasMore;
   }
 
-  #scheduleSurvey(): void {
-    this.#schedule('survey', SURVEY_INTERVAL_MS, () => {
-      if (!this.#active.disputes.isEmpty) this.#settleDisputes();
-      if (this.#active.survey.isDue) {
-        this.#elect('elected the replicas with the best logs', context => ({
-          records: context.survey.round(context),
-          hasMore: false,
-        }));
-      }
-      this.#scheduleSurvey();
-    });
+  #survey(): void {
+    if (!this.#active.disputes.isEmpty) this.#settleDisputes();
+    if (!this.#active.survey.isDue) return;
+    this.#elect('elected the replicas with the best logs', context => ({
+      records: context.survey.round(context),
+      hasMore: false,
+    }));
   }
 
   #settleDisputes(): void {
@@ -180,36 +206,9 @@ export class ControllerTasks {
     });
   }
 
-  #scheduleTokenSweep(): void {
-    this.#schedule('tokens', this.#active.settings.delegationTokenExpiryCheckIntervalMs, () => {
-      const nowMs = this.#clock.trustedNowMs();
-      if (nowMs !== undefined)
-        this.#run(context => separately(undefined, removeExpiredTokens(context, nowMs)));
-      this.#scheduleTokenSweep();
-    });
-  }
-
-  #scheduleTrashSweep(): void {
-    this.#schedule('trash', TRASH_SWEEP_MS, () => {
-      const records = this.#active.trash.sweep(this.#active);
-      if (records.length > 0) this.#run(() => atomically(undefined, records));
-      this.#scheduleTrashSweep();
-    });
-  }
-
-  #scheduleOffsetsReview(): void {
-    this.#schedule('offsets', OFFSETS_REVIEW_MS, () => {
-      const records = reviewOffsetsMinIsr(this.#active);
-      if (records.length > 0) this.#run(() => separately(undefined, records));
-      this.#scheduleOffsetsReview();
-    });
-  }
-
-  #scheduleHealing(): void {
-    this.#schedule('healing', this.#active.settings.selfHealingIntervalMs, () => {
-      void this.#heal();
-      this.#scheduleHealing();
-    });
+  #sweepTokens(): void {
+    const nowMs = this.#clock.trustedNowMs();
+    if (nowMs !== undefined) this.#run(context => separately(undefined, removeExpiredTokens(context, nowMs)));
   }
 
   /**
@@ -240,15 +239,9 @@ export class ControllerTasks {
   }
 
   /** Writes a record when the log is idle, so that its readers know that they are up to date (KIP-835). */
-  #scheduleNoOpRecord(): void {
-    const { metadataMaxIdleIntervalMs } = this.#active.settings;
-    if (metadataMaxIdleIntervalMs <= 0) return;
-    this.#schedule('no-op record', metadataMaxIdleIntervalMs, () => {
-      if (this.#active.lastProposedOffset === this.#idleOffset) {
-        this.#run(() => atomically(undefined, [metadataRecord('NoOpRecord', 0, {})]));
-      }
-      this.#idleOffset = this.#active.lastProposedOffset;
-      this.#scheduleNoOpRecord();
-    });
+  #writeIfIdle(): void {
+    if (this.#active.lastProposedOffset === this.#idleOffset)
+      this.#propose(atomically, [metadataRecord('NoOpRecord', 0, {})]);
+    this.#idleOffset = this.#active.lastProposedOffset;
   }
 }

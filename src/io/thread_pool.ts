@@ -5,8 +5,8 @@
  * The callers bound these queues: a request reads one partition at a time, and a log has one fsync at a time.
  */
 import process from 'node:process';
-import { TaskSlots } from '../log/task_slots.ts';
 import type { DiskCallWatcher } from '../model/ports.ts';
+import { TaskSlots } from '../model/tasks/task_slots.ts';
 import { descriptorBudget } from './descriptor_budget.ts';
 
 /** The size of the pool without UV_THREADPOOL_SIZE. `bin/odradek` sets that variable for a node. */

@@ -4,8 +4,8 @@ import { Failure } from '../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { MAX_TIMER_MS } from '../model/limits.ts';
 import type { Clock, Timer } from '../model/ports.ts';
+import type { TaskSlots } from '../model/tasks/task_slots.ts';
 import type { LogConfig } from './log_config.ts';
-import type { TaskSlots } from './task_slots.ts';
 
 /** The parts of a log that {@link Durability} needs. */
 interface DurabilityOwner {

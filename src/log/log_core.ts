@@ -3,6 +3,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { DiskError } from '../model/ports.ts';
+import type { TaskSlots } from '../model/tasks/task_slots.ts';
 import { DeletionExpiry } from './compaction/deletion_expiry.ts';
 import { LogDamage } from './damage/log_damage.ts';
 import { SyncedMark } from './damage/synced_mark.ts';
@@ -25,7 +26,6 @@ import { SegmentDeletion } from './segments/segment_deletion.ts';
 import type { SegmentEnvironment } from './segments/segment_environment.ts';
 import { SegmentList } from './segments/segment_list.ts';
 import { LogTail } from './segments/tail_cache.ts';
-import type { TaskSlots } from './task_slots.ts';
 import type { RemotePart } from './tiering/remote_part.ts';
 import { TieredMark } from './tiering/tiered_mark.ts';
 

@@ -1,6 +1,6 @@
 import type { NodeId, Uuid } from '../model/ids.ts';
+import { MIN_REMAINING_REPLICAS } from '../model/stalls.ts';
 import { MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY } from '../model/uuid.ts';
-import { MIN_REMAINING_REPLICAS } from '../model/waits.ts';
 import { STORAGE_KEYS, StoredSetting } from '../settings/storage.ts';
 import { hasCapability } from './capabilities.ts';
 import type { MetadataImage } from './image/metadata_image.ts';

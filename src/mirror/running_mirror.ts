@@ -4,8 +4,8 @@ import { mirroredTopics } from '../metadata/mirror_rules.ts';
 import { failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
 import { asPartitionIndex } from '../model/ids.ts';
-import type { Timer } from '../model/ports.ts';
 import { mapLimited } from '../model/tasks/in_chunks.ts';
+import { RepeatedTask } from '../model/tasks/repeated_task.ts';
 import type { Partition } from '../replica/partition.ts';
 import { MirrorFetcher } from './copy/mirror_fetcher.ts';
 import { PartitionCopy } from './copy/partition_copy.ts';
@@ -26,14 +26,19 @@ export class RunningMirror {
   #sync: MirrorSync | undefined;
   /** Set while this broker's settings don't allow the connection. */
   #problem: string | undefined;
-  #timer: Timer;
+  readonly #reviews: RepeatedTask;
   #isReading = false;
   #isStoringStops = false;
 
   constructor(parts: MirrorParts, mirror: Mirror) {
     this.#parts = parts;
     this.#mirror = mirror;
-    this.#timer = parts.ports.clock.startTimer(0, () => this.#review());
+    this.#reviews = new RepeatedTask({
+      clock: parts.ports.clock,
+      delayMs: 0,
+      intervalMs: () => REVIEW_INTERVAL_MS,
+      task: () => this.#review(),
+    });
   }
 
   get mirror(): Mirror {
@@ -47,7 +52,7 @@ export class RunningMirror {
   }
 
   stop(): void {
-    this.#timer.cancel();
+    void this.#reviews.stop();
     this.#disconnect();
   }
 
@@ -60,7 +65,6 @@ export class RunningMirror {
   }
 
   #review(): void {
-    this.#timer = this.#parts.ports.clock.startTimer(REVIEW_INTERVAL_MS, () => this.#review());
     this.#copies = new Map(this.#ledPartitions());
     const copies = [...this.#copies.values()];
     void this.#readLastBatches(copies);

@@ -2,7 +2,7 @@ import { Fetch, type FetchResponse } from '../messages/01_fetch.ts';
 import { Errors } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { asOffset, NO_NODE, type Offset } from '../model/ids.ts';
-import { STALL_MS } from '../model/waits.ts';
+import { STALL_MS } from '../model/stalls.ts';
 import { intactBatches } from '../records/intact_batches.ts';
 import type { ListenerFeed } from './listener_feed.ts';
 import { endpointsFromResponse } from './metadata_partition.ts';

@@ -1,5 +1,5 @@
 import type { NodeId } from '../model/ids.ts';
-import { isOutlier, MIN_REMAINING_REPLICAS, type OpenWait, verdictOf, WaitGauge } from '../model/waits.ts';
+import { isOutlier, MIN_REMAINING_REPLICAS, type OpenWait, verdictOf, WaitGauge } from '../model/stalls.ts';
 import type { Partition } from './partition.ts';
 
 interface Follower {

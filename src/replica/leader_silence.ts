@@ -1,4 +1,4 @@
-import { STALL_MS, WAIT_TICK_MS } from '../model/waits.ts';
+import { STALL_MS, WAIT_TICK_MS } from '../model/stalls.ts';
 
 /** After an outage of the network, TCP may wait as long again before it repeats a packet. A new connection is faster. */
 const FIRST_RECONNECT_MS = 5_000;

@@ -8,7 +8,7 @@ import {
   type Offset,
   UNKNOWN_OFFSET,
 } from '../model/ids.ts';
-import { STALL_MS } from '../model/waits.ts';
+import { STALL_MS } from '../model/stalls.ts';
 import { type FollowerFetch, FollowerProgress } from './follower_progress.ts';
 import type { IsrChange, IsrMember } from './isr_change.ts';
 import type { PartitionState } from './partition_state.ts';

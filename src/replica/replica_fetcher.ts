@@ -1,12 +1,14 @@
 import { closeGapsIn, openGapsIn } from '../log/files/holes.ts';
 import { Fetch, type FetchResponse } from '../messages/01_fetch.ts';
-import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, ListOffsets } from '../messages/02_list_offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../messages/02_list_offsets.ts';
 import type { BufferPool } from '../model/buffer_pool.ts';
 import { type ErrorCode, Errors, errorText } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asOffset, type BrokerEpoch, type NodeId, type Offset } from '../model/ids.ts';
 import type { Clock, Timer } from '../model/ports.ts';
+import { backoffMs } from '../model/tasks/backoff.ts';
 import { isInternalTopic } from '../model/topic_name.ts';
+import { askOffsets } from '../peers/partition_reads.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { Endpoint } from '../peers/peer_sender.ts';
 import type { MessageOf } from '../protocol/schema.ts';
@@ -131,7 +133,7 @@ export class ReplicaFetcher {
     return this.#silence.isLong ? this.#options.leader : undefined;
   }
 
-  /** To be called at each tick of the node's waits (`model/waits.ts`). */
+  /** To be called at each tick of the node's waits (`model/stalls.ts`). */
   tick(): void {
     const { peers } = this.#options;
     const isDue = this.#failures > 0 || this.#nowMs() > (this.#fetchEndsMs ?? Infinity);
@@ -261,7 +263,7 @@ export class ReplicaFetcher {
 
   #retryMs(failures: number): number {
     const { replicaFetchBackoffMs } = this.#options.settings();
-    return Math.min(replicaFetchBackoffMs, FIRST_RETRY_MS * 2 ** Math.min(failures, 10));
+    return backoffMs(failures + 1, FIRST_RETRY_MS, replicaFetchBackoffMs);
   }
 
   #scheduleDelayed(): void {
@@ -645,27 +647,22 @@ export class ReplicaFetcher {
     if (place === undefined || role.kind !== 'following') {
       return new Failure(Errors.NOT_LEADER_OR_FOLLOWER, `The leader of ${partition.name} is unknown`);
     }
-    const { topic: name, index: partitionIndex } = partition;
-    const response = await peers.send(
-      place,
-      ListOffsets,
+    const [offset] = await askOffsets(
       {
-        replicaId: nodeId,
-        isolationLevel: 0,
-        topics: [{ name, partitions: [{ partitionIndex, currentLeaderEpoch: role.epoch, timestamp }] }],
+        peers,
+        endpoint: place,
+        timeoutMs: settings().replicaSocketTimeoutMs,
+        minVersion: MIN_LIST_OFFSETS_VERSION,
       },
-      { timeoutMs: settings().replicaSocketTimeoutMs, minVersion: MIN_LIST_OFFSETS_VERSION },
+      [{ topic: partition.topic, partition: partition.index, currentLeaderEpoch: role.epoch }],
+      { timestamp, replicaId: nodeId },
     );
-    if (failed(response)) return response;
-    const answer = response.topics[0]?.partitions[0];
-    if (answer === undefined || answer.errorCode !== Errors.NONE) {
-      const errorCode = (answer?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR) as ErrorCode;
-      return new Failure(
-        errorCode,
-        `The leader of ${partition.name} did not return its offsets: ${errorText(errorCode)}`,
-      );
-    }
-    return asOffset(answer.offset);
+    return failed(offset)
+      ? new Failure(
+          offset.code,
+          `The leader of ${partition.name} did not return its offsets: ${offset.message}`,
+        )
+      : asOffset(offset!);
   }
 }
 

@@ -1,10 +1,10 @@
 import { NO_INODES } from '../log/directories/log_opener.ts';
-import { TaskSlots } from '../log/task_slots.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { BrokerEpoch, NodeId, PartitionIndex } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
 import type { Clock, Logger, Timer } from '../model/ports.ts';
+import { TaskSlots } from '../model/tasks/task_slots.ts';
 import { UNASSIGNED_DIRECTORY } from '../model/uuid.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';

@@ -1,8 +1,8 @@
 import { DiskThrottle } from '../log/directories/disk_throttle.ts';
-import { RepeatedTask } from '../log/directories/repeated_task.ts';
-import { TaskSlots } from '../log/task_slots.ts';
 import type { Failure } from '../model/failure.ts';
 import { Pacer } from '../model/pacer.ts';
+import { RepeatedTask } from '../model/tasks/repeated_task.ts';
+import { TaskSlots } from '../model/tasks/task_slots.ts';
 import type { Partition } from '../replica/partition.ts';
 import { checkStore } from '../store/check_store.ts';
 import { Catalog } from './catalog/catalog.ts';

@@ -1,4 +1,3 @@
-import { TaskSlots } from '../log/task_slots.ts';
 import type { CutPartition } from '../log/trash/log_restore.ts';
 import type { BrokerReport, CopyReport, TrashResponse } from '../messages/trash/trash_calls.ts';
 import type { TrashPartition } from '../messages/trash/trash_entry.ts';
@@ -8,6 +7,7 @@ import { Failure, failed } from '../model/failure.ts';
 import { asPartitionIndex, asUuid } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
 import { withTimeout } from '../model/tasks/deadline.ts';
+import { TaskSlots } from '../model/tasks/task_slots.ts';
 import type { TrashParts } from './trash_parts.ts';
 
 /** A call is answered after this time, even if the copies are not ready. */

@@ -5,7 +5,7 @@ import type { BrokerCondition } from '../../src/messages/63_broker_heartbeat.ts'
 import type { BrokerRegistration } from '../../src/metadata/image/broker_registration.ts';
 import { IMPAIRMENTS, type Impairment } from '../../src/metadata/impairments.ts';
 import { asNodeId } from '../../src/model/ids.ts';
-import { verdictOf, WAIT_TICK_MS, WaitGauge } from '../../src/model/waits.ts';
+import { verdictOf, WAIT_TICK_MS, WaitGauge } from '../../src/model/stalls.ts';
 
 const ID = 'abcdefghijklmnopqrstuA';
 const disk = (ms: number, oldestMs = 0) => ({

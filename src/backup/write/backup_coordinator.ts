@@ -4,7 +4,7 @@ import { assert } from '../../model/assert.ts';
 import { counted, grouped } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { Pacer } from '../../model/pacer.ts';
-import type { Timer } from '../../model/ports.ts';
+import { RepeatedTask } from '../../model/tasks/repeated_task.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
 import { chainKey } from '../format/chain.ts';
@@ -36,39 +36,48 @@ export class BackupCoordinator {
   /** Shortens the interval after a failed round. */
   #maxPauseMs = Infinity;
   #reportedMs = -Infinity;
-  /** Undefined once stopped. */
-  #timer: Timer | undefined;
+  #lastRoundMs = -Infinity;
+  readonly #ticks: RepeatedTask;
+  #isStopped = false;
 
   constructor(parts: BackupParts, status: StatusKeeper) {
     this.#parts = parts;
     this.#status = status;
-    this.#timer = parts.clock.startTimer(0, () => void this.#tick(-Infinity));
+    this.#ticks = new RepeatedTask({
+      clock: parts.clock,
+      delayMs: 0,
+      // Short steps, because the interval can be lowered at any time.
+      intervalMs: () => Math.min(RETRY_MS, Math.ceil(this.#untilDueMs)),
+      task: () => this.#tick(),
+    });
   }
 
   stop(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#isStopped = true;
+    void this.#ticks.stop();
   }
 
-  async #tick(lastRoundMs: number): Promise<void> {
-    const { clock, image, incarnationId, node } = this.#parts;
-    const pauseMs = () => Math.min(node.current.backupIntervalMs, this.#maxPauseMs);
-    let startedMs = lastRoundMs;
+  get #untilDueMs(): number {
+    const { clock, node } = this.#parts;
+    return (
+      this.#lastRoundMs + Math.min(node.current.backupIntervalMs, this.#maxPauseMs) - clock.monotonicMs()
+    );
+  }
+
+  async #tick(): Promise<void> {
+    const { clock, image, incarnationId } = this.#parts;
     if (coordinatorIn(image())?.incarnationId !== incarnationId) {
-      [this.#writer, this.#maxPauseMs, startedMs] = [undefined, RETRY_MS, clock.monotonicMs()];
-    } else if (clock.monotonicMs() >= lastRoundMs + pauseMs()) {
-      [this.#maxPauseMs, startedMs] = [REPEAT_MS, clock.monotonicMs()];
+      [this.#writer, this.#maxPauseMs, this.#lastRoundMs] = [undefined, RETRY_MS, clock.monotonicMs()];
+    } else if (this.#untilDueMs <= 0) {
+      [this.#maxPauseMs, this.#lastRoundMs] = [REPEAT_MS, clock.monotonicMs()];
       const outcome = await this.#round();
-      if (this.#timer === undefined) return;
+      if (this.#isStopped) return;
       if (!failed(outcome)) this.#maxPauseMs = Infinity;
       this.#report(outcome);
     } else if (this.#writer !== undefined && clock.monotonicMs() >= this.#reportedMs + REPEAT_MS) {
       // A broker that has restarted knows nothing of the backup.
       this.#tellBrokers(ZERO_UUID);
     }
-    // Short steps, because the interval can be lowered at any time.
-    const leftMs = Math.ceil(startedMs + pauseMs() - clock.monotonicMs());
-    this.#timer = clock.startTimer(Math.max(1, Math.min(RETRY_MS, leftMs)), () => void this.#tick(startedMs));
   }
 
   /** @returns the round, if the newest restore point matches its cut */

@@ -1,6 +1,6 @@
 import type { Uuid } from '../../model/ids.ts';
 import type { Clock, Disk, Timer } from '../../model/ports.ts';
-import { verdictOf, WAIT_TICK_MS, WaitGauge, type Waits } from '../../model/waits.ts';
+import { verdictOf, WAIT_TICK_MS, WaitGauge, type Waits } from '../../model/stalls.ts';
 
 /** A large fsync is slow only if the disk writes less than this: 10 MB/s. */
 const MIN_BYTES_PER_MS = 10_000;

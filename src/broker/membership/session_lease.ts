@@ -1,5 +1,5 @@
 import type { Clock } from '../../model/ports.ts';
-import { WAIT_TICK_MS } from '../../model/waits.ts';
+import { WAIT_TICK_MS } from '../../model/stalls.ts';
 import type { KraftNode } from '../../raft/kraft_node.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 

@@ -1,6 +1,6 @@
 import type { BrokerCondition } from '../../messages/63_broker_heartbeat.ts';
 import { impairmentsIn } from '../../metadata/impairments.ts';
-import { verdictOf, WAIT_TICK_MS } from '../../model/waits.ts';
+import { verdictOf, WAIT_TICK_MS } from '../../model/stalls.ts';
 import type { NodeMetadata } from './metadata.ts';
 import type { NodeReplication } from './replication.ts';
 import type { StartContext } from './start_context.ts';

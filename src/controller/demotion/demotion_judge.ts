@@ -3,8 +3,8 @@ import { type BrokerRegistration, isActive } from '../../metadata/image/broker_r
 import { type Impairment, isReason, MAX_IMPAIRMENTS, REASONS } from '../../metadata/impairments.ts';
 import { asNodeId, type NodeId, type Uuid } from '../../model/ids.ts';
 import { machineOfId } from '../../model/machines.ts';
+import { isOutlier, SLOW_MS, STALL_MS, verdictOf } from '../../model/stalls.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
-import { isOutlier, SLOW_MS, STALL_MS, verdictOf } from '../../model/waits.ts';
 
 /*
  * Decides which brokers are impaired, from the conditions in their heartbeats. Declarations are accepted as they are.

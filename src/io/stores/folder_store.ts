@@ -6,7 +6,6 @@
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { TaskSlots } from '../../log/task_slots.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import {
   type ByteRange,
@@ -18,6 +17,7 @@ import {
   type StoreFailure,
 } from '../../model/object_store.ts';
 import { describeLocation } from '../../model/store_location.ts';
+import { TaskSlots } from '../../model/tasks/task_slots.ts';
 import { errorCode } from '../disk_errors.ts';
 import { retryWhileLockedAsync } from '../locked_files.ts';
 import { ignoring, makeFolders, syncFolder, walk, withFile } from './folder_files.ts';

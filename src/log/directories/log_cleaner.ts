@@ -2,6 +2,7 @@ import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import type { Pacer } from '../../model/pacer.ts';
 import type { Clock, Logger, Random } from '../../model/ports.ts';
+import { RepeatedTask } from '../../model/tasks/repeated_task.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import { type CleanableRange, findCleanableRange } from '../compaction/cleanable.ts';
 import { LogCompaction } from '../compaction/log_compaction.ts';
@@ -12,7 +13,6 @@ import { isOutOfSpace } from '../space/reserve_file.ts';
 import { DiskThrottle } from './disk_throttle.ts';
 import type { LogDirectory } from './log_directory.ts';
 import { OffsetFile } from './offset_checkpoint.ts';
-import { RepeatedTask } from './repeated_task.ts';
 
 interface LogCleanerOptions {
   readonly clock: Clock;

@@ -10,6 +10,7 @@ import {
 } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
 import type { DirectorySpace, DiskError } from '../../model/ports.ts';
+import { TaskSlots } from '../../model/tasks/task_slots.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { DamagedFile } from '../inventory/damaged_files.ts';
 import type { RegisteredProcess } from '../inventory/inventory.ts';
@@ -20,7 +21,6 @@ import type { ProducerUsage } from '../producers/producer_budget.ts';
 import { markFailedSync } from '../recovery/failed_sync_mark.ts';
 import { DirectoryRoom } from '../space/directory_room.ts';
 import { SpaceWatch } from '../space/space_watch.ts';
-import { TaskSlots } from '../task_slots.ts';
 import type { BranchFolder } from '../trash/branch_folder.ts';
 import { ChangeMarks } from './change_marks.ts';
 import { LogCleaner } from './log_cleaner.ts';

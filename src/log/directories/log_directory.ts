@@ -9,6 +9,7 @@ import {
   DiskError,
   type Logger,
 } from '../../model/ports.ts';
+import { SharedTask } from '../../model/tasks/shared_task.ts';
 import { readText, writeFileDurably } from '../files/durable_file.ts';
 import { DamagedFiles } from '../inventory/damaged_files.ts';
 import type { InventoryServices, RegisteredProcess } from '../inventory/inventory.ts';
@@ -32,7 +33,6 @@ import {
   parsePartitionDirectory,
   suffixedName,
 } from './partition_name.ts';
-import { SharedTask } from './shared_task.ts';
 
 interface LogDirectoryOptions extends InventoryServices {
   readonly path: string;

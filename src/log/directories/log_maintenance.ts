@@ -1,11 +1,11 @@
 import { failed } from '../../model/failure.ts';
 import type { Pacer } from '../../model/pacer.ts';
 import type { Clock, Logger } from '../../model/ports.ts';
+import { RepeatedTask } from '../../model/tasks/repeated_task.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { LogDirectory } from './log_directory.ts';
 import { OffsetFile } from './offset_checkpoint.ts';
-import { RepeatedTask } from './repeated_task.ts';
 
 interface LogMaintenanceOptions {
   readonly clock: Clock;

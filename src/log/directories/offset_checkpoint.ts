@@ -1,8 +1,8 @@
 import { failed } from '../../model/failure.ts';
 import { asOffset, maxOffset, type Offset } from '../../model/ids.ts';
 import type { Disk, Logger } from '../../model/ports.ts';
+import { SharedTask } from '../../model/tasks/shared_task.ts';
 import { type CheckpointFormat, readCheckpoint, writeCheckpoint } from '../files/checkpoint_file.ts';
-import { SharedTask } from './shared_task.ts';
 
 /** Kafka's checkpoint files in a log directory, each with one offset per partition. */
 export const OffsetFile = {

@@ -1,6 +1,7 @@
 import { type Failure, failed } from '../../model/failure.ts';
 import type { PartitionIndex, Uuid } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
+import { RepeatedTask } from '../../model/tasks/repeated_task.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import { storedTopicId } from '../files/partition_metadata.ts';
 import type { LogServices } from '../log_types.ts';
@@ -10,7 +11,6 @@ import type { KeyedTasks } from './keyed_tasks.ts';
 import type { LogDirectory } from './log_directory.ts';
 import type { LogIdentity } from './log_placement.ts';
 import { parsePartitionDirectory } from './partition_name.ts';
-import { RepeatedTask } from './repeated_task.ts';
 
 /**
  * The state of a partition in the metadata: `replicated` if it has several replicas and all are in sync, `gone` if it

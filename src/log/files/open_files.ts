@@ -1,7 +1,7 @@
 import { assert } from '../../model/assert.ts';
 import { type Disk, DiskError, type DiskFile, type FileRange } from '../../model/ports.ts';
+import { TaskSlots } from '../../model/tasks/task_slots.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../model/topic_name.ts';
-import { TaskSlots } from '../task_slots.ts';
 import { coverHoles, type Hole } from './holes.ts';
 
 /** Default for the number of files that the logs of a broker keep open. */

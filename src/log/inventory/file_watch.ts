@@ -1,9 +1,9 @@
 import type { Offset } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
 import type { Disk } from '../../model/ports.ts';
+import { SharedTask } from '../../model/tasks/shared_task.ts';
 import { type ReplayedLog, replayFrom } from '../damage/replay.ts';
 import { META_PROPERTIES_FILE } from '../directories/meta_properties.ts';
-import { SharedTask } from '../directories/shared_task.ts';
 import { FileSuffix, PARTITION_METADATA_FILE, segmentFileName } from '../files/file_names.ts';
 import { isMissingFile } from '../files/open_files.ts';
 import { writePartitionMetadata } from '../files/partition_metadata.ts';

@@ -1,9 +1,11 @@
 import { ListedLog } from '../../messages/storage/inventory.ts';
 import type { TrashManifest } from '../../messages/trash/trash_manifest.ts';
+import { assert } from '../../model/assert.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { maxOffset, minOffset, type Offset } from '../../model/ids.ts';
 import { DiskError } from '../../model/ports.ts';
+import { TaskSlots } from '../../model/tasks/task_slots.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import { encodeVersioned } from '../../protocol/stored.ts';
 import type { DirectoryRemoval } from '../directories/directory_removal.ts';
@@ -15,7 +17,6 @@ import { storedTopicId } from '../files/partition_metadata.ts';
 import type { SegmentKeeper } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { sizeOf } from '../size_of.ts';
-import { TaskSlots } from '../task_slots.ts';
 import { BranchFolder } from './branch_folder.ts';
 import type { TrashServices } from './detached_log.ts';
 import {
@@ -142,6 +143,8 @@ export class LogTrash {
   /** Removes a folder for good. No other task may work on it. */
   erase(folder: TrashFolder): void {
     const { directory, name, path } = folder;
+    assert(this.#folders.has(folder), 'a folder that has left the trash would be erased');
+    assert(parsePartitionDirectory(name)?.kind !== 'log', "a replica's log would be erased as trash");
     this.forget(folder);
     try {
       if (!this.#services.disk.exists(path)) return;

@@ -1,7 +1,7 @@
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { Mirror } from '../../metadata/image/mirror_image.ts';
 import { failed } from '../../model/failure.ts';
-import type { Timer } from '../../model/ports.ts';
+import { RepeatedTask } from '../../model/tasks/repeated_task.ts';
 import type { MirrorParts } from '../mirror_parts.ts';
 import { gatherTopics } from '../reports.ts';
 import { readSourceTopics } from '../source/source_client.ts';
@@ -29,25 +29,29 @@ export class MirrorSync {
   readonly #mirror: () => Mirror;
   #copied: readonly SourceGroup[] = [];
   #renewDueMs = 0;
-  #timer: Timer;
+  readonly #rounds: RepeatedTask;
   #isStopped = false;
 
   constructor(parts: MirrorParts, source: ClusterClient, mirror: () => Mirror) {
     this.#parts = parts;
     this.#source = source;
     this.#mirror = mirror;
-    this.#timer = parts.ports.clock.startTimer(0, () => void this.#run());
+    this.#rounds = new RepeatedTask({
+      clock: parts.ports.clock,
+      delayMs: 0,
+      intervalMs: tookMs => Math.max(SYNC_INTERVAL_MS / 5, SYNC_INTERVAL_MS - tookMs),
+      task: () => this.#run(),
+    });
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#timer.cancel();
+    void this.#rounds.stop();
     this.#source.close();
   }
 
   async #run(): Promise<void> {
-    const { clock, logger } = this.#parts.ports;
-    const startMs = clock.monotonicMs();
+    const { logger } = this.#parts.ports;
     const mirror = this.#mirror();
     const problems = [...new Set(await this.#round(mirror))].slice(0, MAX_PROBLEMS);
     if (this.#isStopped) return;
@@ -57,8 +61,6 @@ export class MirrorSync {
         for (const problem of problems) logger.warn(problem, { mirror: mirror.name });
       this.problems = problems;
     }
-    const restMs = Math.max(SYNC_INTERVAL_MS / 5, startMs + SYNC_INTERVAL_MS - clock.monotonicMs());
-    this.#timer = clock.startTimer(restMs, () => void this.#run());
   }
 
   async #round(mirror: Mirror): Promise<string[]> {

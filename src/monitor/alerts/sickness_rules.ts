@@ -1,6 +1,6 @@
 import type { DirectoryWaits } from '../../broker/impairments/disk_watch.ts';
 import type { Impairment, Reason } from '../../metadata/impairments.ts';
-import { verdictOf, type Waits } from '../../model/waits.ts';
+import { verdictOf, type Waits } from '../../model/stalls.ts';
 import type { Finding } from './alert.ts';
 import type { Rule } from './rule.ts';
 

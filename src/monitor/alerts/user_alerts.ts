@@ -1,4 +1,5 @@
-import type { Clock, Logger, Timer } from '../../model/ports.ts';
+import type { Clock, Logger } from '../../model/ports.ts';
+import { RepeatedTask } from '../../model/tasks/repeated_task.ts';
 import type { MetricFamily } from '../metric.ts';
 import type { Evaluation } from './alert.ts';
 import { metricNames, ruleProblem } from './rule_problems.ts';
@@ -33,7 +34,7 @@ export class UserAlerts {
   readonly #evaluator: UserRuleEvaluator;
   #found: ReadonlyMap<UserRule, Evaluation> = new Map();
   #problems: ReadonlyMap<UserRule, string> = new Map();
-  #timer: Timer | undefined;
+  #looks: RepeatedTask | undefined;
   #isStopped = false;
 
   constructor(options: UserAlertsOptions) {
@@ -42,24 +43,26 @@ export class UserAlerts {
   }
 
   start(): void {
-    void this.#look();
+    const { clock, intervalMs } = this.#options;
+    this.#looks = new RepeatedTask({
+      clock,
+      delayMs: 0,
+      intervalMs: tookMs => Math.max(intervalMs(), tookMs / BUSY_FRACTION),
+      task: () => this.#look(),
+    });
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#timer?.cancel();
+    void this.#looks?.stop();
   }
 
   async #look(): Promise<void> {
-    const { clock, families, intervalMs, isActiveController, rules } = this.#options;
-    const startedMs = clock.monotonicMs();
+    const { families, isActiveController, rules } = this.#options;
     const isActive = isActiveController();
     const looked = rules().filter(rule => isActive || !isOfCluster(rule));
     this.#found = await this.#evaluator.evaluate(looked, families());
-    if (this.#isStopped) return;
-    this.#findProblems();
-    const tookMs = clock.monotonicMs() - startedMs;
-    this.#timer = clock.startTimer(Math.max(intervalMs(), tookMs / BUSY_FRACTION), () => void this.#look());
+    if (!this.#isStopped) this.#findProblems();
   }
 
   /** Warns once about each rule that can never fire. */

@@ -1,6 +1,6 @@
 import type { BrokerParts } from '../../broker/broker_parts.ts';
 import { impairmentsIn, REASONS } from '../../metadata/impairments.ts';
-import type { Waits } from '../../model/waits.ts';
+import type { Waits } from '../../model/stalls.ts';
 import { gauges, type MetricFamily } from '../metric.ts';
 
 /** Metrics of slow disks and demotions. */

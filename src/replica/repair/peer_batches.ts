@@ -2,11 +2,12 @@ import type { Expired } from '../../log/compaction/deletion_expiry.ts';
 import { type Hole, isFiller } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import { sizeOf } from '../../log/size_of.ts';
-import { Fetch } from '../../messages/01_fetch.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { asOffset, maxOffset, type Offset } from '../../model/ids.ts';
+import { fetchOnce } from '../../peers/partition_reads.ts';
 import type { Endpoint, PeerSender } from '../../peers/peer_sender.ts';
+import { AbortedBatches } from '../../records/aborted_batches.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { splitBatches } from '../../records/split_batches.ts';
 import type { Partition } from '../partition.ts';
@@ -15,7 +16,6 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const FETCH_BYTES = 1024 * 1024;
 /** The first version with topic ids that followers answer too. */
 const MIN_FETCH_VERSION = 13;
-const CONSUMER = -1;
 
 export interface FetchedBatches {
   readonly batches: readonly { readonly batch: RecordBatch; readonly isAborted: boolean }[];
@@ -145,31 +145,13 @@ export async function fetchFromPeer(
   { peers, endpoint, isLeader, partition, dropsAborted, isAdopting }: Peer,
   fetchOffset: Offset,
 ): Promise<Fetched> {
-  const wanted = {
-    partition: partition.index,
-    currentLeaderEpoch: -1,
-    fetchOffset,
-    lastFetchedEpoch: -1,
-    logStartOffset: -1n,
-    partitionMaxBytes: FETCH_BYTES,
-  };
-  const request = {
-    replicaState: { replicaId: CONSUMER, replicaEpoch: -1n },
-    maxWaitMs: 0,
-    minBytes: 0,
-    maxBytes: FETCH_BYTES,
-    isolationLevel: dropsAborted ? 1 : 0,
-    sessionId: 0,
-    sessionEpoch: -1,
-    topics: [{ topicId: partition.topicId, partitions: [wanted] }],
-    forgottenTopicsData: [],
-    rackId: '',
-    isAdopting,
-  };
-  const options = { timeoutMs: REQUEST_TIMEOUT_MS, minVersion: MIN_FETCH_VERSION };
-  const response = await peers.send(endpoint, Fetch, request, options);
-  const answer = failed(response) ? undefined : response.responses[0]?.partitions[0];
-  if (answer === undefined) return 'unreachable';
+  const { index, topic, topicId } = partition;
+  const [answer] = await fetchOnce(
+    { peers, endpoint, timeoutMs: REQUEST_TIMEOUT_MS, minVersion: MIN_FETCH_VERSION },
+    [{ topic, topicId, partition: index, offset: fetchOffset, maxBytes: FETCH_BYTES }],
+    { maxBytes: FETCH_BYTES, onlyCommitted: dropsAborted, isAdopting },
+  );
+  if (answer === undefined || failed(answer)) return 'unreachable';
   // A follower's hole goes when it follows its leader's log start, or truncates its log.
   if (answer.errorCode === Errors.OFFSET_OUT_OF_RANGE && isLeader) return 'behind';
   if (answer.errorCode === Errors.OFFSET_OUT_OF_RANGE || answer.errorCode === Errors.CORRUPT_MESSAGE)
@@ -177,16 +159,8 @@ export async function fetchFromPeer(
   if (answer.errorCode === Errors.REPLICA_NOT_AVAILABLE) return 'damaged';
   const { batches } = splitBatches(answer.records?.[0] ?? Buffer.alloc(0));
   if (answer.errorCode !== Errors.NONE || batches.length === 0) return 'behind';
-  const aborted = (answer.abortedTransactions ?? []).toSorted((a, b) =>
-    Number(b.firstOffset - a.firstOffset),
-  );
-  const aborting = new Set<bigint>();
-  const marked = batches.map(batch => {
-    while (aborted.length > 0 && aborted.at(-1)!.firstOffset <= batch.lastOffset)
-      aborting.add(aborted.pop()!.producerId);
-    if (batch.isControl) aborting.delete(batch.producerId);
-    return { batch, isAborted: batch.isTransactional && aborting.has(batch.producerId) };
-  });
+  const aborted = new AbortedBatches(answer.abortedTransactions);
+  const judged = batches.map(batch => ({ batch, isAborted: aborted.isAborted(batch) }));
   const { count, endOffset } = answer.expired;
-  return { batches: marked, expired: endOffset < 0n ? undefined : { count, endOffset: asOffset(endOffset) } };
+  return { batches: judged, expired: endOffset < 0n ? undefined : { count, endOffset: asOffset(endOffset) } };
 }

@@ -1,5 +1,5 @@
 import { impairmentsIn } from '../../metadata/impairments.ts';
-import { STALL_MS } from '../../model/waits.ts';
+import { STALL_MS } from '../../model/stalls.ts';
 import type { ClusterHealth } from '../../monitor/health.ts';
 import { hasSoundDisk, hasSoundReplica, isHealthy, reachEachOther } from '../world/soundness.ts';
 import type { World } from '../world/world.ts';

@@ -62,8 +62,8 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     name: 'backup-deletes-used-packs',
     bug: 'old packs are deleted although kept restore points use them',
     file: 'backup/write/collect_garbage.ts',
-    find: '!used.has(key.slice(PACKS.length))',
-    replace: 'sequenceIn(key)! < oldest',
+    find: 'packs.add(pack)',
+    replace: 'if (sequenceIn(PACKS + pack) === sequence) packs.add(pack)',
     profile: { scenarios: ['backup'] },
   },
 ];

@@ -6,7 +6,7 @@ export const SICKNESS_MUTANTS: readonly Mutant[] = [
   {
     name: 'stall-unnoticed',
     bug: 'a disk call that hangs counts only as a slow one',
-    file: 'model/waits.ts',
+    file: 'model/stalls.ts',
     find: "if (oldestMs >= STALL_MS) return 'stalled';",
     replace: '',
     profile: SICK_DISKS_AND_LINKS,
@@ -14,7 +14,7 @@ export const SICKNESS_MUTANTS: readonly Mutant[] = [
   {
     name: 'short-stall-demotes',
     bug: 'a single stall of two seconds demotes a broker',
-    file: 'model/waits.ts',
+    file: 'model/stalls.ts',
     find: 'STALL_MS = 3_000;',
     replace: 'STALL_MS = 2_000;',
     profile: SICK_DISKS_AND_LINKS,

@@ -1,9 +1,9 @@
 import { DiskThrottle } from '../../log/directories/disk_throttle.ts';
-import { TaskSlots } from '../../log/task_slots.ts';
 import type { Remote } from '../../log/tiering/remote_part.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { ByteRange } from '../../model/object_store.ts';
 import { Pacer } from '../../model/pacer.ts';
+import { TaskSlots } from '../../model/tasks/task_slots.ts';
 import { type TierParts, unavailable } from '../tier_parts.ts';
 
 /** A failed download is not repeated for this long, however many readers ask. */

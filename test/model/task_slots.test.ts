@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { TaskSlots } from '../../src/log/task_slots.ts';
+import { TaskSlots } from '../../src/model/tasks/task_slots.ts';
 
 /** Tasks that run until they are ended. */
 class Tasks {

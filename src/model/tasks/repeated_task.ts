@@ -1,13 +1,13 @@
-import { MAX_TIMER_MS } from '../../model/limits.ts';
-import type { Clock, Timer } from '../../model/ports.ts';
+import { MAX_TIMER_MS } from '../limits.ts';
+import type { Clock, Timer } from '../ports.ts';
 
 interface RepeatedTaskOptions {
   readonly clock: Clock;
   /** Delay before the first run. */
   readonly delayMs: number;
-  /** Delay between the end of a run and the next run; called after each run. */
-  readonly intervalMs: () => number;
-  readonly task: () => Promise<void>;
+  /** Delay between the end of a run and the next run; called after each run, with the time that it took. */
+  readonly intervalMs: (tookMs: number) => number;
+  readonly task: () => unknown;
 }
 
 /** Runs a task periodically until it is stopped. The runs never overlap. */
@@ -30,9 +30,18 @@ export class RepeatedTask {
   }
 
   async #run(): Promise<void> {
-    await this.#options.task();
+    const { clock, intervalMs, task } = this.#options;
+    const startedMs = clock.monotonicMs();
+    await task();
     this.#running = undefined;
-    if (!this.#isStopped) this.#schedule(this.#options.intervalMs());
+    if (!this.#isStopped) this.#schedule(intervalMs(clock.monotonicMs() - startedMs));
+  }
+
+  /** Moves the next run, unless one is under way. */
+  runIn(delayMs: number): void {
+    if (this.#isStopped || this.#running !== undefined) return;
+    this.#timer?.cancel();
+    this.#schedule(delayMs);
   }
 
   /** Runs the task now, or after the run that is under way. */
