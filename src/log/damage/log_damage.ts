@@ -80,6 +80,7 @@ export class LogDamage {
   #awaitsReplay: DamagedPlace | undefined;
   #isCompacting = false;
   #isAdopting = false;
+  #adoptionBytes = 0;
   #firstRepair: { readonly tried: Promise<void>; readonly end: () => void } | undefined;
 
   constructor(core: WatchedLog, { segments, recoveryPoint, losses, markedSegments, report }: LoadedLog) {
@@ -240,6 +241,15 @@ export class LogDamage {
 
   setAdopting(isAdopting: boolean): void {
     this.#isAdopting = isAdopting;
+  }
+
+  /** The room that the next adoption is expected to need. */
+  get adoptionBytes(): number {
+    return this.#adoptionBytes;
+  }
+
+  setAdoptionBytes(sizeBytes: number): void {
+    this.#adoptionBytes = sizeBytes;
   }
 
   endFirstRepair(): void {

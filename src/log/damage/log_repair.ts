@@ -37,7 +37,6 @@ interface Replacement extends ReplacementOptions {
 /** The changes to a log's files that repair damage or accept it. One runs at a time. A disk error fails the log. */
 export class LogRepair {
   readonly #core: RepairedLog;
-  #adoptionBytes = 0;
 
   constructor(core: RepairedLog) {
     this.#core = core;
@@ -45,7 +44,7 @@ export class LogRepair {
 
   /** The room that {@link adopt} is expected to need. */
   get adoptionBytes(): number {
-    return this.#adoptionBytes;
+    return this.#core.damage.adoptionBytes;
   }
 
   /** Whether the operator has removed the file of a loss that reaches past the end of the log. */
@@ -59,7 +58,7 @@ export class LogRepair {
   /** Completes earlier repairs, stores which segments are damaged, and forgets the losses whose files the operator has removed. */
   async updateFiles(): Promise<void> {
     const { damage, directory, environment } = this.#core;
-    if (damage.places.length === 0) this.#adoptionBytes = 0;
+    if (damage.places.length === 0) damage.setAdoptionBytes(0);
     await this.#exclusively(async () => {
       damage.forgetLosses(loss => !environment.disk.exists(lossPath(directory, loss)));
       await this.#replay();
@@ -196,8 +195,8 @@ export class LogRepair {
     const { damage, endOffset, options, segments } = this.#core;
     const old = segments.all.filter(({ baseOffset }) => baseOffset < adoption.endOffset);
     if (old.length === 0 || adoption.endOffset > endOffset || damage.isCompacting) return 'interrupted';
-    this.#adoptionBytes = Math.max(this.#adoptionBytes, sizeOf(old));
-    if (options.owner.makeRoom?.(this.#adoptionBytes) === false) return 'no room';
+    damage.setAdoptionBytes(Math.max(damage.adoptionBytes, sizeOf(old)));
+    if (options.owner.makeRoom?.(damage.adoptionBytes) === false) return 'no room';
     damage.setAdopting(true);
     try {
       return (await this.#attempt(() => this.#adopt(old, adoption))) ?? 'interrupted';
@@ -214,7 +213,7 @@ export class LogRepair {
     if (result !== 'written') {
       // The next attempt should not fill the disk just as far.
       if (result === 'no room')
-        this.#adoptionBytes = 2 * Math.max(this.#adoptionBytes, sizeOf(copy.segments));
+        damage.setAdoptionBytes(2 * Math.max(damage.adoptionBytes, sizeOf(copy.segments)));
       for (const segment of copy.segments) segment.remove();
       if (result === 'damaged') await damage.inspect(old.at(-1)!);
       return result === 'no room' ? result : 'interrupted';

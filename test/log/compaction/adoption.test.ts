@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { sizeOf } from '../../../src/log/size_of.ts';
 import { asOffset } from '../../../src/model/ids.ts';
 import { buildBatch } from '../../../src/records/build_batch.ts';
 import { EPOCH, from, markerOf, NOW, ok } from '../../support/log_world.ts';
@@ -68,6 +69,13 @@ test("another replica's batches replace the start of a log, in segments of the u
     [0, 1, 2, 4, 6, 10],
   );
   assert.equal(world.log.expiry.endOffset, 6n);
+});
+
+test('a log remembers how much room an adoption has asked for', async () => {
+  const world = await filled(1);
+  const sizeBytes = sizeOf(world.log.segments.filter(({ baseOffset }) => baseOffset < 8n));
+  await world.run(adopt(world));
+  assert.equal(world.log.repair.adoptionBytes, sizeBytes);
 });
 
 test('a log that has not reached the end of the adopted batches takes none of them', async () => {
