@@ -13,22 +13,22 @@ import { doWork, type Work } from './work.ts';
 
 const odradek = (...args: string[]) => promisify(execFile)(THIS_BUILD, args);
 
-/** Leaves a deleted topic and cut records in the trash. @returns the work of a topic that was deleted and restored */
+/** Leaves a deleted topic and cut records in the trash. @returns the work of a topic that was deleted and undeleted */
 export async function fillTrash(scenario: Scenario, data: string): Promise<Work> {
   const work = (name: string) => doWork({ ...scenario, name: suffix => scenario.name(`${name}-${suffix}`) });
-  const [deleted, restored] = await Promise.all([work('deleted'), work('restored')]);
+  const [deleted, undeleted] = await Promise.all([work('deleted'), work('restored')]);
   await withAdmin(scenario, async admin => {
     await admin.fetchTopicOffsets(deleted.topic);
     await admin.deleteTopicRecords({ topic: deleted.topic, partitions: [{ partition: 0, offset: '9' }] });
-    await admin.deleteTopics({ topics: [deleted.topic, restored.topic] });
+    await admin.deleteTopics({ topics: [deleted.topic, undeleted.topic] });
   });
-  await odradek('topic', 'restore', restored.topic, '--bootstrap-server', scenario.bootstrap);
+  await odradek('topic', 'restore', undeleted.topic, '--bootstrap-server', scenario.bootstrap);
   for (const name of ['.trash', '.synced', '.reserve']) {
     await until(`a file ${name} exists`, () =>
       readdirSync(data, { recursive: true, encoding: 'utf8' }).some(path => path.endsWith(name)),
     );
   }
-  return restored;
+  return undeleted;
 }
 
 /** Recovers the stopped node in a folder, which is no voter without its identity. */

@@ -198,7 +198,7 @@ await inFolder(folder, async () => {
   await target.nodes[0]!.restart('SIGKILL');
 
   progress('The applications start on Odradek');
-  // One partition's state stays on the disk, and the other's is restored from the mirrored changelogs.
+  // One partition's state stays on the disk, and the other's is rebuilt from the mirrored changelogs.
   for (const task of ['0_0', '1_0']) fs.rmSync(path.join(folder, 'state/streams', task), { recursive: true });
   const after = startApplications(target, toolchain);
   await writeMore(after.writer);

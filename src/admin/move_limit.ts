@@ -15,7 +15,7 @@ import { STORAGE_KEYS, StoredSetting } from '../settings/storage.ts';
 
 /*
  * Limits the rate at which moves copy replicas (KIP-73): topics list the replicas that are limited, and the default of
- * all brokers has the rate. A hidden setting keeps the values from before, so that any later command can restore them.
+ * all brokers has the rate. A hidden setting keeps the values from before, so that any later command can put them back.
  * The limit is in force as long as that setting exists.
  */
 
@@ -92,7 +92,7 @@ export async function moveLimit(client: ClusterClient): Promise<number | undefin
   return found.kept === undefined ? undefined : Number(found.rates[1] ?? 0);
 }
 
-/** Restores the values from before the limit. Does nothing if there is no limit. */
+/** Puts back the values from before the limit. Does nothing if there is no limit. */
 export async function liftLimit(client: ClusterClient): Promise<Failure | undefined> {
   const found = await readRates(client);
   if (failed(found)) return found;

@@ -139,8 +139,8 @@ export class GroupCoordinator {
     }
   }
 
-  /** Moves offsets from the trash to the topics that were restored. A shard that is loading does this by itself. */
-  topicsRestored(): void {
+  /** Moves offsets from the trash to the topics that were undeleted. A shard that is loading does this by itself. */
+  topicsUndeleted(): void {
     for (const each of this.#runtime.partitions)
       void this.#runtime.write(each, shard => shard.followTopics());
   }

@@ -101,8 +101,8 @@ function riskOf(facts: PartitionFacts, { log, node }: Replica): Risk | undefined
   if (!completeIn(before).includes(node.nodeId)) return 'not-in-sync';
   const directory = node.directories.find(({ id }) => id === log.directoryId)!;
   const reported = image.cluster.brokers.get(node.nodeId)?.lastChanges.get(directory.id);
-  const isRestored = reported !== undefined && directory.lastChange < reported;
-  if (log.isIncomplete || isRestored || !hasDiskOf(node, before)) return 'incomplete-log';
+  const isStale = reported !== undefined && directory.lastChange < reported;
+  if (log.isIncomplete || isStale || !hasDiskOf(node, before)) return 'incomplete-log';
   return (facts.hasWriteCaching || log.wasCaching) && !directory.wasCleanShutdown
     ? 'write-caching'
     : undefined;

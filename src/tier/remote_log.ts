@@ -59,7 +59,7 @@ export class RemoteLog implements RemotePart {
     this.#log = log;
   }
 
-  /** A topic that was restored from the trash also has the segments of its former ids. */
+  /** A topic that was undeleted also has the segments of its former ids. */
   get #topicIds(): string[] {
     const { topic: name, topicId } = this.#log;
     return [
@@ -331,7 +331,7 @@ export class RemoteLog implements RemotePart {
     const start = last && (await this.#run(this.#stateAfter(last.segment)));
     if (failed(start)) return start;
     const state = new ProducerState(start?.offset ?? logStartOffset);
-    if (start !== undefined) state.restore(decodeProducerSnapshot(start.producerSnapshot) as ProducerEntry[]);
+    if (start !== undefined) state.load(decodeProducerSnapshot(start.producerSnapshot) as ProducerEntry[]);
     while (state.endOffset < upTo) {
       const read = await this.read(state.endOffset, { maxBytes: BLOCK_BYTES, upTo, minOneBatch: true });
       if (failed(read)) return read;

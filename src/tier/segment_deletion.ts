@@ -1,4 +1,4 @@
-import { isRestorable } from '../metadata/image/trash_image.ts';
+import { canUndelete } from '../metadata/image/trash_image.ts';
 import { RECOVERY_STATE } from '../metadata/recovery_state.ts';
 import { topicIdsInUse } from '../metadata/tiered_topics.ts';
 import { assert } from '../model/assert.ts';
@@ -83,7 +83,7 @@ export async function sweepDeletedTopics(shared: ReadParts): Promise<Failure | u
     ({ metadataOffset, owner }) => metadataOffset <= image.lastOffset && !stillInUse.has(owner.id),
   );
   const isWanted = ({ owner: { id } }: RemoteSegment) =>
-    (isUuid(id) && image.topics.byId(id) !== undefined) || image.configs.trash.ofTopic(id).some(isRestorable);
+    (isUuid(id) && image.topics.byId(id) !== undefined) || image.configs.trash.ofTopic(id).some(canUndelete);
   assert(
     !gone.some(isWanted),
     'the remote segments of a topic that exists or can be restored would be deleted',

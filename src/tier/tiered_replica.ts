@@ -3,7 +3,7 @@ import type { PartitionLog } from '../log/partition_log.ts';
 import type { TierView } from '../log/retention/holds.ts';
 import { isExpired } from '../log/retention/retention_plan.ts';
 import type { LocalSegment } from '../log/tiering/log_tiering.ts';
-import { isRestorable } from '../metadata/image/trash_image.ts';
+import { canUndelete } from '../metadata/image/trash_image.ts';
 import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { asLeaderEpoch, asOffset, maxOffset, minOffset, type Offset } from '../model/ids.ts';
@@ -41,7 +41,7 @@ type Result = Promise<Failure | undefined>;
  * unavailable. Four tasks run independently, so that a slow store does not stop retention:
  *
  * - `review`: the leader raises the log start.
- * - `release`: every replica deletes the local copies that it finds in the store. It restores a lost producer snapshot first.
+ * - `release`: every replica deletes the local copies that it finds in the store. It loads lost producer state first.
  * - `copy`: the leader uploads closed segments below the last stable offset, in order.
  * - `delete`: the leader deletes remote segments that no replica needs.
  */
@@ -203,7 +203,7 @@ export class TieredReplica {
     if (!isCurrent()) return undefined;
     if (log.tiering.lacksProducers) {
       const state = await this.#remote.producersAt(localLogStartOffset);
-      return failed(state) ? state : log.tiering.restoreProducers(state, truncationCount);
+      return failed(state) ? state : log.tiering.loadProducers(state, truncationCount);
     }
     const { needsRoom } = this;
     this.needsRoom = false;
@@ -404,6 +404,6 @@ export class TieredReplica {
     return this.#shared.parts
       .image()
       .configs.trash.overlapping({ topicId, index, cutStart, cutEnd })
-      .some(isRestorable);
+      .some(canUndelete);
   }
 }

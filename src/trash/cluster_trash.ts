@@ -1,5 +1,5 @@
 import type { TrashAnswer, TrashRequest, TrashResponse } from '../messages/trash/trash_calls.ts';
-import { isRestorable, type TrashEntry } from '../metadata/image/trash_image.ts';
+import { canUndelete, type TrashEntry } from '../metadata/image/trash_image.ts';
 import { trashRetentionMs } from '../metadata/trash_rules.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
@@ -15,7 +15,7 @@ import type { TrashParts } from './trash_parts.ts';
 const LAST_DATE_MS = 8.64e15;
 
 /**
- * The trash of the whole cluster, as this broker serves it to clients. It keeps no state of a restore, so a client may
+ * The trash of the whole cluster, as this broker serves it to clients. It keeps no state of an undelete, so a client may
  * repeat its call at any broker.
  */
 export class ClusterTrash {
@@ -38,9 +38,7 @@ export class ClusterTrash {
   async list(isWanted: (topic: string) => boolean): Promise<TrashAnswer> {
     const { caughtUp, image, settings } = this.#parts;
     await caughtUp();
-    const wanted = image().configs.trash.entries.filter(
-      entry => isRestorable(entry) && isWanted(entry.topic),
-    );
+    const wanted = image().configs.trash.entries.filter(entry => canUndelete(entry) && isWanted(entry.topic));
     const answers =
       wanted.length === 0 ? [] : await this.#askAll({ operation: 'measure' }, this.local.measure());
     const sizes = groupBy(
@@ -69,13 +67,13 @@ export class ClusterTrash {
     return await this.#parts.askController({ operation: 'remove', entryId });
   }
 
-  /** Takes a restore as far as it gets in a few seconds. */
-  async restore({ allowsIncomplete, entryId, target }: TrashRequest): Promise<TrashAnswer | Failure> {
+  /** Takes an undelete as far as it gets in a few seconds. */
+  async undelete({ allowsIncomplete, entryId, target }: TrashRequest): Promise<TrashAnswer | Failure> {
     const { askController, caughtUp } = this.#parts;
     const begun = await askController({ operation: 'begin', entryId, target });
-    if (failed(begun) || begun.restored.length > 0) return begun;
+    if (failed(begun) || begun.undeleted.length > 0) return begun;
     const attempt = { entryId, target, targetId: begun.targetId };
-    // Brokers without a replica are asked too: their group coordinators must know of the restore before consumers do.
+    // Brokers without a replica are asked too: their group coordinators must know of the undelete before consumers do.
     const answers = await this.#askAll(
       { operation: 'prepare', ...attempt },
       this.local.prepare(entryId, begun.targetId),
@@ -89,7 +87,7 @@ export class ClusterTrash {
     }
     const cancelled = await askController({ operation: 'cancel', ...attempt });
     // Only the response to the commit was lost.
-    if (!failed(cancelled) && cancelled.restored.length > 0) return cancelled;
+    if (!failed(cancelled) && cancelled.undeleted.length > 0) return cancelled;
     if (committed.code !== Errors.REPLICA_NOT_AVAILABLE) return committed;
     return answers.filter(failed).find(({ code }) => code === Errors.KAFKA_STORAGE_ERROR) ?? committed;
   }

@@ -6,7 +6,7 @@ import { asOffset, asUuid, minOffset, type Offset } from '../model/ids.ts';
 /** The deleted topics in the trash, as group coordinators need them. */
 export function deletedTopicsIn(image: () => MetadataImage): DeletedTopics {
   return {
-    hasRestores: () => image().configs.trash.hasRestores,
+    hasUndeletes: () => image().configs.trash.hasUndeletes,
     idOf: name =>
       image().configs.trash.entries.findLast(({ kind, topic }) => kind === 'topic' && topic === name)
         ?.topicId,
@@ -20,21 +20,21 @@ function fateOf(
   index: number,
 ): OffsetFate | undefined {
   let limit: Offset | undefined;
-  // A restored topic may have been deleted again before the group had a coordinator.
+  // An undeleted topic may have been deleted again before the group had a coordinator.
   for (
     let entry = trash.find('topic', topicId);
     entry !== undefined;
     entry = trash.find('topic', entry.targetId)
   ) {
     const { state, target } = entry;
-    if (state !== 'restored') return { isRestored: false, topicId: asUuid(entry.topicId), target, limit };
+    if (state !== 'restored') return { isUndeleted: false, topicId: asUuid(entry.topicId), target, limit };
     const partition = partitionOf(entry, index);
     if (partition !== undefined && partition.problem !== '') {
       const end = asOffset(partition.endOffset);
       limit = minOffset(limit ?? end, end);
     }
-    const restored = topics.byId(asUuid(entry.targetId));
-    if (restored !== undefined) return { isRestored: true, topicId: restored.id, target, limit };
+    const undeleted = topics.byId(asUuid(entry.targetId));
+    if (undeleted !== undefined) return { isUndeleted: true, topicId: undeleted.id, target, limit };
   }
   return undefined;
 }

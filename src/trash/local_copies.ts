@@ -1,7 +1,7 @@
-import type { CutPartition } from '../log/trash/log_restore.ts';
+import type { CutPartition } from '../log/trash/log_undelete.ts';
 import type { BrokerReport, CopyReport, TrashResponse } from '../messages/trash/trash_calls.ts';
 import type { TrashPartition } from '../messages/trash/trash_entry.ts';
-import { isRestorable, type TrashEntry } from '../metadata/image/trash_image.ts';
+import { canUndelete, type TrashEntry } from '../metadata/image/trash_image.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { asPartitionIndex, asUuid } from '../model/ids.ts';
@@ -18,7 +18,7 @@ const CHECKED_AT_ONCE = 16;
 /** Answers other brokers' questions about the copies in this broker's trash. */
 export class LocalCopies {
   readonly #parts: TrashParts;
-  /** The last attempt to restore each entry, by the id of the entry. */
+  /** The last attempt to undelete each entry, by the id of the entry. */
   readonly #attempts = new Map<
     string,
     { readonly targetId: string; readonly report: Promise<BrokerReport | Failure> }
@@ -29,23 +29,23 @@ export class LocalCopies {
   }
 
   async measure(): Promise<Pick<TrashResponse, 'sizes'>> {
-    const { caughtUp, clock, image, replicas, restore } = this.#parts;
+    const { caughtUp, clock, image, replicas, undelete } = this.#parts;
     await caughtUp();
     await replicas.settled();
     const pacer = new Pacer(clock);
     const sizes: TrashResponse['sizes'][number][] = [];
-    for (const entry of image().configs.trash.entries.filter(isRestorable)) {
+    for (const entry of image().configs.trash.entries.filter(canUndelete)) {
       const { id: entryId, topicId } = entry;
       for (const partition of entry.partitions) {
         await pacer.turn();
         const { index, cutStart, cutEnd } = partition;
         if (entry.kind === 'records') {
-          const sizeBytes = await restore.sizeBytesOf(this.#cutOf(entry, partition));
+          const sizeBytes = await undelete.sizeBytesOf(this.#cutOf(entry, partition));
           if (sizeBytes !== undefined)
             sizes.push({ entryId, index, sizeBytes: BigInt(sizeBytes), offsets: cutEnd - cutStart });
           continue;
         }
-        const log = restore.logOf({ entryId, topicId, index })?.manifest;
+        const log = undelete.logOf({ entryId, topicId, index })?.manifest;
         if (log !== undefined)
           sizes.push({ entryId, index, sizeBytes: log.sizeBytes, offsets: log.endOffset - log.startOffset });
       }
@@ -53,25 +53,25 @@ export class LocalCopies {
     return { sizes };
   }
 
-  /** Checks and holds the copies for one attempt to restore an entry. */
+  /** Checks and holds the copies for one attempt to undelete an entry. */
   async prepare(
     entryId: string,
     targetId: string,
   ): Promise<Pick<TrashResponse, 'isPending' | 'reports'> | Failure> {
     const { caughtUp, clock } = this.#parts;
-    if (this.#restoring(entryId, targetId) === undefined) await caughtUp();
-    const entry = this.#restoring(entryId, targetId);
-    // The restore waits until this broker knows of it, or is fenced: its coordinators would deny the groups' offsets.
+    if (this.#undeleting(entryId, targetId) === undefined) await caughtUp();
+    const entry = this.#undeleting(entryId, targetId);
+    // The undelete waits until this broker knows of it, or is fenced: its coordinators would deny the groups' offsets.
     if (entry === undefined) return { isPending: true, reports: [] };
     for (const [id, attempt] of this.#attempts)
-      if (this.#restoring(id, attempt.targetId) === undefined) this.#attempts.delete(id);
+      if (this.#undeleting(id, attempt.targetId) === undefined) this.#attempts.delete(id);
     if (!this.#attempts.has(entryId)) this.#attempts.set(entryId, { targetId, report: this.#holdAll(entry) });
     const report = await withTimeout(clock, PREPARE_WAIT_MS, this.#attempts.get(entryId)!.report);
     if (report === undefined) return { isPending: true, reports: [] };
     return failed(report) ? report : { isPending: false, reports: [report] };
   }
 
-  #restoring(entryId: string, targetId: string): TrashEntry | undefined {
+  #undeleting(entryId: string, targetId: string): TrashEntry | undefined {
     const entry = this.#parts.image().configs.trash.byId(entryId);
     return entry?.state === 'restoring' && entry.targetId === targetId && !this.#parts.isStopped()
       ? entry
@@ -79,15 +79,15 @@ export class LocalCopies {
   }
 
   async #holdAll(entry: TrashEntry): Promise<BrokerReport | Failure> {
-    const { incarnationId, logs, nodeId, replicas, restore } = this.#parts;
+    const { incarnationId, logs, nodeId, replicas, undelete } = this.#parts;
     const { id: entryId, kind, targetId, topicId } = entry;
-    const isWanted = () => this.#restoring(entryId, targetId) !== undefined;
+    const isWanted = () => this.#undeleting(entryId, targetId) !== undefined;
     await replicas.settled();
     const slots = new TaskSlots(() => (kind === 'topic' ? CHECKED_AT_ONCE : 1));
     const hold = async (partition: TrashPartition) => {
       if (!isWanted()) return undefined;
-      if (kind === 'topic') return await restore.hold({ entryId, topicId, index: partition.index });
-      return await restore.assemble(this.#cutOf(entry, partition), isWanted);
+      if (kind === 'topic') return await undelete.hold({ entryId, topicId, index: partition.index });
+      return await undelete.assemble(this.#cutOf(entry, partition), isWanted);
     };
     const own = entry.partitions.filter(partition => partition.replicas.includes(nodeId));
     const results = await Promise.all(own.map(partition => slots.run(() => hold(partition))));
@@ -104,7 +104,7 @@ export class LocalCopies {
         );
       if (result !== undefined) copies.push(result);
     }
-    return { brokerId: nodeId, incarnationId, hasOfflineDirectory: restore.hasOfflineDirectory, copies };
+    return { brokerId: nodeId, incarnationId, hasOfflineDirectory: undelete.hasOfflineDirectory, copies };
   }
 
   #cutOf(

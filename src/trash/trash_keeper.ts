@@ -4,8 +4,8 @@ import type { TrashFolder } from '../log/trash/trash_folder.ts';
 import type { Adoption, DiskStanding, TrashPolicy } from '../log/trash/trash_policy.ts';
 import type { Cut } from '../messages/trash/trash_calls.ts';
 import {
+  canUndelete,
   configsOf,
-  isRestorable,
   partitionOf,
   type TrashEntry,
   type TrashImage,
@@ -101,13 +101,13 @@ export class TrashKeeper implements TrashPolicy {
       const partition = image().topics.byId(topicId)?.partitions[index];
       const isCurrent = partition !== undefined && [...partition.isr, ...partition.elr].includes(nodeId);
       const isNewCut = isCurrent && endOffset > log.logStartOffset;
-      // Listed even if the segments give way at once, so that a restore knows what it lacks.
+      // Listed even if the segments give way at once, so that an undelete knows what it lacks.
       if (isNewCut)
         void this.#cuts.report({ topicId, index, cutStart: log.logStartOffset, cutEnd: endOffset });
       return { entryId: mark.id, isNewCut };
     }
     const cut = { topicId, index, cutStart: log.segments[0]!.baseOffset, cutEnd: endOffset };
-    const entryId = this.#catalog.overlapping(cut).findLast(isRestorable)?.id;
+    const entryId = this.#catalog.overlapping(cut).findLast(canUndelete)?.id;
     if (entryId === undefined && !this.#cuts.isPending(cut)) return undefined;
     return { entryId: entryId ?? ZERO_UUID, isNewCut: false };
   }
@@ -117,7 +117,7 @@ export class TrashKeeper implements TrashPolicy {
     const { askController, caughtUp, image, nodeId: brokerId } = this.#parts;
     const partition = topicId && image().topics.byId(topicId)?.partitions[index];
     if (topicId === undefined || partition === undefined) return undefined;
-    // Replicas share an entry until it is restored. One that returns later may have a longer branch.
+    // Replicas share an entry until it is undeleted. One that returns later may have a longer branch.
     const entryId = partition.replicas
       .map((_, turn) => branchId(topicId, { index, epoch: partition.cleanSinceEpoch, turn }))
       .find(id => (this.#catalog.byId(id)?.state ?? 'kept') === 'kept');
@@ -154,7 +154,7 @@ export class TrashKeeper implements TrashPolicy {
   }
 
   async #review(): Promise<void> {
-    const { clock, image, incarnationId, isStopped, logs, nodeId, replicas, restore } = this.#parts;
+    const { clock, image, incarnationId, isStopped, logs, nodeId, replicas, undelete } = this.#parts;
     // Metadata from before this registration may be older than what an earlier process has acted on.
     if (image().cluster.brokers.get(nodeId)?.incarnationId !== incarnationId) return;
     await replicas.settled();
@@ -168,7 +168,7 @@ export class TrashKeeper implements TrashPolicy {
       await logs.use(folder, () => {
         const action = this.#actionFor(folder);
         if (action === 'erase') this.#erase(folder);
-        if (action === 'release') restore.release(folder);
+        if (action === 'release') undelete.release(folder);
       });
     }
     for (const _ of logs.shrink()) {
@@ -180,10 +180,10 @@ export class TrashKeeper implements TrashPolicy {
   #erase(folder: TrashFolder): void {
     const { entryId, isLog } = folder.manifest;
     const entry = this.#catalog.byId(entryId);
-    // A log of records is only a copy that a restore has assembled.
+    // A log of records is only a copy that an undelete has assembled.
     const isCopy = isLog && entry?.kind === 'records' && entry.state === 'kept';
     assert(
-      entry === undefined || !isRestorable(entry) || isCopy,
+      entry === undefined || !canUndelete(entry) || isCopy,
       'files that can be restored would be erased',
     );
     this.#parts.logs.erase(folder);
@@ -221,11 +221,11 @@ export class TrashKeeper implements TrashPolicy {
     const { entryId, topicId, index } = folder.manifest;
     if (this.#cuts.isPending(folder.manifest) || this.#unlistedCutIn(folder) !== undefined) return true;
     const owner = this.#catalog.byId(entryId);
-    if (owner !== undefined && (isRestorable(owner) || folder.cutFiles.length === 0)) return true;
+    if (owner !== undefined && (canUndelete(owner) || folder.cutFiles.length === 0)) return true;
     return folder.cutFiles.some(({ baseOffset, endOffset }) => {
       const entries = this.#catalog.overlapping({ topicId, index, cutStart: baseOffset, cutEnd: endOffset });
       // The report of another replica may be on its way.
-      return entries.some(isRestorable) || (entries.length === 0 && owner?.kind === 'lowered');
+      return entries.some(canUndelete) || (entries.length === 0 && owner?.kind === 'lowered');
     });
   }
 }

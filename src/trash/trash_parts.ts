@@ -1,5 +1,5 @@
-import type { LogRestore } from '../log/trash/log_restore.ts';
 import type { LogTrash } from '../log/trash/log_trash.ts';
+import type { LogUndelete } from '../log/trash/log_undelete.ts';
 import type { TrashResponse } from '../messages/trash/trash_calls.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { Failure } from '../model/failure.ts';
@@ -17,7 +17,7 @@ export interface TrashParts {
   readonly settings: () => BrokerSettings;
   readonly image: () => MetadataImage;
   readonly logs: LogTrash;
-  readonly restore: LogRestore;
+  readonly undelete: LogUndelete;
   readonly replicas: Pick<ReplicaManager, 'partition' | 'settled'>;
   readonly askController: (call: TrashCall<'toController'>) => Promise<TrashResponse | Failure>;
   readonly askBroker: (id: NodeId, call: TrashCall<'toBrokers'>) => Promise<TrashResponse | Failure>;

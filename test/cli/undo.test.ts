@@ -14,7 +14,7 @@ const odradek = (words: string, isTTY = false) => run([...words.split(' '), '-B'
 const trash = async () =>
   (JSON.parse((await odradek('topic trash -o json')).stdout) as { topic: string }[]).map(item => item.topic);
 
-test('a deleted topic is listed and restored, past an empty one of the same name', async () => {
+test('a deleted topic is listed and undeleted, past an empty one of the same name', async () => {
   await odradek('produce orders --value a --value b');
   assert.match(
     (await odradek('topic delete orders', true)).stderr,

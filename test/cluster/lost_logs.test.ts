@@ -103,7 +103,7 @@ test('an emptied leader does not win by an append that was never committed', asy
 });
 
 for (const isEmptied of [true, false]) {
-  test(`after a fork the leader stays, and the other branch can be restored${isEmptied ? '' : ' from within a segment'}`, async () => {
+  test(`after a fork the leader stays, and the other branch can be undeleted${isEmptied ? '' : ' from within a segment'}`, async () => {
     const world = await stopped();
     const disk = diskOf(world, 2);
     const bases = disk.list(FOLDER).filter(name => name.endsWith('.log'));
@@ -121,14 +121,14 @@ for (const isEmptied of [true, false]) {
     assert.ok((await lossesIn(world)).includes(`3: offsets ${kept} to 39`));
     const [item, ...others] = await world.items();
     assert.deepEqual([item?.topic.replace(/\d+$/, 'N'), others], ['orders.branch-0-N', []]);
-    ok(await world.restore(item!.topic, { as: 'saved' }));
+    ok(await world.undelete(item!.topic, { as: 'saved' }));
     assert.deepEqual(await world.read('saved'), numbered(kept, 40));
     await acceptAll(world);
     assert.deepEqual(await lossesIn(world), []);
   });
 }
 
-test('a replica that returns after a fork keeps and reports its longer branch, even if another was restored', async () => {
+test('a replica that returns after a fork keeps and reports its longer branch, even if another was undeleted', async () => {
   const world = await TrashWorld.start(3);
   await world.create('orders');
   await world.write('orders', 0, 20);
@@ -141,12 +141,12 @@ test('a replica that returns after a fork keeps and reports its longer branch, e
   await start(world, 3);
   await world.until(() => stateOf(world).isr.length === 2);
   await world.time.advance(2_000);
-  ok(await world.restore((await world.items())[0]!.topic, { as: 'shorter' }));
+  ok(await world.undelete((await world.items())[0]!.topic, { as: 'shorter' }));
   await acceptAll(world);
   await start(world, 4);
   await assertWhole(world, ['0=100']);
   assert.deepEqual(await lossesIn(world), ['4: offsets 0 to 39']);
-  ok(await world.restore((await world.items())[0]!.topic, { as: 'longer' }));
+  ok(await world.undelete((await world.items())[0]!.topic, { as: 'longer' }));
   assert.deepEqual(
     [await world.read('shorter'), await world.read('longer')],
     [numbered(0, 20), numbered(0, 40)],
@@ -294,7 +294,7 @@ test('a topic with a thousand segments goes to the trash and returns', async () 
     await world.time.advance(10);
   }
   await world.delete('orders');
-  ok(await world.restore('orders'));
+  ok(await world.undelete('orders'));
   assert.deepEqual([(await world.read('orders')).length, world.machine(1).failures], [1_000, []]);
 });
 
@@ -356,7 +356,7 @@ test('a replica that stops as soon as it has copied its lost log again reports n
 });
 
 for (const lost of ['first', 'second']) {
-  test(`a restored topic has all records although an absent replica had lost its ${lost} segment`, async () => {
+  test(`an undeleted topic has all records although an absent replica had lost its ${lost} segment`, async () => {
     const world = await TrashWorld.start(3);
     await world.create('orders');
     await world.write('orders', 0, 40);
@@ -368,7 +368,7 @@ for (const lost of ['first', 'second']) {
     await world.delete('orders');
     await start(world, 2);
     await world.time.advance(2_000);
-    ok(await world.restore('orders'));
+    ok(await world.undelete('orders'));
     await assertWhole(world, numbered(0, 40));
     await stop(world, 4, 3);
     assert.deepEqual(await world.read('orders'), numbered(0, 40));

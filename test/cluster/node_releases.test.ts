@@ -41,7 +41,7 @@ test('only clients that ask for the versions of brokers get them', async () => {
   }
 });
 
-test('the next controller restores the releases that the previous one dropped', async () => {
+test('the next controller brings back the releases that the previous one dropped', async () => {
   const world = await threeNodes();
   const others = world.all.filter(machine => machine !== world.active);
   others.forEach(dropReleases);
@@ -49,7 +49,7 @@ test('the next controller restores the releases that the previous one dropped', 
   await world.until(() => others.every(machine => known(machine) === 4));
 });
 
-test('a registration restores the releases on a node whose snapshot lacked them', async () => {
+test('a registration brings back the releases on a node whose snapshot lacked them', async () => {
   const world = await threeNodes();
   const [stale, restarted] = world.all.filter(machine => machine !== world.active);
   await world.time.run(restarted!.stop());

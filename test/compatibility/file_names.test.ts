@@ -81,7 +81,7 @@ async function exerciseTrash(seen: Set<string>): Promise<void> {
   await world.trim('orders', 20n);
   await world.applyRetention();
   disk.faults = () => note(seen, disk);
-  ok(await world.restore('orders', { as: 'saved' }));
+  ok(await world.undelete('orders', { as: 'saved' }));
 }
 
 test('a node writes exactly the listed names', async () => {

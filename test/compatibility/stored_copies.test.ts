@@ -46,15 +46,15 @@ for (const release of RELEASES_WITH_COPIES) {
   for (const end of ENDS) {
     const node = `a ${end} node of ${release}`;
 
-    test(`a topic and cut records are restored from the trash of ${node}`, async () => {
+    test(`a topic and cut records are undeleted from the trash of ${node}`, async () => {
       const world = await FixtureWorld.open(release, end);
-      ok(await world.restore('deleted'));
+      ok(await world.undelete('deleted'));
       await assertWhole(world, 'deleted');
-      ok(await world.restore('trimmed', { as: 'cut' }));
+      ok(await world.undelete('trimmed', { as: 'cut' }));
       assert.deepEqual(await world.read('cut'), numbered(0, CUT_OFFSET));
       await assertWhole(world, 'trimmed', numbered(CUT_OFFSET, RECORDS));
       // These cut records share a segment with live ones. Their batch stays whole.
-      ok(await world.restore('orders', { as: 'early' }));
+      ok(await world.undelete('orders', { as: 'early' }));
       assert.deepEqual(await world.read('early'), ['0=1', '1=2', '2=1', '3=2']);
       assert.deepEqual(world.errors, []);
     });

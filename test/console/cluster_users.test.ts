@@ -105,7 +105,7 @@ describe('users of the cluster at the console', () => {
     assert.equal((await login('#node', PASSWORD)).status, 401);
   });
 
-  test('the trash shows what the user may describe, and a restore needs all its ACLs', async () => {
+  test('the trash shows what the user may describe, and an undelete needs all its ACLs', async () => {
     const post = (path: string, user: string, body: unknown) =>
       ask(`/api/v1/${path}`, { user, method: 'POST', body });
     const items = async (user: string) =>

@@ -73,7 +73,7 @@ test('a rollback removes the version and the capabilities', async () => {
   assert.match(findIncapableNode(harness.image.cluster, 'transactions', 'unfenced brokers')!, /^Broker 2/);
 });
 
-test('a heartbeat restores the release that an older controller dropped, with one record', async () => {
+test('a heartbeat brings back the release that an older controller dropped, with one record', async () => {
   const harness = await new Harness().lead();
   await harness.start([1]);
   const { lastOffset } = harness.image;

@@ -332,7 +332,7 @@ for (const [what, { options = {}, whole, placed }, isEligible] of CRASHES) {
   });
 }
 
-interface Restored {
+interface Returned {
   readonly lastChanges?: readonly bigint[];
   readonly previousEpoch?: 'last';
   /** Whether there is a new controller when the broker comes back. */
@@ -340,22 +340,18 @@ interface Restored {
   readonly outdated?: readonly number[];
 }
 
-const RESTORED: readonly (readonly [what: string, restored: Restored, eligible: readonly boolean[]])[] = [
+const RETURNED: readonly (readonly [what: string, returned: Returned, eligible: readonly boolean[]])[] = [
   ['is unchanged', { lastChanges: [50n, 60n] }, [true, true]],
   ['has later changes than the controller knew', { lastChanges: [51n, 70n] }, [true, true]],
-  ['was restored to an earlier state', { lastChanges: [49n, 59n], outdated: [0, 1] }, [false, false]],
+  ['went back to an earlier state', { lastChanges: [49n, 59n], outdated: [0, 1] }, [false, false]],
   [
-    'was restored to an earlier state in one of two directories',
+    'went back to an earlier state in one of two directories',
     { lastChanges: [50n, 40n], outdated: [1] },
     [true, false],
   ],
+  ['went back to a state before its first change', { lastChanges: [-1n, 60n], outdated: [0] }, [false, true]],
   [
-    'was restored to a state before its first change',
-    { lastChanges: [-1n, 60n], outdated: [0] },
-    [false, true],
-  ],
-  [
-    'was restored to an earlier state, with a new controller',
+    'went back to an earlier state, with a new controller',
     { lastChanges: [49n, 60n], hasNewController: true, outdated: [0] },
     [false, true],
   ],
@@ -363,7 +359,7 @@ const RESTORED: readonly (readonly [what: string, restored: Restored, eligible: 
   ['was shut down cleanly', { lastChanges: [49n, 59n], previousEpoch: 'last' }, [true, true]],
 ];
 
-for (const [what, restored, eligible] of RESTORED) {
+for (const [what, returned, eligible] of RETURNED) {
   test(`the disk of a broker ${what}: replicas eligible: ${eligible.join(', ')}`, async () => {
     const harness = await new Harness({ settings: ['min.insync.replicas=2'] }).lead();
     await harness.start([1, 2], { directories: 2 });
@@ -377,12 +373,12 @@ for (const [what, restored, eligible] of RESTORED) {
     await harness.heartbeat(1, { lastChanges: changes(20n, 60n) });
     harness.kill(1);
     await harness.pass(2400);
-    if (restored.hasNewController === true) {
+    if (returned.hasNewController === true) {
       harness.quorum.elect(2);
       await harness.lead();
     }
     const wholeLogs = ['a', 'b'].map(name => ({ topicId: harness.topic(name).id, partitions: [0] }));
-    const { lastChanges, previousEpoch, outdated = [] } = restored;
+    const { lastChanges, previousEpoch, outdated = [] } = returned;
     const answer = await harness.tryRegister(1, {
       run: 1,
       directories: 2,

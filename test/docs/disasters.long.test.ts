@@ -210,10 +210,10 @@ test(`the procedures of ${DOCUMENT}`, {
 
   await follow('Back to three machines');
   await whole();
-  const isRestored = async () =>
+  const hasFullStrength = async () =>
     (await admin('config', 'get', 'topic/orders', 'min.insync.replicas')).stdout.match(/replicas +2 /) !==
       null && (await admin('cluster', 'quorum')).stdout.match(/ (leader|voter) /g)?.length === 3;
-  await until(isRestored, { timeoutMs: 60_000, what: () => 'Three voters and min.insync.replicas=2' });
+  await until(hasFullStrength, { timeoutMs: 60_000, what: () => 'Three voters and min.insync.replicas=2' });
 
   await follow('All addresses have changed');
   await whole();

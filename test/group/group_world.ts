@@ -84,7 +84,7 @@ export class GroupWorld {
   readonly clock = new SimulatedClock(this.time);
   readonly log = new MemoryCoordinatorLog();
   readonly topics = new Map([['events', TOPIC_ID]]);
-  /** The deleted topics that are in the trash or restored, by id. */
+  /** The deleted topics that are in the trash or undeleted, by id. */
   readonly trash = new Map<string, OffsetFate & { readonly name: string }>();
   /** Partitions of each topic that has no number of its own. */
   partitionCount = 4;
@@ -123,7 +123,7 @@ export class GroupWorld {
       settingsOf: () => groupSettings(BROKER, new Map(this.groupConfigs)),
       topics: () => this.#topics(),
       deletedTopics: {
-        hasRestores: () => [...this.trash.values()].some(({ isRestored }) => isRestored),
+        hasUndeletes: () => [...this.trash.values()].some(({ isUndeleted }) => isUndeleted),
         idOf: topic => [...this.trash].findLast(([, { name }]) => name === topic)?.[0],
         fateOf: topicId => this.trash.get(topicId),
       },

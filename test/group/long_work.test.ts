@@ -39,16 +39,16 @@ async function store(world: GroupWorld, topicId: string, offset = 7n): Promise<v
 
 function discard(world: GroupWorld): void {
   const topicId = asUuid(world.topics.get('events')!);
-  world.trash.set(topicId, { name: 'events', topicId, isRestored: false, target: '', limit: undefined });
+  world.trash.set(topicId, { name: 'events', topicId, isUndeleted: false, target: '', limit: undefined });
   world.topics.delete('events');
   world.coordinator.topicsDeleted(['events']);
 }
 
-function restore(world: GroupWorld, deletedId: string, target: string): void {
+function undelete(world: GroupWorld, deletedId: string, target: string): void {
   const topicId = asUuid(deletedId.replace('T', 'R'));
-  world.trash.set(deletedId, { name: 'events', topicId, isRestored: true, target, limit: undefined });
+  world.trash.set(deletedId, { name: 'events', topicId, isUndeleted: true, target, limit: undefined });
   world.topics.set(target, topicId);
-  world.coordinator.topicsRestored();
+  world.coordinator.topicsUndeleted();
 }
 
 for (const [kind, topicId] of [
@@ -70,7 +70,7 @@ for (const [kind, topicId] of [
     assert.equal(await world.commit({ version: 2, retentionMs: 1_000_000n }), 'NONE');
     assert.deepEqual((await all).topics, []);
     await world.settle();
-    restore(world, TOPIC_ID, 'old');
+    undelete(world, TOPIC_ID, 'old');
     await world.settle();
     assert.deepEqual(
       [await world.committed(), await world.committed('old'), countOf(world)],
@@ -81,7 +81,7 @@ for (const [kind, topicId] of [
   });
 }
 
-test('a restore does not overwrite offsets that are still on their way to the trash', async () => {
+test('an undelete does not overwrite offsets that are still on their way to the trash', async () => {
   const world = await GroupWorld.start();
   await world.commit();
   discard(world);
@@ -90,9 +90,9 @@ test('a restore does not overwrite offsets that are still on their way to the tr
   world.log.refusal = new Failure(Errors.NOT_ENOUGH_REPLICAS, 'too few replicas');
   discard(world);
   world.log.refusal = undefined;
-  restore(world, TOPIC_ID, 'events');
+  undelete(world, TOPIC_ID, 'events');
   await world.time.advance(2_000);
-  restore(world, NEW_ID, 'second');
+  undelete(world, NEW_ID, 'second');
   await world.settle();
   assert.deepEqual([await world.committed(), await world.committed('second')], [42, 7]);
 });
@@ -131,7 +131,7 @@ test('a sweep keeps the offset that a transaction commits for a new topic of the
   };
   const transaction = producer as TransactionOrigin;
   assert.ok(!failed(await world.coordinator.commitInTransaction(request, { apiVersion: 4, transaction })));
-  restore(world, TOPIC_ID, 'old');
+  undelete(world, TOPIC_ID, 'old');
   await world.settle();
   assert.deepEqual([await world.committed(), await world.committed('old')], [-1, 7]);
   world.coordinator.shards[0]!.replayTransactionEnd({ ...producer, offset: world.log.end }, true);

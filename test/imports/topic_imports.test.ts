@@ -183,7 +183,7 @@ test('an imported topic comes back from the trash sealed', async () => {
   const { world, batch, append, opened } = await importing(1);
   ok(await append([batch(0)]));
   await world.delete('orders');
-  ok(await world.restore('orders'));
+  ok(await world.undelete('orders'));
   await opened();
   await world.write('orders', 2, 3);
   assert.deepEqual(await world.read('orders'), ['0=0', '2=2']);

@@ -221,9 +221,9 @@ test('a snapshot is written as Kafka writes it', () => {
   );
   const decoded = decodeProducerSnapshot(content);
   assert.ok(typeof decoded !== 'string');
-  const restored = fresh();
-  restored.restore(decoded);
-  assert.deepEqual([...restored.producers], [...state.producers]);
+  const loaded = fresh();
+  loaded.load(decoded);
+  assert.deepEqual([...loaded.producers], [...state.producers]);
   assert.equal(encodeProducerSnapshot([]).toString('hex'), '000148674bc700000000');
 });
 
@@ -241,7 +241,7 @@ test('a snapshot with a flipped bit or a missing end is refused', () => {
   }
 });
 
-test('open transactions are restored from a snapshot in the order of their offsets', () => {
+test('open transactions are loaded from a snapshot in the order of their offsets', () => {
   const state = fresh();
   for (const [producer, offset] of [
     [1n, 30n],
@@ -254,11 +254,11 @@ test('open transactions are restored from a snapshot in the order of their offse
   }
   const entries = decodeProducerSnapshot(encodeProducerSnapshot(state.producers));
   assert.ok(typeof entries !== 'string');
-  const restored = fresh();
-  restored.restore(entries);
-  assert.equal(restored.firstUnstableOffset, 10n);
+  const loaded = fresh();
+  loaded.load(entries);
+  assert.equal(loaded.firstUnstableOffset, 10n);
   const copy = fresh();
-  copy.replaceWith(restored);
+  copy.replaceWith(loaded);
   assert.equal(copy.firstUnstableOffset, 10n);
   assert.equal(copy.count, 3);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deleteTopics } from '../../src/client/admin/topics.ts';
-import { restoreTopic } from '../../src/client/admin/trash.ts';
+import { undeleteTopic } from '../../src/client/admin/trash.ts';
 import { writeFileDurably } from '../../src/log/files/durable_file.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import type { Disk } from '../../src/model/ports.ts';
@@ -27,7 +27,7 @@ const risks = ({ partitionsAtRisk }: Awaited<ReturnType<Ruins['recover']>>) =>
   Object.fromEntries(partitionsAtRisk.map(({ risk, topic }) => [topic, risk]));
 
 for (const kind of ['dynamic', 'static']) {
-  test(`the survivor of a ${kind} quorum works alone, and empty machines restore voters, replicas and settings`, async () => {
+  test(`the survivor of a ${kind} quorum works alone, and empty machines bring back voters, replicas and settings`, async () => {
     const ruins = new Ruins();
     for (const id of kind === 'static' ? [1, 2, 3] : []) {
       await ruins.onDisk(id, disk => {
@@ -250,14 +250,14 @@ test('a single node with damaged metadata names the command, which brings its re
   );
 });
 
-test('a topic in the trash stays deleted, and can be restored from the survivor', async () => {
+test('a topic in the trash stays deleted, and can be undeleted from the survivor', async () => {
   const ruins = await withOrders();
   ok(await ruins.world.time.run(deleteTopics(ruins.connect(), ['orders'])));
   await ruins.world.time.advance(1_000);
   ruins.kill(1, 2, 3);
   assert.deepEqual((await ruins.recover()).rebuiltTopics, []);
   await ruins.start(1);
-  ok(await ruins.world.time.run(restoreTopic(ruins.connect(), { topic: 'orders' })));
+  ok(await ruins.world.time.run(undeleteTopic(ruins.connect(), { topic: 'orders' })));
   await ruins.write('orders', 'alone');
   assert.deepEqual(await ruins.read('orders'), ['orders', 'alone']);
   for (const id of [2, 3]) ruins.world.node(id).wipe();
@@ -279,9 +279,9 @@ for (const purge of [false, true]) {
     assert.ok(await ruins.onDisk(1, disk => disk.exists('/data/orders-0')));
     assert.deepEqual((await ruins.recover()).rebuiltTopics, []);
     await ruins.start(1);
-    const restored = await ruins.world.time.run(restoreTopic(ruins.connect(), { topic: 'orders' }));
-    if (purge) assert.match(String(restored), /has nothing of this topic/);
-    else assert.deepEqual(await ruins.read(ok(restored).topic), ['orders']);
+    const undeleted = await ruins.world.time.run(undeleteTopic(ruins.connect(), { topic: 'orders' }));
+    if (purge) assert.match(String(undeleted), /has nothing of this topic/);
+    else assert.deepEqual(await ruins.read(ok(undeleted).topic), ['orders']);
   });
 }
 

@@ -148,7 +148,7 @@ test('a deleted topic comes back from the trash with its tier, and a purge empti
   for (const end of [80, 110]) {
     await world.delete('orders');
     await world.time.advance(2_000);
-    ok(await world.restore('orders'));
+    ok(await world.undelete('orders'));
     await world.write('orders', end - 30, end);
     await world.offload();
     assert.deepEqual(await world.read('orders'), numbered(0, end));
@@ -161,12 +161,12 @@ for (const [how, cut] of [
   ['DeleteRecords', (world: TierWorld) => world.trim('orders', 28n)],
   ['a lowered retention', (world: TierWorld) => world.set(ORDERS, 'retention.bytes', '1000')],
 ] as const) {
-  test(`remote records that ${how} has cut can be restored`, async () => {
+  test(`remote records that ${how} has cut can be undeleted`, async () => {
     const world = await offloaded();
     await cut(world);
     await world.time.advance(3_000);
     assert.deepEqual(await world.read('orders'), numbered(28, 50));
-    ok(await world.restore('orders', { as: 'saved' }));
+    ok(await world.undelete('orders', { as: 'saved' }));
     assert.deepEqual(await world.read('saved'), numbered(0, 28));
     await world.until(
       () => [...world.store.objects.keys()].filter(url => url.includes('/orders-')).length === 3,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LogRestore } from '../../src/log/trash/log_restore.ts';
+import { LogUndelete } from '../../src/log/trash/log_undelete.ts';
 import { groupBy } from '../../src/model/group_by.ts';
 import { ok, TrashWorld } from './trash_world.ts';
 
@@ -28,13 +28,13 @@ for (const isAway of [false, true]) {
   });
 }
 
-test('a restore counts the partitions whose logs are not open in time', async t => {
+test('an undelete counts the partitions whose logs are not open in time', async t => {
   const world = await TrashWorld.start(1);
   await world.create('orders');
   await world.write('orders', 0, 5);
   await world.delete('orders');
-  assert.equal(ok(await world.restore('orders')).unservedCount, 0);
+  assert.equal(ok(await world.undelete('orders')).unservedCount, 0);
   await world.delete('orders');
-  t.mock.method(LogRestore.prototype, 'adopt', () => new Promise(() => {}));
-  assert.equal(ok(await world.restore('orders')).unservedCount, 2);
+  t.mock.method(LogUndelete.prototype, 'adopt', () => new Promise(() => {}));
+  assert.equal(ok(await world.undelete('orders')).unservedCount, 2);
 });

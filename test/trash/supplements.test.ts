@@ -127,7 +127,7 @@ test('entries are written whole while a node does not know supplements', async (
   assert.equal(stored().length, 1);
 });
 
-test('a restore takes the supplement with its entry', async () => {
+test('an undelete takes the supplement with its entry', async () => {
   const world = await TrashWorld.start(1);
   await world.createTopic(1, 'jobs', { partitions: 40, replicas: 1 });
   await world.use(async client => {
@@ -147,7 +147,7 @@ test('a restore takes the supplement with its entry', async () => {
   const { trash } = world.machine(1).services!.metadata.image.configs;
   assert.ok(trash.hasSupplement(trash.entries[0]!));
   assert.equal((await world.items()).length, 1);
-  ok(await world.restore('jobs', { as: 'old' }));
+  ok(await world.undelete('jobs', { as: 'old' }));
   assert.deepEqual(await world.read('old'), numbered(0, 5));
   assert.deepEqual(await world.items(), []);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createAcls } from '../../src/client/admin/acls.ts';
 import { createTopics, deleteTopics } from '../../src/client/admin/topics.ts';
-import { listTrash, purgeItem, restoreTopic } from '../../src/client/admin/trash.ts';
+import { listTrash, purgeItem, undeleteTopic } from '../../src/client/admin/trash.ts';
 import { setPassword } from '../../src/client/admin/users.ts';
 import { TRASH_CALLS } from '../../src/peers/calls/trash_calls.ts';
 import { aclOf } from '../support/acls.ts';
@@ -11,7 +11,7 @@ import { sendCall } from '../support/private_calls.ts';
 import { ADMIN, openClient, securitySettings } from '../support/secured_world.ts';
 import { ok } from './trash_world.ts';
 
-test('a restore needs READ and DELETE on the old name and CREATE on the new one, and is audited', async () => {
+test('an undelete needs READ and DELETE on the old name and CREATE on the new one, and is audited', async () => {
   const world = new ClusterWorld({ combined: 3 });
   for (const machine of world.all)
     machine.settings = securitySettings(machine, 'with rights', { hasSecureQuorum: true });
@@ -40,16 +40,16 @@ test('a restore needs READ and DELETE on the old name and CREATE on the new one,
     assert.match(String(answer), /CLUSTER_ACTION/);
   }
   await allow('DESCRIBE', 'orders');
-  const restore = () => run(restoreTopic(alice, { topic: 'orders', as: 'mine' }));
+  const undelete = () => run(undeleteTopic(alice, { topic: 'orders', as: 'mine' }));
   for (const [operation, topic] of [
     ['READ', 'orders'],
     ['DELETE', 'orders'],
     ['CREATE', 'mine'],
   ] as const) {
-    assert.match(String(await restore()), new RegExp(`needs the right ${operation}`));
+    assert.match(String(await undelete()), new RegExp(`needs the right ${operation}`));
     await allow(operation, topic);
   }
-  ok(await restore());
+  ok(await undelete());
   ok(await run(deleteTopics(admin, ['mine'], { purge: true })));
 
   const lines = world.all

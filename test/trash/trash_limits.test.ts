@@ -40,8 +40,8 @@ test('the trash counts as free space, and its oldest logs give way before a writ
     logger.lines.filter(({ message }) => /disk is full/.test(message)),
     [],
   );
-  assert.match(String(await world.restore('older')), /no copy is left/);
-  ok(await world.restore('newer'));
+  assert.match(String(await world.undelete('older')), /no copy is left/);
+  ok(await world.undelete('newer'));
 });
 
 test('the trash gives way at a start on a full disk', async () => {
@@ -51,7 +51,7 @@ test('the trash gives way at a start on a full disk', async () => {
   disk.capacityBytes = disk.usedBytes;
   await world.start();
   await fill(world, 'live', MIB);
-  ok(await world.restore('newer'));
+  ok(await world.undelete('newer'));
 });
 
 test('cut records are not copied to a disk without room, and stay in the trash', async () => {
@@ -62,11 +62,11 @@ test('cut records are not copied to a disk without room, and stay in the trash',
   await world.trim('orders', 32n);
   await world.applyRetention();
   assert.match(
-    String(await world.restore('orders', { as: 'saved', allowsIncomplete: true })),
+    String(await world.undelete('orders', { as: 'saved', allowsIncomplete: true })),
     /no room for a copy/,
   );
   disk.capacityBytes = 16 * MIB;
-  assert.equal(ok(await world.restore('orders', { as: 'saved' })).partitions[0]!.endOffset, 32n);
+  assert.equal(ok(await world.undelete('orders', { as: 'saved' })).partitions[0]!.endOffset, 32n);
 });
 
 test('a clock that jumps ahead expires nothing', async () => {
@@ -76,7 +76,7 @@ test('a clock that jumps ahead expires nothing', async () => {
   await world.until(() => world.machine(1).services!.clock.trustedNowMs() !== undefined);
   world.machine(1).clock.jumpWall(30 * 86_400_000);
   await world.time.advance(5_000);
-  ok(await world.restore('orders'));
+  ok(await world.undelete('orders'));
 });
 
 test('an entry with 10,000 partitions spans several settings, and leaves none behind', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { alterConfigs, type ConfigResource } from '../../src/client/admin/configs.ts';
 import { deleteRecords } from '../../src/client/admin/records.ts';
 import { createTopics, deleteTopics } from '../../src/client/admin/topics.ts';
-import { listTrash, restoreTopic } from '../../src/client/admin/trash.ts';
+import { listTrash, undeleteTopic } from '../../src/client/admin/trash.ts';
 import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Consumer } from '../../src/client/consumer/consumer.ts';
 import { commitOffsets, fetchOffsets } from '../../src/client/group/group_offsets.ts';
@@ -143,8 +143,8 @@ export class TrashWorld extends ClusterWorld {
     await this.time.advance(500);
   }
 
-  restore(topic: string, options: Omit<Parameters<typeof restoreTopic>[1], 'topic'> = {}) {
-    return this.use(client => restoreTopic(client, { topic, ...options }));
+  undelete(topic: string, options: Omit<Parameters<typeof undeleteTopic>[1], 'topic'> = {}) {
+    return this.use(client => undeleteTopic(client, { topic, ...options }));
   }
 
   async items() {

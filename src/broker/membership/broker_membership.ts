@@ -45,7 +45,7 @@ interface BrokerMembershipOptions {
   readonly wholeLogs: () => Iterable<Pick<PartitionLog, 'topicId' | 'partition'>>;
   /** The logs that end before records which were on their disk. */
   readonly shortLogs: () => Iterable<Pick<PartitionLog, 'topicId' | 'partition'>>;
-  /** The last change of each log directory. The controller detects disks that were restored to an earlier state. */
+  /** The last change of each log directory. The controller detects stale disks by it. */
   readonly lastChanges: () => readonly DirectoryChange[];
   /** The end offsets of the logs of these partitions. */
   readonly logEnds: (wanted: readonly TopicPartitions[]) => ReturnType<typeof logEndsOf>;

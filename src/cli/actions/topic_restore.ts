@@ -1,4 +1,4 @@
-import { type RestoredTopic, restoreTopic } from '../../client/admin/trash.ts';
+import { type UndeletedTopic, undeleteTopic } from '../../client/admin/trash.ts';
 import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
@@ -27,9 +27,9 @@ export const topicRestore: Action<[name: string], Options> = async (
 ) => {
   const client = await context.connect();
   if (failed(client)) return client;
-  const restored = await restoreTopic(client, { topic: name, id, as, allowsIncomplete: allowIncomplete });
-  if (failed(restored)) return new HintedFailure(restored, HINTS.get(restored.code));
-  const { item, partitions, topic } = restored;
+  const undeleted = await undeleteTopic(client, { topic: name, id, as, allowsIncomplete: allowIncomplete });
+  if (failed(undeleted)) return new HintedFailure(undeleted, HINTS.get(undeleted.code));
+  const { item, partitions, topic } = undeleted;
   const isComplete = partitions.every(({ problem }) => problem === null);
   const what = item.kind === 'topic' ? `the topic ${name}` : `records of ${name}`;
   const block = table(
@@ -52,11 +52,11 @@ export const topicRestore: Action<[name: string], Options> = async (
     ),
     block,
   );
-  for (const note of notesOn(restored)) context.note(note);
+  for (const note of notesOn(undeleted)) context.note(note);
   return undefined;
 };
 
-function* notesOn({ item, otherItems, partitions, topic, unservedCount }: RestoredTopic): Iterable<string> {
+function* notesOn({ item, otherItems, partitions, topic, unservedCount }: UndeletedTopic): Iterable<string> {
   if (unservedCount > 0)
     yield `Clients can't use ${counted(unservedCount, 'partition')} yet. Brokers need a while to open many logs: wait until "odradek cluster health" is green.`;
   const withOpen = partitions.filter(each => each.abortedTransactions > 0).length;

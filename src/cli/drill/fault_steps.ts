@@ -3,7 +3,7 @@
 import process from 'node:process';
 import { describeQuorum, electLeaders } from '../../client/admin/cluster.ts';
 import { deleteTopics } from '../../client/admin/topics.ts';
-import { restoreTopic } from '../../client/admin/trash.ts';
+import { undeleteTopic } from '../../client/admin/trash.ts';
 import { commitOffsets, fetchOffsets } from '../../client/group/group_offsets.ts';
 import type { ThrowawayCluster } from '../../cluster/throwaway_cluster.ts';
 import { Errors } from '../../model/error_codes.ts';
@@ -55,7 +55,7 @@ export async function runFaults(run: DrillRun, cluster: ThrowawayCluster): Promi
   if (!run.hasPassed) return undefined;
   const deleted = await run.load(DELETED_TOPIC, SIZE);
   if (failed(deleted)) return deleted;
-  await run.step('delete and restore a topic', deleted, () => deleteAndRestore(run, deleted));
+  await run.step('delete and restore a topic', deleted, () => deleteAndUndelete(run, deleted));
   if (!run.hasPassed) return undefined;
   await workload.finish();
   const transfers = await run.load(TRANSFERS_TOPIC, SIZE);
@@ -108,7 +108,7 @@ async function untilGreen(run: DrillRun): Promise<Failure | undefined> {
   return overdue && new Failure(overdue.code, `${overdue.message}. ${cause}`);
 }
 
-async function deleteAndRestore(run: DrillRun, workload: Workload): Promise<Failure | undefined> {
+async function deleteAndUndelete(run: DrillRun, workload: Workload): Promise<Failure | undefined> {
   const { client } = run;
   await run.pause(WRITE_MS);
   await workload.finish();
@@ -127,8 +127,8 @@ async function deleteAndRestore(run: DrillRun, workload: Workload): Promise<Fail
       (await run.until('The topic was not deleted', async () =>
         failed(await run.partitionsOf(DELETED_TOPIC)),
       )) ??
-      (await restoreTopic(client, { topic: DELETED_TOPIC }).then(restored =>
-        failed(restored) ? restored : undefined,
+      (await undeleteTopic(client, { topic: DELETED_TOPIC }).then(undeleted =>
+        failed(undeleted) ? undeleted : undefined,
       )) ??
       (await client.waitForTopic(DELETED_TOPIC))
     );

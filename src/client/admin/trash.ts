@@ -17,16 +17,16 @@ interface Trash {
   readonly retentionMs: number;
 }
 
-interface RestoreOptions {
+interface UndeleteOptions {
   readonly topic: string;
   /** The item, if the trash has several of this topic. */
   readonly id?: string | undefined;
-  /** The name of the restored topic; by default the old one. */
+  /** The name of the undeleted topic; by default the old one. */
   readonly as?: string | undefined;
   readonly allowsIncomplete?: boolean | undefined;
 }
 
-export interface RestoredTopic {
+export interface UndeletedTopic {
   readonly topic: string;
   readonly item: TrashItem;
   /** The number of other items of the old topic that are still in the trash. */
@@ -51,7 +51,7 @@ const PASSING: ReadonlySet<number> = new Set([
   Errors.NETWORK_EXCEPTION,
 ]);
 const POLL_MS = 100;
-/** The time that a restore waits for the leaders of the new topic. */
+/** The time that an undelete waits for the leaders of the new topic. */
 const SERVING_MS = 10_000;
 
 export async function ask(
@@ -90,14 +90,14 @@ export async function purgeItem(
 }
 
 /**
- * Restores the newest item of a topic. An empty one is passed over: a client may have created the name again.
+ * Undeletes the newest item of a topic. An empty one is passed over: a client may have created the name again.
  * @returns RESOURCE_NOT_FOUND; TOPIC_ALREADY_EXISTS; NOT_ENOUGH_REPLICAS if records may be missing, and that is not
  *   allowed; REPLICA_NOT_AVAILABLE while a broker that is down may have them
  */
-export async function restoreTopic(
+export async function undeleteTopic(
   client: ClusterClient,
-  { topic, id, as: target = topic, allowsIncomplete = false }: RestoreOptions,
-): Promise<RestoredTopic | Failure> {
+  { topic, id, as: target = topic, allowsIncomplete = false }: UndeleteOptions,
+): Promise<UndeletedTopic | Failure> {
   const what = `Cannot restore "${topic}"`;
   const trash = await listTrash(client, topic);
   if (failed(trash)) return trash;
@@ -117,10 +117,10 @@ export async function restoreTopic(
       what,
     );
     if (failed(answer)) return answer;
-    const [restored] = answer.restored;
-    if (restored !== undefined) {
-      const unservedCount = await untilServed(client, target, restored.partitions.length);
-      const partitions = restored.partitions.map(
+    const [undeleted] = answer.undeleted;
+    if (undeleted !== undefined) {
+      const unservedCount = await untilServed(client, target, undeleted.partitions.length);
+      const partitions = undeleted.partitions.map(
         ({ index, startOffset, endOffset, abortedTransactions, problem }) => ({
           partition: index,
           startOffset,

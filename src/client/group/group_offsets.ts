@@ -154,7 +154,7 @@ export async function fetchOffsets(
       },
     );
   let response = await request(ids.size === topics?.size);
-  // A restored topic has its offsets under a new id, which this client or the coordinator may not know yet.
+  // An undeleted topic has its offsets under a new id, which this client or the coordinator may not know yet.
   if (!failed(response) && codesIn(response).includes(Errors.UNKNOWN_TOPIC_ID))
     response = await request(false);
   if (failed(response)) return response;

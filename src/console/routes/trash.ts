@@ -1,8 +1,8 @@
 import { type Context, Hono } from 'hono';
 import { previewDeletions } from '../../admin/deletion_preview.ts';
 import type { ConfigResource } from '../../client/admin/configs.ts';
-import { listTrash, purgeItem, restoreTopic } from '../../client/admin/trash.ts';
-import { isRestorable, type TrashEntry } from '../../metadata/image/trash_image.ts';
+import { listTrash, purgeItem, undeleteTopic } from '../../client/admin/trash.ts';
+import { canUndelete, type TrashEntry } from '../../metadata/image/trash_image.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import type { DeletionPreview, RestoreResult, Trash } from '../api/trash.ts';
@@ -23,7 +23,7 @@ export function trashRoutes({ node }: ConsoleServices): Hono {
       return context.json({ items: visible, retentionMs } satisfies Trash);
     })
     .post('/api/v1/trash/:name/:id/restore', needs('admin', 'READ Topic'), async context =>
-      context.json(await restore(node, context), 201),
+      context.json(await undelete(node, context), 201),
     )
     .delete('/api/v1/trash/:name/:id', needs('admin', 'DELETE Topic'), async context => {
       const entry = await findEntry(node, context);
@@ -53,25 +53,25 @@ export function trashRoutes({ node }: ConsoleServices): Hono {
 async function findEntry(node: ConsoleNode, context: Context): Promise<TrashEntry> {
   await node.changed();
   const entry = node.image.configs.trash.byId(context.req.param('id') ?? '');
-  if (entry !== undefined && isRestorable(entry) && entry.topic === context.req.param('name')) return entry;
+  if (entry !== undefined && canUndelete(entry) && entry.topic === context.req.param('name')) return entry;
   throw new Refusal(404, 'The trash has no such item: it has expired, or was purged or restored');
 }
 
-async function restore(node: ConsoleNode, context: Context): Promise<RestoreResult> {
+async function undelete(node: ConsoleNode, context: Context): Promise<RestoreResult> {
   requireRight(context, { role: 'admin', right: 'DELETE Topic', name: context.req.param('name')! });
   const fields = await RequestFields.ofBody(context);
   const { id, topic } = await findEntry(node, context);
   const as = fields.optionalText('as', 249) ?? topic;
   requireRight(context, { role: 'admin', right: 'CREATE Topic', or: 'CREATE Cluster', name: as });
-  const restored = await restoreTopic(node.client, {
+  const undeleted = await undeleteTopic(node.client, {
     topic,
     id,
     as,
     allowsIncomplete: fields.flag('allowIncomplete'),
   });
-  if (failed(restored) && restored.code === Errors.NOT_ENOUGH_REPLICAS)
-    throw new Refusal(409, restored.message, 'NOT_ENOUGH_REPLICAS');
-  const { partitions } = orRefuse(restored);
+  if (failed(undeleted) && undeleted.code === Errors.NOT_ENOUGH_REPLICAS)
+    throw new Refusal(409, undeleted.message, 'NOT_ENOUGH_REPLICAS');
+  const { partitions } = orRefuse(undeleted);
   await node.changed();
   return {
     topic: as,

@@ -162,10 +162,7 @@ function firstStep(
   return after === 'shutting down' ? handover.shutDown(broker) : [];
 }
 
-/**
- * Updates the last change of each directory. A disk that later comes back with an older one was restored to an earlier
- * state.
- */
+/** Updates the last change of each directory. A disk that later comes back with an older one is stale. */
 function newDirectoryChanges(broker: BrokerRegistration, request: BrokerHeartbeatRequest): MetadataRecord[] {
   const later = new Map<Uuid, Offset>();
   for (const [directory, offset] of changesFromRecord(request.lastChanges)) {

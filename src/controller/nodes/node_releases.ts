@@ -12,7 +12,7 @@ import { registrationChange } from './broker_transitions.ts';
 
 /*
  * Keeps the versions and capabilities of all nodes in the metadata. Kafka and older releases drop the tagged field when
- * they handle a registration or write a snapshot. It is restored in two steps:
+ * they handle a registration or write a snapshot. It is brought back in two steps:
  *
  * 1. The active controller learns it from the nodes: brokers repeat it in heartbeats, and controllers register again in
  *    each epoch of the quorum.

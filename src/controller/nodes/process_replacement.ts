@@ -21,7 +21,7 @@ const FIRST_VERSION_WITH_PREVIOUS_EPOCH = 3;
 interface ProcessReplacement {
   /** Changes of partitions, and of other brokers that are fenced with the previous process. */
   readonly changes: readonly MetadataRecord[];
-  /** Log directories that were restored to an earlier state. */
+  /** Log directories that are stale: they have gone back to an earlier state. */
   readonly outdated: ReadonlySet<Uuid>;
 }
 
@@ -62,7 +62,7 @@ function isCleanStop(
 }
 
 /**
- * The log directories that were restored to an earlier state, such as a snapshot of the disk: the broker has reported a
+ * The log directories that are stale, for example from a snapshot of the disk: the broker has reported a
  * later change than the disk knows of now. Brokers of older releases, and Kafka's, don't report changes.
  */
 function findOutdated(
@@ -79,7 +79,7 @@ function findOutdated(
 
 /**
  * Compares a log with what its replica had acknowledged before the broker stopped: `whole` has everything, `incomplete`
- * may lack records, `outdated` must be compared with the other replicas: it was restored to an earlier state, is short, or
+ * may lack records, `outdated` must be compared with the other replicas: it is stale, is short, or
  * may have been in a directory that is gone. `empty` was in one for certain.
  */
 type AssessLog = (place: PartitionPlace) => 'whole' | 'incomplete' | 'outdated' | 'empty';

@@ -31,8 +31,8 @@ import { asNodeId, NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '
  *    enough for min.insync.replicas, the ELR is cleared. Within the ISR or ELR, only the least impaired replicas count.
  * 4. Begin a new leader epoch if the leader changes or a replica leaves the assignment.
  *
- * A last leader that has lost its disk is forgotten, where Kafka elects it with an empty log. If its disk was restored
- * to an earlier state, or has lost the end of its log, the replica with the best log leads (`log_survey.ts`).
+ * A last leader that has lost its disk is forgotten, where Kafka elects it with an empty log. If its disk is stale,
+ * or has lost the end of its log, the replica with the best log leads (`log_survey.ts`).
  */
 
 /**
@@ -82,7 +82,7 @@ export interface PartitionChangeInput {
   readonly uncleanReplicas: readonly NodeId[];
   /** Those of {@link uncleanReplicas} that have lost their whole logs. */
   readonly emptyReplicas?: readonly NodeId[];
-  /** Those of {@link uncleanReplicas} whose disks were restored to an earlier state. */
+  /** Those of {@link uncleanReplicas} whose disks are stale. */
   readonly outdatedReplicas?: readonly NodeId[];
   readonly metadataVersion: MetadataVersion;
 }

@@ -27,7 +27,7 @@ interface BrokerChanges {
   readonly unclean?: ReadonlySet<NodeId>;
   /** Those of {@link unclean} that have lost their whole logs. They can't be elected as the last leader either. */
   readonly empty?: ReadonlySet<NodeId>;
-  /** Those of {@link unclean} whose disks were restored to an earlier state. Other replicas may have more records. */
+  /** Those of {@link unclean} whose disks are stale. Other replicas may have more records. */
   readonly outdated?: ReadonlySet<NodeId>;
 }
 

@@ -22,7 +22,7 @@ import { PartitionChanger, type PartitionPlace } from './partition_changer.ts';
 
 /*
  * Reassignments move replicas to other brokers (KIP-455). A partition first gets the new replicas in addition to the
- * old ones. When all new ones are in sync, the old ones are removed (`partition_change.ts`). Cancelling restores the
+ * old ones. When all new ones are in sync, the old ones are removed (`partition_change.ts`). Cancelling brings back the
  * old replicas.
  */
 

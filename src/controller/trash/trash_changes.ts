@@ -166,8 +166,10 @@ export class TrashChanges {
     return records;
   }
 
-  /** Marks a restored topic: nothing expired while it was in the trash, so its retention may delete all of it at once. */
-  markRestored(topic: Pick<TopicImage, 'id' | 'name'>, own: Properties): MetadataRecord[] {
+  /**
+   * Marks an undeleted topic: nothing expired while it was in the trash, so its retention may delete all of it at once.
+   */
+  markUndeleted(topic: Pick<TopicImage, 'id' | 'name'>, own: Properties): MetadataRecord[] {
     return this.#isOn ? this.#markLowered(topic, UNLIMITED, { own }) : [];
   }
 

@@ -1,5 +1,5 @@
 import type { TrashAnswer, TrashRequest } from '../../messages/trash/trash_calls.ts';
-import { isRestorable, type TrashEntry } from '../../metadata/image/trash_image.ts';
+import { canUndelete, type TrashEntry } from '../../metadata/image/trash_image.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { allowsSupplements } from '../../metadata/trash_rules.ts';
 import { Errors } from '../../model/error_codes.ts';
@@ -10,7 +10,7 @@ import type { Clock } from '../../model/ports.ts';
 import type { ReceivedTrashCall } from '../../peers/calls/trash_calls.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
-import { beginRestore, cancelRestore, commitRestore } from './topic_restore.ts';
+import { beginUndelete, cancelUndelete, commitUndelete } from './topic_undelete.ts';
 import { TrashChanges } from './trash_changes.ts';
 
 /** The limits of the catalog. Above them the oldest entries go. */
@@ -18,11 +18,11 @@ const MAX_TRASH_ENTRIES = 10_000;
 const MAX_CATALOG_BYTES = 16 * 1024 ** 2;
 /** The number of records after which a sweep leaves the rest to the next one. */
 const MAX_SWEPT_RECORDS = 1_000;
-/** A restore is abandoned when its client has not asked about it for this time. */
+/** An undelete is abandoned when its client has not asked about it for this time. */
 const ABANDONED_MS = 60_000;
-/** The time in which running brokers and coordinators follow a restore. */
+/** The time in which running brokers and coordinators follow an undelete. */
 const FOLLOWING_MS = 600_000;
-/** The time for which brokers that return learn of a purge or a restore. */
+/** The time for which brokers that return learn of a purge or an undelete. */
 const NOTICE_MS = 86_400_000;
 
 export const notInTrash = (): Failure =>
@@ -49,29 +49,32 @@ export class TrashControl {
     const entry = context.image.configs.trash.byId(entryId);
     if (operation === 'remove' && entry === undefined) return atomically({});
     if (entry?.state === 'restored' && entry.target === target) {
-      return atomically({ restored: [{ partitions: entry.partitions }] });
+      return atomically({ undeleted: [{ partitions: entry.partitions }] });
     }
-    if (entry === undefined || !isRestorable(entry)) return notInTrash();
+    if (entry === undefined || !canUndelete(entry)) return notInTrash();
     if (entry.target === target) this.#sinceMs.delete(entry);
     const isThisAttempt = entry.state === 'restoring' && entry.targetId === targetId;
     switch (operation) {
       case 'begin':
-        return beginRestore(context, entry, target);
+        return beginUndelete(context, entry, target);
       case 'commit':
-        return isThisAttempt ? commitRestore(context, entry, request) : atomically({ isPending: true });
+        return isThisAttempt ? commitUndelete(context, entry, request) : atomically({ isPending: true });
       case 'cancel':
-        return atomically({}, isThisAttempt ? cancelRestore(context, entry) : []);
+        return atomically({}, isThisAttempt ? cancelUndelete(context, entry) : []);
       case 'remove':
         return atomically({}, new TrashChanges(context).purgeEntry(entry));
     }
   }
 
-  /** Removes entries that have expired or exceed the limits, and ends abandoned restores. Writes entries whole for an older node. */
+  /**
+   * Removes entries that have expired or exceed the limits, and ends abandoned undeletes. Writes entries whole for an
+   * older node.
+   */
   sweep(context: ControllerContext): MetadataRecord[] {
     const { trash } = context.image.configs;
     const records: MetadataRecord[] = [];
     const nowMs = this.#clock.trustedNowMs();
-    // Notices of purges have limits of their own, so that they never displace what can be restored.
+    // Notices of purges have limits of their own, so that they never displace what can be undeleted.
     const totals = { purged: { count: 0, sizeBytes: 0 }, others: { count: 0, sizeBytes: 0 } };
     for (const entry of trash.entries.toReversed()) {
       if (records.length >= MAX_SWEPT_RECORDS) break;
@@ -80,7 +83,7 @@ export class TrashControl {
       const isExcess = ++total.count > MAX_TRASH_ENTRIES || total.sizeBytes > MAX_CATALOG_BYTES;
       const ageMs = nowMs === undefined ? 0 : Math.max(0, nowMs - Number(entry.changedMs));
       if (entry.state === 'restoring') {
-        if (this.#watchedMs(entry) >= ABANDONED_MS) records.push(...cancelRestore(context, entry));
+        if (this.#watchedMs(entry) >= ABANDONED_MS) records.push(...cancelUndelete(context, entry));
       } else if (
         (isExcess || ageMs >= lifetimeMs(context, entry)) &&
         !isBeingFollowed(context, entry, this.#watchedMs(entry))

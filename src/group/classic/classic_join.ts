@@ -68,7 +68,7 @@ export class ClassicJoin {
     }
     if (!group.supports(protocolType, protocols)) {
       // The group was only created for this request.
-      if (known === undefined) this.#restore(groupId, present);
+      if (known === undefined) this.#putBack(groupId, present);
       respond(joinRefused(memberId, Errors.INCONSISTENT_GROUP_PROTOCOL));
       return NO_RECORDS;
     }
@@ -82,7 +82,7 @@ export class ClassicJoin {
     return group;
   }
 
-  #restore(groupId: string, before: Group | undefined): void {
+  #putBack(groupId: string, before: Group | undefined): void {
     if (before === undefined) this.#context.groups.delete(groupId);
     else this.#context.groups.set(groupId, before);
   }
@@ -96,7 +96,7 @@ export class ClassicJoin {
       if (failure === undefined || this.#context.groups.get(group.id) !== group) return;
       this.#rebalance.drop(group);
       group.failAll(failure.code);
-      this.#restore(group.id, before);
+      this.#putBack(group.id, before);
     };
     const records = [...removal, newGroupRecord(group)];
     return { records, response: undefined, completed };

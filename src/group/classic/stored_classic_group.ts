@@ -56,7 +56,7 @@ export function newGroupRecord(group: ClassicGroup): CoordinatorRecord {
   };
 }
 
-/** Restores a group from its record: Stable if it has members, otherwise Empty. */
+/** Loads a group from its record: Stable if it has members, otherwise Empty. */
 export function storedClassicGroup(id: string, value: GroupMetadataValue): ClassicGroup {
   const { protocolType, protocol, leader, generation, currentStateTimestamp } = value;
   const group = new ClassicGroup({

@@ -7,8 +7,8 @@ import type { OffsetStore } from './offset_store.ts';
 import { isOfOtherTopic, type StoredOffset } from './stored_offset.ts';
 
 /*
- * The committed offsets of a topic in the trash are parked under a name that no topic can have, and move to the restored
- * topic from there. Older releases take them for offsets of a deleted topic, and remove them.
+ * The committed offsets of a topic in the trash are parked under a name that no topic can have, and move to the
+ * undeleted topic from there. Older releases take them for offsets of a deleted topic, and remove them.
  *
  * A sweep moves them in steps. Until it reaches an offset, that offset is "gone": clients don't see it, and it is moved
  * out of the way before anything is written under its key.
@@ -23,20 +23,20 @@ const nameOf = ({ partition, topic }: OffsetKey): string => `${partition} ${topi
 
 /** The place of a deleted topic's offsets. */
 export interface OffsetFate {
-  readonly isRestored: boolean;
-  /** The id of the restored topic, or of the one in the trash. */
+  readonly isUndeleted: boolean;
+  /** The id of the undeleted topic, or of the one in the trash. */
   readonly topicId: Uuid;
-  /** The name under which the topic is restored or being restored; else empty. */
+  /** The name under which the topic is undeleted or being undeleted; else empty. */
   readonly target: string;
-  /** The end of a partition that was restored without its last records. */
+  /** The end of a partition that was undeleted without its last records. */
   readonly limit: Offset | undefined;
 }
 
 export interface DeletedTopics {
-  hasRestores(): boolean;
+  hasUndeletes(): boolean;
   /** The id of the last deleted topic with this name. */
   idOf(name: string): string | undefined;
-  /** Undefined unless the topic is in the trash, or was restored from it. */
+  /** Undefined unless the topic is in the trash, or was undeleted. */
   fateOf(topicId: string, partition: number): OffsetFate | undefined;
 }
 
@@ -140,13 +140,13 @@ export class TrashedOffsets {
       if (move !== undefined) {
         const { place, stored } = move;
         if (this.holdsGone(place)) visit(place);
-        // A commit to the restored topic is newer.
+        // A commit to the undeleted topic is newer.
         if (!this.#isOfPresentTopic(place)) {
           records.push(offsetRecord(place, stored));
           written.add(nameOf(place));
         }
       }
-      // Two restored topics may have swapped their names.
+      // Two undeleted topics may have swapped their names.
       if (!written.has(nameOf(key))) records.push(offsetTombstone(key));
     };
     for (const key of keys) visit(key);
@@ -160,9 +160,9 @@ export class TrashedOffsets {
     if (!this.isGone(key.topic, stored)) return { place: key, stored };
     const fate = this.#fateOf(key, stored);
     if (fate === undefined) return undefined;
-    const { isRestored, limit, target, topicId } = fate;
+    const { isUndeleted, limit, target, topicId } = fate;
     const lowered = limit !== undefined && stored.offset > limit ? { offset: limit, leaderEpoch: -1 } : {};
-    const place = { ...key, topic: isRestored ? target : PARKED_PREFIX + topicId };
+    const place = { ...key, topic: isUndeleted ? target : PARKED_PREFIX + topicId };
     return { place, stored: { ...stored, ...lowered, topicId } };
   }
 
@@ -178,13 +178,13 @@ export class TrashedOffsets {
    * @param topics null for all
    */
   areOnTheirWay(group: string, topics: readonly { readonly name: string }[] | null): boolean {
-    if (this.#deleted?.hasRestores() !== true) return false;
+    if (this.#deleted?.hasUndeletes() !== true) return false;
     for (const [topic, partitions] of this.#store.ofGroup(group)) {
       for (const [partition, stored] of partitions) {
         if (stored.topicId === ZERO_UUID && !this.isGone(topic, stored)) continue;
         const fate = this.#fateOf({ group, topic, partition }, stored);
         if (fate === undefined || fate.target === '') continue;
-        if (topics === null ? fate.isRestored : topics.some(({ name }) => name === fate.target)) return true;
+        if (topics === null ? fate.isUndeleted : topics.some(({ name }) => name === fate.target)) return true;
         break;
       }
     }

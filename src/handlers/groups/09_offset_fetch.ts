@@ -80,7 +80,7 @@ async function fetchByName(
     const unseen = access.check('DESCRIBE Topic', topic.name);
     return unseen === undefined ? undefined : refuse(topic, unseen.code);
   });
-  // An unknown topic may have been restored with its offsets. A consumer that got none would skip or repeat records.
+  // An unknown topic may have been undeleted with its offsets. A consumer that got none would skip or repeat records.
   const hasUnknown = allowed.some(({ name }) => metadata.image.topics.byName(name) === undefined);
   if (hasUnknown && !(await controller.caughtUp()))
     return { groupId, topics: [], errorCode: Errors.NOT_COORDINATOR };

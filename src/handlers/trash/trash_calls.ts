@@ -20,7 +20,7 @@ export const SERVED_TRASH_CALLS = serveCalls(TRASH_CALLS, {
       case 'list':
         return await list(call.target, context, services);
       case 'restore':
-        return await restore(call, context, services);
+        return await undelete(call, context, services);
       case 'purge':
         return await purge(call.entryId, context, services);
       case 'losses':
@@ -59,7 +59,7 @@ function checkDelete(access: Access, topic: string): Failure | undefined {
   return access.allows('DELETE Cluster') ? undefined : access.check('DELETE Topic', topic);
 }
 
-async function restore(request: TrashRequest, context: RequestContext, services: TrashUses): Answer {
+async function undelete(request: TrashRequest, context: RequestContext, services: TrashUses): Answer {
   const { entryId, target } = request;
   const entry = await services.trash.find(entryId);
   if (entry === undefined) return notInTrash();
@@ -68,7 +68,7 @@ async function restore(request: TrashRequest, context: RequestContext, services:
     access.check('READ Topic', ownerOf(entry)) ??
     checkDelete(access, ownerOf(entry)) ??
     (access.allows('CREATE Cluster') ? undefined : access.check('CREATE Topic', target));
-  const answer = denied ?? (await services.trash.restore(request));
+  const answer = denied ?? (await services.trash.undelete(request));
   if (!failed(answer) && answer.isPending !== true) {
     const resource = `Topic:${entry.topic}${target === entry.topic ? '' : ` as Topic:${target}`}`;
     auditChanges(services.audit, { context, subject: 'topics', operation: 'RESTORE', resources: [resource] });

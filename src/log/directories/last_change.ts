@@ -4,7 +4,7 @@ import { readText } from '../files/durable_file.ts';
 
 /*
  * `.last-change`: how far this node had read the metadata log when records last became durable in the log directory.
- * The controller learns the offset once it is on the disk. A disk that was restored from a snapshot or an old copy has
+ * The controller learns the offset once it is on the disk. A stale disk, such as a snapshot or an old copy, has
  * a lower offset than the controller knows.
  *
  * The file has 20 digits and a line feed, and is overwritten in place. It is smaller than a sector, so a power failure

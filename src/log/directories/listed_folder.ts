@@ -8,7 +8,7 @@ import { writeFileDurably } from '../files/durable_file.ts';
 import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
 import { formatPartitionMetadata, otherTopic, storedTopicId } from '../files/partition_metadata.ts';
 import { isForeignFolder } from '../inventory/foreign_segments.ts';
-import { segmentSizes } from '../inventory/restore_segments.ts';
+import { segmentSizes } from '../inventory/recreate_segments.ts';
 import type { LogServices } from '../log_types.ts';
 import type { StoredOffsets } from './directory_offsets.ts';
 import type { LogDirectory } from './log_directory.ts';

@@ -263,9 +263,9 @@ export class LogDirectories {
     this.#all.find(({ path }) => path === normalizePath(directory))?.damagedFiles.add(file, problem);
   }
 
-  /** The deleted logs and segments that can be restored. */
+  /** The deleted logs and segments that can be undeleted. */
   get trash() {
-    return { logs: this.#table.trash, restore: this.#table.restore };
+    return { logs: this.#table.trash, undelete: this.#table.undelete };
   }
 
   /** Path of the directory that has the metadata log. */

@@ -165,7 +165,7 @@ export class LogDirectory {
     return occupant === name ? undefined : occupant;
   }
 
-  /** Reserves a name for a log that is created, restored or moved here, unless it has an {@link occupantOf}. */
+  /** Reserves a name for a log that is created, undeleted or moved here, unless it has an {@link occupantOf}. */
   reserveName(name: string): Failure | undefined {
     const occupant = this.occupantOf(name);
     if (occupant === undefined) {
@@ -397,7 +397,7 @@ export class LogDirectory {
   }
 
   /** Makes a stray log the log of its partition again, durably. @throws {DiskError} */
-  async restoreStrayLog(renamed: string, name: string): Promise<void> {
+  async reinstateStrayLog(renamed: string, name: string): Promise<void> {
     this.#disk.rename(this.pathOf(renamed), this.pathOf(name));
     this.strayLogs.delete(renamed);
     this.unopenedLogs.set(name, parsePartitionDirectory(name)!);

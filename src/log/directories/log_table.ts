@@ -10,8 +10,8 @@ import { bestLogFirst, summaryOf } from '../log_comparison.ts';
 import type { LogConfig } from '../log_config.ts';
 import type { LogServices } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
-import { LogRestore } from '../trash/log_restore.ts';
 import { LogTrash } from '../trash/log_trash.ts';
+import { LogUndelete } from '../trash/log_undelete.ts';
 import { DirectoryRemoval } from './directory_removal.ts';
 import { KeyedTasks } from './keyed_tasks.ts';
 import type { LogDirectory } from './log_directory.ts';
@@ -52,7 +52,7 @@ export class LogTable {
   readonly #tasks = new KeyedTasks();
   readonly moves: LogMoves;
   readonly trash: LogTrash;
-  readonly restore: LogRestore;
+  readonly undelete: LogUndelete;
   #isClosing = false;
 
   constructor(services: LogServices, options: LogTableOptions) {
@@ -69,7 +69,7 @@ export class LogTable {
     this.moves = new LogMoves(services, parts);
     const forTrash = { ...services, settings: options.settings };
     this.trash = new LogTrash(forTrash, parts);
-    this.restore = new LogRestore(forTrash, this.trash, directories);
+    this.undelete = new LogUndelete(forTrash, this.trash, directories);
   }
 
   /** Finishes what an earlier process left undone. */
@@ -180,14 +180,14 @@ export class LogTable {
     if (lost?.failure !== undefined) return lost.failure;
     const [listing] = this.#online(directory => directory.inventory.listed(name)?.topicId === topicId);
     if (listing !== undefined) return listing.reserveName(name) ?? listing;
-    const isRestored = this.trash.policy?.adoptionOf(topicId, identity.index) !== undefined;
-    const adopted = isRestored && !this.#isClosing ? await this.restore.adopt(name, identity) : undefined;
+    const isUndeleted = this.trash.policy?.adoptionOf(topicId, identity.index) !== undefined;
+    const adopted = isUndeleted && !this.#isClosing ? await this.undelete.adopt(name, identity) : undefined;
     if (adopted !== undefined) return adopted;
     const cordoned = new Set(this.#options.settings.current.cordonedLogDirs.map(normalizePath));
     const directory = this.moves.takePlanned(name) ?? placeLog(identity, this.#directories, cordoned);
     if (failed(directory)) return directory;
     directory.creating.add(name);
-    const withStray = await this.#strays.restore(name, identity);
+    const withStray = await this.#strays.reinstate(name, identity);
     const instead = withStray ?? directory.reserveName(name);
     if (instead === undefined) return directory;
     directory.creating.delete(name);
@@ -239,7 +239,7 @@ export class LogTable {
     if (isTaken !== false) return failed(isTaken) ? isTaken : undefined;
     const uuid = randomUuid(this.#services.random);
     const renamed = await directory.attempt(() => {
-      // A mark that a release has overlooked when it restored the log would shorten the retention.
+      // A mark that a release has overlooked when it reinstated the log would shorten the retention.
       removeStrayMarks(this.#services.disk, directory.pathOf(name));
       return directory.setAside(name, 'stray', uuid);
     });

@@ -70,14 +70,14 @@ export class StrayLogs {
    * Makes a stray log of this partition the replica's log again.
    * @returns its directory; undefined if there is no such log; KAFKA_STORAGE_ERROR if another log has its name
    */
-  async restore(
+  async reinstate(
     name: string,
     { topic, topicId, index }: LogIdentity,
   ): Promise<LogDirectory | Failure | undefined> {
     const { disk } = this.#services;
     for (const [directory, stray] of this.#strays()) {
       if (!isOf(stray, topic, index)) continue;
-      const restored = await this.#options.tasks.run(stray, () =>
+      const reinstated = await this.#options.tasks.run(stray, () =>
         directory.attempt(async () => {
           const path = directory.pathOf(stray);
           if (!directory.strayLogs.has(stray) || storedTopicId(disk, path) !== topicId) return false;
@@ -87,13 +87,13 @@ export class StrayLogs {
           if (directory.incompleteLogs !== undefined) await markIncomplete(disk, path);
           removeStrayMarks(disk, path);
           await directory.offsets.forget(name);
-          await directory.restoreStrayLog(stray, name);
+          await directory.reinstateStrayLog(stray, name);
           return true;
         }),
       );
       // An empty log in another directory must not take the place of this one.
-      if (typeof restored === 'object' && !failed(restored)) return restored.refused;
-      if (restored !== true) continue;
+      if (typeof reinstated === 'object' && !failed(reinstated)) return reinstated.refused;
+      if (reinstated !== true) continue;
       this.#services.logger.info('took a stray log back', { path: directory.pathOf(name) });
       return directory;
     }

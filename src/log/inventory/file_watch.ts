@@ -11,7 +11,7 @@ import type { DamagedIndex } from '../indexes/damaged_index.ts';
 import type { LogCore, WatchedFiles } from '../log_core.ts';
 import type { Segment } from '../segments/segment.ts';
 import { readFirstChecksum, setAsideForeign } from './foreign_segments.ts';
-import { resize, segmentSizes, setAsideIfOutdated, sizeProblem } from './restore_segments.ts';
+import { resize, segmentSizes, setAsideIfOutdated, sizeProblem } from './recreate_segments.ts';
 
 /** The parts of a log that {@link FileWatch} needs. */
 type WatchedLog = ReplayedLog &
@@ -64,12 +64,12 @@ export class FileWatch implements WatchedFiles {
   recreate(baseOffset: Offset): boolean {
     const segment = this.#core.segments.floor(baseOffset);
     if (segment?.baseOffset !== baseOffset || segment.isDeleted || !this.ensureFolder()) return false;
-    this.#restoreSize(segment, undefined);
+    this.#correctSize(segment, undefined);
     void this.review();
     return true;
   }
 
-  #restoreSize(segment: Segment, foundBytes: number | undefined): void {
+  #correctSize(segment: Segment, foundBytes: number | undefined): void {
     const { environment, persistence } = this.#core;
     const { file, sizeBytes } = segment;
     environment.fileDamaged(file.path, sizeProblem({ foundBytes, sizeBytes }));
@@ -95,7 +95,9 @@ export class FileWatch implements WatchedFiles {
     });
   }
 
-  /** Has a segment's file restored before it is believed, if it is short or belongs to another log. @throws {DiskError} */
+  /**
+   * Has a segment's file recreated before it is believed, if it is short or belongs to another log. @throws {DiskError}
+   */
   async recognize(segment: Segment): Promise<void> {
     if (!this.#isActive) return;
     if (!segment.isRecognized) await this.#compareFirstBatch(segment);
@@ -130,7 +132,7 @@ export class FileWatch implements WatchedFiles {
     try {
       for (const segment of core.segments.all.filter(({ isRecognized }) => !isRecognized))
         if (this.#isActive) await this.#compareFirstBatch(segment);
-      await core.exclusively(() => this.#restoreFiles());
+      await core.exclusively(() => this.#recreateFiles());
       for (const segment of this.#unsearched ?? []) {
         // A truncation interrupts the search.
         while (
@@ -148,7 +150,7 @@ export class FileWatch implements WatchedFiles {
     }
   }
 
-  async #restoreFiles(): Promise<void> {
+  async #recreateFiles(): Promise<void> {
     const { config, directory, environment, options, persistence, segments, services } = this.#core;
     const { disk } = environment;
     if (!this.#isActive) return;
@@ -168,7 +170,7 @@ export class FileWatch implements WatchedFiles {
             offset,
             endOffset,
           });
-        this.#restoreSize(segment, foundBytes);
+        this.#correctSize(segment, foundBytes);
       }
       if (pacer.step()) await pacer.rest();
     }

@@ -48,7 +48,7 @@ const NO_EPOCH = -1n;
 const NO_REGISTRATION = ZERO_UUID;
 
 /**
- * The list of what a log directory must contain. A start compares each log with it (`restore_segments.ts`).
+ * The list of what a log directory must contain. A start compares each log with it (`recreate_segments.ts`).
  *
  * The list may lag behind files that are added, but is stored before one is deleted, replaced or cut. So a listed file
  * that is missing or short is damage, after any crash. That holds only while nobody else uses the directory: Kafka and

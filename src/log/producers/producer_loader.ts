@@ -82,7 +82,7 @@ async function fromSnapshot(
         await endCompacted(open, segments);
       const state = new ProducerState(offset);
       const nowMs = clock.trustedNowMs();
-      state.restore(
+      state.load(
         entries.filter(entry => nowMs === undefined || !isExpired(entry, nowMs, producerIdExpirationMs)),
       );
       return state;

@@ -143,8 +143,8 @@ export class ProducerState {
     return this.#producers.get(producerId);
   }
 
-  /** Restores the producers of a snapshot, which may be in any order. */
-  restore(entries: readonly ProducerEntry[]): void {
+  /** Loads the producers of a snapshot, which may be in any order. */
+  load(entries: readonly ProducerEntry[]): void {
     this.snapshotOffset = this.endOffset;
     for (const entry of entries) this.#producers.set(entry.producerId, entry);
     const open = entries.filter(entry => entry.transactionFirstOffset !== undefined);

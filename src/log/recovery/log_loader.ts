@@ -17,7 +17,7 @@ import {
 } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import { MAY_HAVE_GROWN, UNCONFIRMED_TIMESTAMP } from '../inventory/log_listing.ts';
-import { removePlaceholder, restoreSegments, segmentSizes } from '../inventory/restore_segments.ts';
+import { recreateSegments, removePlaceholder, segmentSizes } from '../inventory/recreate_segments.ts';
 import { LEADER_EPOCH_FORMAT, LeaderEpochs } from '../leader_epochs.ts';
 import type { LogConfig } from '../log_config.ts';
 import { loadProducers, removeStaleSnapshots, snapshotPath } from '../producers/producer_loader.ts';
@@ -266,15 +266,15 @@ async function findFiles(environment: SegmentEnvironment, options: LoadOptions):
   const isStartListed = options.listed?.segments.some(({ baseOffset }) => baseOffset === start) === true;
   if (!isStartListed && removePlaceholder(environment, { sizes, losses: lossesIn(names), start }))
     await findAgain();
-  const restored =
+  const recreated =
     options.listed &&
-    (await restoreSegments(environment, {
+    (await recreateSegments(environment, {
       listed: options.listed,
       sizes,
       isCompacted,
       isClean: options.isClean,
     }));
-  if (restored?.hasChanged === true) await findAgain();
+  if (recreated?.hasChanged === true) await findAgain();
   const listed = new Map(options.listed?.segments.map(segment => [segment.baseOffset, segment]));
   const createdMs = options.clock.nowMs();
   const found: SegmentFileName[] = [];
@@ -316,7 +316,7 @@ async function findFiles(environment: SegmentEnvironment, options: LoadOptions):
     disk.remove(path);
   }
   const snapshots = offsetsOf(FileSuffix.producerSnapshot);
-  return { segments, snapshots, names: new Set(names), listed, isCut: restored?.isCut === true };
+  return { segments, snapshots, names: new Set(names), listed, isCut: recreated?.isCut === true };
 }
 
 function hasFile({ names }: LogFiles, segment: Segment, suffix: FileSuffix): boolean {

@@ -51,7 +51,7 @@ export async function freeAtStart(
   for (const { path } of trash.sort((one, other) => one.deletedMs - other.deletedMs)) {
     if (!room.isFull) return;
     logger.warn('A deleted log leaves the trash early, because the disk is full', { path });
-    // A folder without its manifest is never restored, so a crash can't leave half a log in the trash.
+    // A folder without its manifest is never undeleted, so a crash can't leave half a log in the trash.
     disk.remove(`${path}/${MANIFEST_FILE}`);
     await disk.syncDirectory(path);
     attempt(path, () => disk.removeDirectory(path));

@@ -136,7 +136,7 @@ export class LogTiering {
   }
 
   /** Rebuilds the local indexes from the state at the first segment. Its snapshot comes last, so a crash repeats the work. */
-  restoreProducers(state: ProducerState, truncationCount: number): Promise<Failure | undefined> {
+  loadProducers(state: ProducerState, truncationCount: number): Promise<Failure | undefined> {
     const core = this.#core;
     return core.exclusively(async () => {
       const { endOffset, producers } = state;

@@ -36,8 +36,8 @@ interface BranchTrash {
 
 /**
  * Moves a branch into the trash while its log is truncated. Whole segments are renamed, and the end of the first one is
- * copied. The folder is a log without indexes, which a restore builds. A truncation that is repeated after a crash goes on
- * with the same folder.
+ * copied. The folder is a log without indexes, which an undelete builds. A truncation that is repeated after a crash
+ * goes on with the same folder.
  */
 export class BranchFolder implements BranchKeeper {
   readonly #disk: Disk;

@@ -59,8 +59,8 @@ const keyOf = ({ topicId, index }: Pick<TrashManifest, 'topicId' | 'index'>): st
  * The folders in the trash of a broker. The trash never fails a deletion: whatever it can't store is erased.
  *
  *     log → in the trash → erased     its entry is gone, or the space is needed
- *                        → held       a restore relies on it (`log_restore.ts`)
- *     held → in the trash | the log of the restored partition
+ *                        → held       an undelete relies on it (`log_undelete.ts`)
+ *     held → in the trash | the log of the undeleted partition
  */
 export class LogTrash {
   readonly #services: TrashServices;

@@ -12,7 +12,7 @@ import { FileState, FileSuffix, parseSegmentFileName } from '../files/file_names
  */
 
 export const MANIFEST_FILE = '.trash';
-/** An empty file in a folder that a restore relies on. Such a folder does not give way. */
+/** An empty file, named after `topic restore`, in a folder that an undelete relies on and that does not give way. */
 export const HOLD_MARK = '.restoring';
 
 const CUT_NAME = /^(\d+)-(\d+)-(\d+)\.cut$/;

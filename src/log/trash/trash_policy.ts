@@ -8,11 +8,11 @@ import type { Branch } from './branch_folder.ts';
 export type DiskStanding =
   /** This process was registered then, so the in-sync replicas tell the truth about its logs. */
   | 'registered'
-  /** An earlier process was registered, and the disk was neither replaced nor restored since. */
+  /** An earlier process was registered, and the disk is neither a new one nor stale. */
   | 'unchanged'
   | 'unknown';
 
-/** The way in which a restored partition takes its log out of the trash. */
+/** The way in which an undeleted partition takes its log out of the trash. */
 export interface Adoption {
   readonly entryId: string;
   readonly formerTopic: string;
@@ -31,7 +31,7 @@ export interface TrashPolicy {
     topicId: Uuid,
     directory: LogDirectory,
   ): { readonly entryId: string; readonly standing: DiskStanding } | 'purged' | undefined;
-  /** Undefined unless the topic was restored, and this broker's copy may be used. */
+  /** Undefined unless the topic was undeleted, and this broker's copy may be used. */
   adoptionOf(topicId: Uuid, index: PartitionIndex): Adoption | undefined;
   /**
    * Whether the segments below an offset go to the trash. `isNewCut` says that a lowered retention deletes them, which the

@@ -66,8 +66,8 @@ export const TrashResponse = message(
     isPending: bool('0+', { tag: 2 }),
     targetId: uuid('0+', { tag: 3 }),
     reports: array('0+', REPORTS, { tag: 4 }),
-    /** One element if the entry is restored. */
-    restored: array('0+', { partitions: TRASH_PARTITIONS }, { tag: 5 }),
+    /** One element if the entry is undeleted. */
+    undeleted: array('0+', { partitions: TRASH_PARTITIONS }, { tag: 5 }),
     /** The copies that a broker has. */
     sizes: array(
       '0+',

@@ -6,17 +6,17 @@ import { array, int32, int64, type MessageOf, message, string, uuid } from '../.
 export const TRASH_PARTITIONS = array('0+', {
   index: int32('0+'),
   replicas: array('0+', 'int32'),
-  /** The replicas that had all committed records at the deletion; after a restore, those with the best copy. */
+  /** The replicas that had all committed records at the deletion; after an undelete, those with the best copy. */
   inSync: array('0+', 'int32'),
   /** The offsets that were cut. */
   cutStart: int64('0+', { tag: 0 }),
   cutEnd: int64('0+', { tag: 1 }),
-  /** The offsets that were restored. */
+  /** The offsets that were undeleted. */
   startOffset: int64('0+', { tag: 2 }),
   endOffset: int64('0+', { tag: 3 }),
-  /** The number of transactions without a known outcome, which the restore aborted. */
+  /** The number of transactions without a known outcome, which the undelete aborted. */
   abortedTransactions: int32('0+', { tag: 4 }),
-  /** The reason why the restored partition may lack records; empty if it is complete. */
+  /** The reason why the undeleted partition may lack records; empty if it is complete. */
   problem: string('0+', { tag: 5 }),
 });
 
@@ -31,10 +31,10 @@ export const TrashEntryValue = message(
     /** The metadata offset at the creation, which orders entries whatever the clocks say. */
     sequence: int64('0+'),
     createdMs: int64('0+'),
-    /** The time of the last deletion, or of the restore. The entry expires relative to it. */
+    /** The time of the last deletion, or of the undelete. The entry expires relative to it. */
     changedMs: int64('0+'),
     partitionCount: int32('0+'),
-    /** The highest leader epoch of the partitions; after a restore, the first one of the new topic. */
+    /** The highest leader epoch of the partitions; after an undelete, the first one of the new topic. */
     leaderEpoch: int32('0+'),
     configs: array('0+', { name: string('0+'), value: string('0+') }),
     partitions: TRASH_PARTITIONS,
@@ -44,7 +44,7 @@ export const TrashEntryValue = message(
       incarnationId: uuid('0+'),
       directories: array('0+', { id: uuid('0+'), lastChange: int64('0+') }),
     }),
-    /** The topic that a restore creates. Each attempt has another id. */
+    /** The topic that an undelete creates. Each attempt has another id. */
     target: string('0+'),
     targetId: uuid('0+'),
     /** The topic whose permissions apply, if the entry is a branch of one of its partitions. */

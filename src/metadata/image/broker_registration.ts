@@ -44,7 +44,7 @@ export interface BrokerRegistration {
   readonly cordonedDirectories: readonly Uuid[] | null;
   /**
    * The metadata offset that the broker had read when records last became durable in each directory, as reported by the
-   * broker. A disk with an older offset was restored to an earlier state. Directories that are offline keep their
+   * broker. A disk with an older offset is stale. Directories that are offline keep their
    * offsets, since they may come back.
    */
   readonly lastChanges: ReadonlyMap<Uuid, Offset>;

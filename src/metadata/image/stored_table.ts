@@ -22,7 +22,7 @@ interface Layout {
 
 /** Earlier releases read these layouts, so they must not change. */
 const LAYOUTS = {
-  // Enough for a topic with 10,000 partitions, also after its restore.
+  // Enough for a topic with 10,000 partitions, also after its undelete.
   [STORAGE_KEYS.trashEntry]: { baseId: 0, partsPerRow: 32 },
   [STORAGE_KEYS.mirrorDefinition]: { baseId: -(2 ** 30), partsPerRow: 1 },
   [STORAGE_KEYS.mirrorTopic]: { baseId: -(2 ** 30), partsPerRow: 1 },

@@ -9,13 +9,13 @@ import { type ReadSetting, StoredTable } from './stored_table.ts';
 import { isSupplementOf, joinRows, partitionsToAdd } from './trash_supplements.ts';
 
 /*
- * The catalog of the trash. It says what can be restored; the brokers have the files (`log/trash/`), and erase those
+ * The catalog of the trash. It says what can be undeleted; the brokers have the files (`log/trash/`), and erase those
  * that no entry needs. An entry is a row of a stored table, and may have a supplement in a second one.
  */
 
 /**
- *     kept → restoring       a restore begins: brokers check their copies, and hold them even if a disk fills
- *     restoring → kept       the restore was refused or abandoned
+ *     kept → restoring       an undelete begins: brokers check their copies, and hold them even if a disk fills
+ *     restoring → kept       the undelete was refused or abandoned
  *     restoring → restored   the new topic is created in the same batch; brokers and coordinators follow the entry
  */
 export interface TrashEntry extends TrashEntryValue {
@@ -28,6 +28,7 @@ export interface TrashEntry extends TrashEntryValue {
     | 'lowered'
     /** A mark that tells brokers, also those that return later, to erase the logs of a deleted topic. */
     | 'purged';
+  /** Stored, so the states of an undelete keep the word of the command `topic restore`. */
   readonly state: 'kept' | 'restoring' | 'restored';
 }
 
@@ -46,7 +47,7 @@ export class TrashImage {
   readonly #byId = new Map<string, TrashEntry>();
   /** Oldest first. The lists are immutable. */
   readonly #byTopicId = new Map<string, readonly TrashEntry[]>();
-  /** The entries that are restoring or restored. */
+  /** The entries that are being undeleted, or have been. */
   readonly #byTargetId = new Map<string, TrashEntry>();
   /** Undefined after a change. */
   #sorted: readonly TrashEntry[] | undefined;
@@ -57,7 +58,7 @@ export class TrashImage {
     return this.#sorted;
   }
 
-  get hasRestores(): boolean {
+  get hasUndeletes(): boolean {
     return this.#byTargetId.size > 0;
   }
 
@@ -87,13 +88,13 @@ export class TrashImage {
     return this.ofTopic(topicId).some(({ kind }) => kind === 'topic' || kind === 'purged');
   }
 
-  /** The entry from which a topic was restored. */
+  /** The entry from which a topic was undeleted. */
   originOf(topicId: string): TrashEntry | undefined {
     const entry = this.#byTargetId.get(topicId);
     return entry?.state === 'restored' ? entry : undefined;
   }
 
-  /** All ids that the logs of a topic have had, oldest first: each restore gives them a new one. */
+  /** All ids that the logs of a topic have had, oldest first: each undelete gives them a new one. */
   lineageOf(topicId: string): string[] {
     const ids = [topicId];
     for (let at = this.originOf(topicId); at?.kind === 'topic'; at = this.originOf(at.topicId))
@@ -238,7 +239,7 @@ const byAge = (one: TrashEntry, other: TrashEntry): number =>
   Number(one.sequence - other.sequence) || one.slot - other.slot;
 
 /** Whether users see the entry in the trash. */
-export function isRestorable({ kind, state }: TrashEntry): boolean {
+export function canUndelete({ kind, state }: TrashEntry): boolean {
   return (kind === 'topic' || kind === 'records') && state !== 'restored';
 }
 

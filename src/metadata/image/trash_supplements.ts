@@ -7,7 +7,7 @@ import { ZERO_UUID } from '../../model/uuid.ts';
  * written whole again. With n partitions a change then writes about √n of them.
  *
  * A supplement is a valid entry by itself, with the offsets that its base lacks. Releases that don't know supplements
- * show it as one more item. So does this one, once such a release has restored or removed the base.
+ * show it as one more item. So does this one, once such a release has undeleted or removed the base.
  */
 
 /** A row with fewer partitions is about as cheap to write whole. */

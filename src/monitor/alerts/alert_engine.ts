@@ -16,7 +16,7 @@ export class AlertEngine {
   }
 
   /** Replaces all alerts by those of another engine. */
-  restore(alerts: Iterable<Alert>): void {
+  load(alerts: Iterable<Alert>): void {
     this.#alerts.clear();
     for (const alert of alerts) this.#alerts.set(alert.fingerprint, alert);
   }

@@ -35,15 +35,15 @@ export class AlertPipeline {
     return this.#engine.alerts;
   }
 
-  /** The state that the next controller, or the next process of the node, restores. */
+  /** The state that the next controller, or the next process of the node, loads. */
   get memory(): AlertMemory {
     const sinks = this.#options.sinks().names;
     return { alerts: this.#engine.alerts, ...this.#notifier.memory, sinks };
   }
 
-  restore(memory: AlertMemory): void {
-    this.#engine.restore(memory.alerts);
-    this.#notifier.restore(memory);
+  load(memory: AlertMemory): void {
+    this.#engine.load(memory.alerts);
+    this.#notifier.load(memory);
     const groups = [...memory.told, ...memory.telling].map(({ key }) => key);
     this.#options.sinks().takeOver(groups, memory.sinks ?? []);
   }

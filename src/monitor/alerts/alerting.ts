@@ -96,7 +96,7 @@ const OLD_SILENCES_KEPT_MS = 3_600_000;
  * the last one stopped: it knows since when each alert fires and who was notified. Messages that the last controller could
  * not deliver are sent by the new one. A message may arrive twice when a controller dies right after sending it.
  *
- *     standby → active     this controller leads the quorum: it restores the state from the metadata
+ *     standby → active     this controller leads the quorum: it loads the state from the metadata
  *     active → standby     another controller leads
  */
 export class Alerting {
@@ -223,7 +223,7 @@ export class Alerting {
     this.#hanging.look(source.parts.metadata.image.cluster, judgement && source.parts.peers);
     const users = this.#users.evaluations;
     const ofNode = [...this.#nodeEvaluations(source), ...users.node];
-    if (!this.#hasEvaluated) this.#restoreNode(ofNode);
+    if (!this.#hasEvaluated) this.#loadNode(ofNode);
     this.#step(this.#node, ofNode);
     void this.#nodeKeeper.save(this.#node.memory);
     if (judgement !== undefined && isActiveController(source)) {
@@ -239,7 +239,7 @@ export class Alerting {
   }
 
   /** Continues with the alerts of this node's last process, and of its start. */
-  #restoreNode(evaluations: readonly Evaluation[]): void {
+  #loadNode(evaluations: readonly Evaluation[]): void {
     const { clock, isNewNode, startMemory } = this.#options;
     this.#hasEvaluated = true;
     const { memory } = this.#nodeKeeper;
@@ -248,7 +248,7 @@ export class Alerting {
       alerts: withoutStaleWaits(memory.alerts, evaluations, clock.nowMs()),
     };
     const joined = joinMemories(kept, startMemory);
-    if (joined !== undefined) this.#node.restore(joined);
+    if (joined !== undefined) this.#node.load(joined);
     if (memory === undefined && !isNewNode)
       this.#sinks.closeOldIncidents(oldIncidents(evaluations, clock.nowMs()));
   }
@@ -308,7 +308,7 @@ export class Alerting {
       this.#cluster = new AlertPipeline({ source: CLUSTER, sinks: () => this.#sinks });
       this.#clusterKeeper = new MemoryKeeper({ ...this.#options, store: this.#store });
       const { memory } = this.#clusterKeeper;
-      if (memory !== undefined) this.#cluster.restore(memory);
+      if (memory !== undefined) this.#cluster.load(memory);
       this.#forgetCommits();
     }
     const view = {

@@ -18,17 +18,17 @@ export class GoneNodes {
     const nodes = new Set(this.#store.goneNodes());
     for (const node of this.#pipelines.keys()) if (!nodes.has(node)) this.#pipelines.delete(node);
     for (const node of nodes) {
-      const pipeline = this.#pipelines.get(node) ?? this.#restore(node);
+      const pipeline = this.#pipelines.get(node) ?? this.#load(node);
       step(pipeline);
       const { told, telling } = pipeline.memory;
       if (told.length + telling.length === 0) void this.#store.forgetMemory(node);
     }
   }
 
-  #restore(nodeId: string): AlertPipeline {
+  #load(nodeId: string): AlertPipeline {
     const pipeline = new AlertPipeline({ source: `node ${nodeId}`, nodeId, sinks: this.#sinks });
     const memory = this.#store.memory(nodeId);
-    if (memory !== undefined) pipeline.restore(memory);
+    if (memory !== undefined) pipeline.load(memory);
     this.#pipelines.set(nodeId, pipeline);
     return pipeline;
   }

@@ -114,7 +114,7 @@ export class Notifier {
   }
 
   /** Continues for another notifier, without repeating its messages. */
-  restore({ told, telling }: ToldGroups): void {
+  load({ told, telling }: ToldGroups): void {
     this.#groups.clear();
     const add = ({ key, toldMs, firing, isKeyNamed }: ToldGroup, isUnsure: boolean) =>
       this.#groups.set(key, {

@@ -3,7 +3,7 @@ import type { Alert } from './alert.ts';
 import type { ToldGroup, ToldGroups } from './notifier.ts';
 import type { Silence } from './silences.ts';
 
-/** The state of alerts that the next active controller, or the next process of a node, restores. */
+/** The state of alerts that the next active controller, or the next process of a node, loads. */
 export interface AlertMemory extends ToldGroups {
   readonly alerts: readonly Alert[];
   /** The sinks that got notifications; earlier releases did not write them. */

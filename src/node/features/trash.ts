@@ -7,7 +7,7 @@ import { TrashKeeper } from '../../trash/trash_keeper.ts';
 import type { TrashParts } from '../../trash/trash_parts.ts';
 import type { Feature } from './feature.ts';
 
-/** The trash, from which deleted topics and records are restored. */
+/** The trash, from which deleted topics and records are undeleted. */
 export const TRASH: Feature<'trash', 'groups'> = {
   apis: [],
   calls: SERVED_TRASH_CALLS,
@@ -37,9 +37,9 @@ export const TRASH: Feature<'trash', 'groups'> = {
     metadata.subscribe('broker', {
       metadataChanged: (delta, { configs }) => {
         if (delta.brokers.has(parts.nodeId) || [...delta.configs].length > 0) keeper.reviewSoon();
-        const isRestore = ({ created, id }: TopicChange) =>
+        const isUndelete = ({ created, id }: TopicChange) =>
           created && configs.trash.originOf(id) !== undefined;
-        if ([...delta.topics.values()].some(isRestore)) groups.topicsRestored();
+        if ([...delta.topics.values()].some(isUndelete)) groups.topicsUndeleted();
       },
     });
     const stop = () => {

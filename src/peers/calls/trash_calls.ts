@@ -25,6 +25,7 @@ export const TRASH_CALLS = {
       ...THROUGH_NODES,
       rights: [{ right: 'DESCRIBE Topic', or: 'DELETE Cluster', each: true, denied: 'left out' }],
     },
+    // An undelete. The key is sent, and keeps the word of the command.
     restore: {
       ...THROUGH_NODES,
       rights: [

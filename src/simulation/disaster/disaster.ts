@@ -84,7 +84,10 @@ export class Disaster {
       partitions.every((_, index) => this.witness.receipts.some(({ partition }) => partition === index)),
     );
     await this.#bringBack(lost);
-    await this.#demand('the cluster has its full strength', () => this.#isWhole() && isRestored(image()));
+    await this.#demand(
+      'the cluster has its full strength',
+      () => this.#isWhole() && hasFullStrength(image()),
+    );
     const promised = [...(kind === 'clean' ? before : vouchedFor(before, report)), ...this.witness.receipts];
     await world.time.run(this.witness.check(promised), { limitMs: WITHIN_MS });
   }
@@ -254,7 +257,7 @@ function checkCounters(old: MetadataImage, now: MetadataImage): void {
 }
 
 /** Whether the temporary measures have ended, and the witness's topic is as safe as before. */
-function isRestored({ configs, topics }: MetadataImage): boolean {
+function hasFullStrength({ configs, topics }: MetadataImage): boolean {
   const own = (name: string) => configs.of({ type: ConfigResourceType.TOPIC, name });
   return (
     RECOVERY_STATE.read(configs).voterCount === 0 &&

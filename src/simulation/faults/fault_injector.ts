@@ -84,7 +84,7 @@ export class FaultInjector {
       'clock jump': node => this.#jump(node),
       'empty disk': node => this.#loseDisk(node),
       'last disk': node => this.#loseLastDisk(node),
-      'old disk': node => this.#restoreDisk(node),
+      'old disk': node => this.#makeDiskStale(node),
       'bit flips': node => this.#flipBits(node),
       'metadata flips': node => this.#flipMetadata(node),
       'header flips': node => this.#flipBits(node, { inLastHeader: true }) && this.#takeDown('kill', node),
@@ -292,7 +292,7 @@ export class FaultInjector {
    * controller, because a quorum does not survive a voter that forgets its vote. Nor does it happen unless the
    * controllers know of a change since the copy, because nothing else shows how old the disk is.
    */
-  #restoreDisk(node: WorldNode): boolean {
+  #makeDiskStale(node: WorldNode): boolean {
     const { world, diskLost } = this.#options;
     if (world.isController(node.id) || !node.isServing) return false;
     const { disk } = node;

@@ -63,7 +63,7 @@ export const USUAL_WEIGHTS = {
   'empty disk': 1,
   /** A broker loses its disk, and the other brokers shut down before it is fenced. */
   'last disk': 0.5,
-  /** The disk of a broker that is not a controller is restored to an earlier state. */
+  /** The disk of a broker that is not a controller becomes stale: it goes back to an earlier state. */
   'old disk': 1,
   /** Bits of stored records flip on one disk. */
   'bit flips': 8,

@@ -39,7 +39,7 @@ export function mayLoseDisk(world: World, node: WorldNode): boolean {
 interface LastCopy extends TopicPartition {
   readonly minIsr: number;
   /** Whether the topic came back from the trash. */
-  readonly isRestored: boolean;
+  readonly isUndeleted: boolean;
 }
 
 /**
@@ -65,7 +65,7 @@ export function lostLastCopies(world: World, node: WorldNode): LastCopy[] {
         topic,
         partition,
         minIsr: Number(own ?? services.settings.minInsyncReplicas),
-        isRestored: image.configs.trash.originOf(id) !== undefined,
+        isUndeleted: image.configs.trash.originOf(id) !== undefined,
       });
     });
   }

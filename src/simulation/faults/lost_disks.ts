@@ -21,7 +21,7 @@ const ELECTION_PAUSE_MS = 1_000;
 
 /**
  * Disks that machines have lost, and the operator who acts if one had the last in-sync replica of a partition. Only
- * users' topics with `min.insync.replicas=1`, and those that have just been restored, may need that.
+ * users' topics with `min.insync.replicas=1`, and those that have just been undeleted, may need that.
  */
 export class LostDisks {
   readonly #options: LostDisksOptions;
@@ -53,7 +53,7 @@ export class LostDisks {
     if (disk === undefined) return;
     const partitions = lostLastCopies(world, node);
     const promised = partitions.filter(({ minIsr, topic }) => minIsr > 1 || isInternalTopic(topic));
-    if (partitions.length === 0 || promised.some(({ isRestored }) => !isRestored)) return;
+    if (partitions.length === 0 || promised.some(({ isUndeleted }) => !isUndeleted)) return;
     const isFound = (promised.length > 0 && world.marks.exempts('longest copy')) || findsLostDisks;
     this.#disks.delete(node);
     world.trace.note('world', isFound ? 'mounts the lost disk' : 'accepts the lost disk', {

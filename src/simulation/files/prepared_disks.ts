@@ -99,7 +99,7 @@ export async function prepareDisks(layout: Layout): Promise<PreparedDisks> {
   return { layout, nowMs: world.time.nowMs, disks, objects: world.store.objects, promises, olderDisks };
 }
 
-/** @param configs undefined restores a default */
+/** @param configs undefined brings back a default */
 async function configure(
   cluster: SampleCluster,
   topics: readonly string[],

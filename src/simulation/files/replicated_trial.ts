@@ -9,7 +9,7 @@ import type { TrialScene, Visit } from './trial_scene.ts';
 
 /** In the shape `last` the victim runs for this time before the other nodes start. Clients try from its start on. */
 const HEAD_START_MS = 1_500;
-/** An operator restores a file if the node does not serve after this time. */
+/** An operator puts a file back if the node does not serve after this time. */
 const PATIENCE_MS = 5_000;
 const COMPARE_EVERY_MS = 250;
 
@@ -27,7 +27,7 @@ export class ReplicatedTrial {
   readonly #scene: TrialScene;
   readonly #cluster: SampleCluster;
   readonly #plan: TrialPlan;
-  /** Empty unless the victim may refuse to serve until its files are restored. */
+  /** Empty unless the victim may refuse to serve until its files are put back. */
   readonly #undo: readonly Damage[];
   /** Whether the victim may stop by itself now, and whether it is then started again at once. */
   #mayStop = false;
@@ -38,11 +38,11 @@ export class ReplicatedTrial {
     this.#cluster = scene.cluster;
     this.#plan = plan;
     const { victim } = scene.cluster;
-    const isRestored = plan.refusal?.remedy === 'restore the file';
-    this.#undo = isRestored ? plan.damages.map(({ path }) => planUndo(path, victim.disk)) : [];
+    const isPutBack = plan.refusal?.remedy === 'restore the file';
+    this.#undo = isPutBack ? plan.damages.map(({ path }) => planUndo(path, victim.disk)) : [];
     scene.cluster.victimEnded = () => {
       // A node may give several reasons before it has stopped.
-      if (!this.#mayStop || victim.isUp || !this.#restartsOnStop) return isRestored || this.#mayStop;
+      if (!this.#mayStop || victim.isUp || !this.#restartsOnStop) return isPutBack || this.#mayStop;
       this.#restartsOnStop = false;
       victim.start();
       return true;

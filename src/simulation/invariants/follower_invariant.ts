@@ -27,7 +27,7 @@ export class FollowerInvariant {
     this.#leaderEnds.set(ledger, partition.isLeader ? maximum(leaderEnd, highWatermark) : leaderEnd);
     if (partition.isLeader || highWatermark === before || highWatermark <= logStartOffset) return;
     const shown = `${nodeName} follows ${partition.name} with the high watermark ${highWatermark}`;
-    // A log that is restored or recovered begins with a high watermark from before its ledger.
+    // A log that is undeleted, or kept after a disaster, begins with a high watermark from before its ledger.
     if (before !== undefined && highWatermark > maximum(before, leaderEnd))
       this.#fail(`${shown}; no leader had more than ${leaderEnd}`);
     if (highWatermark > ledger.committedEnd || !hasExactEpochs(partition, ledger)) return;

@@ -12,9 +12,9 @@ import { MetadataFetchInvariants } from './metadata_fetch_invariants.ts';
 import { MetadataInvariants } from './metadata_invariants.ts';
 import { PartitionInvariants } from './partition_invariants.ts';
 import { QuorumInvariants } from './quorum_invariants.ts';
-import { checkRestores } from './restore_invariants.ts';
 import { TableInvariants } from './table_invariants.ts';
 import { TransactionInvariants } from './transaction_invariants.ts';
+import { checkUndeletes } from './undelete_invariants.ts';
 import { VoteInvariants } from './vote_invariants.ts';
 
 /** All invariants of a world. They are checked after every event. */
@@ -81,7 +81,7 @@ export class Invariants {
     this.#partitions.opened(node, process);
     process.services!.metadata.subscribe('check', {
       metadataChanged: (delta, image) => {
-        checkRestores(this.#world, this.#ledgers, delta, image);
+        checkUndeletes(this.#world, this.#ledgers, delta, image);
         this.#partitions.metadataChanged(node);
         for (const { topicId, topicName, index, after } of delta.partitions()) {
           if (after !== undefined) {

@@ -409,7 +409,7 @@ export class PartitionInvariants {
   }
 }
 
-/** The first leader of a restored topic counts the replicas' records from its election on, before it opens its log. */
+/** The first leader of an undeleted topic counts the replicas' records from its election on, before it opens its log. */
 function noteLoss({ epochsLearned, lost, leaders }: Ledger, { id }: WorldNode): void {
   const firstEpoch = epochsLearned[0]?.leaderEpoch ?? -1;
   lost.set(id, Math.max(firstEpoch > 0 ? firstEpoch : -1, ...leaders.keys()));

@@ -1,7 +1,7 @@
 import type { Profile } from '../run/plan.ts';
 import type { Mutant } from './mutant.ts';
 
-/** Brokers miss a deletion or a restore, and no fault of a disk excuses a lost copy. */
+/** Brokers miss a deletion or an undelete, and no fault of a disk excuses a lost copy. */
 const SHORT_ABSENCES: Profile = { faults: [{ kill: 1 }], faultEveryMs: [1_500], stretch: [0.3] };
 
 /** Bugs of the trash. */
@@ -24,14 +24,14 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
   {
     name: 'restore-all-in-sync',
     bug: 'a broker without a copy is in sync in the restored partition',
-    file: 'controller/trash/topic_restore.ts',
+    file: 'controller/trash/topic_undelete.ts',
     find: 'best.length === 0 ?',
     replace: 'true ?',
   },
   {
     name: 'restore-ignores-absent',
     bug: 'an incomplete restore does not wait for a broker with a better copy',
-    file: 'controller/trash/topic_restore.ts',
+    file: 'controller/trash/topic_undelete.ts',
     find: 'if (waiting !== undefined) {',
     replace: 'if (false) {',
     profile: SHORT_ABSENCES,
@@ -39,14 +39,14 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
   {
     name: 'restore-leaves-transactions',
     bug: 'transactions that were open at the deletion stay open for ever',
-    file: 'log/trash/log_restore.ts',
+    file: 'log/trash/log_undelete.ts',
     find: "() => 'ABORT'",
     replace: '() => undefined',
   },
   {
     name: 'restore-commits-transactions',
     bug: 'transactions that were open at the deletion are committed',
-    file: 'log/trash/log_restore.ts',
+    file: 'log/trash/log_undelete.ts',
     find: "() => 'ABORT'",
     replace: "() => 'COMMIT'",
   },

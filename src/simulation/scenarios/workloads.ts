@@ -133,7 +133,7 @@ export const STREAMS: Scenario = {
   },
 };
 
-/** Operators delete topics and records, and restore them. */
+/** Operators delete topics and records, and undelete them. */
 export const UNDO: Scenario = {
   properties: FREQUENT_RETENTION,
   fits: hasThreeBrokers,

@@ -66,7 +66,7 @@ describe('the console without a mouse', { skip: withoutBrowser }, () => {
     }
   });
 
-  test('the shortcuts are listed in a dialog, which keeps the focus and restores it', async () => {
+  test('the shortcuts are listed in a dialog, which keeps the focus and gives it back', async () => {
     await open();
     const help = page.getByRole('button', { name: 'Keyboard shortcuts (?)' });
     await help.focus();

@@ -23,7 +23,7 @@ test('of two spellings that are created at once, the second can neither take nor
   assert.equal((await world.log()).endOffset, 1n);
 });
 
-test('a log whose directory was restored in another letter case keeps its records', async () => {
+test('a log whose directory came back in another letter case keeps its records', async () => {
   const world = new DirectoriesWorld({}, { ignoresCase: true });
   await world.start();
   append(await world.log(), batchOf('kept'));

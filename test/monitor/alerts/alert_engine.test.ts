@@ -187,7 +187,7 @@ test('an engine continues with the alerts of another one', () => {
   const first = new AlertEngine();
   first.step(0, [evaluation(true, { forMs: 100 })]);
   const second = new AlertEngine();
-  second.restore(first.alerts);
+  second.load(first.alerts);
   second.step(100, [evaluation(true, { forMs: 100 })]);
   assert.equal(second.alerts[0]!.state, 'firing');
   assert.equal(second.alerts[0]!.sinceMs, 0);

@@ -92,7 +92,7 @@ test('receivers get each message once, whenever another controller takes over', 
     const second = new Controller(at.clock, receiver);
     const phase = async (seconds: number, found: readonly number[], from: number) => {
       for (let second_ = from; second_ < from + seconds; second_++) {
-        if (second_ === moveAt) second.pipeline.restore(moved(first.pipeline.memory));
+        if (second_ === moveAt) second.pipeline.load(moved(first.pipeline.memory));
         await run(second_ < moveAt ? first : second, at, { seconds: 1, found });
       }
     };
@@ -115,7 +115,7 @@ test('the next controller sends what a receiver has not accepted yet', async () 
   first.sinks.close();
   receiver.isDead = false;
   const second = new Controller(at.clock, receiver);
-  second.pipeline.restore(moved(memory));
+  second.pipeline.load(moved(memory));
   await run(second, at, { seconds: 3, found: [3] });
   assert.deepEqual(receiver.told, ['3 firing since 00']);
 });
@@ -145,7 +145,7 @@ test('the next controller resolves an alert whose resolution was not delivered',
   first.sinks.close();
   receiver.isDead = false;
   const second = new Controller(at.clock, receiver);
-  second.pipeline.restore(moved(memory));
+  second.pipeline.load(moved(memory));
   await run(second, at, { seconds: 5, found: [] });
   assert.deepEqual(receiver.told, ['3 firing since 00', '3 resolved since 00']);
   assert.deepEqual(second.pipeline.memory.told, []);
@@ -210,7 +210,7 @@ test('a restarted node resolves the incidents of its last process, also when the
   const before = node();
   await look(before, 12, [down(1)]);
   const after = node();
-  after.restore(moved(before.memory));
+  after.load(moved(before.memory));
   await look(after, 12, []);
   assert.deepEqual(
     pagerduty.bodies.map(body => body['event_action']),
@@ -229,7 +229,7 @@ test('alerts of an earlier release are resolved under its keys', async () => {
   // The format of the earlier release.
   const old = { alerts, told: told.map(({ key, toldMs, firing }) => ({ key, toldMs, firing })), telling: [] };
   const next = new Controller(at.clock, hook);
-  next.pipeline.restore(moved(old));
+  next.pipeline.load(moved(old));
   await run(next, at, { seconds: 12, found: [] });
   assert.equal(hook.bodies.length, 2);
   assert.equal(hook.bodies[1]!['status'], 'resolved');

@@ -181,7 +181,7 @@ test('a notifier continues for another one without gaps or repetitions', () => {
   first.due(0, [a()], options);
   assert.equal(first.due(10, [a()], options).length, 1);
   const second = new Notifier();
-  second.restore(first.memory);
+  second.load(first.memory);
   assert.equal(second.due(20, [a()], options).length, 0);
   assert.deepEqual(shown(second.due(80, [a('resolved'), b()], options)[0]!.alerts), [
     'b firing',

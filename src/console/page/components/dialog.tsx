@@ -15,7 +15,7 @@ interface DialogProps {
   onClose(): void;
 }
 
-/** A modal dialog. The browser keeps the focus inside, and closing restores it. */
+/** A modal dialog. The browser keeps the focus inside, and closing gives it back. */
 export function Dialog({ title, isWide, foot, children, onClose }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const titleId = useId();

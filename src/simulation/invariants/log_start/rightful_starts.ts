@@ -173,7 +173,7 @@ export class RightfulStarts {
   /**
    * Raises the offsets of `rights` as far as the reasons allow now.
    * @param files the present files of the replica in question
-   * @param originId the topic from whose trash the partition was restored
+   * @param originId the topic from whose trash the partition was undeleted
    */
   derive(rights: Rights, files: readonly SegmentFile[], originId: string | undefined): void {
     const { topic, index } = rights;

@@ -1,7 +1,7 @@
 import { alterConfigs } from '../../../client/admin/configs.ts';
 import { deleteRecords } from '../../../client/admin/records.ts';
 import { createTopics } from '../../../client/admin/topics.ts';
-import { restoreTopic } from '../../../client/admin/trash.ts';
+import { undeleteTopic } from '../../../client/admin/trash.ts';
 import type { ClusterClient } from '../../../client/cluster_client.ts';
 import { commitOffsets, fetchOffsets } from '../../../client/group/group_offsets.ts';
 import { partitionKey, type TopicPartition } from '../../../client/topic_partition.ts';
@@ -35,9 +35,9 @@ const RETENTION_CHECK_MS = 1_000;
 const PHASE_MS = 4_000;
 
 /**
- * Deletes a topic while it is written, and restores it, again and again; in between, cuts records and restores those.
- * Brokers' trash gives way now and then. A restore that calls itself complete must have every acknowledged record at its
- * offset, and it must be complete unless a copy was taken away. Aborted records never appear.
+ * Deletes a topic while it is written, and undeletes it, again and again; in between, cuts records and undeletes those.
+ * Brokers' trash gives way now and then. An undelete that calls itself complete must have every acknowledged record at
+ * its offset, and it must be complete unless a copy was taken away. Aborted records never appear.
  */
 export class UndoOperator {
   readonly #world: World;
@@ -56,7 +56,7 @@ export class UndoOperator {
     this.#running = this.#run().catch(error => world.fail('The operator threw', error));
   }
 
-  /** Resolves when the last restore is checked. */
+  /** Resolves when the last undelete is checked. */
   end(): Promise<void> {
     this.#isEnding = true;
     return this.#running;
@@ -92,16 +92,16 @@ export class UndoOperator {
       });
       const records = new UndoRecords(this.#world, this.#machine, this.#random);
       while (topic !== undefined && !this.#isEnding) {
-        topic = await this.#deleteAndRestore(topic, records);
+        topic = await this.#deleteAndUndelete(topic, records);
         if (topic === undefined || this.#isEnding || this.#random.chance(0.6)) continue;
-        await this.#cutAndRestore(topic, records);
+        await this.#cutAndUndelete(topic, records);
         break;
       }
     }
   }
 
-  /** @returns the restored topic, unless it is incomplete */
-  async #deleteAndRestore({ id, name }: Topic, records: UndoRecords): Promise<Topic | undefined> {
+  /** @returns the undeleted topic, unless it is incomplete */
+  async #deleteAndUndelete({ id, name }: Topic, records: UndoRecords): Promise<Topic | undefined> {
     const countLosses = this.#watchDisks();
     const stopWriting = records.write(name);
     await this.#pause();
@@ -113,7 +113,7 @@ export class UndoOperator {
     await this.#pause();
     const absent = this.#absentFrom({ id, name });
     const deleted = await this.#until(async client => {
-      // By id, so that a late request can't delete the restored topic.
+      // By id, so that a late request can't delete the undeleted topic.
       await client.request('controller', DeleteTopics, {
         topics: [{ name: null, topicId: id }],
         timeoutMs: 4_000,
@@ -123,7 +123,7 @@ export class UndoOperator {
     stopWriting();
     await this.#pause();
     const emptied = this.#emptySomeTrash(deleted);
-    const entry = await this.#restore(deleted, this.#random.chance(0.5) ? name : this.#newName());
+    const entry = await this.#undelete(deleted, this.#random.chance(0.5) ? name : this.#newName());
     const { target, targetId, partitions } = entry;
     for (const { index, problem } of partitions) {
       const spared = deleted.partitions[index]!.inSync.filter(broker => !emptied.includes(broker));
@@ -150,7 +150,9 @@ export class UndoOperator {
     return partitions.every(each => each.problem === '') ? { id: targetId, name: target } : undefined;
   }
 
-  /** For each partition of a restored topic, the brokers that are down and have not taken its log out of their trash. */
+  /**
+   * For each partition of an undeleted topic, the brokers that are down and have not taken its log out of their trash.
+   */
   #absentFrom({ id, name }: Topic): number[][] {
     const { brokers, image } = this.#world;
     const down = image?.configs.trash.originOf(id) ? brokers.filter(node => !node.isServing) : [];
@@ -186,10 +188,10 @@ export class UndoOperator {
     return chosen.map(({ id }) => id);
   }
 
-  async #restore({ id, topic }: TrashEntry, as: string): Promise<TrashEntry> {
+  async #undelete({ id, topic }: TrashEntry, as: string): Promise<TrashEntry> {
     let allowsIncomplete = false;
     const entry = await this.#until(async client => {
-      const result = await restoreTopic(client, { topic, id, as, allowsIncomplete });
+      const result = await undeleteTopic(client, { topic, id, as, allowsIncomplete });
       allowsIncomplete ||= failed(result) && result.code === Errors.NOT_ENOUGH_REPLICAS;
       const present = this.#world.image?.configs.trash.byId(id);
       return present?.state === 'restored' ? present : undefined;
@@ -210,7 +212,7 @@ export class UndoOperator {
       this.#world.fail(`The group has offset ${found} in the restored ${topic}, instead of ${expected}`);
   }
 
-  async #cutAndRestore({ id, name }: Topic, records: UndoRecords): Promise<void> {
+  async #cutAndUndelete({ id, name }: Topic, records: UndoRecords): Promise<void> {
     const end = Number(records.endOf(0));
     if (end === 0) return;
     const countLosses = this.#watchDisks();
@@ -230,7 +232,7 @@ export class UndoOperator {
     await wait(this.#machine.clock, RETENTION_CHECK_MS);
     const cut = this.#world.image?.configs.trash.find('records', id);
     if (cut === undefined) return;
-    const entry = await this.#restore(cut, this.#newName());
+    const entry = await this.#undelete(cut, this.#newName());
     const incomplete = entry.partitions.find(({ problem }) => problem !== '');
     if (incomplete !== undefined && !(countLosses() > 0 && this.#world.marks.exempts('trash gave way')))
       this.#world.fail(`${entry.target}-${incomplete.index} is incomplete: ${incomplete.problem}`);

@@ -14,7 +14,7 @@ const PAUSE_MS = 150;
 const PRODUCER = { lingerMs: 1, maxBlockMs: 4_000, deliveryTimeoutMs: 6_000 };
 const ABORTED = 'aborted';
 
-/** The records of a topic that is deleted and restored. */
+/** The records of a topic that is deleted and undeleted. */
 export class UndoRecords {
   readonly #world: World;
   readonly #machine: ClientMachine;
@@ -77,7 +77,7 @@ export class UndoRecords {
     return () => client.close();
   }
 
-  /** Reads a restored topic to its end, which an open transaction would prevent, and compares it with the promises. */
+  /** Reads an undeleted topic to its end, which an open transaction would prevent, and compares it with the promises. */
   async check({ kind, partitions, target }: TrashEntry): Promise<void> {
     const read = new Map<string, string>();
     const reader = new CommittedReader({

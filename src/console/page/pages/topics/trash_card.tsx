@@ -47,10 +47,10 @@ const COLUMNS: readonly Column<TrashItem>[] = [
   },
 ];
 
-/** The deleted topics and records that can be restored; nothing if there are none. */
+/** The deleted topics and records that can be undeleted; nothing if there are none. */
 export function TrashCard() {
   const trash = useResource<Trash>('trash', { everyMs: 30_000, on: ['topics'] });
-  const [restored, setRestored] = useState<TrashItem | undefined>(undefined);
+  const [undeleted, setUndeleted] = useState<TrashItem | undefined>(undefined);
   const [purged, setPurged] = useState<TrashItem | undefined>(undefined);
   const items = trash.data?.items ?? [];
   const actions: Column<TrashItem> = {
@@ -60,7 +60,7 @@ export function TrashCard() {
     width: '170px',
     cell: item => (
       <>
-        <Action needs="admin" isSmall onClick={() => setRestored(item)}>
+        <Action needs="admin" isSmall onClick={() => setUndeleted(item)}>
           Undo
         </Action>{' '}
         <Action needs="admin" isSmall tone="danger" onClick={() => setPurged(item)}>
@@ -80,7 +80,7 @@ export function TrashCard() {
           <Table label="Trash" columns={[...COLUMNS, actions]} count={items.length} row={at => items[at]} />
         </Card>
       )}
-      {restored !== undefined && <RestoreDialog item={restored} onClose={() => setRestored(undefined)} />}
+      {undeleted !== undefined && <UndeleteDialog item={undeleted} onClose={() => setUndeleted(undefined)} />}
       {purged !== undefined && (
         <ConfirmDialog
           title={`Purge ${purged.topic}`}
@@ -95,10 +95,10 @@ export function TrashCard() {
   );
 }
 
-function RestoreDialog({ item, onClose }: { readonly item: TrashItem; onClose(): void }) {
+function UndeleteDialog({ item, onClose }: { readonly item: TrashItem; onClose(): void }) {
   const [as, setAs] = useState(item.kind === 'topic' ? item.topic : `${item.topic}-restored`);
   const [allowIncomplete, setAllowIncomplete] = useState(false);
-  const restore = async () => {
+  const undelete = async () => {
     const request: RestoreRequest = { as, allowIncomplete };
     const { partitions, topic } = await send<RestoreResult>(
       'POST',
@@ -123,7 +123,7 @@ function RestoreDialog({ item, onClose }: { readonly item: TrashItem; onClose():
       title={`Restore ${item.topic}`}
       verb="Restore"
       isReady={as !== ''}
-      onSubmit={restore}
+      onSubmit={undelete}
       onClose={onClose}
     >
       <p>

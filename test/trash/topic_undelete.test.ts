@@ -30,7 +30,7 @@ test('a topic comes back with its records, start, settings and offsets, after po
   assert.deepEqual(await world.offsets(), {});
   await world.cutPower();
   await world.kill(2);
-  const { partitions } = ok(await world.restore('orders'));
+  const { partitions } = ok(await world.undelete('orders'));
   assert.deepEqual(
     partitions.map(each => [each.startOffset, each.endOffset, each.problem]),
     [
@@ -56,13 +56,13 @@ test('a name that is in use again needs another one, and each topic keeps its ow
   await world.create('orders');
   await world.write('orders', 0, 2);
   await world.commit('orders', 1n);
-  assert.match(String(await world.restore('orders')), /orders already exists/);
-  assert.match(String(await world.restore('orders', { as: 'a/b' })), /INVALID_TOPIC/);
-  assert.match(String(await world.restore('orders', { as: '__transaction_state' })), /internal topic/);
-  ok(await world.restore('orders', { as: 'old' }));
+  assert.match(String(await world.undelete('orders')), /orders already exists/);
+  assert.match(String(await world.undelete('orders', { as: 'a/b' })), /INVALID_TOPIC/);
+  assert.match(String(await world.undelete('orders', { as: '__transaction_state' })), /internal topic/);
+  ok(await world.undelete('orders', { as: 'old' }));
   assert.deepEqual([await world.read('old'), await world.read('orders')], [numbered(0, 30), numbered(0, 2)]);
   assert.deepEqual(await world.offsets(), { old: 17n, orders: 1n });
-  assert.match(String(await world.restore('orders', { as: 'again' })), /has nothing of this topic/);
+  assert.match(String(await world.undelete('orders', { as: 'again' })), /has nothing of this topic/);
 });
 
 test('aborted records stay aborted, and an open transaction is aborted and reported', async () => {
@@ -70,7 +70,7 @@ test('aborted records stay aborted, and an open transaction is aborted and repor
   await world.create('orders');
   for (const end of ['abort', 'open', 'commit'] as const) await world.transact('orders', end);
   await world.delete('orders');
-  assert.equal(ok(await world.restore('orders')).partitions[0]!.abortedTransactions, 1);
+  assert.equal(ok(await world.undelete('orders')).partitions[0]!.abortedTransactions, 1);
   assert.deepEqual(await world.read('orders'), ['5=commit', '6=commit']);
 });
 
@@ -91,23 +91,23 @@ test('replicas that were behind or lost their trash do not lead, even with conse
   world.giveWay(3);
   await world.kill(4);
   assert.match(
-    String(await world.restore('orders', { allowsIncomplete: true })),
+    String(await world.undelete('orders', { allowsIncomplete: true })),
     /Broker 4 may have the only complete copy of partition 0/,
   );
   await world.start();
-  ok(await world.restore('orders'));
+  ok(await world.undelete('orders'));
   assert.deepEqual(await world.read('orders'), numbered(0, 40));
   await world.kill(3, 4);
   assert.deepEqual(await world.read('orders'), numbered(0, 40));
 });
 
-test('an incomplete restore needs consent, says what is missing, and lowers offsets beyond the end', async () => {
+test('an incomplete undelete needs consent, says what is missing, and lowers offsets beyond the end', async () => {
   const world = await withStaleReplica();
   world.giveWay(3);
   world.giveWay(4);
-  assert.match(String(await world.restore('orders')), /partition 0 \(.*from offset 30 on may be missing/);
+  assert.match(String(await world.undelete('orders')), /partition 0 \(.*from offset 30 on may be missing/);
   assert.match(
-    ok(await world.restore('orders', { allowsIncomplete: true })).partitions[0]!.problem!,
+    ok(await world.undelete('orders', { allowsIncomplete: true })).partitions[0]!.problem!,
     /offset 30/,
   );
   assert.deepEqual(await world.read('orders'), numbered(0, 30));
@@ -123,11 +123,11 @@ for (const damage of ['a missing segment', 'a short segment'] as const) {
     const segments = files.list(folder).filter(name => name.endsWith('.log'));
     if (damage === 'a missing segment') files.remove(`${folder}/${segments[0]}`);
     else files.open(`${folder}/${segments.at(-1)}`, 'write').truncate(70);
-    assert.match(String(await world.restore('orders')), /no longer has all records of partition 0/);
+    assert.match(String(await world.undelete('orders')), /no longer has all records of partition 0/);
   });
 }
 
-test('copies that a restore holds do not give way, also after a restart, until it is abandoned', async () => {
+test('copies that an undelete holds do not give way, also after a restart, until it is abandoned', async () => {
   const world = await withOrders(1);
   await world.delete('orders');
   const entryId = (await world.items())[0]!.id;
@@ -147,7 +147,7 @@ test('copies that a restore holds do not give way, also after a restart, until i
   );
   await world.cutPower();
   world.giveWay(1);
-  assert.match(String(await world.restore('orders', { as: 'other' })), /under way/);
+  assert.match(String(await world.undelete('orders', { as: 'other' })), /under way/);
   await world.time.advance(65_000);
   assert.equal(world.leftovers.length, 2);
   world.giveWay(1);
@@ -211,7 +211,7 @@ test('a malformed call is refused', async () => {
   assert.match(String(answerIn(TRASH_CALLS, await world.ask(1, DeleteTopics, request))), /INVALID_REQUEST/);
 });
 
-test('offsets that could not be written at the restore move when a consumer asks for them', async () => {
+test('offsets that could not be written at the undelete move when a consumer asks for them', async () => {
   const world = await withOrders(3);
   await world.commit('orders', 17n);
   await world.set({ type: 'topic', name: '__consumer_offsets' }, 'min.insync.replicas', '3');
@@ -219,12 +219,12 @@ test('offsets that could not be written at the restore move when a consumer asks
   const { leader, replicas } = world.machine(1).services!.metadata.image.topics.byName('__consumer_offsets')!
     .partitions[0]!;
   await world.kill(replicas.find(id => id !== leader)!);
-  ok(await world.restore('orders'));
+  ok(await world.undelete('orders'));
   await world.start();
   assert.deepEqual(await world.offsets(), { orders: 17n });
 });
 
-test('a coordinator that may have missed a restore does not report that there are no offsets', async () => {
+test('a coordinator that may have missed an undelete does not report that there are no offsets', async () => {
   const world = await withOrders(3);
   await world.commit('orders', 17n);
   await world.delete('orders');
@@ -239,19 +239,19 @@ test('a coordinator that may have missed a restore does not report that there ar
   assert.equal(await ask(), Errors.NOT_COORDINATOR);
 });
 
-test('a client that knows the topic by its former id gets the restored offsets', async () => {
+test('a client that knows the topic by its former id gets the undeleted offsets', async () => {
   const world = await withOrders(1);
   await world.commit('orders', 17n);
   const client = openClient(world, 'user', undefined);
   ok(await world.time.run(client.waitForTopic('orders')));
   await world.delete('orders');
-  ok(await world.restore('orders'));
+  ok(await world.undelete('orders'));
   const fetching = fetchOffsets(client, 'group', [{ topic: 'orders', partition: asPartitionIndex(0) }]);
   assert.equal(ok(await world.time.run(fetching)).get('orders-0')?.offset, 17n);
   client.close();
 });
 
-test('the logs of a wide topic are restored a few at a time', async context => {
+test('the logs of a wide topic are undeleted a few at a time', async context => {
   const world = await TrashWorld.start(1);
   const topic = { name: 'wide', partitionCount: 40, replicationFactor: 1, configs: {} };
   ok(await world.use(client => createTopics(client, [topic])));
@@ -265,7 +265,7 @@ test('the logs of a wide topic are restored a few at a time', async context => {
     most = Math.max(most, ++opening);
     return open(...args).finally(() => opening--);
   });
-  ok(await world.restore('wide'));
+  ok(await world.undelete('wide'));
   assert.deepEqual(await world.read('wide'), numbered(0, 3));
   assert.deepEqual(world.leftovers, []);
   assert.equal(most, 16);

@@ -25,12 +25,12 @@ import { type Choice, chooseCut, chooseLog, type HeldCopy } from './choose_copie
 import { NO_OFFSETS, TrashChanges } from './trash_changes.ts';
 
 /*
- * The controller's part of a restore, which has two phases. After `beginRestore` the brokers check their copies and
- * hold them durably, until their metadata shows that this attempt is over. So the copies that `commitRestore` chooses
+ * The controller's part of an undelete, which has two phases. After `beginUndelete` the brokers check their copies and
+ * hold them durably, until their metadata shows that this attempt is over. So the copies that `commitUndelete` chooses
  * exist when the new topic does, whatever crashes or fills up in between.
  */
 
-/** Restored records must not be cut again by the settings that cut them. */
+/** Undeleted records must not be cut again by the settings that cut them. */
 const KEEP_EVERYTHING = [
   ['cleanup.policy', 'delete'],
   ['retention.ms', '-1'],
@@ -48,7 +48,7 @@ interface PlannedPartition extends Choice {
 const tooLarge = () =>
   new Failure(Errors.POLICY_VIOLATION, 'The topic has too many partitions to be restored');
 
-export function beginRestore(context: ControllerContext, entry: TrashEntry, target: string): Result {
+export function beginUndelete(context: ControllerContext, entry: TrashEntry, target: string): Result {
   if (entry.state !== 'kept' && entry.target === target) return atomically({ targetId: entry.targetId });
   const refused = checkTarget(context, target);
   if (refused !== undefined) return refused;
@@ -69,7 +69,7 @@ export function beginRestore(context: ControllerContext, entry: TrashEntry, targ
 }
 
 /** The records that end an attempt, and leave the entry in the trash. */
-export function cancelRestore({ image }: ControllerContext, entry: TrashEntry): MetadataRecord[] {
+export function cancelUndelete({ image }: ControllerContext, entry: TrashEntry): MetadataRecord[] {
   return image.configs.trash.recordsToStore({ ...entry, state: 'kept', target: '', targetId: ZERO_UUID })!;
 }
 
@@ -81,7 +81,7 @@ function checkTarget(context: ControllerContext, target: string): Failure | unde
 }
 
 /** Creates the new topic on the best copies. */
-export function commitRestore(
+export function commitUndelete(
   context: ControllerContext,
   entry: TrashEntry,
   { allowsIncomplete, reports }: TrashRequest,
@@ -133,9 +133,9 @@ export function commitRestore(
     registrations.some(({ replicas }) => replicas.length < wanted)
   )
     configs.set(WANTED_REPLICAS, String(wanted));
-  return atomically({ restored: [{ partitions }] }, [
+  return atomically({ undeleted: [{ partitions }] }, [
     ...stored,
-    ...new TrashChanges(context).markRestored({ id: topicId, name: entry.target }, configs),
+    ...new TrashChanges(context).markUndeleted({ id: topicId, name: entry.target }, configs),
     metadataRecord('TopicRecord', 0, { name: entry.target, topicId }),
     ...configRecords(entry.target, configs),
     ...registrations.map((each, index) =>
@@ -171,7 +171,7 @@ function planPartitions(entry: TrashEntry, reports: readonly BrokerReport[]): Pl
   });
 }
 
-/** Refuses an incomplete restore while a better copy may exist, and otherwise unless the user accepts it. */
+/** Refuses an incomplete undelete while a better copy may exist, and otherwise unless the user accepts it. */
 function checkComplete(
   { image }: ControllerContext,
   plan: readonly PlannedPartition[],

@@ -29,14 +29,14 @@ test('trimmed records come back at their offsets, from followers too, and the to
     (await world.items()).map(item => [item.kind, item.offsets]),
     [['records', 33]],
   );
-  ok(await world.restore('orders', { as: 'first' }));
+  ok(await world.undelete('orders', { as: 'first' }));
   await world.start();
   assert.deepEqual(
     [await world.read('first'), await world.read('orders')],
     [numbered(0, 33), numbered(33, 50)],
   );
   await world.trim('orders', 36n);
-  ok(await world.restore('orders', { as: 'second' }));
+  ok(await world.undelete('orders', { as: 'second' }));
   assert.deepEqual(await world.read('second'), numbered(33, 36));
   assert.deepEqual(world.leftovers, []);
 });
@@ -54,7 +54,7 @@ for (const [resource, key, value] of [
     await world.cutPower();
     await world.applyRetention();
     assert.deepEqual(await world.read('orders'), []);
-    ok(await world.restore('orders', { as: 'saved' }));
+    ok(await world.undelete('orders', { as: 'saved' }));
     await world.applyRetention();
     assert.deepEqual(await world.read('saved'), numbered(0, 55));
     assert.deepEqual([await world.items(), world.leftovers], [[], []]);
@@ -82,7 +82,7 @@ for (const [end, read, aborted] of [
     await world.transact('orders', end);
     await world.trim('orders', 1n);
     assert.equal(
-      ok(await world.restore('orders', { as: 'saved' })).partitions[0]!.abortedTransactions,
+      ok(await world.undelete('orders', { as: 'saved' })).partitions[0]!.abortedTransactions,
       aborted,
     );
     await world.write('saved', 2, 3);
@@ -90,29 +90,29 @@ for (const [end, read, aborted] of [
   });
 }
 
-for (const isRestored of [false, true]) {
-  test(`cut records outlast the deletion ${isRestored ? 'and the restore ' : ''}of their topic`, async () => {
+for (const isUndeleted of [false, true]) {
+  test(`cut records outlast the deletion ${isUndeleted ? 'and the undelete ' : ''}of their topic`, async () => {
     const world = await withOrders(1);
     await world.trim('orders', 33n);
     await world.applyRetention();
     const [cut] = await world.items();
     await world.delete('orders');
-    if (isRestored) ok(await world.restore('orders', { as: 'renamed' }));
-    ok(await world.restore('orders', { id: cut!.id, as: 'saved' }));
+    if (isUndeleted) ok(await world.undelete('orders', { as: 'renamed' }));
+    ok(await world.undelete('orders', { id: cut!.id, as: 'saved' }));
     assert.deepEqual(await world.read('saved'), numbered(0, 33));
   });
 }
 
-test('a cut whose segments gave way is restored only with consent', async () => {
+test('a cut whose segments gave way is undeleted only with consent', async () => {
   const world = await withOrders(1);
   await world.trim('orders', 33n);
   await world.applyRetention();
   world.giveWay(1);
   assert.match(
-    String(await world.restore('orders', { as: 'saved' })),
+    String(await world.undelete('orders', { as: 'saved' })),
     /of the offsets 0 to 32, only 28 to 32 are left/,
   );
-  ok(await world.restore('orders', { as: 'saved', allowsIncomplete: true }));
+  ok(await world.undelete('orders', { as: 'saved', allowsIncomplete: true }));
   assert.deepEqual(await world.read('saved'), numbered(28, 33));
 });
 
@@ -145,7 +145,7 @@ for (const [brokers, id] of [
     await world.trim('orders', 33n);
     await world.applyRetention();
     await flipInCut(world, id, [5n, 14, 4]);
-    ok(await world.restore('orders', { as: 'saved' }));
+    ok(await world.undelete('orders', { as: 'saved' }));
     await world.time.advance(3_000);
     const saved = ok(world.machine(id).services!.replicas.partition('saved', asPartitionIndex(0)));
     assert.deepEqual([saved.isr.length, saved.log!.damage.losses, await world.items()], [brokers, [], []]);
@@ -163,7 +163,7 @@ test('a cut is not complete if the offset of one of its batches has a flipped bi
     await world.trim('orders', 33n);
     await world.applyRetention();
     await flipInCut(world, 1, flip);
-    assert.match(String(await world.restore('orders', { as: 'saved' })), /no longer has all records/);
+    assert.match(String(await world.undelete('orders', { as: 'saved' })), /no longer has all records/);
   }
 });
 
@@ -184,10 +184,10 @@ test('a cut is not complete if a filler stands for some of its records', async (
   await world.trim('orders', 33n);
   await world.applyRetention();
   assert.match(
-    String(await world.restore('orders', { as: 'saved' })),
+    String(await world.undelete('orders', { as: 'saved' })),
     /some records of the offsets 0 to 32 are missing/,
   );
-  ok(await world.restore('orders', { as: 'saved', allowsIncomplete: true }));
+  ok(await world.undelete('orders', { as: 'saved', allowsIncomplete: true }));
   assert.equal((await world.read('saved')).length, 32);
 });
 
@@ -198,7 +198,7 @@ test('DeleteRecords works without a controller, which lists the cut when it is b
   await world.applyRetention();
   await world.start();
   await world.time.advance(3_000);
-  ok(await world.restore('orders', { as: 'saved' }));
+  ok(await world.undelete('orders', { as: 'saved' }));
   assert.deepEqual(await world.read('saved'), numbered(0, 33));
 });
 
@@ -228,13 +228,13 @@ test('a preview counts what a change deletes', async () => {
   assert.deepEqual(await preview(ORDERS, 'retention.ms', null, 'unset'), [[50, 60, false]]);
 });
 
-test('records that retention deletes from a restored topic go to the trash', async () => {
+test('records that retention deletes from an undeleted topic go to the trash', async () => {
   const world = await withOrders(1, { 'retention.ms': '7' });
   await world.delete('orders');
   await world.time.advance(2_000);
-  ok(await world.restore('orders'));
+  ok(await world.undelete('orders'));
   await world.applyRetention();
   assert.deepEqual(await world.read('orders'), []);
-  ok(await world.restore('orders', { as: 'saved' }));
+  ok(await world.undelete('orders', { as: 'saved' }));
   assert.deepEqual(await world.read('saved'), numbered(0, 50));
 });

@@ -48,8 +48,8 @@ export interface CutPartition extends TrashedPartition {
   readonly liveLog: () => PartitionLog | undefined;
 }
 
-/** Checks and holds logs in the trash for a restore, and makes them the logs of the restored partitions. */
-export class LogRestore {
+/** Checks and holds logs in the trash for an undelete, and makes them the logs of the undeleted partitions. */
+export class LogUndelete {
   readonly #services: TrashServices;
   readonly #trash: LogTrash;
   readonly #directories: readonly LogDirectory[];
@@ -227,7 +227,7 @@ export class LogRestore {
   }
 
   /**
-   * Makes a log in the trash the unopened log of its restored partition. Every step can be repeated after a crash.
+   * Makes a log in the trash the unopened log of its undeleted partition. Every step can be repeated after a crash.
    * @returns its directory; undefined if there is no such log
    */
   async adopt(name: string, identity: LogIdentity): Promise<LogDirectory | Failure | undefined> {
@@ -236,7 +236,7 @@ export class LogRestore {
     const folder =
       adoption && this.logOf({ entryId: adoption.entryId, topicId: adoption.formerTopicId, index });
     if (adoption === undefined || folder === undefined) return undefined;
-    // A disk that was restored to an earlier state has a log that the restore has not seen.
+    // A stale disk has a log that the undelete has not seen.
     const isInSync = adoption.isInSync && folder.isHeld;
     const { directory } = folder;
     return await this.#trash.use(folder, async () => {
@@ -288,7 +288,7 @@ export class LogRestore {
       recoveryPoint: asOffset(manifest.recoveryPoint),
       highWatermark: asOffset(isInSync ? manifest.endOffset : manifest.startOffset),
     };
-    await directory.offsets.storeFor(name, offsets, () => directory.restoreStrayLog(folder.name, name));
+    await directory.offsets.storeFor(name, offsets, () => directory.reinstateStrayLog(folder.name, name));
     this.#trash.forget(folder);
     removeTrashMarks(disk, directory.pathOf(name));
     logger.info('restored a log from the trash', { path: directory.pathOf(name) });

@@ -17,7 +17,7 @@ import type { SegmentEnvironment } from '../segments/segment_environment.ts';
 import { originOf, setAsideForeign } from './foreign_segments.ts';
 import { MAY_HAVE_GROWN } from './log_listing.ts';
 
-interface RestoredSegments {
+interface RecreatedSegments {
   /** Whether synced records are missing at the end of the log. */
   readonly isCut: boolean;
   /** Whether files were added to the folder, or taken from it. */
@@ -47,10 +47,10 @@ export function segmentSizes(
 }
 
 /** @throws {DiskError} */
-export async function restoreSegments(
+export async function recreateSegments(
   environment: SegmentEnvironment,
   { listed, sizes: found, isClean, isCompacted }: FoundFolder,
-): Promise<RestoredSegments> {
+): Promise<RecreatedSegments> {
   const { directory, disk } = environment;
   const pathOf = (offset: bigint) => `${directory}/${segmentFileName(asOffset(offset), FileSuffix.log)}`;
   const { segments } = listed;

@@ -5,16 +5,17 @@ import type { World } from '../world/world.ts';
 import type { Ledgers } from './ledger.ts';
 
 /**
- * Checks each restored partition when the first node learns of it: if it counts as complete, it has all that was committed
- * before the deletion. Its in-sync replicas owe these records from then on, which is checked when they open their logs.
+ * Checks each undeleted partition when the first node learns of it: if it counts as complete, it has all that was
+ * committed before the deletion. Its in-sync replicas owe these records from then on, which is checked when they open
+ * their logs.
  */
-export function checkRestores(
+export function checkUndeletes(
   world: World,
   ledgers: Ledgers,
   delta: MetadataDelta,
   { configs }: MetadataImage,
 ): void {
-  if (!configs.trash.hasRestores) return;
+  if (!configs.trash.hasUndeletes) return;
   for (const { topicId, topicName, index, after } of delta.partitions()) {
     const entry = configs.trash.originOf(topicId);
     if (entry === undefined || after === undefined || ledgers.find(topicId, index) !== undefined) continue;
