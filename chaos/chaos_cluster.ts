@@ -114,7 +114,7 @@ export class ChaosCluster extends Cluster {
   /**
    * Cuts the end off the last segment of some partitions of a node that is down, as if its disk had lost it.
    * @param choose from 0 to below its argument
-   * @returns what was cut, in words
+   * @returns what was truncated, in words
    */
   tearTails(
     id: number,
@@ -130,9 +130,9 @@ export class ChaosCluster extends Cluster {
       if (last === undefined || choose(2) === 0) continue;
       const path = join(folder, last);
       const { size } = statSync(path);
-      const cut = Math.min(size, 1 + choose(MAX_TORN_BYTES));
-      truncateSync(path, size - cut);
-      torn.push(`${partition}: ${cut} of ${size} bytes`);
+      const tornBytes = Math.min(size, 1 + choose(MAX_TORN_BYTES));
+      truncateSync(path, size - tornBytes);
+      torn.push(`${partition}: ${tornBytes} of ${size} bytes`);
     }
     return torn;
   }

@@ -13,7 +13,10 @@ import { doWork, type Work } from './work.ts';
 
 const odradek = (...args: string[]) => promisify(execFile)(THIS_BUILD, args);
 
-/** Leaves a deleted topic and cut records in the trash. @returns the work of a topic that was deleted and undeleted */
+/**
+ * Leaves a deleted topic and a deleted range in the trash.
+ * @returns the work of a topic that was deleted and undeleted
+ */
 export async function fillTrash(scenario: Scenario, data: string): Promise<Work> {
   const work = (name: string) => doWork({ ...scenario, name: suffix => scenario.name(`${name}-${suffix}`) });
   const [deleted, undeleted] = await Promise.all([work('deleted'), work('restored')]);

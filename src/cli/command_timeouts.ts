@@ -10,7 +10,7 @@ interface CommandTimeouts extends Partial<ClientTimeouts> {
   readonly bootstrapTimeoutMs: number;
 }
 
-/** Completes the timeouts that the user has set. No default cuts a wait short that the user has asked for. */
+/** Completes the timeouts that the user has set. No default shortens a wait that the user has asked for. */
 export function commandTimeouts(given: Partial<ClientTimeouts>): CommandTimeouts {
   const { apiTimeoutMs, requestTimeoutMs, connectTimeoutMs = CONNECT_TIMEOUT_MS } = given;
   return {

@@ -13,10 +13,10 @@ import type { LocalStart } from './tiering/remote_part.ts';
 export interface BranchKeeper {
   /** Takes the synced file of a segment away before it returns. */
   take(segment: Segment): Promise<unknown>;
-  /** Copies the batches of a segment from the cut on. */
+  /** Copies the batches of a segment from the point of truncation on. */
   copyEnd(
     segment: Segment,
-    cut: { readonly endPosition: number; readonly endOffset: Offset },
+    truncation: { readonly endPosition: number; readonly endOffset: Offset },
   ): Promise<unknown>;
 }
 
@@ -46,7 +46,7 @@ export class LogTruncation {
       if (!last.hasUsableAborts) await replayFrom(core, last.baseOffset, { isAlone: true });
       // A damaged header would make the search for the offset end too early.
       if (!(await last.isIntactBefore(offset))) await core.damage.findHolesOf(last);
-      await this.#prepare((await last.cutAt(offset)).endOffset);
+      await this.#prepare((await last.truncationAt(offset)).endOffset);
       while (core.segments.active.baseOffset > offset) {
         const { active } = core.segments;
         if (keeper !== undefined) await active.file.sync();
@@ -56,7 +56,7 @@ export class LogTruncation {
         await core.environment.disk.syncDirectory(core.directory);
       }
       const { active } = core.segments;
-      await keeper?.copyEnd(active, await active.cutAt(offset));
+      await keeper?.copyEnd(active, await active.truncationAt(offset));
       await active.truncateTo(offset);
       await active.file.sync();
       const { endOffset } = active;

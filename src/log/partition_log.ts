@@ -464,7 +464,7 @@ export class PartitionLog {
     return this.#core.listing.entry();
   }
 
-  /** Makes files again that were removed or cut under the log. */
+  /** Makes files again that were removed or truncated under the log. */
   reviewFiles(): Promise<void> {
     return this.#core.fileWatch.review();
   }

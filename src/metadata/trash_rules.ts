@@ -18,7 +18,7 @@ export function trashRetentionMs(image: MetadataImage, settings: BrokerSettings)
   return findBrokerWithoutTrash(image) === undefined ? settings.trashRetentionMs : 0;
 }
 
-/** Whether records that are cut from a topic go to the trash. Kafka Streams cuts its repartition topics all the time. */
-export function keepsCutsOf(topic: string): boolean {
+/** Whether the deleted ranges of a topic go to the trash. Kafka Streams trims its repartition topics all the time. */
+export function keepsRangesOf(topic: string): boolean {
   return !isInternalTopic(topic) && !topic.endsWith('-repartition');
 }

@@ -16,7 +16,7 @@ export const MAX_TAGGED_FIELDS = 10_000;
 /** Bytes of a string in a message, in UTF-8. Kafka has the same limit, for compact strings too. */
 export const MAX_STRING_BYTES = 32_767;
 /**
- * Characters of a failure's text; the rest is cut off. Texts quote names that clients chose, and must fit into the
+ * Characters of a failure's text; a longer one is shortened. Texts quote names that clients chose, and must fit into the
  * strings of responses.
  */
 export const MAX_FAILURE_TEXT_LENGTH = 2_000;

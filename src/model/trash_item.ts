@@ -1,4 +1,4 @@
-/** A deleted topic, or records that were cut from a topic. */
+/** A deleted topic, or deleted ranges of a topic. */
 export interface TrashItem {
   readonly id: string;
   readonly kind: 'topic' | 'records';

@@ -129,11 +129,11 @@ export class Writer {
       assert(false, `wrote ${this.#position} bytes where the sizing pass counted ${this.#buffer.length}`);
     }
     if (this.#chunks.length === 0) return [this.#buffer];
-    if (this.#position > this.#chunkStart) this.#cutChunk();
+    if (this.#position > this.#chunkStart) this.#endChunk();
     return this.#chunks;
   }
 
-  #cutChunk(): void {
+  #endChunk(): void {
     this.#chunks.push(this.#buffer.subarray(this.#chunkStart, this.#position));
     this.#chunkStart = this.#position;
   }
@@ -243,7 +243,7 @@ export class Writer {
   payload(chunks: readonly Payload[]): void {
     for (const chunk of chunks) {
       if (chunk.byteLength === 0) continue;
-      if (this.#position > this.#chunkStart) this.#cutChunk();
+      if (this.#position > this.#chunkStart) this.#endChunk();
       this.#chunks.push(chunk);
     }
   }

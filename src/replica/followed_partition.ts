@@ -113,7 +113,7 @@ export class FollowedPartition {
   async forgetCopiedLosses({ isLevel }: { readonly isLevel: boolean }): Promise<void> {
     const { log } = this;
     const { damage, endOffset, repair } = log;
-    const copied = [...damage.cutLosses].filter(loss => isLevel || loss.endOffset <= endOffset);
+    const copied = [...damage.endLosses].filter(loss => isLevel || loss.endOffset <= endOffset);
     if (copied.length === 0 || log.isTruncating || failed(await log.awaitDurable(endOffset))) return;
     for (const loss of copied) await repair.forget(loss);
   }

@@ -525,7 +525,7 @@ export class ReplicaFetcher {
     followed.errors = 0;
     followed.offsetSearches = 0;
     for (const gap of gaps) void log.repair.report(gap);
-    if (log.damage.cutLosses.size > 0)
+    if (log.damage.endLosses.size > 0)
       void followed.forgetCopiedLosses({
         isLevel: records.length === 0 && log.endOffset >= data.highWatermark,
       });

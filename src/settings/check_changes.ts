@@ -17,7 +17,7 @@ import { GROUP_DEFAULTS, TOPIC_DEFAULTS } from './synonyms.ts';
 import type { BROKER_SETTINGS, Values } from './tables.ts';
 import { tieredTopicProblem } from './tier_settings.ts';
 import { topicSettings } from './topic_settings.ts';
-import { cut, notAllowed, type Properties } from './values.ts';
+import { notAllowed, type Properties, shorten } from './values.ts';
 
 interface Cluster {
   /** The settings of this node: they have the limits of groups. */
@@ -61,8 +61,8 @@ export function checkChanges({
 export function newTopicConfigs(entries: readonly ConfigChange[], cluster: Cluster): Properties | Failure {
   const own = new Map<string, string>();
   for (const { name, value } of entries) {
-    if (value === null) return invalid(`${cut(name)} has no value: leave it out to use the default`);
-    if (own.has(name)) return new Failure(Errors.INVALID_REQUEST, `${cut(name)} is in the request twice`);
+    if (value === null) return invalid(`${shorten(name)} has no value: leave it out to use the default`);
+    if (own.has(name)) return new Failure(Errors.INVALID_REQUEST, `${shorten(name)} is in the request twice`);
     own.set(name, value);
     const wrong = checkValue(ConfigResourceType.TOPIC, name, value);
     if (wrong !== undefined) return wrong;
@@ -83,7 +83,7 @@ function checkValue(type: number, name: string, value: string): Failure | undefi
   if (setting === undefined) {
     const advice = adviceFor(type, name, Object.keys(table));
     const code = ofClients ? Errors.INVALID_REQUEST : Errors.INVALID_CONFIG;
-    return new Failure(code, `${KINDS[type]} have no setting ${cut(name)}: ${advice}`);
+    return new Failure(code, `${KINDS[type]} have no setting ${shorten(name)}: ${advice}`);
   }
   if (setting.parse(value) !== undefined) return undefined;
   const outOfRange = ofClients && setting.type === 'int' && /^\s*[+-]?\d+\s*$/.test(value);
@@ -178,7 +178,7 @@ export function checkBrokerChanges(scope: string, changes: readonly ConfigChange
 export function checkBrokerChange(scope: string, name: string, value: string): Failure | undefined {
   const what = lookUpKey(name);
   if (what.kind === 'tolerated') return undefined;
-  if (what.kind === 'unknown') return invalid(`brokers have no setting ${cut(name)}: ${what.advice}`);
+  if (what.kind === 'unknown') return invalid(`brokers have no setting ${shorten(name)}: ${what.advice}`);
   const { setting, listener } = what;
   // The addresses from which tokens are verified must not be in the hands of users (CVE-2025-27817).
   if (setting.update === 'read-only' && (listener === undefined || setting.name.startsWith('sasl.'))) {

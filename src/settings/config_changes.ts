@@ -6,7 +6,7 @@ import { type ConfigResource, ConfigResourceType } from './config_resource.ts';
 import { entryOf, type Setting, splitList, type Table } from './setting.ts';
 import { isStorage, STORAGE_KEYS } from './storage.ts';
 import { BROKER_SETTINGS, CLIENT_METRICS_SETTINGS, GROUP_SETTINGS, TOPIC_SETTINGS } from './tables.ts';
-import { cut, type Properties } from './values.ts';
+import { type Properties, shorten } from './values.ts';
 
 /** A new value of a setting; null removes it. */
 export interface ConfigChange {
@@ -94,10 +94,11 @@ function checkEntries<Entry extends ConfigChange>(
   const names = new Set<string>();
   for (const entry of entries) {
     const { name, value } = entry;
-    if (names.has(name)) return new Failure(Errors.INVALID_REQUEST, `${cut(name)} is in the request twice`);
+    if (names.has(name))
+      return new Failure(Errors.INVALID_REQUEST, `${shorten(name)} is in the request twice`);
     names.add(name);
     if (value === null && !mayBeNull(entry)) {
-      return new Failure(Errors.INVALID_REQUEST, `${cut(name)} has no value: only DELETE needs none`);
+      return new Failure(Errors.INVALID_REQUEST, `${shorten(name)} has no value: only DELETE needs none`);
     }
   }
   return undefined;
@@ -119,7 +120,10 @@ function valueAfter(
       if (setting?.type !== 'list') {
         const why =
           setting === undefined ? 'there is no such setting' : `its type is ${setting.type}, not list`;
-        return new Failure(Errors.INVALID_CONFIG, `cannot append to or subtract from ${cut(name)}: ${why}`);
+        return new Failure(
+          Errors.INVALID_CONFIG,
+          `cannot append to or subtract from ${shorten(name)}: ${why}`,
+        );
       }
       const parts = splitList(current ?? setting.defaultText ?? '');
       const changed = splitList(value ?? '');
@@ -128,7 +132,10 @@ function valueAfter(
         : parts.filter(part => !changed.includes(part)).join(',');
     }
     default:
-      return new Failure(Errors.INVALID_REQUEST, `${cut(name)}: there is no operation ${configOperation}`);
+      return new Failure(
+        Errors.INVALID_REQUEST,
+        `${shorten(name)}: there is no operation ${configOperation}`,
+      );
   }
 }
 
@@ -145,7 +152,7 @@ function effective(
   if (long !== undefined) {
     return new Failure(
       Errors.INVALID_CONFIG,
-      `the value of ${cut(long.name)} has ${long.value?.length} characters: ${MAX_VALUE_CHARACTERS} are allowed`,
+      `the value of ${shorten(long.name)} has ${long.value?.length} characters: ${MAX_VALUE_CHARACTERS} are allowed`,
     );
   }
   if (type === ConfigResourceType.BROKER) return checkHistory(changes, current) ?? changes;

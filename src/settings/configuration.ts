@@ -23,7 +23,7 @@ import { misreading } from './misread_value.ts';
 import { parsePropertiesFile } from './properties_file.ts';
 import { splitList } from './setting.ts';
 import { namesOfSameThing } from './synonyms.ts';
-import { cut, notAllowed, type Problem, type Properties, shownOfKey, withoutLogin } from './values.ts';
+import { notAllowed, type Problem, type Properties, shorten, shownOfKey, withoutLogin } from './values.ts';
 
 /** The sources of a node's settings; later ones take precedence. */
 export interface ConfigurationSources {
@@ -240,7 +240,7 @@ function withPlaceholders(text: string, key: string, entry: Given | undefined): 
   const what = lookUpKey(key);
   if (what.kind === 'setting' && what.setting.type === 'password') return text;
   const { problem, provided, value } = entry.resolution;
-  const assignment = (assigned: string) => `${key}=${cut(withoutLogin(assigned))}`;
+  const assignment = (assigned: string) => `${key}=${shorten(withoutLogin(assigned))}`;
   const parts = text.split(assignment(value)).map(part => maskProvided(part, provided));
   const shown = parts.join(assignment(entry.value));
   return problem === undefined ? shown : `${shown}; ${problem}`;

@@ -56,14 +56,14 @@ function defaultOf(setting: Setting): unknown {
 
 /** The message for a value that is not allowed. */
 export function notAllowed(setting: Setting, text: string, name = setting.name): string {
-  const value = setting.type === 'password' ? HIDDEN : cut(withoutLogin(text));
+  const value = setting.type === 'password' ? HIDDEN : shorten(withoutLogin(text));
   return `${name}=${value} is not allowed: it must be ${setting.allowed}`;
 }
 
 /** The value of an unknown key for messages: hidden if it may be a secret. */
 export function shownOfKey(key: string, text: string): string {
   const secret = /password|passphrase|secret|credential|certificate|jaas|token|auth|admin|url|\.key\b/i;
-  return secret.test(key) ? HIDDEN : cut(text);
+  return secret.test(key) ? HIDDEN : shorten(text);
 }
 
 const HIDDEN = '[hidden]';
@@ -75,6 +75,6 @@ export function withoutLogin(text: string): string {
 }
 
 /** Shortens a text from a client or a file for messages. */
-export function cut(text: string): string {
+export function shorten(text: string): string {
   return text.length > MAX_SHOWN_CHARACTERS ? `${text.slice(0, MAX_SHOWN_CHARACTERS)}…` : text;
 }

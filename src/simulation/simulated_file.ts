@@ -203,12 +203,12 @@ export class SimulatedFile {
     for (const snapshot of this.#syncs.splice(0)) {
       if (random !== undefined && random.fraction() < 0.5) this.#makeStable(snapshot);
     }
-    const cutBytes = this.#truncations[0]?.sizeBytes ?? Infinity;
-    const isCut = random !== undefined && cutBytes < Infinity && random.fraction() < 0.5;
-    if (isCut) this.#cutStable(cutBytes);
+    const truncatedBytes = this.#truncations[0]?.sizeBytes ?? Infinity;
+    const isTruncated = random !== undefined && truncatedBytes < Infinity && random.fraction() < 0.5;
+    if (isTruncated) this.#truncateStable(truncatedBytes);
     // Without the truncation nothing that was written after it can be on the disk.
-    const limitBytes = isCut ? Infinity : cutBytes;
-    const finalBytes = isCut || cutBytes === Infinity ? this.#sizeBytes : this.#stableSizeBytes;
+    const limitBytes = isTruncated ? Infinity : truncatedBytes;
+    const finalBytes = isTruncated || truncatedBytes === Infinity ? this.#sizeBytes : this.#stableSizeBytes;
     const sizeBytes = sizeAfterCrash(this.#stableSizeBytes, finalBytes, random);
     for (const index of [...this.#unstable].sort((left, right) => left - right)) {
       const page = this.#pages.get(index)!;
@@ -312,10 +312,10 @@ export class SimulatedFile {
     this.#truncations = this.#truncations.filter(({ version }) => version > snapshot.version);
   }
 
-  #cutStable(sizeBytes: number): void {
+  #truncateStable(sizeBytes: number): void {
     this.#stableSizeBytes = Math.min(this.#stableSizeBytes, sizeBytes);
     for (const [index, page] of this.#pages) {
-      if (page.stable !== undefined) page.stable = cutPage(page.stable, sizeBytes - index * PAGE_BYTES);
+      if (page.stable !== undefined) page.stable = truncatePage(page.stable, sizeBytes - index * PAGE_BYTES);
     }
   }
 
@@ -327,7 +327,7 @@ export class SimulatedFile {
     this.#allocatedPages = 0;
     for (const [index, page] of this.#pages) {
       const stable =
-        page.stable === undefined ? undefined : cutPage(page.stable, sizeBytes - index * PAGE_BYTES);
+        page.stable === undefined ? undefined : truncatePage(page.stable, sizeBytes - index * PAGE_BYTES);
       if (stable === undefined) {
         this.#pages.delete(index);
         continue;
@@ -355,7 +355,7 @@ function hasSameBytes(left = ZEROS, right = ZEROS, length: number): boolean {
 }
 
 /** The page with zeros from `length` on: itself, a copy, or undefined when nothing is left. */
-function cutPage(bytes: Uint8Array, length: number): Uint8Array | undefined {
+function truncatePage(bytes: Uint8Array, length: number): Uint8Array | undefined {
   if (length >= PAGE_BYTES) return bytes;
   return length <= 0 ? undefined : bytes.slice().fill(0, length);
 }

@@ -39,7 +39,7 @@ export class SimulatedLink {
   }
 
   /** Whether some connections can't get through, however often they try. */
-  get isCut(): boolean {
+  get isCutOff(): boolean {
     return this.isBlocked || this.closedPort !== undefined || this.maxPacketBytes < Infinity;
   }
 

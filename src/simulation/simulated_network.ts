@@ -83,8 +83,8 @@ export class SimulatedNetwork {
 
   /** Whether the link has no fault. */
   isSound(from: string, to: string): boolean {
-    const { isCut, quality } = this.link(from, to);
-    return !isCut && (from === to || quality === this.#quality);
+    const { isCutOff, quality } = this.link(from, to);
+    return !isCutOff && (from === to || quality === this.#quality);
   }
 
   /** Ends all faults of links and name servers. */

@@ -15,8 +15,8 @@ import type { SimulatedLink } from './simulated_link.ts';
 const WINDOW_BYTES = 256 * 1024;
 /** The most bytes that arrive at once. */
 const SEGMENT_BYTES = 64 * 1024;
-/** One segment in this many is cut at a random place, because no code may depend on where a stream is cut. */
-const CUT_ONE_IN = 8;
+/** One segment in this many is split at a random place, because no code may depend on where a stream is split. */
+const SPLIT_ONE_IN = 8;
 /**
  * Lost segments are sent again: after the first delay, then after twice the last one up to the longest, until there
  * were too many.
@@ -202,8 +202,8 @@ export class SimulatedSocket implements Connection {
   #takeUnsent(): void {
     while (this.#unsentBytes > 0 && this.#inFlightBytes < WINDOW_BYTES) {
       const room = Math.min(SEGMENT_BYTES, this.#unsentBytes, WINDOW_BYTES - this.#inFlightBytes);
-      const isCut = this.#random.fraction() * CUT_ONE_IN < 1;
-      const segment = this.#takeBytes(isCut ? 1 + Math.floor(this.#random.fraction() * room) : room);
+      const isSplit = this.#random.fraction() * SPLIT_ONE_IN < 1;
+      const segment = this.#takeBytes(isSplit ? 1 + Math.floor(this.#random.fraction() * room) : room);
       if (segment === undefined) {
         this.#abandon();
         this.#tellClosed(new NetworkError('EIO', 'A part of a file could not be sent'));

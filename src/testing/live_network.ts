@@ -16,7 +16,7 @@ interface LiveNetworkOptions {
 
 /**
  * The network of one node. Clients connect through real sockets on loopback. Connections between nodes are simulated,
- * so that they can be cut and slowed down. All connections end when the node is killed.
+ * so that they can be cut off and slowed down. All connections end when the node is killed.
  */
 export class LiveNetwork implements Network {
   readonly #options: LiveNetworkOptions;

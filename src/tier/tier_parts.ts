@@ -24,8 +24,8 @@ export interface TierParts {
   readonly caughtUp: () => Promise<boolean>;
   readonly createCatalogTopic: () => Promise<unknown>;
   readonly storeLogStart: (log: PartitionLog) => Promise<Failure | undefined>;
-  /** Whether a cut of the log is on its way to the catalog of the trash. */
-  readonly isCutPending: (log: PartitionLog) => boolean;
+  /** Whether a deleted range of the log is on its way to the catalog of the trash. */
+  readonly isRangePending: (log: PartitionLog) => boolean;
   readonly isStopped: () => boolean;
 }
 

@@ -372,7 +372,7 @@ export class TieredReplica {
     const { segments } = this.#remote;
     const { config, role } = partition;
     const isCurrent = () => this.#leads && partition.role === role && partition.config === config;
-    if (segments.length === 0 || !isCurrent() || parts.isCutPending(this.#log)) return undefined;
+    if (segments.length === 0 || !isCurrent() || parts.isRangePending(this.#log)) return undefined;
     if (this.#isSwitchedOff)
       return (await parts.caughtUp()) ? deleteSegments(this.#shared, segments, isCurrent) : undefined;
     const { extents } = this.#remote;
@@ -399,11 +399,11 @@ export class TieredReplica {
     return await deleteSegments(this.#shared, unneeded, isCurrent);
   }
 
-  #isInTrash({ endOffset: cutEnd, startOffset: cutStart }: RemoteSegment): boolean {
+  #isInTrash({ endOffset: rangeEnd, startOffset: rangeStart }: RemoteSegment): boolean {
     const { index, topicId } = this.#partition;
     return this.#shared.parts
       .image()
-      .configs.trash.overlapping({ topicId, index, cutStart, cutEnd })
+      .configs.trash.overlapping({ topicId, index, rangeStart, rangeEnd })
       .some(canUndelete);
   }
 }

@@ -7,8 +7,8 @@ import { groupBy } from '../model/group_by.ts';
 import { withTimeout } from '../model/tasks/deadline.ts';
 import type { TrashCall } from '../peers/calls/trash_calls.ts';
 import { TRASH_CALLS } from '../peers/calls/trash_calls.ts';
-import { CutReports } from './cut_reports.ts';
 import { LocalCopies } from './local_copies.ts';
+import { RangeReports } from './range_reports.ts';
 import type { TrashParts } from './trash_parts.ts';
 
 /** The latest time that a `Date` can have. */
@@ -21,12 +21,12 @@ const LAST_DATE_MS = 8.64e15;
 export class ClusterTrash {
   readonly #parts: TrashParts;
   readonly local: LocalCopies;
-  readonly cuts: CutReports;
+  readonly ranges: RangeReports;
 
   constructor(parts: TrashParts) {
     this.#parts = parts;
     this.local = new LocalCopies(parts);
-    this.cuts = new CutReports(parts);
+    this.ranges = new RangeReports(parts);
   }
 
   async find(entryId: string): Promise<TrashEntry | undefined> {

@@ -1,4 +1,4 @@
-import type { CutPartition } from '../log/trash/log_undelete.ts';
+import type { PartitionRange } from '../log/trash/log_undelete.ts';
 import type { BrokerReport, CopyReport, TrashResponse } from '../messages/trash/trash_calls.ts';
 import type { TrashPartition } from '../messages/trash/trash_entry.ts';
 import { canUndelete, type TrashEntry } from '../metadata/image/trash_image.ts';
@@ -12,7 +12,10 @@ import type { TrashParts } from './trash_parts.ts';
 
 /** A call is answered after this time, even if the copies are not ready. */
 const PREPARE_WAIT_MS = 2_000;
-/** The number of logs that are checked at the same time. Cuts are assembled one by one, to see the space that is left. */
+/**
+ * The number of logs that are checked at the same time. Deleted ranges are assembled one by one, to see the space that
+ * is left.
+ */
 const CHECKED_AT_ONCE = 16;
 
 /** Answers other brokers' questions about the copies in this broker's trash. */
@@ -38,11 +41,11 @@ export class LocalCopies {
       const { id: entryId, topicId } = entry;
       for (const partition of entry.partitions) {
         await pacer.turn();
-        const { index, cutStart, cutEnd } = partition;
+        const { index, rangeStart, rangeEnd } = partition;
         if (entry.kind === 'records') {
-          const sizeBytes = await undelete.sizeBytesOf(this.#cutOf(entry, partition));
+          const sizeBytes = await undelete.sizeBytesOf(this.#rangeOf(entry, partition));
           if (sizeBytes !== undefined)
-            sizes.push({ entryId, index, sizeBytes: BigInt(sizeBytes), offsets: cutEnd - cutStart });
+            sizes.push({ entryId, index, sizeBytes: BigInt(sizeBytes), offsets: rangeEnd - rangeStart });
           continue;
         }
         const log = undelete.logOf({ entryId, topicId, index })?.manifest;
@@ -87,7 +90,7 @@ export class LocalCopies {
     const hold = async (partition: TrashPartition) => {
       if (!isWanted()) return undefined;
       if (kind === 'topic') return await undelete.hold({ entryId, topicId, index: partition.index });
-      return await undelete.assemble(this.#cutOf(entry, partition), isWanted);
+      return await undelete.assemble(this.#rangeOf(entry, partition), isWanted);
     };
     const own = entry.partitions.filter(partition => partition.replicas.includes(nodeId));
     const results = await Promise.all(own.map(partition => slots.run(() => hold(partition))));
@@ -107,10 +110,10 @@ export class LocalCopies {
     return { brokerId: nodeId, incarnationId, hasOfflineDirectory: undelete.hasOfflineDirectory, copies };
   }
 
-  #cutOf(
+  #rangeOf(
     { id: entryId, topic, topicId }: TrashEntry,
-    { index, cutStart, cutEnd }: TrashPartition,
-  ): CutPartition {
+    { index, rangeStart, rangeEnd }: TrashPartition,
+  ): PartitionRange {
     const { image, replicas } = this.#parts;
     const lineage = image().configs.trash.lineageOf(topicId);
     const liveLog = () => {
@@ -120,6 +123,6 @@ export class LocalCopies {
         ? undefined
         : partition.log;
     };
-    return { entryId, topic, topicId, index, cutStart, cutEnd, lineage, liveLog };
+    return { entryId, topic, topicId, index, rangeStart, rangeEnd, lineage, liveLog };
   }
 }

@@ -2,7 +2,7 @@ import type { LogDirectory } from '../log/directories/log_directory.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import type { TrashFolder } from '../log/trash/trash_folder.ts';
 import type { Adoption, DiskStanding, TrashPolicy } from '../log/trash/trash_policy.ts';
-import type { Cut } from '../messages/trash/trash_calls.ts';
+import type { DeletedRange } from '../messages/trash/trash_calls.ts';
 import {
   canUndelete,
   configsOf,
@@ -27,7 +27,7 @@ import type { Timer } from '../model/ports.ts';
 import { ZERO_UUID } from '../model/uuid.ts';
 import { isRetentionLowered } from '../settings/retention_limits.ts';
 import { topicSettings } from '../settings/topic_settings.ts';
-import type { CutReports } from './cut_reports.ts';
+import type { RangeReports } from './range_reports.ts';
 import type { TrashParts } from './trash_parts.ts';
 
 /** The changes within this time share a review. */
@@ -43,14 +43,14 @@ const UNKNOWN_CALL: ReadonlySet<number> = new Set([
 /** Makes the trash on this broker's disks follow the catalog in the metadata. */
 export class TrashKeeper implements TrashPolicy {
   readonly #parts: TrashParts;
-  readonly #cuts: CutReports;
+  readonly #ranges: RangeReports;
   /** Set from when a review is due until it ends. */
   #timer: Timer | undefined;
   #hasNews = false;
 
-  constructor(parts: TrashParts, cuts: CutReports) {
+  constructor(parts: TrashParts, ranges: RangeReports) {
     this.#parts = parts;
-    this.#cuts = cuts;
+    this.#ranges = ranges;
   }
 
   get #catalog(): TrashImage {
@@ -91,7 +91,7 @@ export class TrashKeeper implements TrashPolicy {
     };
   }
 
-  cutOf(log: PartitionLog, endOffset: Offset): ReturnType<TrashPolicy['cutOf']> {
+  rangeOf(log: PartitionLog, endOffset: Offset): ReturnType<TrashPolicy['rangeOf']> {
     const { image, nodeId, settings } = this.#parts;
     const { partition: index, topicId } = log;
     if (topicId === undefined) return undefined;
@@ -100,16 +100,16 @@ export class TrashKeeper implements TrashPolicy {
       // A replica that was away may still have records that ordinary retention has deleted at the others.
       const partition = image().topics.byId(topicId)?.partitions[index];
       const isCurrent = partition !== undefined && [...partition.isr, ...partition.elr].includes(nodeId);
-      const isNewCut = isCurrent && endOffset > log.logStartOffset;
+      const isNewRange = isCurrent && endOffset > log.logStartOffset;
       // Listed even if the segments give way at once, so that an undelete knows what it lacks.
-      if (isNewCut)
-        void this.#cuts.report({ topicId, index, cutStart: log.logStartOffset, cutEnd: endOffset });
-      return { entryId: mark.id, isNewCut };
+      if (isNewRange)
+        void this.#ranges.report({ topicId, index, rangeStart: log.logStartOffset, rangeEnd: endOffset });
+      return { entryId: mark.id, isNewRange };
     }
-    const cut = { topicId, index, cutStart: log.segments[0]!.baseOffset, cutEnd: endOffset };
-    const entryId = this.#catalog.overlapping(cut).findLast(canUndelete)?.id;
-    if (entryId === undefined && !this.#cuts.isPending(cut)) return undefined;
-    return { entryId: entryId ?? ZERO_UUID, isNewCut: false };
+    const range = { topicId, index, rangeStart: log.segments[0]!.baseOffset, rangeEnd: endOffset };
+    const entryId = this.#catalog.overlapping(range).findLast(canUndelete)?.id;
+    if (entryId === undefined && !this.#ranges.isPending(range)) return undefined;
+    return { entryId: entryId ?? ZERO_UUID, isNewRange: false };
   }
 
   async listBranch(log: PartitionLog): ReturnType<TrashPolicy['listBranch']> {
@@ -122,8 +122,8 @@ export class TrashKeeper implements TrashPolicy {
       .map((_, turn) => branchId(topicId, { index, epoch: partition.cleanSinceEpoch, turn }))
       .find(id => (this.#catalog.byId(id)?.state ?? 'kept') === 'kept');
     if (entryId === undefined) return undefined;
-    const cuts = [{ topicId, index, cutStart: 0n, cutEnd: 0n }];
-    const answer = await askController({ operation: 'branch', entryId, brokerId, cuts });
+    const ranges = [{ topicId, index, rangeStart: 0n, rangeEnd: 0n }];
+    const answer = await askController({ operation: 'branch', entryId, brokerId, ranges });
     if (failed(answer)) return UNKNOWN_CALL.has(answer.code) ? undefined : answer;
     await caughtUp();
     const entry = this.#catalog.byId(entryId);
@@ -162,8 +162,8 @@ export class TrashKeeper implements TrashPolicy {
     for (const folder of logs.folders) {
       await pacer.turn();
       if (isStopped()) return;
-      const unlisted = this.#unlistedCutIn(folder);
-      if (unlisted !== undefined) void this.#cuts.report(unlisted);
+      const unlisted = this.#unlistedRangeIn(folder);
+      if (unlisted !== undefined) void this.#ranges.report(unlisted);
       if (this.#actionFor(folder) === undefined) continue;
       await logs.use(folder, () => {
         const action = this.#actionFor(folder);
@@ -189,11 +189,11 @@ export class TrashKeeper implements TrashPolicy {
     this.#parts.logs.erase(folder);
   }
 
-  /** Offsets that a lowered retention has cut, and that the catalog lacks. */
-  #unlistedCutIn({ manifest }: TrashFolder): Cut | undefined {
+  /** Offsets that a lowered retention has deleted, and that the catalog lacks. */
+  #unlistedRangeIn({ manifest }: TrashFolder): DeletedRange | undefined {
     const { entryId, topicId, index, startOffset, endOffset } = manifest;
     if (this.#catalog.byId(entryId)?.kind !== 'lowered') return undefined;
-    return this.#catalog.unlisted({ topicId, index, cutStart: startOffset, cutEnd: endOffset });
+    return this.#catalog.unlisted({ topicId, index, rangeStart: startOffset, rangeEnd: endOffset });
   }
 
   #actionFor(folder: TrashFolder): 'erase' | 'release' | undefined {
@@ -204,7 +204,7 @@ export class TrashKeeper implements TrashPolicy {
     if (entry.state === 'restoring') return undefined;
     if (entry.state === 'restored')
       return this.#awaitsAdoption(entry, asPartitionIndex(index)) ? undefined : 'erase';
-    // The next attempt assembles cut records again.
+    // The next attempt assembles deleted ranges again.
     if (entry.kind === 'records') return 'erase';
     return folder.isHeld ? 'release' : undefined;
   }
@@ -219,11 +219,16 @@ export class TrashKeeper implements TrashPolicy {
 
   #areSegmentsNeeded(folder: TrashFolder): boolean {
     const { entryId, topicId, index } = folder.manifest;
-    if (this.#cuts.isPending(folder.manifest) || this.#unlistedCutIn(folder) !== undefined) return true;
+    if (this.#ranges.isPending(folder.manifest) || this.#unlistedRangeIn(folder) !== undefined) return true;
     const owner = this.#catalog.byId(entryId);
-    if (owner !== undefined && (canUndelete(owner) || folder.cutFiles.length === 0)) return true;
-    return folder.cutFiles.some(({ baseOffset, endOffset }) => {
-      const entries = this.#catalog.overlapping({ topicId, index, cutStart: baseOffset, cutEnd: endOffset });
+    if (owner !== undefined && (canUndelete(owner) || folder.rangeFiles.length === 0)) return true;
+    return folder.rangeFiles.some(({ baseOffset, endOffset }) => {
+      const entries = this.#catalog.overlapping({
+        topicId,
+        index,
+        rangeStart: baseOffset,
+        rangeEnd: endOffset,
+      });
       // The report of another replica may be on its way.
       return entries.some(canUndelete) || (entries.length === 0 && owner?.kind === 'lowered');
     });

@@ -35,7 +35,7 @@ test('compiled code belongs to one source', () => {
   }
 });
 
-test('code that is damaged or cut short counts as missing', () => {
+test('code that is damaged or truncated counts as missing', () => {
   for (const damage of [
     (bytes: Buffer) => bytes.subarray(0, 3),
     (bytes: Buffer) => bytes.subarray(0, bytes.length - 1),

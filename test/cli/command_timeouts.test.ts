@@ -48,6 +48,6 @@ for (const [name, pauseMs, step] of [
   });
 }
 
-test('no default cuts a long request.timeout.ms short', async () => {
+test('no default shortens a long request.timeout.ms', async () => {
   assert.equal(await whilePaused(25_000, connect, 'request.timeout.ms=30000'), undefined);
 });

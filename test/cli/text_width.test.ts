@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { table } from '../../src/cli/output/blocks.ts';
 import type { Painter } from '../../src/cli/output/painter.ts';
-import { cutToWidth, widthOf } from '../../src/cli/output/text_width.ts';
+import { shortenToWidth, widthOf } from '../../src/cli/output/text_width.ts';
 
 const plain = (text: string) => text;
 const paint = { bold: plain, dim: plain } as Painter;
@@ -10,7 +10,7 @@ const paint = { bold: plain, dim: plain } as Painter;
 function lines(names: readonly string[], columns?: number): string[] {
   const block = table<string>(
     [
-      { header: 'NAME', value: plain, canBeCut: true },
+      { header: 'NAME', value: plain, canBeShortened: true },
       { header: 'N', value: () => 1 },
     ],
     names,
@@ -36,9 +36,9 @@ test('columns stay aligned after wide characters', () => {
   assert.deepEqual(lines(['注文履歴', 'orders', '🇩🇪']), ['注文履歴   1', 'orders     1', '🇩🇪         1']);
 });
 
-test('values are cut between characters', () => {
+test('values are shortened between characters', () => {
   assert.equal(lines(['注'.repeat(12)], 20)[0], `${'注'.repeat(7)}…    1`);
-  assert.equal(cutToWidth('a👨‍👩‍👧👨‍👩‍👧', 4), 'a👨‍👩‍👧');
-  assert.equal(cutToWidth('𠮷𠮷𠮷', 3), '𠮷');
-  assert.equal(cutToWidth('short', 10), 'short');
+  assert.equal(shortenToWidth('a👨‍👩‍👧👨‍👩‍👧', 4), 'a👨‍👩‍👧');
+  assert.equal(shortenToWidth('𠮷𠮷𠮷', 3), '𠮷');
+  assert.equal(shortenToWidth('short', 10), 'short');
 });

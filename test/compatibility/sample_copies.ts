@@ -15,7 +15,7 @@ import { clientOf, commander, flatten } from './sample_data.ts';
 /** Each topic has this many records, whose values are their offsets. They fill a segment, and start another. */
 export const RECORDS = 20;
 /** The log start of `trimmed`, in its second segment. */
-export const CUT_OFFSET = 17;
+export const TRIM_OFFSET = 17;
 /** The offset of the group `group` in each topic. */
 export const COMMITTED_OFFSET = 5n;
 /** A setting of each topic. */
@@ -50,7 +50,7 @@ export async function writeCopies(node: MonitoredNode, source: MonitoredNode): P
   );
   await fill(node, 'tiered', ['-c remote.storage.enable=true', '-c local.retention.bytes=1']);
   await fill(node, 'trimmed');
-  await command(`topic trim trimmed -p 0 --before ${CUT_OFFSET} --execute`);
+  await command(`topic trim trimmed -p 0 --before ${TRIM_OFFSET} --execute`);
   await fill(node, 'deleted');
   await command('topic delete deleted --execute');
 }

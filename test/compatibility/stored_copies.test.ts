@@ -14,7 +14,7 @@ import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
 import { numbered, ok } from '../trash/trash_world.ts';
 import { FixtureWorld, STORE_URL } from './fixture_world.ts';
 import { ENDS, missing, RELEASES_WITH_COPIES } from './releases.ts';
-import { COMMITTED_OFFSET, CUT_OFFSET, MAX_MESSAGE_BYTES, MIRROR, RECORDS } from './sample_copies.ts';
+import { COMMITTED_OFFSET, MAX_MESSAGE_BYTES, MIRROR, RECORDS, TRIM_OFFSET } from './sample_copies.ts';
 import { readAccess, sender } from './sample_data.ts';
 
 const ALL_RECORDS = numbered(0, RECORDS);
@@ -46,14 +46,14 @@ for (const release of RELEASES_WITH_COPIES) {
   for (const end of ENDS) {
     const node = `a ${end} node of ${release}`;
 
-    test(`a topic and cut records are undeleted from the trash of ${node}`, async () => {
+    test(`a topic and deleted ranges are undeleted from the trash of ${node}`, async () => {
       const world = await FixtureWorld.open(release, end);
       ok(await world.undelete('deleted'));
       await assertWhole(world, 'deleted');
       ok(await world.undelete('trimmed', { as: 'cut' }));
-      assert.deepEqual(await world.read('cut'), numbered(0, CUT_OFFSET));
-      await assertWhole(world, 'trimmed', numbered(CUT_OFFSET, RECORDS));
-      // These cut records share a segment with live ones. Their batch stays whole.
+      assert.deepEqual(await world.read('cut'), numbered(0, TRIM_OFFSET));
+      await assertWhole(world, 'trimmed', numbered(TRIM_OFFSET, RECORDS));
+      // This deleted range shares a segment with live records. Its batch stays whole.
       ok(await world.undelete('orders', { as: 'early' }));
       assert.deepEqual(await world.read('early'), ['0=1', '1=2', '2=1', '3=2']);
       assert.deepEqual(world.errors, []);
@@ -85,7 +85,7 @@ for (const release of RELEASES_WITH_COPIES) {
         ok(await new RestoreRun(plan, { client, store, watcher }).run());
       });
       for (const topic of ['mirrored', 'switched', 'tiered']) await assertWhole(world, topic);
-      await assertWhole(world, 'trimmed', numbered(CUT_OFFSET, RECORDS));
+      await assertWhole(world, 'trimmed', numbered(TRIM_OFFSET, RECORDS));
       assert.deepEqual(await world.read('orders'), ['3=2', '4=1', '5=2', '6=1', '7=2', '8=1', '9=2']);
       const access = world.fixture.answers.filter(line => /^sample\.(quotas|users|acls)\./.test(line));
       assert.deepEqual(missing(access, await world.use(client => readAccess(sender(client), release))), []);
@@ -101,7 +101,7 @@ for (const release of RELEASES_WITH_COPIES) {
       );
       assert.deepEqual(
         records.map(({ offset, value }) => `${offset}=${value}`),
-        numbered(CUT_OFFSET, RECORDS + 1),
+        numbered(TRIM_OFFSET, RECORDS + 1),
       );
       assert.deepEqual(world.errors, []);
     });

@@ -148,17 +148,17 @@ async function leaderRecords(): Promise<{ records: Buffer; shown: string[] }> {
 
 test('a follower appends whole batches unchanged, with their leader epochs', async () => {
   const { records, shown: expected } = await leaderRecords();
-  for (const cut of [0, 1, 30, 70]) {
+  for (const missingBytes of [0, 1, 30, 70]) {
     const world = new LogWorld();
     const log = await world.open();
-    const appended = log.appendAsFollower(Buffer.from(records.subarray(0, records.length - cut)), {
+    const appended = log.appendAsFollower(Buffer.from(records.subarray(0, records.length - missingBytes)), {
       leaderEpoch: asLeaderEpoch(4),
     });
     assert.ok(appended !== undefined && !failed(appended));
-    assert.deepEqual(shown(await world.batches(log)), cut === 0 ? expected : expected.slice(0, 2));
+    assert.deepEqual(shown(await world.batches(log)), missingBytes === 0 ? expected : expected.slice(0, 2));
     assert.deepEqual(
       log.leaderEpochs.map(entry => [entry.leaderEpoch, entry.startOffset]),
-      cut === 0
+      missingBytes === 0
         ? [
             [1, 0n],
             [4, 5n],

@@ -259,11 +259,11 @@ class CrashRun {
   async truncate(): Promise<void> {
     const above = this.list.filter(known => known.baseOffset >= this.log.highWatermark);
     if (above.length === 0) return;
-    const cut = above[this.random.below(above.length)]!.baseOffset;
-    this.durable = minOffset(cut, this.durable);
-    this.good(await this.wait(this.log.truncateTo(cut)));
-    assert.equal(this.log.endOffset, cut);
-    this.list = this.list.filter(known => known.baseOffset < cut);
+    const newEnd = above[this.random.below(above.length)]!.baseOffset;
+    this.durable = minOffset(newEnd, this.durable);
+    this.good(await this.wait(this.log.truncateTo(newEnd)));
+    assert.equal(this.log.endOffset, newEnd);
+    this.list = this.list.filter(known => known.baseOffset < newEnd);
     this.epoch++;
     this.checkProducers();
   }

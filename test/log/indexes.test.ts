@@ -55,7 +55,7 @@ test('an offset index finds the last entry that is not above an offset, before a
       entries,
       fc.integer({ min: 0, max: 3000 }),
       fc.integer({ min: 0, max: 3000 }),
-      (steps, cut, wanted) => {
+      (steps, newEnd, wanted) => {
         const index = new OffsetIndex(BASE);
         let model: { offset: bigint; position: number }[] = [];
         let offset = BASE as bigint;
@@ -81,8 +81,8 @@ test('an offset index finds the last entry that is not above an offset, before a
           assert.deepEqual(parsed.content(), index.content());
         };
         check();
-        index.truncateTo(asOffset(BASE + BigInt(cut)));
-        model = model.filter(entry => entry.offset < BASE + BigInt(cut));
+        index.truncateTo(asOffset(BASE + BigInt(newEnd)));
+        model = model.filter(entry => entry.offset < BASE + BigInt(newEnd));
         check();
         index.append(asOffset(offset + 1n), position + 1);
         assert.equal(index.lookup(asOffset(offset + 1n)), position + 1);
@@ -97,7 +97,7 @@ test('a time index finds where to start for a timestamp, before and after a trun
       entries,
       fc.integer({ min: 0, max: 3000 }),
       fc.integer({ min: 0, max: 9999 }),
-      (steps, cut, wanted) => {
+      (steps, newEnd, wanted) => {
         const index = new TimeIndex(BASE);
         let model: { timestamp: bigint; offset: bigint }[] = [];
         let offset = BASE as bigint;
@@ -120,8 +120,8 @@ test('a time index finds where to start for a timestamp, before and after a trun
           assert.deepEqual(parsed.content(), index.content());
         };
         check();
-        index.truncateTo(asOffset(BASE + BigInt(cut)));
-        model = model.filter(entry => entry.offset < BASE + BigInt(cut));
+        index.truncateTo(asOffset(BASE + BigInt(newEnd)));
+        model = model.filter(entry => entry.offset < BASE + BigInt(newEnd));
         check();
       },
     ),

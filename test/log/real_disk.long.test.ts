@@ -56,8 +56,8 @@ test('a log can be truncated, cleaned up and emptied', async () => {
   const log = await openRealLog(`${root}/cut-0`, { config: { ...CONFIG, retentionBytes: 60_000 } });
   await fill(log, 300);
   const written = shown(await batchesOf(log));
-  const cut = (await batchesOf(log))[200]!.baseOffset;
-  ok(await log.truncateTo(cut));
+  const newEnd = (await batchesOf(log))[200]!.baseOffset;
+  ok(await log.truncateTo(newEnd));
   assert.deepEqual(shown(await batchesOf(log)), written.slice(0, 200));
   log.setHighWatermark(log.endOffset);
   assert.ok(ok(await log.deleteOldSegments()) > 0);

@@ -72,11 +72,11 @@ test('the cache returns the same batches as a plain list, or nothing', () => {
             log.all.push({ base, next: log.end, bytes: Buffer.from(batch) });
             assert.ok(cache.sizeBytes <= limit);
           } else if (each.kind === 'truncate') {
-            const cut = BigInt((each as { start: number }).start);
-            if (cut >= log.end) continue;
-            log.tail.truncateTo(asOffset(cut));
-            log.all = log.all.filter(batch => batch.next <= cut);
-            log.end = cut;
+            const newEnd = BigInt((each as { start: number }).start);
+            if (newEnd >= log.end) continue;
+            log.tail.truncateTo(asOffset(newEnd));
+            log.all = log.all.filter(batch => batch.next <= newEnd);
+            log.end = newEnd;
           } else if (each.kind === 'drop') {
             const start = BigInt((each as { start: number }).start);
             log.tail.dropBefore(asOffset(start));

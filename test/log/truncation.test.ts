@@ -18,7 +18,7 @@ async function filled(world: LogWorld, count = 20): Promise<PartitionLog> {
   return log;
 }
 
-async function cut(world: LogWorld, log: PartitionLog, offset: bigint): Promise<void> {
+async function truncate(world: LogWorld, log: PartitionLog, offset: bigint): Promise<void> {
   ok(await world.run(log.truncateTo(asOffset(offset))));
 }
 
@@ -29,7 +29,7 @@ test('a truncation at any offset also updates leader epochs, indexes and produce
       let log = await filled(world);
       const before = shown(await world.batches(log));
       log.setHighWatermark(log.endOffset);
-      await cut(world, log, at);
+      await truncate(world, log, at);
       const check = async () => {
         assert.deepEqual([log.endOffset, log.durableOffset], [at, at]);
         assert.deepEqual(shown(await world.batches(log)), before.slice(0, Number(at)));
@@ -63,7 +63,7 @@ test('a truncation past the end only removes leader epochs without records', asy
   const log = await filled(world);
   log.beginLeaderEpoch(asLeaderEpoch(8));
   assert.equal(log.latestLeaderEpoch, 8);
-  await cut(world, log, 30n);
+  await truncate(world, log, 30n);
   assert.deepEqual([log.endOffset, log.latestLeaderEpoch], [20n, 3]);
 });
 
@@ -72,7 +72,7 @@ test('a truncation in the middle of a batch removes the whole batch', async () =
   const log = await world.open();
   append(log, batchOf('a', { count: 5 }));
   append(log, batchOf('b', { count: 5 }));
-  await cut(world, log, 7n);
+  await truncate(world, log, 7n);
   assert.equal(log.endOffset, 5n);
 });
 
@@ -93,7 +93,7 @@ test('the stored recovery point is lowered before the log is truncated', async (
     },
   });
   const segments = log.segmentCount;
-  await cut(world, log, 3n);
+  await truncate(world, log, 3n);
   assert.deepEqual(seen, [3n, segments]);
   assert.equal(log.recoveryPoint, 3n);
 });
@@ -124,7 +124,7 @@ test('waiting for records that are truncated ends with an error', async () => {
   append(log, batchOf('b'));
   append(log, batchOf('c'));
   const waits = [log.awaitDurable(asOffset(2n)), log.awaitDurable(asOffset(3n))];
-  await cut(world, log, 2n);
+  await truncate(world, log, 2n);
   const [second, third] = await world.run(Promise.all(waits));
   assert.equal(second, undefined);
   assert.equal(ERROR_NAMES.get(third!.code), 'NOT_LEADER_OR_FOLLOWER');
@@ -138,8 +138,8 @@ test('a log can not be read during a truncation, and reads under way start again
   const truncation = log.truncateTo(asOffset(5n));
   const during = refused(log.read(asOffset(0n), bounds));
   assert.equal(ERROR_NAMES.get(during.code), 'REPLICA_NOT_AVAILABLE');
-  const [read, cut] = await world.run(Promise.all([before, truncation]));
-  ok(cut);
+  const [read, truncated] = await world.run(Promise.all([before, truncation]));
+  ok(truncated);
   assert.ok(failed(read), 'offset 15 is gone');
   assert.throws(() => {
     void log.truncateTo(asOffset(4n));
@@ -156,7 +156,7 @@ test('a transaction whose marker was truncated is open again', async () => {
   log.setHighWatermark(log.endOffset);
   assert.equal(log.lastStableOffset, 3n);
   assert.equal(ok(await world.run(log.reads.abortedTransactions(asOffset(0n), asOffset(3n)))).length, 1);
-  await cut(world, log, 2n);
+  await truncate(world, log, 2n);
   log.setHighWatermark(log.endOffset);
   assert.equal(log.lastStableOffset, 0n);
   assert.equal(ok(await world.run(log.reads.abortedTransactions(asOffset(0n), asOffset(3n)))).length, 0);

@@ -92,7 +92,7 @@ export function testDisk(name: string, create: () => DiskUnderTest): void {
     file.close();
   });
 
-  contract('truncation cuts and extends', ({ disk, root }) => {
+  contract('truncation shrinks and extends', ({ disk, root }) => {
     const file = disk.open(`${root}/a`, 'create');
     file.write(0, [Buffer.alloc(9_000, 'a')]);
     file.truncate(5_000);

@@ -23,8 +23,8 @@ function drain(assembler: FrameAssembler): (Buffer | Failure)[] {
   return all;
 }
 
-/** Cuts bytes at the given places, which may be in any order and out of bounds. */
-function cut(bytes: Buffer, places: readonly number[]): Buffer[] {
+/** Splits bytes at the given places, which may be in any order and out of bounds. */
+function split(bytes: Buffer, places: readonly number[]): Buffer[] {
   const ends = [...new Set(places.map(place => place % (bytes.length + 1)))].sort((a, b) => a - b);
   const starts = [0, ...ends];
   return starts.map((start, index) => bytes.subarray(start, starts[index + 1]));
@@ -35,12 +35,12 @@ const places = fc.array(fc.nat(), { maxLength: 12 });
 
 test('the frames do not depend on the chunks', () => {
   fc.assert(
-    fc.property(frames, places, fc.boolean(), (wanted, cuts, drainsAtEnd) => {
+    fc.property(frames, places, fc.boolean(), (wanted, splits, drainsAtEnd) => {
       const assembler = new FrameAssembler(LIMITS);
       const found: (Buffer | Failure)[] = [];
       const bytes = Buffer.concat(wanted.map(withSize));
       const memory = Buffer.alloc(bytes.length);
-      for (const chunk of cut(bytes, cuts)) {
+      for (const chunk of split(bytes, splits)) {
         chunk.copy(memory);
         assembler.add(memory.subarray(0, chunk.length));
         if (!drainsAtEnd) found.push(...drain(assembler));
@@ -63,11 +63,12 @@ test('frames before an invalid size are returned, and then the failure every tim
       frames,
       places,
       fc.constantFrom(-1, -(2 ** 31), 0, 1001, 2 ** 31 - 1),
-      (wanted, cuts, size) => {
+      (wanted, splits, size) => {
         const bad = Buffer.alloc(50);
         bad.writeInt32BE(size);
         const assembler = new FrameAssembler(LIMITS);
-        for (const chunk of cut(Buffer.concat([...wanted.map(withSize), bad]), cuts)) assembler.add(chunk);
+        for (const chunk of split(Buffer.concat([...wanted.map(withSize), bad]), splits))
+          assembler.add(chunk);
         const found = drain(assembler);
         assert.equal(found.length, wanted.length + 1);
         const failure = found.at(-1);

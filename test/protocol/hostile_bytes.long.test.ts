@@ -58,11 +58,13 @@ test('a truncated message is refused', () => {
   const random = new SeededRandom(1);
   for (const sample of samples) {
     const { message, version, bytes } = sample;
-    const cuts =
+    const ends =
       bytes.length <= 100 ? [...bytes.keys()] : Array.from({ length: 20 }, () => random.below(bytes.length));
-    for (const end of cuts) {
-      const cut = bytes.subarray(0, end);
-      const value = survive(`${message.name} version ${version}`, cut, () => decode(message, version, cut));
+    for (const end of ends) {
+      const truncated = bytes.subarray(0, end);
+      const value = survive(`${message.name} version ${version}`, truncated, () =>
+        decode(message, version, truncated),
+      );
       assert(failed(value), `${message.name} version ${version} cut after ${end} bytes`);
     }
   }

@@ -124,7 +124,7 @@ test("the bootstrap.checkpoint of Kafka's formatting tool can be read", async ()
   assert(values !== undefined && !failed(values));
   assert.equal(values.length, 6);
   file.truncate(bytes.length - 1);
-  const cut = await machine.time.run(readBootstrapCheckpoint(machine.disk, DATA_DIRECTORY));
-  assert(failed(cut));
-  assert.match(cut.toString(), /^CORRUPT_MESSAGE: .* a batch is incomplete at byte 336/);
+  const truncated = await machine.time.run(readBootstrapCheckpoint(machine.disk, DATA_DIRECTORY));
+  assert(failed(truncated));
+  assert.match(truncated.toString(), /^CORRUPT_MESSAGE: .* a batch is incomplete at byte 336/);
 });

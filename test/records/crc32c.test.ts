@@ -24,9 +24,9 @@ test('both implementations agree, in one call and in two', {
   skip: native === undefined && 'no native module',
 }, () => {
   fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(300), (bytes, cut) => {
+    fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(300), (bytes, splitAt) => {
       const whole = native!(bytes);
-      const [one, two] = [bytes.subarray(0, cut), bytes.subarray(cut)];
+      const [one, two] = [bytes.subarray(0, splitAt), bytes.subarray(splitAt)];
       return (
         portableCrc32c(bytes) === whole &&
         portableCrc32c(two, portableCrc32c(one)) === whole &&

@@ -88,10 +88,10 @@ for (const [name, compression] of Object.entries(CompressionType)) {
 
     test('other records, truncated and changed', () => {
       fc.assert(
-        fc.property(arbitraryRecords, fc.nat(), fc.nat(255), fc.nat(), (each, position, byte, cut) => {
+        fc.property(arbitraryRecords, fc.nat(), fc.nat(255), fc.nat(), (each, position, byte, missing) => {
           const bytes = buildBatch(each, { compression }).buffer;
           bytes[position % bytes.length] = byte;
-          takeIn(bytes.subarray(0, bytes.length - (cut % 3)));
+          takeIn(bytes.subarray(0, bytes.length - (missing % 3)));
         }),
         { numRuns: 200 },
       );

@@ -328,12 +328,12 @@ function sectorOf(bytes: Buffer, sector: number, limit: number): string {
  * between theirs.
  */
 function checkLeft(left: Buffer, { stable, current, lowest }: Expected): void {
-  const cut = Math.min(lowest, stable.length);
-  const sizes = [stable.length, cut, current.length];
+  const newEnd = Math.min(lowest, stable.length);
+  const sizes = [stable.length, newEnd, current.length];
   assert.ok(left.length >= Math.min(...sizes) && left.length <= Math.max(...sizes), `size ${left.length}`);
   for (let sector = 0; sector * SECTOR < left.length; sector++) {
     const found = sectorOf(left, sector, left.length);
-    const possible = [stable, current, stable.subarray(0, cut)].map(version =>
+    const possible = [stable, current, stable.subarray(0, newEnd)].map(version =>
       sectorOf(version, sector, left.length),
     );
     assert.ok(

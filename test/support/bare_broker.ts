@@ -197,8 +197,8 @@ export class BareBroker {
       fetchMemory: new FetchMemory({ reuse: () => {} }),
       fetchSessions: new FetchSessions({ random, maxSessions: 1000, evictionMs: 120_000 }),
       audit: NO_AUDIT,
-      // This world has no controller that could list cuts.
-      trash: { cuts: { beforeCut: async () => {} } },
+      // This world has no controller that could list deleted ranges.
+      trash: { ranges: { beforeDeletion: async () => {} } },
       authorizer: ALLOW_ALL,
       quotas: new ClientQuotas({ clock, image: () => this.image.clientQuotas, windows: () => node.current }),
       handlers,

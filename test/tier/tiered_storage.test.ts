@@ -157,13 +157,13 @@ test('a deleted topic comes back from the trash with its tier, and a purge empti
   await world.until(() => world.store.objects.size === 0);
 });
 
-for (const [how, cut] of [
+for (const [how, deleteRange] of [
   ['DeleteRecords', (world: TierWorld) => world.trim('orders', 28n)],
   ['a lowered retention', (world: TierWorld) => world.set(ORDERS, 'retention.bytes', '1000')],
 ] as const) {
-  test(`remote records that ${how} has cut can be undeleted`, async () => {
+  test(`remote records that ${how} has deleted can be undeleted`, async () => {
     const world = await offloaded();
-    await cut(world);
+    await deleteRange(world);
     await world.time.advance(3_000);
     assert.deepEqual(await world.read('orders'), numbered(28, 50));
     ok(await world.undelete('orders', { as: 'saved' }));

@@ -46,7 +46,7 @@ for (const [resource, key, value] of [
   [ORDERS, 'retention.bytes', '0'],
   [CLUSTER, 'log.retention.ms', '7'],
 ] as const) {
-  test(`records cut by ${key}=${value} come back, also later ones, and are not cut again`, async () => {
+  test(`records deleted by ${key}=${value} come back, also later ones, and are not deleted again`, async () => {
     const world = await withOrders(1);
     await world.set(resource, key, value);
     await world.applyRetention();
@@ -61,7 +61,7 @@ for (const [resource, key, value] of [
   });
 }
 
-test('ordinary retention, a raised one, and cuts of repartition topics fill no trash', async () => {
+test('ordinary retention, a raised one, and trims of repartition topics fill no trash', async () => {
   const world = await withOrders(1, { 'retention.ms': '7' });
   await world.set(ORDERS, 'retention.ms', '8');
   await world.create('app-repartition');
@@ -76,7 +76,7 @@ for (const [end, read, aborted] of [
   ['abort', [], 0],
   ['open', [], 1],
 ] as const) {
-  test(`a transaction across the end of a cut keeps its outcome: ${end}`, async () => {
+  test(`a transaction across the end of a deleted range keeps its outcome: ${end}`, async () => {
     const world = await TrashWorld.start(1);
     await world.create('orders');
     await world.transact('orders', end);
@@ -91,19 +91,19 @@ for (const [end, read, aborted] of [
 }
 
 for (const isUndeleted of [false, true]) {
-  test(`cut records outlast the deletion ${isUndeleted ? 'and the undelete ' : ''}of their topic`, async () => {
+  test(`deleted ranges outlast the deletion ${isUndeleted ? 'and the undelete ' : ''}of their topic`, async () => {
     const world = await withOrders(1);
     await world.trim('orders', 33n);
     await world.applyRetention();
-    const [cut] = await world.items();
+    const [range] = await world.items();
     await world.delete('orders');
     if (isUndeleted) ok(await world.undelete('orders', { as: 'renamed' }));
-    ok(await world.undelete('orders', { id: cut!.id, as: 'saved' }));
+    ok(await world.undelete('orders', { id: range!.id, as: 'saved' }));
     assert.deepEqual(await world.read('saved'), numbered(0, 33));
   });
 }
 
-test('a cut whose segments gave way is undeleted only with consent', async () => {
+test('a deleted range whose segments gave way is undeleted only with consent', async () => {
   const world = await withOrders(1);
   await world.trim('orders', 33n);
   await world.applyRetention();
@@ -116,8 +116,8 @@ test('a cut whose segments gave way is undeleted only with consent', async () =>
   assert.deepEqual(await world.read('saved'), numbered(28, 33));
 });
 
-/** Flips a bit in a batch of the first segment that was cut. */
-async function flipInCut(
+/** Flips a bit in a batch of the first segment of the deleted range. */
+async function flipInRange(
   world: TrashWorld,
   id: number,
   [offset, byte, bit]: readonly [bigint, number, number],
@@ -140,11 +140,11 @@ for (const [brokers, id] of [
   [3, 3],
   [3, 4],
 ] as const) {
-  test(`a flipped leader epoch in a cut at node ${id} loses nothing, and is no fork`, async () => {
+  test(`a flipped leader epoch in a deleted range at node ${id} loses nothing, and is no fork`, async () => {
     const world = await withOrders(brokers);
     await world.trim('orders', 33n);
     await world.applyRetention();
-    await flipInCut(world, id, [5n, 14, 4]);
+    await flipInRange(world, id, [5n, 14, 4]);
     ok(await world.undelete('orders', { as: 'saved' }));
     await world.time.advance(3_000);
     const saved = ok(world.machine(id).services!.replicas.partition('saved', asPartitionIndex(0)));
@@ -153,7 +153,7 @@ for (const [brokers, id] of [
   });
 }
 
-test('a cut is not complete if the offset of one of its batches has a flipped bit', async () => {
+test('a deleted range is not complete if the offset of one of its batches has a flipped bit', async () => {
   for (const flip of [
     [0n, 7, 4],
     [5n, 7, 4],
@@ -162,12 +162,12 @@ test('a cut is not complete if the offset of one of its batches has a flipped bi
     const world = await withOrders(1);
     await world.trim('orders', 33n);
     await world.applyRetention();
-    await flipInCut(world, 1, flip);
+    await flipInRange(world, 1, flip);
     assert.match(String(await world.undelete('orders', { as: 'saved' })), /no longer has all records/);
   }
 });
 
-test('a cut is not complete if a filler stands for some of its records', async () => {
+test('a deleted range is not complete if a filler stands for some of its records', async () => {
   const world = await withOrders(1);
   const log = ok(world.machine(1).services!.replicas.partition('orders', asPartitionIndex(0))).log!;
   const segment = log.segments[0]!;
@@ -191,7 +191,7 @@ test('a cut is not complete if a filler stands for some of its records', async (
   assert.equal((await world.read('saved')).length, 32);
 });
 
-test('DeleteRecords works without a controller, which lists the cut when it is back', async () => {
+test('DeleteRecords works without a controller, which lists the deleted range when it is back', async () => {
   const world = await withOrders(3);
   await world.kill(1);
   await world.trim('orders', 33n);

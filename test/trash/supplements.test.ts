@@ -24,14 +24,14 @@ async function withLargeEntry() {
   const image = () => world.machine(1).services!.metadata.image;
   const ends = Array<bigint>(PARTITIONS).fill(0n);
   const trim = async (...indexes: number[]) => {
-    const cuts = indexes.map(index => ({
+    const ranges = indexes.map(index => ({
       topicId,
       index,
-      cutStart: ends[index]!,
-      cutEnd: ends[index]! + 10n,
+      rangeStart: ends[index]!,
+      rangeEnd: ends[index]! + 10n,
     }));
-    for (const { index, cutEnd } of cuts) ends[index] = cutEnd;
-    const request = ok(carrierOf(TRASH_CALLS, { operation: 'cut', cuts }));
+    for (const { index, rangeEnd } of ranges) ends[index] = rangeEnd;
+    const request = ok(carrierOf(TRASH_CALLS, { operation: 'cut', ranges }));
     ok(
       answerIn(TRASH_CALLS, await world.ask(1, TRASH_CALLS.carrier.api, request, { port: CONTROLLER_PORT })),
     );
@@ -64,7 +64,7 @@ test('a trim writes a small part of a large entry, and every release finds each 
     for (const text of textsOf()) if (!before.includes(text)) writtenBytes += text.length;
     const { entries } = image().configs.trash;
     assert.deepEqual(
-      entries.map(({ partitions }) => partitions.map(({ cutStart, cutEnd }) => [cutStart, cutEnd])),
+      entries.map(({ partitions }) => partitions.map(({ rangeStart, rangeEnd }) => [rangeStart, rangeEnd])),
       [ends.map(end => [0n, end])],
     );
     assert.deepEqual(load(stored().reverse()).trash.entries, entries);
@@ -73,9 +73,9 @@ test('a trim writes a small part of a large entry, and every release finds each 
     const rows = stored()
       .map(rowIn)
       .sort((one, other) => Number(one.sequence - other.sequence));
-    for (const { index, cutStart, cutEnd } of rows.flatMap(({ partitions }) => partitions)) {
-      assert.equal(cutStart, reached[index]);
-      reached[index] = cutEnd;
+    for (const { index, rangeStart, rangeEnd } of rows.flatMap(({ partitions }) => partitions)) {
+      assert.equal(rangeStart, reached[index]);
+      reached[index] = rangeEnd;
     }
     assert.deepEqual(reached, ends);
   }
@@ -88,7 +88,7 @@ test('a supplement whose base an older release has removed is an entry by itself
   const { entries } = load(stored().filter(record => rowIn(record).supplementOf !== ZERO_UUID)).trash;
   assert.deepEqual(
     entries.map(({ partitions }) =>
-      partitions.map(({ index, cutStart, cutEnd }) => [index, cutStart, cutEnd]),
+      partitions.map(({ index, rangeStart, rangeEnd }) => [index, rangeStart, rangeEnd]),
     ),
     [[[7, 10n, 20n]]],
   );

@@ -155,7 +155,7 @@ test('copies that an undelete holds do not give way, also after a restart, until
   assert.deepEqual(world.leftovers, []);
 });
 
-test('a purge erases at once, with cut records, and on a broker that returns later', async () => {
+test('a purge erases at once, with deleted ranges, and on a broker that returns later', async () => {
   const world = await withOrders(3);
   await world.trim('orders', 20n);
   await world.applyRetention();

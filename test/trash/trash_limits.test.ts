@@ -54,7 +54,7 @@ test('the trash gives way at a start on a full disk', async () => {
   ok(await world.undelete('newer'));
 });
 
-test('cut records are not copied to a disk without room, and stay in the trash', async () => {
+test('deleted ranges are not copied to a disk without room, and stay in the trash', async () => {
   const world = await TrashWorld.start(1);
   const { disk } = world.machine(1);
   disk.capacityBytes = 8 * MIB;

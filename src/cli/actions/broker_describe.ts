@@ -93,7 +93,7 @@ export const brokerDescribe: Action<[id: string], object> = async (context, [id]
       table(
         [
           { header: 'KEY', value: row => row.name },
-          { header: 'VALUE', value: row => (row.isSensitive ? '(secret)' : row.value), canBeCut: true },
+          { header: 'VALUE', value: row => (row.isSensitive ? '(secret)' : row.value), canBeShortened: true },
           { header: 'FROM', value: row => row.source },
         ],
         data.configs,

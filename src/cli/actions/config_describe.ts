@@ -69,7 +69,7 @@ export const configDescribe: Action<[key: string | undefined], { readonly of?: s
       { header: 'SETTING', value: row => row.name },
       { header: 'OF', value: row => row.of },
       { header: 'TYPE', value: row => row.type, isWide: true },
-      { header: 'DEFAULT', value: row => row.default, canBeCut: true },
+      { header: 'DEFAULT', value: row => row.default, canBeShortened: true },
       { header: 'WHAT IT DOES', value: row => row.doc, hasSentences: true },
     ],
     rows,

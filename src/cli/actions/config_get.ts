@@ -32,7 +32,7 @@ export const configGet: Action<[entity: string, keys: string[]], Options> = asyn
     .sort((left, right) => (left.name < right.name ? -1 : 1));
   const columns: Column<ConfigEntry>[] = [
     { header: 'KEY', value: row => row.name },
-    { header: 'VALUE', value: row => (row.isSensitive ? '(secret)' : row.value), canBeCut: true },
+    { header: 'VALUE', value: row => (row.isSensitive ? '(secret)' : row.value), canBeShortened: true },
     {
       header: 'FROM',
       value: (row, paint) => (row.source === 'default' ? paint.dim(row.source) : row.source),
@@ -43,7 +43,7 @@ export const configGet: Action<[entity: string, keys: string[]], Options> = asyn
   if (synonyms) {
     columns.push({
       header: 'CHOSEN FROM',
-      canBeCut: true,
+      canBeShortened: true,
       value: row =>
         row.synonyms.map(({ name, source, value }) => `${name}=${value ?? ''} (${source})`).join('; '),
     });

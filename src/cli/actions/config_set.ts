@@ -67,7 +67,7 @@ async function alter(
       { header: 'ENTITY', value: row => row.entity },
       { header: 'KEY', value: row => row.key },
       { header: 'CHANGE', value: row => row.operation },
-      { header: 'VALUE', value: row => row.value, canBeCut: true },
+      { header: 'VALUE', value: row => row.value, canBeShortened: true },
       { header: 'RESULT', value: row => (row.isDone ? 'done' : 'can be done') },
     ],
     rows,

@@ -86,7 +86,7 @@ function toBlocks({ configs, isInternal, name, partitions, replicationFactor, to
       table(
         [
           { header: 'KEY', value: row => row.name },
-          { header: 'VALUE', value: row => row.value, canBeCut: true },
+          { header: 'VALUE', value: row => row.value, canBeShortened: true },
         ],
         configs,
         {

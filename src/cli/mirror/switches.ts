@@ -36,8 +36,8 @@ function switching(
     if (failed(client)) return client;
     const executed = options.execute === true;
     const call = { operation, mirror, isDryRun: !executed, ...choices };
-    const cuts = operation === 'reverse' ? await describeCuts(client, call) : [];
-    if (failed(cuts)) return cuts;
+    const divergences = operation === 'reverse' ? await describeDivergences(client, call) : [];
+    if (failed(divergences)) return divergences;
     const answer = await switchMirror(client, call, {
       timeoutMs,
       onWait: reason => context.progress.show(`Waiting: ${reason}`),
@@ -45,7 +45,12 @@ function switching(
     context.progress.end();
     if (failed(answer)) return answer;
     const { topics, waitsFor } = answer;
-    const outcome = { ...answer, mirror, executed, warnings: [...waitsFor, ...cuts, ...answer.warnings] };
+    const outcome = {
+      ...answer,
+      mirror,
+      executed,
+      warnings: [...waitsFor, ...divergences, ...answer.warnings],
+    };
     const count = counted(topics.length, 'topic');
     if (waitsFor.length === 0)
       return await showOutcome(
@@ -66,7 +71,7 @@ function switching(
 }
 
 /** Names the topics of the old source that have records beyond the switch. */
-async function describeCuts(client: ClusterClient, call: MirrorCall): Promise<string[] | Failure> {
+async function describeDivergences(client: ClusterClient, call: MirrorCall): Promise<string[] | Failure> {
   const plan = await callMirrors(client, { ...call, isDryRun: true });
   if (failed(plan)) return plan;
   await client.waitForTopics(plan.topics);
@@ -85,7 +90,7 @@ async function describeCuts(client: ClusterClient, call: MirrorCall): Promise<st
     { isolationLevel: 'read_uncommitted' },
   );
   return topics.flatMap(({ queries, topic }) => {
-    const cuts = queries.flatMap(query => {
+    const divergences = queries.flatMap(query => {
       const end = ends.get(partitionKey(query))!;
       if (!failed(end) && end.offset === 0n && query.from < 0n)
         return `partition ${query.partition}: empty, but not part of the switch`;
@@ -94,9 +99,9 @@ async function describeCuts(client: ClusterClient, call: MirrorCall): Promise<st
         ? `partition ${query.partition}: offsets ${query.from} to ${end.offset - 1n}`
         : [];
     });
-    return cuts.length === 0
+    return divergences.length === 0
       ? []
-      : `${topic} has records that the other cluster lacks (${listed(cuts, 10)}). It goes to the trash, and is copied again.`;
+      : `${topic} has records that the other cluster lacks (${listed(divergences, 10)}). It goes to the trash, and is copied again.`;
   });
 }
 

@@ -1,12 +1,12 @@
 import { asCalled } from '../program_name.ts';
 import type { Painter } from './painter.ts';
-import { cutToWidth, paddingOf, widthOf } from './text_width.ts';
+import { paddingOf, shortenToWidth, widthOf } from './text_width.ts';
 
 /** How to print a block. */
 interface BlockStyle {
   /** Whether to include the additional columns of `-o wide`. */
   readonly isWide: boolean;
-  /** The width of the terminal, to which tables cut long values. Undefined if everything is shown. */
+  /** The width of the terminal, to which tables shorten long values. Undefined if everything is shown. */
   readonly columns?: number | undefined;
   readonly paint: Painter;
   /** The word with which the user calls the program, for texts that name commands. */
@@ -30,7 +30,7 @@ export interface Column<Row> {
   /** Whether the column is left out if it is empty in all rows. */
   readonly isOptional?: boolean;
   /** Whether a terminal that is too narrow shows only the beginning of long values. */
-  readonly canBeCut?: boolean;
+  readonly canBeShortened?: boolean;
   /** Whether the column has sentences: a terminal that is too narrow shows them below the row, in lines of their own. */
   readonly hasSentences?: boolean;
 }
@@ -39,10 +39,10 @@ const GAP = '   ';
 /** Shown for an empty cell. */
 const EMPTY = '-';
 
-/** Stands for the rest of a value that is cut. */
-const CUT = '…';
-/** Values are not cut to fewer characters. */
-const MIN_CUT_WIDTH = 16;
+/** Stands for the rest of a value that is shortened. */
+const ELLIPSIS = '…';
+/** Values are not shortened to fewer characters. */
+const MIN_SHORTENED_WIDTH = 16;
 
 /** Begins the lines below a row. */
 const INDENT = '    ';
@@ -73,14 +73,15 @@ export function table<Row>(
         below = lines.map(line => line.splice(sentences, 1)[0]!);
         whole = widest();
       }
-      const widths = most === undefined ? whole : cutWidths(shown, whole, most);
-      const isCut = widths.some((width, index) => width < whole[index]!);
+      const widths = most === undefined ? whole : shortenedWidths(shown, whole, most);
+      const isShortened = widths.some((width, index) => width < whole[index]!);
       const text = lines
         .map((line, row) =>
           line
             .map((cell, index) => {
               const width = widths[index]!;
-              const fitted = widthOf(cell) > width ? cutToWidth(cell, width - CUT.length) + CUT : cell;
+              const fitted =
+                widthOf(cell) > width ? shortenToWidth(cell, width - ELLIPSIS.length) + ELLIPSIS : cell;
               const padding = paddingOf(fitted, width);
               return shown[index]!.isRight === true ? padding + fitted : fitted + padding;
             })
@@ -91,8 +92,8 @@ export function table<Row>(
             ),
         )
         .join('\n');
-      return isCut
-        ? `${text}\n${paint.dim(`${CUT} marks values that are cut: -o json shows them whole.`)}`
+      return isShortened
+        ? `${text}\n${paint.dim(`${ELLIPSIS} marks values that are cut: -o json shows them whole.`)}`
         : text;
     },
   };
@@ -119,19 +120,19 @@ function wrapped(text: string, indent: string, most = Infinity): string {
   return lines.join(`\n${indent}`);
 }
 
-/** Shares what the other columns leave of a line among those that can be cut. */
-function cutWidths(
-  columns: readonly { readonly canBeCut?: boolean }[],
+/** Shares what the other columns leave of a line among those that can be shortened. */
+function shortenedWidths(
+  columns: readonly { readonly canBeShortened?: boolean }[],
   whole: readonly number[],
   most: number,
 ): number[] {
   const widths = [...whole];
-  const open = [...whole.keys()].filter(index => columns[index]!.canBeCut === true);
+  const open = [...whole.keys()].filter(index => columns[index]!.canBeShortened === true);
   open.sort((one, other) => whole[one]! - whole[other]!);
   let left = most - GAP.length * (whole.length - 1);
   for (const [index, width] of whole.entries()) if (!open.includes(index)) left -= width;
   for (const [at, index] of open.entries()) {
-    const share = Math.max(MIN_CUT_WIDTH, Math.floor(left / (open.length - at)));
+    const share = Math.max(MIN_SHORTENED_WIDTH, Math.floor(left / (open.length - at)));
     widths[index] = Math.min(whole[index]!, share);
     left -= widths[index]!;
   }

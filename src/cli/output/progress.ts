@@ -1,6 +1,6 @@
 import type { TextStream } from '../terminal.ts';
 import type { Painter } from './painter.ts';
-import { cutToWidth } from './text_width.ts';
+import { shortenToWidth } from './text_width.ts';
 
 /** The shortest time between two updates. */
 const REDRAW_MS = 100;
@@ -23,7 +23,7 @@ export class Progress {
     this.#lastMs = nowMs;
     this.#isShown = true;
     const width = Math.max(10, (this.#stream.columns ?? 80) - 1);
-    this.#stream.write(`\r\u001b[K${this.#paint.dim(cutToWidth(text, width))}`);
+    this.#stream.write(`\r\u001b[K${this.#paint.dim(shortenToWidth(text, width))}`);
   }
 
   /** Removes the line. */

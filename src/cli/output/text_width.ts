@@ -15,7 +15,7 @@ export function paddingOf(text: string, width: number): string {
 }
 
 /** The longest beginning of a text that fits into the width. It never ends within a character. */
-export function cutToWidth(text: string, width: number): string {
+export function shortenToWidth(text: string, width: number): string {
   if (PRINTABLE_ASCII.test(text)) return text.slice(0, width);
   let used = 0;
   for (const { index, segment } of new Intl.Segmenter().segment(text)) {

@@ -80,7 +80,7 @@ export async function listTrash(client: ClusterClient, topic = ''): Promise<Tras
   return { items, retentionMs: Number(answer.retentionMs) };
 }
 
-/** Erases an item for good. A deleted topic takes the records with it that were cut from it. */
+/** Erases an item for good. A deleted topic takes its deleted ranges with it. */
 export async function purgeItem(
   client: ClusterClient,
   { id, topic }: Pick<TrashItem, 'id' | 'topic'>,

@@ -74,10 +74,10 @@ class FoundMessages {
   add(message: Message): void {
     this.#messages.push(message);
     this.#characters += shownCharacters(message);
-    if (this.#keepsNewest && (this.#messages.length >= 2 * this.#limit || this.isLarge)) this.#cut();
+    if (this.#keepsNewest && (this.#messages.length >= 2 * this.#limit || this.isLarge)) this.#dropSurplus();
   }
 
-  #cut(): void {
+  #dropSurplus(): void {
     this.#messages = this.sorted();
     this.#characters = this.#messages.reduce((sum, message) => sum + shownCharacters(message), 0);
   }

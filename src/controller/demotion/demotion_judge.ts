@@ -153,7 +153,7 @@ export class DemotionJudge {
     return ended;
   }
 
-  /** Cuts the probations of other machines short. That proves nothing, so their next demotion is no relapse. */
+  /** Ends the probations of other machines early. That proves nothing, so their next demotion is no relapse. */
   #giveWayTo(sick: Symptom, probations: readonly Impairment[], { brokers, nowMs }: Moment): Impairment[] {
     const machine = machineOfId(sick.brokerId, brokers);
     const ending = probations.filter(each => machineOfId(each.brokerId, brokers) !== machine);

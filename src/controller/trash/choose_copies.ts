@@ -37,8 +37,8 @@ export function chooseLog({ inSync }: TrashPartition, copies: readonly HeldCopy[
   };
 }
 
-/** Chooses among the logs that brokers have assembled from cut records. All of these records were committed. */
-export function chooseCut({ cutStart, cutEnd }: TrashPartition, copies: readonly HeldCopy[]): Choice {
+/** Chooses among the logs that brokers have assembled from a deleted range. All of its records were committed. */
+export function chooseRange({ rangeStart, rangeEnd }: TrashPartition, copies: readonly HeldCopy[]): Choice {
   const best = bestOf(copies, copy => [
     Number(copy.isWhole),
     copy.endOffset - copy.startOffset,
@@ -50,11 +50,11 @@ export function chooseCut({ cutStart, cutEnd }: TrashPartition, copies: readonly
   if (best.length === 0) return NO_COPY;
   const { isWhole, startOffset, endOffset } = best[0]!;
   if (isWhole) return { best, problem: '' };
-  const offsets = `of the offsets ${cutStart} to ${cutEnd - 1n}`;
+  const offsets = `of the offsets ${rangeStart} to ${rangeEnd - 1n}`;
   return {
     best,
     problem:
-      startOffset <= cutStart && endOffset >= cutEnd
+      startOffset <= rangeStart && endOffset >= rangeEnd
         ? `some records ${offsets} are missing`
         : `${offsets}, only ${startOffset} to ${endOffset - 1n} are left`,
   };

@@ -21,7 +21,7 @@ import { encodeImportMark, IMPORT_MARK_KEY, importMarkIn } from '../../settings/
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
 import { checkNewName, configRecords } from '../topics/topic_creation.ts';
-import { type Choice, chooseCut, chooseLog, type HeldCopy } from './choose_copies.ts';
+import { type Choice, chooseLog, chooseRange, type HeldCopy } from './choose_copies.ts';
 import { NO_OFFSETS, TrashChanges } from './trash_changes.ts';
 
 /*
@@ -30,7 +30,7 @@ import { NO_OFFSETS, TrashChanges } from './trash_changes.ts';
  * exist when the new topic does, whatever crashes or fills up in between.
  */
 
-/** Undeleted records must not be cut again by the settings that cut them. */
+/** Undeleted records must not be deleted again by the settings that deleted them. */
 const KEEP_EVERYTHING = [
   ['cleanup.policy', 'delete'],
   ['retention.ms', '-1'],
@@ -156,7 +156,7 @@ function planPartitions(entry: TrashEntry, reports: readonly BrokerReport[]): Pl
     copies.map((copy): HeldCopy => ({ brokerId: asNodeId(brokerId), ...copy })),
   );
   const byIndex = groupBy(held, copy => copy.index);
-  const choose = entry.kind === 'topic' ? chooseLog : chooseCut;
+  const choose = entry.kind === 'topic' ? chooseLog : chooseRange;
   return Array.from({ length: entry.partitionCount }, (_, index) => {
     const partition = partitionOf(entry, index);
     if (partition !== undefined) {
@@ -165,7 +165,7 @@ function planPartitions(entry: TrashEntry, reports: readonly BrokerReport[]): Pl
       );
       return { partition, ...choose(partition, copies) };
     }
-    // Nothing was cut from this partition.
+    // Nothing was deleted from this partition.
     const { replicas } = entry.partitions[index % entry.partitions.length]!;
     return { partition: { index, replicas, inSync: [], ...NO_OFFSETS }, best: [], problem: '' };
   });

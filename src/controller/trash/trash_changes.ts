@@ -1,4 +1,4 @@
-import type { Cut } from '../../messages/trash/trash_calls.ts';
+import type { DeletedRange } from '../../messages/trash/trash_calls.ts';
 import type { TrashPartition } from '../../messages/trash/trash_entry.ts';
 import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
@@ -8,12 +8,12 @@ import {
   type TrashEntry,
   type TrashImage,
 } from '../../metadata/image/trash_image.ts';
-import { joinCuts } from '../../metadata/image/trash_supplements.ts';
+import { joinRanges } from '../../metadata/image/trash_supplements.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import {
   allowsSupplements,
   findBrokerWithoutTrash,
-  keepsCutsOf,
+  keepsRangesOf,
   trashRetentionMs,
 } from '../../metadata/trash_rules.ts';
 import { asNodeId } from '../../model/ids.ts';
@@ -30,8 +30,8 @@ import {
 import type { Properties } from '../../settings/values.ts';
 import type { ControllerContext } from '../controller_context.ts';
 
-/** Cuts of a topic within this time share an entry, so that an application that trims all day adds few. */
-const MERGED_CUTS_MS = 3_600_000;
+/** Deleted ranges of a topic within this time share an entry, so that an application that trims all day adds few. */
+const MERGED_RANGES_MS = 3_600_000;
 /** The number of topics whose former retention one change of the cluster's defaults stores. They share its batch. */
 const MAX_LOWERED_TOPICS = 3_000;
 
@@ -45,8 +45,8 @@ const UNLIMITED: Retention = {
 };
 
 export const NO_OFFSETS = {
-  cutStart: 0n,
-  cutEnd: 0n,
+  rangeStart: 0n,
+  rangeEnd: 0n,
   startOffset: 0n,
   endOffset: 0n,
   abortedTransactions: 0,
@@ -128,7 +128,7 @@ export class TrashChanges {
     })!;
   }
 
-  /** Has the logs of a deleted topic erased, with all records that were cut from it. */
+  /** Has the logs of a deleted topic erased, with all of its deleted ranges. */
   purgeTopic(topic: { readonly id: string; readonly name: string }): MetadataRecord[] {
     const trash = this.#trash;
     const entries = trash.lineageOf(topic.id).flatMap(id => trash.ofTopic(id));
@@ -141,7 +141,7 @@ export class TrashChanges {
 
   purgeEntry(entry: TrashEntry): MetadataRecord[] {
     if (entry.kind === 'topic') return this.purgeTopic({ id: entry.topicId, name: entry.topic });
-    // Brokers list their cut segments again while the mark exists.
+    // Brokers list the segments of their deleted ranges again while the mark exists.
     const mark = this.#trash.find('lowered', entry.topicId);
     return [entry, ...(mark === undefined ? [] : [mark])].flatMap(each => this.#trash.recordsToRemove(each));
   }
@@ -179,7 +179,7 @@ export class TrashChanges {
     before: Retention,
     { own, settings = this.#settings }: { readonly own: Properties; readonly settings?: EffectiveSettings },
   ): MetadataRecord[] {
-    if (!keepsCutsOf(topic.name) || !settings.atAnyBroker(own, after => isRetentionLowered(before, after)))
+    if (!keepsRangesOf(topic.name) || !settings.atAnyBroker(own, after => isRetentionLowered(before, after)))
       return [];
     const { nowMs } = this.#context;
     const mark = this.#trash.find('lowered', topic.id);
@@ -198,21 +198,23 @@ export class TrashChanges {
     })!;
   }
 
-  /** Lists offsets that are cut from a topic's partitions. Several replicas may report the same ones. */
-  keepCuts(topic: TopicImage, reported: readonly Cut[]): MetadataRecord[] {
-    const cuts = reported.flatMap(cut => (topic.partitions[cut.index] && this.#trash.unlisted(cut)) ?? []);
-    if (!this.#isOn || cuts.length === 0) return [];
-    const entry = this.#entryToExtend(topic, cuts) ?? this.#newEntry('records', topic);
+  /** Lists ranges that are deleted from a topic's partitions. Several replicas may report the same ones. */
+  keepRanges(topic: TopicImage, reported: readonly DeletedRange[]): MetadataRecord[] {
+    const ranges = reported.flatMap(
+      range => (topic.partitions[range.index] && this.#trash.unlisted(range)) ?? [],
+    );
+    if (!this.#isOn || ranges.length === 0) return [];
+    const entry = this.#entryToExtend(topic, ranges) ?? this.#newEntry('records', topic);
     const partitions = new Map<number, TrashPartition>(entry.partitions.map(each => [each.index, each]));
-    for (const cut of cuts) {
-      const { index } = cut;
+    for (const range of ranges) {
+      const { index } = range;
       const replicas = [...topic.partitions[index]!.replicas];
       partitions.set(index, {
         index,
         replicas,
         inSync: [],
         ...NO_OFFSETS,
-        ...joinCuts(partitions.get(index) ?? cut, cut),
+        ...joinRanges(partitions.get(index) ?? range, range),
       });
     }
     const sorted = [...partitions.values()].sort((one, other) => one.index - other.index);
@@ -224,16 +226,16 @@ export class TrashChanges {
     return supplement ?? this.#trash.recordsToStore(grown) ?? [];
   }
 
-  #entryToExtend(topic: TopicImage, cuts: readonly Cut[]): TrashEntry | undefined {
+  #entryToExtend(topic: TopicImage, ranges: readonly DeletedRange[]): TrashEntry | undefined {
     const entry = this.#trash.find('records', topic.id);
     if (entry?.state !== 'kept') return undefined;
-    // All that one lowered retention cuts belongs together.
+    // All that one lowered retention deletes belongs together.
     const mark = this.#trash.find('lowered', topic.id);
     if (mark !== undefined && mark.sequence <= entry.sequence) return entry;
-    const hasGap = cuts.some(
-      ({ index, cutStart }) => cutStart > (partitionOf(entry, index)?.cutEnd ?? cutStart),
+    const hasGap = ranges.some(
+      ({ index, rangeStart }) => rangeStart > (partitionOf(entry, index)?.rangeEnd ?? rangeStart),
     );
-    return hasGap || this.#context.nowMs - Number(entry.createdMs) >= MERGED_CUTS_MS ? undefined : entry;
+    return hasGap || this.#context.nowMs - Number(entry.createdMs) >= MERGED_RANGES_MS ? undefined : entry;
   }
 
   #configsOf({ name }: TopicImage): Properties {

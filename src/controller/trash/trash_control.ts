@@ -44,7 +44,7 @@ export class TrashControl {
     request: ReceivedTrashCall<'toController'>,
   ): Decision<TrashAnswer> | Failure {
     const { operation, entryId, target, targetId } = request;
-    if (operation === 'cut') return atomically({}, listCuts(context, request));
+    if (operation === 'cut') return atomically({}, listRanges(context, request));
     if (operation === 'branch') return atomically({}, listBranch(context, request));
     const entry = context.image.configs.trash.byId(entryId);
     if (operation === 'remove' && entry === undefined) return atomically({});
@@ -103,22 +103,22 @@ export class TrashControl {
   }
 }
 
-function listCuts(context: ControllerContext, { cuts }: TrashRequest): MetadataRecord[] {
+function listRanges(context: ControllerContext, { ranges }: TrashRequest): MetadataRecord[] {
   const changes = new TrashChanges(context);
-  return [...groupBy(cuts, cut => cut.topicId)].flatMap(([topicId, ofTopic]) => {
+  return [...groupBy(ranges, range => range.topicId)].flatMap(([topicId, ofTopic]) => {
     const topic = context.image.topics.byId(asUuid(topicId));
-    return topic === undefined ? [] : changes.keepCuts(topic, ofTopic);
+    return topic === undefined ? [] : changes.keepRanges(topic, ofTopic);
   });
 }
 
 function listBranch(
   context: ControllerContext,
-  { brokerId, cuts: [cut], entryId }: TrashRequest,
+  { brokerId, ranges: [range], entryId }: TrashRequest,
 ): MetadataRecord[] {
-  const topic = cut && context.image.topics.byId(asUuid(cut.topicId));
+  const topic = range && context.image.topics.byId(asUuid(range.topicId));
   return topic === undefined
     ? []
-    : new TrashChanges(context).keepBranch(topic, { index: cut!.index, id: entryId, brokerId });
+    : new TrashChanges(context).keepBranch(topic, { index: range!.index, id: entryId, brokerId });
 }
 
 function lifetimeMs({ settings }: ControllerContext, { kind, state }: TrashEntry): number {

@@ -6,14 +6,14 @@ import type { NodeId } from '../../model/ids.ts';
 import { LOGGER_LEVELS, type Loggers, ROOT_LOGGER } from '../../model/loggers.ts';
 import { AlterOperation, type ConfigOperation } from '../../settings/config_changes.ts';
 import { ConfigSource, type DescribedConfig } from '../../settings/describe_configs.ts';
-import { cut } from '../../settings/values.ts';
+import { shorten } from '../../settings/values.ts';
 
 /** Checks that a resource names this node. */
 export function checkLoggersOf(name: string, nodeId: NodeId): Failure | undefined {
   if (/^\d+$/.test(name) && Number(name) === nodeId) return undefined;
   return new Failure(
     Errors.INVALID_REQUEST,
-    `Node ${nodeId} does not know the loggers of node "${cut(name)}": ask that node`,
+    `Node ${nodeId} does not know the loggers of node "${shorten(name)}": ask that node`,
   );
 }
 
@@ -61,11 +61,14 @@ function checkOperation(
 ): Failure | undefined {
   const { SET, DELETE } = AlterOperation;
   if (configOperation !== SET && configOperation !== DELETE) {
-    return new Failure(Errors.INVALID_REQUEST, `the level of ${cut(name)} can only be set or deleted`);
+    return new Failure(Errors.INVALID_REQUEST, `the level of ${shorten(name)} can only be set or deleted`);
   }
   if (!loggers.has(name)) {
     const names = [...loggers.levels().keys()].join(', ');
-    return new Failure(Errors.INVALID_CONFIG, `there is no logger ${cut(name)}: the loggers are ${names}`);
+    return new Failure(
+      Errors.INVALID_CONFIG,
+      `there is no logger ${shorten(name)}: the loggers are ${names}`,
+    );
   }
   if (configOperation === DELETE) {
     if (name !== ROOT_LOGGER) return undefined;
@@ -74,6 +77,6 @@ function checkOperation(
   if (LOGGER_LEVELS.some(level => level === value)) return undefined;
   return new Failure(
     Errors.INVALID_CONFIG,
-    `the level of ${name} cannot be ${cut(value ?? 'null')}: it must be one of ${LOGGER_LEVELS.join(', ')}`,
+    `the level of ${name} cannot be ${shorten(value ?? 'null')}: it must be one of ${LOGGER_LEVELS.join(', ')}`,
   );
 }

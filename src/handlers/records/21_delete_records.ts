@@ -1,6 +1,6 @@
 import { protectCatalog } from '../../controller/topics/tier_rules.ts';
 import type { DeleteRecords, DeleteRecordsRequest } from '../../messages/21_delete_records.ts';
-import { keepsCutsOf } from '../../metadata/trash_rules.ts';
+import { keepsRangesOf } from '../../metadata/trash_rules.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
@@ -43,10 +43,10 @@ export async function handleDeleteRecords(
   });
   const answered = await Promise.all(topics);
   // After a timeout the records are gone as well.
-  const isCut = ({ errorCode }: { readonly errorCode: number }) =>
+  const isDeleted = ({ errorCode }: { readonly errorCode: number }) =>
     errorCode === Errors.NONE || errorCode === Errors.REQUEST_TIMED_OUT;
   const resources = answered
-    .filter(({ name, partitions }) => keepsCutsOf(name) && partitions.some(isCut))
+    .filter(({ name, partitions }) => keepsRangesOf(name) && partitions.some(isDeleted))
     .map(({ name }) => `Topic:${name}`);
   auditChanges(services.audit, { context, subject: 'topics', operation: 'DELETE_RECORDS', resources });
   return { throttleTimeMs: 0, topics: answered };
@@ -85,7 +85,7 @@ async function deleteBefore(
       `Cannot delete records of ${topic}-${index} before offset ${offset}: use an offset up to the high watermark, or -1 for the high watermark`,
     );
   }
-  await services.trash.cuts.beforeCut(log, before);
+  await services.trash.ranges.beforeDeletion(log, before);
   const stillLed = partition.leaderLog();
   const refused = failed(stillLed) ? stillLed : log.incrementLogStartOffset(before, 'DeleteRecords');
   if (refused !== undefined) return refused;

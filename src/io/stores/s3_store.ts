@@ -221,7 +221,7 @@ async function download(
   }
 }
 
-/** Cuts chunks into full parts, and a last one that is smaller or empty. */
+/** Splits chunks into full parts, and a last one that is smaller or empty. */
 async function* inParts(chunks: AsyncIterable<Uint8Array | Failure>): AsyncGenerator<Buffer | Failure> {
   let pending: Uint8Array[] = [];
   let room = PART_BYTES;

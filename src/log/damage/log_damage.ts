@@ -72,7 +72,7 @@ export class LogDamage {
   #inspecting: Promise<unknown> | undefined;
   #losses: readonly Loss[];
   #forks: readonly Loss[];
-  readonly #cutLosses: Set<Loss>;
+  readonly #endLosses: Set<Loss>;
   #acceptedEnd: Loss | undefined;
   #foundCount = 0;
   #listener: (() => void) | undefined;
@@ -92,7 +92,7 @@ export class LogDamage {
       !each.isFork && (each.offset !== loss?.offset || each.endOffset !== loss.endOffset);
     const earlier = losses.filter(isEarlier);
     this.#losses = loss === undefined ? earlier : [...earlier, loss];
-    this.#cutLosses = new Set(this.#losses.filter(({ endOffset }) => endOffset > segments.at(-1)!.endOffset));
+    this.#endLosses = new Set(this.#losses.filter(({ endOffset }) => endOffset > segments.at(-1)!.endOffset));
     this.#markedSegments = markedSegments;
     for (const segment of segments) this.#add(segment, segment.file.holes, true);
     if (this.places.length === 0) return;
@@ -114,8 +114,8 @@ export class LogDamage {
   }
 
   /** The losses that reached past the end of the log when it was opened. A follower gets these records again by replication. */
-  get cutLosses(): ReadonlySet<Loss> {
-    return this.#cutLosses;
+  get endLosses(): ReadonlySet<Loss> {
+    return this.#endLosses;
   }
 
   /** The offsets to skip if the log is elected as it is, after its loss was accepted. */
@@ -174,7 +174,7 @@ export class LogDamage {
 
   /** The end of the records that were on the disk after the log's present end; 0 if there are none, or that was accepted. */
   get lostEnd(): Offset {
-    const ends = this.#losses.filter(loss => this.#cutLosses.has(loss)).map(({ endOffset }) => endOffset);
+    const ends = this.#losses.filter(loss => this.#endLosses.has(loss)).map(({ endOffset }) => endOffset);
     return ends.filter(end => end > this.#core.endOffset).reduce(maxOffset, asOffset(0n));
   }
 
@@ -209,9 +209,9 @@ export class LogDamage {
     this.#forks = this.#forks.filter(fork => !isGone(fork));
   }
 
-  /** Takes a loss out of {@link cutLosses}: its records are back, or replication will not bring them. */
+  /** Takes a loss out of {@link endLosses}: its records are back, or replication will not bring them. */
   stopExpecting(loss: Loss): void {
-    this.#cutLosses.delete(loss);
+    this.#endLosses.delete(loss);
   }
 
   acceptEnd(loss: Loss): void {

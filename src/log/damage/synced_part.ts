@@ -26,7 +26,7 @@ interface SyncedEvidence {
   /** The synced offset that the inventory has, outside of the log's folder. */
   readonly listedEnd: Offset;
   /** Whether the inventory shows that synced records are missing at the end. */
-  readonly isCut: boolean;
+  readonly lacksEnd: boolean;
   /** Whether the inventory shows that the log does not end in a gap. */
   readonly endsWithBatch: boolean;
 }
@@ -70,8 +70,9 @@ export class SyncedPart {
    * compacted log, which may have been truncated in a gap.
    */
   lossAfter(offset: Offset, { hasBytes }: { readonly hasBytes: boolean }): Loss | undefined {
-    const { mark, checkpoint, listedEnd, logStartOffset, isCompacted, isCut, endsWithBatch } = this.#evidence;
-    if (isCut)
+    const { mark, checkpoint, listedEnd, logStartOffset, isCompacted, lacksEnd, endsWithBatch } =
+      this.#evidence;
+    if (lacksEnd)
       return {
         offset,
         endOffset: maxOffset(this.endOffset, offsetAfter(maxOffset(offset, logStartOffset), 1)),
@@ -111,7 +112,7 @@ export class SyncedPart {
       epochAt: offset => this.epochAt(offset),
     });
     const last = holes.at(-1);
-    if (isLast && last?.endPosition === sizeBytes && (await isCutShort(segment, last))) holes.pop();
+    if (isLast && last?.endPosition === sizeBytes && (await endsInBatch(segment, last))) holes.pop();
     file.holes = holes;
     segment.isInspected = true;
     return holes.length > 0;
@@ -119,7 +120,7 @@ export class SyncedPart {
 }
 
 /** Whether the file ends in the middle of a batch. Then there is no room for a repair, and the log ends before it. */
-async function isCutShort({ file }: Segment, hole: Hole): Promise<boolean> {
+async function endsInBatch({ file }: Segment, hole: Hole): Promise<boolean> {
   const sizeBytes = hole.endPosition - hole.position;
   if (sizeBytes < BATCH_OVERHEAD_BYTES) return true;
   const bytes = await file.readStored(hole.position, Math.min(sizeBytes, MAX_REFRAMED_BYTES));

@@ -60,8 +60,8 @@ export class LogTable {
     this.#services = services;
     this.#options = options;
     this.#directories = directories;
-    const beforeTruncation: LogMoves['beforeTruncation'] = (...cut) => this.moves.beforeTruncation(...cut);
-    const keeperOf: LogTrash['takeSegments'] = (...cut) => this.trash.takeSegments(...cut);
+    const beforeTruncation: LogMoves['beforeTruncation'] = (...args) => this.moves.beforeTruncation(...args);
+    const keeperOf: LogTrash['takeSegments'] = (...args) => this.trash.takeSegments(...args);
     this.#opener = new LogOpener({ ...options, services, beforeTruncation, keeperOf });
     this.#removal = new DirectoryRemoval(services, pacer);
     const parts = { ...options, tasks: this.#tasks, removal: this.#removal, opener: this.#opener };

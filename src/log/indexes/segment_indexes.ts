@@ -143,8 +143,8 @@ export class SegmentIndexes {
   }
 
   /**
-   * To be called when entries were removed from the indexes directly. The next {@link persist} cuts the files, but does
-   * not rewrite the remaining entries, which a crash could lose.
+   * To be called when entries were removed from the indexes directly. The next {@link persist} truncates the files, but
+   * does not rewrite the remaining entries, which a crash could lose.
    */
   markTruncated(): void {
     for (const file of this.#files) {

@@ -191,7 +191,7 @@ export class StoredIndexes {
     return opened instanceof Promise ? opened.then(checked) : (checked(opened) ?? Promise.resolve(undefined));
   }
 
-  /** The last entry of a complete time index has the largest timestamp. A cut file is valid otherwise. */
+  /** The last entry of a complete time index has the largest timestamp. A truncated file is valid otherwise. */
   #endProblem({ last }: TimeIndex): string | undefined {
     const { confirmedTimestamp = last.timestamp } = this.#segment;
     if (confirmedTimestamp === last.timestamp) return undefined;

@@ -21,9 +21,9 @@ type WatchedLog = ReplayedLog &
   >;
 
 /**
- * Keeps the files of an open log in place. The log knows what they must be, so one that is removed or cut under it is
- * made again: an index from the batches, a segment from zeros, which become a hole for the repair. The metadata log and
- * logs in the trash have no inventory and no repair, and fail instead.
+ * Keeps the files of an open log in place. The log knows what they must be, so one that is removed or truncated under
+ * it is made again: an index from the batches, a segment from zeros, which become a hole for the repair. The metadata
+ * log and logs in the trash have no inventory and no repair, and fail instead.
  */
 export class FileWatch implements WatchedFiles {
   readonly #core: WatchedLog;

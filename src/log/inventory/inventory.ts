@@ -50,10 +50,10 @@ const NO_REGISTRATION = ZERO_UUID;
 /**
  * The list of what a log directory must contain. A start compares each log with it (`recreate_segments.ts`).
  *
- * The list may lag behind files that are added, but is stored before one is deleted, replaced or cut. So a listed file
- * that is missing or short is damage, after any crash. That holds only while nobody else uses the directory: Kafka and
- * older releases don't keep the list. It therefore counts only if the broker's last registration is that of a process
- * which kept it, and if no other process has left the mark of a clean shutdown.
+ * The list may lag behind files that are added, but is stored before one is deleted, replaced or truncated. So a listed
+ * file that is missing or short is damage, after any crash. That holds only while nobody else uses the directory: Kafka
+ * and older releases don't keep the list. It therefore counts only if the broker's last registration is that of a
+ * process which kept it, and if no other process has left the mark of a clean shutdown.
  *
  *     found → confirmed   the metadata shows who had the directory last: the list counts, or starts empty
  */
@@ -199,7 +199,7 @@ export class Inventory {
     return this.#write.run();
   }
 
-  /** To be awaited before files of an open log are deleted, replaced or cut. @throws {DiskError} */
+  /** To be awaited before files of an open log are deleted, replaced or truncated. @throws {DiskError} */
   async storeBeforeChange(name: string): Promise<void> {
     await this.store(name);
     const { disk, incarnationId } = this.#services;

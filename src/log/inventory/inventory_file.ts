@@ -4,8 +4,9 @@
  * most of its lines are outdated.
  *
  * `.inventory-generation` has the number of the last commit, and the offsets up to which logs were synced since the start. It
- * is overwritten without an fsync, so it may lag but is never ahead. It shows that the inventory was cut between two lines
- * or replaced by an older copy, and that a log's folder was. A commit precedes each truncation, and voids the offsets.
+ * is overwritten without an fsync, so it may lag but is never ahead. It shows that the inventory was truncated between
+ * two lines or replaced by an older copy, and that a log's folder was. A commit precedes each truncation, and voids the
+ * offsets.
  */
 
 import type { SyncedEnd } from '../../messages/storage/inventory.ts';

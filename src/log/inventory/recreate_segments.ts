@@ -19,7 +19,7 @@ import { MAY_HAVE_GROWN } from './log_listing.ts';
 
 interface RecreatedSegments {
   /** Whether synced records are missing at the end of the log. */
-  readonly isCut: boolean;
+  readonly lacksEnd: boolean;
   /** Whether files were added to the folder, or taken from it. */
   readonly hasChanged: boolean;
 }
@@ -57,7 +57,7 @@ export async function recreateSegments(
   if (found.size === 0) {
     if (segments.length > 0) environment.fileDamaged(directory, 'all its segments are missing');
     resize(disk, pathOf(segments[0]?.baseOffset ?? listed.localStartOffset), 0);
-    return { isCut: segments.length > 0, hasChanged: true };
+    return { lacksEnd: segments.length > 0, hasChanged: true };
   }
   const bases = [...found.keys()];
   const foreign = basesInside(segments, bases);
@@ -113,7 +113,7 @@ export async function recreateSegments(
   const closedEnd = segments.at(-1)?.endOffset ?? MAY_HAVE_GROWN;
   if (closedEnd > lastBase) resize(disk, pathOf(closedEnd), 0);
   const hasChanged = foreign.length + wrong.length + grown.length > 0 || closedEnd > lastBase;
-  return { isCut: wrong.some(isEnd), hasChanged };
+  return { lacksEnd: wrong.some(isEnd), hasChanged };
 }
 
 /**
@@ -173,7 +173,7 @@ export async function setAsideIfOutdated(
   if (problem === undefined) disk.rename(path, lossPath(directory, { offset, endOffset }));
 }
 
-/** Creates the file if it is missing, and cuts it or fills it up with zeros. @throws {DiskError} */
+/** Creates the file if it is missing, and truncates it or fills it up with zeros. @throws {DiskError} */
 export function resize(disk: Disk, path: string, sizeBytes: number): void {
   const file = disk.open(path, 'create');
   try {

@@ -39,7 +39,7 @@ import {
 const REMEMBERED_BATCHES = 5;
 const NO_COORDINATOR_EPOCH = -1;
 /**
- * A partition that is recovered or copied is cut back to {@link MAX_PARTITION_PRODUCERS} after so many more. Its leader
+ * A partition that is recovered or copied is reduced to {@link MAX_PARTITION_PRODUCERS} after so many more. Its leader
  * admitted no more recent ones. A forgotten producer may continue with any sequence number.
  */
 const SURPLUS_PRODUCERS = 20_000;

@@ -106,7 +106,7 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     logStartOffset: options.logStartOffset,
     isCompacted: options.config.cleanupPolicy.compact,
     listedEnd: options.syncedEnd,
-    isCut: files.isCut,
+    lacksEnd: files.lacksEnd,
     endsWithBatch: listed?.isTruncated === false,
   });
   const markedSegments = files.names.has(DAMAGED_MARK) ? readDamagedSegments(disk, directory) : [];
@@ -119,7 +119,7 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
   const isClean =
     options.isClean &&
     !hadFailedSync &&
-    !files.isCut &&
+    !files.lacksEnd &&
     firstToCheck === undefined &&
     (await isEndIntact(environment, files, synced)) &&
     (listed === undefined || listed.recoveryPoint === segments.at(-1)?.endOffset);
@@ -248,7 +248,7 @@ interface LogFiles {
   /** The segments that the inventory lists, by base offset. */
   readonly listed: ReadonlyMap<bigint, ListedSegment>;
   /** Whether the inventory shows that synced records are missing at the end. */
-  readonly isCut: boolean;
+  readonly lacksEnd: boolean;
 }
 
 /** Finds the files of a log. Removes index files that have no log file. */
@@ -316,7 +316,7 @@ async function findFiles(environment: SegmentEnvironment, options: LoadOptions):
     disk.remove(path);
   }
   const snapshots = offsetsOf(FileSuffix.producerSnapshot);
-  return { segments, snapshots, names: new Set(names), listed, isCut: recreated?.isCut === true };
+  return { segments, snapshots, names: new Set(names), listed, lacksEnd: recreated?.lacksEnd === true };
 }
 
 function hasFile({ names }: LogFiles, segment: Segment, suffix: FileSuffix): boolean {

@@ -164,9 +164,9 @@ export class LogRetention {
     const copies = segments.all.slice(0, -1).filter(({ endOffset }) => endOffset <= releasedEnd);
     if (copies.length === 0 || core.failure !== undefined) return 0;
     await core.tieredMark.store(true);
-    // The tier lacks records that were cut before their segment was copied.
-    const isCut = segments.first.baseOffset < core.logStartOffset;
-    const keep = isCut ? await options.owner.keeperOf?.(core.logStartOffset) : undefined;
+    // The tier lacks records that were deleted before their segment was copied.
+    const hasDeletedRange = segments.first.baseOffset < core.logStartOffset;
+    const keep = hasDeletedRange ? await options.owner.keeperOf?.(core.logStartOffset) : undefined;
     return await listing.without(copies, async () => {
       for (const [count, segment] of copies.entries()) {
         if (core.failure !== undefined || firstHold(this.#holds, 'copies', segment.endOffset)) return count;

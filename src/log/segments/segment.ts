@@ -129,7 +129,7 @@ export class Segment {
     return this.file.syncedBytes;
   }
 
-  /** Whether another file has taken the path, or this one was cut. @throws {DiskError} */
+  /** Whether another file has taken the path, or this one was truncated. @throws {DiskError} */
   get hasOtherSize(): boolean {
     const { disk } = this.#environment;
     return disk.exists(this.file.path) && disk.fileSizeBytes(this.file.path) !== this.#sizeBytes;
@@ -444,7 +444,7 @@ export class Segment {
     const indexes = this.#indexes ?? (await this.#loadAll());
     this.#indexes = indexes;
     this.#stored?.drop();
-    const { endPosition, endOffset } = this.#cutFor(offset, indexes.offsets);
+    const { endPosition, endOffset } = this.#truncationFor(offset, indexes.offsets);
     this.truncateFile(endPosition);
     this.endOffset = endOffset;
     this.#largestTimestamp = undefined;
@@ -453,11 +453,11 @@ export class Segment {
   }
 
   /** The place at which {@link truncateTo} would let the segment end. @throws {DiskError} */
-  async cutAt(offset: Offset): Promise<{ readonly endPosition: number; readonly endOffset: Offset }> {
-    return this.#cutFor(offset, await this.offsetIndex());
+  async truncationAt(offset: Offset): Promise<{ readonly endPosition: number; readonly endOffset: Offset }> {
+    return this.#truncationFor(offset, await this.offsetIndex());
   }
 
-  #cutFor(offset: Offset, index: OffsetIndex) {
+  #truncationFor(offset: Offset, index: OffsetIndex) {
     let endOffset = offset;
     const range = this.#rangeFrom(index.lookup(offset));
     const { endPosition, problem } = scanHeadersNow(this.file, range, (chunk, at) => {
@@ -471,15 +471,15 @@ export class Segment {
   /** Whether the batches from the index entry before `offset` up to it are intact. @throws {DiskError} */
   async isIntactBefore(offset: Offset): Promise<boolean> {
     const index = await this.offsetIndex();
-    const cut = this.#cutFor(offset, index);
-    const { endPosition: to, endOffset } = cut;
+    const truncation = this.#truncationFor(offset, index);
+    const { endPosition: to, endOffset } = truncation;
     const range = { from: index.lookup(offset), to, minOffset: this.baseOffset, endOffset: this.endOffset };
     const { problem, nextOffset } = await scanBatches(this.file, range, { verify: true }, () => {});
     return (
       problem === undefined &&
       endOffset === offset &&
       (nextOffset === offset || to === range.from) &&
-      cut.problem === undefined
+      truncation.problem === undefined
     );
   }
 

@@ -96,20 +96,20 @@ export class BranchFolder implements BranchKeeper {
 
   async copyEnd(
     segment: Segment,
-    cut: { readonly endPosition: number; readonly endOffset: Offset },
+    truncation: { readonly endPosition: number; readonly endOffset: Offset },
   ): Promise<void> {
     const { file: source, sizeBytes } = segment;
-    if (cut.endPosition === sizeBytes) return;
+    if (truncation.endPosition === sizeBytes) return;
     this.#isWhole &&= source.holes.length === 0;
-    if (!this.#folder.directory.makeRoom(sizeBytes - cut.endPosition)) {
+    if (!this.#folder.directory.makeRoom(sizeBytes - truncation.endPosition)) {
       this.#isWhole = false;
       return;
     }
     await this.#attempt(async () => {
-      const copy = this.#disk.open(this.#pathOf(cut.endOffset), 'create');
+      const copy = this.#disk.open(this.#pathOf(truncation.endOffset), 'create');
       try {
-        for (let at = cut.endPosition; at < sizeBytes; at += COPY_BYTES)
-          copy.write(at - cut.endPosition, [
+        for (let at = truncation.endPosition; at < sizeBytes; at += COPY_BYTES)
+          copy.write(at - truncation.endPosition, [
             await source.readStored(at, Math.min(COPY_BYTES, sizeBytes - at)),
           ]);
         await copy.sync();

@@ -20,8 +20,8 @@ import { sizeOf } from '../size_of.ts';
 import { BranchFolder } from './branch_folder.ts';
 import type { TrashServices } from './detached_log.ts';
 import {
-  cutFileName,
   NOT_LISTED,
+  rangeFileName,
   removeTrashMarks,
   segmentFiles,
   TrashFolder,
@@ -290,10 +290,10 @@ export class LogTrash {
     log: PartitionLog,
     endOffset: Offset,
   ): Promise<SegmentKeeper | undefined> {
-    const cut = this.policy?.cutOf(log, endOffset);
-    if (cut === undefined) return undefined;
+    const range = this.policy?.rangeOf(log, endOffset);
+    if (range === undefined) return undefined;
     const { disk } = this.#services;
-    const { entryId, isNewCut } = cut;
+    const { entryId, isNewRange } = range;
     const { logStartOffset, partition: index } = log;
     const topicId = log.topicId!;
     const folder =
@@ -303,7 +303,7 @@ export class LogTrash {
     await this.use(folder, async () => {
       const { manifest } = folder;
       const startOffset = manifest.endOffset > 0n ? manifest.startOffset : logStartOffset;
-      if (isNewCut) folder.manifest = { ...manifest, startOffset, endOffset };
+      if (isNewRange) folder.manifest = { ...manifest, startOffset, endOffset };
       disk.makeDirectory(folder.path);
       await writeManifest(disk, folder.path, folder.manifest);
       await disk.syncDirectory(directory.path);
@@ -313,9 +313,9 @@ export class LogTrash {
       this.attempt(async () => {
         this.policy?.filled();
         if (!this.#folders.has(folder)) return;
-        const path = `${folder.path}/${cutFileName(segment)}`;
+        const path = `${folder.path}/${rangeFileName(segment)}`;
         disk.rename(segment.file.path, path);
-        folder.cutFiles.push({
+        folder.rangeFiles.push({
           path,
           baseOffset: segment.baseOffset,
           endOffset: segment.endOffset,

@@ -13,9 +13,9 @@ import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
 import { formatPartitionMetadata } from '../files/partition_metadata.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { RemoteFile } from '../tiering/remote_part.ts';
-import { CutAssembly } from './cut_assembly.ts';
 import { endTransactions, openDetachedLog, openTransactionsOf, type TrashServices } from './detached_log.ts';
 import type { LogTrash } from './log_trash.ts';
+import { RangeAssembly } from './range_assembly.ts';
 import {
   type BatchFile,
   HOLD_MARK,
@@ -37,14 +37,14 @@ interface TrashedPartition {
   readonly index: number;
 }
 
-/** Offsets that were cut from a partition. */
-export interface CutPartition extends TrashedPartition {
+/** A deleted range of a partition. */
+export interface PartitionRange extends TrashedPartition {
   readonly topic: string;
-  readonly cutStart: bigint;
-  readonly cutEnd: bigint;
+  readonly rangeStart: bigint;
+  readonly rangeEnd: bigint;
   /** All ids that the topic has had. */
   readonly lineage: readonly string[];
-  /** The replica's log, which still has the segment at the end of the cut. */
+  /** The replica's log, which still has the segment at the end of the range. */
   readonly liveLog: () => PartitionLog | undefined;
 }
 
@@ -141,13 +141,13 @@ export class LogUndelete {
   }
 
   /** The files with committed batches of a partition: in the trash, in its log, and in the tier. @throws {DiskError} */
-  #filesOf({ index, lineage, liveLog }: CutPartition): (BatchFile | RemoteFile)[] {
+  #filesOf({ index, lineage, liveLog }: PartitionRange): (BatchFile | RemoteFile)[] {
     const files = lineage
       .flatMap(id => this.#trash.foldersOf(id, index))
-      .flatMap(({ cutFiles, manifest, path }) =>
+      .flatMap(({ rangeFiles, manifest, path }) =>
         manifest.highWatermark > 0n
           ? segmentFiles(this.#services.disk, path, manifest.highWatermark)
-          : cutFiles,
+          : rangeFiles,
       );
     const log = liveLog();
     if (log === undefined || log.failure !== undefined || log.isTruncating) return files;
@@ -168,24 +168,25 @@ export class LogUndelete {
     return [...files, ...(remote ?? [])];
   }
 
-  /** Estimates the size of a cut from the files that have it. @returns undefined if none is left */
-  async sizeBytesOf(cut: CutPartition): Promise<number | undefined> {
-    const files = await this.#trash.attempt(() => this.#filesOf(cut));
+  /** Estimates the size of a deleted range from the files that have it. @returns undefined if none is left */
+  async sizeBytesOf(range: PartitionRange): Promise<number | undefined> {
+    const files = await this.#trash.attempt(() => this.#filesOf(range));
     let sum: number | undefined;
     for (const { baseOffset, endOffset, sizeBytes } of failed(files) ? [] : files) {
       const offsets =
-        Math.min(Number(endOffset), Number(cut.cutEnd)) - Math.max(Number(baseOffset), Number(cut.cutStart));
+        Math.min(Number(endOffset), Number(range.rangeEnd)) -
+        Math.max(Number(baseOffset), Number(range.rangeStart));
       if (offsets > 0) sum = (sum ?? 0) + Math.ceil((sizeBytes * offsets) / Number(endOffset - baseOffset));
     }
     return sum;
   }
 
-  /** Makes a log of cut records, and holds it. @returns undefined if none of them is left */
-  async assemble(cut: CutPartition, isWanted: () => boolean): Promise<CopyReport | Failure | undefined> {
+  /** Makes a log of a deleted range, and holds it. @returns undefined if none of it is left */
+  async assemble(range: PartitionRange, isWanted: () => boolean): Promise<CopyReport | Failure | undefined> {
     const trash = this.#trash;
-    const earlier = this.logOf(cut);
+    const earlier = this.logOf(range);
     if (earlier !== undefined) await trash.use(earlier, () => isWanted() && trash.erase(earlier));
-    const sizeBytes = await this.sizeBytesOf(cut);
+    const sizeBytes = await this.sizeBytesOf(range);
     if (sizeBytes === undefined || !isWanted()) return undefined;
     const directory = this.#directories.reduce((most, each) =>
       this.#roomIn(each) > this.#roomIn(most) ? each : most,
@@ -199,7 +200,7 @@ export class LogUndelete {
       if (!isWanted()) return new Failure(Errors.OPERATION_NOT_ATTEMPTED, 'the restore was given up');
       return this.#roomIn(directory) < 0 ? noRoom : undefined;
     };
-    const { entryId, topic, topicId, index } = cut;
+    const { entryId, topic, topicId, index } = range;
     const folder = trash.plan(directory, partitionName(topic, asPartitionIndex(index)), {
       entryId,
       topicId,
@@ -207,9 +208,9 @@ export class LogUndelete {
       isLog: true,
     });
     return await trash.use(folder, async () => {
-      const made = await new CutAssembly(this.#services, folder.path, {
-        ...cut,
-        files: () => this.#filesOf(cut),
+      const made = await new RangeAssembly(this.#services, folder.path, {
+        ...range,
+        files: () => this.#filesOf(range),
         obstacle,
       }).run();
       if (made === undefined || failed(made)) return made;

@@ -15,7 +15,7 @@ export const MANIFEST_FILE = '.trash';
 /** An empty file, named after `topic restore`, in a folder that an undelete relies on and that does not give way. */
 export const HOLD_MARK = '.restoring';
 
-const CUT_NAME = /^(\d+)-(\d+)-(\d+)\.cut$/;
+const RANGE_FILE_NAME = /^(\d+)-(\d+)-(\d+)\.cut$/;
 
 /** A file with the batches of a segment. */
 export interface BatchFile {
@@ -29,8 +29,11 @@ export interface BatchFile {
 /** The `listed` field of a manifest without an entry. */
 export const NOT_LISTED = Buffer.alloc(0);
 
-/** The name of a cut segment's file. It tells enough to notice missing files and bytes. */
-export function cutFileName({ baseOffset, endOffset, sizeBytes }: Omit<BatchFile, 'path'>): string {
+/**
+ * The file name of a segment of a deleted range. It tells enough to notice missing files and bytes. The suffix is
+ * stored, so it keeps the word `cut`.
+ */
+export function rangeFileName({ baseOffset, endOffset, sizeBytes }: Omit<BatchFile, 'path'>): string {
   return `${baseOffset}-${endOffset}-${sizeBytes}.cut`;
 }
 
@@ -66,14 +69,14 @@ export function removeTrashMarks(disk: Disk, folder: string): void {
     if (disk.exists(`${folder}/${name}`)) disk.remove(`${folder}/${name}`);
 }
 
-/** One partition's log in the trash, or segments that were cut from it. */
+/** One partition's log in the trash, or segments of its deleted ranges. */
 export class TrashFolder {
   readonly directory: LogDirectory;
   readonly name: string;
   readonly path: string;
   manifest: TrashManifest;
-  /** The files, if the folder has cut segments. */
-  readonly cutFiles: BatchFile[] = [];
+  /** The files, if the folder has segments of deleted ranges. */
+  readonly rangeFiles: BatchFile[] = [];
   /** Whether the folder has the {@link HOLD_MARK}. */
   isHeld = false;
   /** Whether a task works on the files. */
@@ -94,9 +97,9 @@ export class TrashFolder {
     const folder = new TrashFolder(directory, name, manifest);
     folder.isHeld = disk.exists(`${path}/${HOLD_MARK}`);
     for (const file of manifest.isLog ? [] : disk.list(path)) {
-      const [, base, end, size] = CUT_NAME.exec(file) ?? [];
+      const [, base, end, size] = RANGE_FILE_NAME.exec(file) ?? [];
       if (size === undefined) continue;
-      folder.cutFiles.push({
+      folder.rangeFiles.push({
         path: `${path}/${file}`,
         baseOffset: asOffset(BigInt(base!)),
         endOffset: asOffset(BigInt(end!)),
@@ -107,6 +110,6 @@ export class TrashFolder {
   }
 
   get sizeBytes(): number {
-    return this.cutFiles.reduce((sum, file) => sum + file.sizeBytes, Number(this.manifest.sizeBytes));
+    return this.rangeFiles.reduce((sum, file) => sum + file.sizeBytes, Number(this.manifest.sizeBytes));
   }
 }

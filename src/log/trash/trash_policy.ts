@@ -34,13 +34,13 @@ export interface TrashPolicy {
   /** Undefined unless the topic was undeleted, and this broker's copy may be used. */
   adoptionOf(topicId: Uuid, index: PartitionIndex): Adoption | undefined;
   /**
-   * Whether the segments below an offset go to the trash. `isNewCut` says that a lowered retention deletes them, which the
-   * catalog has to learn.
+   * Whether the segments below an offset go to the trash. `isNewRange` says that a lowered retention deletes them,
+   * which the catalog has to learn.
    */
-  cutOf(
+  rangeOf(
     log: PartitionLog,
     endOffset: Offset,
-  ): { readonly entryId: string; readonly isNewCut: boolean } | undefined;
+  ): { readonly entryId: string; readonly isNewRange: boolean } | undefined;
   /**
    * Lists the branch of a log that its follower gives up.
    * @returns its entry; undefined if the trash does not take it; a failure if the controller does not answer

@@ -42,9 +42,9 @@ export const TrashRequest = message(
     targetId: uuid('0+', { tag: 2 }),
     allowsIncomplete: bool('0+', { tag: 3 }),
     reports: array('0+', REPORTS, { tag: 4 }),
-    cuts: array(
+    ranges: array(
       '0+',
-      { topicId: uuid('0+'), index: int32('0+'), cutStart: int64('0+'), cutEnd: int64('0+') },
+      { topicId: uuid('0+'), index: int32('0+'), rangeStart: int64('0+'), rangeEnd: int64('0+') },
       { tag: 5 },
     ),
     brokerId: int32('0+', { tag: 6 }),
@@ -55,7 +55,8 @@ export const TrashRequest = message(
 export type TrashRequest = MessageOf<typeof TrashRequest>;
 export type BrokerReport = TrashRequest['reports'][number];
 export type CopyReport = BrokerReport['copies'][number];
-export type Cut = TrashRequest['cuts'][number];
+/** Offsets that DeleteRecords or a lowered retention has removed from a partition. */
+export type DeletedRange = TrashRequest['ranges'][number];
 
 export const TrashResponse = message(
   { name: 'TrashResponse', versions: '0', flexible: '0+' },

@@ -2,15 +2,15 @@ import { array, int32, int64, type MessageOf, message, string, uuid } from '../.
 
 /* An entry of the trash, as the metadata stores it. See `metadata/image/trash_image.ts`. */
 
-/** The partitions of an entry. Entries of records list only the partitions that were cut. */
+/** The partitions of an entry. Entries of records list only the partitions with a deleted range. */
 export const TRASH_PARTITIONS = array('0+', {
   index: int32('0+'),
   replicas: array('0+', 'int32'),
   /** The replicas that had all committed records at the deletion; after an undelete, those with the best copy. */
   inSync: array('0+', 'int32'),
-  /** The offsets that were cut. */
-  cutStart: int64('0+', { tag: 0 }),
-  cutEnd: int64('0+', { tag: 1 }),
+  /** The deleted range. */
+  rangeStart: int64('0+', { tag: 0 }),
+  rangeEnd: int64('0+', { tag: 1 }),
   /** The offsets that were undeleted. */
   startOffset: int64('0+', { tag: 2 }),
   endOffset: int64('0+', { tag: 3 }),

@@ -8,11 +8,11 @@ export const TrashManifest = message(
     entryId: uuid('0+'),
     topicId: uuid('0+'),
     index: int32('0+'),
-    /** Whether the folder has a log that can be opened. If not, it has single segments that were cut from a log. */
+    /** Whether the folder has a log that can be opened. If not, it has single segments of deleted ranges. */
     isLog: bool('0+'),
     createdMs: int64('0+'),
     sizeBytes: int64('0+'),
-    /** The durable offsets of a log. For segments, the offsets that a lowered retention has cut. */
+    /** The durable offsets of a log. For segments, the offsets that a lowered retention has deleted. */
     startOffset: int64('0+'),
     endOffset: int64('0+'),
     highWatermark: int64('0+'),

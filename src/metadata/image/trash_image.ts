@@ -1,4 +1,4 @@
-import type { Cut } from '../../messages/trash/trash_calls.ts';
+import type { DeletedRange } from '../../messages/trash/trash_calls.ts';
 import { TrashEntryValue, type TrashPartition } from '../../messages/trash/trash_entry.ts';
 import { assert } from '../../model/assert.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
@@ -22,7 +22,7 @@ export interface TrashEntry extends TrashEntryValue {
   readonly slot: number;
   readonly kind:
     | 'topic'
-    /** Offsets that DeleteRecords or a lowered retention has cut. */
+    /** Ranges that DeleteRecords or a lowered retention has deleted. */
     | 'records'
     /** A mark with the former retention of a topic, in `configs`. */
     | 'lowered'
@@ -105,22 +105,22 @@ export class TrashImage {
   }
 
   /** The entries that list some of these offsets. */
-  overlapping({ topicId, index, cutStart, cutEnd }: Cut): TrashEntry[] {
+  overlapping({ topicId, index, rangeStart, rangeEnd }: DeletedRange): TrashEntry[] {
     return this.lineageOf(topicId)
       .flatMap(id => this.ofTopic(id))
       .filter(entry => {
         const listed = entry.kind === 'records' ? partitionOf(entry, index) : undefined;
-        return listed !== undefined && listed.cutStart < cutEnd && cutStart < listed.cutEnd;
+        return listed !== undefined && listed.rangeStart < rangeEnd && rangeStart < listed.rangeEnd;
       });
   }
 
-  /** A cut without the offsets at its start that entries list already; undefined if none is left. */
-  unlisted(cut: Cut): Cut | undefined {
-    let { cutStart } = cut;
-    while (cutStart < cut.cutEnd) {
-      const [entry] = this.overlapping({ ...cut, cutStart, cutEnd: cutStart + 1n });
-      if (entry === undefined) return { ...cut, cutStart };
-      cutStart = partitionOf(entry, cut.index)!.cutEnd;
+  /** A deleted range without the offsets at its start that entries list already; undefined if none is left. */
+  unlisted(range: DeletedRange): DeletedRange | undefined {
+    let { rangeStart } = range;
+    while (rangeStart < range.rangeEnd) {
+      const [entry] = this.overlapping({ ...range, rangeStart, rangeEnd: rangeStart + 1n });
+      if (entry === undefined) return { ...range, rangeStart };
+      rangeStart = partitionOf(entry, range.index)!.rangeEnd;
     }
     return undefined;
   }

@@ -13,13 +13,13 @@ import { ZERO_UUID } from '../../model/uuid.ts';
 /** A row with fewer partitions is about as cheap to write whole. */
 const MIN_BASE_PARTITIONS = 32;
 
-type Range = Pick<TrashPartition, 'cutStart' | 'cutEnd'>;
+type Range = Pick<TrashPartition, 'rangeStart' | 'rangeEnd'>;
 
 /** The smallest range that contains both. */
-export function joinCuts(one: Range, other: Range): Range {
+export function joinRanges(one: Range, other: Range): Range {
   return {
-    cutStart: one.cutStart < other.cutStart ? one.cutStart : other.cutStart,
-    cutEnd: one.cutEnd > other.cutEnd ? one.cutEnd : other.cutEnd,
+    rangeStart: one.rangeStart < other.rangeStart ? one.rangeStart : other.rangeStart,
+    rangeEnd: one.rangeEnd > other.rangeEnd ? one.rangeEnd : other.rangeEnd,
   };
 }
 
@@ -34,7 +34,7 @@ export function isSupplementOf(base: TrashEntryValue, row: TrashEntryValue): boo
 export function joinRows<Row extends TrashEntryValue>(base: Row, supplement: Row): Row {
   const partitions = new Map(base.partitions.map(each => [each.index, each]));
   for (const added of supplement.partitions)
-    partitions.set(added.index, { ...added, ...joinCuts(partitions.get(added.index) ?? added, added) });
+    partitions.set(added.index, { ...added, ...joinRanges(partitions.get(added.index) ?? added, added) });
   const { changedMs, configs, leaderEpoch, partitionCount } = supplement;
   const sorted = [...partitions.values()].sort((one, other) => one.index - other.index);
   return { ...base, changedMs, configs, leaderEpoch, partitionCount, partitions: sorted };
@@ -50,8 +50,8 @@ export function partitionsToAdd(base: TrashEntryValue, entry: TrashEntryValue): 
   const known = new Map(base.partitions.map(each => [each.index, each]));
   const added = entry.partitions.flatMap(partition => {
     const before = known.get(partition.index);
-    if (before?.cutStart !== partition.cutStart) return [partition];
-    return before.cutEnd === partition.cutEnd ? [] : [{ ...partition, cutStart: before.cutEnd }];
+    if (before?.rangeStart !== partition.rangeStart) return [partition];
+    return before.rangeEnd === partition.rangeEnd ? [] : [{ ...partition, rangeStart: before.rangeEnd }];
   });
   return added.length > 0 && added.length ** 2 <= 2 * base.partitions.length ? added : undefined;
 }

@@ -19,7 +19,7 @@ import { findOutdatedTopics } from './outdated_topics.ts';
 /*
  * Makes the old source the standby. The other cluster's mirror tells where each partition was switched. The topics here
  * refuse writes first, and are compared then: one that ends at the switch goes on in place. One that has later records
- * goes to the trash as a whole, and is copied again. Cutting only its tail would not do, since compaction may have
+ * goes to the trash as a whole, and is copied again. Truncating only its tail would not do, since compaction may have
  * removed earlier records in favour of those in the tail.
  */
 

@@ -43,7 +43,8 @@ export const TIER: Feature<never, 'autoTopics' | 'trash'> = {
       caughtUp: () => channel.caughtUp(),
       createCatalogTopic: () => autoTopics.create([REMOTE_METADATA_TOPIC]),
       storeLogStart: log => directories.storeLogStart(log),
-      isCutPending: ({ partition, topicId }) => trash.cuts.isPending({ topicId: topicId!, index: partition }),
+      isRangePending: ({ partition, topicId }) =>
+        trash.ranges.isPending({ topicId: topicId!, index: partition }),
       isStopped: () => isStopped,
     });
     replicas.configured = partition => tier.notice(partition);

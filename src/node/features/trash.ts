@@ -31,7 +31,7 @@ export const TRASH: Feature<'trash', 'groups'> = {
       isStopped: () => isStopped,
     };
     const trash = new ClusterTrash(parts);
-    const keeper = new TrashKeeper(parts, trash.cuts);
+    const keeper = new TrashKeeper(parts, trash.ranges);
     parts.logs.policy = keeper;
     directories.space.addReclaimer(async directory => parts.logs.giveWay(directory));
     metadata.subscribe('broker', {

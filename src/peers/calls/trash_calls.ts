@@ -51,6 +51,7 @@ export const TRASH_CALLS = {
     commit: ONE_STEP,
     cancel: ONE_STEP,
     remove: ONE_STEP,
+    // Lists deleted ranges. The key is sent, so it keeps its word.
     cut: ONE_STEP,
     branch: ONE_STEP,
   },

@@ -51,8 +51,8 @@ export function decodeSnappyBlock(block: Buffer): Buffer {
 }
 
 /**
- * Checks what snappyjs does not. It pads or cuts content to the declared size, and takes lengths and offsets of four
- * bytes as signed, which can make it loop forever.
+ * Checks what snappyjs does not. It pads or truncates content to the declared size, and takes lengths and offsets of
+ * four bytes as signed, which can make it loop forever.
  */
 function checkElements(block: Buffer): void {
   const { start, length } = readLength(block);

@@ -6,8 +6,8 @@ import type { Partition } from '../partition.ts';
 /** Records that a replica should have, and lacks. */
 export interface ReplicaLoss {
   /**
-   * `waiting` for a repair; `cut` from the end of the log, which a leader may give again; `lost`, and skipped by readers;
-   * `forked`, and replaced by other records.
+   * `waiting` for a repair; `cut` (the word is sent): missing at the end of the log, which a leader may give again;
+   * `lost`, and skipped by readers; `forked`, and replaced by other records.
    */
   readonly state: 'waiting' | 'cut' | 'lost' | 'forked';
   /** `offsets 7 to 9` */
@@ -25,12 +25,12 @@ export function lossesOf({ isLeader, log }: Partition): ReplicaLoss[] {
     offsets: offsetsText(loss),
     path,
   });
-  const isCut = (loss: Loss) => !isLeader && damage.cutLosses.has(loss);
+  const isAtEnd = (loss: Loss) => !isLeader && damage.endLosses.has(loss);
   const waiting = damage.places.filter(({ state }) => state !== 'skipped');
   return [
-    ...damage.losses.filter(isCut).map(loss => described('cut', loss)),
+    ...damage.losses.filter(isAtEnd).map(loss => described('cut', loss)),
     ...waiting.map(({ hole, segment }) => described('waiting', hole, segment.file.path)),
     ...damage.forks.map(fork => described('forked', fork)),
-    ...damage.losses.filter(loss => !isCut(loss)).map(loss => described('lost', loss)),
+    ...damage.losses.filter(loss => !isAtEnd(loss)).map(loss => described('lost', loss)),
   ];
 }

@@ -149,7 +149,7 @@ export class ReplicaRepair {
     const damages = [...this.#damaged].map(({ log }) => log!.damage);
     if (this.#accepting.size > 0) return 0;
     if (damages.some(({ isWaiting }) => isWaiting)) return RETRY_MS;
-    return damages.some(({ cutLosses }) => cutLosses.size > 0) ? COPYING_RETRY_MS : LATE_RETRY_MS;
+    return damages.some(({ endLosses }) => endLosses.size > 0) ? COPYING_RETRY_MS : LATE_RETRY_MS;
   }
 
   async #accept(partition: Partition, log: PartitionLog): Promise<Failure | undefined> {
@@ -186,7 +186,7 @@ export class ReplicaRepair {
     const isCopied = asksLeader && partition.isr.includes(this.#options.nodeId);
     // The leader of a mirrored topic gets them from the source.
     const { isMirrored } = partition.config;
-    for (const loss of damage.cutLosses) {
+    for (const loss of damage.endLosses) {
       const isFinal = partition.isLeader && !isMirrored;
       if (isFinal || !damage.losses.includes(loss)) damage.stopExpecting(loss);
       else if (isCopied || (partition.isLeader && log.highWatermark >= loss.endOffset))

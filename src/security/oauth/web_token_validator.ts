@@ -1,7 +1,7 @@
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Clock, Logger, Web } from '../../model/ports.ts';
 import type { OauthValidation } from '../../settings/listener_security.ts';
-import { cut } from '../../settings/values.ts';
+import { shorten } from '../../settings/values.ts';
 import { KeySource } from './key_source.ts';
 import { type TokenIdentity, type TokenValidator, UNSIGNED_TOKEN } from './token_validator.ts';
 import {
@@ -112,7 +112,7 @@ function shown(value: unknown): string {
 
 function shownPart(value: unknown): string {
   return typeof value === 'string'
-    ? JSON.stringify(cut(value))
+    ? JSON.stringify(shorten(value))
     : value === undefined
       ? 'missing'
       : 'not a text';

@@ -19,7 +19,7 @@ export function mergeBatches(
   startOffset: bigint,
 ): readonly StateBatch[] {
   const merged = changes.length === 0 ? current : mergeOrdered(current, ordered(changes));
-  return cutBefore(merged, startOffset);
+  return dropBefore(merged, startOffset);
 }
 
 /** Merges halves, so that many overlapping batches take little more time than others. */
@@ -78,7 +78,7 @@ function add(batches: StateBatch[], batch: StateBatch): void {
   else batches.push(batch);
 }
 
-function cutBefore(batches: readonly StateBatch[], startOffset: bigint): readonly StateBatch[] {
+function dropBefore(batches: readonly StateBatch[], startOffset: bigint): readonly StateBatch[] {
   const kept = batches.findIndex(({ lastOffset }) => lastOffset >= startOffset);
   if (kept === -1) return [];
   const first = batches[kept]!;

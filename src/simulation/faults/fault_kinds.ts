@@ -2,7 +2,7 @@
 export const USUAL_WEIGHTS = {
   /** SIGKILL, and a restart after a while. */
   kill: 4,
-  /** SIGKILL while a node deletes, cuts or replaces a segment. */
+  /** SIGKILL while a node deletes, truncates or replaces a segment. */
   ambush: 2,
   /** A machine loses its power, with all of its nodes: unsynced data is lost in part. */
   'power cut': 4,

@@ -99,6 +99,6 @@ export function findAwaited(world: World, nodes: readonly WorldNode[]): WorldNod
 
 function isAnyCutOff({ network, nodes }: World): boolean {
   return nodes.some(
-    from => nodes.some(to => network.link(from.name, to.name).isCut) || !from.host.hasNameServer,
+    from => nodes.some(to => network.link(from.name, to.name).isCutOff) || !from.host.hasNameServer,
   );
 }

@@ -1,7 +1,7 @@
 import type { SeededRandom } from '../seeded_random.ts';
 import { batchesIn } from '../stored_batches.ts';
 
-/* The places at which files are cut and flipped. A file that is not known here is taken for text or for plain bytes. */
+/* The places at which files are truncated and flipped. A file that is not known here is taken for text or for plain bytes. */
 
 interface Flip {
   readonly position: number;

@@ -40,7 +40,7 @@ export interface Outcome {
 
 interface SweepOptions {
   readonly listedName: ListedName;
-  /** Decides where files are cut and flipped, which older copies are taken, and which trials a sample has. */
+  /** Decides where files are truncated and flipped, which older copies are taken, and which trials a sample has. */
   readonly seed: number;
   /** Spares the folders of all other topics. */
   readonly topic?: string | undefined;

@@ -27,9 +27,9 @@ export const TIMINGS = [
 export const FAULTS = [
   'removed',
   'emptied',
-  /** Cut inside of a batch, an entry or a line. */
+  /** Truncated inside of a batch, an entry or a line. */
   'cut',
-  /** Cut between two of them. */
+  /** Truncated between two of them. */
   'cut-between',
   /** One bit of the content. */
   'flipped',

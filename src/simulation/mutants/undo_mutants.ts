@@ -60,7 +60,7 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
   {
     name: 'cut-commits-aborted',
     bug: 'a transaction that was aborted after the end of a cut is restored as committed',
-    file: 'log/trash/cut_assembly.ts',
+    file: 'log/trash/range_assembly.ts',
     find: 'batch.producerId, marker.type',
     replace: "batch.producerId, 'COMMIT'",
   },

@@ -226,7 +226,7 @@ export class Simulation {
   }
 
   async #runTwoSites(chaosMs: number): Promise<SimulationReport> {
-    // The length of the faults decides when the switches happen, so a run can't be cut at its failure.
+    // The length of the faults decides when the switches happen, so a run can't be ended at its failure.
     this.isInChaos = false;
     const { plan, world } = this;
     const standby = this.#sites.add('west', this.#cluster.defaultMinIsr);

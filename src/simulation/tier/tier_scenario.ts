@@ -48,7 +48,7 @@ const ELECTIONS_WITHIN_MS = 55_000;
  * The store is slow, throttles, loses answers, returns wrong bytes, is full or refuses all. The faults of nodes interrupt
  * uploads and deletions, let two leaders upload, and take the catalog away. There are three more topics:
  *
- * - `bounded` has a retention by size, which must not cut too much;
+ * - `bounded` has a retention by size, which must not delete too much;
  * - `forked` loses tiered records in unclean elections, which forks.ts provokes;
  * - `reborn` is deleted and created again, and must leave no objects.
  */

@@ -332,19 +332,19 @@ test('a truncation ends a compaction that is running', async () => {
   const world = await CompactionWorld.start();
   for (let at = 0; at < 100; at++) world.write([['a', `${at}`]]);
   await world.roll();
-  for (const cutAt of [1, 3, 5, 7]) {
+  for (const truncatingTurn of [1, 3, 5, 7]) {
     let turns = 0;
     const report = await world.tryCompact({
       turn: async () => {
-        if (++turns === cutAt) ok(await world.log.truncateTo(asOffset(world.log.endOffset - 1n)));
+        if (++turns === truncatingTurn) ok(await world.log.truncateTo(asOffset(world.log.endOffset - 1n)));
       },
     });
-    assert.equal(refused(report).code, Errors.OPERATION_NOT_ATTEMPTED, `${cutAt}`);
+    assert.equal(refused(report).code, Errors.OPERATION_NOT_ATTEMPTED, `${truncatingTurn}`);
     assert.deepEqual(
       world.names().filter(each => /cleaned|swap/.test(each)),
       [],
     );
-    world.write([['b', `${cutAt}`]]);
+    world.write([['b', `${truncatingTurn}`]]);
     await world.roll();
   }
   // Each truncation removed one record, and one was appended after it.

@@ -69,7 +69,7 @@ async function stopped(isClean = true) {
   return { world, ...facts };
 }
 
-const cut = (world: DirectoriesWorld, path: string, sizeBytes: number) =>
+const truncate = (world: DirectoriesWorld, path: string, sizeBytes: number) =>
   world.disk.open(path, 'write').truncate(sizeBytes);
 const reported = ({ directories }: DirectoriesWorld) => directories.damagedFiles.map(({ path }) => path);
 const holesOf = ({ damage }: PartitionLog) => damage.places.map(({ hole }) => [hole.offset, hole.endOffset]);
@@ -77,7 +77,7 @@ const holesOf = ({ damage }: PartitionLog) => damage.places.map(({ hole }) => [h
 for (const isClean of [true, false]) {
   const after = isClean ? 'a clean stop' : 'a kill';
 
-  test(`a segment that is gone or cut between batches after ${after} becomes a hole that a repair fills`, async () => {
+  test(`a segment that is gone or truncated between batches after ${after} becomes a hole that a repair fills`, async () => {
     for (const [at, keptBatches] of [
       [0, undefined],
       [1, undefined],
@@ -88,7 +88,7 @@ for (const isClean of [true, false]) {
       const path = pathOf(bases[at]!, '.log');
       const original = splitBatches(world.content(path.slice(LOG_DIRECTORY.length + 1))).batches;
       if (keptBatches === undefined) world.disk.remove(path);
-      else cut(world, path, keptBatches * original[0]!.sizeBytes);
+      else truncate(world, path, keptBatches * original[0]!.sizeBytes);
       await started(world);
       assert.deepEqual(reported(world), [path]);
       world.kill();
@@ -159,11 +159,11 @@ test('leader epochs that were stored with a later log start than the inventory a
   }
 });
 
-test('a transaction index that is gone, cut or changed is rebuilt, at a start or while the log is open', async () => {
+test('a transaction index that is gone, truncated or changed is rebuilt, at a start or while the log is open', async () => {
   const path = pathOf(0n, '.txnindex');
   const faults = [
     (world: DirectoriesWorld) => world.disk.remove(path),
-    (world: DirectoriesWorld) => cut(world, path, 0),
+    (world: DirectoriesWorld) => truncate(world, path, 0),
     (world: DirectoriesWorld) => world.device.flipBit(path, 9, 3),
   ];
   for (const fault of faults) {
@@ -186,10 +186,10 @@ test('a transaction index that is gone, cut or changed is rebuilt, at a start or
   }
 });
 
-test('a cut time index makes retention delete nothing young, with or without an inventory', async () => {
+test('a truncated time index makes retention delete nothing young, with or without an inventory', async () => {
   for (const hasInventory of [true, false]) {
     const { world } = await stopped();
-    cut(world, pathOf(0n, '.timeindex'), 12);
+    truncate(world, pathOf(0n, '.timeindex'), 12);
     if (!hasInventory) world.disk.remove('/data/.inventory');
     const log = await started(world);
     assert.equal(await world.run(log.deleteOldSegments()), 0);

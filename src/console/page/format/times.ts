@@ -13,8 +13,8 @@ export function formatTime(
   const shifted = new Date(timeMs + shiftMs);
   if (Number.isNaN(shifted.getTime())) return `${timeMs} ms`;
   const text = shifted.toISOString().replace('T', ' ').replace('Z', '');
-  const cut = hasMilliseconds === true ? text : text.slice(0, -4);
-  return timeZone === 'utc' ? `${cut} UTC` : cut;
+  const shortened = hasMilliseconds === true ? text : text.slice(0, -4);
+  return timeZone === 'utc' ? `${shortened} UTC` : shortened;
 }
 
 const SECOND_MS = 1000;

@@ -35,9 +35,9 @@ const RETENTION_CHECK_MS = 1_000;
 const PHASE_MS = 4_000;
 
 /**
- * Deletes a topic while it is written, and undeletes it, again and again; in between, cuts records and undeletes those.
- * Brokers' trash gives way now and then. An undelete that calls itself complete must have every acknowledged record at
- * its offset, and it must be complete unless a copy was taken away. Aborted records never appear.
+ * Deletes a topic while it is written, and undeletes it, again and again; in between, deletes records and undeletes
+ * those. Brokers' trash gives way now and then. An undelete that calls itself complete must have every acknowledged
+ * record at its offset, and it must be complete unless a copy was taken away. Aborted records never appear.
  */
 export class UndoOperator {
   readonly #world: World;
@@ -94,7 +94,7 @@ export class UndoOperator {
       while (topic !== undefined && !this.#isEnding) {
         topic = await this.#deleteAndUndelete(topic, records);
         if (topic === undefined || this.#isEnding || this.#random.chance(0.6)) continue;
-        await this.#cutAndUndelete(topic, records);
+        await this.#trimAndUndelete(topic, records);
         break;
       }
     }
@@ -212,7 +212,7 @@ export class UndoOperator {
       this.#world.fail(`The group has offset ${found} in the restored ${topic}, instead of ${expected}`);
   }
 
-  async #cutAndUndelete({ id, name }: Topic, records: UndoRecords): Promise<void> {
+  async #trimAndUndelete({ id, name }: Topic, records: UndoRecords): Promise<void> {
     const end = Number(records.endOf(0));
     if (end === 0) return;
     const countLosses = this.#watchDisks();
@@ -230,9 +230,9 @@ export class UndoOperator {
     if (!isDone) return;
     await this.#pause();
     await wait(this.#machine.clock, RETENTION_CHECK_MS);
-    const cut = this.#world.image?.configs.trash.find('records', id);
-    if (cut === undefined) return;
-    const entry = await this.#undelete(cut, this.#newName());
+    const trimmed = this.#world.image?.configs.trash.find('records', id);
+    if (trimmed === undefined) return;
+    const entry = await this.#undelete(trimmed, this.#newName());
     const incomplete = entry.partitions.find(({ problem }) => problem !== '');
     if (incomplete !== undefined && !(countLosses() > 0 && this.#world.marks.exempts('trash gave way')))
       this.#world.fail(`${entry.target}-${incomplete.index} is incomplete: ${incomplete.problem}`);

@@ -92,12 +92,12 @@ export class UndoRecords {
     while (partitions.some(({ index, endOffset }) => reader.position(index) < endOffset))
       await wait(this.#machine.clock, PAUSE_MS);
     await reader.end();
-    for (const { index, cutStart, cutEnd, endOffset, problem, abortedTransactions } of partitions) {
+    for (const { index, rangeStart, rangeEnd, endOffset, problem, abortedTransactions } of partitions) {
       if (problem !== '') continue;
       const promised = this.#promised[index]!;
       for (const [offset, value] of promised) {
         const mayBeAborted = abortedTransactions > 0 && value.startsWith('committed');
-        if (kind === 'records' && (offset < cutStart || offset >= cutEnd || mayBeAborted)) continue;
+        if (kind === 'records' && (offset < rangeStart || offset >= rangeEnd || mayBeAborted)) continue;
         const place = `${target}-${index}@${offset}`;
         if (read.get(place) !== value)
           this.#world.fail(

@@ -3,8 +3,8 @@
  * for text that cannot be read. So it finds new pages and dialogs by itself.
  */
 
-/** Text that may be cut: it is long by nature, and a dialog has all of it. */
-const MAY_BE_CUT = '.hidden-text, .payload, .payload-box, option, textarea, svg';
+/** Text that may be shortened: it is long by nature, and a dialog has all of it. */
+const MAY_BE_SHORTENED = '.hidden-text, .payload, .payload-box, option, textarea, svg';
 const OPENERS = '[role=tab], [role=grid] tbody tr:first-child, .main :not(th) > button:enabled';
 const MAX_WAIT_MS = 10_000;
 
@@ -115,7 +115,7 @@ function unreadable(): string[] {
 
 function cutterOf(text: Text): Element | undefined {
   const around = text.parentElement!;
-  if (text.data.trim() === '' || around.closest(MAY_BE_CUT) !== null || !around.checkVisibility())
+  if (text.data.trim() === '' || around.closest(MAY_BE_SHORTENED) !== null || !around.checkVisibility())
     return undefined;
   const range = document.createRange();
   range.selectNodeContents(text);

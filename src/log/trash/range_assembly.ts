@@ -14,10 +14,10 @@ import type { BatchFile } from './trash_folder.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
 
-interface CutSource {
+interface RangeSource {
   readonly index: number;
-  readonly cutStart: bigint;
-  readonly cutEnd: bigint;
+  readonly rangeStart: bigint;
+  readonly rangeEnd: bigint;
   /** The partition's files as they are now: retention moves them during the assembly. @throws {DiskError} */
   readonly files: () => readonly (BatchFile | RemoteFile)[];
   /** Asked before each read. @returns the reason to give up */
@@ -27,51 +27,51 @@ interface CutSource {
 interface Assembled {
   readonly startOffset: Offset;
   readonly endOffset: Offset;
-  /** Whether the log has all records of the cut. */
+  /** Whether the log has all records of the range. */
   readonly isWhole: boolean;
 }
 
 /**
- * Copies the batches of a cut into a new log. They are copied because a segment may also have live records, or those of
- * another cut. The copy ends at the first gap, in which the marker of an aborted transaction might be. Transactions that
- * are open at the end of the cut get the outcome that later batches tell.
+ * Copies the batches of a deleted range into a new log. They are copied because a segment may also have live records,
+ * or those of another range. The copy ends at the first gap, in which the marker of an aborted transaction might be.
+ * Transactions that are open at the end of the range get the outcome that later batches tell.
  */
-export class CutAssembly {
+export class RangeAssembly {
   readonly #services: TrashServices;
   readonly #path: string;
-  readonly #source: CutSource;
+  readonly #source: RangeSource;
   #log: PartitionLog | undefined;
   /** All batches below this offset were read. */
   #nextOffset = asOffset(0n);
   #last: RecordBatch | undefined;
-  /** Whether this replica had lost some of the records before they were cut. */
+  /** Whether this replica had lost some of the records before they were deleted. */
   #hasFiller = false;
-  /** The transactions whose markers are wanted; undefined until the end of the cut. */
+  /** The transactions whose markers are wanted; undefined until the end of the range. */
   #undecided: Set<ProducerId> | undefined;
   readonly #outcomes = new Map<ProducerId, 'COMMIT' | 'ABORT'>();
   #failure: Failure | undefined;
 
-  constructor(services: TrashServices, path: string, source: CutSource) {
+  constructor(services: TrashServices, path: string, source: RangeSource) {
     this.#services = services;
     this.#path = path;
     this.#source = source;
   }
 
-  /** @returns undefined if nothing of the cut is left @throws {DiskError} */
+  /** @returns undefined if nothing of the range is left @throws {DiskError} */
   async run(): Promise<Assembled | Failure | undefined> {
-    const { cutStart, cutEnd, files } = this.#source;
+    const { rangeStart, rangeEnd, files } = this.#source;
     const first = files().reduce(
-      (least, file) => (file.endOffset > cutStart && file.baseOffset < least ? file.baseOffset : least),
-      cutEnd,
+      (least, file) => (file.endOffset > rangeStart && file.baseOffset < least ? file.baseOffset : least),
+      rangeEnd,
     );
-    if (first === cutEnd) return undefined;
-    const startOffset = maxOffset(asOffset(first), asOffset(cutStart));
+    if (first === rangeEnd) return undefined;
+    const startOffset = maxOffset(asOffset(first), asOffset(rangeStart));
     this.#nextOffset = startOffset;
     try {
       while (!this.#isDone && (await this.#readNextFile()));
-      const isWhole = startOffset === cutStart && this.#nextOffset >= cutEnd && !this.#hasFiller;
+      const isWhole = startOffset === rangeStart && this.#nextOffset >= rangeEnd && !this.#hasFiller;
       if (this.#failure !== undefined || (this.#log === undefined && !isWhole)) return this.#failure;
-      // Compaction may have left no batch in the cut.
+      // Compaction may have left no batch in the range.
       const log = this.#log ?? (await this.#create(startOffset));
       if (failed(log)) return log;
       const endOffset = this.#writeMarkers(log) ?? (await log.close());
@@ -83,7 +83,7 @@ export class CutAssembly {
 
   get #isDone(): boolean {
     if (this.#failure !== undefined) return true;
-    if (this.#nextOffset < this.#source.cutEnd) return false;
+    if (this.#nextOffset < this.#source.rangeEnd) return false;
     this.#undecided ??= new Set(this.#log && openTransactionsOf(this.#log).map(each => each.producerId));
     return this.#undecided.size === 0;
   }

@@ -17,7 +17,7 @@ async function shown(format: OutputFormat, columns?: number): Promise<string> {
   const block = table(
     [
       { header: 'KEY', value: row => row.key },
-      { header: 'VALUE', value: row => row.value, canBeCut: true },
+      { header: 'VALUE', value: row => row.value, canBeShortened: true },
       { header: 'FROM', value: row => row.from },
     ],
     ROWS,
@@ -27,7 +27,7 @@ async function shown(format: OutputFormat, columns?: number): Promise<string> {
   return printed.join('');
 }
 
-test('long values are cut with a mark on a terminal, and whole elsewhere', async () => {
+test('long values are shortened with an ellipsis on a terminal, and whole elsewhere', async () => {
   const onTerminal = (await shown('table', 60)).split('\n');
   assert.equal(onTerminal[1], 'log.dirs   /data/data/data/data/data/da…   server.properties');
   assert.equal(onTerminal[2], 'node.id    1                               default');
