@@ -140,12 +140,12 @@ async function lagMs(copy: Copy): Promise<number> {
 /** The first half of the backlog is the warm-up. @returns MB/s */
 async function measureBacklog(copy: Copy): Promise<number> {
   const { name, target, pids } = copy;
-  const mark = async (records: number) => ({
+  const reading = async (records: number) => ({
     megabytes: (await untilCopied(copy, ends => sum(ends) >= records)) / RECORDS_PER_MB,
     ms: performance.now(),
     cpuSeconds: target.cluster.cost().cpuSeconds + costOf(pids).cpuSeconds,
   });
-  const [from, to] = [await mark(backlog / 2), await mark(backlog)];
+  const [from, to] = [await reading(backlog / 2), await reading(backlog)];
   const megabytes = to.megabytes - from.megabytes;
   assert.ok(megabytes > 0, `${name} was done before the measurement began: raise --megabytes`);
   const rate = (1e3 * megabytes) / (to.ms - from.ms);

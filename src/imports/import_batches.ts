@@ -37,8 +37,8 @@ export async function importBatches(
 ): Promise<Failure | undefined> {
   const log = partition.leaderLog();
   if (failed(log)) return log;
-  const mark = partition.config.importMark;
-  if (mark?.state !== 'importing' || mark.owner !== foreign.owner)
+  const status = partition.config.importStatus;
+  if (status?.state !== 'importing' || status.owner !== foreign.owner)
     return new Failure(
       Errors.POLICY_VIOLATION,
       `Topic ${partition.topic} is not imported by ${foreign.owner}`,

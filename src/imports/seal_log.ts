@@ -33,7 +33,7 @@ export async function sealLog(partition: Partition, clock: Clock): Promise<Failu
 }
 
 function sealingLog(partition: Partition): PartitionLog | Failure {
-  if (partition.config.importMark?.state === 'sealing') return partition.leaderLog();
+  if (partition.config.importStatus?.state === 'sealing') return partition.leaderLog();
   return new Failure(
     Errors.OPERATION_NOT_ATTEMPTED,
     `The leader of ${partition.name} does not know that it is being sealed`,
@@ -58,7 +58,7 @@ function abortOpen(partition: Partition, log: PartitionLog, nowMs: number): Fail
 
 function appendAtEnd(partition: Partition, log: PartitionLog, batch: RecordBatch): Failure | undefined {
   assert(
-    partition.config.importMark?.state === 'sealing',
+    partition.config.importStatus?.state === 'sealing',
     'a seal would go into a log that still takes batches',
   );
   batch.baseOffset = log.endOffset;

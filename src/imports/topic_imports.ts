@@ -47,7 +47,7 @@ type Outcome = Promise<Failure | undefined>;
 /** Begins and ends the imports of topics. Every call can be repeated. */
 export class TopicImports {
   readonly #parts: ImportParts;
-  /** The topics whose mark was last seen as `sealing`. */
+  /** The topics whose status was last seen as `sealing`. */
   readonly #sealing = new Set<string>();
   #isRunning = false;
   #isStopped = false;
@@ -80,8 +80,8 @@ export class TopicImports {
     return this.#decide({ operation: 'addUsers', users });
   }
 
-  /** To be called when the mark of a topic has changed. */
-  markChanged(topic: string): void {
+  /** To be called when the import status of a topic has changed. */
+  statusChanged(topic: string): void {
     if (this.#isStopped || importOf(this.#parts.image().configs, topic)?.state !== 'sealing') return;
     this.#sealing.add(topic);
     if (!this.#isRunning) void this.#finishSeals();
@@ -105,10 +105,10 @@ export class TopicImports {
       await wait(clock, RETRY_MS);
       for (const name of this.#sealing) {
         const topic = image().topics.byName(name);
-        const mark = importOf(image().configs, name);
-        if (topic === undefined || mark?.state !== 'sealing') this.#sealing.delete(name);
+        const status = importOf(image().configs, name);
+        if (topic === undefined || status?.state !== 'sealing') this.#sealing.delete(name);
         else if (topic.partitions[0]?.leader === nodeId) {
-          const failure = await this.#finish(topic, mark.epoch);
+          const failure = await this.#finish(topic, status.epoch);
           if (failure !== undefined && round % WARNING_ROUNDS === 0)
             logger.warn('An imported topic cannot be made writable yet', {
               topic: name,

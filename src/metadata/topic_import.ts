@@ -1,14 +1,14 @@
 import { ConfigResourceType } from '../settings/config_resource.ts';
-import { type ImportMark, importMarkIn } from '../settings/import_mark.ts';
+import { type ImportStatus, importStatusIn } from '../settings/import_status.ts';
 import type { ConfigsImage } from './image/configs_image.ts';
 
-/** The mark of a topic's last import, which may be over. */
-export function lastImportOf(configs: ConfigsImage, topic: string): ImportMark | undefined {
-  return importMarkIn(configs.of({ type: ConfigResourceType.TOPIC, name: topic }));
+/** The status of a topic's last import, which may be over. */
+export function lastImportOf(configs: ConfigsImage, topic: string): ImportStatus | undefined {
+  return importStatusIn(configs.of({ type: ConfigResourceType.TOPIC, name: topic }));
 }
 
-/** The mark of a topic that is being restored or mirrored; undefined if clients may write to it. */
-export function importOf(configs: ConfigsImage, topic: string): ImportMark | undefined {
-  const mark = lastImportOf(configs, topic);
-  return mark?.state === 'sealed' ? undefined : mark;
+/** The status of a topic that is being restored or mirrored; undefined if clients may write to it. */
+export function importOf(configs: ConfigsImage, topic: string): ImportStatus | undefined {
+  const status = lastImportOf(configs, topic);
+  return status?.state === 'sealed' ? undefined : status;
 }

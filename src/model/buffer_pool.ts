@@ -14,8 +14,8 @@ export class BufferPool {
   /** The one that was used last is the last. */
   readonly #free: ArrayBufferLike[] = [];
   #freeBytes = 0;
-  /** The property that marks the memory of this pool. With a weak set, V8 would free it only in a full collection. */
-  readonly #mark = Symbol('pooled');
+  /** The property that tags the memory of this pool. With a weak set, V8 would free it only in a full collection. */
+  readonly #tag = Symbol('pooled');
 
   /** @param maxFactor a buffer that is used again has at most this many times the bytes that are needed */
   constructor(maxFactor = Infinity) {
@@ -30,7 +30,7 @@ export class BufferPool {
     const index = this.#free.findLastIndex(({ byteLength }) => byteLength >= bytes && byteLength <= maxBytes);
     if (index < 0) {
       const buffer = Buffer.allocUnsafeSlow(Math.ceil(bytes / STEP_BYTES) * STEP_BYTES);
-      if (buffer.length <= MAX_FREE_BYTES) Object.defineProperty(buffer.buffer, this.#mark, { value: true });
+      if (buffer.length <= MAX_FREE_BYTES) Object.defineProperty(buffer.buffer, this.#tag, { value: true });
       return buffer.subarray(0, bytes);
     }
     const [memory] = this.#free.splice(index, 1);
@@ -40,7 +40,7 @@ export class BufferPool {
 
   /** Whether the bytes are in memory that this pool would use again. */
   owns({ buffer: memory }: Buffer): boolean {
-    return Object.hasOwn(memory, this.#mark);
+    return Object.hasOwn(memory, this.#tag);
   }
 
   /** Takes back all the memory that the bytes are in, if the pool {@link owns} it. Nothing may refer to it any more. */

@@ -20,7 +20,7 @@ import {
 } from '../model/ids.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
-import { whyReadOnly } from '../settings/import_mark.ts';
+import { whyReadOnly } from '../settings/import_status.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
 import { AcknowledgedEnd } from './acknowledged_end.ts';
 import { type Admission, writeKindOf } from './admission.ts';
@@ -390,11 +390,11 @@ export class Partition {
 
   /** Says why the leader refuses writes while the topic is restored or mirrored. */
   readOnlyFailure(): Refusal | undefined {
-    const { importMark } = this.#config;
-    if (importMark === undefined || !this.isLeader) return undefined;
+    const { importStatus } = this.#config;
+    if (importStatus === undefined || !this.isLeader) return undefined;
     return new Refusal(
-      importMark.state === 'sealing' ? 'sealing' : 'read_only',
-      whyReadOnly(this.topic, importMark),
+      importStatus.state === 'sealing' ? 'sealing' : 'read_only',
+      whyReadOnly(this.topic, importStatus),
     );
   }
 

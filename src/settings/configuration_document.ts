@@ -78,7 +78,7 @@ function brokerTable(settings: Table): string {
     ['setting', 'what it does', 'values', 'default', 'change'],
     inForce(settings).map(each => [
       shownName(each),
-      marked(each.doc),
+      asMarkdown(each.doc),
       shownValues(each),
       shownDefault(each),
       CHANGES[each.update],
@@ -93,7 +93,7 @@ function ownTable(settings: Table, defaults: Readonly<Record<string, string>>): 
     inForce(settings).map(each => {
       const brokerName = entryOf(defaults, each.name);
       const defaultText = brokerName === undefined ? shownDefault(each) : `that of \`${brokerName}\``;
-      return [shownName(each), marked(each.doc), shownValues(each), defaultText];
+      return [shownName(each), asMarkdown(each.doc), shownValues(each), defaultText];
     }),
   );
 }
@@ -105,7 +105,7 @@ function alertsText(): string {
     const threshold = of('threshold');
     return [
       `\`alert.${name}\``,
-      marked(ALERT_RULES[name as keyof typeof ALERT_RULES].when),
+      asMarkdown(ALERT_RULES[name as keyof typeof ALERT_RULES].when),
       shownDefault(of('severity')!),
       shownDefault(of('for.ms')!),
       threshold === undefined ? '' : `${shownDefault(threshold)}. ${threshold.doc}`,
@@ -177,6 +177,6 @@ function markdownTable(head: readonly string[], rows: readonly (readonly string[
 const NAME_IN_TEXT = /(?<![\w.])(?:__\w+|[a-z]+(?:\.(?:[A-Za-z]+|<[a-z]+>))+(?:=\w+)?)/g;
 
 /** A description in Markdown: names of settings, topics and classes as code. */
-function marked(text: string): string {
+function asMarkdown(text: string): string {
   return text.replace(NAME_IN_TEXT, '`$&`').replaceAll('*', '\\*');
 }

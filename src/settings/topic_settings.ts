@@ -1,5 +1,5 @@
 import type { BrokerSettings } from './broker_settings.ts';
-import { type ImportMark, importMarkIn, mirrorOf } from './import_mark.ts';
+import { type ImportStatus, importStatusIn, mirrorOf } from './import_status.ts';
 import { resourceSettings } from './resource_settings.ts';
 import { TOPIC_DEFAULTS } from './synonyms.ts';
 import { TOPIC_SETTINGS, type Typed } from './tables.ts';
@@ -12,7 +12,7 @@ export interface TopicSettings
   /** If both are false, everything is kept. */
   readonly cleanupPolicy: { readonly compact: boolean; readonly delete: boolean };
   /** Set while the topic is restored or mirrored, and therefore read-only. */
-  readonly importMark?: ImportMark;
+  readonly importStatus?: ImportStatus;
   readonly isMirrored?: boolean;
   /** Set once an import is sealed. Later leader epochs are this cluster's own. */
   readonly lastImportedEpoch?: number;
@@ -42,9 +42,9 @@ export function topicSettings(broker: BrokerSettings, own: Properties): TopicSet
     settings = Object.freeze(Object.fromEntries(fields)) as unknown as TopicSettings;
     TYPED.set(values, settings);
   }
-  const importMark = importMarkIn(own);
-  if (importMark === undefined) return settings;
-  return importMark.state === 'sealed'
-    ? { ...settings, lastImportedEpoch: importMark.epoch }
-    : { ...settings, importMark, isMirrored: mirrorOf(importMark) !== undefined };
+  const importStatus = importStatusIn(own);
+  if (importStatus === undefined) return settings;
+  return importStatus.state === 'sealed'
+    ? { ...settings, lastImportedEpoch: importStatus.epoch }
+    : { ...settings, importStatus, isMirrored: mirrorOf(importStatus) !== undefined };
 }

@@ -36,10 +36,10 @@ export async function deleteSegments(
     if (failed(shard)) return shard;
     for (let at = 0; at < owned.length && isWanted(); at += SEGMENTS_PER_STEP) {
       const step = owned.slice(at, at + SEGMENTS_PER_STEP);
-      const unmarked = step.filter(({ state }) => state < SegmentState.deleting);
+      const notYetDeleting = step.filter(({ state }) => state < SegmentState.deleting);
       parts.counts.deleteRequests += step.length;
       const failure =
-        (await shard.change(unmarked, SegmentState.deleting)) ??
+        (await shard.change(notYetDeleting, SegmentState.deleting)) ??
         (await deleteObjects(shared, step)) ??
         (await shard.change(step, SegmentState.deleted));
       if (failure === undefined) continue;

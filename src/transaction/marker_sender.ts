@@ -92,7 +92,7 @@ export class MarkerSender {
   }
 
   /** The partitions of an ending transaction that still lack their marker: all of them before {@link send}. */
-  unmarked(id: string, transaction: Transaction): PartitionsByTopic {
+  withoutMarker(id: string, transaction: Transaction): PartitionsByTopic {
     const task = this.#tasks.get(id);
     if (task?.transaction !== transaction) return transaction.partitions;
     const partitions = new Map<string, Set<number>>();

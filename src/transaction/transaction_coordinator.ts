@@ -230,13 +230,13 @@ export class TransactionCoordinator {
       if (transaction === undefined)
         return new Failure(Errors.TRANSACTIONAL_ID_NOT_FOUND, `There is no transactional id "${id}"`);
       return isEnding(transaction)
-        ? { ...transaction, partitions: this.#unmarked(id, transaction) }
+        ? { ...transaction, partitions: this.#withoutMarker(id, transaction) }
         : transaction;
     });
   }
 
-  #unmarked(id: string, ending: Transaction): PartitionsByTopic {
-    return this.#uncompleted.has(ending) ? NO_PARTITIONS : this.#options.markers.unmarked(id, ending);
+  #withoutMarker(id: string, ending: Transaction): PartitionsByTopic {
+    return this.#uncompleted.has(ending) ? NO_PARTITIONS : this.#options.markers.withoutMarker(id, ending);
   }
 
   /** All transactional ids that this broker coordinates. @returns a failure while a partition is loading */

@@ -95,8 +95,11 @@ export class TrashKeeper implements TrashPolicy {
     const { image, nodeId, settings } = this.#parts;
     const { partition: index, topicId } = log;
     if (topicId === undefined) return undefined;
-    const mark = this.#catalog.find('lowered', topicId);
-    if (mark !== undefined && isRetentionLowered(topicSettings(settings(), configsOf(mark)), log.config)) {
+    const notice = this.#catalog.find('lowered', topicId);
+    if (
+      notice !== undefined &&
+      isRetentionLowered(topicSettings(settings(), configsOf(notice)), log.config)
+    ) {
       // A replica that was away may still have records that ordinary retention has deleted at the others.
       const partition = image().topics.byId(topicId)?.partitions[index];
       const isCurrent = partition !== undefined && [...partition.isr, ...partition.elr].includes(nodeId);
@@ -104,7 +107,7 @@ export class TrashKeeper implements TrashPolicy {
       // Listed even if the segments give way at once, so that an undelete knows what it lacks.
       if (isNewRange)
         void this.#ranges.report({ topicId, index, rangeStart: log.logStartOffset, rangeEnd: endOffset });
-      return { entryId: mark.id, isNewRange };
+      return { entryId: notice.id, isNewRange };
     }
     const range = { topicId, index, rangeStart: log.segments[0]!.baseOffset, rangeEnd: endOffset };
     const entryId = this.#catalog.overlapping(range).findLast(canUndelete)?.id;

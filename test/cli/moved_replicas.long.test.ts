@@ -9,7 +9,7 @@ import { until } from '../support/until.ts';
 
 const PARTITIONS = [0, 1, 2];
 
-/** Returns the directories of the topic's replicas, with a mark for those that are being moved. */
+/** Returns the directories of the topic's replicas, with a sign for those that are being moved. */
 async function places(send: Send): Promise<string[]> {
   const { results } = await send(DescribeLogDirs, { topics: [{ topic: 'events', partitions: PARTITIONS }] });
   return results.flatMap(({ logDir, topics }) =>

@@ -105,8 +105,8 @@ const FIRST_BATCHES: Record<string, (world: Leader) => Promise<string | undefine
   },
   sealing: world => {
     const { config } = world.partition;
-    const importMark = { state: 'sealing', owner: 'restore:1' } as NonNullable<typeof config.importMark>;
-    world.partition.config = { ...config, importMark };
+    const importStatus = { state: 'sealing', owner: 'restore:1' } as NonNullable<typeof config.importStatus>;
+    world.partition.config = { ...config, importStatus };
     const [answer] = world.send(0);
     world.partition.config = config;
     return answer;

@@ -19,7 +19,7 @@ const partitions: readonly SharedPartition[] = [0, 1, 2].map(index => ({
 const NOTHING = { hasFailed: false, hasRecords: false };
 
 let sessions: ShareSessions;
-/** The members that are gone; the last one of a group has a mark. */
+/** The members that are gone; the last one of a group has a sign. */
 let left: string[];
 
 beforeEach(() => {

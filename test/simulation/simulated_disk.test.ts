@@ -122,10 +122,10 @@ test('nothing is lost when only the process dies', async () => {
   await time.advance(10);
   assert.equal(answered, false);
   let zombieSync = false;
-  const mark = (): void => {
+  const noteEnd = (): void => {
     zombieSync = true;
   };
-  file.sync().then(mark, mark);
+  file.sync().then(noteEnd, noteEnd);
   await time.advance(10);
   assert.equal(zombieSync, false);
 });

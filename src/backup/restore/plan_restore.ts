@@ -14,8 +14,8 @@ import { loadRestorePoint, type PointTopic, type RestorePoint } from '../read/re
 import { findMissingState, type MissingState, NOTHING_MISSING } from './cluster_state.ts';
 
 /*
- * A restore keeps no state of its own. The mark of each topic that it creates names the restore point, and the end of
- * each log is its progress. So the plan of a second run is what the first has left.
+ * A restore keeps no state of its own. The import status of each topic that it creates names the restore point, and the
+ * end of each log is its progress. So the plan of a second run is what the first has left.
  */
 
 /** The number of topics that a message names. */
@@ -122,7 +122,7 @@ export async function findEarlierRestores(
   const answer = await callImports(client, { operation: 'list' });
   if (failed(answer)) return answer;
   const found = new Map<string, EarlierRestore>();
-  for (const { owner, state, topic } of answer.marks) {
+  for (const { owner, state, topic } of answer.statuses) {
     const [kind, sequence, pointId = '', source] = owner.split(':');
     if (kind === 'restore')
       found.set(topic, {
@@ -175,17 +175,17 @@ function planTopics(
     .filter(({ name }) => request.topics?.has(name) ?? true)
     .map((source): PlannedTopic => {
       const name = request.topics?.get(source.name) ?? source.name;
-      const mark = earlier.get(name);
-      const isSame = mark?.pointId === header.id && (mark.source ?? name) === source.name;
-      const isTaken = mark !== undefined || existing.has(name);
+      const status = earlier.get(name);
+      const isSame = status?.pointId === header.id && (status.source ?? name) === source.name;
+      const isTaken = status !== undefined || existing.has(name);
       const settings = source.settings.filter(each => !LOCAL_SETTINGS.test(each.name));
       return {
         name,
         source,
         owner: isSame
-          ? mark.owner
+          ? status.owner
           : `restore:${header.sequence}:${header.id}${request.topics === undefined ? '' : `:${source.name}`}`,
-        state: isSame ? (mark.isCopied ? 'restored' : 'unfinished') : isTaken ? 'exists' : 'new',
+        state: isSame ? (status.isCopied ? 'restored' : 'unfinished') : isTaken ? 'exists' : 'new',
         replicationFactor: request.replicationFactor ?? source.replicationFactor,
         configs: new Map([
           ...settings.map(each => [each.name, each.value] as const),

@@ -247,7 +247,7 @@ export class RestoreRun {
     for (let deadline = new Deadline(clock, PATIENCE_MS); !deadline.isOver; await wait(clock, POLL_MS)) {
       const answer = await callImports(this.#client, { operation: 'list' });
       if (failed(answer)) return answer;
-      const unsealed = answer.marks.filter(({ state, topic }) => state !== 'sealed' && names.has(topic));
+      const unsealed = answer.statuses.filter(({ state, topic }) => state !== 'sealed' && names.has(topic));
       if (unsealed.length === 0) return undefined;
       if (unsealed.length < left.length) deadline = new Deadline(clock, PATIENCE_MS);
       left = unsealed.map(({ topic }) => topic);

@@ -9,7 +9,7 @@ import { hintFor } from '../error_hints.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { formatCount } from '../output/units.ts';
 import { parseCount, parsePairs, parseTime } from '../parse.ts';
-import { splitLines, withoutMark } from '../records/input_lines.ts';
+import { splitLines, withoutByteOrderMark } from '../records/input_lines.ts';
 import { jsonToRecord } from '../records/json_record.ts';
 import { parseDelimiter } from '../records/record_format.ts';
 import { type InputOptions, pieceToRecord, splitStream } from '../records/record_input.ts';
@@ -181,7 +181,7 @@ async function wholeInput(
   input: Input,
   { csv, json, keyColumn }: Options,
 ): Promise<ProducerRecord[] | Misuse> {
-  const text = await wholeText(withoutMark(untilInterrupted(context)));
+  const text = await wholeText(withoutByteOrderMark(untilInterrupted(context)));
   if (failed(text)) return text;
   const rows = csv === true ? await csvRows(text, keyColumn) : arrayElements(text);
   if (failed(rows)) return rows;
@@ -208,7 +208,7 @@ function piecesOf(
   const chunks = untilInterrupted(context);
   if (delimiter === undefined) return splitLines(chunks, text => void (json || context.note(text)));
   // Only a text has lines: other data may begin with the bytes of a byte-order mark.
-  return splitStream(delimiter.at(-1) === NEWLINE ? withoutMark(chunks) : chunks, delimiter);
+  return splitStream(delimiter.at(-1) === NEWLINE ? withoutByteOrderMark(chunks) : chunks, delimiter);
 }
 
 const excerpt = (piece: Buffer): string =>

@@ -7,8 +7,8 @@ type Chunks = AsyncIterable<Buffer | string>;
 
 const NEWLINE = 0x0a;
 const RETURN = 0x0d;
-const UTF_8_MARK = Buffer.from('\uFEFF');
-const UTF_16_MARKS = { 'utf-16le': Buffer.from([0xff, 0xfe]), 'utf-16be': Buffer.from([0xfe, 0xff]) };
+const UTF_8_BOM = Buffer.from('\uFEFF');
+const UTF_16_BOMS = { 'utf-16le': Buffer.from([0xff, 0xfe]), 'utf-16be': Buffer.from([0xfe, 0xff]) };
 
 /**
  * Splits a text into lines, without what tells only how the file was saved: a byte-order mark, and `\r` if all lines end
@@ -21,7 +21,7 @@ export async function* splitLines(
   const ends = new LineEnds();
   let number = 0;
   let [isMixed, isEncoded] = [false, false];
-  for await (const piece of splitStream(ends.watched(withoutMark(chunks)), Buffer.of(NEWLINE))) {
+  for await (const piece of splitStream(ends.watched(withoutByteOrderMark(chunks)), Buffer.of(NEWLINE))) {
     if (!Buffer.isBuffer(piece)) {
       yield piece;
       return;
@@ -46,8 +46,8 @@ export async function* splitLines(
   }
 }
 
-/** Removes a byte-order mark. Text in UTF-16, which such a mark announces, becomes UTF-8. */
-export async function* withoutMark(chunks: Chunks): AsyncGenerator<Buffer> {
+/** Removes a byte-order mark. Text in UTF-16, which one announces, becomes UTF-8. */
+export async function* withoutByteOrderMark(chunks: Chunks): AsyncGenerator<Buffer> {
   let start: Buffer | undefined = Buffer.alloc(0);
   let decoder: TextDecoder | undefined;
   for await (const chunk of chunks) {
@@ -57,25 +57,25 @@ export async function* withoutMark(chunks: Chunks): AsyncGenerator<Buffer> {
       start = isUndecided(bytes) ? bytes : undefined;
       if (start !== undefined) continue;
       decoder = decoderFor(bytes);
-      if (bytes.subarray(0, UTF_8_MARK.length).equals(UTF_8_MARK)) bytes = bytes.subarray(UTF_8_MARK.length);
+      if (bytes.subarray(0, UTF_8_BOM.length).equals(UTF_8_BOM)) bytes = bytes.subarray(UTF_8_BOM.length);
     }
     yield decoder === undefined ? bytes : Buffer.from(decoder.decode(bytes, { stream: true }));
   }
   if (start !== undefined) yield start;
 }
 
-/** Whether more bytes must tell if there is a mark: its rest, and for UTF-16 also a character. */
+/** Whether more bytes must tell if there is a byte-order mark: its rest, and for UTF-16 also a character. */
 function isUndecided(bytes: Buffer): boolean {
-  const marks = [UTF_8_MARK, ...Object.values(UTF_16_MARKS)];
-  const mark = marks.find(each => each.subarray(0, bytes.length).equals(bytes.subarray(0, each.length)));
-  if (mark === undefined) return false;
-  return bytes.length < (mark === UTF_8_MARK ? mark.length : mark.length + 2);
+  const boms = [UTF_8_BOM, ...Object.values(UTF_16_BOMS)];
+  const bom = boms.find(each => each.subarray(0, bytes.length).equals(bytes.subarray(0, each.length)));
+  if (bom === undefined) return false;
+  return bytes.length < (bom === UTF_8_BOM ? bom.length : bom.length + 2);
 }
 
-/** Binary data may begin like a mark, but hardly continues as valid UTF-16 with characters of ASCII. */
+/** Binary data may begin like a byte-order mark, but hardly continues as valid UTF-16 with characters of ASCII. */
 function decoderFor(bytes: Buffer): TextDecoder | undefined {
-  for (const [encoding, mark] of Object.entries(UTF_16_MARKS)) {
-    if (!bytes.subarray(0, mark.length).equals(mark)) continue;
+  for (const [encoding, bom] of Object.entries(UTF_16_BOMS)) {
+    if (!bytes.subarray(0, bom.length).equals(bom)) continue;
     try {
       const text = new TextDecoder(encoding, { fatal: true }).decode(bytes, { stream: true });
       if (/[\n\r -~]/.test(text)) return new TextDecoder(encoding);

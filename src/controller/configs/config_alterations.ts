@@ -23,7 +23,7 @@ import {
   replacingChanges,
 } from '../../settings/config_changes.ts';
 import { type ConfigResource, ConfigResourceType, checkResource } from '../../settings/config_resource.ts';
-import { IMPORT_MARK_KEY } from '../../settings/import_mark.ts';
+import { IMPORT_STATUS_KEY } from '../../settings/import_status.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
@@ -112,7 +112,7 @@ function alterOne(
   const asked = changesOf(current);
   if (failed(asked)) return asked;
   // AlterConfigs removes all settings that it does not name.
-  const changes = asked.filter(({ name, value }) => name !== IMPORT_MARK_KEY || value !== null);
+  const changes = asked.filter(({ name, value }) => name !== IMPORT_STATUS_KEY || value !== null);
   const broker = context.node.resolved;
   const { defaultsOfBrokers } = EffectiveSettings.in(context);
   const wrong =

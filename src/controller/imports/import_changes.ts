@@ -13,17 +13,17 @@ import { MAX_METADATA_BATCH_RECORDS } from '../../model/limits.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import type { ReceivedImportCall } from '../../peers/calls/import_calls.ts';
 import {
-  encodeImportMark,
-  IMPORT_MARK_KEY,
-  type ImportMark,
+  encodeImportStatus,
+  IMPORT_STATUS_KEY,
+  type ImportStatus,
   whyReadOnly,
-} from '../../settings/import_mark.ts';
+} from '../../settings/import_status.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision, separately } from '../decision.ts';
 import { addStoredUsers } from '../security/scram_alterations.ts';
 import { createTopics } from '../topics/topic_creation.ts';
 
-/* The controller's part of an import: the changes of a topic's mark. Each of them can be repeated. */
+/* The controller's part of an import: the changes of a topic's import status. Each of them can be repeated. */
 
 const MAX_OWNER_LENGTH = 300;
 /** The source's counters are followed up to half of their range, so that this cluster's never overflow. */
@@ -55,8 +55,8 @@ export function changeImport(
   }
 }
 
-function markRecord(topic: string, mark: ImportMark): MetadataRecord {
-  return topicConfigRecord(topic, IMPORT_MARK_KEY, encodeImportMark(mark));
+function statusRecord(topic: string, status: ImportStatus): MetadataRecord {
+  return topicConfigRecord(topic, IMPORT_STATUS_KEY, encodeImportStatus(status));
 }
 
 function checkNewImport(
@@ -76,7 +76,7 @@ function checkNewImport(
   return tooOld === undefined ? undefined : new Failure(Errors.UNSUPPORTED_VERSION, tooOld);
 }
 
-/** Creates a topic with its mark. It gets no more replicas than the cluster has brokers. */
+/** Creates a topic with its status. It gets no more replicas than the cluster has brokers. */
 export function createImported(
   context: ControllerContext,
   request: Fields<'configs' | 'partitionCount' | 'replicationFactor'> & Partial<Fields<'inherited'>>,
@@ -94,7 +94,8 @@ export function createImported(
     replicationFactor: Math.min(request.replicationFactor, image.cluster.brokers.size),
     assignments: [],
     configs: request.configs.filter(
-      ({ name, value }) => name !== IMPORT_MARK_KEY && !(inherited.has(name) && here.isDefault(name, value)),
+      ({ name, value }) =>
+        name !== IMPORT_STATUS_KEY && !(inherited.has(name) && here.isDefault(name, value)),
     ),
   };
   if (partitionCount > MAX_METADATA_BATCH_RECORDS)
@@ -113,21 +114,21 @@ export function createImported(
     records.some(({ type }) => type === 'TopicRecord'),
     'an import would take over a topic that it has not created',
   );
-  return [...records, markRecord(topic, { state: 'importing', epoch: -1, owner })];
+  return [...records, statusRecord(topic, { state: 'importing', epoch: -1, owner })];
 }
 
-/** Marks an existing topic. Its records stay. */
+/** Gives an existing topic the status of an import. Its records stay. */
 export function adoptTopic(context: ControllerContext, { owner, topic }: Fields): Records {
   const { configs, topics } = context.image;
   if (topics.byName(topic) === undefined)
     return new Failure(Errors.UNKNOWN_TOPIC_OR_PARTITION, `There is no topic ${topic}`);
-  const mark = lastImportOf(configs, topic);
-  if (mark?.state === 'importing' && mark.owner === owner) return [];
-  if (mark !== undefined && mark.state !== 'sealed')
-    return new Failure(Errors.POLICY_VIOLATION, whyReadOnly(topic, mark));
+  const status = lastImportOf(configs, topic);
+  if (status?.state === 'importing' && status.owner === owner) return [];
+  if (status !== undefined && status.state !== 'sealed')
+    return new Failure(Errors.POLICY_VIOLATION, whyReadOnly(topic, status));
   return (
     checkNewImport(context, { owner, topic }) ?? [
-      markRecord(topic, { state: 'importing', epoch: mark?.epoch ?? -1, owner }),
+      statusRecord(topic, { state: 'importing', epoch: status?.epoch ?? -1, owner }),
     ]
   );
 }
@@ -137,13 +138,13 @@ export function beginSeal(
   { image }: ControllerContext,
   { owner, topic, sourceEpoch }: Fields<'sourceEpoch'>,
 ): Records {
-  const mark = lastImportOf(image.configs, topic);
-  if (mark?.owner !== owner)
+  const status = lastImportOf(image.configs, topic);
+  if (status?.owner !== owner)
     return new Failure(Errors.POLICY_VIOLATION, `Topic ${topic} is not imported by ${owner}`);
-  if (mark.state !== 'importing') return [];
+  if (status.state !== 'importing') return [];
   // Each seal of a topic has a higher epoch, so that a late call of an earlier one can't open it.
-  const epoch = Math.max(mark.epoch + 1, Math.min(sourceEpoch, MAX_SOURCE_EPOCH));
-  return [markRecord(topic, { state: 'sealing', epoch, owner })];
+  const epoch = Math.max(status.epoch + 1, Math.min(sourceEpoch, MAX_SOURCE_EPOCH));
+  return [statusRecord(topic, { state: 'sealing', epoch, owner })];
 }
 
 /** Keeps new producers from getting the ids of the source's producers, which may connect without a restart. */
@@ -157,10 +158,10 @@ export function skipProducerIds({ image }: ControllerContext, highest: bigint): 
 /** Raises the leader epochs above the source's, and then allows writes. */
 function openSealed({ image, metadataVersion }: ControllerContext, request: ImportRequest): MetadataRecord[] {
   const topic = image.topics.byName(request.topic);
-  const mark = importOf(image.configs, request.topic);
-  if (topic?.id !== request.topicId || mark?.state !== 'sealing' || mark.epoch !== request.sourceEpoch)
+  const status = importOf(image.configs, request.topic);
+  if (topic?.id !== request.topicId || status?.state !== 'sealing' || status.epoch !== request.sourceEpoch)
     return [];
-  const epoch = topic.partitions.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch), mark.epoch);
+  const epoch = topic.partitions.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch), status.epoch);
   const partitions = topic.partitions.map((partition, index) =>
     new PartitionRegistration({
       ...partition,
@@ -168,5 +169,5 @@ function openSealed({ image, metadataVersion }: ControllerContext, request: Impo
       partitionEpoch: partition.partitionEpoch + 1,
     }).toRecord(topic.id, asPartitionIndex(index), metadataVersion),
   );
-  return [...partitions, markRecord(topic.name, { state: 'sealed', epoch, owner: mark.owner })];
+  return [...partitions, statusRecord(topic.name, { state: 'sealed', epoch, owner: status.owner })];
 }

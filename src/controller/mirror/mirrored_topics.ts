@@ -15,7 +15,7 @@ import { addPartitions } from '../topics/partition_creation.ts';
 import { TrashChanges } from '../trash/trash_changes.ts';
 
 /*
- * The changes of one mirrored topic. Its entry and its import mark change in one batch, and each call can be repeated.
+ * The changes of one mirrored topic. Its entry and its import status change in one batch, and each call can be repeated.
  *
  *     follow    creates the topic, or gives it the source's partitions and settings
  *     adopt     makes a topic of the old source read-only, for a reversal

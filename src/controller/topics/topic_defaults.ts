@@ -9,7 +9,7 @@ import { MIN_ISR_CONFIG } from './topic_policies.ts';
 /*
  * Defaults for new topics, for requests that leave the number of replicas to a cluster without such a setting. Clusters
  * that were created by older releases keep Kafka's defaults: one replica, and min.insync.replicas=1. A hidden setting,
- * written when a cluster is created, marks those with the new defaults.
+ * written when a cluster is created, identifies those with the new defaults.
  */
 
 /**
@@ -27,7 +27,7 @@ export const MIN_ISR_OF_THREE = 2;
 
 type Context = Pick<ControllerContext, 'image' | 'node'>;
 
-/** The record that marks a new cluster as one with defaults by size. */
+/** The record that identifies a new cluster as one with defaults by size. */
 export function foundingDefaults({ node }: Pick<Context, 'node'>): MetadataRecord {
   return defaultsBySize({ hasMinIsr: node.resolved.properties.has(MIN_ISR_CONFIG) });
 }

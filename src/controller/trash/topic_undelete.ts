@@ -17,7 +17,7 @@ import { asLeaderEpoch, asNodeId, asPartitionIndex, asUuid, type NodeId } from '
 import { machineOf } from '../../model/machines.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
-import { encodeImportMark, IMPORT_MARK_KEY, importMarkIn } from '../../settings/import_mark.ts';
+import { encodeImportStatus, IMPORT_STATUS_KEY, importStatusIn } from '../../settings/import_status.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
 import { checkNewName, configRecords } from '../topics/topic_creation.ts';
@@ -119,10 +119,13 @@ export function commitUndelete(
   if (stored === undefined) return tooLarge();
   const topicId = asUuid(entry.targetId);
   const configs = new Map([...configsOf(entry), ...(entry.kind === 'records' ? KEEP_EVERYTHING : [])]);
-  const mark = importMarkIn(configs);
+  const status = importStatusIn(configs);
   // The markers that abort open transactions take the source's offsets, so an import can't go on.
-  if (mark !== undefined && (mark.state !== 'sealed' || entry.kind === 'records'))
-    configs.set(IMPORT_MARK_KEY, encodeImportMark({ state: 'sealing', epoch: mark.epoch, owner: 'trash' }));
+  if (status !== undefined && (status.state !== 'sealed' || entry.kind === 'records'))
+    configs.set(
+      IMPORT_STATUS_KEY,
+      encodeImportStatus({ state: 'sealing', epoch: status.epoch, owner: 'trash' }),
+    );
   inheritTier(configs, entry);
   const registrations = plan.map(planned => registrationOf(context, planned, { active, leaderEpoch }));
   const wanted = partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity);
@@ -135,7 +138,7 @@ export function commitUndelete(
     configs.set(WANTED_REPLICAS, String(wanted));
   return atomically({ undeleted: [{ partitions }] }, [
     ...stored,
-    ...new TrashChanges(context).markUndeleted({ id: topicId, name: entry.target }, configs),
+    ...new TrashChanges(context).noteUndeleted({ id: topicId, name: entry.target }, configs),
     metadataRecord('TopicRecord', 0, { name: entry.target, topicId }),
     ...configRecords(entry.target, configs),
     ...registrations.map((each, index) =>

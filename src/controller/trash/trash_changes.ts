@@ -141,12 +141,14 @@ export class TrashChanges {
 
   purgeEntry(entry: TrashEntry): MetadataRecord[] {
     if (entry.kind === 'topic') return this.purgeTopic({ id: entry.topicId, name: entry.topic });
-    // Brokers list the segments of their deleted ranges again while the mark exists.
-    const mark = this.#trash.find('lowered', entry.topicId);
-    return [entry, ...(mark === undefined ? [] : [mark])].flatMap(each => this.#trash.recordsToRemove(each));
+    // Brokers list the segments of their deleted ranges again while the notice exists.
+    const notice = this.#trash.find('lowered', entry.topicId);
+    return [entry, ...(notice === undefined ? [] : [notice])].flatMap(each =>
+      this.#trash.recordsToRemove(each),
+    );
   }
 
-  /** Marks the topics whose retention a change of settings lowers. */
+  /** Adds notices for the topics whose retention a change of settings lowers. */
   settingsChanged(resource: ConfigResource, changes: readonly ConfigChange[]): MetadataRecord[] {
     if (!this.#isOn || !changes.some(({ name }) => RETENTION_SETTING.test(name))) return [];
     const { image } = this.#context;
@@ -154,27 +156,28 @@ export class TrashChanges {
     const before = image.configs.of(resource);
     const after = applyChanges(before, changes);
     if (resource.type === ConfigResourceType.TOPIC)
-      return this.#markLowered(image.topics.byName(resource.name)!, present.of(before), { own: after });
+      return this.#noteLowered(image.topics.byName(resource.name)!, present.of(before), { own: after });
     if (resource.type !== ConfigResourceType.BROKER) return [];
     const settings = EffectiveSettings.after(this.#context, { owner: resource.name, settings: after });
     const records: MetadataRecord[] = [];
     for (const topic of image.topics.all()) {
       if (records.length >= MAX_LOWERED_TOPICS) break;
       const own = this.#configsOf(topic);
-      records.push(...this.#markLowered(topic, present.of(own), { own, settings }));
+      records.push(...this.#noteLowered(topic, present.of(own), { own, settings }));
     }
     return records;
   }
 
   /**
-   * Marks an undeleted topic: nothing expired while it was in the trash, so its retention may delete all of it at once.
+   * Adds a notice for an undeleted topic: nothing expired while it was in the trash, so its retention may delete all of
+   * it at once.
    */
-  markUndeleted(topic: Pick<TopicImage, 'id' | 'name'>, own: Properties): MetadataRecord[] {
-    return this.#isOn ? this.#markLowered(topic, UNLIMITED, { own }) : [];
+  noteUndeleted(topic: Pick<TopicImage, 'id' | 'name'>, own: Properties): MetadataRecord[] {
+    return this.#isOn ? this.#noteLowered(topic, UNLIMITED, { own }) : [];
   }
 
-  /** Marks a topic if any broker is going to keep less of it than `before`. */
-  #markLowered(
+  /** Adds a notice if any broker is going to keep less of a topic than `before`. */
+  #noteLowered(
     topic: Pick<TopicImage, 'id' | 'name'>,
     before: Retention,
     { own, settings = this.#settings }: { readonly own: Properties; readonly settings?: EffectiveSettings },
@@ -182,9 +185,9 @@ export class TrashChanges {
     if (!keepsRangesOf(topic.name) || !settings.atAnyBroker(own, after => isRetentionLowered(before, after)))
       return [];
     const { nowMs } = this.#context;
-    const mark = this.#trash.find('lowered', topic.id);
+    const notice = this.#trash.find('lowered', topic.id);
     const last = retentionLimits(before);
-    const first = mark === undefined ? last : retentionLimits(settings.of(configsOf(mark)));
+    const first = notice === undefined ? last : retentionLimits(settings.of(configsOf(notice)));
     const text = (limit: number) => String(limit > Number.MAX_SAFE_INTEGER ? -1 : limit);
     const configs = [
       { name: 'cleanup.policy', value: 'delete' },
@@ -192,7 +195,7 @@ export class TrashChanges {
       { name: 'retention.bytes', value: text(Math.max(first.sizeBytes, last.sizeBytes)) },
     ];
     return this.#trash.recordsToStore({
-      ...(mark ?? this.#newEntry('lowered', topic)),
+      ...(notice ?? this.#newEntry('lowered', topic)),
       configs,
       changedMs: BigInt(nowMs),
     })!;
@@ -230,8 +233,8 @@ export class TrashChanges {
     const entry = this.#trash.find('records', topic.id);
     if (entry?.state !== 'kept') return undefined;
     // All that one lowered retention deletes belongs together.
-    const mark = this.#trash.find('lowered', topic.id);
-    if (mark !== undefined && mark.sequence <= entry.sequence) return entry;
+    const notice = this.#trash.find('lowered', topic.id);
+    if (notice !== undefined && notice.sequence <= entry.sequence) return entry;
     const hasGap = ranges.some(
       ({ index, rangeStart }) => rangeStart > (partitionOf(entry, index)?.rangeEnd ?? rangeStart),
     );

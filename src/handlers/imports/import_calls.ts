@@ -43,11 +43,11 @@ async function list({ controller, metadata }: ImportUses): Answer {
   if (!(await controller.caughtUp()))
     return new Failure(Errors.REQUEST_TIMED_OUT, 'The broker cannot reach the controller');
   const { configs, topics } = metadata.image;
-  const marks = [...topics.all()].flatMap(({ name }) => {
-    const mark = lastImportOf(configs, name);
-    return mark === undefined ? [] : [{ topic: name, owner: mark.owner, state: mark.state }];
+  const statuses = [...topics.all()].flatMap(({ name }) => {
+    const status = lastImportOf(configs, name);
+    return status === undefined ? [] : [{ topic: name, owner: status.owner, state: status.state }];
   });
-  return { marks };
+  return { statuses };
 }
 
 async function create(

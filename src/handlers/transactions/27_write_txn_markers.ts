@@ -93,7 +93,7 @@ async function appendTo(
   const partition = findPartition(topic, index, services);
   if (failed(partition)) return partition;
   // The transaction's records were refused, and a marker would take an offset of the source.
-  if (partition.config.importMark !== undefined && partition.isLeader) return partition.isolationFailure();
+  if (partition.config.importStatus !== undefined && partition.isLeader) return partition.isolationFailure();
   const marker = endMarker(end, clock.nowMs(), partition.leaderEpoch);
   const appended = partition.append(marker, {
     requiredAcks: ALL_ACKS,

@@ -2,7 +2,7 @@ import { createPrivateKey, type KeyObject, pbkdf2Sync, X509Certificate } from 'n
 import type { asn1, pkcs12 } from 'node-forge';
 import { chainOf, type StoreContent, type StoreSource, tlsError } from './store.ts';
 
-/** Java marks the certificates that it trusts with this attribute. */
+/** Java flags the certificates that it trusts with this attribute. */
 const TRUSTED_OID = '2.16.840.1.113894.746875.1.1';
 const TRUSTED = 'trustedKeyUsage';
 
@@ -50,13 +50,13 @@ export async function readPkcs12(bytes: Buffer, source: StoreSource): Promise<St
   const derOf = (value: asn1.Asn1) => Buffer.from(forge.asn1.toDer(value).getBytes(), 'latin1');
   const keys: KeyObject[] = [];
   const certificates: X509Certificate[] = [];
-  const marked: X509Certificate[] = [];
+  const flagged: X509Certificate[] = [];
   for (const bag of bags) {
     if (bag.type === forge.pki.oids['certBag']) {
       const value = bag.cert ? forge.pki.certificateToAsn1(bag.cert) : bag.asn1;
       const certificate = new X509Certificate(derOf(value));
       certificates.push(certificate);
-      if (TRUSTED in bag.attributes) marked.push(certificate);
+      if (TRUSTED in bag.attributes) flagged.push(certificate);
     } else {
       const pem = bag.key ? forge.pki.privateKeyToPem(bag.key) : undefined;
       keys.push(createPrivateKey(pem ?? { key: derOf(bag.asn1), format: 'der', type: 'pkcs8' }));
@@ -64,6 +64,6 @@ export async function readPkcs12(bytes: Buffer, source: StoreSource): Promise<St
   }
   const entries = keys.map(key => ({ key, chain: chainOf(key, certificates) }));
   const own = entries.flatMap(({ chain }) => chain.slice(0, 1));
-  // Java trusts the own certificate of each key, but none that signed it. Other tools than Java's mark nothing.
-  return { entries, trusted: keys.length + marked.length === 0 ? certificates : [...own, ...marked] };
+  // Java trusts the own certificate of each key, but none that signed it. Other tools than Java's flag nothing.
+  return { entries, trusted: keys.length + flagged.length === 0 ? certificates : [...own, ...flagged] };
 }

@@ -15,7 +15,7 @@ interface BatchCleaningOptions {
   /** Whether this is the producer's last batch: its header must stay, to preserve the sequence number and the epoch. */
   readonly remembersProducer: (batch: RecordBatch) => boolean;
   /** Whether the batch stands for a reported loss. Without it, a repair would take the gap for compacted records. */
-  readonly marksLoss: (batch: RecordBatch) => boolean;
+  readonly standsForLoss: (batch: RecordBatch) => boolean;
   /** Whether tombstones and markers have to stay for now, even if their time is over. */
   readonly isExpiryPostponed: () => boolean;
   readonly nowMs: number;
@@ -52,14 +52,14 @@ export class BatchCleaning {
    * @returns the failures of {@link eachRecord}
    */
   clean(batch: RecordBatch, { isLast }: { readonly isLast: boolean }): CleanedBatch | Failure {
-    const { latest, transactions, marksLoss, remembersProducer } = this.#options;
+    const { latest, transactions, standsForLoss, remembersProducer } = this.#options;
     const { isControl } = batch;
     const isOfNoUse = isControl ? transactions.isMarkerWithoutBatches(batch) : transactions.isAborted(batch);
     const dropsAll = isOfNoUse && (!isControl || this.#expire(batch));
     const startsEpoch = batch.partitionLeaderEpoch !== this.#leaderEpoch;
     this.#leaderEpoch = batch.partitionLeaderEpoch;
     const keepsHeader =
-      isLast || startsEpoch || (batch.producerId >= 0n ? remembersProducer(batch) : marksLoss(batch));
+      isLast || startsEpoch || (batch.producerId >= 0n ? remembersProducer(batch) : standsForLoss(batch));
     const kept: RecordInput[] = [];
     let hasTombstones = false;
     if (!dropsAll) {

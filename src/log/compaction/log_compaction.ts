@@ -171,7 +171,7 @@ export class LogCompaction {
         if (last.lastOffset !== undefined) return batch.lastOffset === last.lastOffset;
         return batch.isControl && batch.producerEpoch === last.epoch;
       },
-      marksLoss: batch =>
+      standsForLoss: batch =>
         isFiller(batch) &&
         this.#log.damage.losses.some(
           loss => loss.offset < batch.nextOffset && batch.baseOffset < loss.endOffset,

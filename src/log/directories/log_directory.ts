@@ -411,7 +411,7 @@ export class LogDirectory {
   }
 
   /** Marks a stray log or a copy as deleted, durably. @returns its new name @throws {DiskError} */
-  async markDeleted(renamed: string): Promise<string> {
+  async renameAsDeleted(renamed: string): Promise<string> {
     const deleted = renamed.replace(/(stray|future)$/, 'delete');
     this.#disk.rename(this.pathOf(renamed), this.pathOf(deleted));
     this.strayLogs.delete(renamed);

@@ -277,7 +277,7 @@ export class LogMove {
     await to.attempt(async () => {
       const folder =
         this.#state === 'named' ? await to.setAside(name, 'future', randomUuid(random)) : this.#folder;
-      if (!isResumed) removal.schedule(to, await to.markDeleted(folder), 0);
+      if (!isResumed) removal.schedule(to, await to.renameAsDeleted(folder), 0);
     });
   }
 }

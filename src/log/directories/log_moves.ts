@@ -145,7 +145,7 @@ export class LogMoves {
     const isWanted = from !== undefined && from !== to && from.logs.get(name)?.topicId === topicId;
     if (isWanted && !this.#moves.has(name)) await this.#begin(name, from, to);
     // The old copy is deleted: the log may have changed since, in ways that can't be seen in the copy.
-    await to.attempt(async () => removal.schedule(to, await to.markDeleted(folder), 0));
+    await to.attempt(async () => removal.schedule(to, await to.renameAsDeleted(folder), 0));
   }
 
   /** Ends all moves. The next process starts them again. */

@@ -113,7 +113,7 @@ export class StrayLogs {
         directory.attempt(async () => {
           if (!directory.strayLogs.has(name) || !this.#canDelete(directory, name, healthOf)) return;
           this.#services.logger.info('deleting a stray log', { path: directory.pathOf(name) });
-          this.#options.removal.schedule(directory, await directory.markDeleted(name), 0);
+          this.#options.removal.schedule(directory, await directory.renameAsDeleted(name), 0);
         }),
       );
     }

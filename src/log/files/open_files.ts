@@ -154,7 +154,7 @@ export class LogFile {
   }
 
   /** Counts the content of the file as unsynced, because the process that wrote it may not have synced it. */
-  markUnsynced(): void {
+  noteUnsynced(): void {
     this.#writes++;
     this.syncedBytes = 0;
   }

@@ -146,7 +146,7 @@ export class SegmentIndexes {
    * To be called when entries were removed from the indexes directly. The next {@link persist} truncates the files, but
    * does not rewrite the remaining entries, which a crash could lose.
    */
-  markTruncated(): void {
+  noteTruncated(): void {
     for (const file of this.#files) {
       file.persisted = Math.min(file.persisted, file.index.count);
       file.isStale = true;

@@ -386,7 +386,7 @@ function firstCorruptSegment(
       // Only segments with aborts have the file. But if the offset index was deleted, this one may have gone with it.
       if (segment.sizeBytes > 0 && !hasIndex) return true;
       if ((known?.count ?? 0) === 0) {
-        segment.markWithoutAborts();
+        segment.noteWithoutAborts();
         return false;
       }
     }

@@ -185,7 +185,7 @@ export class Recovery {
     });
     if (endPosition === from) return undefined;
     transactions.truncateTo(nextOffset);
-    indexes.markTruncated();
+    indexes.noteTruncated();
     return { position: endPosition, offset: nextOffset, indexes };
   }
 

@@ -213,7 +213,7 @@ export class Segment {
     this.endOffset = endOffset;
     this.#stored?.drop();
     this.#stored?.release(indexes);
-    this.file.markUnsynced();
+    this.file.noteUnsynced();
     this.onReindexed?.();
   }
 
@@ -317,7 +317,7 @@ export class Segment {
   }
 
   /** To be called when the log is opened, if the segment has no transaction index. */
-  markWithoutAborts(): void {
+  noteWithoutAborts(): void {
     this.#hasNoAborts = true;
   }
 

@@ -16,11 +16,11 @@ const MIN_RUN_BYTES = 1024;
 const MAX_RUN_BYTES = 64 * 1024;
 /** The approximate memory of a run besides its buffer. */
 const RUN_OVERHEAD_BYTES = 256;
-/** Marks, from which a run is searched, are at least this many bytes apart. Most readers want the end of a run. */
-const MARK_EVERY_BYTES = 1024;
+/** Waypoints, from which a run is searched, are at least this many bytes apart. Most readers want the end of a run. */
+const WAYPOINT_EVERY_BYTES = 1024;
 
 /** The position in a run where an append starts. */
-interface Mark {
+interface Waypoint {
   readonly offset: Offset;
   readonly position: number;
 }
@@ -45,8 +45,8 @@ interface Run {
   nextOffset: Offset;
   /** Number of bytes in the buffer that hold batches. They are never overwritten. */
   lengthBytes: number;
-  /** In rising order, at least {@link MARK_EVERY_BYTES} apart, and all below {@link lengthBytes}. */
-  marks: Mark[];
+  /** In rising order, at least {@link WAYPOINT_EVERY_BYTES} apart, and all below {@link lengthBytes}. */
+  waypoints: Waypoint[];
   /** Whether more batches may be copied into the buffer. */
   open: boolean;
   older: Run | undefined;
@@ -121,7 +121,7 @@ export class TailCache {
       buffer,
       nextOffset,
       lengthBytes,
-      marks: [],
+      waypoints: [],
       open,
       older: this.#newest,
       newer: undefined,
@@ -207,8 +207,8 @@ export class LogTail {
     const last = this.#runs.at(-1);
     if (last?.open && last.buffer.length - last.lengthBytes >= batches.length) {
       last.buffer.set(batches, last.lengthBytes);
-      if (last.lengthBytes - (last.marks.at(-1)?.position ?? 0) >= MARK_EVERY_BYTES) {
-        last.marks.push({ offset: baseOffset, position: last.lengthBytes });
+      if (last.lengthBytes - (last.waypoints.at(-1)?.position ?? 0) >= WAYPOINT_EVERY_BYTES) {
+        last.waypoints.push({ offset: baseOffset, position: last.lengthBytes });
       }
       last.lengthBytes += batches.length;
       last.nextOffset = nextOffset;
@@ -283,7 +283,7 @@ export class LogTail {
     }
     last.nextOffset = asOffset(baseOffsetAt(last.buffer, position));
     last.lengthBytes = position;
-    while (last.marks.length > 0 && last.marks.at(-1)!.position >= position) last.marks.pop();
+    while (last.waypoints.length > 0 && last.waypoints.at(-1)!.position >= position) last.waypoints.pop();
     last.open = false;
   }
 
@@ -301,9 +301,9 @@ export class LogTail {
     first.buffer = first.buffer.subarray(position);
     first.lengthBytes -= position;
     first.baseOffset = asOffset(baseOffsetAt(first.buffer, 0));
-    first.marks = first.marks
-      .filter(mark => mark.position > position)
-      .map(mark => ({ offset: mark.offset, position: mark.position - position }));
+    first.waypoints = first.waypoints
+      .filter(waypoint => waypoint.position > position)
+      .map(waypoint => ({ offset: waypoint.offset, position: waypoint.position - position }));
   }
 
   clear(): void {
@@ -318,10 +318,10 @@ export class LogTail {
 }
 
 /** Position of the first batch that ends at `offset` or later; `lengthBytes` if there is none. */
-function findBatch({ buffer, lengthBytes, marks }: Run, offset: Offset): number {
-  let index = marks.length - 1;
-  while (index >= 0 && marks[index]!.offset > offset) index--;
-  let at = marks[index]?.position ?? 0;
+function findBatch({ buffer, lengthBytes, waypoints }: Run, offset: Offset): number {
+  let index = waypoints.length - 1;
+  while (index >= 0 && waypoints[index]!.offset > offset) index--;
+  let at = waypoints[index]?.position ?? 0;
   while (at < lengthBytes && lastOffsetAt(buffer, at) < offset) at += batchSizeAt(buffer, at);
   return at;
 }

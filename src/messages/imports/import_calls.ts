@@ -60,7 +60,7 @@ export const ImportResponse = message(
     errorMessage: string('0+', { tag: 1 }),
     /** The offset below which the log is committed after an append. */
     endOffset: int64('0+', { tag: 2 }),
-    marks: array('0+', { topic: string('0+'), owner: string('0+'), state: string('0+') }, { tag: 3 }),
+    statuses: array('0+', { topic: string('0+'), owner: string('0+'), state: string('0+') }, { tag: 3 }),
   },
 );
 export type ImportResponse = MessageOf<typeof ImportResponse>;

@@ -48,7 +48,7 @@ export interface BrokerRegistration {
    * offsets, since they may come back.
    */
   readonly lastChanges: ReadonlyMap<Uuid, Offset>;
-  /** Marks a broker of the first release for nodes that don't know capabilities. Ask `hasCapability` instead. */
+  /** Identifies a broker of the first release for nodes that don't know capabilities. Ask `hasCapability` instead. */
   readonly lacksTransactions: boolean;
   /** Null if the node reported none, or an older controller dropped it. */
   readonly release: NodeRelease | null;

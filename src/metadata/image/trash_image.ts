@@ -24,9 +24,9 @@ export interface TrashEntry extends TrashEntryValue {
     | 'topic'
     /** Ranges that DeleteRecords or a lowered retention has deleted. */
     | 'records'
-    /** A mark with the former retention of a topic, in `configs`. */
+    /** A notice with the former retention of a topic, in `configs`. */
     | 'lowered'
-    /** A mark that tells brokers, also those that return later, to erase the logs of a deleted topic. */
+    /** A notice that tells brokers, also those that return later, to erase the logs of a deleted topic. */
     | 'purged';
   /** Stored, so the states of an undelete keep the word of the command `topic restore`. */
   readonly state: 'kept' | 'restoring' | 'restored';

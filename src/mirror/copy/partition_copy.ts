@@ -104,7 +104,7 @@ export class PartitionCopy {
 
   /** Whether this broker still leads in the same epoch, and the topic takes the mirror's batches. */
   get isCurrent(): boolean {
-    return this.#replica.role === this.#role && this.#replica.config.importMark?.state === 'importing';
+    return this.#replica.role === this.#role && this.#replica.config.importStatus?.state === 'importing';
   }
 
   get endOffset(): bigint {

@@ -68,11 +68,11 @@ export function reverse(parts: MirrorParts, call: MirrorRequest): Promise<Mirror
 
 /** Each switch raises a topic's leader epochs above the other cluster's. Unlike revisions, they outlive the mirror. */
 function wasSwitchedBack({ mirror, parts, sourceTopics }: SyncRound, { name }: TopicReport): boolean {
-  const mark = lastImportOf(parts.image().configs, name);
+  const lastImport = lastImportOf(parts.image().configs, name);
   return (
-    mark?.owner === importOwner(mirror.name) &&
-    mark.state !== 'importing' &&
-    mark.epoch > (sourceTopics.get(name)?.highestEpoch ?? Infinity)
+    lastImport?.owner === importOwner(mirror.name) &&
+    lastImport.state !== 'importing' &&
+    lastImport.epoch > (sourceTopics.get(name)?.highestEpoch ?? Infinity)
   );
 }
 

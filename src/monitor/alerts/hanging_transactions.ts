@@ -58,7 +58,7 @@ export class HangingTransactions {
     const held = new Map<string, HeldPartition>();
     for (const { config, index, isLeader, log, topic } of replicas.partitions()) {
       // The transactions of an imported topic have no coordinator here. Its source or its seal ends them.
-      const oldest = isLeader && config.importMark === undefined ? log?.oldestTransaction : undefined;
+      const oldest = isLeader && config.importStatus === undefined ? log?.oldestTransaction : undefined;
       if (oldest === undefined) continue;
       const key = `${topic}-${index}`;
       const before = this.#held.get(key);

@@ -1,6 +1,6 @@
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { importOf } from '../../metadata/topic_import.ts';
-import { mirrorOf } from '../../settings/import_mark.ts';
+import { mirrorOf } from '../../settings/import_status.ts';
 import type { ClusterOffsets } from '../cluster_offsets.ts';
 
 export interface UnfinishedRestore {
@@ -24,9 +24,9 @@ export class RestoreProgress {
     const topics: string[] = [];
     let offsetSum = 0n;
     for (const { name, partitions } of all.all()) {
-      const mark = importOf(configs, name);
+      const status = importOf(configs, name);
       // The brokers finish a seal without the command.
-      if (mark?.state !== 'importing' || mirrorOf(mark) !== undefined) continue;
+      if (status?.state !== 'importing' || mirrorOf(status) !== undefined) continue;
       topics.push(name);
       for (const index of partitions.keys()) offsetSum += offsets.lastKnown(name, index)?.end ?? 0n;
     }

@@ -3,7 +3,7 @@ import { TopicImports } from '../../imports/topic_imports.ts';
 import { failed } from '../../model/failure.ts';
 import { IMPORT_CALLS } from '../../peers/calls/import_calls.ts';
 import { NodeCalls } from '../../peers/calls/node_calls.ts';
-import { IMPORT_MARK_KEY } from '../../settings/import_mark.ts';
+import { IMPORT_STATUS_KEY } from '../../settings/import_status.ts';
 import type { Feature } from './feature.ts';
 
 /** Topics that are restored or mirrored from another cluster. */
@@ -27,9 +27,9 @@ export const IMPORTS: Feature<'imports', 'producerIds'> = {
     metadata.subscribe('broker', {
       metadataChanged: delta => {
         for (const { resource, before, after } of delta.configs) {
-          if (before.get(IMPORT_MARK_KEY) === after.get(IMPORT_MARK_KEY)) continue;
+          if (before.get(IMPORT_STATUS_KEY) === after.get(IMPORT_STATUS_KEY)) continue;
           producerIds.dropBlock();
-          imports.markChanged(resource.name);
+          imports.statusChanged(resource.name);
         }
       },
     });

@@ -16,7 +16,7 @@ export async function acceptLostLog(
 ): Promise<Failure | undefined> {
   const { config, role } = partition;
   const { isLost, lostEnd } = log.damage;
-  if (isLost && config.importMark === undefined && role.kind === 'following' && role.leader === NO_NODE) {
+  if (isLost && config.importStatus === undefined && role.kind === 'following' && role.leader === NO_NODE) {
     const start = await lastRemoteStart(log);
     const state = start === undefined || failed(start) ? start : await start.load();
     if (failed(state)) return state;

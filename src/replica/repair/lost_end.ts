@@ -27,7 +27,7 @@ export function skipLostEnd(replica: Replica, when: 'elected' | 'written' | 'acc
   const { log } = replica;
   if (log === undefined || (log.damage.losses.length === 0 && log.damage.acceptedEnd === undefined)) return;
   const { config, isLeader, leaderEpoch, replicas, topic } = replica;
-  if (config.importMark !== undefined || (when === 'written' && !isLeader)) return;
+  if (config.importStatus !== undefined || (when === 'written' && !isLeader)) return;
   const { acceptedEnd, losses } = log.damage;
   const isDue = replicas.length === 1 && (when !== 'elected' || isInternalTopic(topic));
   const ends = isDue ? losses.map(({ endOffset }) => endOffset) : [];

@@ -169,7 +169,7 @@ export class Disaster {
     if (path === undefined) mount.removeDirectory(folder);
     else node.disk.flipBit(path, random.below(mount.fileSizeBytes(path) >> 1), random.below(8));
     world.trace.note(node.name, 'loses metadata', { path });
-    world.marks.exempts('lost metadata');
+    world.coverage.exempts('lost metadata');
     await world.time.run(mount.syncDirectory('/data'));
     process.kill();
   }
@@ -197,7 +197,7 @@ export class Disaster {
     const { clientHosts, random, world } = this.#options;
     world.network.heal();
     // The manual says to keep clients away from an old majority that may still run.
-    if (lost.some(({ isUp }) => isUp) && world.marks.exempts('disaster'))
+    if (lost.some(({ isUp }) => isUp) && world.coverage.exempts('disaster'))
       world.network.partition(
         lost.map(({ name }) => name),
         [...clientHosts, WITNESS_HOST],

@@ -102,9 +102,9 @@ export class FaultInjector {
 
   /** Whether a fault explains that the node has ended by itself. */
   excusesEnd(node: WorldNode): boolean {
-    const { marks } = this.#options.world;
-    if (this.#metadataFlips.damagedNode === node) return marks.exempts('damaged metadata');
-    return node.endedAfterErrors && marks.exempts('disk error');
+    const { coverage } = this.#options.world;
+    if (this.#metadataFlips.damagedNode === node) return coverage.exempts('damaged metadata');
+    return node.endedAfterErrors && coverage.exempts('disk error');
   }
 
   /** Whether the node waits for a lost disk, which {@link heal} has not dealt with. */

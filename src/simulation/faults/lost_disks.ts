@@ -54,7 +54,7 @@ export class LostDisks {
     const partitions = lostLastCopies(world, node);
     const promised = partitions.filter(({ minIsr, topic }) => minIsr > 1 || isInternalTopic(topic));
     if (partitions.length === 0 || promised.some(({ isUndeleted }) => !isUndeleted)) return;
-    const isFound = (promised.length > 0 && world.marks.exempts('longest copy')) || findsLostDisks;
+    const isFound = (promised.length > 0 && world.coverage.exempts('longest copy')) || findsLostDisks;
     this.#disks.delete(node);
     world.trace.note('world', isFound ? 'mounts the lost disk' : 'accepts the lost disk', {
       node: node.id,

@@ -1,7 +1,7 @@
 import type { BrokerProcess } from '../broker_process.ts';
 import type { SimulatedDisk } from '../simulated_disk.ts';
 import { findDamage } from '../stored_batches.ts';
-import type { Marks } from '../world/marks.ts';
+import type { Coverage } from '../world/coverage.ts';
 import type { WorldNode } from '../world/world_node.ts';
 
 export const METADATA_DIRECTORY = '/data/__cluster_metadata-0';
@@ -12,17 +12,17 @@ export const METADATA_DIRECTORY = '/data/__cluster_metadata-0';
  */
 export class DamageInvariants {
   readonly #fail: (text: string) => void;
-  readonly #marks: Marks;
+  readonly #coverage: Coverage;
   readonly #receivedEnd = new WeakMap<SimulatedDisk, bigint>();
   readonly #flipped = new Set<WorldNode>();
 
-  constructor(fail: (text: string) => void, marks: Marks) {
+  constructor(fail: (text: string) => void, coverage: Coverage) {
     this.#fail = fail;
-    this.#marks = marks;
+    this.#coverage = coverage;
   }
 
   bitFlipped(node: WorldNode): void {
-    this.#marks.exempts('flipped bits');
+    this.#coverage.exempts('flipped bits');
     this.#flipped.add(node);
   }
 

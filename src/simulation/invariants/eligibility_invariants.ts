@@ -51,7 +51,7 @@ export class EligibilityInvariants {
       // The leader may be gone again, if the node got several changes at once.
       const wasUnclean = delta.topics.get(topicId)?.uncleanElections.includes(index) === true;
       if ((wasUnclean || isUncleanElection(before, after)) && isCached(topicName, image)) {
-        this.#world.marks.exempts('write caching');
+        this.#world.coverage.exempts('write caching');
         giveUp(this.#ledgers.of(topicId, index, `${topicName}-${index}`), after.leaderEpoch);
       }
       for (const id of candidates(after)) this.#check(image, id, { topicId, index });

@@ -43,7 +43,7 @@ export class FollowerInvariant {
  * or with a flipped bit, and after an unclean election it has the old records until its leader answers.
  */
 function hasExactEpochs({ config }: Partition, { damaged, firstEpoch }: Ledger): boolean {
-  const isImported = (config.importMark ?? config.lastImportedEpoch) !== undefined;
+  const isImported = (config.importStatus ?? config.lastImportedEpoch) !== undefined;
   return !config.cleanupPolicy.compact && !isImported && damaged.size === 0 && firstEpoch === 0;
 }
 

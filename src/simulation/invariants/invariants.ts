@@ -42,7 +42,7 @@ export class Invariants {
     this.#delivery = new DeliveryInvariant(fail);
     this.#elections = new ElectionInvariants(fail);
     this.#fetches = new MetadataFetchInvariants(fail);
-    this.#damage = new DamageInvariants(fail, world.marks);
+    this.#damage = new DamageInvariants(fail, world.coverage);
     this.#votes = new VoteInvariants(fail);
     this.#metadata = new MetadataInvariants(world, options);
     const ledgers = this.#ledgers;
@@ -54,7 +54,7 @@ export class Invariants {
     this.#partitions = new PartitionInvariants({
       fail,
       ledgers,
-      marks: world.marks,
+      coverage: world.coverage,
       visited: (node, partition, ledger) => {
         starts.check(node, partition, ledger);
         followers.check(node.name, partition, ledger);

@@ -26,9 +26,9 @@ export class MetadataInvariants {
   constructor(world: World, { defaultMinIsr }: { readonly defaultMinIsr: number }) {
     this.#mayHaveNobody = (topic, index, image) =>
       isCached(topic, image)
-        ? world.marks.exempts('write caching')
+        ? world.coverage.exempts('write caching')
         : world.nodes.some(({ givenUp }) => givenUp.has(`${topic}-${index}`)) &&
-          world.marks.exempts('accepted loss');
+          world.coverage.exempts('accepted loss');
     this.#fail = text => world.fail(text);
     this.#note = (what, fields) => world.trace.note('metadata', what, fields);
     this.#defaultMinIsr = defaultMinIsr;

@@ -5,7 +5,7 @@ import type { BrokerProcess } from '../broker_process.ts';
 import type { SimulatedDisk } from '../simulated_disk.ts';
 import { areLogFilesOnDisk } from '../simulated_log_files.ts';
 import { findDamage } from '../stored_batches.ts';
-import type { Marks } from '../world/marks.ts';
+import type { Coverage } from '../world/coverage.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { committedBefore, type Ledger, type Ledgers, type Truncation } from './ledger.ts';
 import { firstDifference, lineage } from './lineage.ts';
@@ -58,7 +58,7 @@ interface Watched {
 interface PartitionInvariantsOptions {
   readonly fail: (text: string) => void;
   readonly ledgers: Ledgers;
-  readonly marks: Marks;
+  readonly coverage: Coverage;
   /** An open replica has changed, has removed records, or its node has other files or metadata. */
   readonly visited: (node: WorldNode, partition: Partition, ledger: Ledger) => void;
   /** The offsets or the role of a replica have changed. */
@@ -217,11 +217,11 @@ export class PartitionInvariants {
     if (ledger.damaged.has(node.id)) this.#checkEpochExists(node, partition, ledger);
     else this.#checkWhole(node, partition);
     if (known !== undefined && durable === undefined) {
-      this.#options.marks.reach('a follower dies while it deletes all its records');
-      if (log!.endOffset < known) this.#options.marks.exempts('emptied follower');
+      this.#options.coverage.reach('a follower dies while it deletes all its records');
+      if (log!.endOffset < known) this.#options.coverage.exempts('emptied follower');
     }
     if (durable === undefined || log!.endOffset >= durable) return;
-    if (config.writeCaching && this.#options.marks.exempts('write caching')) return;
+    if (config.writeCaching && this.#options.coverage.exempts('write caching')) return;
     this.#options.fail(`${name} at ${node.name} ends at ${log!.endOffset}, but was synced up to ${durable}`);
   }
 
@@ -241,7 +241,7 @@ export class PartitionInvariants {
     if (log!.damage.foundCount > 0 || log!.recoveryReport.loss !== undefined)
       this.#options.fail(`${name} at ${node.name} takes a torn write for damage`);
     // An imported log has the gaps of its source, whatever its own policy is.
-    const isImported = (config.importMark ?? config.lastImportedEpoch) !== undefined;
+    const isImported = (config.importStatus ?? config.lastImportedEpoch) !== undefined;
     const mayHaveGaps = config.cleanupPolicy.compact || isImported;
     const damage = findDamage(node.disk, log!.directory, { mayHaveGaps });
     if (damage !== undefined)

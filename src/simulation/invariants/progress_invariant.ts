@@ -53,7 +53,7 @@ export class ProgressInvariant implements CanaryInvariant {
     if (groups.length === 0) return undefined;
     if (
       waitedMs < WITHIN_MS + LAG_LIMITS * (this.#options.lagLimitMs ?? 0) &&
-      world.marks.exempts('lag limit')
+      world.coverage.exempts('lag limit')
     )
       return undefined;
     const active = world.controllers.filter(
@@ -63,12 +63,12 @@ export class ProgressInvariant implements CanaryInvariant {
       !groups.some(group => reachEachOther(world, [...group, controller]));
     if (
       active.some(node => isDistant(node) && this.#isFollowed(node)) &&
-      world.marks.exempts('distant controller')
+      world.coverage.exempts('distant controller')
     )
       return undefined;
     if (
       groups.every(group => this.#waitsForTier(index, group)) &&
-      world.marks.exempts('tier without catalog')
+      world.coverage.exempts('tier without catalog')
     )
       return undefined;
     const ids = groups.at(-1)!.map(({ id }) => id);

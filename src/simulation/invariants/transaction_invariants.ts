@@ -30,7 +30,7 @@ interface Led {
   /** By first offset. */
   readonly open: ReadonlyMap<bigint, Open>;
   /** The transactions whose marker is not committed yet. The marker is at `markerFrom` or after it. */
-  readonly marked: readonly { readonly firstOffset: bigint; readonly markerFrom: bigint }[];
+  readonly ended: readonly { readonly firstOffset: bigint; readonly markerFrom: bigint }[];
 }
 
 /**
@@ -84,9 +84,9 @@ export class TransactionInvariants {
       const decisionCount = this.#decisionsAbout(producerId).length;
       open.set(firstOffset, before?.open.get(firstOffset) ?? { producerId, decisionCount });
     }
-    const marked = before === undefined ? [] : this.#markedSince(before, open, partition);
-    const uncommitted = marked.filter(({ markerFrom }) => markerFrom >= highWatermark);
-    this.#led.set(partition, { leaderEpoch, endOffset, open, marked: uncommitted });
+    const ended = before === undefined ? [] : this.#endedSince(before, open, partition);
+    const uncommitted = ended.filter(({ markerFrom }) => markerFrom >= highWatermark);
+    this.#led.set(partition, { leaderEpoch, endOffset, open, ended: uncommitted });
     for (const firstOffset of [...open.keys(), ...uncommitted.map(each => each.firstOffset)]) {
       if (lastStableOffset <= firstOffset || lastStableOffset <= logStartOffset) continue;
       this.#fail(
@@ -95,19 +95,19 @@ export class TransactionInvariants {
     }
   }
 
-  #markedSince(before: Led, open: Led['open'], { config, name }: Partition): Led['marked'] {
-    const marked = [...before.marked];
+  #endedSince(before: Led, open: Led['open'], { config, name }: Partition): Led['ended'] {
+    const ended = [...before.ended];
     for (const [firstOffset, { decisionCount, producerId }] of before.open) {
       if (open.has(firstOffset)) continue;
-      marked.push({ firstOffset, markerFrom: before.endOffset });
+      ended.push({ firstOffset, markerFrom: before.endOffset });
       // Imported markers and those of a seal have no coordinator here. Its producer with that id is another one.
-      if (config.importMark !== undefined) continue;
+      if (config.importStatus !== undefined) continue;
       const decision = this.#decisionsAbout(producerId)[decisionCount];
       if (decision !== undefined && decision.ledger.committedEnd < decision.leastEnd)
         this.#fail(
           `${name} has a marker for producer ${producerId}, whose coordinator has not committed the decision`,
         );
     }
-    return marked;
+    return ended;
   }
 }

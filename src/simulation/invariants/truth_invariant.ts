@@ -62,7 +62,7 @@ export class SufferingIsNamed implements CanaryInvariant {
       else if (
         steadyMs >= OUTAGE_MS &&
         !names.some(name => IGNORANCE.has(name)) &&
-        !(hasNewLeader && this.#world.marks.exempts('new leader'))
+        !(hasNewLeader && this.#world.coverage.exempts('new leader'))
       )
         problem = `Truth: ${node.name} named only ${names.join(', ')} when ${outage}`;
     }
@@ -70,9 +70,9 @@ export class SufferingIsNamed implements CanaryInvariant {
   }
 
   #isForgotten({ index }: CanaryPartition): boolean {
-    const { image, marks } = this.#world;
+    const { image, coverage } = this.#world;
     return (
-      marks.exemptions.has('lost metadata') &&
+      coverage.exemptions.has('lost metadata') &&
       image !== undefined &&
       image.topics.byName(CANARY_TOPIC)?.partitions[index] === undefined
     );

@@ -38,13 +38,13 @@ export const STANDBY: Scenario = {
         const { latest } = await standby.bounds(target);
         if (latest >= wanted.latest) break;
         const isOvertaken = latest < (await source.bounds(target)).earliest && (await isStopped(topic));
-        if (isOvertaken && world.marks.exempts('overtaken mirror')) return;
+        if (isOvertaken && world.coverage.exempts('overtaken mirror')) return;
         await wait(standby.machine.clock, RETRY_MS);
       }
       const { earliest, values } = await standby.read(target);
       for (const [offset, value] of wanted.values) {
         // The invariant of log starts judges whether the standby may start there.
-        if (offset < earliest && world.marks.exempts('unfinished deletion')) continue;
+        if (offset < earliest && world.coverage.exempts('unfinished deletion')) continue;
         if (values.get(offset) !== value)
           throw new Error(`The standby has another record at ${offset} of ${topic}-${index}`);
       }

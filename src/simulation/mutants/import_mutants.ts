@@ -6,7 +6,7 @@ export const IMPORT_MUTANTS: readonly Mutant[] = [
     name: 'import-takes-writes',
     bug: 'clients write to a topic while it is restored',
     file: 'replica/partition.ts',
-    find: 'importMark === undefined || !this.isLeader',
+    find: 'importStatus === undefined || !this.isLeader',
     replace: 'true',
   },
   {

@@ -20,7 +20,7 @@ export function compareReplicas(world: World, unrepaired?: ReadonlySet<Simulated
     if (
       policy?.includes('compact') === true &&
       !isInternalTopic(topic.name) &&
-      world.marks.exempts('compacted topic')
+      world.coverage.exempts('compacted topic')
     )
       return;
     const name = `${topic.name}-${index}`;
@@ -30,13 +30,13 @@ export function compareReplicas(world: World, unrepaired?: ReadonlySet<Simulated
       const second = `${SECOND_DIRECTORY}/${name}`;
       const files = logFilesOf(disk, disk.namespace.find(second) === undefined ? `/data/${name}` : second);
       const skipped = files.findLastIndex(
-        file => unrepaired?.has(file) && world.marks.exempts('deleted damage'),
+        file => unrepaired?.has(file) && world.coverage.exempts('deleted damage'),
       );
       const batches = files.slice(skipped + 1).flatMap(file => [...batchesIn(file.read(0, file.sizeBytes))]);
       const from = isInternalTopic(topic.name) ? firstUncompacted(batches) : 0;
       const replica = {
         id,
-        batches: from > 0 && world.marks.exempts('compacted topic') ? batches.slice(from) : batches,
+        batches: from > 0 && world.coverage.exempts('compacted topic') ? batches.slice(from) : batches,
       };
       if (first === undefined) first = replica;
       else difference ??= compare(name, first, replica);

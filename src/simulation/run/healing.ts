@@ -42,7 +42,7 @@ export async function healCore({
   const living = world.nodes.filter(({ isLost }) => !isLost);
   const drawn = drawCore(world, shuffled(living, random));
   const needsAll =
-    scenarios.some(({ needsAllNodes }) => needsAllNodes) && world.marks.exempts('changing voters');
+    scenarios.some(({ needsAllNodes }) => needsAllNodes) && world.coverage.exempts('changing voters');
   // A controller with a new disk is no voter until the others have added it, which takes a majority of the old voters.
   const isEnough = !needsAll && hasMajority(drawn, world.controllers);
   // A node whose damage is not repaired keeps its power, because it may have the last in-sync replica.
@@ -50,7 +50,7 @@ export async function healCore({
   const chosen = living.filter(node => !isEnough || drawn.includes(node) || damagedNodes.has(node));
   const awaited = findAwaited(world, chosen);
   const core = living.filter(
-    node => chosen.includes(node) || (awaited.includes(node) && world.marks.exempts('unmounted volume')),
+    node => chosen.includes(node) || (awaited.includes(node) && world.coverage.exempts('unmounted volume')),
   );
   for (const node of world.nodes) if (!core.includes(node)) node.powerOff();
   faults.heal(core);

@@ -21,7 +21,7 @@ export function isLive(core: readonly WorldNode[], world: World, topics: readonl
       if (leader === NO_NODE || !ids.has(leader) || isr.some(id => !ids.has(id))) return false;
       const alive = replicas.filter(id => ids.has(id) && world.isBroker(id));
       if (isr.length >= Math.min(topic.minIsr, alive.length)) return true;
-      return lacksCatalog(image, topic.name, [...ids]) && world.marks.exempts('tier without catalog');
+      return lacksCatalog(image, topic.name, [...ids]) && world.coverage.exempts('tier without catalog');
     }),
   );
 }

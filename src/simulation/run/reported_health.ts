@@ -76,11 +76,11 @@ export function showsDeadBrokers(dead: readonly WorldNode[], mustFire: boolean):
  * The node is ready, no alert fires, and the cluster is green. It is yellow only while leaders are not
  * back at their preferred replicas, which takes minutes.
  */
-export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { services }, { marks }) => {
+export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { services }, { coverage }) => {
   if (!isReady) return 'it is not ready';
   const fault = health.reasons.find(
     ({ status, what }) =>
-      status !== 'green' && !(what === 'PreferredReplicaImbalance' && marks.exempts('leaders elsewhere')),
+      status !== 'green' && !(what === 'PreferredReplicaImbalance' && coverage.exempts('leaders elsewhere')),
   );
   if (fault !== undefined) return `its health says: ${fault.text}`;
   const partitions = [...services!.metadata.image.topics.all()].flatMap(topic => topic.partitions);
@@ -88,16 +88,16 @@ export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { service
   if (health.status !== expected) return `its health is ${health.status} instead of ${expected}`;
   const isExempt = (name: string) => {
     if (name === 'PreferredReplicaImbalance')
-      return expected === 'yellow' && marks.exempts('leaders elsewhere');
+      return expected === 'yellow' && coverage.exempts('leaders elsewhere');
     if (name === 'BackupGap') {
       const nowMs = services!.clock.nowMs();
       const isPast = services!.backup!.status.gaps.every(({ timeMs }) => timeMs <= nowMs);
       const wasWrongClockTrusted =
-        marks.exemptions.has('agreeing clocks') || marks.exemptions.has('short downtime');
-      return isPast ? marks.exempts('alert about the past') : wasWrongClockTrusted;
+        coverage.exemptions.has('agreeing clocks') || coverage.exemptions.has('short downtime');
+      return isPast ? coverage.exempts('alert about the past') : wasWrongClockTrusted;
     }
-    if (ABOUT_CLIENTS.test(name)) return marks.exempts('alert about clients');
-    return ABOUT_THE_PAST.has(name) && marks.exempts('alert about the past');
+    if (ABOUT_CLIENTS.test(name)) return coverage.exempts('alert about clients');
+    return ABOUT_THE_PAST.has(name) && coverage.exempts('alert about the past');
   };
   const stale = firing.find(({ name }) => !isExempt(name));
   return stale && `${stale.name} still fires: ${stale.text}`;

@@ -20,7 +20,7 @@ import { SCENARIOS } from '../scenarios/scenarios.ts';
 import { SeededRandom } from '../seeded_random.ts';
 import { Workload } from '../workload/workload.ts';
 import { workloadTopics } from '../workload/workload_topic.ts';
-import type { Marks } from '../world/marks.ts';
+import type { Coverage } from '../world/coverage.ts';
 import { World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { clusterOptions } from './cluster_options.ts';
@@ -45,7 +45,7 @@ export interface SimulationOptions {
 }
 
 /** The result of a run that passed. */
-export interface SimulationReport extends Pick<Marks, 'branches' | 'exemptions'> {
+export interface SimulationReport extends Pick<Coverage, 'branches' | 'exemptions'> {
   readonly seed: number;
   /** The world in words. */
   readonly plan: string;
@@ -260,7 +260,7 @@ export class Simulation {
     await this.#step('the scenarios end', SCENARIO_MS, ({ ended }) => ended);
     if (plot === undefined) await this.#linger();
     await this.#disaster?.run();
-    if (plot?.kind === 'disaster' && plot.when === 'anytime' && world.marks.exempts('ruins'))
+    if (plot?.kind === 'disaster' && plot.when === 'anytime' && world.coverage.exempts('ruins'))
       return { ...this.#report([], sicknesses), ...this.#disaster?.witness.counts };
     const { topics } = this.#workload;
     const healing = {
@@ -325,7 +325,7 @@ export class Simulation {
   #untilDisaster(invariant: CanaryInvariant): CanaryInvariant {
     return {
       check: steadyMs => {
-        if (this.#disaster?.hasStruck === true) this.world.marks.exempts('disaster');
+        if (this.#disaster?.hasStruck === true) this.world.coverage.exempts('disaster');
         else invariant.check(steadyMs);
       },
     };
@@ -416,8 +416,8 @@ export class Simulation {
       acknowledged: sum(checked, report => report.acknowledgedCount),
       read: sum(checked, report => report.polledCount),
       transactions: sum(this.#scenarios, each => each.committedCount?.() ?? 0),
-      branches: world.marks.branches,
-      exemptions: world.marks.exemptions,
+      branches: world.coverage.branches,
+      exemptions: world.coverage.exemptions,
     };
   }
 }

@@ -57,13 +57,13 @@ export const DEAD_BROKERS: Scenario = {
 };
 
 /** A partition that has a leader, and a replica on a lost broker. */
-function unbuilt({ brokers, image, marks }: World, victims: readonly WorldNode[]): string | undefined {
+function unbuilt({ brokers, image, coverage }: World, victims: readonly WorldNode[]): string | undefined {
   let found = image === undefined ? 'The cluster' : undefined;
   const isLost = (replica: number) => victims.some(node => node.isLost && node.id === replica);
   const living = brokers.filter(node => !node.isLost).map(({ id }) => id);
   image?.topics.forEachPartition(({ hasLeader, replicas }, index, { name }) => {
     if (!hasLeader || !replicas.some(isLost)) return;
-    if (!lacksCatalog(image, name, living) || !marks.exempts('tier without catalog'))
+    if (!lacksCatalog(image, name, living) || !coverage.exempts('tier without catalog'))
       found ??= `${name}-${index}`;
   });
   return found;

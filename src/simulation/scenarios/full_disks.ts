@@ -85,7 +85,7 @@ class Flood {
     this.#demand('the end of a transaction on full disks', await open.commit());
     await this.#until('the marker is committed on full disks', () => this.#isStable, COMMITS_WITHIN_MS);
     if (random.chance(0.6)) await this.#takeLastBlock();
-    if (world.marks.branches.has('a node runs out of its reserve'))
+    if (world.coverage.branches.has('a node runs out of its reserve'))
       world.fail('A node has stopped serving, although it had a reserve');
     await this.#free();
     await this.#until(

@@ -8,7 +8,7 @@ import { SimulatedClock } from '../simulated_clock.ts';
 import { SimulatedNetwork } from '../simulated_network.ts';
 import { SimulatedTime } from '../simulated_time.ts';
 import { SimulatedStore } from '../store/simulated_store.ts';
-import { Marks } from './marks.ts';
+import { Coverage } from './coverage.ts';
 import { WorldNode } from './world_node.ts';
 import { WorldTrace } from './world_trace.ts';
 
@@ -52,7 +52,7 @@ interface WorldWatcher {
 export class World {
   readonly time: SimulatedTime;
   readonly trace: WorldTrace;
-  readonly marks: Marks;
+  readonly coverage: Coverage;
   /** The bits that faults have flipped in records. Other replicas have to keep these records while a flip remains. */
   readonly flips: { readonly topicId: string; readonly remains: () => boolean }[] = [];
   readonly random: SeededRandom;
@@ -76,8 +76,8 @@ export class World {
     site?: { readonly name: string; readonly first: World },
   ) {
     this.time = site?.first.time ?? new SimulatedTime();
-    this.marks = site?.first.marks ?? new Marks();
-    this.trace = site?.first.trace ?? new WorldTrace(this.time, what => this.marks.saw(what));
+    this.coverage = site?.first.coverage ?? new Coverage();
+    this.trace = site?.first.trace ?? new WorldTrace(this.time, what => this.coverage.saw(what));
     this.#options = options;
     this.#first = site?.first ?? this;
     this.random = site?.first.random.fork() ?? new SeededRandom(options.seed);

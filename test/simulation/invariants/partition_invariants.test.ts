@@ -6,7 +6,7 @@ import type { Partition } from '../../../src/replica/partition.ts';
 import type { BrokerProcess } from '../../../src/simulation/broker_process.ts';
 import { Ledgers } from '../../../src/simulation/invariants/ledger.ts';
 import { PartitionInvariants } from '../../../src/simulation/invariants/partition_invariants.ts';
-import { Marks } from '../../../src/simulation/world/marks.ts';
+import { Coverage } from '../../../src/simulation/world/coverage.ts';
 import type { WorldNode } from '../../../src/simulation/world/world_node.ts';
 import { append, batchOf, LOG_DIRECTORY, LogWorld, ok } from '../../support/log_world.ts';
 
@@ -28,7 +28,7 @@ class Follower {
   readonly invariants = new PartitionInvariants({
     fail: text => this.failures.push(text),
     ledgers: this.ledgers,
-    marks: new Marks(),
+    coverage: new Coverage(),
     leaderChanged: () => {},
     visited: () => {},
     changed: () => {},

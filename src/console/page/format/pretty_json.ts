@@ -1,6 +1,6 @@
 /** A piece of JSON text, and its kind for syntax colours. */
 interface JsonToken {
-  readonly kind: 'key' | 'string' | 'number' | 'word' | 'mark' | 'space';
+  readonly kind: 'key' | 'string' | 'number' | 'word' | 'punctuation' | 'space';
   readonly text: string;
 }
 
@@ -21,7 +21,7 @@ export function prettyJson(text: string): JsonToken[] {
   for (const [at, part] of parts.entries()) {
     const next = parts[at + 1];
     if (part === '{' || part === '[') {
-      push('mark', part);
+      push('punctuation', part);
       if (next === '}' || next === ']') continue;
       depth++;
       newLine();
@@ -31,11 +31,11 @@ export function prettyJson(text: string): JsonToken[] {
         depth = Math.max(0, depth - 1);
         newLine();
       }
-      push('mark', part);
+      push('punctuation', part);
     } else if (part === ',') {
-      push('mark', part);
+      push('punctuation', part);
       newLine();
-    } else if (part === ':') push('mark', ': ');
+    } else if (part === ':') push('punctuation', ': ');
     else if (part.startsWith('"')) push(next === ':' ? 'key' : 'string', part);
     else push(/^-?\d/.test(part) ? 'number' : 'word', part);
   }

@@ -101,7 +101,7 @@ export class LogStartInvariants {
     if (logStartOffset > (leaderStarts.get(leaderEpoch) ?? -1n))
       leaderStarts.set(leaderEpoch, logStartOffset);
     if (logStartOffset >= deleted.offset || leaderEpoch < deleted.leaderEpoch) return;
-    if (deleted.missedBy.has(node.id) && this.#world.marks.exempts('deletion without a fenced broker')) {
+    if (deleted.missedBy.has(node.id) && this.#world.coverage.exempts('deletion without a fenced broker')) {
       deleted.offset = logStartOffset;
       return;
     }

@@ -7,7 +7,7 @@ import type { SegmentFile } from '../../simulated_log_files.ts';
 import type { SimulatedTime } from '../../simulated_time.ts';
 import type { SimulatedStore } from '../../store/simulated_store.ts';
 import { remoteSegmentsOf } from '../../stored_batches.ts';
-import type { Marks } from '../../world/marks.ts';
+import type { Coverage } from '../../world/coverage.ts';
 import type { WorldNode } from '../../world/world_node.ts';
 import { endBySize, endByTime, endOfExpiry, endOfShareState, readLog } from './rightful_ends.ts';
 
@@ -23,7 +23,7 @@ interface Cluster {
   readonly store: SimulatedStore;
   readonly nodes: readonly WorldNode[];
   readonly controllers: readonly WorldNode[];
-  readonly marks: Marks;
+  readonly coverage: Coverage;
   /** The newest metadata of any node. */
   readonly image: MetadataImage | undefined;
   fail(text: string): void;
@@ -126,16 +126,16 @@ export class RightfulStarts {
     const isStarting = !this.#started.has(process!);
     if (isStarting) this.#started.add(process!);
     if (wallSkewMs <= this.#aheadMs) return;
-    const { controllers, marks, nodes } = this.#cluster;
+    const { controllers, coverage, nodes } = this.#cluster;
     const mayBeAlone = () =>
       controllers.every(each => each === node) &&
       wallSkewMs <= MAX_PLAUSIBLE_DOWNTIME_MS &&
-      marks.exempts('short downtime');
+      coverage.exempts('short downtime');
     const agrees = (other: WorldNode) =>
       other !== node && Math.abs(other.wallSkewMs - wallSkewMs) <= MAX_UNNOTICED_SKEW_MS;
     const isUnnoticed =
       wallSkewMs <= MAX_UNNOTICED_SKEW_MS ||
-      (nodes.some(agrees) && marks.exempts('agreeing clocks')) ||
+      (nodes.some(agrees) && coverage.exempts('agreeing clocks')) ||
       (isStarting && mayBeAlone());
     this.#aheadMs = Math.max(this.#aheadMs, isUnnoticed ? wallSkewMs : MAX_UNNOTICED_SKEW_MS);
   }

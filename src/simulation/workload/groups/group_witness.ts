@@ -113,7 +113,7 @@ export class GroupWitness {
   }
 
   #startAgain(): void {
-    this.#world.marks.exempts('deleted group');
+    this.#world.coverage.exempts('deleted group');
     this.#highestEpoch = 0;
     this.#owners.clear();
     this.#holders.clear();
@@ -125,7 +125,7 @@ export class GroupWitness {
       if (other === member || !held.has(partition) || nowMs - heardMs >= CONSUMER_SESSION_MS) continue;
       if (
         nowMs - heardMs >= CONSUMER_SESSION_MS - OVERLAP_MS &&
-        this.#world.marks.exempts('former coordinator')
+        this.#world.coverage.exempts('former coordinator')
       )
         continue;
       this.#world.fail(`${member} got ${partition}, which ${other} has not given up`);

@@ -127,11 +127,14 @@ export class UndoOperator {
     const { target, targetId, partitions } = entry;
     for (const { index, problem } of partitions) {
       const spared = deleted.partitions[index]!.inSync.filter(broker => !emptied.includes(broker));
-      if (problem === '' || (spared.length <= countLosses() && this.#world.marks.exempts('trash gave way')))
+      if (
+        problem === '' ||
+        (spared.length <= countLosses() && this.#world.coverage.exempts('trash gave way'))
+      )
         continue;
       const holders = spared.filter(broker => !absent[index]!.includes(broker));
-      if (holders.length <= countLosses() && this.#world.marks.exempts('missed restore')) continue;
-      if (records.endOf(index) === 0n && this.#world.marks.exempts('empty log')) continue;
+      if (holders.length <= countLosses() && this.#world.coverage.exempts('missed restore')) continue;
+      if (records.endOf(index) === 0n && this.#world.coverage.exempts('empty log')) continue;
       this.#world.fail(`${target}-${index} is incomplete, although nodes ${spared} had it: ${problem}`);
     }
     const { endOffset, problem } = partitions[0]!;
@@ -234,7 +237,7 @@ export class UndoOperator {
     if (trimmed === undefined) return;
     const entry = await this.#undelete(trimmed, this.#newName());
     const incomplete = entry.partitions.find(({ problem }) => problem !== '');
-    if (incomplete !== undefined && !(countLosses() > 0 && this.#world.marks.exempts('trash gave way')))
+    if (incomplete !== undefined && !(countLosses() > 0 && this.#world.coverage.exempts('trash gave way')))
       this.#world.fail(`${entry.target}-${incomplete.index} is incomplete: ${incomplete.problem}`);
     await records.check(entry);
   }

@@ -16,14 +16,14 @@ interface ReplicaMapProps {
 
 /**
  * A block per broker, in which each partition has the same position, so that changes of leaders are visible. The
- * selected partition is marked in all blocks.
+ * selected partition is outlined in all blocks.
  */
 export function ReplicaMapView({ map, brokers }: ReplicaMapProps) {
   const fencedIds = brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id);
   const fenced = fencedIds.join();
   const blocks = useMemo(() => cellsOf(map, new Set(fencedIds)), [map, fenced]);
-  const [marked, setMarked] = useState<number | undefined>(undefined);
-  const row = marked === undefined ? undefined : map.partitions[marked];
+  const [selected, setSelected] = useState<number | undefined>(undefined);
+  const row = selected === undefined ? undefined : map.partitions[selected];
   const open = () => {
     if (row !== undefined) navigate(linkTo(['topics', row.topic]));
   };
@@ -35,8 +35,8 @@ export function ReplicaMapView({ map, brokers }: ReplicaMapProps) {
             key={block.broker}
             block={block}
             broker={brokers.find(({ id }) => id === block.broker)}
-            marked={marked}
-            onMark={setMarked}
+            selected={selected}
+            onSelect={setSelected}
             onOpen={open}
           />
         ))}
@@ -72,18 +72,18 @@ function told({ topic, partition, leader, replicas, isr }: ReplicaMapRow): strin
 interface BrokerBlockProps {
   readonly block: BrokerCells;
   readonly broker: Broker | undefined;
-  readonly marked: number | undefined;
-  onMark(at: number | undefined): void;
+  readonly selected: number | undefined;
+  onSelect(at: number | undefined): void;
   onOpen(): void;
 }
 
-function BrokerBlock({ block, broker, marked, onMark, onOpen }: BrokerBlockProps) {
+function BrokerBlock({ block, broker, selected, onSelect, onOpen }: BrokerBlockProps) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const theme = useStore(shownTheme);
   const width = useWidth(canvas);
   const count = block.cells.length;
   const grid = gridFor(count, width);
-  useLayoutEffect(() => draw(canvas.current!, block, grid, marked), [block, theme, width, marked]);
+  useLayoutEffect(() => draw(canvas.current!, block, grid, selected), [block, theme, width, selected]);
 
   const cellAt = (event: PointerEvent) => {
     const { left, top } = canvas.current!.getBoundingClientRect();
@@ -100,9 +100,9 @@ function BrokerBlock({ block, broker, marked, onMark, onOpen }: BrokerBlockProps
     };
     const step = steps[event.key];
     if (step !== undefined)
-      onMark(Math.max(0, Math.min(count - 1, marked === undefined ? 0 : marked + step)));
+      onSelect(Math.max(0, Math.min(count - 1, selected === undefined ? 0 : selected + step)));
     else if (event.key === 'Enter') onOpen();
-    else if (event.key === 'Escape') onMark(undefined);
+    else if (event.key === 'Escape') onSelect(undefined);
     else return;
     event.preventDefault();
   };
@@ -127,11 +127,11 @@ function BrokerBlock({ block, broker, marked, onMark, onOpen }: BrokerBlockProps
         // biome-ignore lint/a11y/noNoninteractiveTabindex: an application takes the keys
         tabIndex={0}
         aria-label={`Replicas of broker ${block.broker}: ${figures}, ${formatCount(block.behind)} not in sync. The arrow keys select a partition, Enter opens its topic.`}
-        onPointerMove={event => onMark(cellAt(event))}
-        onPointerLeave={() => onMark(undefined)}
+        onPointerMove={event => onSelect(cellAt(event))}
+        onPointerLeave={() => onSelect(undefined)}
         onClick={onOpen}
         onKeyDown={onKey}
-        onBlur={() => onMark(undefined)}
+        onBlur={() => onSelect(undefined)}
       >
         <canvas ref={canvas} />
       </div>
@@ -168,7 +168,7 @@ function draw(
   canvas: HTMLCanvasElement,
   block: BrokerCells,
   grid: CellGrid,
-  marked: number | undefined,
+  selected: number | undefined,
 ): void {
   const { size, columns, rows } = grid;
   const scale = devicePixelRatio;
@@ -185,9 +185,9 @@ function draw(
     context.fillStyle = colors[cell]!;
     context.fillRect((at % columns) * size, Math.floor(at / columns) * size, size - gap, size - gap);
   }
-  if (marked === undefined) return;
+  if (selected === undefined) return;
   context.strokeStyle = style.getPropertyValue('--text').trim();
   context.lineWidth = 2;
-  const left = (marked % columns) * size;
-  context.strokeRect(left - 1, Math.floor(marked / columns) * size - 1, size - gap + 2, size - gap + 2);
+  const left = (selected % columns) * size;
+  context.strokeRect(left - 1, Math.floor(selected / columns) * size - 1, size - gap + 2, size - gap + 2);
 }

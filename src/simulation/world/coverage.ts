@@ -8,7 +8,7 @@ const BY_ENTRY: ReadonlyMap<string, Branch> = new Map(
 );
 
 /** Counts the rare branches that a run has reached, and the exemptions that it has used. */
-export class Marks {
+export class Coverage {
   readonly branches = new Map<Branch, number>();
   readonly exemptions = new Map<Exemption, number>();
 

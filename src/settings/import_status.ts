@@ -1,10 +1,10 @@
 import { TOPIC_STORAGE_KEYS } from './storage.ts';
 import type { Properties } from './values.ts';
 
-export const IMPORT_MARK_KEY = TOPIC_STORAGE_KEYS.importState;
+export const IMPORT_STATUS_KEY = TOPIC_STORAGE_KEYS.importState;
 
-/** The mark of a topic that gets, or once got, the batches of another cluster: see imports/README.md. */
-export interface ImportMark {
+/** The status of a topic that gets, or once got, the batches of another cluster: see imports/README.md. */
+export interface ImportStatus {
   readonly state: 'importing' | 'sealing' | 'sealed';
   /** Leader epochs up to this one may be the source's. Once the topic is sealed, its own are higher. */
   readonly epoch: number;
@@ -12,25 +12,25 @@ export interface ImportMark {
   readonly owner: string;
 }
 
-export function encodeImportMark({ state, epoch, owner }: ImportMark): string {
+export function encodeImportStatus({ state, epoch, owner }: ImportStatus): string {
   return `${state} ${epoch} ${owner}`;
 }
 
-/** The mark among a topic's own settings. */
-export function importMarkIn(own: Properties): ImportMark | undefined {
-  const match = own.get(IMPORT_MARK_KEY)?.match(/^(importing|sealing|sealed) (-?\d+) (.*)$/s);
+/** The status among a topic's own settings. */
+export function importStatusIn(own: Properties): ImportStatus | undefined {
+  const match = own.get(IMPORT_STATUS_KEY)?.match(/^(importing|sealing|sealed) (-?\d+) (.*)$/s);
   return match
-    ? { state: match[1] as ImportMark['state'], epoch: Number(match[2]), owner: match[3]! }
+    ? { state: match[1] as ImportStatus['state'], epoch: Number(match[2]), owner: match[3]! }
     : undefined;
 }
 
 /** The name of the mirror that imports a topic; undefined for a restore. */
-export function mirrorOf({ owner }: Pick<ImportMark, 'owner'>): string | undefined {
+export function mirrorOf({ owner }: Pick<ImportStatus, 'owner'>): string | undefined {
   return /^mirror:(.*)/s.exec(owner)?.[1];
 }
 
-/** The reason why clients can't change a topic with this mark. */
-export function whyReadOnly(topic: string, { owner, state }: ImportMark): string {
+/** The reason why clients can't change a topic with this status. */
+export function whyReadOnly(topic: string, { owner, state }: ImportStatus): string {
   if (state === 'sealing')
     return `Topic ${topic} is read-only until all of its partitions have finished their import: try again soon`;
   const mirror = mirrorOf({ owner });
