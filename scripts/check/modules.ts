@@ -47,7 +47,7 @@ export const MODULES: readonly Module[] = [
   // Operators choose topics and groups by regular expressions.
   { name: 'mirror', kind: 'pure', packages: ['re2js'] },
   // Checksums of files, and ids that all survivors compute alike.
-  { name: 'recovery', kind: 'pure', packages: ['node:crypto'] },
+  { name: 'disaster_recovery', kind: 'pure', packages: ['node:crypto'] },
   // Clients filter transactions by regular expressions.
   { name: 'handlers', kind: 'pure', packages: ['re2js'] },
   { name: 'broker', kind: 'pure' },

@@ -76,7 +76,7 @@ export const ApiVersionsResponse = message(
         clusterId: string('3+'),
         /** New after each start. */
         incarnationId: uuid('3+'),
-        /** The ids that the cluster had before recoveries. */
+        /** The ids that the cluster had before disaster recoveries. */
         formerClusterIds: array('3+', 'string', { ignorable: true, tag: FORMER_IDS_TAG }),
       },
       { ignorable: true, tag: PROCESS_TAG },

@@ -13,7 +13,7 @@ export interface ProcessIdentity {
 }
 
 export interface AnsweringProcess extends ProcessIdentity {
-  /** The ids that its cluster had before recoveries. */
+  /** The ids that its cluster had before disaster recoveries. */
   readonly formerClusterIds: readonly string[];
 }
 

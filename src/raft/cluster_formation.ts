@@ -47,7 +47,7 @@ import { VoterSurvey } from './voter_survey.ts';
  *
  * **Observers** that are blank ask the leader for the cluster id (DescribeCluster) before they fetch.
  *
- * A blank node with `initial.cluster.id` joins only the cluster that has this id, or had it before a recovery.
+ * A blank node with `initial.cluster.id` joins only the cluster that has this id, or had it before a disaster recovery.
  */
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -240,7 +240,7 @@ export class ClusterFormation {
   #handleClusterId(answer: DescribeClusterResponse | Failure, endpoint: Endpoint): boolean {
     if (failed(answer) || answer.errorCode !== Errors.NONE || answer.clusterId === '') return false;
     if (!this.#isExpected(answer.clusterId)) {
-      void this.#joinIfRecovered(answer.clusterId, endpoint);
+      void this.#joinAfterDisaster(answer.clusterId, endpoint);
       return false;
     }
     this.#core.clusterId ??= answer.clusterId;
@@ -251,7 +251,7 @@ export class ClusterFormation {
     return clusterId === this.#core.clusterId || clusterId === (this.#identity.initialClusterId ?? clusterId);
   }
 
-  async #joinIfRecovered(clusterId: string, endpoint: Endpoint): Promise<void> {
+  async #joinAfterDisaster(clusterId: string, endpoint: Endpoint): Promise<void> {
     if (this.#isAskingForFormerIds) return;
     this.#isAskingForFormerIds = true;
     const answer = await askProcess(this.#core.peers, endpoint, this.#core.settings.requestTimeoutMs);

@@ -34,7 +34,7 @@ interface VoterUpkeepOptions {
 /**
  * The requests of a follower to the leader about its own entry in the voters (KIP-853):
  * - to correct its endpoints and versions;
- * - to add it as a voter (`controller.quorum.auto.join.enable`, or after a recovery);
+ * - to add it as a voter (`controller.quorum.auto.join.enable`, or after a disaster recovery);
  * - if it was a voter and lost its directory, to remove the old directory and add the new one.
  *
  * A `node.id`, or a whole directory, may have been copied to another machine. So before the node changes its entry,

@@ -1,5 +1,5 @@
+import { DISASTER_RECOVERY_STATE } from '../metadata/disaster_recovery_state.ts';
 import { canUndelete } from '../metadata/image/trash_image.ts';
-import { RECOVERY_STATE } from '../metadata/recovery_state.ts';
 import { topicIdsInUse } from '../metadata/tiered_topics.ts';
 import { assert } from '../model/assert.ts';
 import { type Failure, failed } from '../model/failure.ts';
@@ -70,8 +70,8 @@ export async function sweepDeletedTopics(shared: ReadParts): Promise<Failure | u
   const listed = shards.flatMap(({ isLoaded, segments }) => (isLoaded ? [...segments.partitions] : []));
   for (const each of listed)
     each.wasKnown ||= inUse.has(each.owner.id) || configs.trash.hasDeletionOf(each.owner.id);
-  // After a recovery, the metadata may lack topics that nobody has deleted.
-  const isComplete = RECOVERY_STATE.read(configs).formerIds.length === 0;
+  // After a disaster recovery, the metadata may lack topics that nobody has deleted.
+  const isComplete = DISASTER_RECOVERY_STATE.read(configs).formerIds.length === 0;
   const unknown = listed
     .filter(({ owner, wasKnown }) => !inUse.has(owner.id) && (isComplete || wasKnown))
     .flatMap(({ byId }) => [...byId.values()]);

@@ -8,7 +8,7 @@ import {
   SHARE_STATE_TOPIC,
   TRANSACTION_STATE_TOPIC,
 } from '../../src/model/topic_name.ts';
-import { METADATA, ok, Ruins } from '../recovery/ruins.ts';
+import { METADATA, ok, Ruins } from '../disaster_recovery/ruins.ts';
 
 const INTERNAL = [OFFSETS, TRANSACTION_STATE_TOPIC, SHARE_STATE_TOPIC, REMOTE_METADATA_TOPIC];
 const SMALL = [

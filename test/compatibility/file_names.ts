@@ -62,7 +62,7 @@ export const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
     'deletion-expiry-checkpoint',
   ],
   monitor: ['.probe'],
-  recovery: ['.recovery', '.superseded', 'before-recovery-'],
+  disaster_recovery: ['.recovery', '.superseded', 'before-recovery-'],
   raft: ['.founding-', '.replacing-voter', 'repair.part', 'repair.ready', 'bootstrap.checkpoint'],
 };
 

@@ -67,7 +67,7 @@ test('a machine on probation gives way to a sick one', () => {
   assert.equal(run(1, { 2: HUNG }), '2 disk-stalled');
 });
 
-test('a disk that has recovered from a stall gives way to one that still hangs', () => {
+test('a disk that is calm again after a stall gives way to one that still hangs', () => {
   const run = cluster(5);
   run(10, { 1: HUNG, 2: HUNG });
   assert.equal(run(2, { 2: HUNG }), '1 disk-stalled,2 disk-stalled');

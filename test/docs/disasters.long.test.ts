@@ -12,7 +12,7 @@ import { TransactionalProducer } from '../../src/client/transaction/transactiona
 import { CONTROLLERS_ABOVE, HTTP_BELOW } from '../../src/cluster/local_layout.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
-import { ok } from '../recovery/ruins.ts';
+import { ok } from '../disaster_recovery/ruins.ts';
 import { freePort } from '../support/cluster_port.ts';
 import { run } from '../support/command_line.ts';
 import { Workplace } from '../support/node_process.ts';

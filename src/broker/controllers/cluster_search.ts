@@ -11,7 +11,7 @@ interface ClusterSearchOptions {
   readonly incarnationId: Uuid;
   /** The controllers' addresses in the settings. */
   readonly configured: readonly Endpoint[];
-  /** The ids that this cluster had before its recoveries. */
+  /** The ids that this cluster had before its disaster recoveries. */
   readonly formerIds: () => readonly string[];
   /** Connections of its own: a timeout here must not break those of an election. */
   readonly peers: PeerSender;

@@ -1,8 +1,8 @@
 import { voterReleases } from '../../controller/nodes/older_brokers.ts';
 import type { LogDirectories } from '../../log/directories/log_directories.ts';
+import { DISASTER_RECOVERY_STATE } from '../../metadata/disaster_recovery_state.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { MetadataPublisher } from '../../metadata/metadata_publisher.ts';
-import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
 import { KraftNode } from '../../raft/kraft_node.ts';
@@ -67,7 +67,7 @@ export async function openMetadata(
   if (failed(options)) return options;
   const quorum = await KraftNode.open({
     ...options,
-    wantedVoters: (): number => RECOVERY_STATE.read(metadata.image.configs).voterCount,
+    wantedVoters: (): number => DISASTER_RECOVERY_STATE.read(metadata.image.configs).voterCount,
     releases: voterReleases((): MetadataImage => metadata.image),
     whyLeaderless: (): string | undefined => search.problem,
     isMisconfigured: (endpoint): Promise<boolean> => search.isMisconfigured(endpoint),

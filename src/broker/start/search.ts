@@ -1,11 +1,11 @@
+import { markSuperseded } from '../../disaster_recovery/marks.ts';
 import type { LogDirectories } from '../../log/directories/log_directories.ts';
+import { DISASTER_RECOVERY_STATE } from '../../metadata/disaster_recovery_state.ts';
 import type { MetadataPublisher } from '../../metadata/metadata_publisher.ts';
-import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import { PeerClient } from '../../peers/peer_client.ts';
 import type { KraftNode } from '../../raft/kraft_node.ts';
-import { markSuperseded } from '../../recovery/marks.ts';
 import { ClusterSearch } from '../controllers/cluster_search.ts';
 import type { NodeNetwork } from './network.ts';
 import type { StartContext } from './start_context.ts';
@@ -27,7 +27,7 @@ export function startSearch(
     incarnationId,
     peers,
     configured: [...quorumBootstrapServers, ...quorumVoters].filter(({ port }) => port > 0),
-    formerIds: () => RECOVERY_STATE.read(metadata.image.configs).formerIds,
+    formerIds: () => DISASTER_RECOVERY_STATE.read(metadata.image.configs).formerIds,
     clock: ports.clock,
     logger: loggers.of('raft'),
     superseded: ({ clusterId }, address) => {

@@ -1,10 +1,10 @@
+import { disasterRecoveryObstacle } from '../../disaster_recovery/marks.ts';
 import { LogDirectories } from '../../log/directories/log_directories.ts';
 import { normalizePath } from '../../log/directories/open_directories.ts';
 import { OpenFiles } from '../../log/files/open_files.ts';
 import type { LogServices } from '../../log/log_types.ts';
 import { withReserveFiles } from '../../log/space/reserve_disk.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { recoveryObstacle } from '../../recovery/marks.ts';
 import { checkStoreFolders } from '../../settings/store_folders.ts';
 import { readTrustedTime } from '../clock/trusted_time_file.ts';
 import { DiskWatch } from '../impairments/disk_watch.ts';
@@ -30,7 +30,8 @@ export async function openStorage(
   const { logDirs, metadataLogDir } = node.current;
   const disk = withReserveFiles(ports.disk, [...logDirs, metadataLogDir].map(normalizePath));
   const obstacle =
-    checkStoreFolders(node.current, ports.disk) ?? recoveryObstacle(ports.disk, node.current.metadataLogDir);
+    checkStoreFolders(node.current, ports.disk) ??
+    disasterRecoveryObstacle(ports.disk, node.current.metadataLogDir);
   if (obstacle !== undefined) return obstacle;
   const logServices: LogServices = {
     disk,

@@ -1,5 +1,7 @@
 import fs from 'node:fs';
 import process from 'node:process';
+import { recoverFromDisaster } from '../../disaster_recovery/recover_from_disaster.ts';
+import { decodeInput, encodeInput, refusal, type Survivor } from '../../disaster_recovery/survivor.ts';
 import { NodeClock } from '../../io/node_clock.ts';
 import { NodeDisk } from '../../io/node_disk.ts';
 import { NodeNetwork } from '../../io/node_network.ts';
@@ -7,12 +9,10 @@ import { NodeRandom } from '../../io/node_random.ts';
 import { NodeWeb } from '../../io/node_web.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { fileText } from '../../model/file_text.ts';
-import { recoverCluster } from '../../recovery/recover_cluster.ts';
-import { decodeInput, encodeInput, refusal, type Survivor } from '../../recovery/survivor.ts';
 import { LoginTokens } from '../../security/oauth/login_tokens.ts';
 import type { Configuration } from '../../settings/configuration.ts';
 import { Misuse } from '../exit_codes.ts';
-import { showRecovery } from '../output/recovery_blocks.ts';
+import { showDisasterRecovery } from '../output/disaster_recovery_blocks.ts';
 import { readNodeConfiguration } from '../read_configuration.ts';
 import type { Action } from '../run_action.ts';
 import { planBrokers } from '../several_brokers/broker_plans.ts';
@@ -48,7 +48,7 @@ export const clusterRecover: Action<[], Options> = async (context, _, options) =
     network: new NodeNetwork(new NoteLogger(text => context.note(`odradek: ${text}`))),
     tokens: new LoginTokens({ clock, web: new NodeWeb() }),
   };
-  const outcome = await recoverCluster(ports, {
+  const outcome = await recoverFromDisaster(ports, {
     task: save !== undefined ? 'survey' : join ? 'join' : 'recover',
     nodes,
     saved,
@@ -58,7 +58,7 @@ export const clusterRecover: Action<[], Options> = async (context, _, options) =
   });
   if (failed(outcome)) return outcome;
   const unsaved = outcome.kind === 'surveyed' ? writeSaved(save!, outcome.survivors) : undefined;
-  if (unsaved === undefined) await showRecovery(context, outcome, execute);
+  if (unsaved === undefined) await showDisasterRecovery(context, outcome, execute);
   return unsaved;
 };
 

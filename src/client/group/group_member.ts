@@ -157,7 +157,7 @@ export class GroupMember implements Membership {
         continue;
       }
       if (this.#isClosed) return;
-      if (!this.#canRecover(failure.code)) {
+      if (!this.#canGoOn(failure.code)) {
         this.#failure = failure;
         this.#listener.refused();
         await this.#lose();
@@ -170,7 +170,7 @@ export class GroupMember implements Membership {
     }
   }
 
-  #canRecover(code: ErrorCode): boolean {
+  #canGoOn(code: ErrorCode): boolean {
     return (
       isRetriable(code) ||
       EXPELLED.has(code) ||

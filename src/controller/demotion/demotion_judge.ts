@@ -135,17 +135,17 @@ export class DemotionJudge {
 
   /**
    * Two stalls are equally severe, so a partition on both disks would wait for the one that still hangs.
-   * @returns the recovered disks whose probation ends for that reason
+   * @returns the calm disks whose probation ends for that reason
    */
   #giveWayToHungDisks(demoted: readonly Impairment[], moment: Moment): Impairment[] {
     const stalls = demoted.filter(({ reason }) => reason === 'disk-stalled');
-    const recovered = stalls.filter(each => this.#calmMs(each, moment.nowMs) >= STALL_MS);
+    const calm = stalls.filter(each => this.#calmMs(each, moment.nowMs) >= STALL_MS);
     const ended: Impairment[] = [];
     const gaveWay = this.#gaveWay;
     this.#gaveWay = new Map();
-    for (const disk of stalls.filter(each => !recovered.includes(each))) {
+    for (const disk of stalls.filter(each => !calm.includes(each))) {
       const before = gaveWay.get(keyOf(disk)) ?? [];
-      const due = recovered.filter(each => !ended.includes(each) && !before.includes(keyOf(each)));
+      const due = calm.filter(each => !ended.includes(each) && !before.includes(keyOf(each)));
       const ending = this.#calmMs(disk, moment.nowMs) === 0 ? this.#giveWayTo(disk, due, moment) : [];
       this.#gaveWay.set(keyOf(disk), [...before, ...ending.map(keyOf)]);
       ended.push(...ending);
@@ -181,7 +181,7 @@ export class DemotionJudge {
     return isFresh && isActive(brokers.get(id)) ? report.condition : undefined;
   }
 
-  /** Peers don't matter here: a disk has not recovered because others have become slow too. */
+  /** Peers don't matter here: a disk is not well again because others have become slow too. */
   #isDiskStillSick({ brokerId, directory }: Impairment, moment: Moment): boolean {
     const disk = this.#conditionOf(brokerId, moment)?.disks.find(each => each.directory === directory);
     return disk !== undefined && verdictOf(disk) !== undefined;

@@ -1,8 +1,8 @@
 import { COORDINATOR_KINDS, internalTopic } from '../../coordinator/coordinator_kinds.ts';
+import { DISASTER_RECOVERY_STATE } from '../../metadata/disaster_recovery_state.ts';
 import { isActive } from '../../metadata/image/broker_registration.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
-import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { isTiered } from '../../metadata/tiered_topics.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
@@ -14,7 +14,7 @@ import type { ControllerContext } from '../controller_context.ts';
 import type { PartitionTarget } from '../partitions/partition_change.ts';
 import { PartitionChanger, type PartitionPlace } from '../partitions/partition_changer.ts';
 import { cancellationOf, reassignmentTo } from '../partitions/reassignments.ts';
-import { finishRecovery, rebuiltTopics } from './after_recovery.ts';
+import { finishDisasterRecovery, rebuiltTopics } from './after_disaster.ts';
 import { WantedSizes } from './disk_reports.ts';
 import { DiskRoom } from './disk_room.ts';
 import {
@@ -115,7 +115,7 @@ export class SelfHealing {
   round(context: ControllerContext): HealingRound {
     this.#observe(context);
     const { settings } = context;
-    const records = finishRecovery(context);
+    const records = finishDisasterRecovery(context);
     const actions: string[] = [];
     if (!settings.selfHealingEnable) {
       return { records, actions, obstacle: undefined, wanted: new WantedSizes() };
@@ -236,7 +236,10 @@ export class SelfHealing {
   }
 
   #isDead({ image, settings }: ControllerContext, id: NodeId): boolean {
-    if (!image.cluster.brokers.has(id) && RECOVERY_STATE.read(image.configs).lostBrokers.includes(id))
+    if (
+      !image.cluster.brokers.has(id) &&
+      DISASTER_RECOVERY_STATE.read(image.configs).lostBrokers.includes(id)
+    )
       return true;
     const known = this.#sinceMs.get(id);
     return (

@@ -1,8 +1,12 @@
+import {
+  DISASTER_RECOVERY_STATE,
+  FORMER_MIN_ISR,
+  WANTED_REPLICAS,
+} from '../../metadata/disaster_recovery_state.ts';
 import { ELIGIBLE_LEADER_REPLICAS_FEATURE } from '../../metadata/features.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
-import { FORMER_MIN_ISR, RECOVERY_STATE, WANTED_REPLICAS } from '../../metadata/recovery_state.ts';
 import { topicConfigRecord } from '../../metadata/stored_record.ts';
 import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
@@ -19,7 +23,8 @@ import { MIN_ISR_CONFIG } from './topic_policies.ts';
  * default of 1, a commit could rest on one disk. So the controller gives the topic a value of its own, which every release
  * and Kafka obey, and notes in a marker that nobody chose it.
  *
- *     none → given   all partitions have three replicas and two in sync, no recovery runs, and the operator chose no value
+ *     none → given   all partitions have three replicas and two in sync, no disaster recovery runs, and the
+ *                    operator chose no value
  *     given → none   the operator sets a value for brokers, or no partition has three replicas any more
  *     given → chosen the operator sets another value for the topic
  */
@@ -49,7 +54,7 @@ export function newOffsetsMinIsr(
 function isWanted(context: Context, partitions: readonly Replicas[]): boolean {
   return (
     partitions.every(hasSpareReplica) &&
-    !isRecovering(context, partitions) &&
+    !isInDisasterRecovery(context, partitions) &&
     !mayBeChosen(context, partitions)
   );
 }
@@ -99,9 +104,12 @@ function hasSpareReplica({ replicas, isr, addingReplicas, removingReplicas }: Re
   return lasting >= MAX_DEFAULT_REPLICAS && isr.length >= MIN_ISR_OF_THREE;
 }
 
-/** A recovery is over for the topic when it has no replica on a lost broker. Voters and broker ids may never return. */
-function isRecovering({ image }: Context, partitions: readonly Replicas[]): boolean {
-  const { lostBrokers } = RECOVERY_STATE.read(image.configs);
+/**
+ * A disaster recovery is over for the topic when it has no replica on a lost broker. Voters and broker ids may never
+ * return.
+ */
+function isInDisasterRecovery({ image }: Context, partitions: readonly Replicas[]): boolean {
+  const { lostBrokers } = DISASTER_RECOVERY_STATE.read(image.configs);
   const isLost = (id: NodeId) => lostBrokers.includes(id);
   return partitions.some(({ replicas }) => replicas.some(isLost));
 }

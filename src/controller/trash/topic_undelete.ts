@@ -1,11 +1,11 @@
 import type { BrokerReport, TrashAnswer, TrashRequest } from '../../messages/trash/trash_calls.ts';
 import type { TrashPartition } from '../../messages/trash/trash_entry.ts';
+import { DISASTER_RECOVERY_STATE, WANTED_REPLICAS } from '../../metadata/disaster_recovery_state.ts';
 import { defaultDirectory, hasOnlineDirectory, isActive } from '../../metadata/image/broker_registration.ts';
 import { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import { configsOf, partitionOf, type TrashEntry } from '../../metadata/image/trash_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
 import { hasDirectories } from '../../metadata/metadata_version.ts';
-import { RECOVERY_STATE, WANTED_REPLICAS } from '../../metadata/recovery_state.ts';
 import { inheritTier } from '../../metadata/tiered_topics.ts';
 import { findBrokerWithoutTrash } from '../../metadata/trash_rules.ts';
 import { assert } from '../../model/assert.ts';
@@ -129,9 +129,9 @@ export function commitUndelete(
   inheritTier(configs, entry);
   const registrations = plan.map(planned => registrationOf(context, planned, { active, leaderEpoch }));
   const wanted = partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity);
-  const isRecovered = RECOVERY_STATE.read(image.configs).formerIds.length > 0;
+  const hadDisaster = DISASTER_RECOVERY_STATE.read(image.configs).formerIds.length > 0;
   if (
-    isRecovered &&
+    hadDisaster &&
     !configs.has(WANTED_REPLICAS) &&
     registrations.some(({ replicas }) => replicas.length < wanted)
   )

@@ -1,6 +1,6 @@
 import type { ApiVersions, ApiVersionsRequest } from '../../messages/18_api_versions.ts';
+import { DISASTER_RECOVERY_STATE } from '../../metadata/disaster_recovery_state.ts';
 import { FEATURES } from '../../metadata/features.ts';
-import { RECOVERY_STATE } from '../../metadata/recovery_state.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import type { Services } from '../broker_services.ts';
@@ -66,7 +66,7 @@ export function handleApiVersions(
 }
 
 function processOf({ nodeId, clusterId, incarnationId, metadata }: Uses) {
-  const formerClusterIds = [...RECOVERY_STATE.read(metadata.image.configs).formerIds];
+  const formerClusterIds = [...DISASTER_RECOVERY_STATE.read(metadata.image.configs).formerIds];
   return { nodeId, clusterId, incarnationId, formerClusterIds };
 }
 

@@ -92,7 +92,7 @@ export class ClusterEvidence {
    * Whether trouble ended too recently to be sure of it. A second fault needs time to show, and the first reports after
    * an outage may have waited in a socket. After a restart, the brokers that the metadata shows may be long dead.
    */
-  get isRecovering(): boolean {
+  get isSettling(): boolean {
     const { clock, parts } = this.#options;
     if (!this.#hasHeardAll && !this.#isEveryReportIn(parts())) return true;
     return clock.monotonicMs() - this.#troubleMs <= REPORT_STALE_MS + REPORT_INTERVAL_MS;

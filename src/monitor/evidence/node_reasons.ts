@@ -5,7 +5,7 @@ import type { ClusterEvidence } from './cluster_evidence.ts';
 
 const MOST_TEXTS = 3;
 
-const RECOVERING: HealthReason = {
+const SETTLING: HealthReason = {
   status: 'yellow',
   what: 'Recovering',
   count: 1,
@@ -16,7 +16,7 @@ const RECOVERING: HealthReason = {
 
 /** The health reasons that follow from the reports of nodes, or from their absence. Their subjects are node ids. */
 export function nodeReasons(
-  { isMetadataStale, isRecovering, nodes }: ClusterEvidence,
+  { isMetadataStale, isSettling, nodes }: ClusterEvidence,
   ownId: number,
 ): HealthReason[] {
   const byName = new Map<string, (NodeCondition & { readonly id: number })[]>();
@@ -46,7 +46,7 @@ export function nodeReasons(
   const unknown = nodes.filter(({ isUnknown }) => isUnknown).map(({ id }) => String(id));
   if (isMetadataStale) reasons.push(staleMetadata(ownId));
   if (unknown.length > 0) reasons.push(unknownNodes(unknown, ownId));
-  return reasons.length === 0 && isRecovering ? [RECOVERING] : reasons;
+  return reasons.length === 0 && isSettling ? [SETTLING] : reasons;
 }
 
 function staleMetadata(ownId: number): HealthReason {

@@ -1,11 +1,15 @@
+import type { DisasterRecoveryReport } from '../../disaster_recovery/plan_disaster_recovery.ts';
+import { decodeInput, encodeInput, type Survivor } from '../../disaster_recovery/survivor.ts';
+import {
+  DISASTER_RECOVERY_STATE,
+  FORMER_MIN_ISR,
+  WANTED_REPLICAS,
+} from '../../metadata/disaster_recovery_state.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
-import { FORMER_MIN_ISR, RECOVERY_STATE, WANTED_REPLICAS } from '../../metadata/recovery_state.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { shuffled } from '../../model/shuffled.ts';
 import { metadataLogDirectory } from '../../raft/partition_metadata_log.ts';
-import type { RecoveryReport } from '../../recovery/plan_recovery.ts';
-import { decodeInput, encodeInput, type Survivor } from '../../recovery/survivor.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import { SimulatedProcess } from '../simulated_process.ts';
@@ -174,7 +178,7 @@ export class Disaster {
     process.kill();
   }
 
-  async #recover(survivors: readonly WorldNode[]): Promise<RecoveryReport> {
+  async #recover(survivors: readonly WorldNode[]): Promise<DisasterRecoveryReport> {
     const saved: Survivor[] = [];
     for (const node of survivors.length > 1 ? survivors : []) {
       const outcome = await this.#operator.run(node, { task: 'survey' });
@@ -236,7 +240,10 @@ export class Disaster {
 }
 
 /** The records that the report promises: those of unnamed partitions, up to the end of the best metadata. */
-function vouchedFor(receipts: readonly Receipt[], { copies, partitionsAtRisk }: RecoveryReport): Receipt[] {
+function vouchedFor(
+  receipts: readonly Receipt[],
+  { copies, partitionsAtRisk }: DisasterRecoveryReport,
+): Receipt[] {
   const end = copies.find(({ isBest }) => isBest)?.endOffset ?? 0;
   const named = partitionsAtRisk
     .filter(({ topic }) => topic === WITNESS_TOPIC)
@@ -260,7 +267,7 @@ function checkCounters(old: MetadataImage, now: MetadataImage): void {
 function hasFullStrength({ configs, topics }: MetadataImage): boolean {
   const own = (name: string) => configs.of({ type: ConfigResourceType.TOPIC, name });
   return (
-    RECOVERY_STATE.read(configs).voterCount === 0 &&
+    DISASTER_RECOVERY_STATE.read(configs).voterCount === 0 &&
     [...topics.all()].every(
       ({ name }) => !own(name).has(FORMER_MIN_ISR) && !own(name).has(WANTED_REPLICAS),
     ) &&

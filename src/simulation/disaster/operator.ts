@@ -1,12 +1,12 @@
+import { journalPath } from '../../disaster_recovery/marks.ts';
+import {
+  type DisasterRecoveryOutcome,
+  type DisasterRecoveryRequest,
+  recoverFromDisaster,
+} from '../../disaster_recovery/recover_from_disaster.ts';
 import { assert } from '../../model/assert.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { journalPath } from '../../recovery/marks.ts';
-import {
-  type RecoveryOutcome,
-  type RecoveryRequest,
-  recoverCluster,
-} from '../../recovery/recover_cluster.ts';
 import { loadConfiguration } from '../../settings/configuration.ts';
 import type { SeededRandom } from '../seeded_random.ts';
 import { SimulatedProcess } from '../simulated_process.ts';
@@ -40,9 +40,9 @@ export class Operator {
    */
   async run(
     node: WorldNode,
-    request: Partial<RecoveryRequest>,
+    request: Partial<DisasterRecoveryRequest>,
     changes = Infinity,
-  ): Promise<RecoveryOutcome | Failure | undefined> {
+  ): Promise<DisasterRecoveryOutcome | Failure | undefined> {
     const world = this.#world;
     const configuration = loadConfiguration({ overrides: world.propertiesOf(node.id), hostname: node.name });
     assert('settings' in configuration, 'the settings of a simulated node are valid');
@@ -61,7 +61,7 @@ export class Operator {
       random: this.#random.fork(),
     };
     const outcome = await world.time.run(
-      recoverCluster(ports, { ...DEFAULTS, nodes: [configuration], ...request }),
+      recoverFromDisaster(ports, { ...DEFAULTS, nodes: [configuration], ...request }),
       { limitMs: COMMAND_MS },
     );
     node.disk.faults = undefined;
@@ -74,7 +74,7 @@ export class Operator {
   }
 
   /** Repeats the command until it succeeds. In between, the machine may reboot and start its node. */
-  async execute(node: WorldNode, request: Partial<RecoveryRequest>): Promise<void> {
+  async execute(node: WorldNode, request: Partial<DisasterRecoveryRequest>): Promise<void> {
     for (;;) {
       const changes = this.#random.chance(0.8) ? this.#random.below(CHANGES) : Infinity;
       const outcome = await this.run(node, { ...request, execute: true }, changes);

@@ -2,10 +2,10 @@ import { createTopics } from '../../client/admin/topics.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { Consumer } from '../../client/consumer/consumer.ts';
 import { Producer } from '../../client/producer/producer.ts';
+import { highest } from '../../disaster_recovery/read_logs.ts';
 import { failed } from '../../model/failure.ts';
 import { asPartitionIndex, type PartitionIndex } from '../../model/ids.ts';
 import { wait } from '../../model/wait.ts';
-import { highest } from '../../recovery/read_logs.ts';
 import { ClientMachine } from '../workload/client_machine.ts';
 import type { World } from '../world/world.ts';
 

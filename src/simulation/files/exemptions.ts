@@ -5,7 +5,7 @@ import type { Trial } from './trial.ts';
 const SHORT_LIVED = 'exists only for some milliseconds, between two steps of the node';
 const REAL_PROCESSES = 'only real processes write it, outside of the disk port';
 const AFTER_DAMAGE = 'appears only after a first fault, and a trial has one';
-const AFTER_RECOVERY =
+const AFTER_DISASTER =
   'only `odradek cluster recover` leads to it, which the profiles `recovery` and `ruins` test';
 const ONLY_READ = 'only Apache Kafka or an earlier release writes it';
 const TWO_DIRECTORIES = 'needs a second log directory, and the nodes of a trial have one';
@@ -32,10 +32,10 @@ export const NEVER_FOUND: Readonly<Record<string, string>> = {
   '.replacing-voter': AFTER_DAMAGE,
   'repair.part': AFTER_DAMAGE,
   'repair.ready': AFTER_DAMAGE,
-  '.keep': AFTER_RECOVERY,
-  '.recovery': AFTER_RECOVERY,
-  '.superseded': AFTER_RECOVERY,
-  'before-recovery-': AFTER_RECOVERY,
+  '.keep': AFTER_DISASTER,
+  '.recovery': AFTER_DISASTER,
+  '.superseded': AFTER_DISASTER,
+  'before-recovery-': AFTER_DISASTER,
   '.checked': ONLY_READ,
   '.set-aside': ONLY_READ,
   'bootstrap.checkpoint': ONLY_READ,

@@ -14,7 +14,7 @@ const WRITE_EVERY_MS = 250;
 /** Larger than a packet. */
 const VALUE = Buffer.alloc(2_000);
 /** The time after the start of each fault from which writes have their normal latency again. */
-const RECOVERED_MS = {
+const NORMAL_AFTER_MS = {
   'hung disk': 5_000,
   'two hung disks': 5_000,
   'crawling disk': 15_000,
@@ -28,9 +28,9 @@ const RECOVERED_MS = {
   'all disks slow': Infinity,
 };
 
-export type Sickness = keyof typeof RECOVERED_MS;
+export type Sickness = keyof typeof NORMAL_AFTER_MS;
 
-export const SICKNESSES = Object.keys(RECOVERED_MS) as readonly Sickness[];
+export const SICKNESSES = Object.keys(NORMAL_AFTER_MS) as readonly Sickness[];
 
 /** No broker is at fault, or not for long enough. */
 const BLAMELESS: readonly Sickness[] = ['names fail', 'short stall', 'all disks slow'];
@@ -51,7 +51,7 @@ export class SicknessInvariants {
   readonly #world: World;
   readonly #machine: ClientMachine;
   #restarted: WorldNode | undefined;
-  #sick: { readonly ids: readonly number[]; readonly recoveredMs: number; curedMs: number } | undefined;
+  #sick: { readonly ids: readonly number[]; readonly normalFromMs: number; curedMs: number } | undefined;
   /** The time at which each partition's unacknowledged record was sent. */
   readonly #sentMs = new Map<number, number>();
   #demoted: ReadonlySet<number> = new Set();
@@ -79,17 +79,17 @@ export class SicknessInvariants {
     // A link is judged by the leaders that wait for it.
     const { partitions } = node.services!.metadata.image.topics.byName(TOPIC)!;
     const isJudged = partitions.some(({ leader }) => leader !== node.id) && this.#demoted.size === 0;
-    const withinMs = sickness !== 'crawling link' || isJudged ? RECOVERED_MS[sickness] : Infinity;
+    const withinMs = sickness !== 'crawling link' || isJudged ? NORMAL_AFTER_MS[sickness] : Infinity;
     const earlier = this.#sick?.curedMs === Infinity ? this.#sick.ids : [];
     const ids = BLAMELESS.includes(sickness) ? [] : [...earlier, node.id];
     if (sickness === 'few inodes') this.#expectDemotion(node);
-    this.#sick = { ids, recoveredMs: this.#world.time.nowMs + withinMs, curedMs: Infinity };
+    this.#sick = { ids, normalFromMs: this.#world.time.nowMs + withinMs, curedMs: Infinity };
   }
 
   /** A broker has to make way before it runs out of inodes, although its writes still succeed. */
   #expectDemotion({ disk, id, name }: WorldNode): void {
     const world = this.#world;
-    world.time.schedule(RECOVERED_MS['few inodes'], () => {
+    world.time.schedule(NORMAL_AFTER_MS['few inodes'], () => {
       // The trash may have given way.
       const hasFew = disk.usedInodes > 0.9 * disk.maxInodes;
       if (hasFew && world.isBroker(id) && !this.#demoted.has(id))
@@ -138,7 +138,7 @@ export class SicknessInvariants {
   #checkLatency(index: number): void {
     const { nowMs } = this.#world.time;
     const waitedMs = Math.round(nowMs - this.#sentMs.get(index)!);
-    if (this.#sick?.curedMs !== Infinity || nowMs <= this.#sick.recoveredMs || waitedMs <= NORMAL_MS) return;
+    if (this.#sick?.curedMs !== Infinity || nowMs <= this.#sick.normalFromMs || waitedMs <= NORMAL_MS) return;
     const { ids } = this.#sick;
     const { replicas } = this.#world.image!.topics.byName(TOPIC)!.partitions[index]!;
     // Too few healthy replicas are left.

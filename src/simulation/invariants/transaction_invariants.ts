@@ -59,7 +59,8 @@ export class TransactionInvariants {
         const topic = services!.metadata.image.topics.byName(TRANSACTION_STATE_TOPIC)!;
         const index = partitionOf(id, topic.partitions.length);
         const ledger = this.#ledgers.find(topic.id, index)!;
-        // A shard shows only what is in its log. After a recovery, all of that may be committed when it is first seen.
+        // A shard shows only what is in its log. After a disaster recovery, all of that may be committed when it is
+        // first seen.
         const { log } = orThrow(services!.replicas.partition(topic.name, index));
         const isCommitted = log!.endOffset === ledger.committedEnd;
         decisions.push({ startedMs, ledger, leastEnd: ledger.committedEnd + (isCommitted ? 0n : 1n) });

@@ -2,6 +2,7 @@ import { PROFILES } from '../run/profiles.ts';
 import { BACKUP_MUTANTS } from './backup_mutants.ts';
 import { COMPACTION_MUTANTS } from './compaction_mutants.ts';
 import { DAMAGE_MUTANTS } from './damage_mutants.ts';
+import { DISASTER_MUTANTS } from './disaster_mutants.ts';
 import { GROUP_MUTANTS } from './group_mutants.ts';
 import { HEALING_MUTANTS } from './healing_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
@@ -11,7 +12,6 @@ import { MACHINE_MUTANTS } from './machine_mutants.ts';
 import { MIRROR_MUTANTS } from './mirror_mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { OVERLOAD_MUTANTS } from './overload_mutants.ts';
-import { RECOVERY_MUTANTS } from './recovery_mutants.ts';
 import { RETENTION_MUTANTS } from './retention_mutants.ts';
 import { SICKNESS_MUTANTS } from './sickness_mutants.ts';
 import { TIER_MUTANTS } from './tier_mutants.ts';
@@ -362,6 +362,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...HEALTH_MUTANTS,
   ...HEALING_MUTANTS,
   ...MACHINE_MUTANTS,
-  ...RECOVERY_MUTANTS,
+  ...DISASTER_MUTANTS,
   ...OVERLOAD_MUTANTS,
 ];

@@ -93,7 +93,7 @@ export async function healAll({ faults, scenarios, topics, world }: HealingOptio
     world,
     'the scenarios recover',
     WHOLE_LIVENESS_MS,
-    Promise.all(scenarios.map(each => each.recover?.())),
+    Promise.all(scenarios.map(each => each.repair?.())),
   );
   const isDemoted = () =>
     world.nodes.every(({ isServing }) => isServing) && impairmentsIn(world.image!).length > 0;

@@ -110,8 +110,8 @@ export class Simulation {
   readonly #random: SeededRandom;
   readonly #cluster: ReturnType<typeof clusterOptions>;
   readonly #invariants: Invariants;
-  /** The invariants of the cluster that a recovery makes, which has a quorum and a history of its own. */
-  readonly #recovered: Invariants | undefined;
+  /** The invariants of the cluster that a disaster recovery makes, which has a quorum and a history of its own. */
+  readonly #afterDisaster: Invariants | undefined;
   readonly #sites: Sites;
   readonly #faults: FaultInjector;
   /** The hosts besides the nodes that have faults of the network. */
@@ -148,7 +148,7 @@ export class Simulation {
     world.time.afterEvent = () => {
       this.#disaster?.observe();
       this.#invariants.check();
-      this.#recovered?.check();
+      this.#afterDisaster?.check();
       this.#sites.check();
     };
     this.#canary = new Canary(world);
@@ -170,7 +170,7 @@ export class Simulation {
       rollingProperties,
     });
     if (profile.plot?.kind === 'disaster') {
-      this.#recovered = new Invariants(world, { defaultMinIsr });
+      this.#afterDisaster = new Invariants(world, { defaultMinIsr });
       this.#disaster = new Disaster({
         world,
         kind: profile.plot.when,
@@ -199,8 +199,8 @@ export class Simulation {
       topics,
       load: this.plan.load,
       acknowledged: (topicId, partition, offset) => {
-        // After a recovery the answer may be from either cluster.
-        if (this.#recovered?.isCommitted(topicId, partition, offset) !== true)
+        // After a disaster recovery the answer may be from either cluster.
+        if (this.#afterDisaster?.isCommitted(topicId, partition, offset) !== true)
           this.#invariants.acknowledged(topicId, partition, offset);
       },
       ...(onHistory !== undefined && { onHistory }),
@@ -237,7 +237,7 @@ export class Simulation {
   }
 
   #opened(node: WorldNode, process: BrokerProcess): void {
-    const invariants = this.#disaster?.isMember(node) === true ? this.#recovered! : this.#invariants;
+    const invariants = this.#disaster?.isMember(node) === true ? this.#afterDisaster! : this.#invariants;
     invariants.opened(node, process);
   }
 
@@ -395,7 +395,7 @@ export class Simulation {
   }
 
   #checkTables(): void {
-    (this.#recovered ?? this.#invariants).checkTables();
+    (this.#afterDisaster ?? this.#invariants).checkTables();
     this.#sites.checkTables();
     if (this.world.violation !== undefined) throw this.world.violation;
   }

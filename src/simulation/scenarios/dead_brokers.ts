@@ -40,7 +40,7 @@ export const DEAD_BROKERS: Scenario = {
         await wait(clock, DEAD_MS + SESSION_MS * random.fraction());
       }
     };
-    const recover = async () => {
+    const repair = async () => {
       const endMs = world.time.nowMs + REBUILT_WITHIN_MS;
       for (let left = unbuilt(world, victims); left !== undefined; left = unbuilt(world, victims)) {
         if (world.time.nowMs > endMs)
@@ -52,7 +52,7 @@ export const DEAD_BROKERS: Scenario = {
         node.start();
       }
     };
-    return { ended: lose(), recover };
+    return { ended: lose(), repair };
   },
 };
 

@@ -42,7 +42,7 @@ export interface ScenarioRun {
   /** Whether the scenario can't do without any node before {@link recover}. */
   readonly needsAllNodes?: boolean;
   /** Runs when the other faults are repaired. */
-  recover?(): Promise<void>;
+  repair?(): Promise<void>;
   /** Runs when the cluster is whole again. */
   endWriting?(): Promise<unknown>;
   /** Runs when nothing is written any more. */

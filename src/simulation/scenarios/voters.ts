@@ -21,12 +21,12 @@ export const VOTERS: Scenario = {
   run(context) {
     const operator = new VoterOperator(context);
     const working = operator.work();
-    const recover = async () => {
+    const repair = async () => {
       await working;
       await operator.undoLateRemovals();
       await operator.checkReport();
     };
-    return { needsAllNodes: true, recover };
+    return { needsAllNodes: true, repair };
   },
 };
 

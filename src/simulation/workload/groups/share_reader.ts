@@ -104,7 +104,7 @@ export class ShareReader implements Occupant {
       const leaders = this.#partitionsByLeader();
       const ledCount = [...leaders.values()].reduce((sum, { size }) => sum + size, 0);
       // No fetch would tell of the next leader of a partition that has none.
-      if (ledCount < this.partitionCount) await this.#recover();
+      if (ledCount < this.partitionCount) await this.#backOff();
       else if (leaders.size === 0) await wait(clock, RETRY_MS);
       for (const [node, partitions] of leaders) if (!this.#isEnding) await this.#fetch(node, partitions);
     }
@@ -172,7 +172,7 @@ export class ShareReader implements Occupant {
       // An error means that nothing has counted. Without an answer nobody knows.
       if (failed(response)) for (const each of acknowledgements) ledger.unanswered(placeOf(each));
       this.#sessions.delete(node);
-      await this.#recover();
+      await this.#backOff();
       return;
     }
     session.epoch++;
@@ -182,12 +182,12 @@ export class ShareReader implements Occupant {
     const hasMoved = response.responses.some(each =>
       each.partitions.some(({ errorCode }) => errorCode !== 0),
     );
-    if (hasMoved) await this.#recover();
+    if (hasMoved) await this.#backOff();
     // Longer than a member has for its records.
     else if (random.chance(0.02)) await wait(clock, SLOW_MS);
   }
 
-  async #recover(): Promise<void> {
+  async #backOff(): Promise<void> {
     if (this.#isEnding) return;
     await wait(this.#options.machine.clock, RETRY_MS);
     await this.#client.refreshMetadata(TIMEOUT_MS);

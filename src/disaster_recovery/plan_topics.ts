@@ -1,7 +1,7 @@
 import { MIN_ISR_CONFIG } from '../controller/topics/topic_policies.ts';
+import { FORMER_MIN_ISR, WANTED_REPLICAS } from '../metadata/disaster_recovery_state.ts';
 import type { TopicImage } from '../metadata/image/topics_image.ts';
 import { type MetadataRecord, metadataRecord } from '../metadata/metadata_record.ts';
-import { FORMER_MIN_ISR, WANTED_REPLICAS } from '../metadata/recovery_state.ts';
 import { topicConfigRecord } from '../metadata/stored_record.ts';
 import { isTiered } from '../metadata/tiered_topics.ts';
 import { groupBy } from '../model/group_by.ts';

@@ -4,9 +4,9 @@ import { hadAuthorizer } from '../controller/security/first_admin.ts';
 import { defaultsBySize } from '../controller/topics/topic_defaults.ts';
 import { MIN_ISR_CONFIG } from '../controller/topics/topic_policies.ts';
 import { partitionName } from '../log/directories/partition_name.ts';
+import { DISASTER_RECOVERY_STATE } from '../metadata/disaster_recovery_state.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { encodeMetadataRecord, type MetadataRecord, metadataRecord } from '../metadata/metadata_record.ts';
-import { RECOVERY_STATE } from '../metadata/recovery_state.ts';
 import { storedRecord } from '../metadata/stored_record.ts';
 import type { Failure } from '../model/failure.ts';
 import { asLeaderEpoch, asOffset, asProducerId, type NodeId, type Uuid } from '../model/ids.ts';
@@ -29,14 +29,14 @@ import { TopicPlan } from './plan_topics.ts';
 import { highest } from './read_logs.ts';
 import { imageOf } from './read_metadata.ts';
 import type { NewStart } from './stopped_node.ts';
-import { type RecoveryInput, refusal, type Survivor } from './survivor.ts';
+import { type DisasterRecoveryInput, refusal, type Survivor } from './survivor.ts';
 
-/** Nodes from before more recoveries than this are refused like those of any other cluster. */
+/** Nodes from before more disaster recoveries than this are refused like those of any other cluster. */
 const MAX_FORMER_IDS = 100;
 /** The principal of ACLs that exist only to turn `allow.everyone.if.no.acl.found` off for a resource. */
 const PLACEHOLDER = 'User:odradek-recovery';
 
-export interface RecoveryReport {
+export interface DisasterRecoveryReport {
   readonly formerClusterId: string | null;
   readonly copies: ReturnType<typeof describeCopies>;
   readonly voters: readonly NodeId[];
@@ -50,8 +50,8 @@ export interface RecoveryReport {
   readonly keptLogs: readonly { readonly nodeId: NodeId; readonly name: string }[];
 }
 
-interface RecoveryPlan extends NewStart {
-  readonly report: RecoveryReport;
+interface DisasterRecoveryPlan extends NewStart {
+  readonly report: DisasterRecoveryReport;
 }
 
 /** The survivor whose metadata has the latest epoch, and in it the highest offset. */
@@ -96,7 +96,7 @@ export function describeCopies(survivors: readonly Survivor[]) {
  * several machines, and a repeated run, get the same. The new cluster id is a hash of it: nodes with different plans
  * never mix.
  */
-export function planRecovery(input: RecoveryInput): RecoveryPlan | Failure {
+export function planDisasterRecovery(input: DisasterRecoveryInput): DisasterRecoveryPlan | Failure {
   const survivors = input.survivors.toSorted((one, other) => one.nodeId - other.nodeId);
   const unfit = checkSurvivors(survivors);
   if (unfit !== undefined) return unfit;
@@ -227,8 +227,8 @@ function stateRecord(
     readonly voterCount: number;
   },
 ): MetadataRecord {
-  const before = RECOVERY_STATE.read(configs);
-  return storedRecord(RECOVERY_STATE, {
+  const before = DISASTER_RECOVERY_STATE.read(configs);
+  return storedRecord(DISASTER_RECOVERY_STATE, {
     formerIds: [...before.formerIds, clusterIdOf(now.survivors) ?? ZERO_UUID].slice(-MAX_FORMER_IDS),
     voterCount: Math.max(before.voterCount, now.voterCount),
     lostBrokers: [...new Set([...before.lostBrokers, ...now.lostNodes])],

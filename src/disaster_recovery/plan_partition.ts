@@ -44,8 +44,8 @@ interface Choice {
 }
 
 /**
- * Chooses the one replica that may lead a partition after the recovery. It is elected when its broker registers. The
- * lost replicas stay assigned, so that health shows them as missing and new machines take their places.
+ * Chooses the one replica that may lead a partition after the disaster recovery. It is elected when its broker
+ * registers. The lost replicas stay assigned, so that health shows them as missing and new machines take their places.
  */
 export function planPartition(facts: PartitionFacts): {
   after: PartitionRegistration;

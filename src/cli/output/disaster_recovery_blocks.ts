@@ -1,8 +1,11 @@
+import {
+  type DisasterRecoveryReport,
+  describeCopies,
+} from '../../disaster_recovery/plan_disaster_recovery.ts';
+import { RISKS } from '../../disaster_recovery/plan_partition.ts';
+import type { DisasterRecoveryOutcome } from '../../disaster_recovery/recover_from_disaster.ts';
 import { counted, listed } from '../../model/counted.ts';
 import { groupBy } from '../../model/group_by.ts';
-import { RISKS } from '../../recovery/plan_partition.ts';
-import { describeCopies, type RecoveryReport } from '../../recovery/plan_recovery.ts';
-import type { RecoveryOutcome } from '../../recovery/recover_cluster.ts';
 import type { CommandContext } from '../command_context.ts';
 import { type Block, facts, table, text, titled } from './blocks.ts';
 import { formatPartitions } from './partition_list.ts';
@@ -22,9 +25,9 @@ const JOIN =
   'The node joins the recovered cluster with its logs. Offline partitions get their records back from it. In all others ' +
   'it follows the cluster, and loses records that only it has: copy its log directories first if you need them.';
 
-export async function showRecovery(
+export async function showDisasterRecovery(
   context: CommandContext,
-  outcome: RecoveryOutcome,
+  outcome: DisasterRecoveryOutcome,
   isExecuted: boolean,
 ): Promise<void> {
   if ('survivors' in outcome) {
@@ -46,7 +49,7 @@ export async function showRecovery(
   );
 }
 
-function copiesTable(copies: RecoveryReport['copies']): Block {
+function copiesTable(copies: DisasterRecoveryReport['copies']): Block {
   const block = table(
     [
       { header: 'NODE', value: row => row.nodeId, isRight: true },
@@ -69,7 +72,7 @@ function copiesTable(copies: RecoveryReport['copies']): Block {
   return titled('Copies of the metadata', block);
 }
 
-function reportBlocks(report: RecoveryReport): Block[] {
+function reportBlocks(report: DisasterRecoveryReport): Block[] {
   const { copies, lostNodes, partitionCount, partitionsAtRisk, voters } = report;
   const rows = [...groupBy(partitionsAtRisk, ({ risk, topic }) => `${risk} ${topic}`).values()];
   const atRisk = table(
@@ -99,7 +102,7 @@ function notesOf({
   loweredTopics,
   partitionsAtRisk,
   rebuiltTopics,
-}: RecoveryReport): string[] {
+}: DisasterRecoveryReport): string[] {
   const lastRecordMs = copies.find(({ isBest }) => isBest)?.lastRecordMs ?? undefined;
   const naming = (what: string, names: readonly string[]) =>
     names.length === 0 ? [] : [`${what}: ${listed(names, MAX_NAMES)}.`];

@@ -41,7 +41,7 @@ export function filesOf(disk: Disk, folder: string, suffix: FileSuffix): FileAtO
   });
 }
 
-/** A killed node may have left these in the system's cache, and a recovery counts on what it has read. */
+/** A killed node may have left these in the system's cache, and a disaster recovery counts on what it has read. */
 export async function syncSegments(
   disk: Disk,
   folder: string,

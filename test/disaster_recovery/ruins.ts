@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { createTopics } from '../../src/client/admin/topics.ts';
 import { Consumer } from '../../src/client/consumer/consumer.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
+import type { DisasterRecoveryRequest } from '../../src/disaster_recovery/recover_from_disaster.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import type { Disk } from '../../src/model/ports.ts';
-import type { RecoveryRequest } from '../../src/recovery/recover_cluster.ts';
 import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 import { Operator } from '../../src/simulation/disaster/operator.ts';
 import { SimulatedProcess } from '../../src/simulation/simulated_process.ts';
@@ -105,7 +105,7 @@ export class Ruins {
     return records.map(({ value }) => Buffer.from(value!).toString());
   }
 
-  async recover(id = 1, request: Partial<RecoveryRequest> = {}) {
+  async recover(id = 1, request: Partial<DisasterRecoveryRequest> = {}) {
     const outcome = ok(
       await this.operator.run(this.world.node(id), { execute: true, emptiesLost: false, ...request }),
     );
@@ -114,7 +114,7 @@ export class Ruins {
   }
 
   /** The text of a refusal, or the kind of the outcome. */
-  async attempt(id = 1, request: Partial<RecoveryRequest> = {}): Promise<string> {
+  async attempt(id = 1, request: Partial<DisasterRecoveryRequest> = {}): Promise<string> {
     const outcome = await this.operator.run(this.world.node(id), { execute: true, ...request });
     return failed(outcome) ? outcome.message : outcome!.kind;
   }

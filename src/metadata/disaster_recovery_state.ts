@@ -4,8 +4,8 @@ import { STORAGE_KEYS, StoredSetting, TOPIC_STORAGE_KEYS } from '../settings/sto
 
 /* The notes that `odradek cluster recover` leaves in the metadata. The controller removes each one when it is done. */
 
-interface RecoveryState {
-  /** The ids that the cluster had before its recoveries. Nodes with these ids must stop. */
+interface DisasterRecoveryState {
+  /** The ids that the cluster had before its disaster recoveries. Nodes with these ids must stop. */
   readonly formerIds: readonly string[];
   /** Controllers become voters by themselves until there are this many. 0 after that. */
   readonly voterCount: number;
@@ -14,7 +14,7 @@ interface RecoveryState {
 }
 
 /** Stored as `VOTERS;BROKER,…;ID,…`. */
-export const RECOVERY_STATE = new StoredSetting<RecoveryState>(STORAGE_KEYS.recoveryState, {
+export const DISASTER_RECOVERY_STATE = new StoredSetting<DisasterRecoveryState>(STORAGE_KEYS.recoveryState, {
   encode: ({ formerIds, lostBrokers, voterCount }) => [voterCount, lostBrokers, formerIds].join(';'),
   decode: text => {
     const [voters = '', brokers = '', ids = ''] = text.split(';');
@@ -26,7 +26,7 @@ export const RECOVERY_STATE = new StoredSetting<RecoveryState>(STORAGE_KEYS.reco
   },
 });
 
-/** A topic's own `min.insync.replicas` before the recovery lowered it to 1; 0 if it had none. */
+/** A topic's own `min.insync.replicas` before the disaster recovery lowered it to 1; 0 if it had none. */
 export const FORMER_MIN_ISR = TOPIC_STORAGE_KEYS.formerMinIsr;
 /** The number of replicas to which a rebuilt topic grows. */
 export const WANTED_REPLICAS = TOPIC_STORAGE_KEYS.wantedReplicas;

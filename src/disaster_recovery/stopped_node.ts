@@ -38,16 +38,16 @@ import { BACKUP_PREFIX, backupPath, journalPath, supersededPath } from './marks.
 import { readLogs, readTrashedLogs } from './read_logs.ts';
 import { imageOf, readMetadata } from './read_metadata.ts';
 import {
+  type DisasterRecoveryInput,
   decodeInput,
   encodeInput,
-  type RecoveryInput,
   refusal,
   type SurvivingLog,
   type Survivor,
   type TrashedLog,
 } from './survivor.ts';
 
-/** The state in which a recovery leaves a node. */
+/** The state in which a disaster recovery leaves a node. */
 export interface NewStart {
   readonly clusterId: string;
   /** The snapshot with which the new metadata log begins. */
@@ -103,8 +103,8 @@ export class StoppedNode {
     for (const lock of this.#locks.splice(0)) lock.release();
   }
 
-  /** The input of a recovery that was interrupted. */
-  journal(): RecoveryInput | Failure | undefined {
+  /** The input of a disaster recovery that was interrupted. */
+  journal(): DisasterRecoveryInput | Failure | undefined {
     const path = journalPath(this.directory);
     const text = readText(this.#disk, path);
     return text === undefined ? undefined : decodeInput(text, path);
@@ -114,7 +114,7 @@ export class StoppedNode {
     return this.#disk.exists(supersededPath(this.directory));
   }
 
-  /** Whether a recovery gave the node this cluster id, and the node has not run since. */
+  /** Whether a disaster recovery gave the node this cluster id, and the node has not run since. */
   awaitsStart(clusterId: string | undefined): boolean {
     if (clusterId === undefined || !this.#disk.exists(backupPath(this.directory, clusterId))) return false;
     return this.#metadataFiles().length === 1;
@@ -192,7 +192,7 @@ export class StoppedNode {
   }
 
   /** Writes the journal. The node refuses to start until {@link rewrite} has finished. */
-  async begin(input: RecoveryInput): Promise<void> {
+  async begin(input: DisasterRecoveryInput): Promise<void> {
     await writeFileDurably(this.#disk, journalPath(this.directory), encodeInput(input));
   }
 

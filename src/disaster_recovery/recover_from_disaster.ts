@@ -8,28 +8,34 @@ import { VoterSet } from '../raft/voter_set.ts';
 import { formatHostPort } from '../settings/address.ts';
 import type { Configuration } from '../settings/configuration.ts';
 import { backupPath, supersededPath } from './marks.ts';
-import { bestCopy, clusterIdOf, lastChangeOf, planRecovery, type RecoveryReport } from './plan_recovery.ts';
+import {
+  bestCopy,
+  clusterIdOf,
+  type DisasterRecoveryReport,
+  lastChangeOf,
+  planDisasterRecovery,
+} from './plan_disaster_recovery.ts';
 import { findRunningNodes, type NetworkPorts } from './running_nodes.ts';
 import { type NewStart, StoppedNode } from './stopped_node.ts';
-import { type RecoveryInput, refusal, type Survivor } from './survivor.ts';
+import { type DisasterRecoveryInput, refusal, type Survivor } from './survivor.ts';
 
 /*
- * Recovery from the loss of the quorum, on the stopped nodes of one machine:
+ * Disaster recovery from the loss of the quorum, on the stopped nodes of one machine:
  *
  * 1. Lock and survey the directories (stopped_node.ts). Surveys of other machines come in files.
- * 2. Plan the new metadata from the surveys alone (plan_recovery.ts).
+ * 2. Plan the new metadata from the surveys alone (plan_disaster_recovery.ts).
  * 3. Refuse if a node of the cluster runs (running_nodes.ts).
  * 4. Write the surveys to a journal, rewrite the metadata and the cluster id, and remove the journal. A repeated run
  *    plans from the journal.
  *
  * The new cluster id fences the lost nodes: every request of the quorum and every registration carries it, in all
  * releases and in Kafka. Higher leader epochs fence their replication. broker/controllers/cluster_search.ts stops such
- * nodes, and controller/healing/after_recovery.ts leads the cluster back to full strength.
+ * nodes, and controller/healing/after_disaster.ts leads the cluster back to full strength.
  */
 
-type RecoveryPorts = NetworkPorts & { readonly disk: Disk };
+type DisasterRecoveryPorts = NetworkPorts & { readonly disk: Disk };
 
-export interface RecoveryRequest {
+export interface DisasterRecoveryRequest {
   /** `survey` only reads. `join` brings nodes with their logs into a cluster that was recovered without them. */
   readonly task: 'survey' | 'recover' | 'join';
   /** The nodes of this machine. Never empty. */
@@ -48,23 +54,23 @@ interface Change {
   readonly backups: readonly string[];
 }
 
-export type RecoveryOutcome =
+export type DisasterRecoveryOutcome =
   /** `intact`: the nodes are a majority of the voters. `finished`: they only have to be started. */
   | { readonly kind: 'surveyed' | 'intact' | 'finished'; readonly survivors: readonly Survivor[] }
-  | ({ readonly kind: 'recovery'; readonly report: RecoveryReport } & Change)
+  | ({ readonly kind: 'recovery'; readonly report: DisasterRecoveryReport } & Change)
   | ({ readonly kind: 'join' } & Change);
 
 interface LocalNode {
   readonly node: StoppedNode;
-  /** The node's state before any unfinished recovery. */
+  /** The node's state before any unfinished disaster recovery. */
   readonly own: Survivor;
-  readonly journal: RecoveryInput | undefined;
+  readonly journal: DisasterRecoveryInput | undefined;
 }
 
-export async function recoverCluster(
-  ports: RecoveryPorts,
-  request: RecoveryRequest,
-): Promise<RecoveryOutcome | Failure> {
+export async function recoverFromDisaster(
+  ports: DisasterRecoveryPorts,
+  request: DisasterRecoveryRequest,
+): Promise<DisasterRecoveryOutcome | Failure> {
   const nodes = request.nodes.map(configuration => new StoppedNode(ports.disk, configuration));
   const twice = repeated(nodes.map(({ id }) => id)) ?? repeated(request.saved.map(({ nodeId }) => nodeId));
   if (twice !== undefined) return refusal(`Node ${twice} is named twice: name each survivor once`);
@@ -95,10 +101,10 @@ export async function recoverCluster(
 }
 
 const repeated = (ids: readonly number[]) => ids.find((id, at) => ids.indexOf(id) !== at);
-const surveyOf = ({ survivors }: RecoveryInput, { id }: StoppedNode) =>
+const surveyOf = ({ survivors }: DisasterRecoveryInput, { id }: StoppedNode) =>
   survivors.find(({ nodeId }) => nodeId === id);
 
-async function read({ random }: RecoveryPorts, node: StoppedNode): Promise<LocalNode | Failure> {
+async function read({ random }: DisasterRecoveryPorts, node: StoppedNode): Promise<LocalNode | Failure> {
   const journal = node.journal();
   if (failed(journal)) return journal;
   const own = journal === undefined ? await node.survey(random) : surveyOf(journal, node);
@@ -110,17 +116,17 @@ async function read({ random }: RecoveryPorts, node: StoppedNode): Promise<Local
 }
 
 async function recover(
-  ports: RecoveryPorts,
-  request: RecoveryRequest,
+  ports: DisasterRecoveryPorts,
+  request: DisasterRecoveryRequest,
   local: readonly LocalNode[],
-): Promise<RecoveryOutcome | Failure> {
+): Promise<DisasterRecoveryOutcome | Failure> {
   const begun = local.find(({ journal }) => journal !== undefined)?.journal;
   if (begun?.isJoin === true)
     return refusal('This node began to join a recovered cluster: repeat the command with --join');
   const survivors =
     begun?.survivors ?? (request.saved.length > 0 ? request.saved : local.map(({ own }) => own));
   const input = begun ?? { survivors, emptiesLost: request.emptiesLost };
-  const plan = planRecovery(input);
+  const plan = planDisasterRecovery(input);
   const newId = failed(plan) ? undefined : plan.clusterId;
   const running = await checkNobodyRuns(ports, request, { survivors, newId });
   if (running !== undefined) return running;
@@ -137,8 +143,8 @@ async function recover(
   };
 }
 
-/** Checks that the node is in the state from which the recovery was planned. */
-function checkFits({ journal, node, own }: LocalNode, input: RecoveryInput): Failure | undefined {
+/** Checks that the node is in the state from which the disaster recovery was planned. */
+function checkFits({ journal, node, own }: LocalNode, input: DisasterRecoveryInput): Failure | undefined {
   const planned = surveyOf(input, node);
   if (planned === undefined) {
     return refusal(
@@ -175,8 +181,8 @@ function hasQuorum(survivors: readonly Survivor[]): boolean {
 }
 
 async function checkNobodyRuns(
-  ports: RecoveryPorts,
-  { ignoresUnidentified, nodes }: RecoveryRequest,
+  ports: DisasterRecoveryPorts,
+  { ignoresUnidentified, nodes }: DisasterRecoveryRequest,
   { survivors, newId }: { readonly survivors: readonly Survivor[]; readonly newId: string | undefined },
 ): Promise<Failure | undefined> {
   const clusterId = clusterIdOf(survivors);
@@ -208,10 +214,10 @@ async function checkNobodyRuns(
 }
 
 async function join(
-  ports: RecoveryPorts,
-  request: RecoveryRequest,
+  ports: DisasterRecoveryPorts,
+  request: DisasterRecoveryRequest,
   due: readonly LocalNode[],
-): Promise<RecoveryOutcome | Failure> {
+): Promise<DisasterRecoveryOutcome | Failure> {
   const survivors = due.map(({ own }) => own);
   const { settings } = due[0]!.node;
   const running = await findRunningNodes(ports, settings, bestCopy(survivors)?.metadata);
@@ -246,13 +252,13 @@ async function join(
 }
 
 async function change(
-  { clock }: RecoveryPorts,
-  { execute }: RecoveryRequest,
+  { clock }: DisasterRecoveryPorts,
+  { execute }: DisasterRecoveryRequest,
   {
     due,
     input,
     start,
-  }: { readonly due: readonly LocalNode[]; readonly input: RecoveryInput; readonly start: NewStart },
+  }: { readonly due: readonly LocalNode[]; readonly input: DisasterRecoveryInput; readonly start: NewStart },
 ): Promise<Change> {
   if (execute) {
     // All journals come first: a node that is done no longer has the state from which the others are planned.

@@ -1,7 +1,11 @@
+import {
+  DISASTER_RECOVERY_STATE,
+  FORMER_MIN_ISR,
+  WANTED_REPLICAS,
+} from '../../metadata/disaster_recovery_state.ts';
 import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
-import { FORMER_MIN_ISR, RECOVERY_STATE, WANTED_REPLICAS } from '../../metadata/recovery_state.ts';
 import { storedRecord, topicConfigRecord } from '../../metadata/stored_record.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { topicSettings } from '../../settings/topic_settings.ts';
@@ -12,16 +16,19 @@ import { MIN_ISR_CONFIG } from '../topics/topic_policies.ts';
 /** A round ends after this number of records. The next one continues. */
 const MAX_RECORDS = 3_000;
 
-/** Ends the temporary measures of a recovery (`recovery_state.ts`), each as soon as enough machines have joined. */
-export function finishRecovery(context: ControllerContext): MetadataRecord[] {
+/**
+ * Ends the temporary measures of a disaster recovery (`disaster_recovery_state.ts`), each as soon as enough machines
+ * have joined.
+ */
+export function finishDisasterRecovery(context: ControllerContext): MetadataRecord[] {
   const { image, voterIds } = context;
-  const state = RECOVERY_STATE.read(image.configs);
+  const state = DISASTER_RECOVERY_STATE.read(image.configs);
   if (state.formerIds.length === 0) return [];
   const records: MetadataRecord[] = [];
   const voterCount = voterIds.length >= state.voterCount ? 0 : state.voterCount;
   const lostBrokers = state.lostBrokers.filter(id => !image.cluster.brokers.has(id));
   if (voterCount !== state.voterCount || lostBrokers.length !== state.lostBrokers.length) {
-    records.push(storedRecord(RECOVERY_STATE, { ...state, voterCount, lostBrokers }));
+    records.push(storedRecord(DISASTER_RECOVERY_STATE, { ...state, voterCount, lostBrokers }));
   }
   const settings = EffectiveSettings.in(context);
   for (const topic of image.topics.all()) {
@@ -45,7 +52,7 @@ function finishTopic(
     const hasEnough = partitions.every(
       ({ isr, replicas }) => isr.length >= Math.min(needed, Math.max(replicas.length, recoveryReplicas)),
     );
-    // A value that an administrator has set since the recovery stays.
+    // A value that an administrator has set since the disaster recovery stays.
     const isLowered = own.has(MIN_ISR_CONFIG) && minInsyncReplicas === 1;
     if (isLowered && hasEnough) {
       records.push(topicConfigRecord(name, MIN_ISR_CONFIG, recoveryMinInsyncReplicas || null));
@@ -58,9 +65,9 @@ function finishTopic(
   return records;
 }
 
-/** The topics that a recovery has rebuilt, with the number of replicas to which they grow. */
+/** The topics that a disaster recovery has rebuilt, with the number of replicas to which they grow. */
 export function* rebuiltTopics({ image, settings }: MetadataView): Iterable<readonly [string, number]> {
-  if (RECOVERY_STATE.read(image.configs).formerIds.length === 0) return;
+  if (DISASTER_RECOVERY_STATE.read(image.configs).formerIds.length === 0) return;
   for (const name of image.configs.namesOf(ConfigResourceType.TOPIC)) {
     const own = image.configs.of({ type: ConfigResourceType.TOPIC, name });
     if (own.has(WANTED_REPLICAS)) yield [name, topicSettings(settings, own).recoveryReplicas];

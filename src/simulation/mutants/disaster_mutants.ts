@@ -1,12 +1,12 @@
 import { PROFILES } from '../run/profiles.ts';
 import type { Mutant } from './mutant.ts';
 
-/** Bugs in the recovery from a lost quorum. */
-export const RECOVERY_MUTANTS: readonly Mutant[] = [
+/** Bugs in the disaster recovery after a lost quorum. */
+export const DISASTER_MUTANTS: readonly Mutant[] = [
   {
     name: 'recovery-beside-quorum',
     bug: 'a node is recovered while its quorum answers',
-    file: 'recovery/recover_cluster.ts',
+    file: 'disaster_recovery/recover_from_disaster.ts',
     find: 'if (running !== undefined) return running;',
     replace: '',
     profile: PROFILES.recovery,
@@ -14,7 +14,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   {
     name: 'recovery-without-journal',
     bug: 'a repeated recovery plans from half-changed files',
-    file: 'recovery/recover_cluster.ts',
+    file: 'disaster_recovery/recover_from_disaster.ts',
     find: 'for (const { node } of due) await node.begin(input);',
     replace: '',
     profile: PROFILES.ruins,
@@ -22,7 +22,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   {
     name: 'recovery-keeps-min-isr',
     bug: 'the survivor refuses acks=all',
-    file: 'recovery/plan_topics.ts',
+    file: 'disaster_recovery/plan_topics.ts',
     find: 'this.#lowerMinIsr(topic);',
     replace: '',
     profile: PROFILES.recovery,
@@ -30,7 +30,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   {
     name: 'recovery-leaves-min-isr-low',
     bug: 'min.insync.replicas stays 1 after the machines are back',
-    file: 'controller/healing/after_recovery.ts',
+    file: 'controller/healing/after_disaster.ts',
     find: 'if (isLowered && hasEnough) {',
     replace: 'if (false) {',
     profile: PROFILES.recovery,
@@ -38,7 +38,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   {
     name: 'recovery-reuses-epochs',
     bug: 'leader epochs continue where the survivor saw them last',
-    file: 'recovery/plan_partition.ts',
+    file: 'disaster_recovery/plan_partition.ts',
     find: 'epochBeyond(lastEpoch)',
     replace: 'lastEpoch',
     profile: PROFILES.ruins,
@@ -46,7 +46,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   {
     name: 'recovery-reuses-producer-ids',
     bug: 'producer ids continue where the survivor saw them last',
-    file: 'recovery/plan_recovery.ts',
+    file: 'disaster_recovery/plan_disaster_recovery.ts',
     find: 'producerIdBeyond(highest([image.nextProducerId, ...usedIds]), 0)',
     replace: 'highest([image.nextProducerId, ...usedIds])',
     profile: PROFILES.ruins,
@@ -54,7 +54,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   {
     name: 'recovery-hides-loss',
     bug: 'the report names no partition',
-    file: 'recovery/plan_topics.ts',
+    file: 'disaster_recovery/plan_topics.ts',
     find: 'if (risk !== undefined) this.atRisk',
     replace: 'if (false) this.atRisk',
     profile: PROFILES.ruins,

@@ -4,9 +4,9 @@ import { Failure } from '../model/failure.ts';
 import { type Disk, DiskError } from '../model/ports.ts';
 import { metadataLogDirectory } from '../raft/partition_metadata_log.ts';
 
-/* The files of a recovery. `directory` is always the log directory that has the metadata. */
+/* The files of a disaster recovery. `directory` is always the log directory that has the metadata. */
 
-/** Has the input of a recovery from its first change to its last. */
+/** Has the input of a disaster recovery from its first change to its last. */
 export const journalPath = (directory: string): string => `${directory}/.recovery`;
 
 /** Marks a node whose cluster was recovered without it, and has the message that says so. */
@@ -20,7 +20,7 @@ export function backupPath(directory: string, newClusterId: string): string {
 }
 
 /** The reason why a node must not start with this directory; undefined if it may. */
-export function recoveryObstacle(disk: Disk, directory: string): Failure | undefined {
+export function disasterRecoveryObstacle(disk: Disk, directory: string): Failure | undefined {
   try {
     const text = disk.exists(journalPath(directory))
       ? `The recovery of ${directory} has not finished. Repeat "odradek cluster recover" with the same options`

@@ -9,10 +9,10 @@ import type { OffsetAndEpoch } from '../raft/offset_and_epoch.ts';
 import type { ReplicaKey } from '../raft/replica_key.ts';
 import type { NamedEndpoint } from '../raft/voter_set.ts';
 
-/** The facts about one stopped node from which a recovery is planned. Plain data, which travels in files. */
+/** The facts about one stopped node from which a disaster recovery is planned. Plain data, which travels in files. */
 export interface Survivor {
   readonly nodeId: NodeId;
-  /** Random, so that two recoveries from copies of one disk get different cluster ids. */
+  /** Random, so that two disaster recoveries from copies of one disk get different cluster ids. */
   readonly nonce: Uuid;
   readonly clusterId: string | undefined;
   /** Set if the cluster id was configured, so that another cluster may have it too. */
@@ -91,7 +91,7 @@ interface SurvivorDefaults {
 }
 
 /** The input of a plan. All survivors that get the same one become one cluster. */
-export interface RecoveryInput {
+export interface DisasterRecoveryInput {
   readonly survivors: readonly Survivor[];
   /** Whether partitions without a surviving replica start empty, instead of staying offline. */
   readonly emptiesLost: boolean;
@@ -105,14 +105,14 @@ const HEADER = /^odradek-recovery (\S+) ([0-9a-f]{64})\s+(?=\{)/;
 const checksumOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 /** The text of a file: a line with the release and a checksum, and a line of JSON. */
-export function encodeInput(input: RecoveryInput): string {
+export function encodeInput(input: DisasterRecoveryInput): string {
   const json = JSON.stringify(input, (_, value) =>
     typeof value === 'bigint' ? { int64: `${value}` } : value,
   );
   return `odradek-recovery ${VERSION} ${checksumOf(json)}\n${json}\n`;
 }
 
-export function decodeInput(text: string, path: string): RecoveryInput | Failure {
+export function decodeInput(text: string, path: string): DisasterRecoveryInput | Failure {
   const [header, version, checksum] = HEADER.exec(text) ?? [];
   if (header === undefined)
     return refusal(`${path} was not written by "odradek cluster recover --save FILE"`);

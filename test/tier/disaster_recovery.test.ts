@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { acceptLoss, listLosses } from '../../src/client/admin/losses.ts';
 import { deleteTopics } from '../../src/client/admin/topics.ts';
+import { readLogs } from '../../src/disaster_recovery/read_logs.ts';
+import type { SurvivingDirectory } from '../../src/disaster_recovery/survivor.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
-import { readLogs } from '../../src/recovery/read_logs.ts';
-import type { SurvivingDirectory } from '../../src/recovery/survivor.ts';
-import { METADATA, ok, Ruins } from '../recovery/ruins.ts';
+import { METADATA, ok, Ruins } from '../disaster_recovery/ruins.ts';
 import { TIER_SETTINGS } from './tier_world.ts';
 
 const CATALOG = '__remote_log_metadata';
