@@ -4,7 +4,6 @@ import {
   defaultsAmong,
   keepingMore,
   normalText,
-  withDefaults,
 } from '../settings/broker_defaults.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
 import type { DynamicSettings } from '../settings/dynamic_settings.ts';
@@ -13,6 +12,7 @@ import { WHOLE_CLUSTER } from '../settings/storage.ts';
 import { TOPIC_SETTINGS } from '../settings/tables.ts';
 import { type TopicSettings, topicSettings } from '../settings/topic_settings.ts';
 import type { Properties } from '../settings/values.ts';
+import { withDefaults } from '../settings/values.ts';
 import type { MetadataImage } from './image/metadata_image.ts';
 
 interface View {

@@ -83,8 +83,3 @@ const KEEPS_MORE: Partial<Record<Name, Choice>> = {
 export function keepingMore(name: string, one: string, other: string): string {
   return KEEPS_MORE[name as Name]?.(one, other) ?? one;
 }
-
-/** A topic's own settings, and the defaults for the others. */
-export function withDefaults(own: Properties, defaults: Properties): Properties {
-  return own.size === 0 ? defaults : new Map([...defaults, ...own]);
-}

@@ -5,7 +5,6 @@
 
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
-import { withDefaults } from './broker_defaults.ts';
 import type { ResolvedBroker } from './broker_settings.ts';
 import { applyChanges, type ConfigChange, tableOf } from './config_changes.ts';
 import { hasPlaceholder } from './config_providers.ts';
@@ -17,7 +16,7 @@ import { GROUP_DEFAULTS, TOPIC_DEFAULTS } from './synonyms.ts';
 import type { BROKER_SETTINGS, Values } from './tables.ts';
 import { tieredTopicProblem } from './tier_settings.ts';
 import { topicSettings } from './topic_settings.ts';
-import { notAllowed, type Properties, shorten } from './values.ts';
+import { notAllowed, type Properties, shorten, withDefaults } from './values.ts';
 
 interface Cluster {
   /** The settings of this node: they have the limits of groups. */

@@ -78,3 +78,8 @@ export function withoutLogin(text: string): string {
 export function shorten(text: string): string {
   return text.length > MAX_SHOWN_CHARACTERS ? `${text.slice(0, MAX_SHOWN_CHARACTERS)}…` : text;
 }
+
+/** A topic's own settings, and the defaults for the others. */
+export function withDefaults(own: Properties, defaults: Properties): Properties {
+  return own.size === 0 ? defaults : new Map([...defaults, ...own]);
+}
