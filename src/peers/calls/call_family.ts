@@ -10,7 +10,7 @@ import type { RequiredRight } from '../../security/rights.ts';
  */
 
 /** A call from a client to a broker. */
-export interface ClientCallRow {
+interface ClientCallRow {
   /** Rights on the cluster that every such call needs are checked from the row. The handler checks the others. */
   readonly rights: readonly RequiredRight[];
   /** The time for one attempt; by default the client's `request.timeout.ms`. */
@@ -20,7 +20,7 @@ export interface ClientCallRow {
 }
 
 /** A call from a broker to another node. It needs `CLUSTER_ACTION` on the cluster. */
-export interface NodeCallRow {
+interface NodeCallRow {
   readonly timeoutMs: number;
 }
 
