@@ -35,7 +35,7 @@ export const CreateTopicsRequest = message(
     }),
     timeoutMs: int32('0+', { default: 60000 }),
     validateOnly: bool('1+', { default: false }),
-    /** Odradek's own: see imports/import_calls.ts. As `records`, it is sent without a copy. */
+    /** Odradek's own: see peers/calls/import_calls.ts. As `records`, it is sent without a copy. */
     importCall: records('5+', { nullable: '5+', default: null, ignorable: true, tag: IMPORT_CALL_TAG }),
   },
 );

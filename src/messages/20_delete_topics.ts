@@ -26,11 +26,11 @@ export const DeleteTopicsRequest = message(
     }),
     topicNames: array('0-5', 'string', { ignorable: true }),
     timeoutMs: int32('0+'),
-    /** Odradek's own: see trash/trash_calls.ts. */
+    /** Odradek's own: see peers/calls/trash_calls.ts. */
     trashCall: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: TRASH_CALL_TAG }),
     /** Odradek's own: erases the topics at once, instead of keeping them in the trash. */
     purge: bool('4+', { ignorable: true, tag: PURGE_TAG }),
-    /** Odradek's own: see backup/backup_calls.ts. */
+    /** Odradek's own: see peers/calls/backup_calls.ts. */
     backupCall: bytes('4+', { nullable: '4+', default: null, ignorable: true, tag: BACKUP_CALL_TAG }),
   },
 );

@@ -30,7 +30,7 @@ export const CreatePartitionsRequest = message(
     }),
     timeoutMs: int32('0+'),
     validateOnly: bool('0+'),
-    /** Odradek's own: see mirror/mirror_calls.ts. */
+    /** Odradek's own: see peers/calls/mirror_calls.ts. */
     mirrorCall: bytes('2+', { nullable: '2+', default: null, ignorable: true, tag: MIRROR_CALL_TAG }),
   },
 );

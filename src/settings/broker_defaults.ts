@@ -59,7 +59,7 @@ const noLimitOrHigher: Choice = (one, other) =>
   [one, other].find(text => Number(text) < 0) ?? higher(one, other);
 const off: Choice = (one, other) => (one === 'false' ? one : other);
 
-/** Of two values, the one with which a topic takes and keeps more records. */
+/** The choice of the value with which a topic takes and keeps more records. */
 const KEEPS_MORE: Partial<Record<Name, Choice>> = {
   'cleanup.policy': (one, other) =>
     one

@@ -38,7 +38,7 @@ interface Carrier {
 export interface CallFamily {
   /** Begins the names of its calls: `Trash`, for `TrashList`. */
   readonly subject: string;
-  /** What a node needs to answer them. */
+  /** The capability of the nodes that answer them. */
   readonly capability: Capability;
   readonly carrier: Carrier;
   /** Has the field `operation`, which names a row. */
