@@ -1,7 +1,9 @@
 import {
   BUILT_IN_DEFAULTS,
   configuredDefaults,
+  type DefaultSources,
   defaultsAmong,
+  defaultsFrom,
   keepingMore,
   normalText,
 } from '../settings/broker_defaults.ts';
@@ -40,12 +42,12 @@ const LAST = new WeakMap<
  */
 export class EffectiveSettings {
   readonly #node: DynamicSettings;
-  /** The defaults of the brokers, without repetitions. There is at least one map, and each has all names. */
+  /** The defaults of the brokers, once for all that have the same settings. There is at least one map, and each has all names. */
   readonly defaultsOfBrokers: readonly Properties[];
   /** Where the brokers disagree, it has the value that keeps more records. */
   readonly defaults: Properties;
   /** The names of the defaults that an administrator has set for any broker. */
-  readonly #chosen = new Set<string>();
+  readonly #chosen: ReadonlySet<string>;
 
   /** The settings now. A request may ask for each of thousands of topics, so the last answer is kept. */
   static in(view: View): EffectiveSettings {
@@ -73,28 +75,22 @@ export class EffectiveSettings {
   /** @param setAtRunTime by broker id, or for all brokers */
   private constructor({ image, node }: View, setAtRunTime: (owner: string) => Properties) {
     this.#node = node;
-    const forAll = defaultsAmong(setAtRunTime(WHOLE_CLUSTER));
-    const layersOfBrokers = Array.from(image.cluster.brokers.values())
+    const cluster = defaultsAmong(setAtRunTime(WHOLE_CLUSTER));
+    const own = [...configuredDefaults(node)];
+    const sources = Array.from(image.cluster.brokers.values())
       .sort((one, other) => one.id - other.id)
-      .map(({ id, release }) => [
-        ...(release?.topicDefaults?.map(({ name, value }) => [name, value] as const) ??
-          configuredDefaults(node)),
-        ...forAll,
-        ...defaultsAmong(setAtRunTime(String(id))),
-      ]);
-    if (layersOfBrokers.length === 0) layersOfBrokers.push([...configuredDefaults(node), ...forAll]);
-    const distinct = new Map<string, Properties>();
-    for (const layers of layersOfBrokers) {
-      const defaults = new Map(BUILT_IN_DEFAULTS);
-      for (const [name, text] of layers) {
-        const normal = normalText(name, text);
-        if (normal === undefined) continue;
-        defaults.set(name, normal);
-        this.#chosen.add(name);
-      }
-      distinct.set([...defaults.values()].join(';'), defaults);
-    }
-    this.defaultsOfBrokers = [...distinct.values()];
+      .map(
+        ({ id, release }): DefaultSources => ({
+          configured: release?.topicDefaults?.map(({ name, value }) => [name, value]) ?? own,
+          cluster,
+          broker: defaultsAmong(setAtRunTime(String(id))),
+        }),
+      );
+    if (sources.length === 0) sources.push({ configured: own, cluster, broker: [] });
+    const distinct = new Map(sources.map(each => [JSON.stringify(each), each]));
+    const chosen = Array.from(distinct.values(), defaultsFrom);
+    this.#chosen = new Set(chosen.flatMap(each => [...each.keys()]));
+    this.defaultsOfBrokers = chosen.map(each => new Map([...BUILT_IN_DEFAULTS, ...each]));
     this.defaults = this.defaultsOfBrokers.reduce(
       (one, other) =>
         new Map(Array.from(one, ([name, text]) => [name, keepingMore(name, text, other.get(name)!)])),

@@ -1,5 +1,6 @@
+import { resolveBrokerSettings } from './broker_settings.ts';
 import { ConfigSource, describeTopic } from './describe_configs.ts';
-import type { DynamicSettings } from './dynamic_settings.ts';
+import { DynamicSettings } from './dynamic_settings.ts';
 import { TOPIC_DEFAULTS } from './synonyms.ts';
 import { TOPIC_SETTINGS } from './tables.ts';
 import type { Properties } from './values.ts';
@@ -16,31 +17,57 @@ export const BUILT_IN_DEFAULTS: Properties = new Map(
   }),
 );
 
+/** The defaults of a node that somebody has set, in normal form. */
+function chosenDefaults(node: DynamicSettings): Properties {
+  return new Map(
+    describeTopic(node, new Map()).flatMap(({ configSource, name, value }) => {
+      const text = value === null ? undefined : normalText(name, value);
+      const isBuiltIn = configSource === ConfigSource.DEFAULT && text === BUILT_IN_DEFAULTS.get(name);
+      return text === undefined || isBuiltIn ? [] : [[name, text] as const];
+    }),
+  );
+}
+
 const CONFIGURED = new WeakMap<DynamicSettings, Properties>();
 
 /** The defaults that a node has got at its start. Unlike those set at run time, no other node can see them by itself. */
 export function configuredDefaults(node: DynamicSettings): Properties {
-  let defaults = CONFIGURED.get(node);
-  if (defaults === undefined) {
-    const described = describeTopic(node.atStart(), new Map());
-    defaults = new Map(
-      described.flatMap(({ configSource, name, value }) => {
-        const builtIn = BUILT_IN_DEFAULTS.get(name);
-        const isBuiltIn = configSource === ConfigSource.DEFAULT && value === builtIn;
-        return builtIn === undefined || value === null || isBuiltIn ? [] : [[name, value] as const];
-      }),
-    );
-    CONFIGURED.set(node, defaults);
-  }
-  return defaults;
+  if (!CONFIGURED.has(node)) CONFIGURED.set(node, chosenDefaults(node.atStart()));
+  return CONFIGURED.get(node)!;
 }
 
-/** The defaults among broker settings that were set at run time. */
-export function defaultsAmong(settings: Properties): [name: string, text: string][] {
-  return (Object.keys(TOPIC_DEFAULTS) as Name[]).flatMap(name => {
-    const text = settings.get(TOPIC_DEFAULTS[name]);
-    return text === undefined ? [] : [[name, text]];
+type Entries = readonly (readonly [name: string, text: string])[];
+
+/** The sources of a broker's defaults. Those set at run time have the names of broker settings. */
+export interface DefaultSources {
+  readonly configured: Entries;
+  readonly cluster: Entries;
+  readonly broker: Entries;
+}
+
+/** The broker settings that are defaults of topics. */
+export function defaultsAmong(settings: Properties): Entries {
+  return Object.values(TOPIC_DEFAULTS).flatMap(name =>
+    settings.has(name) ? [[name, settings.get(name)!] as const] : [],
+  );
+}
+
+/**
+ * The chosen defaults of another broker. They are resolved as that broker resolves them: it reads some values in its own
+ * way, and ignores those set at run time that conflict with its configuration.
+ */
+export function defaultsFrom({ broker, cluster, configured }: DefaultSources): Properties {
+  const known = configured.filter(([name, text]) => normalText(name, text) !== undefined);
+  const properties = new Map(known.map(([name, text]) => [TOPIC_DEFAULTS[name as Name], text]));
+  const hostname = 'localhost';
+  const node = new DynamicSettings({
+    ...resolveBrokerSettings(properties, hostname),
+    hostname,
+    problems: [],
+    warnings: [],
   });
+  node.replace({ broker: new Map(broker), cluster: new Map(cluster) });
+  return chosenDefaults(node);
 }
 
 /** A text in the one form that equal values share; undefined if the topic setting does not allow it. */

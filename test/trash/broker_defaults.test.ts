@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { alterConfigs } from '../../src/client/admin/configs.ts';
+import { IncrementalAlterConfigs } from '../../src/messages/44_incremental_alter_configs.ts';
 import { EffectiveSettings } from '../../src/metadata/effective_settings.ts';
 import { BUILT_IN_DEFAULTS, configuredDefaults, normalText } from '../../src/settings/broker_defaults.ts';
+import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 import { ok, TrashWorld } from './trash_world.ts';
 
 const HOUR_MS = 3_600_000;
@@ -75,6 +77,29 @@ test('all nodes answer with the values that keep more, also those of a broker th
   await world.set({ type: 'broker', name: '2' }, 'log.retention.ms', '2000');
   assert.equal(effectiveAt(world, 1).of(new Map()).retentionMs, 2_000);
   assert.equal(effectiveAt(world, 1).of(new Map([['retention.ms', '5']])).retentionMs, 5);
+});
+
+test('any negative default that is set at run time keeps records for ever', async () => {
+  const world = await withBrokers([]);
+  await world.create('orders');
+  await world.set({ type: 'broker', name: '' }, 'log.retention.ms', '-2');
+  assert.equal(effectiveAt(world, 1).chosenDefaults.get('retention.ms'), '-1');
+  await world.set(ORDERS, 'retention.ms', String(720 * HOUR_MS));
+  assert.equal(formerRetention(world), '-1');
+});
+
+test('a default that a broker ignores does not count for it, and keeps no topic from being created', async () => {
+  const world = await withBrokers([], ['log.cleaner.min.compaction.lag.ms=86400000']);
+  const configs = [{ name: 'log.cleaner.max.compaction.lag.ms', value: '3600000', configOperation: 0 }];
+  const resources = [{ resourceType: ConfigResourceType.BROKER, resourceName: '', configs }];
+  await world.ask(2, IncrementalAlterConfigs, { resources, validateOnly: false });
+  await world.time.advance(1_000);
+  assert.deepEqual(
+    effectiveAt(world, 1).defaultsOfBrokers.map(each => Number(each.get('max.compaction.lag.ms'))),
+    world.brokers.map(({ services }) => services!.settings.logCleanerMaxCompactionLagMs),
+  );
+  assert.equal(effectiveAt(world, 1).defaultsOfBrokers[0]!.get('max.compaction.lag.ms'), '3600000');
+  await world.create('orders');
 });
 
 test('a broker without settings reports no defaults, and the built-in ones are in normal form', async () => {
