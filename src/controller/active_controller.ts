@@ -14,6 +14,7 @@ import {
 } from '../model/ids.ts';
 import { MAX_METADATA_BATCH_BYTES, MAX_METADATA_BATCH_RECORDS } from '../model/limits.ts';
 import type { Clock, Logger, Random } from '../model/ports.ts';
+import { unlessTooLong } from '../protocol/string_too_long.ts';
 import type { MetadataQuorum } from '../raft/metadata_quorum.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { DynamicSettings } from '../settings/dynamic_settings.ts';
@@ -242,7 +243,8 @@ export class ActiveController implements ControllerContext {
   /**
    * Proposes the records of a decision and applies them to the image.
    * @returns the offset that has to be committed before the decision is final; POLICY_VIOLATION or MESSAGE_TOO_LARGE
-   *   when an atomic decision has too many records for one batch; NOT_CONTROLLER
+   *   when an atomic decision has too many records for one batch; INVALID_REQUEST for a string that is too long;
+   *   NOT_CONTROLLER
    */
   propose({ records, atomic, proposed }: Decision<unknown>): Offset | Failure {
     if (atomic && records.length > MAX_METADATA_BATCH_RECORDS) {
@@ -252,7 +254,8 @@ export class ActiveController implements ControllerContext {
           'split it into smaller requests',
       );
     }
-    const values = records.map(encodeMetadataRecord);
+    const values = unlessTooLong(() => records.map(encodeMetadataRecord));
+    if (failed(values)) return values;
     for (const [start, end] of atomic ? [[0, values.length] as const] : batchesOf(values)) {
       if (start === end) break;
       const failure = this.#proposeBatch(records.slice(start, end), values.slice(start, end));

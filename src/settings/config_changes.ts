@@ -2,6 +2,7 @@
 
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
+import { MAX_STRING_BYTES } from '../model/limits.ts';
 import { type ConfigResource, ConfigResourceType } from './config_resource.ts';
 import { entryOf, type Setting, splitList, type Table } from './setting.ts';
 import { isStorage, STORAGE_KEYS } from './storage.ts';
@@ -23,9 +24,6 @@ export interface ConfigOperation {
 
 /** Kafka's numbers (AlterConfigOp.OpType). */
 export const AlterOperation = { SET: 0, DELETE: 1, APPEND: 2, SUBTRACT: 3 } as const;
-
-/** Kafka's limit. */
-const MAX_VALUE_CHARACTERS = 32_767;
 
 /**
  * The changes of an IncrementalAlterConfigs request.
@@ -148,11 +146,11 @@ function effective(
   changes: readonly ConfigChange[],
   current: Properties,
 ): readonly ConfigChange[] | Failure {
-  const long = changes.find(({ value }) => value !== null && value.length > MAX_VALUE_CHARACTERS);
+  const long = changes.find(({ value }) => value !== null && Buffer.byteLength(value) > MAX_STRING_BYTES);
   if (long !== undefined) {
     return new Failure(
       Errors.INVALID_CONFIG,
-      `the value of ${shorten(long.name)} has ${long.value?.length} characters: ${MAX_VALUE_CHARACTERS} are allowed`,
+      `the value of ${shorten(long.name)} has ${Buffer.byteLength(long.value!)} bytes: ${MAX_STRING_BYTES} are allowed`,
     );
   }
   if (type === ConfigResourceType.BROKER) return checkHistory(changes, current) ?? changes;

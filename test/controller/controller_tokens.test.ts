@@ -199,6 +199,16 @@ test('clients that have not logged in, or only with a token, get no tokens', asy
   assert.deepEqual(describe(harness, 'ann', { listener: 'SSL' }), ['ann']);
 });
 
+test('an owner whose name does not fit into a record is refused, and the controller goes on', async () => {
+  const harness = await new Harness({ settings: SECRET }).lead();
+  const refused = await create(harness, 'admin', { owner: 'x'.repeat(32_767) }).catch(String);
+  assert.match(
+    typeof refused === 'string' ? refused : `code ${refused.errorCode}`,
+    /INVALID_REQUEST|code 42/,
+  );
+  assert.equal((await create(harness, 'ann')).principalName, 'ann');
+});
+
 test('without a secret key there are no tokens', async () => {
   const harness = await new Harness().lead();
   const asked = request(CreateDelegationTokenRequest, {

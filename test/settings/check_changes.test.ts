@@ -83,7 +83,7 @@ const CASES: [string, Operation, string, string | null, RegExp][] = [
     'SET',
     'retention.ms',
     '1'.repeat(32_768),
-    /^INVALID_CONFIG: .* has 32768 characters: 32767 are allowed$/,
+    /^INVALID_CONFIG: .* has 32768 bytes: 32767 are allowed$/,
   ],
   ['TOPIC:t', 'APPEND', 'segment.bytes', '1', /^INVALID_CONFIG: .* its type is int, not list$/],
   ['TOPIC:t', 'APPEND', 'foo', '1', /^INVALID_CONFIG: .* there is no such setting$/],
