@@ -157,6 +157,18 @@ test('a deleted topic comes back from the trash with its tier, and a purge empti
   await world.until(() => world.store.objects.size === 0);
 });
 
+test('a deleted topic whose records are all in the tier does not count as empty', async () => {
+  const world = await offloaded();
+  await world.trim('orders', 5n);
+  await world.set(ORDERS, 'local.retention.ms', '1000');
+  await world.time.advance(10_000);
+  await world.delete('orders');
+  const [newest] = await world.items();
+  assert.deepEqual([newest!.kind, newest!.sizeBytes], ['topic', 0]);
+  assert.equal(ok(await world.undelete('orders')).item.kind, 'topic');
+  assert.deepEqual(await world.read('orders'), numbered(5, 50));
+});
+
 for (const [how, deleteRange] of [
   ['DeleteRecords', (world: TierWorld) => world.trim('orders', 28n)],
   ['a lowered retention', (world: TierWorld) => world.set(ORDERS, 'retention.bytes', '1000')],

@@ -102,7 +102,8 @@ export async function undeleteTopic(
   const trash = await listTrash(client, topic);
   if (failed(trash)) return trash;
   const items = trash.items.filter(each => each.topic === topic && (id === undefined || each.id === id));
-  const item = items.find(each => each.sizeBytes > 0 || each.missingPartitions > 0) ?? items[0];
+  const item =
+    items.find(each => each.sizeBytes > 0 || each.offsets > 0 || each.missingPartitions > 0) ?? items[0];
   if (item === undefined) {
     const why =
       trash.retentionMs === 0
