@@ -1,6 +1,6 @@
 import type { TrashAnswer, TrashRequest, TrashResponse } from '../messages/trash/trash_calls.ts';
 import { canUndelete, type TrashEntry } from '../metadata/image/trash_image.ts';
-import { trashRetentionMs } from '../metadata/trash_rules.ts';
+import { allowsSupplements, trashRetentionMs } from '../metadata/trash_rules.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
@@ -64,12 +64,29 @@ export class ClusterTrash {
   }
 
   async purge(entryId: string): Promise<TrashAnswer | Failure> {
-    return await this.#parts.askController({ operation: 'remove', entryId });
+    const { askController } = this.#parts;
+    const supplementId = this.#separateSupplementOf(entryId);
+    const answer = await askController({ operation: 'remove', entryId });
+    if (failed(answer) || supplementId === undefined) return answer;
+    return await askController({ operation: 'remove', entryId: supplementId });
+  }
+
+  /** The id of an entry's supplement, if the controller may take that for an entry by itself. */
+  #separateSupplementOf(entryId: string): string | undefined {
+    const image = this.#parts.image();
+    const entry = allowsSupplements(image) ? undefined : image.configs.trash.byId(entryId);
+    return entry && image.configs.trash.supplementIdOf(entry);
   }
 
   /** Takes an undelete as far as it gets in a few seconds. */
   async undelete({ allowsIncomplete, entryId, target }: TrashRequest): Promise<TrashAnswer | Failure> {
     const { askController, caughtUp } = this.#parts;
+    if (this.#separateSupplementOf(entryId) !== undefined) {
+      return new Failure(
+        Errors.UNSUPPORTED_VERSION,
+        'A node runs an older release, which would restore only a part of these records. Try again. If that lasts, finish the upgrade or the rollback first',
+      );
+    }
     const begun = await askController({ operation: 'begin', entryId, target });
     if (failed(begun) || begun.undeleted.length > 0) return begun;
     const attempt = { entryId, target, targetId: begun.targetId };

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { deleteRecords } from '../../src/client/admin/records.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { BrokerRegistration } from '../../src/messages/62_broker_registration.ts';
+import type { TrashRequest } from '../../src/messages/trash/trash_calls.ts';
 import { TrashEntryValue } from '../../src/messages/trash/trash_entry.ts';
 import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import { ConfigsImage } from '../../src/metadata/image/configs_image.ts';
@@ -12,6 +13,8 @@ import { randomUuid, ZERO_UUID } from '../../src/model/uuid.ts';
 import { answerIn, carrierOf } from '../../src/peers/calls/call_codec.ts';
 import { TRASH_CALLS } from '../../src/peers/calls/trash_calls.ts';
 import { decodeChecked } from '../../src/records/checked_message.ts';
+import { ClusterTrash } from '../../src/trash/cluster_trash.ts';
+import type { TrashParts } from '../../src/trash/trash_parts.ts';
 import { CONTROLLER_PORT } from '../support/cluster_world.ts';
 import { numbered, ok, TrashWorld } from './trash_world.ts';
 
@@ -82,6 +85,38 @@ test('a trim writes a small part of a large entry, and every release finds each 
   assert.ok(writtenBytes / TRIMS < wholeBytes / 5, `${writtenBytes / TRIMS} of ${wholeBytes} bytes`);
 });
 
+test('an entry that has stopped growing is written whole', async () => {
+  const { image, stored, trim, world } = await withLargeEntry();
+  await trim(7);
+  const { entries } = image().configs.trash;
+  await world.time.advance(50_000);
+  assert.equal(stored().length, 2);
+  await world.time.advance(15_000);
+  assert.equal(stored().length, 1);
+  assert.deepEqual(image().configs.trash.entries, entries);
+});
+
+test('under a controller that does not know supplements, a broker undeletes no part, and purges both rows', async () => {
+  const { image, trim } = await withLargeEntry();
+  await trim(7);
+  const older = image().clone();
+  Object.assign([...older.cluster.brokers.values()][0]!, { release: null });
+  const asked: unknown[] = [];
+  const askController = async (call: unknown) => asked.push(call) && {};
+  const trash = new ClusterTrash({ image: () => older, askController } as unknown as TrashParts);
+  const [entry] = older.configs.trash.entries;
+  const refusal = await trash.undelete({ entryId: entry!.id, target: 'old' } as TrashRequest);
+  assert.match(String(refusal), /would restore only a part/);
+  ok(await trash.purge(entry!.id));
+  assert.deepEqual(
+    asked,
+    [entry!.id, older.configs.trash.supplementIdOf(entry!)].map(entryId => ({
+      operation: 'remove',
+      entryId,
+    })),
+  );
+});
+
 test('a supplement whose base an older release has removed is an entry by itself', async () => {
   const { stored, trim } = await withLargeEntry();
   await trim(7);
@@ -145,7 +180,7 @@ test('an undelete takes the supplement with its entry', async () => {
   await world.write('jobs', 1, 5);
   await world.trim('jobs', 5n);
   const { trash } = world.machine(1).services!.metadata.image.configs;
-  assert.ok(trash.hasSupplement(trash.entries[0]!));
+  assert.notEqual(trash.supplementIdOf(trash.entries[0]!), undefined);
   assert.equal((await world.items()).length, 1);
   ok(await world.undelete('jobs', { as: 'old' }));
   assert.deepEqual(await world.read('old'), numbered(0, 5));

@@ -18,8 +18,12 @@ const MAX_TRASH_ENTRIES = 10_000;
 const MAX_CATALOG_BYTES = 16 * 1024 ** 2;
 /** The number of records after which a sweep leaves the rest to the next one. */
 const MAX_SWEPT_RECORDS = 1_000;
+/** The same for the size of the entries that it writes whole, since a sweep is one batch. */
+const MAX_FOLDED_BYTES = 512 * 1024;
 /** An undelete is abandoned when its client has not asked about it for this time. */
 const ABANDONED_MS = 60_000;
+/** An entry is written whole when it has not grown for this time, so that a rollback seldom finds a supplement. */
+const SUPPLEMENT_IDLE_MS = 60_000;
 /** The time in which running brokers and coordinators follow an undelete. */
 const FOLLOWING_MS = 600_000;
 /** The time for which brokers that return learn of a purge or an undelete. */
@@ -31,7 +35,7 @@ export const notInTrash = (): Failure =>
 /** Decides the brokers' calls about the trash and expires its entries, during one leadership. */
 export class TrashControl {
   readonly #clock: Clock;
-  /** The monotonic time since which this controller has seen an entry wait: for its client, or for its removal. */
+  /** The monotonic time since which this controller has seen an entry wait: for its client, a change or its removal. */
   readonly #sinceMs = new WeakMap<TrashEntry, number>();
 
   constructor(clock: Clock) {
@@ -67,8 +71,8 @@ export class TrashControl {
   }
 
   /**
-   * Removes entries that have expired or exceed the limits, and ends abandoned undeletes. Writes entries whole for an
-   * older node.
+   * Removes entries that have expired or exceed the limits, and ends abandoned undeletes. Folds supplements
+   * into entries that have stopped growing, and into all for an older node.
    */
   sweep(context: ControllerContext): MetadataRecord[] {
     const { trash } = context.image.configs;
@@ -76,6 +80,7 @@ export class TrashControl {
     const nowMs = this.#clock.trustedNowMs();
     // Notices of purges have limits of their own, so that they never displace what can be undeleted.
     const totals = { purged: { count: 0, sizeBytes: 0 }, others: { count: 0, sizeBytes: 0 } };
+    let foldedBytes = 0;
     for (const entry of trash.entries.toReversed()) {
       if (records.length >= MAX_SWEPT_RECORDS) break;
       const total = totals[entry.kind === 'purged' ? 'purged' : 'others'];
@@ -89,7 +94,12 @@ export class TrashControl {
         !isBeingFollowed(context, entry, this.#watchedMs(entry))
       ) {
         records.push(...trash.recordsToRemove(entry));
-      } else if (trash.hasSupplement(entry) && !allowsSupplements(context.image)) {
+      } else if (
+        trash.supplementIdOf(entry) !== undefined &&
+        (this.#watchedMs(entry) >= SUPPLEMENT_IDLE_MS || !allowsSupplements(context.image)) &&
+        foldedBytes < MAX_FOLDED_BYTES
+      ) {
+        foldedBytes += trash.sizeBytesOf(entry);
         records.push(...(trash.recordsToStore(entry) ?? []));
       }
     }

@@ -71,8 +71,9 @@ export class TrashImage {
     return this.#table.sizeBytesOf(slot) + this.#table.sizeBytesOf(this.#supplementSlots.get(slot) ?? 0);
   }
 
-  hasSupplement({ slot }: TrashEntry): boolean {
-    return this.#supplementSlots.has(slot);
+  /** The id under which older releases know an entry's supplement; undefined if it has none. */
+  supplementIdOf({ slot }: TrashEntry): string | undefined {
+    return this.#table.get(this.#supplementSlots.get(slot) ?? 0)?.id;
   }
 
   ofTopic(topicId: string): readonly TrashEntry[] {
