@@ -26,6 +26,8 @@ export function unlessTooLong<Encoded>(encode: () => Encoded): Encoded | Failure
   }
 }
 
+const ERROR_TEXTS = new Set(['errorMessage', 'statusDetail']);
+
 /** A copy of a message whose error texts are no longer than those of a {@link Failure}. */
 export function withShortErrors<Value>(value: Value): Value {
   if (Array.isArray(value)) return value.map(withShortErrors) as Value;
@@ -33,7 +35,7 @@ export function withShortErrors<Value>(value: Value): Value {
     return value;
   const fields = Object.entries(value).map(([name, inner]) => [
     name,
-    name === 'errorMessage' && typeof inner === 'string' ? shortText(inner) : withShortErrors(inner),
+    ERROR_TEXTS.has(name) && typeof inner === 'string' ? shortText(inner) : withShortErrors(inner),
   ]);
   return Object.fromEntries(fields);
 }

@@ -43,8 +43,11 @@ let ended: EndedLogin[];
 let closed: string[];
 let isLimited: boolean;
 
-/** Accepts every token as that of alice, which expires at the time that it has as its text. */
-const validate = async (token: string) => ({ user: 'alice', expiryMs: Number(token) });
+/** Accepts every token of the form `EXPIRY.USER`. */
+const validate = async (token: string) => ({
+  user: token.split('.')[1] ?? '',
+  expiryMs: Number.parseInt(token, 10),
+});
 
 const textFrame = (text: string) => ({ chunks: [Buffer.from(text)], sizeBytes: text.length });
 
@@ -293,9 +296,17 @@ test('a client that logs in again keeps its user and its mechanism', async () =>
   assert.match(errorMessage ?? '', /must keep its user and its SASL mechanism/);
 });
 
+test('a user whose name could not be sent to the controller is refused', async () => {
+  make({ mechanisms: ['OAUTHBEARER'] });
+  await choose('OAUTHBEARER');
+  const { errorMessage } = await prove(bearer(60_000, 'x'.repeat(32_768)));
+  assert.match(errorMessage ?? '', /principal is longer than/);
+  assert.equal(client.principal, 'User:ANONYMOUS');
+});
+
 /** The message of OAUTHBEARER with a token that expires after this time. */
-const bearer = (lifetimeMs: number) =>
-  `n,,\x01auth=Bearer ${new SimulatedClock(time).nowMs() + lifetimeMs}\x01\x01`;
+const bearer = (lifetimeMs: number, user = 'alice') =>
+  `n,,\x01auth=Bearer ${new SimulatedClock(time).nowMs() + lifetimeMs}.${user}\x01\x01`;
 
 test('a session ends with the credentials of the client', async () => {
   const maxReauthMs = new Map([['OAUTHBEARER', 10_000]] as const);

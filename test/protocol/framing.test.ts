@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { Produce } from '../../src/messages/00_produce.ts';
 import { Metadata } from '../../src/messages/03_metadata.ts';
 import { ApiVersions } from '../../src/messages/18_api_versions.ts';
+import { StreamsGroupHeartbeat } from '../../src/messages/88_streams_group_heartbeat.ts';
 import { API_BY_KEY } from '../../src/messages/apis.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure, failed } from '../../src/model/failure.ts';
@@ -146,4 +147,20 @@ test('a body has one error for an unknown version and another for malformed byte
   const garbage = decodeRequestBody(Metadata, 9, Buffer.from('ffffffff', 'hex'));
   assert(garbage instanceof Failure);
   assert.equal(garbage.code, Errors.INVALID_REQUEST);
+});
+
+test('a status that quotes the longest member id is shortened', () => {
+  const status = [{ statusCode: 4, statusDetail: `Member ${'x'.repeat(32_767)} asked all members to stop` }];
+  const body = {
+    throttleTimeMs: 0,
+    errorCode: 0,
+    memberId: 'b',
+    memberEpoch: 1,
+    heartbeatIntervalMs: 1,
+    status,
+  };
+  const frame = bytesOf(encodeResponse(StreamsGroupHeartbeat, 0, 1, body as never)).subarray(4);
+  const response = decodeResponse(StreamsGroupHeartbeat, 0, frame);
+  assert.ok(!failed(response));
+  assert.match(response.status![0]!.statusDetail, /^Member x{1993}…$/);
 });

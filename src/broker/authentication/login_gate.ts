@@ -4,7 +4,7 @@ import { ApiVersions } from '../../messages/18_api_versions.ts';
 import { SaslAuthenticate } from '../../messages/36_sasl_authenticate.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
-import { MAX_LOGIN_REQUESTS, MAX_LOGIN_WAITING_BYTES } from '../../model/limits.ts';
+import { MAX_LOGIN_REQUESTS, MAX_LOGIN_WAITING_BYTES, MAX_STRING_BYTES } from '../../model/limits.ts';
 import type { Clock, Timer } from '../../model/ports.ts';
 import type { SaslMechanism } from '../../model/security.ts';
 import { wait } from '../../model/wait.ts';
@@ -293,18 +293,20 @@ export class LoginGate {
     const { bytes: authBytes, identity } = answer;
     if (identity === undefined) return { frame: encode({ authBytes }), muteMs: 0 };
     const lifetimeMs = this.#lifetimeMs(identity, mechanism);
-    const earlier = this.#session;
-    const problem =
-      lifetimeMs <= 0
-        ? 'The credentials have expired'
-        : earlier !== undefined &&
-            (earlier.principal !== identity.principal || earlier.mechanism !== mechanism)
-          ? 'A client that logs in again must keep its user and its SASL mechanism'
-          : undefined;
+    const problem = lifetimeMs <= 0 ? 'The credentials have expired' : this.#problemOf(identity, mechanism);
     if (problem !== undefined) return refuse(problem, problem, identity.principal.slice('User:'.length));
     this.#open(identity, mechanism, lifetimeMs);
     const sessionLifetimeMs = lifetimeMs === Infinity ? 0n : BigInt(Math.ceil(lifetimeMs));
     return { frame: encode({ authBytes, sessionLifetimeMs }), muteMs: 0 };
+  }
+
+  #problemOf({ principal }: SaslIdentity, mechanism: SaslMechanism): string | undefined {
+    if (Buffer.byteLength(principal) > MAX_STRING_BYTES)
+      return `The principal is longer than the ${MAX_STRING_BYTES} bytes that Kafka's protocol allows`;
+    const earlier = this.#session;
+    return earlier !== undefined && (earlier.principal !== principal || earlier.mechanism !== mechanism)
+      ? 'A client that logs in again must keep its user and its SASL mechanism'
+      : undefined;
   }
 
   /** The time after which the client has to log in again; Infinity for never. */

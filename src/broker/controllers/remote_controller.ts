@@ -17,6 +17,7 @@ import type { Endpoint } from '../../peers/peer_sender.ts';
 import { FRAME_SIZE_BYTES } from '../../protocol/codec.ts';
 import { decodeResponse, encodeRequest } from '../../protocol/framing.ts';
 import type { Api, MessageInput, MessageOf } from '../../protocol/schema.ts';
+import { unlessTooLong } from '../../protocol/string_too_long.ts';
 import { parseVersions } from '../../protocol/versions.ts';
 import { errorCounter } from '../requests/response_errors.ts';
 
@@ -84,12 +85,15 @@ export class RemoteController {
     const { request, context, timeoutMs } = parts;
     const { apiVersion, clientId, client } = context;
     const requester = { correlationId: CORRELATION_ID, clientId };
-    const { chunks } = encodeRequest(api, apiVersion, requester, request as MessageInput<A['request']>);
-    const envelope = {
-      requestData: Buffer.concat(chunks).subarray(FRAME_SIZE_BYTES),
-      requestPrincipal: encodePrincipal(client.principal, client.isTokenAuthenticated),
-      clientHostAddress: addressBytes(client.host) ?? NO_ADDRESS,
-    };
+    const envelope = unlessTooLong(() => {
+      const { chunks } = encodeRequest(api, apiVersion, requester, request as MessageInput<A['request']>);
+      return {
+        requestData: Buffer.concat(chunks).subarray(FRAME_SIZE_BYTES),
+        requestPrincipal: encodePrincipal(client.principal, client.isTokenAuthenticated),
+        clientHostAddress: addressBytes(client.host) ?? NO_ADDRESS,
+      };
+    });
+    if (failed(envelope)) return envelope;
     const response = await this.#clients.send(endpoint, Envelope, envelope, { timeoutMs });
     if (failed(response)) return response;
     const { errorCode, responseData } = response;
