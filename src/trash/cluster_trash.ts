@@ -66,9 +66,9 @@ export class ClusterTrash {
   async purge(entryId: string): Promise<TrashAnswer | Failure> {
     const { askController } = this.#parts;
     const supplementId = this.#separateSupplementOf(entryId);
-    const answer = await askController({ operation: 'remove', entryId });
-    if (failed(answer) || supplementId === undefined) return answer;
-    return await askController({ operation: 'remove', entryId: supplementId });
+    // The base goes last, since a client that repeats the call takes its absence for success.
+    const answer = supplementId && (await askController({ operation: 'remove', entryId: supplementId }));
+    return failed(answer) ? answer : await askController({ operation: 'remove', entryId });
   }
 
   /** The id of an entry's supplement, if the controller may take that for an entry by itself. */

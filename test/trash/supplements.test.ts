@@ -110,7 +110,7 @@ test('under a controller that does not know supplements, a broker undeletes no p
   ok(await trash.purge(entry!.id));
   assert.deepEqual(
     asked,
-    [entry!.id, older.configs.trash.supplementIdOf(entry!)].map(entryId => ({
+    [older.configs.trash.supplementIdOf(entry!), entry!.id].map(entryId => ({
       operation: 'remove',
       entryId,
     })),

@@ -18,6 +18,7 @@ const HINTS: ReadonlyMap<number, string> = new Map([
   [Errors.NOT_ENOUGH_REPLICAS, '--allow-incomplete restores what is left'],
   [Errors.REPLICA_NOT_AVAILABLE, '"odradek cluster health" shows which brokers are missing'],
   [Errors.RESOURCE_NOT_FOUND, '"odradek topic trash" shows what can be restored'],
+  [Errors.UNSUPPORTED_VERSION, 'run one release on all brokers and controllers'],
 ]);
 
 export const topicRestore: Action<[name: string], Options> = async (
