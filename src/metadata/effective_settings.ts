@@ -48,6 +48,8 @@ export class EffectiveSettings {
   readonly defaults: Properties;
   /** The names of the defaults that an administrator has set for any broker. */
   readonly #chosen: ReadonlySet<string>;
+  /** The chosen defaults by their sources. Resolving them takes milliseconds, so the next answer starts from these. */
+  readonly #resolved = new Map<string, Properties>();
 
   /** The settings now. A request may ask for each of thousands of topics, so the last answer is kept. */
   static in(view: View): EffectiveSettings {
@@ -87,8 +89,13 @@ export class EffectiveSettings {
         }),
       );
     if (sources.length === 0) sources.push({ configured: own, cluster, broker: [] });
-    const distinct = new Map(sources.map(each => [JSON.stringify(each), each]));
-    const chosen = Array.from(distinct.values(), defaultsFrom);
+    const last = LAST.get(node)?.settings;
+    const earlier = last === undefined ? undefined : last.#resolved;
+    for (const each of sources) {
+      const key = JSON.stringify(each);
+      if (!this.#resolved.has(key)) this.#resolved.set(key, earlier?.get(key) ?? defaultsFrom(each));
+    }
+    const chosen = [...this.#resolved.values()];
     this.#chosen = new Set(chosen.flatMap(each => [...each.keys()]));
     this.defaultsOfBrokers = chosen.map(each => new Map([...BUILT_IN_DEFAULTS, ...each]));
     this.defaults = this.defaultsOfBrokers.reduce(
