@@ -46,8 +46,6 @@ export class EffectiveSettings {
   readonly defaultsOfBrokers: readonly Properties[];
   /** Where the brokers disagree, it has the value that keeps more records. */
   readonly defaults: Properties;
-  /** The names of the defaults that an administrator has set for any broker. */
-  readonly #chosen: ReadonlySet<string>;
   /** The chosen defaults by their sources. Resolving them takes milliseconds, so the next answer starts from these. */
   readonly #resolved = new Map<string, Properties>();
 
@@ -96,7 +94,6 @@ export class EffectiveSettings {
       if (!this.#resolved.has(key)) this.#resolved.set(key, earlier?.get(key) ?? defaultsFrom(each));
     }
     const chosen = [...this.#resolved.values()];
-    this.#chosen = new Set(chosen.flatMap(each => [...each.keys()]));
     this.defaultsOfBrokers = chosen.map(each => new Map([...BUILT_IN_DEFAULTS, ...each]));
     this.defaults = this.defaultsOfBrokers.reduce(
       (one, other) =>
@@ -125,6 +122,7 @@ export class EffectiveSettings {
 
   /** The part of {@link defaults} that administrators have chosen. */
   get chosenDefaults(): Properties {
-    return new Map([...this.defaults].filter(([name]) => this.#chosen.has(name)));
+    const chosen = [...this.#resolved.values()];
+    return new Map([...this.defaults].filter(([name]) => chosen.some(each => each.has(name))));
   }
 }

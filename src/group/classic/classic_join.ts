@@ -8,6 +8,7 @@ import { CONSUMER_PROTOCOL_TYPE, subscribedTopicsOf } from '../consumer_protocol
 import type { Group } from '../group.ts';
 import type { GroupClient } from '../group_client.ts';
 import { type GroupContext, type GroupResult, NO_RECORDS } from '../group_context.ts';
+import { newMemberId } from '../member_id.ts';
 import type { ClassicMembers } from '../migration/classic_members.ts';
 import { giveWay } from '../migration/empty_groups.ts';
 import { isSameSet } from '../same_set.ts';
@@ -16,7 +17,6 @@ import { ClassicMember } from './classic_member.ts';
 import { type ClassicRebalance, joinedMembers } from './classic_rebalance.ts';
 import { type JoinResponse, joinRefused, type Respond } from './classic_responses.ts';
 import type { Join } from './join.ts';
-import { newMemberId } from './new_member_id.ts';
 import { groupRecord, newGroupRecord } from './stored_classic_group.ts';
 
 /** The first version in which a new member gets an id before it joins (KIP-394). */

@@ -15,7 +15,6 @@ import {
   syncRefused,
 } from '../classic/classic_responses.ts';
 import type { Join } from '../classic/join.ts';
-import { newMemberId } from '../classic/new_member_id.ts';
 import type { ConsumerGroup } from '../consumer/consumer_group.ts';
 import type { ClassicFacts, ConsumerMember, MemberFacts } from '../consumer/consumer_member.ts';
 import type { ConsumerMembers } from '../consumer/consumer_members.ts';
@@ -26,6 +25,7 @@ import {
   writeAssignment,
 } from '../consumer_protocol.ts';
 import { classicGroup, type GroupContext, type GroupResult, NO_RECORDS } from '../group_context.ts';
+import { newMemberId } from '../member_id.ts';
 import { downgrade } from './downgrade.ts';
 
 /** The first version in which a new member gets an id before it joins (KIP-394). */
