@@ -50,6 +50,8 @@ export class FollowerReplication {
   readonly #progress: Progress;
   readonly #environment: FollowerEnvironment;
   #isTruncating = false;
+  /** The role in which the leader last found no difference between the logs. */
+  #confirmedRole: Role | undefined;
 
   constructor(partition: FollowingPartition, progress: Progress, environment: FollowerEnvironment) {
     this.#partition = partition;
@@ -60,6 +62,14 @@ export class FollowerReplication {
   /** While true, no other change is accepted, and the partition keeps its role unless it is closed. */
   get isTruncating(): boolean {
     return this.#isTruncating;
+  }
+
+  /**
+   * Whether the records below the high watermark are known to be the leader's. A replica that was away may have others,
+   * which an unclean election or a disaster recovery has given up.
+   */
+  get isConfirmed(): boolean {
+    return this.#isInSync || this.#confirmedRole === this.#partition.role;
   }
 
   get #isInSync(): boolean {
@@ -82,6 +92,7 @@ export class FollowerReplication {
   appendFetched(role: Role, fetched: FetchedRecords): Failure | undefined | Promise<Failure | undefined> {
     const log = this.followedLog(role);
     if (failed(log)) return log;
+    this.#confirmedRole = role;
     return log.beginsInside(fetched.records) ? this.#beginWith(role, fetched) : this.#append(log, fetched);
   }
 

@@ -296,9 +296,10 @@ export class Partition {
     return this.#leader.isolationFailure(orEligible);
   }
 
-  /** Like {@link leaderLog}, but also for followers: for consumers that may read from the nearest replica (KIP-392). */
+  /** Like {@link leaderLog}, but also for confirmed followers: for consumers that read the nearest replica (KIP-392). */
   readableLog(currentEpoch: RequestedEpoch = -1): PartitionLog | Failure {
-    return this.#usableLog(currentEpoch, this.#role.kind !== 'none');
+    const isFollower = this.#role.kind === 'following' && this.asFollower.isConfirmed;
+    return this.#usableLog(currentEpoch, this.isLeader || isFollower);
   }
 
   #usableLog(currentEpoch: RequestedEpoch, isUsable: boolean): PartitionLog | Failure {

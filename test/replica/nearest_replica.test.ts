@@ -4,7 +4,8 @@ import { handleFetch } from '../../src/handlers/records/01_fetch.ts';
 import type { ClientInfo } from '../../src/handlers/request_context.ts';
 import { Fetch, type FetchRequest } from '../../src/messages/01_fetch.ts';
 import { Errors } from '../../src/model/error_codes.ts';
-import { asUuid } from '../../src/model/ids.ts';
+import { failed } from '../../src/model/failure.ts';
+import { asNodeId, asUuid } from '../../src/model/ids.ts';
 import { API_TABLE } from '../../src/node/features/all_features.ts';
 import { decode, encodeToBuffer } from '../../src/protocol/codec.ts';
 import type { BareBroker } from '../support/bare_broker.ts';
@@ -125,4 +126,23 @@ test('a consumer with an older request version is sent to the leader', async () 
   await produced(world);
   const answer = await fetchFrom(world, world.machine(2), { version: 10 });
   assert.equal(answer.errorCode, Errors.NOT_LEADER_OR_FOLLOWER);
+});
+
+test('a returning follower serves consumers only once its leader has confirmed its log', async () => {
+  const world = await start();
+  await produced(world);
+  await world.time.advance(60_000);
+  world.machine(2).kill();
+  await world.until(() => world.partition().isr.length === 2, 'it is out of sync', 5_000);
+  world.network.block(['host2'], ['host1']);
+  await world.time.run(world.machine(2).start());
+  await world.until(() => world.machine(2).hasOpened, 'its log is open');
+  assert.equal(world.machine(2).log().highWatermark, 1n);
+  const early = await fetchFrom(world, world.machine(2), { rackId: 'west' });
+  assert.equal(early.errorCode, Errors.NOT_LEADER_OR_FOLLOWER);
+
+  world.network.heal();
+  await world.until(() => !failed(world.machine(2).partition().readableLog()), 'it serves consumers');
+  assert.ok(!world.machine(2).partition().isr.includes(asNodeId(2)));
+  assert.ok(bytesOf((await fetchFrom(world, world.machine(2), { rackId: 'west' })).records) > 0);
 });

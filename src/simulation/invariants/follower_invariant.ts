@@ -1,4 +1,5 @@
 import type { EpochEntry } from '../../log/leader_epochs.ts';
+import { failed } from '../../model/failure.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -9,8 +10,8 @@ import type { Ledger } from './ledger.ts';
  */
 export class FollowerInvariant {
   readonly #fail: (text: string) => void;
-  /** The high watermark of each replica at its last check. */
-  readonly #seen = new WeakMap<Partition, bigint>();
+  /** Each replica at its last check. */
+  readonly #seen = new WeakMap<Partition, { highWatermark: bigint; isReadable: boolean }>();
   /** The highest high watermark of any leader, also if an unclean election has given those records up. */
   readonly #leaderEnds = new WeakMap<Ledger, bigint>();
 
@@ -22,14 +23,17 @@ export class FollowerInvariant {
   check(nodeName: string, partition: Partition, ledger: Ledger): void {
     const { highWatermark, leaderEpochs, logStartOffset } = partition.log!;
     const before = this.#seen.get(partition);
-    this.#seen.set(partition, highWatermark);
+    const isReadable = !failed(partition.readableLog());
+    this.#seen.set(partition, { highWatermark, isReadable });
     const leaderEnd = maximum(this.#leaderEnds.get(ledger) ?? 0n, ledger.committedEnd);
     this.#leaderEnds.set(ledger, partition.isLeader ? maximum(leaderEnd, highWatermark) : leaderEnd);
-    if (partition.isLeader || highWatermark === before || highWatermark <= logStartOffset) return;
+    if (partition.isLeader || highWatermark <= logStartOffset) return;
     const shown = `${nodeName} follows ${partition.name} with the high watermark ${highWatermark}`;
     // A log that is undeleted, or kept after a disaster, begins with a high watermark from before its ledger.
-    if (before !== undefined && highWatermark > maximum(before, leaderEnd))
+    if (before !== undefined && highWatermark > maximum(before.highWatermark, leaderEnd))
       this.#fail(`${shown}; no leader had more than ${leaderEnd}`);
+    const hasRisen = before !== undefined && highWatermark > before.highWatermark;
+    if (!hasRisen && !(isReadable && before?.isReadable !== true)) return;
     if (highWatermark > ledger.committedEnd || !hasExactEpochs(partition, ledger)) return;
     const own = epochBefore(leaderEpochs, highWatermark);
     const committed = epochBefore(ledger.epochs, highWatermark);
@@ -40,11 +44,11 @@ export class FollowerInvariant {
 
 /**
  * Whether the replica's epochs can be compared with the ledger's. A follower can't know the epoch of an offset in a gap
- * or with a flipped bit, and after an unclean election it has the old records until its leader answers.
+ * or with a flipped bit, and it has the old records until it learns of an unclean election.
  */
-function hasExactEpochs({ config }: Partition, { damaged, firstEpoch }: Ledger): boolean {
+function hasExactEpochs({ config, leaderEpoch }: Partition, { damaged, firstEpoch }: Ledger): boolean {
   const isImported = (config.importStatus ?? config.lastImportedEpoch) !== undefined;
-  return !config.cleanupPolicy.compact && !isImported && damaged.size === 0 && firstEpoch === 0;
+  return !config.cleanupPolicy.compact && !isImported && damaged.size === 0 && leaderEpoch >= firstEpoch;
 }
 
 function epochBefore(epochs: readonly EpochEntry[], offset: bigint): number | undefined {

@@ -36,6 +36,14 @@ export const DISASTER_MUTANTS: readonly Mutant[] = [
     profile: PROFILES.recovery,
   },
   {
+    name: 'serve-given-up-records',
+    bug: 'a returning follower serves consumers records that the recovery has given up',
+    file: 'replica/partition.ts',
+    find: ' && this.asFollower.isConfirmed',
+    replace: '',
+    profile: PROFILES.ruins,
+  },
+  {
     name: 'recovery-reuses-epochs',
     bug: 'leader epochs continue where the survivor saw them last',
     file: 'disaster_recovery/plan_partition.ts',
