@@ -134,6 +134,8 @@ test('a returning follower serves consumers only once its leader has confirmed i
   await world.time.advance(60_000);
   world.machine(2).kill();
   await world.until(() => world.partition().isr.length === 2, 'it is out of sync', 5_000);
+  const missed = world.machine(1).produce('missed');
+  await world.until(() => missed.outcome === 'acknowledged', 'acknowledged');
   world.network.block(['host2'], ['host1']);
   await world.time.run(world.machine(2).start());
   await world.until(() => world.machine(2).hasOpened, 'its log is open');
