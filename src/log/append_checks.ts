@@ -6,6 +6,7 @@ import { NO_TIMESTAMP } from '../records/record.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { splitBatches } from '../records/split_batches.ts';
 import { invalidRecords, validateRecords } from '../records/validate_records.ts';
+import { MAX_RELATIVE_OFFSET } from './indexes/offset_index.ts';
 import type { LogConfig } from './log_config.ts';
 import type { LeaderAppendOptions } from './log_types.ts';
 import { endMarkerOf } from './producers/batch_effects.ts';
@@ -120,19 +121,22 @@ export function acceptFollowerBatches(
   return { chunk: sizeBytes === records.length ? records : records.subarray(0, sizeBytes), batches };
 }
 
-/** Splits batches into parts that fit into a segment each. A batch larger than a segment is a part of its own. */
+/** Splits batches into parts that fit into a segment each, by size and by offsets. A larger batch is a part of its own. */
 export function splitForSegments(
   accepted: AcceptedBatches,
   segmentBytes: number,
 ): readonly AcceptedBatches[] {
   const { chunk, batches } = accepted;
-  if (chunk.length <= segmentBytes) return batches.length === 0 ? [] : [accepted];
+  if (batches.length === 0) return [];
+  const isTooWide = (index: number, { lastOffset }: RecordBatch) =>
+    lastOffset - batches[index]!.baseOffset > MAX_RELATIVE_OFFSET;
+  if (chunk.length <= segmentBytes && !isTooWide(0, batches.at(-1)!)) return [accepted];
   const parts: AcceptedBatches[] = [];
   let first = 0;
   let from = 0;
   let to = 0;
   for (const [index, batch] of batches.entries()) {
-    if (index > first && to + batch.sizeBytes - from > segmentBytes) {
+    if (index > first && (to + batch.sizeBytes - from > segmentBytes || isTooWide(first, batch))) {
       parts.push({ chunk: chunk.subarray(from, to), batches: batches.slice(first, index) });
       first = index;
       from = to;

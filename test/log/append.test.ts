@@ -218,6 +218,29 @@ test('fetched batches are split into segments, and a large gap starts a new one'
   assert.deepEqual(shown(await world.batches(again)), expected);
 });
 
+test('one small fetch may span more offsets than a segment can hold, also into an empty log', async () => {
+  for (const bases of [
+    [0n, 1_500_000_000n, 3_000_000_000n],
+    [5_000_000_000n, 5_000_000_001n, 9_000_000_000n, 20_000_000_000n],
+  ]) {
+    const world = new LogWorld();
+    const log = await world.open();
+    const batches = bases.map(base => {
+      const batch = new RecordBatch(batchOf('a', { leaderEpoch: EPOCH }));
+      batch.baseOffset = asOffset(base);
+      return batch.buffer;
+    });
+    ok(log.appendAsFollower(Buffer.concat(batches), { leaderEpoch: EPOCH }));
+    await world.durable(log);
+    world.kill();
+    const stored = await world.batches(await world.open());
+    assert.deepEqual(
+      stored.map(({ baseOffset }) => baseOffset),
+      bases,
+    );
+  }
+});
+
 test('a full index closes its segment', async () => {
   const world = new LogWorld();
   const log = await world.open({ config: { segmentIndexBytes: 80, indexIntervalBytes: 0 } });
