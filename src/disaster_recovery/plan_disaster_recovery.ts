@@ -10,7 +10,7 @@ import { encodeMetadataRecord, type MetadataRecord, metadataRecord } from '../me
 import { storedRecord } from '../metadata/stored_record.ts';
 import type { Failure } from '../model/failure.ts';
 import { asLeaderEpoch, asOffset, asProducerId, type NodeId, type Uuid } from '../model/ids.ts';
-import { epochBeyond, metadataOffsetBeyond, producerIdBeyond } from '../model/margins.ts';
+import { countedProducerId, epochBeyond, metadataOffsetBeyond, producerIdBeyond } from '../model/margins.ts';
 import { randomUuid, ZERO_UUID } from '../model/uuid.ts';
 import { compareOffsetAndEpoch } from '../raft/offset_and_epoch.ts';
 import { SUPPORTED_KRAFT_VERSIONS } from '../raft/quorum_settings.ts';
@@ -124,7 +124,7 @@ export function planDisasterRecovery(input: DisasterRecoveryInput): DisasterReco
   const closing = isOpen ? placeholderAcls(mayLackAnyAcl ? 'all' : topics.rebuilt, idFor) : [];
   for (const acl of closing) if (!image.acls.has(acl)) image.acls.add(acl);
   const kept = [...topics.unused, ...unlistedTrash(brokers, image)];
-  const usedIds = survivors.flatMap(({ logs }) => logs.map(log => log.highestProducerId));
+  const usedIds = survivors.flatMap(({ logs }) => logs.map(log => countedProducerId(log.highestProducerId)));
   // Without chance, since all survivors must make the same plan.
   image.nextProducerId = asProducerId(producerIdBeyond(highest([image.nextProducerId, ...usedIds]), 0));
   const formerVoters = copy?.voters.map(({ key }) => key.id) ?? [];

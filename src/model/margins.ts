@@ -5,11 +5,18 @@
 
 const EPOCH_MARGIN = 100_000;
 const PRODUCER_ID_MARGIN = 2 ** 40;
+const MAX_EPOCH = 2 ** 31 - 1;
+const MAX_COUNTED_PRODUCER_ID = 2n ** 61n;
 const METADATA_OFFSET_MARGIN = 1_000_000_000n;
 
 /** An epoch above all that the original can have used. */
 export function epochBeyond(highestKnown: number): number {
-  return highestKnown + EPOCH_MARGIN;
+  return Math.min(highestKnown + EPOCH_MARGIN, MAX_EPOCH);
+}
+
+/** The id of a producer in a log, as far as it counts. A client may use any, and a margin above that would overflow. */
+export function countedProducerId(id: bigint): bigint {
+  return id < MAX_COUNTED_PRODUCER_ID ? id : MAX_COUNTED_PRODUCER_ID;
 }
 
 /**

@@ -4,7 +4,7 @@ import { assert } from '../../model/assert.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { epochBeyond, producerIdBeyond } from '../../model/margins.ts';
+import { countedProducerId, epochBeyond, producerIdBeyond } from '../../model/margins.ts';
 import { mapLimited } from '../../model/tasks/in_chunks.ts';
 import { store } from '../definitions.ts';
 import { basedOn, type MirrorParts } from '../mirror_parts.ts';
@@ -79,7 +79,9 @@ export async function sealTopics(
       switchOffsets,
       sourceEpoch: epochBeyond(parts.image().configs.mirrors.topics.get(name)?.sourceEpoch ?? 0),
       sourceProducerId: producerIdBeyond(
-        partitions.reduce((most, { highestProducerId: id }) => (id > most ? id : most), -1n),
+        countedProducerId(
+          partitions.reduce((most, { highestProducerId: id }) => (id > most ? id : most), -1n),
+        ),
         chance,
       ),
     });
