@@ -1,4 +1,5 @@
 import type { ClientInfo } from '../../handlers/request_context.ts';
+import { AssertionError } from '../../model/assert.ts';
 import { failed } from '../../model/failure.ts';
 import { MAX_CONNECTION_REQUEST_BYTES, MAX_CONNECTION_UNSENT_BYTES } from '../../model/limits.ts';
 import {
@@ -283,6 +284,7 @@ export class ClientConnection implements ConnectionHandler {
         if (entry === this.#inFlight[0]) this.#firstDone(entry);
       },
       error => {
+        if (error instanceof AssertionError) throw error;
         this.#options.logger.error('Unexpected error in a request', { error });
         this.#done(entry, { close: 'an unexpected error' });
         this.#send(entry.doneMs);
