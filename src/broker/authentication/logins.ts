@@ -1,6 +1,6 @@
 import type { BrokerServices } from '../../handlers/broker_services.ts';
 import type { ClientInfo } from '../../handlers/request_context.ts';
-import { MAX_LOGIN_BYTES } from '../../model/limits.ts';
+import { MAX_LOGIN_BYTES, MAX_STRING_BYTES } from '../../model/limits.ts';
 import type { Clock, Connection, Random } from '../../model/ports.ts';
 import { ANONYMOUS } from '../../model/principal.ts';
 import type { SaslMechanism } from '../../model/security.ts';
@@ -109,6 +109,8 @@ export class Logins {
     const principal = principalOfCertificate(peerSubject, listener.principalRules);
     if (principal === undefined)
       return 'no rule of ssl.principal.mapping.rules matches the name in its certificate';
+    if (Buffer.byteLength(principal) > MAX_STRING_BYTES)
+      return `the name in its certificate is longer than the ${MAX_STRING_BYTES} bytes that Kafka's protocol allows`;
     client.principal = principal;
     return undefined;
   }
