@@ -37,6 +37,15 @@ test('a plan names the limit that raises the start, and the hold that stops it',
   assert.equal(plan({ limits, local: unconfirmed }).start?.offset, 10n);
 });
 
+test('the last write dates the local copy of a segment from the future, but not its records', () => {
+  const limits = { retentionMs: 6, retentionBytes: -1 };
+  const local = [{ ...SEGMENTS[1]!, latestMs: 99, writtenMs: 2 }, ...SEGMENTS.slice(2)];
+  const facts = { ...FACTS, local, limits, localLimits: limits };
+  const { releasedEnd, start } = planRetention(facts);
+  assert.deepEqual([start?.offset, releasedEnd], [10n, 30n]);
+  assert.equal(planRetention({ ...facts, nowMs: undefined }).releasedEnd, 0n);
+});
+
 test('no plan crosses a hold, or ends inside a segment', () => {
   const limits = fc.record({
     retentionMs: fc.integer({ min: -1, max: 10 }),

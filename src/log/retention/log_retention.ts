@@ -9,7 +9,7 @@ import type { HeldState, TierView } from './holds.ts';
 import { holdsOf } from './holds.ts';
 import type { Hold, RetentionFacts, RetentionLimits, RetentionPlan } from './retention_plan.ts';
 import { expiredEnd, firstHold, isExpired, NO_LIMITS, planRetention } from './retention_plan.ts';
-import { type AgingLog, confirmAge, confirmedLatestMs, latestMsOf } from './segment_age.ts';
+import { type AgingLog, confirmAge, confirmedLatestMs, latestMsOf, writtenMsIfAhead } from './segment_age.ts';
 
 /** The parts of a log that {@link LogRetention} needs. Of the offsets, it changes only the log start. */
 type RetainedLog = AgingLog &
@@ -78,7 +78,9 @@ export class LogRetention {
       remote: tier?.remote() ?? [],
       local: this.#localSegments.map(segment => {
         const { endOffset, sizeBytes } = segment;
-        return { endOffset, sizeBytes, latestMs: confirmedLatestMs(core, segment) };
+        const latestMs = confirmedLatestMs(core, segment);
+        const writtenMs = tier && writtenMsIfAhead(core, segment, latestMs);
+        return { endOffset, sizeBytes, latestMs, writtenMs };
       }),
       limits: this.#limits,
       localLimits: tier?.localLimits,
@@ -92,7 +94,8 @@ export class LogRetention {
     const core = this.#core;
     const nowMs = core.services.clock.trustedNowMs();
     const decides = firstHold(this.#holds, 'records', offsetAfter(core.logStartOffset, 1)) === undefined;
-    const limits = [decides ? this.#limits : NO_LIMITS, this.#tier?.localLimits ?? NO_LIMITS];
+    const ofCopies = this.#tier?.localLimits ?? NO_LIMITS;
+    const limits = [decides ? this.#limits : NO_LIMITS, ofCopies];
     try {
       for (const each of limits.filter(({ retentionMs }) => retentionMs >= 0)) {
         const segments = this.#localSegments;
@@ -105,7 +108,9 @@ export class LogRetention {
         for (const segment of segments.filter(({ endOffset }) => endOffset > surplusEnd)) {
           if (core.failure !== undefined || core.isTruncating || segment.isDeleted) break;
           const timestamp = segment.confirmedTimestamp ?? (await segment.largestTimestamp()).timestamp;
-          if (!isExpired({ latestMs: latestMsOf(core, segment, timestamp) }, each, nowMs)) break;
+          const latestMs = latestMsOf(core, segment, timestamp);
+          const writtenMs = each === ofCopies ? writtenMsIfAhead(core, segment, latestMs) : undefined;
+          if (!isExpired({ latestMs: writtenMs ?? latestMs }, each, nowMs)) break;
           await confirmAge(core, segment);
         }
       }

@@ -20,6 +20,8 @@ export interface RetainedSegment {
   readonly sizeBytes: number;
   /** The time of its latest record. Undefined unless its batches have confirmed it: such a segment is not old. */
   readonly latestMs: number | undefined;
+  /** The time of the last write to a local copy whose latest record lies in the future. It dates only the copy. */
+  readonly writtenMs?: number | undefined;
 }
 
 /** A reason to keep the segments that end after an offset. */
@@ -67,7 +69,7 @@ export function planRetention(facts: RetentionFacts): RetentionPlan {
   const hold = firstHold(holds, 'records', expired);
   const offset = lastEnd(whole, hold?.offset ?? expired);
   const isSurplus = offset <= expiredEnd(whole, { ...limits, retentionMs: -1 }, nowMs);
-  const unwantedEnd = localLimits === undefined ? ZERO : expiredEnd(local, localLimits, nowMs);
+  const unwantedEnd = localLimits === undefined ? ZERO : expiredEnd(local.map(asCopy), localLimits, nowMs);
   return {
     start:
       offset > logStartOffset
@@ -77,6 +79,10 @@ export function planRetention(facts: RetentionFacts): RetentionPlan {
     unwantedEnd,
     heldBy: hold?.name,
   };
+}
+
+function asCopy({ endOffset, latestMs, sizeBytes, writtenMs }: RetainedSegment): RetainedSegment {
+  return { endOffset, sizeBytes, latestMs: writtenMs ?? latestMs };
 }
 
 /** The lowest hold that a deletion up to `endOffset` would cross. */

@@ -25,6 +25,16 @@ export function latestMsOf({ services }: AgingLog, { file }: Segment, timestamp:
   return timestamp >= 0n ? Number(timestamp) : Math.floor(services.disk.modifiedMs(file.path));
 }
 
+/** The time of the last write, if `latestMs` lies in the future of a trusted clock. @throws {DiskError} */
+export function writtenMsIfAhead(
+  core: AgingLog,
+  segment: Segment,
+  latestMs: number | undefined,
+): number | undefined {
+  const isAhead = latestMs !== undefined && latestMs > (core.services.clock.trustedNowMs() ?? Infinity);
+  return isAhead ? latestMsOf(core, segment, NO_TIMESTAMP) : undefined;
+}
+
 /** Finds a segment's largest timestamp in its batches, unless they have confirmed it already. @throws {DiskError} */
 export async function confirmAge(core: AgingLog, segment: Segment): Promise<void> {
   if (segment.confirmedTimestamp !== undefined) return;
