@@ -3,6 +3,7 @@ import { createHash, webcrypto } from 'node:crypto';
 import process from 'node:process';
 import { S3Client } from '@aws-sdk/client-s3';
 import type { S3Location } from '../../model/object_store.ts';
+import { BucketRegion } from './s3_region.ts';
 
 export {
   AbortMultipartUploadCommand,
@@ -40,19 +41,28 @@ export async function createClient({
   // The SDK's search ends with the region of the EC2 instance, which says nothing about another store.
   const searchRegion = async () =>
     isOtherStore ? DEFAULT_REGION : new S3Client().config.region().catch(() => DEFAULT_REGION);
-  const client = new S3Client({
+  const requestHandler = { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: SILENCE_TIMEOUT_MS };
+  // Roles are assumed in the configured region, wherever the bucket is: a private network may reach no other.
+  const { config: home } = new S3Client({
     region: region || AWS_REGION || AWS_DEFAULT_REGION || (await searchRegion()),
-    ...(endpoint !== undefined && { endpoint }),
     ...(credentials !== undefined && { credentials: { ...credentials } }),
+    requestHandler,
+  });
+  const bucketRegion = new BucketRegion(await home.region());
+  const client = new S3Client({
+    region: async () => bucketRegion.name,
+    ...(endpoint !== undefined && { endpoint }),
+    credentials: home.credentials,
+    useFipsEndpoint: home.useFipsEndpoint,
+    requestHandler: home.requestHandler,
     forcePathStyle: isPathStyle ?? isOtherStore,
-    followRegionRedirects: true,
     // Many other stores refuse AWS's newer checksums. The signature's SHA-256 covers each upload.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     // With this header, the SDK opens a new connection for each large upload.
     expectContinueHeader: false,
-    requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: SILENCE_TIMEOUT_MS },
   });
+  bucketRegion.learnFrom(client);
   client.middlewareStack.add(
     (next, { commandName }) =>
       async call => {
