@@ -88,46 +88,27 @@ export class S3Store implements ObjectStore {
   }
 
   get(key: string, range?: ByteRange): Promise<Buffer | StoreFailure> {
-    return this.#run('read', key, async ({ allow, client, options, s3 }) => {
-      const Range = range && `bytes=${range.position}-${range.position + range.length - 1}`;
+    return this.#run('read', key, async request => {
       try {
-        const answer = await client.send(new s3.GetObjectCommand({ ...this.#target(key), Range }), options);
-        return await download(answer, range, allow);
+        return await this.#read(key, range, request);
       } catch (error) {
-        if (range !== undefined && httpStatusOf(error) === 416) return Buffer.alloc(0);
-        throw error;
+        // S3 denies the read of a missing key unless the caller may list the whole bucket.
+        if ((error as Error).name !== 'AccessDenied') throw error;
+        const page = await this.#listPage(key, '', request).catch(listError => {
+          const isPassing =
+            !(listError instanceof StoreError) && explainS3Error(listError).kind === 'unavailable';
+          throw isPassing ? listError : error;
+        });
+        if (page.next === undefined && page.objects.every(object => object.key !== key))
+          throw new StoreError('missing', 'it does not exist');
+        // The object may have been written since the denial.
+        return await this.#read(key, range, request);
       }
     });
   }
 
   list(prefix: string, after = ''): Promise<ObjectPage | StoreFailure> {
-    const { bucket: Bucket, prefix: root } = this.#location;
-    const StartAfter = after === '' ? undefined : root + after;
-    // SeaweedFS omits keys if the prefix ends inside a name and `after` lies in a folder of that name.
-    const wanted = root + prefix;
-    const Prefix = after.includes('/', prefix.length) ? wanted.slice(0, wanted.lastIndexOf('/') + 1) : wanted;
-    const input = { Bucket, Prefix, StartAfter, MaxKeys: MAX_KEYS_PER_CALL };
-    return this.#run('list', prefix, async ({ client, options, s3 }) => {
-      // A page can be empty although more follow, when a versioned bucket has many deleted objects.
-      for (let ContinuationToken: string | undefined; ; ) {
-        const page = await client.send(new s3.ListObjectsV2Command({ ...input, ContinuationToken }), options);
-        if (page.IsTruncated === undefined) throw notS3();
-        const { Contents = [] } = page;
-        const isPast = Contents.some(({ Key = '' }) => Key > wanted && !Key.startsWith(wanted));
-        const objects = Contents.filter(({ Key }) => Key?.startsWith(wanted))
-          .map(({ Key = '', LastModified, Size = 0 }) => ({
-            key: Key.slice(root.length),
-            sizeBytes: Size,
-            modifiedMs: LastModified?.getTime() ?? Number.MAX_SAFE_INTEGER,
-          }))
-          // Consoles create an empty object for a folder.
-          .filter(({ key }) => key !== '' && key !== after && !key.endsWith('/'));
-        if (!page.IsTruncated || isPast) return { objects, next: undefined };
-        if (objects.length > 0) return { objects, next: objects.at(-1)?.key };
-        ContinuationToken = page.NextContinuationToken;
-        if (ContinuationToken === undefined) throw notS3();
-      }
-    });
+    return this.#run('list', prefix, request => this.#listPage(prefix, after, request));
   }
 
   async delete(keys: readonly string[]): Promise<StoreFailure | undefined> {
@@ -142,6 +123,49 @@ export class S3Store implements ObjectStore {
   close(): void {
     this.#calls.close();
     this.#sdk?.then(({ client }) => client.destroy()).catch(() => {});
+  }
+
+  async #read(
+    key: string,
+    range: ByteRange | undefined,
+    { allow, client, options, s3 }: Request,
+  ): Promise<Buffer> {
+    const Range = range && `bytes=${range.position}-${range.position + range.length - 1}`;
+    try {
+      const answer = await client.send(new s3.GetObjectCommand({ ...this.#target(key), Range }), options);
+      return await download(answer, range, allow);
+    } catch (error) {
+      if (range !== undefined && httpStatusOf(error) === 416) return Buffer.alloc(0);
+      throw error;
+    }
+  }
+
+  async #listPage(prefix: string, after: string, { client, options, s3 }: Request): Promise<ObjectPage> {
+    const { bucket: Bucket, prefix: root } = this.#location;
+    const StartAfter = after === '' ? undefined : root + after;
+    // SeaweedFS omits keys if the prefix ends inside a name and `after` lies in a folder of that name.
+    const wanted = root + prefix;
+    const Prefix = after.includes('/', prefix.length) ? wanted.slice(0, wanted.lastIndexOf('/') + 1) : wanted;
+    const input = { Bucket, Prefix, StartAfter, MaxKeys: MAX_KEYS_PER_CALL };
+    // A page can be empty although more follow, when a versioned bucket has many deleted objects.
+    for (let ContinuationToken: string | undefined; ; ) {
+      const page = await client.send(new s3.ListObjectsV2Command({ ...input, ContinuationToken }), options);
+      if (page.IsTruncated === undefined) throw notS3();
+      const { Contents = [] } = page;
+      const isPast = Contents.some(({ Key = '' }) => Key > wanted && !Key.startsWith(wanted));
+      const objects = Contents.filter(({ Key }) => Key?.startsWith(wanted))
+        .map(({ Key = '', LastModified, Size = 0 }) => ({
+          key: Key.slice(root.length),
+          sizeBytes: Size,
+          modifiedMs: LastModified?.getTime() ?? Number.MAX_SAFE_INTEGER,
+        }))
+        // Consoles create an empty object for a folder.
+        .filter(({ key }) => key !== '' && key !== after && !key.endsWith('/'));
+      if (!page.IsTruncated || isPast) return { objects, next: undefined };
+      if (objects.length > 0) return { objects, next: objects.at(-1)?.key };
+      ContinuationToken = page.NextContinuationToken;
+      if (ContinuationToken === undefined) throw notS3();
+    }
   }
 
   async #deletePage(keys: readonly string[], { allow, client, options, s3 }: Request): Promise<void> {
