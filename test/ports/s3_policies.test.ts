@@ -47,3 +47,24 @@ test('an object that appears between the read and the list is returned', async t
   });
   assert.deepEqual(await (await bucket.open(t)).get('a'), BYTES);
 });
+
+test('errors of KMS name the key as their cause', async t => {
+  for (const [answer, kind, message] of [
+    [
+      s3Error(403, 'AccessDenied', 'No policy allows the kms:Decrypt action'),
+      'refused',
+      /Allow kms:Generate/,
+    ],
+    [s3Error(400, 'KMS.DisabledException'), 'refused', /KMS key is enabled/],
+    [s3Error(400, 'KMS.NotFoundException'), 'refused', /KMS key is enabled/],
+    [s3Error(400, 'KMS.ThrottlingException'), 'unavailable', /Bucket Key/],
+  ] as const) {
+    const bucket = new MockBucket(({ key }) => (key === '' ? undefined : answer));
+    bucket.objects.set('p/a', BYTES);
+    const store = await bucket.open(t);
+    for (const failure of [await store.get('a'), await store.put('a', BYTES)]) {
+      assert.equal(kindOf(failure), kind);
+      assert.match(String(failure), message);
+    }
+  }
+});

@@ -20,6 +20,8 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ['InvalidObjectState', 'Restore the object from its archive storage class'],
   ['NotImplemented', 'Use a store that has this call'],
 ]);
+const ALLOW_KMS =
+  "Allow kms:GenerateDataKey and kms:Decrypt on the bucket's KMS key, also in the key's own policy";
 const PASSING_STATUSES = [408, 409, 429];
 
 export function httpStatusOf(error: unknown): number | undefined {
@@ -39,7 +41,9 @@ export function explainS3Error(error: Error & { readonly code?: string }): Store
     .filter(Boolean)
     .join(': ')
     .replace(/\.$/, '');
-  const advice = ADVICE.get(name);
+  if (name === 'KMS.ThrottlingException')
+    return new StoreError('unavailable', `${text}. Turn on the S3 Bucket Key, which saves requests to KMS`);
+  const advice = adviceOnKms(name, message) ?? ADVICE.get(name);
   if (advice !== undefined) return new StoreError('refused', `${text}. ${advice}`);
   if (/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/.test(code ?? '')) {
     return new StoreError('refused', `${text}. Name the CA's certificate in NODE_EXTRA_CA_CERTS`);
@@ -47,4 +51,12 @@ export function explainS3Error(error: Error & { readonly code?: string }): Store
   const isRefusal =
     status !== undefined && status >= 300 && status < 500 && !PASSING_STATUSES.includes(status);
   return new StoreError(isRefusal && name !== 'RequestTimeout' ? 'refused' : 'unavailable', text);
+}
+
+function adviceOnKms(name: string, message: string): string | undefined {
+  if (name === 'KMS.AccessDeniedException' || (name === 'AccessDenied' && /\bkms:[A-Z]/.test(message)))
+    return ALLOW_KMS;
+  return /^KMS\..*(Disabled|NotFound|InvalidState)/.test(name)
+    ? "Check that the KMS key is enabled, and in the bucket's region"
+    : undefined;
 }
