@@ -16,6 +16,9 @@ export interface FolderLocation {
   readonly path: string;
 }
 
+/** Google Cloud Storage has conditional writes of its own. All other servers are `s3`. */
+export type S3Provider = 's3' | 'gcs';
+
 export interface S3Location {
   readonly kind: 's3';
   readonly bucket: string;
@@ -27,6 +30,8 @@ export interface S3Location {
   readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string } | undefined;
   /** Whether the bucket is in the path, not in the host name. The default is true with a custom endpoint. */
   readonly isPathStyle?: boolean | undefined;
+  /** The default follows from the endpoint's host. */
+  readonly provider?: S3Provider | undefined;
 }
 
 export type StoreLocation = FolderLocation | S3Location;

@@ -1,12 +1,12 @@
 import { Errors } from './error_codes.ts';
 import { Failure } from './failure.ts';
-import type { StoreLocation } from './object_store.ts';
+import type { S3Provider, StoreLocation } from './object_store.ts';
 
-const S3_OPTIONS = ['endpoint', 'region', 'path-style'];
+const S3_OPTIONS = ['endpoint', 'region', 'path-style', 'provider'];
 
 /**
- * Parses `file:///FOLDER` or `s3://BUCKET/PREFIX?endpoint=URL&region=NAME&path-style=BOOLEAN`. Errors don't repeat the
- * text, because people put secrets into URLs.
+ * Parses `file:///FOLDER` or `s3://BUCKET/PREFIX?endpoint=URL&region=NAME&path-style=BOOLEAN&provider=NAME`. Errors don't
+ * repeat the text, because people put secrets into URLs.
  */
 export function parseStoreUrl(text: string): StoreLocation | Failure {
   const [, scheme = '', rest = ''] = /^(\w+):\/\/(.*)$/.exec(text.trim()) ?? [];
@@ -19,6 +19,11 @@ export function parseStoreUrl(text: string): StoreLocation | Failure {
 export function describeLocation(location: StoreLocation): string {
   if (location.kind === 's3') return `s3://${location.bucket}/${location.prefix}`.replace(/\/$/, '');
   return `file://${/^[a-z]:/i.test(location.path) ? '/' : ''}${location.path}`;
+}
+
+/** The provider of a location that names none. */
+export function providerAt(endpoint = ''): S3Provider {
+  return URL.canParse(endpoint) && new URL(endpoint).hostname.endsWith('.googleapis.com') ? 'gcs' : 's3';
 }
 
 /** Whether every kind of store keeps this key below its location. */
@@ -56,6 +61,9 @@ function parseS3(rest: string): StoreLocation | Failure {
   }
   const style = options.get('path-style')?.toLowerCase();
   if (![undefined, 'true', 'false'].includes(style)) return invalid('needs true or false for path-style');
+  const provider = options.get('provider')?.toLowerCase();
+  if (provider !== undefined && provider !== 's3' && provider !== 'gcs')
+    return invalid('needs s3 or gcs for provider');
   return {
     kind: 's3',
     bucket,
@@ -63,6 +71,7 @@ function parseS3(rest: string): StoreLocation | Failure {
     endpoint,
     region: options.get('region') || undefined,
     isPathStyle: style === undefined ? undefined : style === 'true',
+    provider,
   };
 }
 

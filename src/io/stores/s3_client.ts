@@ -3,6 +3,8 @@ import { createHash, webcrypto } from 'node:crypto';
 import process from 'node:process';
 import { S3Client } from '@aws-sdk/client-s3';
 import type { S3Location } from '../../model/object_store.ts';
+import { providerAt } from '../../model/store_location.ts';
+import { translateConditionalWrites } from './google_writes.ts';
 import { BucketRegion } from './s3_region.ts';
 
 export {
@@ -28,16 +30,13 @@ interface HttpRequest {
   readonly body?: unknown;
 }
 
-export async function createClient({
-  credentials,
-  endpoint,
-  isPathStyle,
-  region,
-}: S3Location): Promise<S3Client> {
+export async function createClient(location: S3Location): Promise<S3Client> {
+  const { credentials, endpoint, isPathStyle, region } = location;
   // The SDK is bundled, so its notice about the Node versions of its future releases means nothing to an operator.
   process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
   const { AWS_DEFAULT_REGION, AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_S3, AWS_REGION } = process.env;
-  const isOtherStore = Boolean(endpoint || AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL);
+  const otherEndpoint = endpoint || AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL;
+  const isOtherStore = Boolean(otherEndpoint);
   // The SDK's search ends with the region of the EC2 instance, which says nothing about another store.
   const searchRegion = async () =>
     isOtherStore ? DEFAULT_REGION : new S3Client().config.region().catch(() => DEFAULT_REGION);
@@ -63,6 +62,7 @@ export async function createClient({
     expectContinueHeader: false,
   });
   bucketRegion.learnFrom(client);
+  if ((location.provider ?? providerAt(otherEndpoint)) === 'gcs') translateConditionalWrites(client);
   client.middlewareStack.add(
     (next, { commandName }) =>
       async call => {

@@ -46,7 +46,10 @@ export class S3Store implements ObjectStore {
     return this.#run('write', key, async ({ allow, client, options, s3 }) => {
       allow(bytes.length);
       const input = { ...this.#target(key), Body: bytes, IfNoneMatch: ifAbsent ? '*' : undefined };
-      return confirmed(await client.send(new s3.PutObjectCommand(input), options));
+      const answer = await client.send(new s3.PutObjectCommand(input), options).catch(error => {
+        throw ifAbsent && httpStatusOf(error) === 501 ? noConditionalWrites() : error;
+      });
+      return confirmed(answer);
     });
   }
 
@@ -213,6 +216,14 @@ export class S3Store implements ObjectStore {
 function confirmed({ ETag }: { readonly ETag?: string | undefined }): undefined {
   if (ETag === undefined) throw notS3();
   return undefined;
+}
+
+function noConditionalWrites(): StoreError {
+  return new StoreError(
+    'refused',
+    'HTTP 501: the store has no conditional writes (If-None-Match), which keep two writers of a backup apart. ' +
+      'Back up to another store, or to a folder',
+  );
 }
 
 function notS3(): StoreError {
