@@ -6,6 +6,7 @@ import type { S3Location } from '../../model/object_store.ts';
 import { providerAt } from '../../model/store_location.ts';
 import { translateConditionalWrites } from './google_writes.ts';
 import { BucketRegion } from './s3_region.ts';
+import { type RouteListener, S3Transport } from './s3_transport.ts';
 
 export {
   AbortMultipartUploadCommand,
@@ -21,16 +22,13 @@ export {
 
 /** The region where none is configured. AWS redirects from it to the bucket's, and most other stores accept it. */
 const DEFAULT_REGION = 'us-east-1';
-const CONNECT_TIMEOUT_MS = 10_000;
-/** The time without a byte after which a connection counts as dead. */
-const SILENCE_TIMEOUT_MS = 30_000;
 
 interface HttpRequest {
   readonly headers: Record<string, string>;
   readonly body?: unknown;
 }
 
-export async function createClient(location: S3Location): Promise<S3Client> {
+export async function createClient(location: S3Location, onRoute?: RouteListener): Promise<S3Client> {
   const { credentials, endpoint, isPathStyle, region } = location;
   // The SDK is bundled, so its notice about the Node versions of its future releases means nothing to an operator.
   process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
@@ -40,7 +38,7 @@ export async function createClient(location: S3Location): Promise<S3Client> {
   // The SDK's search ends with the region of the EC2 instance, which says nothing about another store.
   const searchRegion = async () =>
     isOtherStore ? DEFAULT_REGION : new S3Client().config.region().catch(() => DEFAULT_REGION);
-  const requestHandler = { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: SILENCE_TIMEOUT_MS };
+  const requestHandler = new S3Transport(onRoute);
   // Roles are assumed in the configured region, wherever the bucket is: a private network may reach no other.
   const { config: home } = new S3Client({
     region: region || AWS_REGION || AWS_DEFAULT_REGION || (await searchRegion()),
@@ -53,7 +51,7 @@ export async function createClient(location: S3Location): Promise<S3Client> {
     ...(endpoint !== undefined && { endpoint }),
     credentials: home.credentials,
     useFipsEndpoint: home.useFipsEndpoint,
-    requestHandler: home.requestHandler,
+    requestHandler,
     forcePathStyle: isPathStyle ?? isOtherStore,
     // Many other stores refuse AWS's newer checksums. The signature's SHA-256 covers each upload.
     requestChecksumCalculation: 'WHEN_REQUIRED',

@@ -18,6 +18,7 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ['AuthorizationHeaderMalformed', SET_REGION],
   ['PermanentRedirect', SET_REGION],
   ['InvalidObjectState', 'Restore the object from its archive storage class'],
+  ['InvalidProxy', 'Write it as http://USER:PASSWORD@HOST:PORT, with special characters percent-encoded'],
   ['NotImplemented', 'Use a store that has this call'],
 ]);
 const ALLOW_KMS =
@@ -37,6 +38,11 @@ export function explainS3Error(error: Error & { readonly code?: string }): Store
   const status = httpStatusOf(error);
   if (name === 'NoSuchKey') return new StoreError('missing', 'it does not exist');
   if (status === 412) return new StoreError('exists', 'it exists');
+  if (status === 407)
+    return new StoreError(
+      'refused',
+      'HTTP 407: the proxy needs a login. Check the user and password in HTTPS_PROXY or HTTP_PROXY',
+    );
   const text = [status && `HTTP ${status}`, name !== 'Error' && name, message.split('\n')[0] || code]
     .filter(Boolean)
     .join(': ')

@@ -35,6 +35,8 @@ export class S3Store implements ObjectStore {
   #sdk: Promise<Sdk> | undefined;
   /** False once the store has said that it lacks DeleteObjects. */
   #deletesMany = true;
+  /** The proxy of the latest request, for messages. */
+  #proxy: string | undefined;
 
   constructor(location: S3Location, timeoutMs?: number) {
     this.url = describeLocation(location);
@@ -201,10 +203,14 @@ export class S3Store implements ObjectStore {
 
   #run<T>(verb: string, key: string, work: (request: Request) => Promise<T>): Promise<T | StoreFailure> {
     const { bucket, prefix } = this.#location;
-    return this.#calls.run(`${verb} s3://${bucket}/${prefix}${key}`, async ({ allow, signal }) => {
+    const action = () =>
+      `${verb} s3://${bucket}/${prefix}${key}${this.#proxy === undefined ? '' : ` through the proxy ${this.#proxy}`}`;
+    return this.#calls.run(action, async ({ allow, signal }) => {
       this.#sdk ??= import('./s3_client.ts').then(async s3 => ({
         s3,
-        client: await s3.createClient(this.#location),
+        client: await s3.createClient(this.#location, proxy => {
+          this.#proxy = proxy;
+        }),
       }));
       const { client, s3 } = await this.#sdk;
       return work({ client, s3, allow, options: { abortSignal: signal } });

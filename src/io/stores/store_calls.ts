@@ -35,14 +35,16 @@ export class StoreCalls {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** @param action the words after "Cannot" in a failure */
-  run<T>(action: string, work: (call: StoreCall) => Promise<T>): Promise<T | StoreFailure> {
+  /** @param action the words after "Cannot" in a failure, or a function that has them by then */
+  run<T>(action: string | (() => string), work: (call: StoreCall) => Promise<T>): Promise<T | StoreFailure> {
     return new Promise(resolve => {
       const aborter = new AbortController();
       let timer: NodeJS.Timeout | undefined;
       const fail = ({ kind, message }: StoreError): void => {
         realTimers.clearTimeout(timer);
-        resolve(new StoreFailure(kind, `Cannot ${action}: ${message}`));
+        resolve(
+          new StoreFailure(kind, `Cannot ${typeof action === 'string' ? action : action()}: ${message}`),
+        );
         aborter.abort();
       };
       const cancel = (reason: string): void => fail(new StoreError('unavailable', reason));
