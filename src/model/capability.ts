@@ -11,6 +11,7 @@ export const CAPABILITY_TITLES = {
   demotion: 'demotion of impaired brokers',
   imports: 'restores and mirrors',
   objections: "objections to a leader's log",
+  'tier.snapshots': "trimming of the tier's catalog",
   'tiered.storage': 'tiered storage',
   trash: 'a trash',
   'trash.supplements': 'supplements to entries of the trash',

@@ -6,7 +6,7 @@ import { type Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
 import { STORE_TIMEOUT_MS } from '../model/object_store.ts';
 import { isUuid } from '../model/uuid.ts';
-import { type RemoteSegment, SegmentState } from './catalog/remote_segments.ts';
+import { type PartitionSegments, type RemoteSegment, SegmentState } from './catalog/remote_segments.ts';
 import { objectKey, SUFFIXES } from './objects/manifest.ts';
 import type { ReadParts } from './remote_log.ts';
 
@@ -72,16 +72,17 @@ export async function sweepDeletedTopics(shared: ReadParts): Promise<Failure | u
     each.wasKnown ||= inUse.has(each.owner.id) || configs.trash.hasDeletionOf(each.owner.id);
   // After a disaster recovery, the metadata may lack topics that nobody has deleted.
   const isComplete = DISASTER_RECOVERY_STATE.read(configs).formerIds.length === 0;
-  const unknown = listed
-    .filter(({ owner, wasKnown }) => !inUse.has(owner.id) && (isComplete || wasKnown))
-    .flatMap(({ byId }) => [...byId.values()]);
+  const unused = listed.filter(({ owner, wasKnown }) => !inUse.has(owner.id) && (isComplete || wasKnown));
+  const unknown = unused.flatMap(({ byId }) => [...byId.values()]);
+  const isSettled = unknown.length === 0 && unused.every(({ isGone }) => isGone === true);
   // A topic is also unknown if it is newer than this broker's metadata.
-  if (unknown.length === 0 || !(await parts.caughtUp())) return undefined;
+  if (isSettled || !(await parts.caughtUp())) return undefined;
   const image = parts.image();
   const stillInUse = topicIdsInUse(image);
-  const gone = unknown.filter(
-    ({ metadataOffset, owner }) => metadataOffset <= image.lastOffset && !stillInUse.has(owner.id),
-  );
+  const isGone = ({ metadataOffset, owner }: PartitionSegments | RemoteSegment) =>
+    metadataOffset <= image.lastOffset && !stillInUse.has(owner.id);
+  for (const each of unused) each.isGone = isGone(each);
+  const gone = unknown.filter(isGone);
   const isWanted = ({ owner: { id } }: RemoteSegment) =>
     (isUuid(id) && image.topics.byId(id) !== undefined) || image.configs.trash.ofTopic(id).some(canUndelete);
   assert(

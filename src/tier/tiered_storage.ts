@@ -3,9 +3,11 @@ import type { Failure } from '../model/failure.ts';
 import { Pacer } from '../model/pacer.ts';
 import { RepeatedTask } from '../model/tasks/repeated_task.ts';
 import { TaskSlots } from '../model/tasks/task_slots.ts';
+import { REMOTE_METADATA_TOPIC } from '../model/topic_name.ts';
 import type { Partition } from '../replica/partition.ts';
 import { checkStore } from '../store/check_store.ts';
 import { Catalog } from './catalog/catalog.ts';
+import { CatalogTrim } from './catalog/catalog_trim.ts';
 import { Downloads } from './objects/downloads.ts';
 import { sweepDeletedTopics } from './segment_deletion.ts';
 import type { TierParts } from './tier_parts.ts';
@@ -21,6 +23,8 @@ const URGENT_REVIEW_MS = 5_000;
 export class TieredStorage {
   readonly #shared: ReplicaParts;
   readonly #replicas = new Map<Partition, TieredReplica>();
+  /** By this broker's replica of the catalog. */
+  readonly #trims = new Map<Partition, CatalogTrim>();
   readonly #tasks: readonly RepeatedTask[];
   /** The check of the store, unless it has failed. */
   #check: Promise<Failure | undefined> | undefined;
@@ -46,7 +50,7 @@ export class TieredStorage {
       throttle: new DiskThrottle(clock, pacer, () => settings().remoteLogManagerCopyMaxBytesPerSecond),
     };
     const intervalMs = () => settings().remoteLogManagerTaskIntervalMs;
-    this.#tasks = [() => this.review(), () => this.#sweep()].map(
+    this.#tasks = [() => this.review(), () => this.#sweep(), () => this.#trimCatalog()].map(
       task => new RepeatedTask({ clock, delayMs: FIRST_REVIEW_MS, intervalMs, task }),
     );
   }
@@ -70,6 +74,9 @@ export class TieredStorage {
   notice(partition: Partition): void {
     const { config, log } = partition;
     if (log === undefined || partition.isOffline || this.#replicas.has(partition)) return;
+    const { pacer, parts } = this.#shared;
+    if (partition.topic === REMOTE_METADATA_TOPIC && !this.#trims.has(partition))
+      this.#trims.set(partition, new CatalogTrim(parts, pacer, partition));
     if (
       config.remoteStorageEnable ||
       config.remoteLogDeleteOnDisable ||
@@ -111,6 +118,21 @@ export class TieredStorage {
     const failure = await sweepDeletedTopics(this.#shared);
     if (failure !== undefined && !isStopped())
       logger.warn('Cannot delete the remote segments of a deleted topic yet', { error: failure.message });
+  }
+
+  /** One partition follows the other, since a trim holds two more copies of its state. */
+  async #trimCatalog(): Promise<void> {
+    const { catalog, parts } = this.#shared;
+    for (const [partition, trim] of this.#trims) {
+      if (parts.isStopped()) return;
+      if (partition.isOffline) {
+        this.#trims.delete(partition);
+        continue;
+      }
+      trim.closeTrimmedFile();
+      const shard = catalog.loadedShard(partition);
+      if (shard !== undefined) await trim.trimIfDue(shard.segments);
+    }
   }
 
   stop(): void {

@@ -88,6 +88,13 @@ export const TIERING_SETTINGS = table({
     ours: true,
     doc: 'Value of min.insync.replicas with which __remote_log_metadata is created.',
   }),
+  'internal.remote.log.metadata.spare.records': int(null, {
+    atLeast: 1,
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'For tests: records that a partition of __remote_log_metadata may have beyond its snapshot.',
+  }),
   'remote.log.storage.manager.impl.prefix': string('rsm.config.', {
     nonEmpty: true,
     importance: 'medium',

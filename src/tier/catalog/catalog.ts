@@ -36,6 +36,18 @@ export class Catalog {
     );
   }
 
+  /** The shard of a replica, if it belongs to the present topic and is loaded. */
+  loadedShard({
+    index,
+    topicId,
+  }: {
+    readonly index: number;
+    readonly topicId: string;
+  }): CatalogShard | undefined {
+    const shard = topicId === this.#topicId ? this.#shards.get(index) : undefined;
+    return shard?.isLoaded === true ? shard : undefined;
+  }
+
   #shard({ id }: TopicImage, index: number): CatalogShard {
     if (this.#topicId !== id) this.#shards.clear();
     this.#topicId = id;

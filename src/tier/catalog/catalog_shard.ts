@@ -3,38 +3,45 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../messages/02_list_off
 import { assert } from '../../model/assert.ts';
 import { type ErrorCode, Errors, errorText } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import type { Uuid } from '../../model/ids.ts';
-import { MAX_RECORD_BYTES } from '../../model/limits.ts';
+import { asOffset, type Uuid } from '../../model/ids.ts';
 import { REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
 import { askOffsets, fetchOnce, type Peer, unlessRefused } from '../../peers/partition_reads.ts';
 import { buildBatch } from '../../records/build_batch.ts';
-import { intactBatches } from '../../records/intact_batches.ts';
-import { readRecords } from '../../records/read_records.ts';
 import { type TierParts, unavailable } from '../tier_parts.ts';
 import { type RemoteSegment, RemoteSegments, SegmentState, stateRecord } from './remote_segments.ts';
+import { REPLAY_BYTES, Replay } from './replay.ts';
 
 const TIMEOUT_MS = 10_000;
-/** About 2,000 records, which are applied in one turn of the event loop. */
-const FETCH_BYTES = 256 * 1024;
+/** One refresh looks for the log start at most so often. */
+const MAX_LOADS = 4;
 
 /** One partition of `__remote_log_metadata`. The broker is a client of its leader, and reads only when it is asked to. */
 export class CatalogShard {
-  readonly segments = new RemoteSegments();
   readonly #parts: TierParts;
   readonly #topicId: Uuid;
   readonly #index: number;
-  /** The records below are applied; undefined before the first read. */
-  #position: bigint | undefined;
+  /** The last replay that has reached the end of the log. Before that, a replay may lack a part of a snapshot. */
+  #loaded: Replay | undefined;
+  /** The replay from the log start that will take the place of {@link #loaded}. */
+  #loading: Replay | undefined;
   #last: Promise<unknown> = Promise.resolve();
   /** The refresh that has not begun yet. */
   #next: Promise<Failure | undefined> | undefined;
-  /** Whether the partition was once read to its end. */
-  isLoaded = false;
 
   constructor(parts: TierParts, topicId: Uuid, index: number) {
     this.#parts = parts;
     this.#topicId = topicId;
     this.#index = index;
+  }
+
+  /** Whether the partition was once read to its end. */
+  get isLoaded(): boolean {
+    return this.#loaded !== undefined;
+  }
+
+  /** The state; empty until it is loaded. A refresh may replace it, with all of its objects. */
+  get segments(): RemoteSegments {
+    return this.#loaded?.segments ?? new RemoteSegments();
   }
 
   /** Applies all records that were committed before the call. */
@@ -73,21 +80,34 @@ export class CatalogShard {
   }
 
   async #readToEnd(): Promise<Failure | undefined> {
+    for (let loads = 0; loads < MAX_LOADS; loads++) {
+      const replay = this.#loading ?? this.#loaded;
+      const failure = replay && (await this.#catchUp(replay));
+      if (replay !== undefined && failure?.code !== Errors.OFFSET_OUT_OF_RANGE) return failure;
+      // The start comes before the end: only an end that is found later lies behind the snapshot at that start.
+      const start = await this.#offsetAt(EARLIEST_TIMESTAMP);
+      if (failed(start)) return start;
+      // The missed records may have deleted segments, so the state is built anew.
+      if (replay === undefined || start > replay.position) this.#loading = new Replay(asOffset(start));
+    }
+    return this.#problem('it is trimmed faster than this broker reads it');
+  }
+
+  /** @returns OFFSET_OUT_OF_RANGE if the log no longer has the replay's position */
+  async #catchUp(replay: Replay): Promise<Failure | undefined> {
     // Unlike a fetch, this is refused while a new leader's high watermark is behind.
     const end = await this.#offsetAt(LATEST_TIMESTAMP);
     if (failed(end)) return end;
-    let position = this.#position ?? (await this.#offsetAt(EARLIEST_TIMESTAMP));
-    if (!failed(position) && position > end)
-      return this.#problem(`it ends at ${end}, but had ${position} records before`);
-    while (!failed(position)) {
-      this.#position = position;
-      if (position >= end) {
-        this.isLoaded = true;
-        return undefined;
-      }
-      position = await this.#readFrom(position);
+    if (replay.position > end)
+      return this.#problem(`it ends at ${end}, but had ${replay.position} records before`);
+    while (replay.position < end) {
+      const failure = await this.#read(replay);
+      if (failure !== undefined) return failure;
     }
-    return position;
+    if (replay === this.#loading) replay.segments.succeed(this.segments);
+    this.#loaded = replay;
+    this.#loading = undefined;
+    return undefined;
   }
 
   async #offsetAt(timestamp: bigint): Promise<bigint | Failure> {
@@ -99,32 +119,27 @@ export class CatalogShard {
     return failed(offset) ? this.#problem(offset.message) : offset!;
   }
 
-  /** @returns the next offset */
-  async #readFrom(offset: bigint): Promise<bigint | Failure> {
+  async #read(replay: Replay): Promise<Failure | undefined> {
     const peer = this.#leader();
     if (failed(peer)) return peer;
+    const offset = replay.position;
     const read = {
       topic: REMOTE_METADATA_TOPIC,
       topicId: this.#topicId,
       partition: this.#index,
       offset,
-      maxBytes: FETCH_BYTES,
+      maxBytes: REPLAY_BYTES,
     };
-    const answer = unlessRefused((await fetchOnce(peer, [read], { maxBytes: FETCH_BYTES }))[0]!);
-    if (failed(answer)) return this.#problem(answer.message);
-    const batches = intactBatches(answer.records ?? []);
-    if (failed(batches)) return this.#problem(batches.message);
-    let invalid = 0;
-    for (const batch of batches) {
-      const records = batch.isControl ? [] : readRecords(batch, MAX_RECORD_BYTES);
-      if (failed(records)) return this.#problem(records.message);
-      for (const { value } of records) if (value !== null && !this.segments.apply(value)) invalid++;
-    }
+    const answer = unlessRefused((await fetchOnce(peer, [read], { maxBytes: REPLAY_BYTES }))[0]!);
+    if (failed(answer))
+      return answer.code === Errors.OFFSET_OUT_OF_RANGE ? answer : this.#problem(answer.message);
+    const invalid = replay.apply(answer.records ?? []);
+    if (failed(invalid)) return this.#problem(invalid.message);
     if (invalid > 0) {
       const fields = { partition: this.#index, fromOffset: offset, records: invalid };
       this.#parts.logger.warn(`Skipped records of ${REMOTE_METADATA_TOPIC} that describe no segment`, fields);
     }
-    return batches.at(-1)?.nextOffset ?? this.#problem('its leader has changed');
+    return undefined;
   }
 
   #leader(): Peer | Failure {

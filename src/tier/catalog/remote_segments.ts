@@ -41,8 +41,10 @@ export interface RemoteSegment {
   state: number;
   /** -1 from Kafka, and until the copy is finished. */
   manifestCrc: number;
+  /** The note of Kafka's storage plugin, which may need it to find the objects. */
+  customMetadata?: Buffer | undefined;
   /** The monotonic time at which this broker found the unfinished upload unneeded. */
-  abandonedMs?: number;
+  abandonedMs?: number | undefined;
 }
 
 export interface PartitionSegments {
@@ -52,8 +54,18 @@ export interface PartitionSegments {
   version: number;
   /** The highest end of a copied segment that was deleted. */
   deletedEnd: Offset;
+  /** The highest `metadataOffset` that any segment has had. */
+  metadataOffset: bigint;
   /** Whether a sweep of this broker has found the topic, or its deletion, in the metadata. */
-  wasKnown?: boolean;
+  wasKnown?: boolean | undefined;
+  /** Whether a sweep of this broker has found that neither a topic nor the trash needs the partition. */
+  isGone?: boolean;
+}
+
+/** The broker that writes a record, and its time. */
+export interface Author {
+  readonly brokerId: number;
+  readonly eventTimestampMs: bigint;
 }
 
 const RECORDS = new Map<number, Message>([
@@ -63,6 +75,9 @@ const RECORDS = new Map<number, Message>([
 ]);
 
 const keyOf = ({ id, partition }: Omit<TieredPartition, 'name'>): string => `${id}:${partition}`;
+
+const copyOf = (bytes: Uint8Array | null): Buffer | undefined =>
+  bytes === null ? undefined : Buffer.from(bytes);
 
 /** The state that the records of one partition of `__remote_log_metadata` describe. */
 export class RemoteSegments {
@@ -74,6 +89,24 @@ export class RemoteSegments {
 
   of(partition: Omit<TieredPartition, 'name'>): PartitionSegments | undefined {
     return this.#partitions.get(keyOf(partition));
+  }
+
+  /** Drops the `deletedEnd` of a partition that is gone. */
+  forgetIfEmpty(partition: TieredPartition): void {
+    if (this.of(partition)?.byId.size === 0) this.#partitions.delete(keyOf(partition));
+  }
+
+  /** Takes the place of an earlier state, with what this broker has noted in it. */
+  succeed(earlier: RemoteSegments): void {
+    for (const partition of this.partitions) {
+      const before = earlier.of(partition.owner);
+      if (before === undefined) continue;
+      partition.version = before.version + 1;
+      partition.wasKnown = before.wasKnown;
+      for (const segment of partition.byId.values())
+        if (segment.state === SegmentState.copying)
+          segment.abandonedMs = before.byId.get(segment.id)?.abandonedMs;
+    }
   }
 
   /** @returns false if the record is not valid */
@@ -92,9 +125,16 @@ export class RemoteSegments {
     const { endOffset, segmentLeaderEpochs, segmentSizeInBytes, startOffset } = record;
     if (topicNameProblem(owner.name) !== undefined || segmentLeaderEpochs.length === 0) return false;
     if (startOffset < 0n || endOffset < startOffset || segmentSizeInBytes < 0) return false;
-    const partition = this.of(owner) ?? { owner, byId: new Map(), version: 0, deletedEnd: asOffset(0n) };
+    const partition = this.of(owner) ?? {
+      owner,
+      byId: new Map(),
+      version: 0,
+      deletedEnd: asOffset(0n),
+      metadataOffset: -1n,
+    };
     this.#partitions.set(keyOf(owner), partition);
     if (partition.byId.has(id)) return true;
+    if (record.metadataOffset > partition.metadataOffset) partition.metadataOffset = record.metadataOffset;
     partition.byId.set(id, {
       id,
       owner: partition.owner,
@@ -113,11 +153,13 @@ export class RemoteSegments {
       logStartOffset: asOffset(record.logStartOffset < 0n ? startOffset : record.logStartOffset),
       state: SegmentState.copying,
       manifestCrc: -1,
+      customMetadata: copyOf(record.customMetadata),
     });
     return true;
   }
 
   #update({
+    customMetadata,
     manifestCrc,
     remoteLogSegmentId,
     remoteLogSegmentState: state,
@@ -126,6 +168,7 @@ export class RemoteSegments {
     const segment = partition?.byId.get(remoteLogSegmentId.id);
     if (partition === undefined || segment === undefined) return;
     if (state !== segment.state + 1 && state !== SegmentState.deleting) return;
+    segment.customMetadata = copyOf(customMetadata) ?? segment.customMetadata;
     if (segment.state === SegmentState.copied)
       partition.deletedEnd = maxOffset(partition.deletedEnd, segment.endOffset);
     if (state === SegmentState.copied) segment.manifestCrc = Number(manifestCrc);
@@ -136,14 +179,11 @@ export class RemoteSegments {
 }
 
 /** The record that gives a segment a state. */
-export function stateRecord(
-  segment: RemoteSegment,
-  state: number,
-  author: { readonly brokerId: number; readonly eventTimestampMs: bigint },
-): Buffer {
+export function stateRecord(segment: RemoteSegment, state: number, author: Author): Buffer {
   const common = {
     ...author,
     remoteLogSegmentId: { topicIdPartition: segment.owner, id: segment.id },
+    customMetadata: segment.customMetadata ?? null,
     remoteLogSegmentState: state,
   };
   if (state !== SegmentState.copying) {
