@@ -68,4 +68,11 @@ export const TIER_MUTANTS: readonly Mutant[] = [
     find: 'if (state >= SegmentState.deleting) return true;',
     replace: 'if (state >= SegmentState.deleting) return false;',
   },
+  {
+    name: 'tier-trims-snapshot',
+    bug: 'a trim of the catalog also deletes the snapshot that lists the live segments',
+    file: 'tier/catalog/catalog_trim.ts',
+    find: "(startOffset, 'a snapshot')",
+    replace: "(whole.position, 'a snapshot')",
+  },
 ].map((mutant): Mutant => ({ profile: { scenarios: ['transactions', 'tier'] }, ...mutant }));

@@ -51,6 +51,8 @@ const ELECTIONS_WITHIN_MS = 55_000;
  * - `bounded` has a retention by size, which must not delete too much;
  * - `forked` loses tiered records in unclean elections, which forks.ts provokes;
  * - `reborn` is deleted and created again, and must leave no objects.
+ *
+ * The catalog has few spare records, so that these deletions get it trimmed.
  */
 export const TIER = {
   properties: [
@@ -59,6 +61,7 @@ export const TIER = {
     'remote.log.storage.url=s3://tier',
     'remote.log.manager.task.interval.ms=1000',
     'rlmm.config.remote.log.metadata.topic.num.partitions=2',
+    'internal.remote.log.metadata.spare.records=12',
   ],
   fits: shape => countBrokers(shape) >= 3,
   run(context) {

@@ -1,6 +1,6 @@
 import type { MetadataImage } from '../../../metadata/image/metadata_image.ts';
 import { topicIdsInUse } from '../../../metadata/tiered_topics.ts';
-import { SHARE_STATE_TOPIC } from '../../../model/topic_name.ts';
+import { REMOTE_METADATA_TOPIC, SHARE_STATE_TOPIC } from '../../../model/topic_name.ts';
 import type { Partition } from '../../../replica/partition.ts';
 import { WORLD_START_MS } from '../../simulated_clock.ts';
 import type { SegmentFile } from '../../simulated_log_files.ts';
@@ -9,6 +9,7 @@ import type { SimulatedStore } from '../../store/simulated_store.ts';
 import { remoteSegmentsOf } from '../../stored_batches.ts';
 import type { Coverage } from '../../world/coverage.ts';
 import type { WorldNode } from '../../world/world_node.ts';
+import { endOfCatalog } from './catalog_end.ts';
 import { endBySize, endByTime, endOfExpiry, endOfShareState, readLog } from './rightful_ends.ts';
 
 /** The default of `clock.max.skew.ms`: a node can't notice that its clock is ahead by less. */
@@ -94,7 +95,7 @@ export class Rights {
  * - the tier was switched off with `remote.log.delete.on.disable`;
  * - the topic is gone, also from the trash, and its tier with it, but a leader has older metadata;
  * - the topic is a mirror or a restore of one that may start there;
- * - later snapshots have replaced the records of `__share_group_state`.
+ * - later snapshots have replaced the records of `__share_group_state` or `__remote_log_metadata`.
  *
  * The metadata log is no partition. The quorum's invariants check that its snapshots have what it has deleted.
  */
@@ -196,7 +197,7 @@ export class RightfulStarts {
   }
 
   #deriveFromFiles(rights: Rights, files: readonly SegmentFile[]): void {
-    const { store, time } = this.#cluster;
+    const { image, store, time } = this.#cluster;
     const { topic, topicId, index: partition, start: from, wasCompacted } = rights;
     const log = readLog(files, remoteSegmentsOf(store, { topic, topicId, partition }).flat());
     const nowMs = WORLD_START_MS + time.nowMs + this.#aheadMs;
@@ -205,6 +206,9 @@ export class RightfulStarts {
       endBySize(log, rights.retentionBytes),
       rights.wasTierDeleted ? (files[0]?.baseOffset ?? 0n) : 0n,
       topic === SHARE_STATE_TOPIC ? endOfShareState(files, rights.committedEnd) : 0n,
+      topic === REMOTE_METADATA_TOPIC && image !== undefined
+        ? endOfCatalog(files, rights.committedEnd, topicIdsInUse(image))
+        : 0n,
     ].reduce(maximum);
     if (wasCompacted) rights.expiryEnd = maximum(rights.expiryEnd, endOfExpiry(log, nowMs));
   }
