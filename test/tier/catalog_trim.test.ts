@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { asNodeId, asPartitionIndex } from '../../src/model/ids.ts';
 import { REMOTE_METADATA_TOPIC } from '../../src/model/topic_name.ts';
+import { buildBatch } from '../../src/records/build_batch.ts';
 import { numbered, ok } from '../trash/trash_world.ts';
 import { TIERED, TierWorld } from './tier_world.ts';
 
@@ -138,4 +139,42 @@ test('a snapshot that a power cut interrupts changes nothing, and the next one t
   await world.until(() => catalog().log!.logStartOffset > 0n);
   await world.cutPower();
   assert.deepEqual(await world.read('orders'), numbered(0, 35));
+});
+
+const refusals = (world: TierWorld) =>
+  world.machine(1).logger.lines.filter(({ message }) => message.startsWith('Cannot trim the catalog'));
+
+test('segments come and go between the batches of a snapshot', async () => {
+  const world = await start(1);
+  const partition = leaderOf(world);
+  const append = partition.append.bind(partition);
+  const whenCommitted = partition.whenCommitted.bind(partition);
+  let origins = '';
+  partition.config = { ...partition.config, maxMessageBytes: 800 };
+  partition.append = (batch, options) => {
+    if (partition.log!.logStartOffset === 0n) origins += options.origin === 'coordinator' ? 'S' : '.';
+    return append(batch, options);
+  };
+  partition.whenCommitted = (offset, done) => {
+    if (!origins.endsWith('S')) whenCommitted(offset, done);
+    else world.time.schedule(2_500, () => whenCommitted(offset, done));
+  };
+  await churn(world, 12);
+  assert.match(origins, /S\.+S/);
+  assert.ok(partition.log!.logStartOffset > 0n);
+  assert.deepEqual(refusals(world), []);
+  const kept = await world.read('churn');
+  await world.cutPower();
+  assert.deepEqual([await world.read('orders'), await world.read('churn')], [numbered(0, 35), kept]);
+});
+
+test('a snapshot that gives another state trims nothing', async () => {
+  const world = await start(1);
+  const partition = leaderOf(world);
+  const append = partition.append.bind(partition);
+  const empty = () => buildBatch([{ key: null, value: null, timestamp: 0n }]);
+  partition.append = (batch, options) => append(options.origin === 'coordinator' ? empty() : batch, options);
+  await churn(world, 6);
+  assert.match(String(refusals(world)[0]?.fields.error), /another state/);
+  assert.equal(partition.log!.logStartOffset, 0n);
 });

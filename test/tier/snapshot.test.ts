@@ -98,7 +98,7 @@ test('a snapshot is due for a long history, also for one that only fills the fir
       asOffset(offsets[1]),
       asOffset(offsets[2]),
     ];
-    return isSnapshotDue(state, { fileOffset, logStartOffset, endOffset }, null);
+    return isSnapshotDue(state, { fileOffset, logStartOffset, endOffset });
   };
   assert.deepEqual([isDue(0n, 0n, 1_004n), isDue(0n, 0n, 1_005n)], [false, true]);
   assert.deepEqual([isDue(0n, 4_016n, 4_018n), isDue(0n, 4_017n, 4_019n)], [false, true]);

@@ -87,7 +87,7 @@ export class CatalogShard {
       // The start comes before the end: only an end that is found later lies behind the snapshot at that start.
       const start = await this.#offsetAt(EARLIEST_TIMESTAMP);
       if (failed(start)) return start;
-      // The missed records may have deleted segments, so the state is built anew.
+      // The missed records may have deleted segments, so the state is built again.
       if (replay === undefined || start > replay.position) this.#loading = new Replay(asOffset(start));
     }
     return this.#problem('it is trimmed faster than this broker reads it');

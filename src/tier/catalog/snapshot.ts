@@ -33,7 +33,7 @@ interface CatalogLog {
  * Whether history outweighs the state: in the records that a reader loads, or in the file that begins before them.
  * @param spareRecords for tests: the records that are allowed beyond the snapshot
  */
-export function isSnapshotDue(state: RemoteSegments, log: CatalogLog, spareRecords: number | null): boolean {
+export function isSnapshotDue(state: RemoteSegments, log: CatalogLog, spareRecords?: number): boolean {
   let needed = 0;
   for (const { byId, deletedEnd, isGone } of state.partitions)
     needed += RECORDS_PER_SEGMENT * byId.size + (deletedEnd > 0n && isGone !== true ? ALL_STATES.length : 0);
