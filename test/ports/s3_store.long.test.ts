@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ListMultipartUploadsCommand } from '@aws-sdk/client-s3';
+import { ListMultipartUploadsCommand, PutBucketVersioningCommand } from '@aws-sdk/client-s3';
 import { S3Store } from '../../src/io/stores/s3_store.ts';
 import { SeededRandom } from '../../src/simulation/seeded_random.ts';
 import { checkStore } from '../../src/store/check_store.ts';
@@ -25,7 +25,16 @@ for (const program of ['weed', 'moto_server'] as const) {
       assert.equal(kindOf(failure), 'refused');
       assert.match(String(failure), /NoSuchBucket.*Create the bucket/);
     });
-    if (program !== 'weed') return;
+    if (program !== 'weed') {
+      const VersioningConfiguration = { Status: 'Enabled' } as const;
+      await client.send(new PutBucketVersioningCommand({ Bucket: location.bucket, VersioningConfiguration }));
+      await t.test('passes the check in a versioned bucket', () =>
+        STORE_CONTRACT['passes the check, which leaves nothing']!(
+          new S3Store({ ...location, prefix: 'versioned/' }),
+        ),
+      );
+      return;
+    }
     await t.test('names a wrong secret', async () => {
       const credentials = { accessKeyId: 'dummy-key', secretAccessKey: 'wrong' };
       assert.match(String(await new S3Store({ ...location, credentials }).get('a')), /AWS_SECRET_ACCESS_KEY/);
