@@ -211,6 +211,9 @@ export class ClusterClient {
       // The last error tells the caller more than a timeout would.
       if (waitMs >= deadline.leftMs) return failure;
       await wait(clock, waitMs);
+      if (!mayHaveMoved(target, { isAnswered: !failed(response) })) continue;
+      await this.#keeper.refresh(deadline);
+      if (this.#isClosed || deadline.isOver) return failure;
     }
   }
 
@@ -355,6 +358,11 @@ export class ClusterClient {
   markMetadataStale(): void {
     this.#keeper.markStale();
   }
+}
+
+/** Whether only new metadata leads to the target. Any broker that answers can forward a request to the controller. */
+function mayHaveMoved(target: Target, { isAnswered }: { readonly isAnswered: boolean }): boolean {
+  return typeof target === 'object' ? 'leaderOf' in target : target === 'controller' && !isAnswered;
 }
 
 function coordinatorIn(
