@@ -10,6 +10,7 @@ import type { ClusterOffsets } from '../monitor/cluster_offsets.ts';
 import { minInsyncReplicas } from '../monitor/cluster_tally.ts';
 import { partitionHealth } from '../monitor/partition_health.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
+import { isHalfRestored } from '../settings/import_status.ts';
 import type { Partition, Topic, TopicDetails, TopicRates } from './api/topics.ts';
 import type { StoredSizes } from './cluster_facts.ts';
 import type { ConsoleNode } from './console_node.ts';
@@ -41,6 +42,9 @@ export function topicView({ id, name, partitions }: TopicImage, facts: TopicFact
     name,
     topicId: id,
     isInternal: isInternalTopic(name),
+    ...(isHalfRestored(image.configs.of({ type: ConfigResourceType.TOPIC, name })) && {
+      isHalfRestored: true,
+    }),
     partitions: partitions.length,
     replicationFactor: partitions[0]?.replicas.length ?? 0,
     ...tally,

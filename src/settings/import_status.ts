@@ -38,3 +38,9 @@ export function whyReadOnly(topic: string, { owner, state }: ImportStatus): stri
     ? `Topic ${topic} is read-only while it is restored from a backup. If "odradek backup restore URL" was interrupted, run it again.`
     : `Topic ${topic} is read-only, because mirror ${mirror} copies it from another cluster. Write to the source, or run "odradek mirror promote ${mirror}".`;
 }
+
+/** Whether a topic with these settings lacks records, because a restore from a backup has not copied them yet. */
+export function isHalfRestored(own: Properties): boolean {
+  const status = importStatusIn(own);
+  return status?.state === 'importing' && mirrorOf(status) === undefined;
+}

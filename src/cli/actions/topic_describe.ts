@@ -6,6 +6,7 @@ import { partitionKey } from '../../client/topic_partition.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
+import { isHalfRestored } from '../../settings/import_status.ts';
 import { allTopics, findTopics } from '../find_topics.ts';
 import { type Block, facts, table, text, titled } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
@@ -73,6 +74,7 @@ async function describe(client: ClusterClient, topic: TopicMetadata) {
 type Described = Exclude<Awaited<ReturnType<typeof describe>>, Failure>;
 
 function toBlocks({ configs, isInternal, name, partitions, replicationFactor, topicId }: Described): Block[] {
+  const isPart = isHalfRestored(new Map(configs.map(each => [each.name, each.value ?? ''])));
   return [
     facts([
       ['Topic', name],
@@ -80,6 +82,7 @@ function toBlocks({ configs, isInternal, name, partitions, replicationFactor, to
       ['Partitions', partitions.length],
       ['Replicas', replicationFactor],
       ...(isInternal ? ([['Internal', 'yes']] as const) : []),
+      ...(isPart ? ([['State', 'restore unfinished: read-only, and lacks records']] as const) : []),
     ]),
     titled(
       'Changed settings',

@@ -1,5 +1,7 @@
+import { describeTopics } from '../../client/admin/configs.ts';
 import { failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
+import { IMPORT_STATUS_KEY, isHalfRestored } from '../../settings/import_status.ts';
 import { allTopics } from '../find_topics.ts';
 import { table } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
@@ -9,6 +11,13 @@ export const topicList: Action<[], { readonly internal?: boolean }> = async (con
   if (failed(client)) return client;
   const topics = await allTopics(client);
   if (failed(topics)) return topics;
+  const { topics: settings } = await describeTopics(
+    client,
+    topics.map(({ name }) => name),
+    [IMPORT_STATUS_KEY],
+  );
+  const ownOf = (topic: string) =>
+    new Map(settings.get(topic)?.map(({ name, value }) => [name, value ?? '']));
   const rows = topics
     .filter(({ isInternal }) => options.internal === true || !isInternal)
     .map(({ isInternal, name, partitions, topicId }) => ({
@@ -18,6 +27,7 @@ export const topicList: Action<[], { readonly internal?: boolean }> = async (con
       replicationFactor: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
       underReplicated: partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length,
       leaderless: partitions.filter(({ leader }) => leader === NO_NODE).length,
+      isHalfRestored: isHalfRestored(ownOf(name)),
       isInternal,
     }));
   const block = table(
@@ -27,12 +37,12 @@ export const topicList: Action<[], { readonly internal?: boolean }> = async (con
       { header: 'REPLICAS', value: row => row.replicationFactor, isRight: true },
       {
         header: 'HEALTH',
-        value: ({ leaderless, underReplicated }, paint) =>
-          leaderless > 0
-            ? paint.bad(`${leaderless} without a leader`)
-            : underReplicated > 0
-              ? paint.warning(`${underReplicated} under-replicated`)
-              : paint.good('ok'),
+        value: (row, paint) => {
+          if (row.leaderless > 0) return paint.bad(`${row.leaderless} without a leader`);
+          if (row.isHalfRestored) return paint.warning('restore unfinished');
+          if (row.underReplicated > 0) return paint.warning(`${row.underReplicated} under-replicated`);
+          return paint.good('ok');
+        },
       },
       { header: 'ID', value: row => row.topicId, isWide: true },
       { header: 'INTERNAL', value: row => (row.isInternal ? 'yes' : 'no'), isWide: true },

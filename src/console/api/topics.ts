@@ -29,6 +29,8 @@ export interface Topic {
   readonly underReplicated: number;
   readonly underMinIsr: number;
   readonly offline: number;
+  /** Present while a restore from a backup has not copied all records. */
+  readonly isHalfRestored?: true;
   /**
    * The distance from the first to the end offsets, at most some seconds old; null until the leaders have answered.
    * Compacted topics have fewer records.

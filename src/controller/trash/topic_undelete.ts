@@ -17,7 +17,12 @@ import { asLeaderEpoch, asNodeId, asPartitionIndex, asUuid, type NodeId } from '
 import { machineOf } from '../../model/machines.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
-import { encodeImportStatus, IMPORT_STATUS_KEY, importStatusIn } from '../../settings/import_status.ts';
+import {
+  encodeImportStatus,
+  IMPORT_STATUS_KEY,
+  importStatusIn,
+  isHalfRestored,
+} from '../../settings/import_status.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
 import { checkNewName, configRecords } from '../topics/topic_creation.ts';
@@ -47,6 +52,12 @@ interface PlannedPartition extends Choice {
 
 const tooLarge = () =>
   new Failure(Errors.POLICY_VIOLATION, 'The topic has too many partitions to be restored');
+
+const halfRestored = () =>
+  new Failure(
+    Errors.NOT_ENOUGH_REPLICAS,
+    'The topic is incomplete, because it was deleted during its restore from a backup. "odradek backup restore" brings back all of it',
+  );
 
 export function beginUndelete(context: ControllerContext, entry: TrashEntry, target: string): Result {
   if (entry.state !== 'kept' && entry.target === target) return atomically({ targetId: entry.targetId });
@@ -90,8 +101,10 @@ export function commitUndelete(
   const { image, nowMs } = context;
   const current = reports.filter(report => isCurrent(context, report));
   const plan = planPartitions(entry, current);
+  const isPart = entry.kind === 'topic' && isHalfRestored(configsOf(entry));
   const refused =
     checkTarget(context, entry.target) ??
+    (isPart && !allowsIncomplete ? halfRestored() : undefined) ??
     checkComplete(context, plan, { allowsIncomplete, reports: current });
   if (refused !== undefined) return refused;
   const active = [...image.cluster.brokers.values()].filter(isActive).map(({ id }) => id);
@@ -107,7 +120,7 @@ export function commitUndelete(
     startOffset: best[0]?.startOffset ?? 0n,
     endOffset: best[0]?.endOffset ?? 0n,
     abortedTransactions: best[0]?.openTransactions ?? 0,
-    problem,
+    problem: problem || (isPart ? 'its restore from a backup was unfinished' : ''),
   }));
   const stored = image.configs.trash.recordsToStore({
     ...entry,

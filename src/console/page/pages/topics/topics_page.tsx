@@ -115,6 +115,7 @@ export function TopicState({ topic }: { topic: Topic }) {
   const { offline, underMinIsr, underReplicated } = topic;
   if (offline > 0) return <Badge tone="bad">{formatCount(offline)} without a leader</Badge>;
   if (underMinIsr > 0) return <Badge tone="bad">{formatCount(underMinIsr)} under min ISR</Badge>;
+  if (topic.isHalfRestored) return <Badge tone="warn">restore unfinished</Badge>;
   if (underReplicated > 0) return <Badge tone="warn">{formatCount(underReplicated)} under-replicated</Badge>;
   return <Badge tone="good">in sync</Badge>;
 }
