@@ -6,8 +6,9 @@
 import type { ResolvedBroker } from './broker_settings.ts';
 import { canonicalText } from './canonical.ts';
 import type { DynamicSettings } from './dynamic_settings.ts';
+import { IMPORT_STATUS_KEY } from './import_status.ts';
 import { lookUpKey } from './known_keys.ts';
-import { entryOf, type Setting, type SettingType } from './setting.ts';
+import { entryOf, type Setting, type SettingType, string, table } from './setting.ts';
 import { isStorage } from './storage.ts';
 import { describedSynonyms, GROUP_DEFAULTS, TOPIC_DEFAULTS } from './synonyms.ts';
 import {
@@ -72,9 +73,21 @@ export interface DescribeOptions {
   readonly includeDocumentation?: boolean;
 }
 
+/** Clients can't set it, and see it only if they ask for it by name. */
+const IMPORT_STATUS: Setting = table({
+  [IMPORT_STATUS_KEY]: string('', {
+    ours: true,
+    hidden: true,
+    importance: 'low',
+    doc: 'State of the restore or mirror that copies the topic.',
+  }),
+})[IMPORT_STATUS_KEY];
+
 /** Describes a topic. @param own the settings of the topic */
 export function describeTopic(node: DynamicSettings, own: Properties, options: DescribeOptions = {}) {
-  return describeTable(Object.values(TOPIC_SETTINGS), own, options, setting => {
+  const isStatusWanted = options.keys?.includes(IMPORT_STATUS.name) === true;
+  const settings = [...Object.values(TOPIC_SETTINGS), ...(isStatusWanted ? [IMPORT_STATUS] : [])];
+  return describeTable(settings, own, options, setting => {
     const brokerName = entryOf<string>(TOPIC_DEFAULTS, setting.name);
     const synonyms = brokerName === undefined ? [] : brokerConfigSynonyms(node, brokerName);
     const defaultText = brokerName === undefined ? setting.defaultText : inForceText(node, brokerName);

@@ -27,7 +27,7 @@ export const STORAGE_KEYS = {
   trashEntry: 'trash.entry',
 } as const satisfies Record<string, keyof typeof BROKER_SETTINGS>;
 
-/** The hidden settings of topics. The first two are in no table, so clients can neither see nor set them. */
+/** The hidden settings of topics. The first two are in no table, so clients can't set them. */
 export const TOPIC_STORAGE_KEYS = {
   importState: 'import.state',
   formerIds: 'tier.former.ids',

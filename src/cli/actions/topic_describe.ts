@@ -1,4 +1,5 @@
 import { describeConfigs } from '../../client/admin/configs.ts';
+import { findHalfRestored } from '../../client/admin/imports.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { TopicMetadata } from '../../client/cluster_metadata.ts';
 import { listOffsets } from '../../client/list_offsets.ts';
@@ -6,7 +7,6 @@ import { partitionKey } from '../../client/topic_partition.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../messages/02_list_offsets.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
-import { isHalfRestored } from '../../settings/import_status.ts';
 import { allTopics, findTopics } from '../find_topics.ts';
 import { type Block, facts, table, text, titled } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
@@ -39,10 +39,11 @@ async function describe(client: ClusterClient, topic: TopicMetadata) {
         .map(target => ({ ...target, timestamp })),
       { isolationLevel: 'read_uncommitted' },
     );
-  const [earliest, latest, configs] = await Promise.all([
+  const [earliest, latest, configs, halfRestored] = await Promise.all([
     ask(EARLIEST_TIMESTAMP),
     ask(LATEST_TIMESTAMP),
     describeConfigs(client, [{ type: 'topic', name: topic.name }]),
+    findHalfRestored(client, [topic.name]),
   ]);
   if (failed(configs)) return configs;
   const [entries] = configs;
@@ -55,6 +56,7 @@ async function describe(client: ClusterClient, topic: TopicMetadata) {
     name: topic.name,
     topicId: topic.topicId,
     isInternal: topic.isInternal,
+    isHalfRestored: halfRestored.has(topic.name),
     replicationFactor: Math.max(0, ...topic.partitions.map(({ replicas }) => replicas.length)),
     configs: (entries ?? [])
       .filter(({ source }) => source === 'topic')
@@ -73,8 +75,15 @@ async function describe(client: ClusterClient, topic: TopicMetadata) {
 
 type Described = Exclude<Awaited<ReturnType<typeof describe>>, Failure>;
 
-function toBlocks({ configs, isInternal, name, partitions, replicationFactor, topicId }: Described): Block[] {
-  const isPart = isHalfRestored(new Map(configs.map(each => [each.name, each.value ?? ''])));
+function toBlocks({
+  configs,
+  isHalfRestored,
+  isInternal,
+  name,
+  partitions,
+  replicationFactor,
+  topicId,
+}: Described): Block[] {
   return [
     facts([
       ['Topic', name],
@@ -82,7 +91,7 @@ function toBlocks({ configs, isInternal, name, partitions, replicationFactor, to
       ['Partitions', partitions.length],
       ['Replicas', replicationFactor],
       ...(isInternal ? ([['Internal', 'yes']] as const) : []),
-      ...(isPart ? ([['State', 'restore unfinished: read-only, and lacks records']] as const) : []),
+      ...(isHalfRestored ? ([['State', 'restore unfinished: read-only, and lacks records']] as const) : []),
     ]),
     titled(
       'Changed settings',

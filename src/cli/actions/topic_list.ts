@@ -1,7 +1,6 @@
-import { describeTopics } from '../../client/admin/configs.ts';
+import { findHalfRestored } from '../../client/admin/imports.ts';
 import { failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
-import { IMPORT_STATUS_KEY, isHalfRestored } from '../../settings/import_status.ts';
 import { allTopics } from '../find_topics.ts';
 import { table } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
@@ -11,13 +10,10 @@ export const topicList: Action<[], { readonly internal?: boolean }> = async (con
   if (failed(client)) return client;
   const topics = await allTopics(client);
   if (failed(topics)) return topics;
-  const { topics: settings } = await describeTopics(
+  const halfRestored = await findHalfRestored(
     client,
     topics.map(({ name }) => name),
-    [IMPORT_STATUS_KEY],
   );
-  const ownOf = (topic: string) =>
-    new Map(settings.get(topic)?.map(({ name, value }) => [name, value ?? '']));
   const rows = topics
     .filter(({ isInternal }) => options.internal === true || !isInternal)
     .map(({ isInternal, name, partitions, topicId }) => ({
@@ -27,7 +23,7 @@ export const topicList: Action<[], { readonly internal?: boolean }> = async (con
       replicationFactor: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
       underReplicated: partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length,
       leaderless: partitions.filter(({ leader }) => leader === NO_NODE).length,
-      isHalfRestored: isHalfRestored(ownOf(name)),
+      isHalfRestored: halfRestored.has(name),
       isInternal,
     }));
   const block = table(

@@ -3,7 +3,9 @@ import type { Failure } from '../../model/failure.ts';
 import type { ImportCall } from '../../peers/calls/import_calls.ts';
 import { IMPORT_CALLS } from '../../peers/calls/import_calls.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
+import { IMPORT_STATUS_KEY, isHalfRestored } from '../../settings/import_status.ts';
 import type { ClusterClient, Target } from '../cluster_client.ts';
+import { describeTopics } from './configs.ts';
 import { callCluster } from './private_call.ts';
 
 /** Makes a call about imported topics, and repeats it through failovers. */
@@ -18,4 +20,14 @@ export function callImports(
     mayPass: () => true,
     ...options,
   });
+}
+
+/** The topics that lack records because their restore is unfinished, among those whose settings the user may read. */
+export async function findHalfRestored(
+  client: ClusterClient,
+  names: readonly string[],
+): Promise<Set<string>> {
+  const { topics } = await describeTopics(client, names, [IMPORT_STATUS_KEY]);
+  const ownOf = (topic: string) => new Map(topics.get(topic)?.map(({ name, value }) => [name, value ?? '']));
+  return new Set(names.filter(name => isHalfRestored(ownOf(name))));
 }
