@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { groupPositions, moveGroup } from '../../src/client/admin/group_positions.ts';
 import { listTrash } from '../../src/client/admin/trash.ts';
+import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { TransactionalProducer } from '../../src/client/transaction/transactional_producer.ts';
 import { releaseProblem } from '../../src/controller/nodes/older_brokers.ts';
+import { asOffset } from '../../src/model/ids.ts';
 import { first, ok, SOURCE, TARGET, TwoClusters } from './two_clusters.ts';
 
 const RECORD = { ...first('orders'), key: null, value: null };
@@ -115,4 +118,25 @@ test('brokers of older releases stay fenced until a mirror has ended, even if it
   assert.match(problem()!, /has the mirror m/);
   ok(await both.switch('promote'));
   assert.equal(problem(), undefined);
+});
+
+test('a share group goes on at its first unfinished record after a promotion, and stays ahead if it worked here', async () => {
+  const both = await TwoClusters.start();
+  const group = { groupId: 'mailers', type: 'share' } as const;
+  const move = async (client: ClusterClient, offset: bigint) =>
+    assert.equal(
+      ok(await both.run(moveGroup(client, group, [{ ...first('orders'), offset: asOffset(offset) }]))).size,
+      0,
+    );
+  const here = async () => ok(await both.run(groupPositions(both.target, group))).get('orders-0')?.offset;
+  await move(both.source, 3n);
+  await both.mirror();
+  await both.sync();
+  assert.equal(await here(), 3n);
+  await move(both.target, 5n);
+  await both.sync();
+  assert.equal(await here(), 5n);
+  await move(both.source, 7n);
+  assert.deepEqual(ok(await both.switch('promote')).groups, ['mailers']);
+  assert.equal(await here(), 7n);
 });

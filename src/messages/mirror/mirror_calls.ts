@@ -79,6 +79,8 @@ export const MirrorRequest = message(
           /** Whether the group was seen to go back at the source. */
           isRewound: bool('0+'),
         }),
+        /** Whether the offsets are the start offsets of a share group. */
+        isShare: bool('0+', { tag: 0 }),
       },
       { tag: 23 },
     ),

@@ -1,4 +1,5 @@
 import type { MirrorAnswer, MirrorRequest } from '../../messages/mirror/mirror_calls.ts';
+import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { isMirrored, unchangedMirror } from '../../metadata/mirror_rules.ts';
 import { type ErrorCode, Errors, errorText } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -14,8 +15,12 @@ type Group = MirrorRequest['groups'][number];
 
 const COMMIT_VERSION = 9;
 const NO_MEMBER = { memberId: '', generationIdOrMemberEpoch: -1, groupInstanceId: null };
-/** The answers to a commit for a group with members, or for a share group. */
-const IN_USE: readonly ErrorCode[] = [Errors.UNKNOWN_MEMBER_ID, Errors.GROUP_ID_NOT_FOUND];
+/** The answers to a commit for a group with members, or of another type. */
+const IN_USE: readonly ErrorCode[] = [
+  Errors.UNKNOWN_MEMBER_ID,
+  Errors.NON_EMPTY_GROUP,
+  Errors.GROUP_ID_NOT_FOUND,
+];
 
 /** @returns the groups that keep other offsets than the source's */
 export async function commitCopiedOffsets(
@@ -33,7 +38,11 @@ export async function commitCopiedOffsets(
   if (failed(known)) return known;
   const used = new Set(known.filter(({ protocolType }) => protocolType !== '').map(({ groupId }) => groupId));
   const results = await Promise.all(
-    call.groups.map(group => commitGroup(parts, call, { ...group, hadMembers: used.has(group.groupId) })),
+    call.groups.map(group =>
+      group.isShare
+        ? moveShareGroup(parts, call, group)
+        : commitGroup(parts, call, { ...group, hadMembers: used.has(group.groupId) }),
+    ),
   );
   return (
     results.find(failed) ?? {
@@ -47,11 +56,7 @@ async function commitGroup(
   call: MirrorRequest,
   { groupId, hadMembers, offsets }: Group & { readonly hadMembers: boolean },
 ): Promise<'copied' | 'kept' | Failure> {
-  const refused = (code: number) =>
-    new Failure(
-      code as ErrorCode,
-      `Cannot store the offsets of the group "${groupId}": ${errorText(code as ErrorCode)}`,
-    );
+  const refused = (code: number) => refusal(groupId, code);
   const { errorCode = Errors.NONE, topics: stored } = await groups.fetchOffsets({
     groupId,
     topics: null,
@@ -68,8 +73,7 @@ async function commitGroup(
   if (failed(mirror)) return mirror;
   let isAhead = false;
   const due = offsets.filter(({ isRewound, metadata, offset, partition, topic }) => {
-    const entry = image().configs.mirrors.topics.get(topic);
-    if (entry?.mirror !== mirror.name || !isMirrored(image(), entry)) return false;
+    if (!isCopiedBy(image(), mirror.name, topic)) return false;
     const here = present.get(`${topic}-${partition}`);
     if (here === undefined) return true;
     const staysAhead = offset < here.committedOffset && hadMembers && !isRewound;
@@ -104,4 +108,57 @@ async function commitGroup(
     if (wrong !== undefined) return refused(wrong.errorCode);
   }
   return isAhead ? 'kept' : 'copied';
+}
+
+/** A share group that is ahead here has worked here, since its first start offsets came from the source. */
+async function moveShareGroup(
+  { groups, image }: MirrorParts,
+  call: MirrorRequest,
+  { groupId, offsets }: Group,
+): Promise<'copied' | 'kept' | Failure> {
+  const outcome = (code: number) => (IN_USE.includes(code as ErrorCode) ? 'kept' : refusal(groupId, code));
+  const stored = await groups.shares.describeOffsets({ groupId, topics: null }, false);
+  const described = stored.topics.flatMap(({ partitions, topicName }) =>
+    partitions.map(each => ({ key: `${topicName}-${each.partitionIndex}`, ...each })),
+  );
+  const unread = [stored, ...described].find(({ errorCode = Errors.NONE }) => errorCode !== Errors.NONE);
+  if (unread !== undefined && unread.errorCode !== Errors.GROUP_ID_NOT_FOUND)
+    return outcome(unread.errorCode!);
+  const present = new Map(described.map(({ key, startOffset }) => [key, startOffset]));
+  const mirror = unchangedMirror(image(), call);
+  if (failed(mirror)) return mirror;
+  const copied = offsets
+    .filter(({ topic }) => isCopiedBy(image(), mirror.name, topic))
+    .map(each => ({ here: present.get(`${each.topic}-${each.partition}`) ?? -1n, ...each }));
+  const due = copied.filter(({ here, isRewound, offset }) => offset > here || (offset < here && isRewound));
+  if (due.length > 0) {
+    const topics = Array.from(
+      groupBy(due, ({ topic }) => topic),
+      ([topicName, partitions]) => ({
+        topicName,
+        partitions: partitions.map(({ offset, partition }) => ({
+          partitionIndex: partition,
+          startOffset: offset,
+        })),
+      }),
+    );
+    const answer = await groups.shares.alterOffsets({ groupId, topics });
+    const wrong = [answer, ...answer.responses.flatMap(({ partitions }) => partitions)].find(
+      ({ errorCode = Errors.NONE }) => errorCode !== Errors.NONE,
+    );
+    if (wrong !== undefined) return outcome(wrong.errorCode!);
+  }
+  return copied.some(({ here, isRewound, offset }) => offset < here && !isRewound) ? 'kept' : 'copied';
+}
+
+function isCopiedBy(image: MetadataImage, mirror: string, topic: string): boolean {
+  const entry = image.configs.mirrors.topics.get(topic);
+  return entry?.mirror === mirror && isMirrored(image, entry);
+}
+
+function refusal(groupId: string, code: number): Failure {
+  return new Failure(
+    code as ErrorCode,
+    `Cannot store the offsets of the group "${groupId}": ${errorText(code as ErrorCode)}`,
+  );
 }

@@ -1,7 +1,9 @@
+import { groupPositions } from '../../client/admin/group_positions.ts';
 import { listGroups } from '../../client/admin/groups.ts';
 import { fetchOffsets, type GroupOffset } from '../../client/group/group_offsets.ts';
 import { partitionOf } from '../../coordinator/partition_of.ts';
 import type { MirrorRequest, TopicReport } from '../../messages/mirror/mirror_calls.ts';
+import { findIncapableNode } from '../../metadata/capabilities.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -20,11 +22,12 @@ export const deniedGroupsText = (groups: readonly string[]): string =>
   `The offsets of ${listed(groups, 10)} are not copied: the source's user needs Describe on the groups. Grant it, or leave them out with --groups.`;
 
 export const shareGroupsText = (groups: readonly string[]): string =>
-  `The progress of share groups is not copied: ${listed(groups, 10)}. Set their offsets here before they start.`;
+  `The progress of share groups is not copied: ${listed(groups, 10)}. The source does not tell it, or this cluster does not serve or copy it yet. Set their offsets here before they start.`;
 
 export interface SourceGroup {
   readonly groupId: string;
   readonly hasMembers: boolean;
+  readonly isShare: boolean;
   /** By `topic-partition`. */
   readonly offsets: ReadonlyMap<string, GroupOffset>;
 }
@@ -33,6 +36,7 @@ interface SourceGroups {
   readonly groups: readonly SourceGroup[];
   /** The groups whose offsets the mirror's user may not read. */
   readonly denied: readonly string[];
+  /** The share groups whose offsets can't be copied. */
   readonly shareGroups: readonly string[];
   /** Set if groups are missing for another reason. */
   readonly failure: Failure | undefined;
@@ -57,6 +61,14 @@ async function unlistedGroups(
   return answers.find(failed) ?? [...known];
 }
 
+function takesShareGroups(parts: MirrorParts): boolean {
+  const { cluster, features } = parts.image();
+  return (
+    features.levelOf('share.version') > 0 &&
+    findIncapableNode(cluster, 'mirror.share.groups', 'unfenced brokers') === undefined
+  );
+}
+
 /** @param isFinal whether to wait for transactions that commit offsets, and to ask for groups that are not listed */
 export async function readSourceGroups(
   { mirror, parts, source }: SyncRound,
@@ -76,10 +88,14 @@ export async function readSourceGroups(
   await mapLimited(all, async ({ coordinator, groupId, protocolType, state }) => {
     // Each further group of a dead coordinator would wait for the same timeout.
     if (!matches(groupId) || failures.has(coordinator)) return;
-    if (protocolType === 'share') return void shareGroups.push(groupId);
-    const offsets = await fetchOffsets(source, groupId, 'all', { isStable: isFinal });
+    const isShare = protocolType === 'share';
+    if (isShare && !takesShareGroups(parts)) return void shareGroups.push(groupId);
+    const offsets = await (isShare
+      ? groupPositions(source, { groupId, type: 'share' })
+      : fetchOffsets(source, groupId, 'all', { isStable: isFinal }));
     if (!failed(offsets))
-      groups.push({ groupId, hasMembers: !['', 'Empty', 'Dead'].includes(state), offsets });
+      groups.push({ groupId, hasMembers: !['', 'Empty', 'Dead'].includes(state), isShare, offsets });
+    else if (isShare && offsets.code === Errors.UNSUPPORTED_VERSION) shareGroups.push(groupId);
     else if (offsets.code === Errors.GROUP_AUTHORIZATION_FAILED) denied.push(groupId);
     else if (offsets.code !== Errors.GROUP_ID_NOT_FOUND) failures.set(coordinator, offsets);
   });
@@ -145,8 +161,9 @@ function commitsOf(
   }
   const before = new Map(earlier.map(({ groupId, offsets }) => [groupId, offsets]));
   return groups
-    .map(({ groupId, offsets }) => ({
+    .map(({ groupId, isShare, offsets }) => ({
       groupId,
+      isShare,
       offsets: [...offsets].flatMap(([key, { metadata, offset, partition, topic }]) => {
         const end = ends.get(key);
         if (end === undefined) return [];
