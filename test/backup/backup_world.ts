@@ -1,9 +1,15 @@
 import { BackupStore } from '../../src/backup/format/backup_store.ts';
 import type { PointChoice } from '../../src/backup/read/find_points.ts';
 import { loadRestorePoint } from '../../src/backup/read/restore_point.ts';
+import { planRestore } from '../../src/backup/restore/plan_restore.ts';
+import type { RestoreRequest } from '../../src/backup/restore/restore_request.ts';
+import { RestoreRun } from '../../src/backup/restore/run_restore.ts';
+import type { ClusterClient } from '../../src/client/cluster_client.ts';
+import { type Failure, failed } from '../../src/model/failure.ts';
 import { parseStoreUrl } from '../../src/model/store_location.ts';
 import { committedRecords } from '../../src/simulation/backup/point_contents.ts';
 import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
+import { openClient } from '../support/secured_world.ts';
 import { ok, TrashWorld } from '../trash/trash_world.ts';
 
 export const BACKUP_URL = 's3://bucket/backup';
@@ -57,6 +63,10 @@ export class BackupWorld extends TrashWorld {
     return this.status.points[0]!.timeMs;
   }
 
+  connect(): ClusterClient {
+    return openClient(this, 'operator', undefined);
+  }
+
   async point(choice: PointChoice = {}) {
     return ok(await this.time.run(loadRestorePoint(this.backup, choice)));
   }
@@ -71,4 +81,30 @@ export class BackupWorld extends TrashWorld {
     const app = await machine.node.httpApp();
     return await this.time.run(Promise.resolve(app.request(path)).then(response => response.text()));
   }
+}
+
+export function copyBackup(from: BackupWorld, to: BackupWorld): BackupWorld {
+  for (const [url, object] of from.store.objects) to.store.objects.set(url, object);
+  return to;
+}
+
+/** A new cluster without a backup of its own, which can read that of another. */
+export async function targetOf(source: BackupWorld, brokers: 1 | 3 = 1, settings: readonly string[] = []) {
+  return copyBackup(source, await BackupWorld.start(brokers, ['backup.url=', ...settings]));
+}
+
+/** @returns the warnings */
+export function restore(
+  world: BackupWorld,
+  request: RestoreRequest = {},
+  as?: ClusterClient,
+): Promise<string[] | Failure> {
+  return world.use(async anonymous => {
+    const client = as ?? anonymous;
+    const plan = await planRestore(client, world.backup, request);
+    if (failed(plan)) return plan;
+    const warnings = [...plan.warnings];
+    const watcher = { progress() {}, warn: (text: string) => warnings.push(text) };
+    return (await new RestoreRun(plan, { client, store: world.backup, watcher }).run()) ?? warnings;
+  });
 }

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planRestore, type RestoreRequest } from '../../src/backup/restore/plan_restore.ts';
+import { planRestore } from '../../src/backup/restore/plan_restore.ts';
 import { RestoreRun } from '../../src/backup/restore/run_restore.ts';
 import { ALL_ACLS, createAcls, listAcls } from '../../src/client/admin/acls.ts';
 import { alterConfigs, describeConfigs } from '../../src/client/admin/configs.ts';
 import { callImports } from '../../src/client/admin/imports.ts';
 import { alterQuotas, listQuotas } from '../../src/client/admin/quotas.ts';
 import { setPassword } from '../../src/client/admin/users.ts';
-import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { GroupConsumer } from '../../src/client/group/group_consumer.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { type Failure, failed } from '../../src/model/failure.ts';
@@ -17,7 +16,7 @@ import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 import { sendCall } from '../support/private_calls.ts';
 import { ADMIN, openClient, securitySettings } from '../support/secured_world.ts';
 import { numbered, ok } from '../trash/trash_world.ts';
-import { BackupWorld } from './backup_world.ts';
+import { BackupWorld, copyBackup, restore } from './backup_world.ts';
 
 const NO_BACKUP = ['backup.url='];
 
@@ -28,27 +27,6 @@ async function withOrders(settings: readonly string[] = []): Promise<BackupWorld
   await world.commit('orders', 7n);
   await world.saved();
   return world;
-}
-
-function copyBackup(from: BackupWorld, to: BackupWorld): BackupWorld {
-  for (const [url, object] of from.store.objects) to.store.objects.set(url, object);
-  return to;
-}
-
-/** @returns the warnings */
-function restore(
-  world: BackupWorld,
-  request: RestoreRequest = {},
-  as?: ClusterClient,
-): Promise<string[] | Failure> {
-  return world.use(async anonymous => {
-    const client = as ?? anonymous;
-    const plan = await planRestore(client, world.backup, request);
-    if (failed(plan)) return plan;
-    const warnings = [...plan.warnings];
-    const watcher = { progress() {}, warn: (text: string) => warnings.push(text) };
-    return (await new RestoreRun(plan, { client, store: world.backup, watcher }).run()) ?? warnings;
-  });
 }
 
 test('a larger cluster gets the log start, the settings and the offsets, and open transactions are aborted', async () => {

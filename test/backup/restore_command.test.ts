@@ -3,7 +3,8 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { pathToFileURL } from 'node:url';
+import { setTimeout } from 'node:timers/promises';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { startCluster } from '../../src/testing/index.ts';
 import { run } from '../support/command_line.ts';
 import { SMALL_CLUSTER, surviveDisaster } from './bank_disaster.ts';
@@ -43,4 +44,38 @@ test('a bank goes on exactly once on one node, from the folder of three that wer
       return cluster.bootstrapServers;
     },
   });
+});
+
+test('the commands show a restore that has stopped, the space of a plan, and a comparison with the cluster', async t => {
+  const url = backupFolder(t);
+  const source = await start(t, 1, url);
+  await source.command('topic create orders');
+  const written = await run(['produce', 'orders', '-B', source.cluster.bootstrapServers], {
+    input: 'one\ntwo\n',
+  });
+  assert.equal(written.code, 0, written.stderr);
+  const agrees = async () =>
+    /agrees with the cluster/.test((await source.command(`backup verify ${url} --compare`)).stdout);
+  for (let tries = 0; !(await agrees()); tries++) {
+    assert.ok(tries < 150, 'the backup does not get the records');
+    await setTimeout(200);
+  }
+  await source.cluster.stop();
+
+  const { command } = await start(t, 1);
+  const apart = await command(`backup verify ${url} --compare`);
+  assert.deepEqual([apart.code, /nothing was compared.*lacks orders/s.test(apart.stdout)], [1, true]);
+  assert.match(
+    (await command(`backup restore ${url}`)).stdout,
+    /Space +needs \d+ B of the .* that the disks can spare/,
+  );
+  const packs = path.join(fileURLToPath(url), 'packs');
+  fs.renameSync(packs, `${packs}-away`);
+  assert.equal((await command(`backup restore ${url} --execute`)).code, 1);
+  assert.match((await command('topic list')).stdout, /orders .* restore unfinished/);
+  assert.match((await command('topic describe orders')).stdout, /State +restore unfinished/);
+  fs.renameSync(`${packs}-away`, packs);
+  assert.equal((await command(`backup restore ${url} --execute`)).code, 0);
+  assert.match((await command('topic list')).stdout, /orders .* ok/);
+  assert.equal((await command(`backup verify ${url} --compare`)).code, 0);
 });

@@ -89,6 +89,7 @@ const SEARCHES: readonly (readonly [Profile, ...Branch[]])[] = [
   [
     { scenarios: ['backup', 'tier'], faults: [{ kill: 1, pause: 1 }], faultEveryMs: [4_000] },
     'a restore point fails',
+    'a partial restore point is checked',
     'a task of the tier fails',
     'the catalog of the tier is trimmed',
   ],

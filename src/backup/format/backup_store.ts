@@ -54,13 +54,18 @@ interface Manifest {
   readonly chainFrames: readonly Buffer[];
 }
 
+/** Delays the result of a download of this size. @returns a failure to end the reading */
+type Pace = (sizeBytes: number) => Promise<Failure | undefined>;
+
 /** The objects of a backup. Every download is checked, and a call whose failure can pass is repeated a few times. */
 export class BackupStore {
   readonly objects: ObjectStore;
   readonly clock: Clock;
+  readonly #pace: Pace | undefined;
 
-  constructor(objects: ObjectStore, clock: Clock) {
+  constructor(objects: ObjectStore, clock: Clock, pace?: Pace) {
     this.objects = objects;
+    this.#pace = pace;
     this.clock = clock;
   }
 
@@ -159,7 +164,8 @@ export class BackupStore {
   ): Promise<T | Failure> {
     return this.#retried(async () => {
       const bytes = await this.objects.get(key, range);
-      return failed(bytes) ? bytes : check(bytes);
+      if (failed(bytes)) return bytes;
+      return (this.#pace && (await this.#pace(bytes.length))) ?? check(bytes);
     });
   }
 

@@ -6,6 +6,8 @@ export interface Chain {
   /** In the order of their offsets, without overlaps. */
   readonly extents: readonly Extent[];
   readonly sizeBytes: number;
+  /** The size of the new extents of its last change, if this process has made it. */
+  readonly addedBytes?: number;
 }
 
 /** By {@link chainKey}. */
@@ -46,7 +48,7 @@ export function* framesBetween(before: Chains, after: Chains): Iterable<ChainFra
   for (const [key, chain] of after) {
     const old = before.get(key);
     if (old === chain) continue;
-    let from = sharedCount(old?.extents ?? [], chain.extents);
+    let from = sharedCount(old?.extents ?? [], chain);
     do {
       const extents = chain.extents.slice(from, from + FRAME_ITEMS);
       changes.push({ keptEndOffset: chain.extents[from - 1]?.endOffset ?? 0n, extents, ...chain.state });
@@ -61,8 +63,10 @@ export function* framesBetween(before: Chains, after: Chains): Iterable<ChainFra
 }
 
 /** The number of extents at the start of a chain that it had before. */
-function sharedCount(old: readonly Extent[], extents: readonly Extent[]): number {
+function sharedCount(old: readonly Extent[], { extents, state }: Chain): number {
   const first = old.indexOf(extents[0]!);
+  // A change drops leading extents only by its start offset.
+  if (first > 0 && old[first - 1]!.endOffset > state.startOffset) return 0;
   let count = 0;
   while (first >= 0 && count < extents.length && old[first + count] === extents[count]) count++;
   return count;

@@ -71,31 +71,49 @@ async function readableHead(store: BackupStore): Promise<ManifestHeader | Failur
   return (await lastReadable(store, 1, sequence ?? 0)) ?? (await requireHead(store));
 }
 
-/** Without a field, the newest restore point. */
+/** Without a field, the newest complete restore point. */
 export interface PointChoice {
   readonly atMs?: number | undefined;
   readonly sequence?: number | undefined;
+  readonly allowsPartial?: boolean | undefined;
+}
+
+export const isPartial = ({ behindCount }: ManifestHeader): boolean => behindCount >= 0;
+
+/** The last manifest up to a time, if it is a partial restore point. */
+async function partialPointAt(store: BackupStore, head: ManifestHeader, atMs: number): Found {
+  const found = await bisect(store, head, ({ timeMs }) => timeMs > atMs);
+  if (failed(found)) return found;
+  return found.before !== undefined && isPartial(found.before) ? found.before : undefined;
 }
 
 /** @returns RESOURCE_NOT_FOUND, with the restore points that exist */
 export async function findPoint(
   store: BackupStore,
-  { atMs = Infinity, sequence }: PointChoice,
+  { allowsPartial = false, atMs = Infinity, sequence }: PointChoice,
 ): Promise<ManifestHeader | Failure> {
   // An older restore point must not pass for the newest.
   const head = await ((sequence ?? atMs) === Infinity ? requireHead(store) : readableHead(store));
   if (failed(head)) return head;
   if (sequence === undefined) {
-    const found = await pointAt(store, head, atMs);
+    const found =
+      (allowsPartial ? await partialPointAt(store, head, atMs) : undefined) ??
+      (await pointAt(store, head, atMs));
     if (found !== undefined) return found;
   } else if (sequence >= head.oldestSequence && sequence <= head.sequence) {
     const found = await store.header(sequence);
     if (failed(found) || found.pointSequence === sequence) return found;
+    if (isPartial(found))
+      return allowsPartial
+        ? found
+        : notFound(`Restore point ${sequence} is a partial one: add --partial to use it`);
   }
   const oldest = await oldestPoint(store, head);
   if (failed(oldest)) return oldest;
   if (oldest === undefined)
-    return notFound(`The backup at ${store.url} has no restore point: its first copy has not finished`);
+    return notFound(
+      `The backup at ${store.url} has no restore point: its first copy has not finished${isPartial(head) ? '. --partial uses the records that it has' : ''}`,
+    );
   const wanted = sequence ?? `at or before ${new Date(atMs).toISOString()}`;
   return notFound(
     `The backup at ${store.url} has no restore point ${wanted}: the oldest is from ${new Date(oldest.timeMs).toISOString()}`,

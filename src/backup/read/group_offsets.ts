@@ -1,15 +1,18 @@
 import { type OffsetKey, readGroupRecord } from '../../group/group_records.ts';
 import { OffsetStore } from '../../group/offsets/offset_store.ts';
 import { isOfOtherTopic } from '../../group/offsets/stored_offset.ts';
+import { ShareGroupMetadataKey } from '../../messages/group/11_share_group_metadata.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { minOffset, type Offset, type ProducerId } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
+import { decodeRecordKey, recordTypeOf } from '../../protocol/stored.ts';
 import { readControlRecord } from '../../records/control_records.ts';
 import { readRecords } from '../../records/read_records.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { splitBatches } from '../../records/split_batches.ts';
 import type { BackupStore } from '../format/backup_store.ts';
-import { type RestorePoint, readPartition } from './restore_point.ts';
+import { readPartition } from './read_partition.ts';
+import type { RestorePoint } from './restore_point.ts';
 
 const MAX_BATCH_BYTES = 128 * 1024 ** 2;
 
@@ -21,14 +24,20 @@ export interface PointOffset extends OffsetKey {
   readonly metadata: string;
 }
 
+interface ReadOptions {
+  /** If set, damaged extents are left out. */
+  readonly warnOfDamage?: ((text: string) => void) | undefined;
+  /** Gets the ids of the share groups, whose offsets are in another topic. */
+  readonly shareGroups?: Set<string>;
+}
+
 /**
  * The committed offsets for the topics of a restore point, group by group. Those of open transactions are left out.
- * @param warnOfDamage if set, damaged extents are left out
  */
 export async function readGroupOffsets(
   store: BackupStore,
   point: RestorePoint,
-  warnOfDamage?: (text: string) => void,
+  { shareGroups = new Set(), warnOfDamage }: ReadOptions = {},
 ): Promise<PointOffset[] | Failure> {
   const topics = new Map(point.topics.map(topic => [topic.name, topic]));
   const pacer = new Pacer(store.clock, { workMs: 20, restMs: 1 });
@@ -49,7 +58,7 @@ export async function readGroupOffsets(
       for (const batch of splitBatches(records).batches) {
         if (batch.isControl) open.delete(batch.producerId);
         else if (batch.isTransactional) open.add(batch.producerId);
-        const failure = replay(batch, offsets, groups);
+        const failure = replay(batch, offsets, { groups, shareGroups });
         if (failure !== undefined) return failure;
         if (pacer.step()) await pacer.rest();
       }
@@ -76,7 +85,11 @@ export async function readGroupOffsets(
   return found;
 }
 
-function replay(batch: RecordBatch, offsets: OffsetStore, groups: Set<string>): Failure | undefined {
+function replay(
+  batch: RecordBatch,
+  offsets: OffsetStore,
+  { groups, shareGroups }: Record<'groups' | 'shareGroups', Set<string>>,
+): Failure | undefined {
   const records = readRecords(batch, MAX_BATCH_BYTES);
   if (failed(records)) return records;
   for (const { key, value, offset } of records) {
@@ -85,6 +98,10 @@ function replay(batch: RecordBatch, offsets: OffsetStore, groups: Set<string>): 
       if (failed(marker)) return marker;
       if ('coordinatorEpoch' in marker) offsets.endTransaction(batch.producerId, marker.type === 'COMMIT');
       continue;
+    }
+    if (key !== null && recordTypeOf(key) === ShareGroupMetadataKey.key) {
+      const share = decodeRecordKey(ShareGroupMetadataKey, key);
+      if (!failed(share)) shareGroups[value === null ? 'delete' : 'add'](share.groupId);
     }
     const read = key === null ? undefined : readGroupRecord({ key, value }, offset);
     // The group coordinator skips invalid records too.

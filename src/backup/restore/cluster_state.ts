@@ -1,5 +1,7 @@
 import { ALL_ACLS, createAcls, listAcls } from '../../client/admin/acls.ts';
 import { alterConfigs, type ConfigResource, describeConfigs } from '../../client/admin/configs.ts';
+import { findPositions } from '../../client/admin/group_positions.ts';
+import { listGroups } from '../../client/admin/groups.ts';
 import { callImports } from '../../client/admin/imports.ts';
 import { alterQuotas, listQuotas, type QuotaEntity } from '../../client/admin/quotas.ts';
 import { listUsers } from '../../client/admin/users.ts';
@@ -12,6 +14,7 @@ import { groupBy } from '../../model/group_by.ts';
 import { aclText, PERMISSION_TYPES } from '../../security/acl/acl.ts';
 import { RESOURCE_TYPES } from '../../security/operations.ts';
 import type { RestorePoint } from '../read/restore_point.ts';
+import { describeLeftOut, type NewNames, narrowedTo } from './narrow_state.ts';
 
 /* The settings, users, ACLs and quotas of a backup. A restore adds those that the cluster lacks, and changes none. */
 
@@ -34,6 +37,47 @@ export interface MissingState extends Pick<Metadata, 'acls' | 'quotas' | 'users'
 }
 
 export const NOTHING_MISSING: MissingState = { settings: [], users: [], acls: [], quotas: [], warnings: [] };
+
+/** Like {@link findMissingState}, but only with what concerns the new topics, groups and users of a cluster in use. */
+export async function findHarmlessState(
+  client: ClusterClient,
+  metadata: Metadata,
+  { isResumed, ...restored }: Omit<NewNames, 'users'> & { readonly isResumed: boolean },
+): Promise<MissingState | Failure> {
+  const all = await findMissingState(client, metadata);
+  if (failed(all)) return all;
+  const existing = await listGroups(client);
+  if (failed(existing)) return existing;
+  const groups = new Set([...restored.groups, ...metadata.groupSettings.map(({ group }) => group)]);
+  for (const { groupId, state } of existing) {
+    if (!groups.has(groupId)) continue;
+    const found = isResumed && state === 'Empty' ? await findPositions(client, groupId) : undefined;
+    if (failed(found)) return found;
+    // An earlier run has created the groups that have offsets only in its topics.
+    const topics = Array.from(found?.positions.values() ?? [], ({ topic }) => topic);
+    if (topics.length === 0 || !topics.every(topic => restored.topics.has(topic))) groups.delete(groupId);
+  }
+  const users = new Set(all.users.map(({ name }) => name));
+  const harmless = await findMissingState(client, narrowedTo({ ...restored, groups, users }, metadata));
+  if (failed(harmless)) return harmless;
+  const keptSettings = new Set(settingTexts(harmless));
+  const keptAcls = new Set(harmless.acls.map(acl => aclText(acl)));
+  const leftOut = describeLeftOut({
+    settings: settingTexts(all).filter(text => !keptSettings.has(text)),
+    acls: all.acls.filter(acl => !keptAcls.has(aclText(acl))).length,
+    quotas: all.quotas.length - harmless.quotas.length,
+  });
+  return { ...harmless, warnings: [...all.warnings, ...leftOut] };
+}
+
+/** The settings as `NAME=VALUE`, those of groups with their group. */
+export function settingTexts({ settings }: MissingState): string[] {
+  return settings.flatMap(({ resource, settings: own }) =>
+    own.map(
+      ({ name, value }) => `${name}=${value}${resource.type === 'group' ? ` of group ${resource.name}` : ''}`,
+    ),
+  );
+}
 
 export async function findMissingState(
   client: ClusterClient,

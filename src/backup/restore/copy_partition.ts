@@ -6,8 +6,10 @@ import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
 import type { BackupStore } from '../format/backup_store.ts';
-import { type PointPartition, readPartition } from '../read/restore_point.ts';
-import type { PlannedTopic } from './plan_restore.ts';
+import { findCompacted, readPartition } from '../read/read_partition.ts';
+import type { PointPartition } from '../read/restore_point.ts';
+import type { PlannedTopic } from './restore_request.ts';
+import type { RestoreRoom } from './restore_room.ts';
 
 /** Downloads are collected up to this size, since each request waits for an fsync on all replicas. */
 const REQUEST_BYTES = 2 * 1024 ** 2;
@@ -18,8 +20,11 @@ interface CopyOptions {
   readonly store: BackupStore;
   /** Called with the size of batches that the cluster has committed. */
   readonly copied: (sizeBytes: number) => void;
-  /** If set, damaged extents are left out. */
-  readonly warnOfDamage: ((text: string) => void) | undefined;
+  readonly room: RestoreRoom;
+  /** Called for as long as the copy waits for room on a disk. */
+  readonly paused: (disk: string) => void;
+  readonly skipsDamaged: boolean;
+  readonly warn: (text: string) => void;
   /** The reason to give up, if another partition has failed. */
   readonly obstacle: () => Failure | undefined;
 }
@@ -28,7 +33,7 @@ interface CopyOptions {
 export async function copyPartition(
   { name: topic, owner, state }: PlannedTopic,
   partition: PointPartition,
-  { client, copied, lane, obstacle, store, warnOfDamage }: CopyOptions,
+  { client, copied, lane, obstacle, paused, room, skipsDamaged, store, warn }: CopyOptions,
 ): Promise<Failure | undefined> {
   const { index, startOffset, endOffset, extents } = partition;
   const target = { leaderOf: { topic, partition: asPartitionIndex(index) } };
@@ -51,7 +56,13 @@ export async function copyPartition(
       endOffset: upTo,
       logStartOffset: startOffset,
     } as const;
-    const answer = await callImports(client, call, { target, lane });
+    const answer = await room.use(target.leaderOf, sentBytes, {
+      send: () => callImports(client, call, { target, lane }),
+      waits: disk => {
+        paused(disk);
+        return obstacle();
+      },
+    });
     if (failed(answer)) return cannot(answer);
     fromOffset = answer.endOffset;
     copied(sentBytes);
@@ -61,12 +72,22 @@ export async function copyPartition(
   if (unknown !== undefined) return unknown;
   copied(extents.reduce((sum, each) => sum + (each.endOffset <= fromOffset ? each.sizeBytes : 0), 0));
   const skipped = (lost: Extent, { message }: Failure) =>
-    warnOfDamage?.(
+    warn(
       `Offsets ${lost.startOffset} to ${lost.endOffset - 1n} of ${topic}-${index} are left out, which can tear transactions. ${message}.`,
+    );
+  const compacted =
+    fromOffset < partition.cleanedOffset
+      ? await findCompacted(store, partition, client.ports.random.bytes(16))
+      : undefined;
+  if (failed(compacted)) return cannot(compacted);
+  if (compacted?.isFull === true)
+    warn(
+      `${topic}-${index} has too many keys to compact it now. Values that were replaced or deleted can be read until the cluster compacts it.`,
     );
   for await (const records of readPartition(store, partition, {
     fromOffset,
-    skipped: warnOfDamage && skipped,
+    compacted,
+    skipped: skipsDamaged ? skipped : undefined,
   })) {
     if (failed(records)) return cannot(records);
     chunks.push(records);

@@ -5,13 +5,20 @@ import { counted, listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
+import { isInternalTopic, REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
 import { TOPIC_SETTINGS } from '../../settings/tables.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { BackupStore } from '../format/backup_store.ts';
 import type { PointChoice } from '../read/find_points.ts';
-import { readGroupOffsets } from '../read/group_offsets.ts';
-import { loadRestorePoint, type PointTopic, type RestorePoint } from '../read/restore_point.ts';
-import { findMissingState, type MissingState, NOTHING_MISSING } from './cluster_state.ts';
+import { findPoint, isPartial } from '../read/find_points.ts';
+import { type PointOffset, readGroupOffsets } from '../read/group_offsets.ts';
+import { loadRestorePoint, type RestorePoint } from '../read/restore_point.ts';
+import { readShareOffsets } from '../read/share_offsets.ts';
+import { describePartial } from '../read/status_problems.ts';
+import { findHarmlessState, findMissingState, type MissingState, NOTHING_MISSING } from './cluster_state.ts';
+import type { PlannedTopic, RestoreRequest } from './restore_request.ts';
+import { RestoreRoom } from './restore_room.ts';
+import { compareOptions } from './resumed_options.ts';
 
 /*
  * A restore keeps no state of its own. The import status of each topic that it creates names the restore point, and the
@@ -25,30 +32,6 @@ const NOTABLE_AGE = 0.01;
 /** Settings that name the brokers of the source. */
 const LOCAL_SETTINGS = /\.replication\.throttled\.replicas$/;
 
-export interface RestoreRequest extends PointChoice {
-  /** New names by the names in the backup. Undefined for all topics, with settings, users, ACLs and quotas. */
-  readonly topics?: ReadonlyMap<string, string> | undefined;
-  /** Settings of the restored topics that replace those in the backup. */
-  readonly configs?: Properties | undefined;
-  readonly replicationFactor?: number | undefined;
-  /** Whether topics that exist and groups that have members are left out. Otherwise they stop the restore. */
-  readonly skipsExisting?: boolean | undefined;
-  /** Whether the content of damaged and missing packs is left out. Otherwise they stop the restore. */
-  readonly skipsDamaged?: boolean | undefined;
-}
-
-export interface PlannedTopic {
-  readonly name: string;
-  readonly source: PointTopic;
-  readonly owner: string;
-  /** `restored`: by an earlier run. `exists`: another topic has the name. */
-  readonly state: 'new' | 'unfinished' | 'restored' | 'exists';
-  /** The cluster lowers it to the number of its brokers. */
-  readonly replicationFactor: number;
-  readonly configs: Properties;
-  readonly sizeBytes: number;
-}
-
 interface PlannedOffset extends GroupOffset {
   readonly group: string;
 }
@@ -58,7 +41,14 @@ export interface RestorePlan {
   readonly topics: readonly PlannedTopic[];
   /** Offsets for the topics that are still to be copied, with their new names. */
   readonly offsets: readonly PlannedOffset[];
+  readonly shareOffsets: readonly PlannedOffset[];
+  /** The settings that the request changes in unfinished topics, by topic. */
+  readonly changedSettings: ReadonlyMap<string, Properties>;
   readonly missing: MissingState;
+  /** Whether the cluster has other topics than those of this restore. */
+  readonly isInUse: boolean;
+  /** The space that all replicas of the remaining records take, and the room that the brokers have for them. */
+  readonly space: { readonly neededBytes: number; readonly freeBytes: number };
   readonly skipsActiveGroups: boolean;
   readonly skipsDamaged: boolean;
   readonly warnings: readonly string[];
@@ -73,6 +63,8 @@ interface EarlierRestore {
   readonly source: string | undefined;
   readonly isCopied: boolean;
 }
+
+const isOfBrokers = (topic: string) => isInternalTopic(topic) || topic === REMOTE_METADATA_TOPIC;
 
 export const isToCopy = ({ state }: PlannedTopic): boolean => state === 'new' || state === 'unfinished';
 
@@ -93,27 +85,102 @@ export async function planRestore(
   if (failed(topics)) return topics;
   const refused = request.skipsExisting === true ? undefined : checkNames(topics, earlier);
   if (refused !== undefined) return refused;
-  const missing =
-    request.topics === undefined ? await findMissingState(client, point.metadata) : NOTHING_MISSING;
-  if (failed(missing)) return missing;
+  const resumed = await compareOptions(client, topics, request);
+  if (failed(resumed)) return resumed;
   const { skipsDamaged = false } = request;
-  const damages: string[] = [];
-  const offsets = await readGroupOffsets(store, point, skipsDamaged ? text => damages.push(text) : undefined);
+  const lacks: string[] = [];
+  const warnOfDamage = skipsDamaged ? (text: string) => lacks.push(text) : undefined;
+  const shareGroups = new Set<string>();
+  const offsets = await readGroupOffsets(store, point, { warnOfDamage, shareGroups });
   if (failed(offsets)) return offsets;
+  if (point.shareLogs.length === 0 && shareGroups.size > 0)
+    lacks.push(
+      `This restore point lacks the progress of the share groups ${listed([...shareGroups], MAX_NAMED)}. Set their offsets with "odradek group seek" before they start, or they skip the waiting records.`,
+    );
+  const shareOffsets = await readShareOffsets(store, point, warnOfDamage);
+  if (failed(shareOffsets)) return shareOffsets;
+  const own = new Set(topics.filter(({ state }) => state !== 'exists').map(({ name }) => name));
+  const isInUse = [...existing].some(name => !own.has(name) && !isOfBrokers(name));
+  const groups = new Set(
+    [...offsets, ...shareOffsets].filter(({ topic }) => own.has(topic)).map(({ group }) => group),
+  );
+  const missing =
+    request.topics !== undefined
+      ? NOTHING_MISSING
+      : isInUse && request.isClusterWide !== true
+        ? await findHarmlessState(client, point.metadata, {
+            topics: own,
+            groups,
+            isResumed: [...own].some(name => existing.has(name)),
+          })
+        : await findMissingState(client, point.metadata);
+  if (failed(missing)) return missing;
   const names = new Map(topics.filter(isToCopy).map(({ name, source }) => [source.name, name]));
+  const renamed = (all: readonly PointOffset[]) =>
+    all
+      .filter(({ topic }) => names.has(topic))
+      .map(each => ({ ...each, partition: asPartitionIndex(each.partition), topic: names.get(each.topic)! }));
   return {
     point,
     topics,
-    offsets: offsets
-      .filter(({ topic }) => names.has(topic))
-      .map(each => ({ ...each, partition: asPartitionIndex(each.partition), topic: names.get(each.topic)! })),
+    offsets: renamed(offsets),
+    shareOffsets: renamed(shareOffsets),
+    changedSettings: resumed.changedSettings,
     missing,
+    isInUse,
+    space: await planSpace(client, topics, { isInUse }),
     // The groups of a topic that is restored beside itself keep running.
     skipsActiveGroups:
       request.skipsExisting === true || topics.every(({ name, source }) => name !== source.name),
     skipsDamaged,
-    warnings: [...damages, ...warningsOn(client, point, topics), ...missing.warnings],
+    warnings: [
+      ...lacks,
+      ...(await notesOnPartial(store, point, request)),
+      ...warningsOn(client, point, topics),
+      ...resumed.warnings,
+      ...missing.warnings,
+    ],
   };
+}
+
+async function planSpace(
+  client: ClusterClient,
+  topics: readonly PlannedTopic[],
+  use: Pick<RestorePlan, 'isInUse'>,
+): Promise<RestorePlan['space']> {
+  const begun = topics
+    .filter(({ state }) => state === 'unfinished')
+    .flatMap(({ name, source }) =>
+      source.partitions.map(({ index }) => ({ topic: name, partition: asPartitionIndex(index) })),
+    );
+  const { freeBytes, usedBytes } = await new RestoreRoom(client, use).survey(begun);
+  const totalBytes = topics
+    .filter(isToCopy)
+    .reduce((sum, topic) => sum + topic.sizeBytes * replicaCountOf(client, topic), 0);
+  return { neededBytes: Math.max(0, totalBytes - usedBytes), freeBytes };
+}
+
+export function replicaCountOf(
+  { metadata }: ClusterClient,
+  { name, replicationFactor }: PlannedTopic,
+): number {
+  return (
+    metadata.topic(name)?.partitions[0]?.replicas.length ?? Math.min(replicationFactor, metadata.brokers.size)
+  );
+}
+
+/** Explains a partial restore point, or names one that has newer records than the chosen one. */
+async function notesOnPartial(
+  store: BackupStore,
+  { header }: RestorePoint,
+  { atMs = Infinity, sequence }: PointChoice,
+): Promise<string[]> {
+  if (isPartial(header)) return [describePartial(header)];
+  const newer = sequence === undefined ? await findPoint(store, { atMs, allowsPartial: true }) : header;
+  if (failed(newer) || !isPartial(newer) || newer.pointSequence !== header.sequence) return [];
+  return [
+    `The partial restore point of ${new Date(newer.timeMs).toISOString()} has newer records of some partitions. --partial uses it.`,
+  ];
 }
 
 export async function findEarlierRestores(
@@ -148,9 +215,11 @@ async function choosePoint(
       !isCopied && (topics === undefined ? source === undefined : topics.get(source ?? name) === name),
   )?.[1];
   if (unfinished !== undefined && (atMs ?? sequence) === undefined) {
-    const point = await loadRestorePoint(store, { sequence: unfinished.sequence });
-    if (failed(point) ? point.code !== Errors.RESOURCE_NOT_FOUND : point.header.id === unfinished.pointId)
-      return point;
+    const point = await loadRestorePoint(store, { sequence: unfinished.sequence, allowsPartial: true });
+    if (failed(point) && point.code !== Errors.RESOURCE_NOT_FOUND) return point;
+    const isSame = !failed(point) && point.header.id === unfinished.pointId;
+    // `--partial` asks for another restore point than a complete one.
+    if (isSame && (request.allowsPartial !== true || isPartial(point.header))) return point;
   }
   return await loadRestorePoint(store, request);
 }

@@ -1,10 +1,12 @@
+import { alterConfigs } from '../../client/admin/configs.ts';
+import { moveGroup } from '../../client/admin/group_positions.ts';
 import { callImports } from '../../client/admin/imports.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { commitOffsets, fetchOffsets } from '../../client/group/group_offsets.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import { assert } from '../../model/assert.ts';
 import { listed } from '../../model/counted.ts';
-import { Errors } from '../../model/error_codes.ts';
+import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
 import { epochBeyond, producerIdBeyond } from '../../model/margins.ts';
@@ -17,7 +19,9 @@ import type { BackupStore } from '../format/backup_store.ts';
 import type { PointPartition } from '../read/restore_point.ts';
 import { addAccess, addSettings } from './cluster_state.ts';
 import { copyPartition } from './copy_partition.ts';
-import { findEarlierRestores, isToCopy, type PlannedTopic, type RestorePlan } from './plan_restore.ts';
+import { findEarlierRestores, isToCopy, type RestorePlan } from './plan_restore.ts';
+import type { PlannedTopic } from './restore_request.ts';
+import { RestoreRoom } from './restore_room.ts';
 
 /** The number of partitions, topics or groups in work at a time. Each partition holds up to about 50 MB. */
 const WORKERS = 6;
@@ -28,14 +32,23 @@ const MAX_NAMED = 5;
 /** Settings that keep even their built-in default, because another one deletes records. */
 const RETENTION_SETTINGS = ['cleanup.policy', 'retention.bytes', 'retention.ms'] as const;
 const TIERING = 'remote.storage.enable';
+/** The answers for a group that has members, or is of another type. */
+const IN_USE: readonly ErrorCode[] = [
+  Errors.UNKNOWN_MEMBER_ID,
+  Errors.NON_EMPTY_GROUP,
+  Errors.GROUP_ID_NOT_FOUND,
+];
 
 export interface RestoreWatcher {
   /** `records` counts bytes; the other steps count topics or groups. */
   progress(step: 'topics' | 'records' | 'offsets' | 'seals', done: number, total: number): void;
   warn(text: string): void;
+  /** The copy has begun to wait for room on a disk. */
+  paused?(text: string): void;
 }
 
 type Outcome = Promise<Failure | undefined>;
+type Offsets = RestorePlan['offsets'];
 
 /**
  * Carries out a plan. No topic becomes writable before all records and offsets are there, so an application that starts
@@ -73,6 +86,7 @@ export class RestoreRun {
     const { missing } = this.#plan;
     return (
       (await addSettings(this.#client, missing.settings, text => this.#watcher.warn(text))) ??
+      (await this.#changeSettings()) ??
       (await this.#createTopics()) ??
       (await this.#copyRecords()) ??
       (await this.#commitOffsets()) ??
@@ -95,6 +109,17 @@ export class RestoreRun {
     };
     await Promise.all(Array.from({ length: WORKERS }, worker));
     return this.#failure;
+  }
+
+  /** Gives the topics of an earlier run the settings of this one. */
+  #changeSettings(): Outcome {
+    return this.#each([...this.#plan.changedSettings], ([name, settings]) =>
+      alterConfigs(
+        this.#client,
+        { type: 'topic', name },
+        Array.from(settings, ([key, value]) => ({ key, value, operation: 'set' })),
+      ),
+    );
   }
 
   async #createTopics(): Outcome {
@@ -150,6 +175,15 @@ export class RestoreRun {
       done += sizeBytes;
       this.#watcher.progress('records', done, total);
     };
+    const room = new RestoreRoom(this.#client, this.#plan);
+    const fullDisks = new Set<string>();
+    const paused = (disk: string) => {
+      if (!fullDisks.has(disk))
+        this.#watcher.paused?.(
+          `The restore waits for room in ${disk}. Free some space or enlarge the disk. To give up, interrupt the command and delete the unfinished topics.`,
+        );
+      fullDisks.add(disk);
+    };
     // The largest partition comes first, so that it does not end alone.
     const partitions = this.#topics
       .flatMap(topic => topic.source.partitions.map(partition => ({ topic, partition })))
@@ -162,7 +196,10 @@ export class RestoreRun {
         store: this.#store,
         lane,
         copied,
-        warnOfDamage: this.#plan.skipsDamaged ? text => this.#watcher.warn(text) : undefined,
+        room,
+        paused,
+        skipsDamaged: this.#plan.skipsDamaged,
+        warn: text => this.#watcher.warn(text),
         obstacle: () => this.#failure,
       });
       if (failure === undefined) this.#copied.add(partition);
@@ -182,14 +219,19 @@ export class RestoreRun {
   }
 
   async #commitOffsets(): Outcome {
-    const groups = [...groupBy(this.#plan.offsets, ({ group }) => group)];
+    const { offsets, shareOffsets } = this.#plan;
+    const byGroup = (all: Offsets, isShare: boolean) =>
+      Array.from(
+        groupBy(all, ({ group }) => group),
+        ([group, own]) => ({ group, own, isShare }),
+      );
+    const groups = [...byGroup(offsets, false), ...byGroup(shareOffsets, true)];
     const active: string[] = [];
     let done = 0;
-    const failure = await this.#each(groups, async ([group, offsets]) => {
+    const failure = await this.#each(groups, async ({ group, isShare, own }) => {
       this.#watcher.progress('offsets', done++, groups.length);
-      const refused = await this.#commit(group, offsets);
-      if (refused?.code !== Errors.UNKNOWN_MEMBER_ID && refused?.code !== Errors.GROUP_ID_NOT_FOUND)
-        return refused;
+      const refused = await (isShare ? this.#startShareGroup(group, own) : this.#commit(group, own));
+      if (refused === undefined || !IN_USE.includes(refused.code)) return refused;
       active.push(group);
       return undefined;
     });
@@ -201,7 +243,18 @@ export class RestoreRun {
     return undefined;
   }
 
-  async #commit(groupId: string, offsets: RestorePlan['offsets']): Outcome {
+  /** A worker that started too early may have begun at the end of a log, so its start offset does not stay. */
+  async #startShareGroup(groupId: string, offsets: Offsets): Outcome {
+    const failures = await moveGroup(this.#client, { groupId, type: 'share' }, offsets);
+    const failure = failed(failures) ? failures : [...failures.values()][0];
+    if (failure?.code !== Errors.UNSUPPORTED_VERSION) return failure;
+    this.#watcher.warn(
+      `Share group ${groupId} is not restored, and would skip its waiting records. ${failure.message}`,
+    );
+    return undefined;
+  }
+
+  async #commit(groupId: string, offsets: Offsets): Outcome {
     const options = { timeoutMs: PATIENCE_MS };
     const own = await fetchOffsets(this.#client, groupId, offsets, options);
     if (failed(own)) return own;

@@ -3,18 +3,22 @@ import { findIncapableNode } from '../../metadata/capabilities.ts';
 import { assert } from '../../model/assert.ts';
 import { counted, grouped } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import type { NodeId } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
 import { RepeatedTask } from '../../model/tasks/repeated_task.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
 import { chainKey } from '../format/chain.ts';
+import { statusInHeader } from '../read/status_problems.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
-import { coordinatorIn, currentLayout } from './layout.ts';
+import { coordinatorIn, currentLayout, findTopicsProblem, hasRepairs } from './layout.ts';
 import { ManifestWriter } from './manifest_writer.ts';
 import { metadataFrame } from './metadata_frame.ts';
-import { advanceChains, ordersFor } from './plan_chains.ts';
+import { checkTakeover, findUnknownTopics } from './ownership.ts';
+import { advanceChains, countExtents, ordersFor } from './plan_chains.ts';
+import type { Findings } from './rehearsal.ts';
 import type { StatusKeeper } from './status_keeper.ts';
-import { ask, prepareCut, type Round, takeCut } from './take_cut.ts';
+import { ask, prepareCut, type Round, takeCut, takePartialCut } from './take_cut.ts';
 
 /** The pause after a round that failed before it cost anything. */
 const RETRY_MS = 1_000;
@@ -25,6 +29,8 @@ const REPEAT_MS = 10_000;
  * count as a gap once the backup is this much late.
  */
 const GAP_AFTER_MS = 60_000;
+/** Rounds become partial when the next restore point is this much late. Most changes of leaders end sooner. */
+const PARTIAL_AFTER_MS = 2_000;
 
 /** Runs the rounds while this broker is the coordinator: a cut, the copies of all brokers, a manifest, a report. */
 export class BackupCoordinator {
@@ -37,6 +43,9 @@ export class BackupCoordinator {
   #maxPauseMs = Infinity;
   #reportedMs = -Infinity;
   #lastRoundMs = -Infinity;
+  #lastCopyMs = -Infinity;
+  /** The findings of the rehearsal that no manifest has yet. */
+  #findings: Findings | undefined;
   readonly #ticks: RepeatedTask;
   #isStopped = false;
 
@@ -54,6 +63,7 @@ export class BackupCoordinator {
 
   stop(): void {
     this.#isStopped = true;
+    this.#writer?.rehearsal.stop();
     void this.#ticks.stop();
   }
 
@@ -67,7 +77,8 @@ export class BackupCoordinator {
   async #tick(): Promise<void> {
     const { clock, image, incarnationId } = this.#parts;
     if (coordinatorIn(image())?.incarnationId !== incarnationId) {
-      [this.#writer, this.#maxPauseMs, this.#lastRoundMs] = [undefined, RETRY_MS, clock.monotonicMs()];
+      this.#use(undefined);
+      [this.#maxPauseMs, this.#lastRoundMs] = [RETRY_MS, clock.monotonicMs()];
     } else if (this.#untilDueMs <= 0) {
       [this.#maxPauseMs, this.#lastRoundMs] = [REPEAT_MS, clock.monotonicMs()];
       const outcome = await this.#round();
@@ -88,24 +99,45 @@ export class BackupCoordinator {
     // The catalog is read before the cut, so none of its batches was compacted with records above the cut.
     const writer = await this.#open();
     if (failed(writer)) return writer;
-    if (writer.expiry.lostKeys.size > 0) return await this.#repair(writer);
+    const unrepaired = writer.refusal ?? (await this.#repair(writer));
+    if (unrepaired !== undefined) return unrepaired;
     const round = { roundId: randomUuid(parts.random), layout: currentLayout(parts) };
     const unprepared = await prepareCut(parts, round);
     if (unprepared !== undefined) this.#maxPauseMs = RETRY_MS;
-    const failure = unprepared ?? (await this.#cutAndCopy(writer, round));
-    if (this.#isOpen) void writer.expiry.review(writer.catalog);
+    const cutMs = parts.clock.monotonicMs();
+    const uncut = unprepared ?? (await takeCut(parts, round));
+    const failure = uncut ?? (await this.#copyCut(writer, round, cutMs));
+    if (uncut !== undefined && this.#isPartialDue) await this.#copyPartial(writer);
+    if (this.#isOpen && writer.catalog.header.clusterId === parts.clusterId())
+      void Promise.all([writer.expiry.review(writer.catalog), writer.rehearsal.review()]);
     return failure ?? round;
   }
 
-  async #repair(writer: ManifestWriter): Promise<Failure> {
+  /** Stores what the reviews and the rehearsal have found. @returns a failure if that ends the round */
+  async #repair(writer: ManifestWriter): Promise<Failure | undefined> {
     const { logger, store } = this.#parts;
     const { lostKeys } = writer.expiry;
+    const findings = this.#findings ?? writer.rehearsal.takeFindings();
     const [first] = lostKeys;
-    const text = `${store.url} has lost ${counted(lostKeys.size, 'object')}, such as ${first}. Earlier restore points are damaged, and the records are copied again. Check the store's lifecycle rules`;
-    logger.error('Objects of the backup are missing', { reason: text });
-    this.#status.forgetPoints();
-    this.#isOpen = (await writer.dropLostObjects()) === undefined;
-    return obstacle(text);
+    const loss =
+      first === undefined
+        ? findings.damage?.message
+        : `${store.url} has lost ${counted(lostKeys.size, 'object')}, such as ${first}`;
+    if (loss === undefined && findings.extents.size + findings.differences.length === 0) return undefined;
+    const text = `${loss}. Earlier restore points are damaged, and the records are copied again. Check the store's lifecycle rules`;
+    if (loss !== undefined) {
+      logger.error('Objects of the backup are missing', { reason: text });
+      this.#status.forgetPoints();
+    }
+    const failure = await writer.repair(findings, { isLoss: loss !== undefined });
+    [this.#isOpen, this.#findings] = [failure === undefined, failure && findings];
+    return loss === undefined ? failure : obstacle(text);
+  }
+
+  #use(writer: ManifestWriter | undefined): void {
+    if (writer === this.#writer) return;
+    this.#writer?.rehearsal.stop();
+    [this.#writer, this.#findings] = [writer, undefined];
   }
 
   async #open(): Promise<ManifestWriter | Failure> {
@@ -127,31 +159,70 @@ export class BackupCoordinator {
       const ageMs = clock.nowMs() - point.timeMs;
       if (ageMs >= 0) this.#status.notePoint(point, ageMs);
     }
-    [this.#writer, this.#isOpen] = [writer, true];
+    this.#use(writer);
+    this.#isOpen = true;
     return writer;
   }
 
-  async #cutAndCopy(writer: ManifestWriter, round: Round): Promise<Failure | undefined> {
+  async #copyCut(writer: ManifestWriter, round: Round, cutMs: number): Promise<Failure | undefined> {
+    const parts = this.#parts;
+    if (currentLayout(parts).digest !== round.layout.digest)
+      return obstacle('Topics or leaders changed during the cut');
+    const failure = await this.#copy(writer, round, {
+      brokerIds: round.layout.brokerIds,
+      isConsistent: true,
+    });
+    if (failure === undefined)
+      this.#status.notePoint(writer.catalog.header, parts.clock.monotonicMs() - cutMs);
+    return failure;
+  }
+
+  get #isPartialDue(): boolean {
+    const { clock, image, node } = this.#parts;
+    return (
+      this.#status.overdueMs > PARTIAL_AFTER_MS &&
+      clock.monotonicMs() - this.#lastCopyMs >= node.current.backupIntervalMs &&
+      hasRepairs(image())
+    );
+  }
+
+  /** Copies the records of the partitions that are available. Its own failure adds nothing to that of the round. */
+  async #copyPartial(writer: ManifestWriter): Promise<void> {
+    const parts = this.#parts;
+    const round = { roundId: randomUuid(parts.random), layout: currentLayout(parts) };
+    const brokerIds = await takePartialCut(parts, round);
+    // A topic may have been deleted meanwhile, and its settings with it.
+    if (brokerIds.length > 0 && currentLayout(parts).digest === round.layout.digest)
+      await this.#copy(writer, round, { brokerIds, isConsistent: false });
+  }
+
+  /** Has the brokers copy their parts of a cut, and writes the manifest. @returns why that is no complete restore point */
+  async #copy(
+    writer: ManifestWriter,
+    round: Round,
+    { brokerIds, isConsistent }: { readonly brokerIds: readonly NodeId[]; readonly isConsistent: boolean },
+  ): Promise<Failure | undefined> {
     const parts = this.#parts;
     const { layout } = round;
     const { backupHoldMaxMs, backupIntervalMs } = parts.node.current;
-    const cutMs = parts.clock.monotonicMs();
-    const uncut = await takeCut(parts, round);
-    if (uncut !== undefined) return uncut;
+    const { pointSequence, sequence } = writer.catalog.header;
     // The end of the cut: a restore to a time never has what was written after it.
     const timeMs = parts.clock.trustedNowMs();
-    if (currentLayout(parts).digest !== layout.digest)
-      return obstacle('Topics or leaders changed during the cut');
+    this.#lastCopyMs = parts.clock.monotonicMs();
     const frame = metadataFrame(parts, layout.topics);
     const isLate = this.#status.current.ageMs > backupIntervalMs + Math.min(GAP_AFTER_MS, backupHoldMaxMs);
     const full = this.#checkExtents(writer);
-    const answers = await this.#sendOrders(writer, round, full === undefined ? 'copy' : 'trim');
+    const answers = await Promise.all(
+      brokerIds.map(id =>
+        this.#sendOrders(id, writer, { round, operation: full === undefined ? 'copy' : 'trim' }),
+      ),
+    );
     const copies = answers.flatMap(answer => (failed(answer) ? [] : answer.copies));
-    const { chains, problem, skipped } = await advanceChains(
+    const { behind, chains, diverged, problem, skipped } = await advanceChains(
       writer.catalog.chains,
       layout.partitions,
       copies,
-      new Pacer(parts.clock, { restMs: 0 }),
+      { pacer: new Pacer(parts.clock, { restMs: 0 }), sequence: sequence + 1 },
     );
     const unfinished =
       full ?? answers.find(failed) ?? (problem === undefined ? undefined : obstacle(problem));
@@ -159,51 +230,62 @@ export class BackupCoordinator {
       layout.partitions.every(each => chains.has(chainKey(each))),
       'a manifest would lack a partition',
     );
+    writer.refusal = checkTakeover(parts, writer.catalog.header, () => [
+      ...diverged.map(({ partition, topic }) => `${topic}-${partition}`),
+      ...findUnknownTopics(parts, writer.catalog),
+    ]);
+    if (writer.refusal !== undefined) return writer.refusal;
+    const isPoint = isConsistent && unfinished === undefined;
+    const copiers = new Set(brokerIds.filter((_, at) => full === undefined && !failed(answers[at])));
+    const lacking = new Set([...layout.partitions.filter(({ leader }) => !copiers.has(leader)), ...behind]);
     const unwritten = await writer.commit({
       chains,
       metadataFrame: frame,
       topicCount: layout.topics.filter(({ name }) => !isInternalTopic(name)).length,
-      isPoint: unfinished === undefined,
+      isPoint,
+      partial: isPoint
+        ? undefined
+        : {
+            behindCount: lacking.size,
+            behind: Array.from(lacking, ({ index, topic }) => `${topic}-${index}`),
+          },
       timeMs,
       gaps: isLate ? skipped : [],
+      differences: diverged.map(place => ({ isRewritten: true, pointSequence, ...place })),
     });
     this.#isOpen = unwritten === undefined;
-    const failure = unwritten ?? unfinished;
-    if (failure === undefined)
-      this.#status.notePoint(writer.catalog.header, parts.clock.monotonicMs() - cutMs);
-    return failure;
+    return unwritten ?? unfinished;
+  }
+
+  #usedShare({ catalog }: ManifestWriter): number {
+    const limit = this.#parts.node.current.internalBackupMaxExtents;
+    return countExtents(catalog.chains, { limit }) / limit;
   }
 
   /** Decides before the uploads, so that every pack gets into a manifest. One round may therefore pass the limit. */
-  #checkExtents({ catalog }: ManifestWriter): Failure | undefined {
-    const limit = this.#parts.node.current.internalBackupMaxExtents;
-    let count = 0;
-    for (const { extents } of catalog.chains.values()) count += extents.length;
-    if (count < limit) return undefined;
+  #checkExtents(writer: ManifestWriter): Failure | undefined {
+    if (this.#usedShare(writer) < 1) return undefined;
     return obstacle(
-      `The backup has reached its limit of ${grouped(limit)} extents: exclude large topics with backup.topics, or lower their retention`,
+      `The backup has reached its limit of ${grouped(this.#parts.node.current.internalBackupMaxExtents)} extents: exclude large topics with backup.topics, or lower their retention`,
     );
   }
 
   #sendOrders(
+    id: NodeId,
     { catalog: { chains, header } }: ManifestWriter,
-    { layout, roundId }: Round,
-    operation: 'copy' | 'trim',
+    { operation, round }: { readonly operation: 'copy' | 'trim'; readonly round: Round },
   ) {
     const parts = this.#parts;
-    return Promise.all(
-      layout.brokerIds.map(id => {
-        const orders = ordersFor(id, layout.partitions, { chains, turn: parts.random.fraction() });
-        const call = {
-          operation,
-          roundId,
-          headSequence: header.sequence,
-          headId: header.id,
-          chains: orders,
-        } as const;
-        return ask(parts, id, call, parts.node.current.backupIntervalMs);
-      }),
-    );
+    const { backupIntervalMs, internalBackupMaxExtents: limit } = parts.node.current;
+    const orders = ordersFor(id, round.layout.partitions, { chains, limit, turn: parts.random.fraction() });
+    const call = {
+      operation,
+      roundId: round.roundId,
+      headSequence: header.sequence,
+      headId: header.id,
+      chains: orders,
+    };
+    return ask(parts, id, call, backupIntervalMs);
   }
 
   #report(outcome: Round | Failure): void {
@@ -215,6 +297,7 @@ export class BackupCoordinator {
       parts.logger.warn('The backup could not make a restore point, and tries again', { reason: problem });
     if (problem === '' && known.problem !== '')
       parts.logger.info('The backup is current', { url: parts.store.url });
+    const topics = Array.from(parts.image().topics.all(), ({ name }) => name);
     const status: BackupStatus = {
       ...known,
       url: parts.store.url,
@@ -222,11 +305,23 @@ export class BackupCoordinator {
       problem,
       cleanupProblem: writer?.expiry.failure?.message ?? '',
       oldestPointMs: writer?.expiry.oldestPointMs ?? known.oldestPointMs,
-      gaps: writer?.catalog.header.gaps ?? known.gaps,
-      lostMs: writer?.catalog.header.lostMs ?? known.lostMs,
+      topicsProblem: findTopicsProblem(topics, parts.node.current.backupTopics),
+      ...(writer && this.#statusOf(writer)),
     };
     this.#status.adopt(status);
     this.#tellBrokers(failed(outcome) ? ZERO_UUID : outcome.roundId);
+  }
+
+  #statusOf(writer: ManifestWriter): Partial<BackupStatus> {
+    const { catalog, rehearsal } = writer;
+    const stored = statusInHeader({ ...catalog.header, rehearsal: [rehearsal.state] });
+    const isRehearsed = this.#parts.node.current.backupRehearsalBytesPerSecond > 0;
+    return {
+      ...stored,
+      unprovenMs: isRehearsed ? stored.unprovenMs : 0,
+      rehearsalProblem: (isRehearsed && rehearsal.failure?.message) || '',
+      usedShare: this.#usedShare(writer),
+    };
   }
 
   #tellBrokers(roundId: string): void {

@@ -1,8 +1,9 @@
+import type { PartitionLog } from '../../log/partition_log.ts';
 import type { BackupResponse } from '../../messages/backup/backup_calls.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
-import type { NodeId, Uuid } from '../../model/ids.ts';
+import type { NodeId, Offset, Uuid } from '../../model/ids.ts';
 import type { Clock, Logger, Random } from '../../model/ports.ts';
 import type { BackupCall } from '../../peers/calls/backup_calls.ts';
 import type { ReplicaManager } from '../../replica/replica_manager.ts';
@@ -20,6 +21,8 @@ export interface BackupParts {
   readonly store: BackupStore;
   readonly replicas: ReplicaManager;
   readonly transactions: TransactionCoordinator;
+  /** The offset up to which a log of this broker is compacted; 0 if it never was. */
+  readonly cleanedOffsetOf: (log: PartitionLog) => Offset;
   readonly clusterId: () => string;
   readonly image: () => MetadataImage;
   readonly askBroker: (id: NodeId, call: BackupCall, extraMs?: number) => Promise<BackupResponse | Failure>;

@@ -7,6 +7,7 @@ import type { Timer } from '../../model/ports.ts';
 import { BACKUP_CALLS, type ReceivedBackupCall } from '../../peers/calls/backup_calls.ts';
 import { BackupCoordinator } from './backup_coordinator.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
+import { compareExtent } from './compare_extent.ts';
 import { currentLayout, isBackedUp } from './layout.ts';
 import { LocalCut, OTHER_LAYOUT } from './local_cut.ts';
 import { LogCopier } from './log_copier.ts';
@@ -58,6 +59,7 @@ export class BrokerBackup implements HoldSource {
     const { layoutDigest, operation, roundId } = request;
     if (operation === 'prepare') return (await this.#prepare(request)) ?? {};
     if (operation === 'report') return this.#reported(request);
+    if (operation === 'compare') return await this.#compare(request);
     const cut = this.#cut;
     if (cut?.roundId !== roundId || cut.isClosed) return obstacle('it has restarted, or begun another round');
     switch (operation) {
@@ -77,19 +79,25 @@ export class BrokerBackup implements HoldSource {
     }
   }
 
+  async #compare({ compared: [extent] }: BackupRequest): Promise<BackupAnswer | Failure> {
+    return extent === undefined
+      ? obstacle('the call names no extent')
+      : await compareExtent(this.#parts, extent);
+  }
+
   #closeCut(): void {
     this.#timer?.cancel();
     this.#cut?.close();
   }
 
-  async #prepare({ layoutDigest, roundId }: BackupRequest): Promise<Failure | undefined> {
+  async #prepare(request: BackupRequest): Promise<Failure | undefined> {
     const { clock, node } = this.#parts;
     // A former coordinator with old metadata must not end the rounds of its successor.
     const layout = currentLayout(this.#parts);
-    if (layout.digest !== layoutDigest) return obstacle(OTHER_LAYOUT);
+    if (layout.digest !== request.layoutDigest) return obstacle(OTHER_LAYOUT);
     this.#closeCut();
     if (this.#isCopying) return obstacle('the uploads of an earlier round have not ended');
-    this.#cut = new LocalCut(this.#parts, roundId);
+    this.#cut = new LocalCut(this.#parts, request);
     const roundMs = BACKUP_CALLS.toBrokers.copy.timeoutMs + node.current.backupIntervalMs;
     this.#timer = clock.startTimer(roundMs, () => this.#closeCut());
     return await this.#cut.prepare(layout);

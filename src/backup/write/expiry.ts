@@ -24,7 +24,7 @@ export class Expiry {
   wantedSequence = 1;
   oldestPointMs: number | undefined;
   failure: Failure | undefined;
-  /** Missing objects that the newest restore point needs. Reviews pause until the writer has dropped them. */
+  /** Missing objects that the newest restore point needs. Reviews pause until the writer has marked them. */
   lostKeys: ReadonlySet<string> = new Set();
   #collectedSequence = 1;
   #dueMs = 0;

@@ -1,15 +1,19 @@
-import { hasCapability } from '../../metadata/capabilities.ts';
+import { findIncapableNode, hasCapability } from '../../metadata/capabilities.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
+import { listed } from '../../model/counted.ts';
 import { asPartitionIndex, type LeaderEpoch, type NodeId, type PartitionIndex } from '../../model/ids.ts';
 import {
-  GROUP_OFFSETS_TOPIC,
   isInternalTopic,
   REMOTE_METADATA_TOPIC,
+  SHARE_STATE_TOPIC,
   TRANSACTION_STATE_TOPIC,
 } from '../../model/topic_name.ts';
 import { crc32c } from '../../records/crc32c.ts';
 import type { BackupParts } from './backup_parts.ts';
+
+const MAX_NAMED = 5;
+const MAX_QUOTED = 250;
 
 export interface LedPartition {
   readonly topic: string;
@@ -34,12 +38,38 @@ export interface Layout {
 export function isBackedUp(topic: string, patterns: readonly string[]): boolean {
   // With a restored catalog, a cluster would delete the remote segments of the one that was backed up.
   if (topic === REMOTE_METADATA_TOPIC) return false;
-  if (isInternalTopic(topic)) return topic === GROUP_OFFSETS_TOPIC;
-  const matches = (pattern: string) =>
-    pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern;
+  if (isInternalTopic(topic)) return topic !== TRANSACTION_STATE_TOPIC;
+  const matches = (pattern: string) => isMatch(topic, pattern);
   if (patterns.some(pattern => pattern.startsWith('!') && matches(pattern.slice(1)))) return false;
   return patterns.some(matches) || patterns.every(pattern => pattern.startsWith('!'));
 }
+
+function isMatch(topic: string, pattern: string): boolean {
+  return pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern;
+}
+
+/** Names the entries of `backup.topics` that choose nothing while topics are left out, as after a typo. */
+export function findTopicsProblem(topics: readonly string[], patterns: readonly string[]): string {
+  const own = topics.filter(name => !isInternalTopic(name) && name !== REMOTE_METADATA_TOPIC);
+  const leftOut = own.filter(name => !isBackedUp(name, patterns));
+  if (leftOut.length === 0) return '';
+  const unused = patterns.filter(
+    pattern => !pattern.startsWith('!') && !own.some(name => isMatch(name, pattern)),
+  );
+  const isEmpty = leftOut.length === own.length;
+  if (unused.length === 0 && !isEmpty) return '';
+  const named = listed(
+    unused.map(pattern => `"${pattern.slice(0, MAX_QUOTED)}"`),
+    MAX_NAMED,
+  );
+  const cause =
+    unused.length === 0 ? 'backup.topics excludes every topic' : `No topic matches ${named} in backup.topics`;
+  return `${cause}, and the backup ${isEmpty ? 'has no topic at all' : `leaves out ${listed(leftOut, MAX_NAMED)}`}. The setting takes names, and prefixes followed by *, but no regular expressions`;
+}
+
+/** Whether all brokers in service know partial rounds and __share_group_state. */
+export const hasRepairs = ({ cluster }: MetadataImage): boolean =>
+  findIncapableNode(cluster, 'backup.repairs', 'unfenced brokers') === undefined;
 
 const inService = ({ cluster }: MetadataImage) =>
   [...cluster.brokers.values()].filter(({ fenced }) => !fenced).sort((one, other) => one.id - other.id);
@@ -53,6 +83,7 @@ export function currentLayout(parts: BackupParts): Layout {
   const brokerIds = inService(image).map(({ id }) => id);
   const topics = [...image.topics.all()]
     .filter(({ name }) => isBackedUp(name, parts.node.current.backupTopics))
+    .filter(({ name }) => name !== SHARE_STATE_TOPIC || hasRepairs(image))
     .sort((one, other) => (one.name < other.name ? -1 : 1));
   const states = image.topics.byName(TRANSACTION_STATE_TOPIC);
   const epochs = [...topics, states].map(

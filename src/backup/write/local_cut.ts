@@ -1,8 +1,10 @@
 import type { PartitionLog } from '../../log/partition_log.ts';
-import type { ChainCopy, ChainOrder } from '../../messages/backup/backup_calls.ts';
+import type { BackupRequest, ChainCopy, ChainOrder } from '../../messages/backup/backup_calls.ts';
+import type { ChainState } from '../../messages/backup/backup_manifest.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { LeaderEpoch, Offset } from '../../model/ids.ts';
-import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
+import { asOffset, minOffset } from '../../model/ids.ts';
+import { isInternalTopic } from '../../model/topic_name.ts';
 import { wait } from '../../model/wait.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { CommitHold, RunningCommits } from '../../transaction/commit_hold.ts';
@@ -21,6 +23,8 @@ export interface PartitionCut {
   readonly leaderEpoch: LeaderEpoch;
   readonly startOffset: Offset;
   endOffset: Offset;
+  /** The offset up to which the log was compacted at the cut. */
+  cleanedOffset: Offset;
 }
 
 /** One broker's part in the steps of a cut: see take_cut.ts. */
@@ -34,36 +38,48 @@ export class LocalCut {
   #coordinators: readonly LedPartition[] = [];
   #hold: CommitHold | undefined;
   isClosed = false;
+  /** Whether the cut leaves out what is unavailable, and holds no commits. */
+  readonly #isPartial: boolean;
 
-  constructor(parts: BackupParts, roundId: string) {
+  constructor(parts: BackupParts, { isPartial, roundId }: Pick<BackupRequest, 'isPartial' | 'roundId'>) {
+    this.#isPartial = isPartial;
     this.#parts = parts;
     this.roundId = roundId;
   }
 
   async prepare(layout: Layout): Promise<Failure | undefined> {
-    const { node, replicas, transactions } = this.#parts;
+    const { node, transactions } = this.#parts;
     const isOwn = ({ leader }: LedPartition) => leader === node.current.nodeId;
     this.#coordinators = layout.coordinators.filter(isOwn);
-    for (const { index, leaderEpoch, topic, topicId } of layout.partitions.filter(isOwn)) {
-      const partition = replicas.partition(topic, index);
-      if (failed(partition)) return partition;
-      if (partition.topicId !== topicId) return obstacle(OTHER_LAYOUT);
-      const log = partition.leaderLog(leaderEpoch);
-      if (failed(log)) return log;
-      const unknown = partition.offsetsUnavailable() ?? partition.isolationFailure();
-      if (unknown !== undefined) return unknown;
-      const startOffset = log.logStartOffset;
-      this.partitions.set(chainKey(partition), {
+    for (const led of layout.partitions.filter(isOwn)) {
+      const cut = this.#begin(led);
+      if (!failed(cut)) this.partitions.set(chainKey(led), cut);
+      else if (!this.#isPartial) return cut;
+    }
+    if (this.#isPartial) return undefined;
+    // A commit that is stuck would make the hold delay all others in vain.
+    const running = transactions.runningCommits(this.#coordinators);
+    return failed(running) ? running : await this.#completed(running);
+  }
+
+  #begin({ index, leaderEpoch, topic, topicId }: LedPartition): PartitionCut | Failure {
+    const partition = this.#parts.replicas.partition(topic, index);
+    if (failed(partition)) return partition;
+    if (partition.topicId !== topicId) return obstacle(OTHER_LAYOUT);
+    const log = partition.leaderLog(leaderEpoch);
+    if (failed(log)) return log;
+    const startOffset = log.logStartOffset;
+    return (
+      partition.offsetsUnavailable() ??
+      partition.isolationFailure() ?? {
         partition,
         log,
         leaderEpoch,
         startOffset,
         endOffset: startOffset,
-      });
-    }
-    // A commit that is stuck would make the hold delay all others in vain.
-    const running = transactions.runningCommits(this.#coordinators);
-    return failed(running) ? running : await this.#completed(running);
+        cleanedOffset: asOffset(0n),
+      }
+    );
   }
 
   async hold(): Promise<Failure | undefined> {
@@ -89,11 +105,17 @@ export class LocalCut {
   }
 
   readEnds(kind: 'offsets' | 'records'): Failure | undefined {
-    for (const cut of this.partitions.values()) {
-      if ((cut.partition.topic === GROUP_OFFSETS_TOPIC) !== (kind === 'offsets')) continue;
+    for (const [key, cut] of this.partitions) {
+      if (isInternalTopic(cut.partition.topic) !== (kind === 'offsets')) continue;
       const log = cut.partition.leaderLog(cut.leaderEpoch);
-      if (failed(log)) return log;
+      if (failed(log) && !this.#isPartial) return log;
+      if (failed(log)) {
+        this.partitions.delete(key);
+        continue;
+      }
       cut.endOffset = log.highWatermark;
+      if (log.config.cleanupPolicy.compact)
+        cut.cleanedOffset = minOffset(this.#parts.cleanedOffsetOf(log), log.lastStableOffset);
       this.compactionLimits.set(log, log.lastStableOffset);
     }
     return undefined;
@@ -118,8 +140,7 @@ export class LocalCut {
       // The next copy records the gap after the chain's end.
       const startOffset = logStart < endOffset ? logStart : endOffset;
       if (startOffset <= state.startOffset) return [];
-      const change = { keptEndOffset: endOffset, extents: [], ...state, startOffset };
-      return { change, problem: 'it is not copied', isBloated: false };
+      return unchangedCopy({ ...state, startOffset }, 'it is not copied');
     });
   }
 
@@ -128,4 +149,10 @@ export class LocalCut {
     this.#hold?.release();
     this.compactionLimits.clear();
   }
+}
+
+/** The result for a chain that gets no new extents. */
+export function unchangedCopy(state: ChainState, problem: string): ChainCopy {
+  const change = { keptEndOffset: state.endOffset, extents: [], ...state };
+  return { change, problem, isBloated: false, isContinued: true, hasDiverged: false, patches: [] };
 }

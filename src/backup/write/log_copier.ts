@@ -1,6 +1,6 @@
-import { offsetsText, openGapsIn } from '../../log/files/holes.ts';
+import { fillerOf, isFiller, offsetsText, openGapsIn } from '../../log/files/holes.ts';
 import type { ChainCopy, ChainOrder } from '../../messages/backup/backup_calls.ts';
-import type { ChainState, Extent } from '../../messages/backup/backup_manifest.ts';
+import type { ChainState, Extent, OffsetRange } from '../../messages/backup/backup_manifest.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asOffset, maxOffset, type Offset } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
@@ -10,9 +10,10 @@ import { intactBatches } from '../../records/intact_batches.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { chainKey } from '../format/chain.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
+import { type Continuity, continuityByBatch, continuityByOffsets } from './continuity.ts';
 import { copyPauseMs } from './copy_pace.ts';
-import type { LocalCut, PartitionCut } from './local_cut.ts';
-import { PackWriter } from './pack_writer.ts';
+import { type LocalCut, type PartitionCut, unchangedCopy } from './local_cut.ts';
+import { PACK_BYTES, PackWriter } from './pack_writer.ts';
 
 const READ_BYTES = 1024 ** 2;
 /** A long copy stores its progress after this time, and goes on with a new cut. */
@@ -24,8 +25,16 @@ const BLOAT_BYTES = 4 * 1024;
 
 interface Read {
   readonly chunks: readonly Buffer[];
-  /** Undefined if the log has no more batches below the cut. */
-  readonly last: RecordBatch | undefined;
+  /** Empty if the log has no more batches in the range. */
+  readonly batches: readonly RecordBatch[];
+}
+
+/** The copy of a range, as far as it got. */
+interface Copied {
+  readonly endOffset: Offset;
+  /** Undefined if nothing was read; 0 if the range ends with a gap. */
+  readonly lastCrc: number | undefined;
+  readonly problem: string;
 }
 
 /** Brings the chains of the partitions that this broker leads up to a cut. */
@@ -55,119 +64,234 @@ export class LogCopier {
     checkStore: () => Promise<Failure | undefined>,
   ): Promise<ChainCopy[] | Failure> {
     const tasks = [];
+    const copies: ChainCopy[] = [];
     for (const order of orders) {
-      const { index, isReplacement, topicId } = order.state;
+      const { index, topicId } = order.state;
       const cut = this.#cut.partitions.get(chainKey({ topicId, index }));
-      if (cut === undefined) return obstacle(`partition ${index} of topic ${topicId} is not in its cut`);
-      const { cleanupPolicy, retentionMs } = cut.log.config;
-      if (!this.#isCurrent(order, cut))
-        tasks.push({ order, cut, isReplacement, lifetime: cleanupPolicy.delete ? retentionMs : -1 });
+      if (cut === undefined)
+        copies.push(unchangedCopy(order.state, `partition ${index} of topic ${topicId} is not in its cut`));
+      else if (!this.#isCurrent(order, cut)) {
+        const { cleanupPolicy, retentionMs } = cut.log.config;
+        tasks.push({
+          order,
+          cut,
+          rank: rankOf(order, cut),
+          lifetime: cleanupPolicy.delete ? retentionMs : -1,
+        });
+      }
       if (this.#pacer.step()) await this.#pacer.rest();
     }
     const unusable = tasks.length === 0 ? undefined : await checkStore();
     if (unusable !== undefined) return unusable;
-    tasks.sort(
-      (one, other) =>
-        Number(one.isReplacement) - Number(other.isReplacement) || one.lifetime - other.lifetime,
-    );
-    const copies: ChainCopy[] = [];
-    for (const [at, { cut, isReplacement, lifetime, order }] of tasks.entries()) {
-      if (isReplacement)
+    tasks.sort((one, other) => one.rank - other.rank || one.lifetime - other.lifetime);
+    for (const [at, { cut, lifetime, order }] of tasks.entries()) {
+      if (order.state.isReplacement)
         this.#maxBytes = Math.min(this.#maxBytes, REPLACEMENT_BYTES + 3 * this.packs.addedBytes);
       if (lifetime !== tasks[at - 1]?.lifetime) await this.packs.changeLifetime();
-      copies.push(await this.#copyChain(order, cut));
+      const copy = await this.#copyChain(order, cut);
+      copies.push(failed(copy) ? unchangedCopy(order.state, `${cut.partition.name}: ${copy.message}`) : copy);
       if (this.#pacer.step()) await this.#pacer.rest();
     }
     return (await this.packs.finish()) ?? copies;
   }
 
-  #source({ leaderEpoch, log }: PartitionCut): number {
-    return crc32c(
-      Buffer.from(`${this.#parts.incarnationId} ${leaderEpoch} ${log.directory} ${log.expiry.count}`),
-    );
+  #identity({ leaderEpoch, log }: PartitionCut): Pick<ChainState, 'leaderProcess' | 'source'> {
+    const leader = `${this.#parts.incarnationId} ${leaderEpoch} ${log.directory}`;
+    return {
+      leaderProcess: crc32c(Buffer.from(leader)),
+      source: crc32c(Buffer.from(`${leader} ${log.expiry.count}`)),
+    };
   }
 
   #isCurrent(order: ChainOrder, cut: PartitionCut): boolean {
-    const { endOffset, isReplacement, source, startOffset } = order.state;
-    const isAtCut = endOffset === cut.endOffset && startOffset >= cut.startOffset;
+    const { state } = order;
+    const isKnown =
+      state.source === this.#identity(cut).source ||
+      (isQuietInTier(state, cut) &&
+        state.leaderEpoch === cut.leaderEpoch &&
+        continuityByOffsets(state, cut) === 'continues');
     return (
-      isAtCut &&
-      !isReplacement &&
-      !mayMerge(order, cut) &&
-      source === this.#source(cut) &&
+      state.endOffset === cut.endOffset &&
+      state.startOffset >= cut.startOffset &&
+      state.cleanedOffset >= cut.cleanedOffset &&
+      !state.isReplacement &&
+      state.damaged.length === 0 &&
+      order.mergeOffset < 0n &&
+      isKnown &&
       !isBloated(order, cut)
     );
   }
 
-  async #copyChain(order: ChainOrder, cut: PartitionCut): Promise<ChainCopy> {
-    const { mergeOffset, state } = order;
-    const { endOffset, leaderEpoch, log, partition } = cut;
-    const source = this.#source(cut);
+  async #copyChain(order: ChainOrder, cut: PartitionCut): Promise<ChainCopy | Failure> {
+    const { state } = order;
+    const { endOffset, leaderEpoch, log } = cut;
+    const identity = this.#identity(cut);
     const seenEpoch = log.leaderEpochAt(asOffset(endOffset - 1n)) ?? -1;
-    const continues =
-      this.#interruption(cut) ?? (state.source === source || (await this.#continues(state, cut)));
-    if (failed(continues)) {
-      const change = { keptEndOffset: state.endOffset, extents: [], ...state };
-      return { change, problem: `${partition.name}: ${continues.message}`, isBloated: false };
-    }
+    const continuity =
+      this.#interruption(cut) ??
+      // The chain that it would replace may have the lost records.
+      (state.isReplacement ? log.damage.lossRefusal(cut.startOffset) : undefined) ??
+      (await this.#continuity(state, cut));
+    if (failed(continuity)) return continuity;
+    const continues = continuity === 'continues';
     const startOffset = continues ? maxOffset(cut.startOffset, asOffset(state.startOffset)) : cut.startOffset;
-    const keptEndOffset = continues ? (mayMerge(order, cut) ? mergeOffset : state.endOffset) : 0n;
     const extents: Extent[] = [];
-    let offset = maxOffset(startOffset, asOffset(keptEndOffset));
-    let { lastCrc } = state;
+    const merged = continues
+      ? await this.#merge(order, cut, { extents, source: identity.source })
+      : undefined;
+    const keptEndOffset = !continues ? 0n : merged === 'merged' ? order.mergeOffset : state.endOffset;
+    const from = continues ? maxOffset(startOffset, asOffset(state.endOffset)) : startOffset;
+    const copied = await this.#copyRange(
+      cut,
+      { startOffset: from, endOffset },
+      { extents, source: identity.source },
+    );
+    const patched = await this.#patch(continues ? state.damaged : [], cut, {
+      startOffset,
+      source: identity.source,
+    });
+    // The last batch of a quiet chain is compared when the chain grows again, so that it waits for no tier.
+    const isUnchecked =
+      continues && state.leaderProcess !== identity.leaderProcess && isQuietInTier(state, cut);
+    const floor = maxOffset(log.localLogStartOffset, log.expiry.endOffset);
+    return {
+      change: {
+        ...state,
+        ...(isUnchecked ? undefined : identity),
+        startOffset,
+        endOffset: copied.endOffset,
+        leaderEpoch,
+        seenOffset: endOffset,
+        seenEpoch,
+        lastCrc: copied.lastCrc ?? (continues && from === state.endOffset ? state.lastCrc : 0),
+        cleanedOffset: maxOffset(cut.cleanedOffset, asOffset(continues ? state.cleanedOffset : 0n)),
+        mergeFloor: maxOffset(
+          floor,
+          asOffset(!continues ? 0n : merged === 'refused' ? state.endOffset : state.mergeFloor),
+        ),
+        keptEndOffset,
+        extents,
+      },
+      problem: copied.problem || patched.problem,
+      isBloated: continues && isBloated(order, cut),
+      isContinued: continues,
+      hasDiverged: continuity === 'diverged',
+      patches: patched.patches,
+    };
+  }
+
+  async #continuity(state: ChainState, cut: PartitionCut): Promise<Continuity | Failure> {
+    const { log } = cut;
+    const { leaderProcess, source } = this.#identity(cut);
+    const lossRefusal =
+      log.damage.lossRefusal(cut.startOffset) &&
+      obstacle(
+        'it has to be copied again, but has lost records: start the other replicas, or run odradek cluster accept-loss',
+      );
+    // A patch would lack expired tombstones, whose keys may have values in earlier extents.
+    if (state.damaged.some(({ startOffset }) => startOffset < log.expiry.endOffset))
+      return lossRefusal ?? 'outdated';
+    if (state.source === source) return 'continues';
+    const byOffsets = continuityByOffsets(state, cut);
+    if (byOffsets !== 'continues' || state.leaderProcess === leaderProcess || isQuietInTier(state, cut))
+      return byOffsets;
+    const read = await this.#read(cut, { startOffset: state.endOffset - 1n, endOffset: cut.endOffset }, 1);
+    if (failed(read)) return read;
+    const isCompacted =
+      log.config.cleanupPolicy.compact || state.cleanedOffset > 0n || this.#parts.cleanedOffsetOf(log) > 0n;
+    const byBatch = continuityByBatch(state, read.batches[0], { isCompacted });
+    // A new copy would lack the lost records, and this one may have another history.
+    return byBatch === 'outdated' ? (lossRefusal ?? byBatch) : byBatch;
+  }
+
+  /**
+   * Copies the chain's last extents again, as one. They stay unless the log gives all of their records.
+   * @returns `refused` if it does not; undefined if a later round may try again
+   */
+  async #merge(
+    { mergeBytes, mergeOffset, state }: ChainOrder,
+    cut: PartitionCut,
+    { extents, source }: { readonly extents: Extent[]; readonly source: number },
+  ): Promise<'merged' | 'refused' | undefined> {
+    const { log } = cut;
+    const isAvailable = () => mergeOffset >= log.localLogStartOffset && mergeOffset >= log.expiry.endOffset;
+    if (!isAvailable()) return undefined;
+    if (log.damage.lossRefusal(asOffset(mergeOffset)) !== undefined) return 'refused';
+    const chunks: Buffer[] = [];
+    let [offset, sizeBytes] = [mergeOffset, 0];
+    while (offset < state.endOffset) {
+      const read = await this.#read(cut, { startOffset: offset, endOffset: state.endOffset }, READ_BYTES);
+      if (failed(read)) return undefined;
+      const last = read.batches.at(-1);
+      if (last === undefined) break;
+      if (read.batches.some(isFiller) || sizeBytes > 2 * PACK_BYTES) return 'refused';
+      for (const chunk of read.chunks) sizeBytes += chunk.length;
+      chunks.push(...read.chunks);
+      offset = last.nextOffset;
+      await this.#pacer.turn();
+    }
+    if (!isAvailable() || source !== this.#identity(cut).source) return undefined;
+    if (!log.config.cleanupPolicy.compact && mergeBytes > 0 && sizeBytes !== mergeBytes) return 'refused';
+    if (sizeBytes > 0) await this.packs.add(extents, chunks, { startOffset: mergeOffset, endOffset: offset });
+    await this.#pause();
+    return 'merged';
+  }
+
+  async #patch(
+    damaged: readonly OffsetRange[],
+    cut: PartitionCut,
+    { source, startOffset }: { readonly source: number; readonly startOffset: Offset },
+  ): Promise<Pick<ChainCopy, 'patches' | 'problem'>> {
+    const patches: ChainCopy['patches'][number][] = [];
+    for (const range of damaged) {
+      const extents: Extent[] = [];
+      const from = maxOffset(startOffset, asOffset(range.startOffset));
+      const { endOffset, problem } = await this.#copyRange(
+        cut,
+        { ...range, startOffset: from },
+        { extents, source },
+      );
+      if (endOffset > from) patches.push({ startOffset: range.startOffset, endOffset, extents });
+      if (problem !== '') return { patches, problem };
+    }
+    return { patches, problem: '' };
+  }
+
+  /** Adds the batches of a range to `extents`, until something stops that. */
+  async #copyRange(
+    cut: PartitionCut,
+    range: OffsetRange,
+    { extents, source }: { readonly extents: Extent[]; readonly source: number },
+  ): Promise<Copied> {
+    const { log, partition } = cut;
+    const endOffset = asOffset(range.endOffset);
+    let offset = asOffset(range.startOffset);
+    let lastCrc: number | undefined;
     let problem = '';
     while (offset < endOffset) {
       log.expiry.noteCopy('backup', offset, this.#parts.clock.monotonicMs());
-      let read = await this.#read(cut, offset, READ_BYTES);
-      if (offset < log.expiry.endOffset && source !== this.#source(cut))
+      let read = await this.#read(cut, { startOffset: offset, endOffset }, READ_BYTES);
+      if (offset < log.expiry.endOffset && source !== this.#identity(cut).source)
         read = obstacle('tombstones expired during its copy');
+      const [gap] = failed(read) ? [] : read.chunks.flatMap(openGapsIn);
+      if (gap !== undefined)
+        read = obstacle(
+          `${offsetsText(gap)} are damaged: start the other replicas, or run odradek cluster accept-loss`,
+        );
       if (failed(read)) {
         problem = `${partition.name}: ${read.message}`;
         break;
       }
-      const next = read.last?.nextOffset ?? endOffset;
-      lastCrc = read.last?.crc ?? 0;
-      if (read.last !== undefined)
+      const last = read.batches.at(-1);
+      const next = last?.nextOffset ?? endOffset;
+      lastCrc = last?.crc ?? 0;
+      if (last !== undefined)
         await this.packs.add(extents, read.chunks, { startOffset: offset, endOffset: next });
       offset = next;
       await this.#pause();
     }
     log.expiry.noteCopy('backup', offset, this.#parts.clock.monotonicMs());
-    if (extents.length === 0 && offset !== state.endOffset) lastCrc = 0;
-    const { index, isReplacement, topicId } = state;
-    return {
-      change: {
-        topicId,
-        index,
-        isReplacement,
-        startOffset,
-        endOffset: offset,
-        leaderEpoch,
-        seenOffset: endOffset,
-        seenEpoch,
-        lastCrc,
-        source,
-        keptEndOffset,
-        extents,
-      },
-      problem,
-      isBloated: continues && isBloated(order, cut),
-    };
-  }
-
-  /**
-   * Whether a chain from another source can be continued from this log. If not, it starts over: it has missed
-   * tombstones or markers, or it has records that the log has lost, as after an unclean election.
-   */
-  async #continues(state: ChainState, cut: PartitionCut): Promise<boolean | Failure> {
-    const { log } = cut;
-    if (state.endOffset <= cut.startOffset || state.seenOffset > cut.endOffset) return false;
-    if (state.endOffset < log.expiry.endOffset) return false;
-    if (log.leaderEpochAt(asOffset(state.seenOffset - 1n)) !== state.seenEpoch) return false;
-    if (log.config.cleanupPolicy.compact || state.lastCrc === 0) return true;
-    // A cluster that was started from old copies of its disks uses its leader epochs a second time.
-    const read = await this.#read(cut, asOffset(state.endOffset - 1n), 1);
-    return failed(read) ? read : read.last?.crc === state.lastCrc;
+    return { endOffset: offset, lastCrc, problem };
   }
 
   #pause(): Promise<void> {
@@ -187,32 +311,49 @@ export class LogCopier {
     return this.#cut.isClosed ? obstacle('its round has ended') : this.packs.failure;
   }
 
-  async #read(cut: PartitionCut, offset: Offset, maxBytes: number): Promise<Read | Failure> {
+  async #read(
+    cut: PartitionCut,
+    { endOffset, startOffset }: OffsetRange,
+    maxBytes: number,
+  ): Promise<Read | Failure> {
     if (this.#parts.clock.monotonicMs() > this.#deadlineMs || this.packs.addedBytes > this.#maxBytes)
-      return obstacle(`the copy is catching up, at offset ${offset} of ${cut.endOffset}`);
+      return obstacle(`the copy is catching up, at offset ${startOffset} of ${cut.endOffset}`);
     // DeleteRecords may have passed the start of the cut by now.
-    const read = await cut.log.reads.readDeleted(offset, {
+    const read = await cut.log.reads.readDeleted(asOffset(startOffset), {
       maxBytes,
-      upTo: cut.endOffset,
+      upTo: asOffset(endOffset),
       minOneBatch: true,
     });
     if (failed(read)) return read;
-    if (read.sizeBytes === 0 && read.hasMore) return obstacle(`offset ${offset} can't be read yet`);
-    const [gap] = read.chunks.flatMap(openGapsIn);
-    if (gap !== undefined)
-      return obstacle(
-        `${offsetsText(gap)} are damaged: start the other replicas, or run odradek cluster accept-loss`,
-      );
+    if (read.sizeBytes === 0 && read.hasMore) return obstacle(`offset ${startOffset} can't be read yet`);
     const batches = this.#interruption(cut) ?? intactBatches(read.chunks);
-    return failed(batches) ? batches : { chunks: read.chunks, last: batches.at(-1) };
+    if (failed(batches)) return batches;
+    const [first, ...others] = batches;
+    if (first === undefined || first.baseOffset >= startOffset || !isFiller(first))
+      return { chunks: read.chunks, batches };
+    // The chain has records where the hole begins.
+    const rest = {
+      offset: asOffset(startOffset),
+      endOffset: first.nextOffset,
+      leaderEpoch: first.partitionLeaderEpoch,
+    };
+    const clipped = [fillerOf(rest, { isOpen: openGapsIn(first.buffer).length > 0 }), ...others];
+    return { chunks: [Buffer.concat(clipped.map(({ buffer }) => buffer))], batches: clipped };
   }
+}
+
+/** Chains that may take long come later, so that they don't use up the time of the others. */
+function rankOf({ state }: ChainOrder, { log, startOffset }: PartitionCut): number {
+  if (state.isReplacement) return 3;
+  if (log.localLogStartOffset > startOffset && state.endOffset <= log.localLogStartOffset) return 2;
+  return state.endOffset < state.seenOffset || state.damaged.length > 0 ? 1 : 0;
+}
+
+/** Whether the chain has all records of the cut, and only the tier has the last of them. */
+function isQuietInTier({ endOffset }: ChainState, cut: PartitionCut): boolean {
+  return endOffset === cut.endOffset && endOffset <= cut.log.localLogStartOffset;
 }
 
 function isBloated({ sizeBytes }: ChainOrder, { log }: PartitionCut): boolean {
   return log.config.cleanupPolicy.compact && sizeBytes > 2 * log.sizeBytes + BLOAT_BYTES;
-}
-
-/** A merge continues the chain from an earlier offset, so the log must have everything from there on. */
-function mayMerge({ mergeOffset }: ChainOrder, { log }: PartitionCut): boolean {
-  return mergeOffset >= log.localLogStartOffset && mergeOffset >= log.expiry.endOffset;
 }

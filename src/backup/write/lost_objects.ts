@@ -2,11 +2,11 @@ import { type Failure, failed } from '../../model/failure.ts';
 import { Pacer } from '../../model/pacer.ts';
 import { type BackupStore, isDamage, MANIFESTS, manifestKey, PACKS } from '../format/backup_store.ts';
 import type { Catalog } from '../format/catalog.ts';
-import { type Chains, changedChain } from '../format/chain.ts';
+import { isMarked } from './damaged_extents.ts';
 
 /* New restore points use old objects. If a lifecycle rule or a person deletes one, they are all worthless. */
 
-/** The keys of the objects that a catalog needs, and the store lacks. */
+/** The keys of the objects that a catalog needs, and the store lacks. Those that are known to be damaged are left out. */
 export async function findLostObjects(
   store: BackupStore,
   { chains, header }: Catalog,
@@ -14,9 +14,9 @@ export async function findLostObjects(
   const pacer = new Pacer(store.clock);
   const [manifests, packs] = [new Set<string>(), new Set<string>()];
   for (let at = header.baseSequence; at <= header.sequence; at++) manifests.add(manifestKey(at));
-  for (const { extents } of chains.values()) {
-    for (const { pack } of extents) {
-      packs.add(PACKS + pack);
+  for (const chain of chains.values()) {
+    for (const extent of chain.extents) {
+      if (!isMarked(chain, extent)) packs.add(PACKS + extent.pack);
       if (pacer.step()) await pacer.rest();
     }
   }
@@ -42,29 +42,4 @@ async function removeListed(
     if (wanted.size === 0) break;
   }
   return undefined;
-}
-
-/** Truncates each chain before its first lost pack. Without a source, its leader checks whether it can go on from there. */
-export async function withoutLostPacks(
-  chains: Chains,
-  lost: ReadonlySet<string>,
-  pacer: Pacer,
-): Promise<Chains> {
-  const kept = new Map(chains);
-  for (const [key, chain] of chains) {
-    const endOffset = chain.extents.find(({ pack }) => lost.has(PACKS + pack))?.startOffset;
-    if (endOffset !== undefined) {
-      const change = {
-        ...chain.state,
-        endOffset,
-        keptEndOffset: endOffset,
-        extents: [],
-        lastCrc: 0,
-        source: 0,
-      };
-      kept.set(key, changedChain(chain, change));
-    }
-    await pacer.turn();
-  }
-  return kept;
 }

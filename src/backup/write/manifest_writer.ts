@@ -1,21 +1,29 @@
-import { ChainFrame, type Gap, ManifestHeader } from '../../messages/backup/backup_manifest.ts';
+import {
+  ChainFrame,
+  type Difference,
+  type Extent,
+  type Gap,
+  ManifestHeader,
+} from '../../messages/backup/backup_manifest.ts';
 import { assert } from '../../model/assert.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { Pacer } from '../../model/pacer.ts';
-import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
+import { ZERO_UUID } from '../../model/uuid.ts';
 import { checkStore } from '../../store/check_store.ts';
-import { MANIFESTS_PER_FULL } from '../format/backup_store.ts';
+import { MANIFESTS_PER_FULL, PACKS } from '../format/backup_store.ts';
 import { type Catalog, loadCatalog } from '../format/catalog.ts';
 import { type Chains, framesBetween, totalBytes } from '../format/chain.ts';
 import { encodeFrame } from '../format/frames.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
+import { withMarks } from './damaged_extents.ts';
 import { Expiry, expiryStepMs } from './expiry.ts';
-import { withoutLostPacks } from './lost_objects.ts';
 import { metadataFrame } from './metadata_frame.ts';
+import { checkOwner, identity } from './ownership.ts';
+import { extentId, type Findings, Rehearsal } from './rehearsal.ts';
 
 const MAX_GAPS = 16;
-const MAX_DIRECTORY_IDS = 64;
-const MAX_INCARNATION_IDS = 256;
+const MAX_DIFFERENCES = 8;
+const MAX_NAMED_BEHIND = 4;
 /** An idle cluster writes a restore point this often, so that the backup shows by itself that it is current. */
 const IDLE_POINT_MS = 900_000;
 const IDLE_CHECK_MS = 60_000;
@@ -25,6 +33,9 @@ interface Content {
   readonly metadataFrame: Buffer;
   readonly topicCount: number;
   readonly isPoint: boolean;
+  /** The partitions that are behind, if this is a partial restore point. */
+  readonly partial?: Pick<ManifestHeader, 'behind' | 'behindCount'> | undefined;
+  readonly differences: readonly Omit<Difference, 'timeMs'>[];
   /** Whether earlier objects are lost, so that this manifest must be a full one. */
   readonly isRepair?: boolean;
   /** The time of the cut; undefined while the clock is in doubt. */
@@ -35,6 +46,9 @@ interface Content {
 /** Appends manifests to a backup. The conditional write of the next sequence fences every other writer. */
 export class ManifestWriter {
   readonly expiry: Expiry;
+  readonly rehearsal: Rehearsal;
+  /** The reason why this cluster must not continue the backup, once a round has shown it. */
+  refusal: Failure | undefined;
   readonly #parts: BackupParts;
   #catalog: Catalog;
   /** The time of the last full manifest of this writer. Its first manifest is a full one. */
@@ -48,6 +62,7 @@ export class ManifestWriter {
     this.#catalog = catalog;
     this.#writtenMs = parts.clock.monotonicMs();
     this.expiry = new Expiry(parts);
+    this.rehearsal = new Rehearsal(parts, () => this.#catalog);
   }
 
   /** Checks the store, and continues or begins the backup. The `earlier` writer is returned if it is still current. */
@@ -59,7 +74,7 @@ export class ManifestWriter {
     const head = await store.head();
     if (failed(head)) return head;
     const refusal =
-      (head && findOtherOwner(parts, head)) ??
+      (head && (await checkOwner(parts, head))) ??
       (await checkStore(store.objects, random, { conditionalPut: true }));
     if (refusal !== undefined) return refusal;
     if (earlier !== undefined && earlier.catalog.header.id === head?.id) {
@@ -112,24 +127,35 @@ export class ManifestWriter {
     return undefined;
   }
 
-  /** Writes a manifest that needs none of the lost objects. The next rounds copy their records again. */
-  async dropLostObjects(): Promise<Failure | undefined> {
+  /**
+   * Stores findings in a manifest that is no restore point. The next rounds copy the damaged extents again.
+   * @param isLoss whether objects are missing or damaged, so that the manifest must need no earlier one
+   */
+  async repair(
+    { differences, extents }: Findings,
+    { isLoss }: { readonly isLoss: boolean },
+  ): Promise<Failure | undefined> {
     const { clock } = this.#parts;
     const { chains, header, metadataFrame } = this.#catalog;
+    const { lostKeys } = this.expiry;
+    const isDamaged = (extent: Extent) => lostKeys.has(PACKS + extent.pack) || extents.has(extentId(extent));
+    if (isLoss) this.rehearsal.forgetProof();
     const failure = await this.commit({
-      chains: await withoutLostPacks(chains, this.expiry.lostKeys, new Pacer(clock)),
+      chains: await withMarks(chains, isDamaged, new Pacer(clock)),
       metadataFrame,
       topicCount: header.topicCount,
       isPoint: false,
-      isRepair: true,
+      partial: header,
+      isRepair: isLoss,
       timeMs: clock.trustedNowMs(),
       gaps: [],
+      differences,
     });
     if (failure === undefined) this.expiry.lostKeys = new Set();
     return failure;
   }
 
-  #isIdle({ chains, isPoint }: Content): boolean {
+  #isIdle({ chains, differences, isPoint }: Content): boolean {
     const { chains: before, header } = this.#catalog;
     const idleMs = this.#parts.clock.monotonicMs() - this.#writtenMs;
     const isPointDue =
@@ -137,6 +163,7 @@ export class ManifestWriter {
     return (
       // A full store takes no packs until a manifest has let old ones expire.
       !(isPoint ? isPointDue : this.expiry.wantedSequence > header.oldestSequence) &&
+      differences.length === 0 &&
       chains.size === before.size &&
       [...chains].every(([key, chain]) => before.get(key) === chain)
     );
@@ -173,7 +200,17 @@ export class ManifestWriter {
       ...last.gaps.map(gap => ({ ...gap, timeMs: corrected(gap.timeMs) })),
       ...content.gaps.map(gap => ({ timeMs, ...gap })),
     ];
+    const differences = joined(
+      last.differences.map(each => ({ ...each, timeMs: corrected(each.timeMs) })),
+      content.differences.map(each => ({ timeMs, ...each })),
+    );
+    const isKept = (each: { readonly timeMs: number }) =>
+      earliestMs - each.timeMs < node.current.backupRetentionMs;
     return {
+      behindCount: content.partial?.behindCount ?? -1,
+      behind: content.partial?.behind.slice(0, MAX_NAMED_BEHIND) ?? [],
+      differences: differences.filter(isKept).slice(-MAX_DIFFERENCES),
+      rehearsal: [this.rehearsal.state],
       sequence,
       previousId: last.id,
       baseSequence: isFull ? sequence : last.baseSequence,
@@ -183,25 +220,24 @@ export class ManifestWriter {
       earliestMs,
       topicCount: content.topicCount,
       sizeBytes: totalBytes([...content.chains.values()].filter(({ state }) => !state.isReplacement)),
-      gaps: gaps.filter(gap => earliestMs - gap.timeMs < node.current.backupRetentionMs).slice(-MAX_GAPS),
+      gaps: gaps.filter(isKept).slice(-MAX_GAPS),
       lostMs: earliestMs - lostMs < node.current.backupRetentionMs ? lostMs : 0,
       ...identity(this.#parts),
     };
   }
 }
 
-const directoryIds = ({ image }: BackupParts): string[] =>
-  [...image().cluster.brokers.values()].flatMap(({ directories }) => directories);
-
-function identity(parts: BackupParts) {
-  const brokers = [...parts.image().cluster.brokers.values()];
-  return {
-    id: randomUuid(parts.random),
-    clusterId: parts.clusterId(),
-    directoryIds: directoryIds(parts).sort().slice(0, MAX_DIRECTORY_IDS),
-    incarnationIds: brokers.length > MAX_INCARNATION_IDS ? [] : brokers.map(each => each.incarnationId),
-    metadataOffset: parts.image().lastOffset,
-  };
+/** Keeps one difference for each partition, the newest last. Those of one restore point become one range. */
+function joined(earlier: readonly Difference[], later: readonly Difference[]): Difference[] {
+  const byPartition = new Map<string, Difference>();
+  for (const each of [...earlier, ...later]) {
+    const key = `${each.topic}-${each.partition}`;
+    const known = byPartition.get(key);
+    byPartition.delete(key);
+    const isSamePoint = known?.pointSequence === each.pointSequence && known.startOffset < each.startOffset;
+    byPartition.set(key, isSamePoint ? { ...each, startOffset: known.startOffset } : each);
+  }
+  return [...byPartition.values()];
 }
 
 /** Claims an empty location with a first manifest. */
@@ -220,6 +256,10 @@ async function begin(parts: BackupParts, hadPoints: boolean): Promise<Catalog | 
     topicCount: 0,
     sizeBytes: 0,
     gaps: [],
+    behindCount: -1,
+    behind: [],
+    differences: [],
+    rehearsal: [],
     lostMs: hadPoints ? Math.floor(parts.clock.nowMs()) : 0,
     hasMetadata: true,
     chainFrameCount: 0,
@@ -231,26 +271,4 @@ async function begin(parts: BackupParts, hadPoints: boolean): Promise<Catalog | 
     Buffer.concat([encodeFrame(ManifestHeader, header), frame]),
   );
   return failure ?? { header, metadataFrame: frame, chains: new Map() };
-}
-
-function findOtherOwner(parts: BackupParts, head: ManifestHeader): Failure | undefined {
-  const refuse = (owner: string) =>
-    obstacle(`${parts.store.url} has the backup of ${owner}: set backup.url to a new prefix or folder`);
-  if (head.clusterId !== parts.clusterId()) return refuse(`another cluster, ${head.clusterId}`);
-  const own = new Set(directoryIds(parts));
-  if (head.directoryIds.length > 0 && !head.directoryIds.some(id => own.has(id)))
-    return refuse('a cluster with the same id, but other disks');
-  const { cluster, lastOffset } = parts.image();
-  if (head.metadataOffset > lastOffset)
-    return obstacle(
-      `${parts.store.url} has newer metadata than this broker. If the cluster was started from copies of its disks, set backup.url to a new prefix or folder`,
-    );
-  // With the same metadata log, the writer knew each process that was registered then and still is.
-  const hasDiverged = [...cluster.brokers.values()].some(
-    ({ incarnationId, registeredAt }) =>
-      registeredAt <= head.metadataOffset && !head.incarnationIds.includes(incarnationId),
-  );
-  return hasDiverged && head.incarnationIds.length > 0
-    ? refuse('a cluster with other copies of these disks')
-    : undefined;
 }

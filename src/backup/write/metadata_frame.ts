@@ -2,6 +2,7 @@ import { BackupMetadata } from '../../messages/backup/backup_manifest.ts';
 import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import { importOf } from '../../metadata/topic_import.ts';
+import { SHARE_STATE_TOPIC } from '../../model/topic_name.ts';
 import { ANY } from '../../security/acl/acl.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { entryOf, type Table } from '../../settings/setting.ts';
@@ -31,15 +32,22 @@ export function metadataFrame({ image, node }: BackupParts, topics: readonly Top
       return setting === undefined || setting.hidden || setting.type === 'password' ? [] : { name, value };
     });
   return encodeFrame(BackupMetadata, {
-    topics: topics.map(({ id, name, partitions }) => ({
-      id,
-      name,
-      partitionCount: partitions.length,
-      replicationFactor:
-        partitions[0] === undefined ? 1 : partitions[0].replicas.length - partitions[0].addingReplicas.length,
-      settings: settingsOf(ConfigResourceType.TOPIC, name, TOPIC_SETTINGS),
-      isImporting: importOf(configs, name)?.state === 'importing',
-    })),
+    shareState: topics
+      .filter(({ name }) => name === SHARE_STATE_TOPIC)
+      .map(({ id, partitions }) => ({ id, partitionCount: partitions.length })),
+    topics: topics
+      .filter(({ name }) => name !== SHARE_STATE_TOPIC)
+      .map(({ id, name, partitions }) => ({
+        id,
+        name,
+        partitionCount: partitions.length,
+        replicationFactor:
+          partitions[0] === undefined
+            ? 1
+            : partitions[0].replicas.length - partitions[0].addingReplicas.length,
+        settings: settingsOf(ConfigResourceType.TOPIC, name, TOPIC_SETTINGS),
+        isImporting: importOf(configs, name)?.state === 'importing',
+      })),
     topicDefaults: Array.from(chosenDefaults, ([name, value]) => ({ name, value })),
     clusterSettings: settingsOf(ConfigResourceType.BROKER, WHOLE_CLUSTER, BROKER_SETTINGS),
     groupSettings: Array.from(configs.namesOf(ConfigResourceType.GROUP), group => ({

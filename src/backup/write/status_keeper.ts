@@ -1,5 +1,6 @@
 import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
 import type { ManifestHeader } from '../../messages/backup/backup_manifest.ts';
+import { UNKNOWN_STATUS } from '../read/status_problems.ts';
 import type { BackupParts } from './backup_parts.ts';
 import { coordinatorIn } from './layout.ts';
 
@@ -22,17 +23,7 @@ export class StatusKeeper {
     this.#parts = parts;
     this.#startedMs = parts.clock.monotonicMs();
     this.#reportedMs = this.#startedMs;
-    this.#status = {
-      url: parts.store.url,
-      coordinatorId: -1,
-      ageMs: -1,
-      problem: '',
-      cleanupProblem: '',
-      points: [],
-      oldestPointMs: -1,
-      gaps: [],
-      lostMs: 0,
-    };
+    this.#status = { ...UNKNOWN_STATUS, url: parts.store.url };
   }
 
   get current(): BackupStatus {

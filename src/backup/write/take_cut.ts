@@ -10,7 +10,7 @@ import type { Layout } from './layout.ts';
  *
  *     prepare       check the layout, read the log starts, and see that commits complete
  *     hold          delay the markers and responses of new commits, and wait for the running commits
- *     cut offsets   read the high watermarks of __consumer_offsets
+ *     cut offsets   read the high watermarks of __consumer_offsets and __share_group_state
  *     cut records   read all other high watermarks
  *     release       send the delayed markers, and confirm that the hold and the layout have lasted
  *
@@ -20,6 +20,9 @@ import type { Layout } from './layout.ts';
  * offsets, so it also has the records that an application deleted after a later commit.
  *
  * The store has no part in these steps, and can't delay a commit.
+ *
+ * A partial cut has only the steps that read offsets, at the brokers and partitions that answer. It is not consistent: a
+ * restore takes its transactions and offsets from the last complete one (`read/restore_point.ts`).
  */
 
 const FENCING_LOOK_MS = 500;
@@ -75,4 +78,16 @@ export async function takeCut(parts: BackupParts, round: Round): Promise<Failure
     failure ??= await step(parts, round, operation);
   const unconfirmed = await step(parts, round, 'release');
   return failure ?? unconfirmed;
+}
+
+/** @returns the brokers that have a part of the cut */
+export async function takePartialCut(parts: BackupParts, { layout, roundId }: Round): Promise<NodeId[]> {
+  const cuts = layout.brokerIds.map(async id => {
+    for (const operation of ['prepare', 'cut offsets', 'cut records'] as const) {
+      if (failed(await ask(parts, id, { operation, roundId, layoutDigest: layout.digest, isPartial: true })))
+        return [];
+    }
+    return [id];
+  });
+  return (await Promise.all(cuts)).flat();
 }

@@ -1,10 +1,13 @@
 import { MAX_DATE_MS } from '../../backup/format/backup_store.ts';
+import { isPartial } from '../../backup/read/find_points.ts';
+import { settingTexts } from '../../backup/restore/cluster_state.ts';
 import {
   isToCopy,
   planRestore,
   type RestorePlan,
-  type RestoreRequest,
+  replicaCountOf,
 } from '../../backup/restore/plan_restore.ts';
+import type { RestoreRequest } from '../../backup/restore/restore_request.ts';
 import { RestoreRun, type RestoreWatcher } from '../../backup/restore/run_restore.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { counted } from '../../model/counted.ts';
@@ -22,6 +25,8 @@ import type { Action } from '../run_action.ts';
 interface Options {
   readonly at?: string;
   readonly point?: string;
+  readonly partial?: boolean;
+  readonly clusterWide?: boolean;
   readonly topic: readonly string[];
   readonly as?: string;
   readonly config: readonly string[];
@@ -54,6 +59,11 @@ export const backupRestore: Action<[url: string], Options> = async (context, [ur
     const warnings: string[] = [];
     const watcher = watcherOf(context, warnings);
     for (const warning of plan.warnings) watcher.warn(warning);
+    const { freeBytes, neededBytes } = plan.space;
+    if (neededBytes > freeBytes)
+      watcher.warn(
+        `The restore needs ${formatSize(neededBytes)}, but the disks can spare only ${formatSize(freeBytes)}. It will pause until they have more room.`,
+      );
     const isExecuted = options.execute === true;
     const failure = isExecuted ? await new RestoreRun(plan, { client, store, watcher }).run() : undefined;
     context.progress.end();
@@ -70,7 +80,9 @@ export const backupRestore: Action<[url: string], Options> = async (context, [ur
 function requestOf({
   as,
   at,
+  clusterWide,
   config,
+  partial,
   point,
   replicationFactor,
   skipDamaged,
@@ -79,6 +91,7 @@ function requestOf({
 }: Options): RestoreRequest | Failure {
   if (at !== undefined && point !== undefined) return new Misuse('Use either --at or --point');
   if (as !== undefined && topic.length !== 1) return new Misuse('--as needs exactly one --topic');
+  if (clusterWide === true && topic.length > 0) return new Misuse('Use either --topic or --cluster-wide');
   const problem = as === undefined ? undefined : topicNameProblem(as);
   if (problem !== undefined) return new Misuse(problem);
   const atMs = at === undefined ? undefined : parseTime(at, Date.now());
@@ -96,6 +109,8 @@ function requestOf({
     topics: topic.length === 0 ? undefined : new Map(topic.map(name => [name, as ?? name])),
     configs: new Map(Object.entries(configs)),
     replicationFactor: replicas && Math.min(replicas, MAX_REPLICAS),
+    allowsPartial: partial,
+    isClusterWide: clusterWide,
     skipsDamaged: skipDamaged,
     skipsExisting: skipExisting,
   };
@@ -123,6 +138,10 @@ function watcherOf(context: CommandContext, warnings: string[]): RestoreWatcher 
       context.progress.end();
       context.note(warning);
     },
+    paused(reason) {
+      context.progress.end();
+      context.note(reason);
+    },
   };
 }
 
@@ -135,22 +154,23 @@ async function show(
     warnings,
   }: { readonly client: ClusterClient; readonly isExecuted: boolean; readonly warnings: readonly string[] },
 ): Promise<void> {
-  const { missing, offsets } = plan;
+  const { missing, offsets, shareOffsets } = plan;
+  const { freeBytes, neededBytes } = plan.space;
+  const isPartialPoint = isPartial(plan.point.header);
   const { clusterId, sequence, timeMs } = plan.point.header;
   const topics = plan.topics.map(topic => ({
     name: topic.name,
     from: topic.source.name,
     partitions: topic.source.partitionCount,
-    replicas:
-      client.metadata.topic(topic.name)?.partitions[0]?.replicas.length ??
-      Math.min(topic.replicationFactor, client.metadata.brokers.size),
+    replicas: replicaCountOf(client, topic),
     sizeBytes: topic.sizeBytes,
     state: isExecuted && isToCopy(topic) ? 'restored' : topic.state,
   }));
+  const addedSettings = settingTexts(missing);
   const counts = {
     topic: plan.topics.filter(isToCopy).length,
-    group: new Set(offsets.map(({ group }) => group)).size,
-    setting: missing.settings.reduce((sum, { settings }) => sum + settings.length, 0),
+    group: new Set([...offsets, ...shareOffsets].map(({ group }) => group)).size,
+    setting: addedSettings.length,
     user: new Set(missing.users.map(({ name }) => name)).size,
     ACL: missing.acls.length,
     quota: missing.quotas.length,
@@ -168,18 +188,26 @@ async function show(
   await context.output.show(
     {
       executed: isExecuted,
-      point: { sequence, timeMs, clusterId },
+      point: { sequence, timeMs, clusterId, isPartial: isPartialPoint },
+      neededBytes,
+      freeBytes: Number.isFinite(freeBytes) ? freeBytes : null,
       topics,
       groups,
       settings,
+      addedSettings,
       users,
       acls,
       quotas,
       warnings,
     },
     facts([
-      ['Restore point', `${formatTime(timeMs)} (number ${sequence})`],
+      ['Restore point', `${formatTime(timeMs)} (number ${sequence}${isPartialPoint ? ', partial' : ''})`],
       ['From cluster', clusterId],
+      [
+        'Space',
+        `needs ${formatSize(neededBytes)}${Number.isFinite(freeBytes) ? ` of the ${formatSize(freeBytes)} that the disks can spare` : ''}`,
+      ],
+      ...addedSettings.map(setting => ['Setting', setting] as const),
     ]),
     table(
       [

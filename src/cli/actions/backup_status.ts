@@ -1,6 +1,6 @@
 import type { BackupStore } from '../../backup/format/backup_store.ts';
 import { oldestPoint, pointAt, requireHead } from '../../backup/read/find_points.ts';
-import { problemsOf } from '../../backup/read/status_problems.ts';
+import { problemsOf, statusInHeader, UNKNOWN_STATUS } from '../../backup/read/status_problems.ts';
 import { describeBackup } from '../../client/admin/backup.ts';
 import type { BackupStatus } from '../../messages/backup/backup_calls.ts';
 import type { Gap } from '../../messages/backup/backup_manifest.ts';
@@ -25,7 +25,7 @@ const GAP_COLUMNS: readonly Column<Gap>[] = [
 export const backupStatus: Action<[url: string | undefined], object> = async (context, [given]) => {
   const status = await (given === undefined ? askCluster(context) : withBackup(given, readStore));
   if (failed(status)) return status;
-  const { ageMs, gaps, oldestPointMs, points, problem, url } = status;
+  const { ageMs, differences, gaps, oldestPointMs, partialMs, points, problem, provenMs, url } = status;
   const [newest] = points;
   const problems = problemsOf(status);
   const pointFacts: [string, string][] =
@@ -35,9 +35,11 @@ export const backupStatus: Action<[url: string | undefined], object> = async (co
           ['Newest restore point', formatTime(newest.timeMs)],
           [given === undefined ? 'Behind the cluster' : 'Age', `${formatCount(ageMs / 1000)} s`],
           ['Oldest restore point', formatTime(oldestPointMs)],
+          ['Proven restorable', provenMs > 0 ? `the restore point of ${formatTime(provenMs)}` : 'none yet'],
           ['Topics', formatCount(newest.topicCount)],
           ['Size', formatSize(newest.sizeBytes)],
         ];
+  if (partialMs > 0) pointFacts.push(['Partial restore point', formatTime(partialMs)]);
   await context.output.show(
     {
       url,
@@ -45,14 +47,18 @@ export const backupStatus: Action<[url: string | undefined], object> = async (co
       problems,
       restorePoints: points,
       oldestRestorePointMs: oldestPointMs < 0 ? null : oldestPointMs,
+      partialRestorePointMs: partialMs || null,
+      provenRestorePointMs: provenMs || null,
       gaps,
+      differences,
     },
     facts([['Backup', url], ...pointFacts, ...problems.map(text => ['Problem', text] as const)]),
     ...(gaps.length === 0
       ? []
       : [titled('Deleted before their backup', table(GAP_COLUMNS, gaps, { empty: '' }))]),
   );
-  return newest === undefined || (problem !== '' && ageMs > STUCK_MS) ? ExitCode.failed : undefined;
+  const isEmpty = newest === undefined || (newest.topicCount === 0 && status.topicsProblem !== '');
+  return isEmpty || (problem !== '' && ageMs > STUCK_MS) ? ExitCode.failed : undefined;
 };
 
 async function askCluster(context: CommandContext): Promise<BackupStatus | Failure> {
@@ -81,14 +87,12 @@ async function readStore(store: BackupStore): Promise<BackupStatus | Failure> {
       `The newest restore point at ${store.url} is dated ${formatTime(timeMs)}, in the future, so its age is unknown: check the clocks`,
     );
   return {
+    ...UNKNOWN_STATUS,
+    ...statusInHeader(head),
     url: store.url,
-    coordinatorId: -1,
     ageMs: newest === undefined ? -1 : Math.max(0, ageMs),
     problem: newest === undefined ? `The first copy has not finished: ${formatSize(sizeBytes)} so far` : '',
-    cleanupProblem: '',
     points: newest === undefined ? [] : [{ sequence, timeMs, topicCount, sizeBytes }],
     oldestPointMs: oldest?.timeMs ?? -1,
-    gaps: head.gaps,
-    lostMs: head.lostMs,
   };
 }

@@ -58,7 +58,8 @@ export const clusterRecover: Action<[], Options> = async (context, _, options) =
   });
   if (failed(outcome)) return outcome;
   const unsaved = outcome.kind === 'surveyed' ? writeSaved(save!, outcome.survivors) : undefined;
-  if (unsaved === undefined) await showDisasterRecovery(context, outcome, execute);
+  const backupUrl = nodes.map(({ settings }) => settings.backupUrl).find(url => url !== '');
+  if (unsaved === undefined) await showDisasterRecovery(context, outcome, { backupUrl, isExecuted: execute });
   return unsaved;
 };
 

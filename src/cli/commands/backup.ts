@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { runs, type Session, withConnection, withOutput } from '../run_action.ts';
+import { runs, type Session, withConnection } from '../run_action.ts';
 import { declareBackupRestore } from './backup_restore.ts';
 import { noun } from './noun.ts';
 
@@ -14,9 +14,11 @@ export function declareBackup(program: Command, session: Session): void {
   );
   runs(
     session,
-    withOutput(backup.command('verify <url>'))
+    withConnection(backup.command('verify <url>'))
       .description('download and check everything that a restore needs; needs no cluster')
-      .option('--at <time>', 'check the last restore point up to this time, instead of the newest'),
+      .option('--at <time>', 'check the last restore point up to this time, instead of the newest')
+      .option('--partial', 'allow a partial restore point')
+      .option('--compare', 'also compare the records with those that the cluster has'),
     async () => (await import('../actions/backup_verify.ts')).backupVerify,
   );
   declareBackupRestore(backup, session);

@@ -11,12 +11,17 @@ export function declareBackupRestore(backup: Command, session: Session): void {
       )
       .option('--at <time>', 'the last restore point up to this time, instead of the newest')
       .option('--point <number>', 'the restore point with this number')
+      .option('--partial', 'allow a partial restore point, in which some partitions are behind')
       .option('--topic <name>', "only this topic and its groups' offsets; may be repeated", collect, [])
       .option('--as <name>', 'the new name of the one --topic')
       .option('-c, --config <key=value>', 'a setting of the restored topics; may be repeated', collect, [])
       .option(
         '--replication-factor <count>',
         'replicas of each partition (default: as in the backup, at most one on each broker)',
+      )
+      .option(
+        '--cluster-wide',
+        'also restore the settings, quotas and ACLs that affect the topics which the cluster has',
       )
       .option(
         '--skip-damaged',

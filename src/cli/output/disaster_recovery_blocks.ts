@@ -28,7 +28,7 @@ const JOIN =
 export async function showDisasterRecovery(
   context: CommandContext,
   outcome: DisasterRecoveryOutcome,
-  isExecuted: boolean,
+  { backupUrl, isExecuted }: { readonly backupUrl: string | undefined; readonly isExecuted: boolean },
 ): Promise<void> {
   if ('survivors' in outcome) {
     const copies = describeCopies(outcome.survivors);
@@ -45,8 +45,17 @@ export async function showDisasterRecovery(
   await context.output.show(
     { result: kind, isExecuted, ...report, ...(isExecuted && { clusterId, backups }) },
     ...(report === undefined ? [text(JOIN)] : reportBlocks(report)),
+    ...(report === undefined || backupUrl === undefined ? [] : [text(backupNote(report, backupUrl))]),
     ...ending.map(text),
   );
+}
+
+function backupNote({ partitionsAtRisk }: DisasterRecoveryReport, url: string): string {
+  const goesOn =
+    'The backup goes on, unless it has records that these nodes lack: "odradek backup status" tells. It then needs a new backup.url, ' +
+    'and so do copies of the disks of a cluster that still runs.';
+  if (partitionsAtRisk.length === 0) return goesOn;
+  return `${goesOn}\nIt may have the records that these nodes lack. Before you start a partition empty, see "odradek backup restore ${url} --at TIME --topic NAME --as OTHER", with a time before the recovery.`;
 }
 
 function copiesTable(copies: DisasterRecoveryReport['copies']): Block {

@@ -100,6 +100,7 @@ export async function describeLogDirs(
   client: ClusterClient,
   nodeId: NodeId,
   partitions?: readonly TopicPartition[],
+  timeoutMs = client.timeouts.apiTimeoutMs,
 ): Promise<LogDirs | Failure> {
   const topics =
     partitions === undefined
@@ -113,6 +114,7 @@ export async function describeLogDirs(
     DescribeLogDirs,
     { topics },
     {
+      timeoutMs,
       errorOf: ({ errorCode }) =>
         answeredFailure(errorCode, undefined, `Cannot describe the log directories of broker ${nodeId}`),
     },

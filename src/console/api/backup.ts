@@ -8,6 +8,10 @@ export interface Backup {
   /** The newest restore points, newest first. */
   readonly restorePoints: readonly RestorePoint[];
   readonly oldestRestorePointMs: number | null;
+  /** The time of a partial restore point that is newer than all complete ones. */
+  readonly partialRestorePointMs: number | null;
+  /** The time of the last restore point that the brokers have read back whole. */
+  readonly provenRestorePointMs: number | null;
   /** Records that were deleted before the backup had them. */
   readonly gaps: readonly {
     readonly timeMs: number;

@@ -12,6 +12,8 @@ const NO_BACKUP: Backup = {
   problems: [],
   restorePoints: [],
   oldestRestorePointMs: null,
+  partialRestorePointMs: null,
+  provenRestorePointMs: null,
   gaps: [],
 };
 
@@ -28,6 +30,8 @@ export function backupRoutes({ node }: ConsoleServices): Hono {
       problems: problemsOf(status),
       restorePoints: points,
       oldestRestorePointMs: oldestPointMs < 0 ? null : oldestPointMs,
+      partialRestorePointMs: status.partialMs || null,
+      provenRestorePointMs: status.provenMs || null,
       gaps: gaps.map(gap => ({
         ...gap,
         startOffset: String(gap.startOffset),

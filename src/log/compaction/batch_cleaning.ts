@@ -112,14 +112,26 @@ export class BatchCleaning {
 
   #rebuilt(batch: RecordBatch, kept: readonly RecordInput[], needsHorizon: boolean): RecordBatch {
     const { nowMs, deleteRetentionMs } = this.#options;
-    let horizon = batch.hasDeleteHorizon ? batch.baseTimestamp : undefined;
-    if (needsHorizon) horizon = BigInt(nowMs) + BigInt(Math.min(deleteRetentionMs, Number.MAX_SAFE_INTEGER));
-    return buildBatch(kept, {
-      ...headerOf(batch),
-      compression: batch.compression,
-      ...(horizon !== undefined && { deleteHorizonMs: horizon }),
-    });
+    if (!needsHorizon) return withRecords(batch, kept);
+    return withRecords(
+      batch,
+      kept,
+      BigInt(nowMs) + BigInt(Math.min(deleteRetentionMs, Number.MAX_SAFE_INTEGER)),
+    );
   }
+}
+
+/** A batch with some of its records. */
+export function withRecords(
+  batch: RecordBatch,
+  kept: readonly RecordInput[],
+  horizon = batch.hasDeleteHorizon ? batch.baseTimestamp : undefined,
+): RecordBatch {
+  return buildBatch(kept, {
+    ...headerOf(batch),
+    compression: batch.compression,
+    ...(horizon !== undefined && { deleteHorizonMs: horizon }),
+  });
 }
 
 /** The header of a batch, without its records. */

@@ -3,6 +3,7 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import {
   asBrokerEpoch,
+  asOffset,
   type BrokerEpoch,
   type Offset,
   type PartitionIndex,
@@ -451,6 +452,12 @@ export class LogDirectories {
     const name = partitionName(log.topic, log.partition);
     const stored = await directory.attempt(() => directory.offsets.storeLogStart(name, log));
     return failed(stored) ? stored : log.failure;
+  }
+
+  /** The offset up to which a log is compacted; 0 if it never was. */
+  cleanedOffsetOf({ directory, endOffset, partition, topic }: PartitionLog): Offset {
+    const offset = this.#directoryOf(directory)?.offsets.cleanedUpTo(partitionName(topic, partition));
+    return offset !== undefined && offset <= endOffset ? offset : asOffset(0n);
   }
 
   /** Ids of the directories that take no new logs (KIP-1066). */

@@ -35,6 +35,11 @@ const INODES_OF_LOG = 8;
 /** Enough to start a node, and to delete topics. */
 const LEAST_TO_START = { bytes: 256 * 1024, inodes: 16 };
 
+/** The reserve of a disk. @param settingBytes `log.dir.reserve.bytes` */
+export function reserveOf(settingBytes: number, totalBytes: number): number {
+  return Math.min(settingBytes, Math.floor(totalBytes * MAX_RESERVE_SHARE));
+}
+
 /**
  * The free space of a log directory's disk, and its reserve. It is measured by the bytes written, not only by time, so
  * the fastest producer can't overrun the reserve. Inodes have a reserve too. When they run low, the directory counts as
@@ -65,10 +70,7 @@ export class DirectoryRoom {
   }
 
   get reserveBytes(): number {
-    return Math.min(
-      this.#options.settings.current.logDirReserveBytes,
-      Math.floor(this.#totalBytes * MAX_RESERVE_SHARE),
-    );
+    return reserveOf(this.#options.settings.current.logDirReserveBytes, this.#totalBytes);
   }
 
   get isFull(): boolean {

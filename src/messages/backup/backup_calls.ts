@@ -13,7 +13,14 @@ import {
   uint32,
   uuid,
 } from '../../protocol/schema.ts';
-import { CHAIN_CHANGE_FIELDS, CHAIN_FIELDS, GAP_FIELDS } from './backup_manifest.ts';
+import {
+  CHAIN_CHANGE_FIELDS,
+  CHAIN_FIELDS,
+  DIFFERENCE_FIELDS,
+  EXTENT_FIELDS,
+  GAP_FIELDS,
+  RANGE_FIELDS,
+} from './backup_manifest.ts';
 
 /* The messages of the calls in `peers/calls/backup_calls.ts`. */
 
@@ -40,6 +47,19 @@ const STATUS_FIELDS = {
   gaps: array('0+', GAP_FIELDS),
   /** As in the newest manifest. */
   lostMs: float64('0+'),
+  differences: array('0+', DIFFERENCE_FIELDS, { tag: 0 }),
+  /** The time of the newest partial restore point, if no complete one has followed; else 0. */
+  partialMs: float64('0+', { tag: 1 }),
+  /** The time of the last restore point that the brokers have read whole; 0 if there is none. */
+  provenMs: float64('0+', { tag: 2 }),
+  /** The time from that restore point, or from the start of the first rehearsal, to the newest manifest. */
+  unprovenMs: float64('0+', { tag: 3 }),
+  /** The reason why the rehearsal does not go on; empty if there is none. */
+  rehearsalProblem: string('0+', { tag: 4 }),
+  /** The used share of the limit of extents. */
+  usedShare: float64('0+', { tag: 5 }),
+  /** The sentence that names entries of `backup.topics` without a topic; empty if there are none. */
+  topicsProblem: string('0+', { tag: 6 }),
 } as const;
 
 export const BackupRequest = message(
@@ -59,15 +79,31 @@ export const BackupRequest = message(
         sizeBytes: float64('0+'),
         /** The start of small extents that should be copied again as one; -1 if there are none. */
         mergeOffset: int64('0+'),
+        /** Their size; 0 from earlier releases. */
+        mergeBytes: float64('0+', { tag: 0 }),
       },
       { tag: 4 },
     ),
     /** One element in a report. */
     status: array('0+', STATUS_FIELDS, { tag: 5 }),
+    /** Whether the round goes on without the partitions and commits that are unavailable. */
+    isPartial: bool('0+', { tag: 6 }),
+    /** One element in a comparison. */
+    compared: array(
+      '0+',
+      {
+        topicId: uuid('0+'),
+        index: int32('0+'),
+        cleanedOffset: int64('0+'),
+        extent: struct('0+', EXTENT_FIELDS),
+      },
+      { tag: 7 },
+    ),
   },
 );
 export type BackupRequest = MessageOf<typeof BackupRequest>;
 export type ChainOrder = BackupRequest['chains'][number];
+export type ComparedExtent = BackupRequest['compared'][number];
 export type BackupStatus = BackupRequest['status'][number];
 
 export const BackupResponse = message(
@@ -84,11 +120,19 @@ export const BackupResponse = message(
         problem: string('0+'),
         /** Whether compaction has made the log much smaller than its chain. */
         isBloated: bool('0+'),
+        /** Whether the change goes on with the chain's history. A merge from offset 0 keeps no extent either. */
+        isContinued: bool('0+', { tag: 0 }),
+        /** Whether the chain starts over because the log has lost or rewritten its last records. */
+        hasDiverged: bool('0+', { tag: 1 }),
+        /** New extents for the starts of damaged ranges. */
+        patches: array('0+', { ...RANGE_FIELDS, extents: array('0+', EXTENT_FIELDS) }, { tag: 2 }),
       },
       { tag: 2 },
     ),
     /** One element if the broker has a `backup.url`. */
     status: array('0+', STATUS_FIELDS, { tag: 3 }),
+    /** One element if the compared extent and the log differ: see `backup/read/compare_log.ts`. */
+    mismatch: array('0+', { kind: string('0+'), ...RANGE_FIELDS }, { tag: 4 }),
   },
 );
 export type BackupResponse = MessageOf<typeof BackupResponse>;

@@ -26,6 +26,37 @@ export const GAP_FIELDS = {
   endOffset: int64('0+'),
 } as const;
 
+/** A range in which a partition's log did not have what its intact copy has. */
+export const DIFFERENCE_FIELDS = {
+  ...GAP_FIELDS,
+  /** Whether the log has other records there, or has gone back. Otherwise it has lost them. */
+  isRewritten: bool('0+'),
+  /** A restore point that has the records. */
+  pointSequence: float64('0+'),
+} as const;
+
+/** The progress of the brokers' reading of their backup. */
+const REHEARSAL_FIELDS = {
+  /** The time of the last restore point that was read whole; 0 if there is none, or damage was found since. */
+  provenMs: float64('0+'),
+  /** The time of that restore point, or the start of the first rehearsal; 0 before it. */
+  sinceMs: float64('0+'),
+  /** The restore point that is being read; 0 between two rehearsals. */
+  sequence: float64('0+'),
+  checkedExtents: float64('0+'),
+} as const;
+
+export const RANGE_FIELDS = { startOffset: int64('0+'), endOffset: int64('0+') } as const;
+
+/** A range of a pack with all batches from `startOffset` to below `endOffset`. */
+export const EXTENT_FIELDS = {
+  pack: string('0+'),
+  position: int32('0+'),
+  sizeBytes: int32('0+'),
+  crc: uint32('0+'),
+  ...RANGE_FIELDS,
+} as const;
+
 export const ManifestHeader = message(
   { name: 'ManifestHeader', ...VERSIONS },
   {
@@ -56,10 +87,19 @@ export const ManifestHeader = message(
     chainFrameCount: int32('0+'),
     /** The time when objects of earlier restore points were found missing; 0 if not within the retention. */
     lostMs: float64('0+', { tag: 0 }),
+    /** The number of partitions that are behind if this is a partial restore point; else -1. */
+    behindCount: int32('0+', { tag: 1, default: -1 }),
+    /** The names of the first of them. */
+    behind: array('0+', 'string', { tag: 2 }),
+    differences: array('0+', DIFFERENCE_FIELDS, { tag: 3 }),
+    /** At most one element. */
+    rehearsal: array('0+', REHEARSAL_FIELDS, { tag: 4 }),
   },
 );
 export type ManifestHeader = MessageOf<typeof ManifestHeader>;
 export type Gap = ManifestHeader['gaps'][number];
+export type Difference = ManifestHeader['differences'][number];
+export type RehearsalState = ManifestHeader['rehearsal'][number];
 
 const SETTINGS = array('0+', { name: string('0+'), value: string('0+') });
 
@@ -104,6 +144,8 @@ export const BackupMetadata = message(
     }),
     /** Above the ids that the cluster gave to producers. */
     nextProducerId: int64('0+'),
+    /** __share_group_state, if it has chains. Among `topics`, earlier releases would restore it like any other. */
+    shareState: array('0+', { id: uuid('0+'), partitionCount: int32('0+') }, { tag: 0 }),
   },
 );
 export type BackupMetadata = MessageOf<typeof BackupMetadata>;
@@ -125,21 +167,24 @@ export const CHAIN_FIELDS = {
   lastCrc: uint32('0+'),
   /** Identifies the leader's log. It changes with the leader, and when tombstones or markers expire. */
   source: uint32('0+'),
+  /** Like `source`, but it changes only with the leader. */
+  leaderProcess: uint32('0+', { tag: 0 }),
+  /** The log was compacted up to this offset. The extents may still have the values that this removed. */
+  cleanedOffset: int64('0+', { tag: 1 }),
+  /** The leader can't copy the extents below this offset again. */
+  mergeFloor: int64('0+', { tag: 2 }),
+  /** The manifest in which the chain last started over. The coordinator sets it, and `damaged`. */
+  restartSequence: float64('0+', { tag: 3 }),
+  /** The ranges whose extents have to be copied again, in order. A restore point has none. */
+  damaged: array('0+', RANGE_FIELDS, { tag: 4 }),
 } as const;
 
 export const CHAIN_CHANGE_FIELDS = {
   ...CHAIN_FIELDS,
   /** Earlier extents stay if they end above `startOffset`, and not above this offset. */
   keptEndOffset: int64('0+'),
-  /** The new extents: ranges of packs with all batches from `startOffset` to below `endOffset`. */
-  extents: array('0+', {
-    pack: string('0+'),
-    position: int32('0+'),
-    sizeBytes: int32('0+'),
-    crc: uint32('0+'),
-    startOffset: int64('0+'),
-    endOffset: int64('0+'),
-  }),
+  /** The new extents. */
+  extents: array('0+', EXTENT_FIELDS),
 } as const;
 
 export const ChainFrame = message(
@@ -150,3 +195,4 @@ export type ChainFrame = MessageOf<typeof ChainFrame>;
 export type ChainChange = ChainFrame['changes'][number];
 export type Extent = ChainChange['extents'][number];
 export type ChainState = Omit<ChainChange, 'keptEndOffset' | 'extents'>;
+export type OffsetRange = ChainState['damaged'][number];

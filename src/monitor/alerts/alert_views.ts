@@ -5,7 +5,7 @@ import { imageState, quorumVoters } from '../image_state.ts';
 import type { ClusterState, Judgement } from '../judge_cluster.ts';
 import type { NodeSource } from '../scrape_source.ts';
 import type { ArchivedRecords } from './archived_records.ts';
-import { backupView } from './backup_rules.ts';
+import { backupView, isInBackup } from './backup_rules.ts';
 import { certificateViews, refusedCertificates, type SecuredListener } from './certificate_views.ts';
 import {
   CHURN_WINDOW_MS,
@@ -43,6 +43,7 @@ export function clusterAlertView(
 ): ClusterAlertView {
   return {
     cluster: parts.metadata.image.cluster,
+    isBackedUp: topic => isInBackup(parts, topic),
     judgement,
     uncleanElections: watch.recentUncleanElections.within(EVENT_WINDOW_MS),
     healingObstacle: parts.controller?.healingObstacle,
@@ -95,6 +96,7 @@ export function nodeAlertView(
     producers: parts.directories.producerUsage,
     memory: facts.memoryUse?.(),
     damagedReplicas: damagedReplicas(parts.replicas.partitions(), parts.node.current.nodeId),
+    isBackedUp: topic => isInBackup(parts, topic),
     damagedFiles: parts.directories.damagedFiles,
     mirrors: parts.mirrors.running.map(mirror => mirror.report()),
     idleFraction: sampler.idleFraction,

@@ -12,6 +12,7 @@ import {
   type VoterState,
 } from '../judge_cluster.ts';
 import type { Finding } from './alert.ts';
+import { type BackedUpTopics, restoreAdvice } from './backup_rules.ts';
 import type { PartitionVerdict } from './burrow.ts';
 import type { GroupStates, RebalancingGroup } from './group_states.ts';
 import type { Found, Rule } from './rule.ts';
@@ -32,7 +33,7 @@ export type JudgedGroups = Readonly<Record<Problem, Pick<FirstOfMany<JudgedParti
   GroupStates;
 
 /** The input of the rules about the cluster. */
-export interface ClusterAlertView {
+export interface ClusterAlertView extends BackedUpTopics {
   readonly cluster: Pick<ClusterImage, 'brokers'>;
   readonly judgement: Judgement<PartitionRegistration>;
   /** Partitions (`orders-0`) that got a leader by an unclean election in the last {@link EVENT_WINDOW_MS}. */
@@ -62,9 +63,9 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
   {
     name: 'OfflinePartitions',
     setting: 'offline.partitions',
-    find: ({ judgement }) =>
-      partitions([findProblem(judgement, 'OfflinePartitions')], ({ name, partition }) => ({
-        text: `Partition ${name} has no leader, so clients can't read or write it. Start ${brokers(partition.isr.length > 0 ? partition.isr : partition.elr)} again.`,
+    find: ({ isBackedUp, judgement }) =>
+      partitions([findProblem(judgement, 'OfflinePartitions')], ({ name, partition, topic }) => ({
+        text: `Partition ${name} has no leader, so clients can't read or write it. Start ${brokers(partition.isr.length > 0 ? partition.isr : partition.elr)} again.${restoreAdvice({ isBackedUp }, topic)}`,
         value: 1,
         causes: partition.isr.length > 0 ? partition.isr : partition.elr,
       })),

@@ -4,6 +4,7 @@ import type { Partition } from '../../replica/partition.ts';
 import type { ReplicaLoss } from '../../replica/repair/replica_losses.ts';
 import { lossesOf } from '../../replica/repair/replica_losses.ts';
 import type { Finding } from './alert.ts';
+import { type BackedUpTopics, restoreAdvice } from './backup_rules.ts';
 import type { Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
 
@@ -37,20 +38,22 @@ export function damagedReplicas(partitions: Iterable<Partition>, nodeId: number)
   return found;
 }
 
-export const DAMAGE_RULES: readonly Rule<{
-  readonly nodeId: number;
-  readonly damagedReplicas: readonly DamagedReplica[];
-  readonly damagedFiles: LogDirectories['damagedFiles'];
-}>[] = [
+export const DAMAGE_RULES: readonly Rule<
+  BackedUpTopics & {
+    readonly nodeId: number;
+    readonly damagedReplicas: readonly DamagedReplica[];
+    readonly damagedFiles: LogDirectories['damagedFiles'];
+  }
+>[] = [
   {
     name: 'DamagedRecords',
     setting: 'damaged.records',
     health: 'yellow',
-    find: ({ nodeId, damagedReplicas }) => ({
+    find: ({ nodeId, damagedReplicas, isBackedUp }) => ({
       first: damagedReplicas
         .toSorted((left, right) => Number(right.stopsClients) - Number(left.stopsClients))
         .slice(0, MAX_NAMED_REPLICAS)
-        .map(replica => findingOf(nodeId, replica)),
+        .map(replica => findingOf(nodeId, replica, { isBackedUp })),
       more: Math.max(0, damagedReplicas.length - MAX_NAMED_REPLICAS),
     }),
   },
@@ -69,7 +72,7 @@ export const DAMAGE_RULES: readonly Rule<{
   },
 ];
 
-function findingOf(nodeId: number, replica: DamagedReplica): Finding {
+function findingOf(nodeId: number, replica: DamagedReplica, backup: BackedUpTopics): Finding {
   const { topic, partition, logDirectory, offsets, path, state, stopsClients } = replica;
   const name = `${topic}-${partition}`;
   const summaries: Record<ReplicaLoss['state'], string> = {
@@ -86,7 +89,7 @@ function findingOf(nodeId: number, replica: DamagedReplica): Finding {
   return {
     labels: { broker: String(nodeId), logDirectory, topic, partition: String(partition) },
     value: 1,
-    summary: summaries[state],
+    summary: summaries[state] + (isRepaired ? '' : restoreAdvice(backup, topic)),
     command: isRepaired
       ? `odradek topic describe ${shellWord(topic)}`
       : `odradek cluster accept-loss -t ${shellWord(`${topic}:${partition}`)}`,

@@ -28,6 +28,24 @@ export function* backupMetrics({ keeper, status, uploadedBytes }: BrokerBackup):
     },
     status.gaps.length,
   );
+  yield gauge(
+    {
+      name: 'odradek_backup_proven_timestamp_seconds',
+      help: 'Time of the last restore point that the brokers have read back whole; 0 if there is none.',
+    },
+    status.provenMs / 1000,
+  );
+  yield gauge(
+    {
+      name: 'odradek_backup_differences',
+      help: 'Partitions whose logs have lost records that the backup has.',
+    },
+    status.differences.length,
+  );
+  yield gauge(
+    { name: 'odradek_backup_index_usage_ratio', help: "Used part of the limit of the backup's index." },
+    status.usedShare,
+  );
   yield counter(
     {
       name: 'odradek_backup_uploaded_bytes',

@@ -34,6 +34,7 @@ export const BACKUP: Feature<'backup', 'transactions'> = {
       store: new BackupStore(objects, clock),
       replicas,
       transactions,
+      cleanedOffsetOf: log => directories.cleanedOffsetOf(log),
       clusterId: () => directories.identity.clusterId ?? '',
       image: () => metadata.image,
       askBroker: calls.askBroker,

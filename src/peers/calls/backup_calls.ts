@@ -30,6 +30,8 @@ export const BACKUP_CALLS = {
     // Replaces `copy` while the backup has too many extents.
     trim: UPLOADS,
     report: ONE_STEP,
+    // Belongs to no round.
+    compare: UPLOADS,
   },
   toController: {},
 } as const satisfies CallFamily;

@@ -221,6 +221,31 @@ export const ALERT_RULES = {
     thresholdDoc: 'Milliseconds by which the next restore point may be late.',
   },
   'backup.gap': { severity: 'warning', forMs: 0, when: 'records were deleted before their backup' },
+  'backup.differs': {
+    severity: 'critical',
+    forMs: 0,
+    when: 'a log no longer has records that its backup has',
+  },
+  'backup.unproven': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'no recent restore point was read back whole',
+    threshold: 604_800_000,
+    thresholdDoc: 'Milliseconds by which the last proven restore point may be older than the newest.',
+  },
+  'backup.lacks.topics': {
+    severity: 'warning',
+    forMs: 0,
+    when: 'an entry of backup.topics matches no topic',
+  },
+  'backup.nearly.full': {
+    severity: 'warning',
+    forMs: 0,
+    when: "the backup's index approaches its limit",
+    threshold: 0.5,
+    atMost: 1,
+    thresholdDoc: 'Used part of the limit, from 0 to 1, at which the alert fires.',
+  },
   'backup.cleanup.failing': {
     severity: 'warning',
     forMs: 900_000,

@@ -38,6 +38,13 @@ export const BACKUP_SETTINGS = table({
     update: 'cluster-wide',
     doc: 'How long the retention of topics waits for a backup that makes no restore points. After that, or when a disk is low on space, records expire without a backup.',
   }),
+  'backup.rehearsal.bytes.per.second': long(4_194_304, {
+    atLeast: 0,
+    ours: true,
+    importance: 'low',
+    update: 'cluster-wide',
+    doc: 'Rate at which the brokers read the backup back, to prove that it can be restored. A request counts as at least 128 KiB. 0 turns that off.',
+  }),
   'internal.backup.max.extents': int(1_000_000, {
     atLeast: 1,
     ours: true,

@@ -1,6 +1,12 @@
 import { BackupStore } from '../../backup/format/backup_store.ts';
 import { replayManifests } from '../../backup/format/catalog.ts';
-import { loadRestorePoint, type RestorePoint, restorePointOf } from '../../backup/read/restore_point.ts';
+import { isPartial } from '../../backup/read/find_points.ts';
+import {
+  loadRestorePoint,
+  partialPointOf,
+  type RestorePoint,
+  restorePointOf,
+} from '../../backup/read/restore_point.ts';
 import { verifyPoint } from '../../backup/read/verify_point.ts';
 import { orThrow } from '../../model/failure.ts';
 import { parseStoreUrl } from '../../model/store_location.ts';
@@ -15,7 +21,7 @@ const AUDIT_MS = 5_000;
 const MAX_FAULT_MS = 6_000;
 
 /**
- * A backup to a store with faults. Every restore point must be consistent, the oldest must survive the deletion of those
+ * A backup to a store with faults. Every restore point must be consistent, also the partial ones; the oldest must survive the deletion of those
  * before it, and the backup must catch up when the faults have ended.
  */
 export const BACKUP: Scenario = {
@@ -92,16 +98,27 @@ class BackupAudit {
     const head = orThrow(await store.head());
     if (head === undefined) return;
     const checks: Promise<void>[] = [];
+    let complete: RestorePoint | undefined;
     for await (const each of replayManifests(store, head.oldestSequence, head.sequence)) {
       const catalog = orThrow(each);
       const { id, pointSequence, sequence } = catalog.header;
       const seen = this.#seen.get(sequence);
       if (seen !== undefined && seen !== id) this.#context.world.fail(`Manifest ${sequence} was overwritten`);
       this.#seen.set(sequence, id);
-      if (pointSequence === sequence && (seen === undefined || checks.length === 0))
-        checks.push(this.#check(store, orThrow(restorePointOf(catalog)), false));
+      if (pointSequence === sequence) {
+        const isFirst = complete === undefined;
+        complete = orThrow(restorePointOf(catalog));
+        if (seen === undefined || isFirst) checks.push(this.#check(store, complete, false));
+      } else if (
+        seen === undefined &&
+        isPartial(catalog.header) &&
+        pointSequence === (complete?.header.sequence ?? 0)
+      ) {
+        this.#context.world.coverage.reach('a partial restore point is checked');
+        checks.push(this.#check(store, orThrow(partialPointOf(catalog, complete)), false));
+      }
     }
-    if (head.pointSequence > 0 && checks.length === 0)
+    if (head.pointSequence > 0 && complete === undefined)
       this.#context.world.fail('The last restore point has expired');
     await Promise.all(checks);
   }

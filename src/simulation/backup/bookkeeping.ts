@@ -1,4 +1,5 @@
 import type { BackupStore } from '../../backup/format/backup_store.ts';
+import { isPartial } from '../../backup/read/find_points.ts';
 import { type PointOffset, readGroupOffsets } from '../../backup/read/group_offsets.ts';
 import type { RestorePoint } from '../../backup/read/restore_point.ts';
 import { deleteRecords } from '../../client/admin/records.ts';
@@ -202,6 +203,8 @@ function checkQueue(point: RestorePoint, offsets: readonly PointOffset[], record
   const ahead = offsets.find(({ committedOffset, offset }) => committedOffset > offset);
   if (ahead !== undefined)
     throw new Error(`group ${ahead.group} is ahead of ${ahead.topic}-${ahead.partition}`);
+  // The records that the worker has deleted since the last complete one may never have been copied.
+  if (isPartial(point.header)) return;
   const { endOffset = 0n, startOffset = 0n } =
     point.topics.find(({ name }) => name === QUEUE.topic)?.partitions[0] ?? {};
   if ((offsetOf(offsets, 'worker') ?? 0n) < startOffset || BigInt(recordCount) !== endOffset - startOffset)

@@ -1,5 +1,6 @@
 import type { BackupStore } from '../../backup/format/backup_store.ts';
-import { type PointPartition, type RestorePoint, readPartition } from '../../backup/read/restore_point.ts';
+import { findCompacted, readPartition } from '../../backup/read/read_partition.ts';
+import type { PointPartition, RestorePoint } from '../../backup/read/restore_point.ts';
 import { orThrow } from '../../model/failure.ts';
 import { readControlRecord } from '../../records/control_records.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
@@ -22,7 +23,8 @@ async function committedIn(store: BackupStore, partition: PointPartition): Promi
   const committed: Record[] = [];
   const open = new Map<bigint, Record[]>();
   let next = 0n;
-  for await (const bytes of readPartition(store, partition)) {
+  const compacted = orThrow(await findCompacted(store, partition, new Uint8Array(16)));
+  for await (const bytes of readPartition(store, partition, { compacted })) {
     for (const batch of orThrow(intactBatches([orThrow(bytes)]))) {
       if (batch.baseOffset < next || batch.nextOffset > partition.endOffset)
         throw new Error(`The batch at offset ${batch.baseOffset} is out of order`);

@@ -45,6 +45,13 @@ export const IMPORT_MUTANTS: readonly Mutant[] = [
     replace: '0',
   },
   {
+    name: 'restore-changes-defaults',
+    bug: "a restore gives the source's cluster-wide settings to a cluster in use",
+    file: 'backup/restore/narrow_state.ts',
+    find: 'clusterSettings: [],',
+    replace: '',
+  },
+  {
     name: 'resume-skips-offsets',
     bug: "a resumed restore leaves out the groups' offsets",
     file: 'backup/restore/plan_restore.ts',

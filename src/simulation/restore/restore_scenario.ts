@@ -3,13 +3,14 @@ import { readGroupOffsets } from '../../backup/read/group_offsets.ts';
 import { loadRestorePoint, type PointTopic, type RestorePoint } from '../../backup/read/restore_point.ts';
 import { planRestore } from '../../backup/restore/plan_restore.ts';
 import { RestoreRun } from '../../backup/restore/run_restore.ts';
+import { alterConfigs } from '../../client/admin/configs.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { readCommitted } from '../../client/consumer/read_committed.ts';
 import { fetchOffsets } from '../../client/group/group_offsets.ts';
 import { Producer } from '../../client/producer/producer.ts';
 import { importOf } from '../../metadata/topic_import.ts';
 import { Errors, isRetriable } from '../../model/error_codes.ts';
-import { failed, orThrow } from '../../model/failure.ts';
+import { Failure, failed, orThrow } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { parseStoreUrl } from '../../model/store_location.ts';
 import { wait } from '../../model/wait.ts';
@@ -27,6 +28,8 @@ const CONFIGS = new Map([
   ['cleanup.policy', 'delete'],
   ['segment.ms', '3600000'],
 ]);
+/** A default of topics, with a value that changes nothing. */
+const CLUSTER_WIDE = { key: 'log.message.timestamp.before.max.ms', value: '9000000000000000000' };
 const MAX_PAUSE_MS = 4_000;
 const MAX_RUN_MS = 2_000;
 const RETRY_MS = 300;
@@ -41,7 +44,7 @@ export const RESTORE: Scenario = {
   properties: [`backup.url=${BACKUP_URL}`, `backup.topics=${TOPICS}`, 'backup.interval.ms=1000'],
   run(context) {
     const operator = new RestoreOperator(context);
-    const working = Promise.all([operator.books.run(), operator.run()]);
+    const working = Promise.all([operator.books.run(), operator.run(), operator.restoreEverything()]);
     return { check: () => working.then(() => operator.check()) };
   },
 };
@@ -79,6 +82,37 @@ class RestoreOperator {
       while (!(await this.#attempt(restore))) await wait(this.#machine.clock, RETRY_MS);
       await intruding;
     }
+  }
+
+  /** Restores a point with a cluster-wide setting that was removed since. The cluster is in use, and must not get it. */
+  async restoreEverything(): Promise<void> {
+    const client = this.#machine.connect('everything');
+    const repeat = async <Result>(step: () => Promise<Result | Failure>): Promise<Result> => {
+      for (; ; await wait(this.#machine.clock, MAX_RUN_MS)) {
+        const result = await step();
+        if (!failed(result)) return result;
+      }
+    };
+    const change = (operation: 'set' | 'unset') =>
+      repeat(() => alterConfigs(client, { type: 'broker', name: '' }, [{ ...CLUSTER_WIDE, operation }]));
+    const again = new Failure(Errors.REQUEST_TIMED_OUT, 'not yet');
+    const hasSetting = (settings: readonly { readonly name: string }[]) =>
+      settings.some(({ name }) => name === CLUSTER_WIDE.key);
+    await change('set');
+    const { header } = await repeat(async () => {
+      const point = await loadRestorePoint(this.#store());
+      return failed(point) || (point.topics.length > 0 && hasSetting(point.metadata.clusterSettings))
+        ? point
+        : again;
+    });
+    await change('unset');
+    await wait(this.#machine.clock, MAX_RUN_MS);
+    const { missing } = await repeat(() =>
+      planRestore(client, this.#store(), { sequence: header.sequence, skipsExisting: true }),
+    );
+    if (missing.settings.some(({ settings }) => hasSetting(settings)))
+      this.#context.world.fail(`A restore would set ${CLUSTER_WIDE.key} for the topics that the cluster has`);
+    client.close();
   }
 
   /** The backup as it is now. */

@@ -72,6 +72,9 @@ export function showsDeadBrokers(dead: readonly WorldNode[], mustFire: boolean):
   };
 }
 
+/** The exemptions under which a log may lose records that a backup has. */
+const LOSSES = ['write caching', 'accepted loss', 'flipped bits', 'ruins'] as const;
+
 /**
  * The node is ready, no alert fires, and the cluster is green. It is yellow only while leaders are not
  * back at their preferred replicas, which takes minutes.
@@ -96,6 +99,8 @@ export const showsNoFault: ReportCheck = ({ firing, health, isReady }, { service
         coverage.exemptions.has('agreeing clocks') || coverage.exemptions.has('short downtime');
       return isPast ? coverage.exempts('alert about the past') : wasWrongClockTrusted;
     }
+    if (name === 'BackupDiffers')
+      return LOSSES.some(loss => coverage.exemptions.has(loss)) && coverage.exempts('alert about the past');
     if (ABOUT_CLIENTS.test(name)) return coverage.exempts('alert about clients');
     return ABOUT_THE_PAST.has(name) && coverage.exempts('alert about the past');
   };

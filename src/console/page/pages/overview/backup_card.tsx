@@ -49,6 +49,14 @@ export function BackupCard() {
             {ageMs === null ? 'no restore point' : formatDuration(ageMs)}
           </Figure>
           <Figure name="Oldest restore point">{formatAgo(oldestRestorePointMs, Date.now())}</Figure>
+          <Figure name="Proven restorable">
+            {data.provenRestorePointMs === null
+              ? 'not yet'
+              : formatAgo(data.provenRestorePointMs, Date.now())}
+          </Figure>
+          {data.partialRestorePointMs !== null && (
+            <Figure name="Partial restore point">{formatAgo(data.partialRestorePointMs, Date.now())}</Figure>
+          )}
           <Figure name="Gaps">{formatCount(gaps.length)}</Figure>
         </dl>
         {restorePoints.length > 0 && (

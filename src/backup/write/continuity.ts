@@ -1,0 +1,50 @@
+import { isFiller } from '../../log/files/holes.ts';
+import type { ChainState } from '../../messages/backup/backup_manifest.ts';
+import { asOffset } from '../../model/ids.ts';
+import type { RecordBatch } from '../../records/record_batch.ts';
+import type { PartitionCut } from './local_cut.ts';
+
+/**
+ * The relation of a chain to the log of its leader.
+ * - `continues`: the log goes on where the chain ends.
+ * - `outdated`: the chain starts over, because it can't be shown to continue. It may have missed tombstones or markers.
+ * - `diverged`: it starts over, because it has records that the log has given up, as after an unclean election.
+ */
+export type Continuity = 'continues' | 'outdated' | 'diverged';
+
+/** Judges a chain from another source by offsets and epochs. Those can only speak against it. */
+export function continuityByOffsets(state: ChainState, cut: PartitionCut): Continuity {
+  const { log } = cut;
+  if (state.endOffset <= cut.startOffset) return 'outdated';
+  if (state.endOffset > cut.endOffset) return 'diverged';
+  if (state.seenOffset > cut.endOffset) return 'outdated';
+  if (log.leaderEpochAt(asOffset(state.seenOffset - 1n)) !== state.seenEpoch)
+    return state.seenOffset === state.endOffset ? 'diverged' : 'outdated';
+  if (state.endOffset < log.expiry.endOffset) return 'outdated';
+  return 'continues';
+}
+
+/**
+ * Judges a chain from another leader by its last batch. A cluster that was started from old copies of its disks uses its
+ * leader epochs a second time, so they prove nothing.
+ * @param found the log's batch at the chain's last offset, or the next one
+ */
+export function continuityByBatch(
+  { cleanedOffset, endOffset, lastCrc, leaderProcess }: ChainState,
+  found: RecordBatch | undefined,
+  { isCompacted }: { readonly isCompacted: boolean },
+): Continuity {
+  if (found?.crc === lastCrc && found.nextOffset === endOffset) return 'continues';
+  // A new copy would have a hole where this one has the records.
+  if (found !== undefined && found.baseOffset < endOffset && isFiller(found)) return 'continues';
+  if (!isCompacted) return lastCrc === 0 ? 'continues' : 'diverged';
+  // Earlier releases store no cleaned offset.
+  const isCopyWhole = leaderProcess !== 0 && lastCrc !== 0 && cleanedOffset < endOffset;
+  if (isCopyWhole && found !== undefined && found.baseOffset < endOffset && isWhole(found)) return 'diverged';
+  return 'outdated';
+}
+
+/** Whether compaction has left the batch as it was written. */
+function isWhole({ baseOffset, hasDeleteHorizon, nextOffset, recordCount }: RecordBatch): boolean {
+  return !hasDeleteHorizon && BigInt(recordCount) === nextOffset - baseOffset;
+}
