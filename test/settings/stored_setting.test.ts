@@ -22,7 +22,10 @@ test('the keys are those that earlier releases wrote, and all hidden settings of
   ];
   assert.deepEqual(Object.values(STORAGE_KEYS).sort(), keys);
   const hidden = Object.values(BROKER_SETTINGS).filter(({ hidden, ours }) => hidden && ours);
-  assert.deepEqual(hidden.map(({ name }) => name).sort(), [...keys, 'internal.backup.max.extents'].sort());
+  assert.deepEqual(
+    hidden.map(({ name }) => name).sort(),
+    [...keys, 'internal.backup.max.extents', 'internal.remote.log.metadata.spare.records'].sort(),
+  );
   assert.deepEqual(Object.values(TOPIC_STORAGE_KEYS).sort(), [
     'import.state',
     'recovery.min.insync.replicas',

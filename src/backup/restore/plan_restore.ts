@@ -95,7 +95,7 @@ export async function planRestore(
   if (failed(offsets)) return offsets;
   if (point.shareLogs.length === 0 && shareGroups.size > 0)
     lacks.push(
-      `This restore point lacks the progress of the share groups ${listed([...shareGroups], MAX_NAMED)}. Set their offsets with "odradek group seek" before they start, or they skip the waiting records.`,
+      `This restore point lacks the progress of the share groups ${listed([...shareGroups], MAX_NAMED)}. Move each with "odradek group seek NAME --to start" before they start, or they skip the waiting records.`,
     );
   const shareOffsets = await readShareOffsets(store, point, warnOfDamage);
   if (failed(shareOffsets)) return shareOffsets;

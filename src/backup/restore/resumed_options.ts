@@ -37,7 +37,7 @@ export async function compareOptions(
     else if (changed.length > 0 && own !== undefined)
       return new Failure(
         Errors.INVALID_CONFIG,
-        `Topic ${name} is restored already, with another ${changed[0]![0]}. Change that with "odradek config set topic/${name}", or leave out --config.`,
+        `Topic ${name} is restored already, with another ${changed[0]![0]}. Change that with "odradek config set topic/${name} KEY=VALUE", or leave out --config.`,
       );
   }
   const warnings = await findExpired(

@@ -56,7 +56,7 @@ const tooLarge = () =>
 const halfRestored = () =>
   new Failure(
     Errors.NOT_ENOUGH_REPLICAS,
-    'The topic is incomplete, because it was deleted during its restore from a backup. "odradek backup restore" brings back all of it',
+    'The topic is incomplete, because it was deleted during its restore from a backup. "odradek backup restore URL" brings back all of it',
   );
 
 export function beginUndelete(context: ControllerContext, entry: TrashEntry, target: string): Result {
