@@ -120,7 +120,7 @@ test('brokers of older releases stay fenced until a mirror has ended, even if it
   assert.equal(problem(), undefined);
 });
 
-test('a share group goes on at its first unfinished record after a promotion, and stays ahead if it worked here', async () => {
+test('a share group goes on at its first unfinished record after a promotion, also if it was ahead here', async () => {
   const both = await TwoClusters.start();
   const group = { groupId: 'mailers', type: 'share' } as const;
   const move = async (client: ClusterClient, offset: bigint) =>
@@ -135,7 +135,7 @@ test('a share group goes on at its first unfinished record after a promotion, an
   assert.equal(await here(), 3n);
   await move(both.target, 5n);
   await both.sync();
-  assert.equal(await here(), 5n);
+  assert.equal(await here(), 3n);
   await move(both.source, 7n);
   assert.deepEqual(ok(await both.switch('promote')).groups, ['mailers']);
   assert.equal(await here(), 7n);

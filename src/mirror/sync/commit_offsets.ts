@@ -110,7 +110,7 @@ async function commitGroup(
   return isAhead ? 'kept' : 'copied';
 }
 
-/** A share group that is ahead here has worked here, since its first start offsets came from the source. */
+/** A share group without members always follows the source: one that is ahead here may have skipped records. */
 async function moveShareGroup(
   { groups, image }: MirrorParts,
   call: MirrorRequest,
@@ -127,10 +127,10 @@ async function moveShareGroup(
   const present = new Map(described.map(({ key, startOffset }) => [key, startOffset]));
   const mirror = unchangedMirror(image(), call);
   if (failed(mirror)) return mirror;
-  const copied = offsets
-    .filter(({ topic }) => isCopiedBy(image(), mirror.name, topic))
-    .map(each => ({ here: present.get(`${each.topic}-${each.partition}`) ?? -1n, ...each }));
-  const due = copied.filter(({ here, isRewound, offset }) => offset > here || (offset < here && isRewound));
+  const due = offsets.filter(
+    ({ offset, partition, topic }) =>
+      isCopiedBy(image(), mirror.name, topic) && present.get(`${topic}-${partition}`) !== offset,
+  );
   if (due.length > 0) {
     const topics = Array.from(
       groupBy(due, ({ topic }) => topic),
@@ -148,7 +148,7 @@ async function moveShareGroup(
     );
     if (wrong !== undefined) return outcome(wrong.errorCode!);
   }
-  return copied.some(({ here, isRewound, offset }) => offset < here && !isRewound) ? 'kept' : 'copied';
+  return 'copied';
 }
 
 function isCopiedBy(image: MetadataImage, mirror: string, topic: string): boolean {
