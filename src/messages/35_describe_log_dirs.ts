@@ -49,6 +49,8 @@ const DescribeLogDirsResponse = message(
       totalBytes: int64('4+', { default: -1n, ignorable: true }),
       usableBytes: int64('4+', { default: -1n, ignorable: true }),
       isCordoned: bool('5+', { default: false, ignorable: true }),
+      /** Only Odradek: the part of `usableBytes` that the trash takes, and would give up. */
+      trashBytes: int64('4+', { tag: 10_304, ignorable: true }),
     }),
   },
 );

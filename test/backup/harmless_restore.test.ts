@@ -5,6 +5,7 @@ import { planRestore } from '../../src/backup/restore/plan_restore.ts';
 import { RestoreRun } from '../../src/backup/restore/run_restore.ts';
 import { describeConfigs } from '../../src/client/admin/configs.ts';
 import { groupPositions, moveGroup } from '../../src/client/admin/group_positions.ts';
+import { Producer } from '../../src/client/producer/producer.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
 import { aclText, PATTERN_TYPES, PERMISSION_TYPES } from '../../src/security/acl/acl.ts';
 import { OPERATIONS, RESOURCE_TYPES } from '../../src/security/operations.ts';
@@ -187,4 +188,36 @@ test('a repeated restore leaves the settings of a group that the cluster had', a
     ok(entries!).filter(({ source: from }) => from === 'group'),
     [],
   );
+});
+
+test('a restore pauses before it takes the room of the trash, and goes on when there is more', async () => {
+  const MIB = 1024 ** 2;
+  const fill = async (world: BackupWorld, topic: string, sizeBytes: number) => {
+    await world.create(topic, { 'internal.segment.bytes': String(MIB) });
+    await world.use(async client => {
+      const producer = new Producer(client, { lingerMs: 0 });
+      for (let sent = 0; sent < sizeBytes; sent += MIB / 2)
+        ok(await producer.send({ ...FIRST, topic, key: null, value: Buffer.alloc(MIB / 2) }));
+    });
+  };
+  const source = await BackupWorld.start(1);
+  await fill(source, 'orders', 10 * MIB);
+  await source.saved();
+  const target = await targetOf(source, 1, [`log.dir.reserve.bytes=${MIB}`]);
+  const { disk } = target.machine(1);
+  disk.capacityBytes = disk.usedBytes + 18 * MIB;
+  await fill(target, 'precious', 8 * MIB);
+  await target.delete('precious');
+  await target.time.advance(5_000);
+  const client = target.connect();
+  const plan = ok(await target.time.run(planRestore(client, target.backup, {})));
+  assert.ok(plan.isInUse && plan.space.neededBytes > plan.space.freeBytes);
+  const pauses: string[] = [];
+  const watcher = { progress() {}, warn: assert.fail, paused: (text: string) => pauses.push(text) };
+  const running = new RestoreRun(plan, { client, store: target.backup, watcher }).run();
+  await target.time.advance(20_000);
+  assert.match(String(pauses), /waits for room in \/data on broker 1/);
+  disk.capacityBytes += 20 * MIB;
+  assert.equal(await target.time.run(running), undefined);
+  ok(await target.undelete('precious'));
 });

@@ -210,3 +210,22 @@ test('a compacted log with a loss does not continue a chain that it cannot vouch
   await world.saved();
   assert.deepEqual(await world.savedRecords('accounts'), await world.read('accounts'));
 });
+
+test("damage to the groups' offsets after their extent was checked is repaired too", async () => {
+  const world = await withOrders(1, ['backup.rehearsal.bytes.per.second=0']);
+  await world.commit('orders', 2n);
+  await world.saved();
+  const [extent] = (await world.point()).offsetLogs[0]!.extents;
+  await world.set({ type: 'broker', name: '' }, 'backup.rehearsal.bytes.per.second', '32768');
+  for (let at = 42; ((await world.point()).header.rehearsal[0]?.checkedExtents ?? 0) === 0; at++) {
+    await world.write('orders', at, at + 1);
+    await world.saved();
+  }
+  flip(world, PACKS + extent!.pack, extent!.position + 70);
+  await world.until(() => world.status.lostMs > 0, PATIENCE_MS);
+  await world.set({ type: 'broker', name: '' }, 'backup.rehearsal.bytes.per.second', '4194304');
+  await world.until(() => world.status.provenMs > 0, PATIENCE_MS);
+  const target = await targetOf(world);
+  ok(await restore(target));
+  assert.deepEqual(await target.offsets(), { orders: 2n });
+});

@@ -63,6 +63,6 @@ export function describeLeftOut(parts: {
   ];
   if (named.length === 0) return [];
   return [
-    `The cluster has topics of its own, so the restore leaves out what could affect them: ${named.join('; ')}. --cluster-wide restores that too.`,
+    `The cluster has topics of its own, or a trash that is not empty, so the restore leaves out what could affect them: ${named.join('; ')}. --cluster-wide restores that too.`,
   ];
 }

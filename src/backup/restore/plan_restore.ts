@@ -1,4 +1,5 @@
 import { callImports } from '../../client/admin/imports.ts';
+import { listTrash } from '../../client/admin/trash.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { GroupOffset } from '../../client/group/group_offsets.ts';
 import { counted, listed } from '../../model/counted.ts';
@@ -45,7 +46,7 @@ export interface RestorePlan {
   /** The settings that the request changes in unfinished topics, by topic. */
   readonly changedSettings: ReadonlyMap<string, Properties>;
   readonly missing: MissingState;
-  /** Whether the cluster has other topics than those of this restore. */
+  /** Whether the cluster has other topics than those of this restore, also in its trash. */
   readonly isInUse: boolean;
   /** The space that all replicas of the remaining records take, and the room that the brokers have for them. */
   readonly space: { readonly neededBytes: number; readonly freeBytes: number };
@@ -100,7 +101,8 @@ export async function planRestore(
   const shareOffsets = await readShareOffsets(store, point, warnOfDamage);
   if (failed(shareOffsets)) return shareOffsets;
   const own = new Set(topics.filter(({ state }) => state !== 'exists').map(({ name }) => name));
-  const isInUse = [...existing].some(name => !own.has(name) && !isOfBrokers(name));
+  const isInUse =
+    [...existing].some(name => !own.has(name) && !isOfBrokers(name)) || (await mayHaveTrash(client));
   const groups = new Set(
     [...offsets, ...shareOffsets].filter(({ topic }) => own.has(topic)).map(({ group }) => group),
   );
@@ -141,6 +143,11 @@ export async function planRestore(
       ...missing.warnings,
     ],
   };
+}
+
+async function mayHaveTrash(client: ClusterClient): Promise<boolean> {
+  const trash = await listTrash(client);
+  return failed(trash) || trash.items.length > 0;
 }
 
 async function planSpace(

@@ -63,6 +63,7 @@ export class RestoreRoom {
     { send, waits }: { send: () => Promise<Result>; waits: (disk: string) => Failure | undefined },
   ): Promise<Result | Failure> {
     const client = this.#client;
+    if (sizeBytes === 0) return await send();
     for (;;) {
       const taken: BrokerRoom[] = [];
       let full: string | undefined;
@@ -117,7 +118,10 @@ export class RestoreRoom {
       .map(disk => {
         const keptBytes = this.#keptReserves * reserveOf(setting, Number(disk.totalBytes));
         // Some file systems report no size.
-        return { roomBytes: disk.totalBytes > 0n ? Number(disk.usableBytes) - keptBytes : Infinity, ...disk };
+        return {
+          roomBytes: disk.totalBytes > 0n ? Number(disk.usableBytes - disk.trashBytes) - keptBytes : Infinity,
+          ...disk,
+        };
       });
   }
 

@@ -164,7 +164,8 @@ export async function advanceChains(
     let chain = advanced(key) ?? emptyChain(partition, false);
     const replacement = advanced(secondKey);
     if (replacement !== undefined && copies.get(secondKey)?.problem === '') {
-      const { restartSequence } = chain.state;
+      // It lacks the tombstones that have expired, so it can't continue an earlier restore point.
+      const restartSequence = replacement.state.mergeFloor > 0n ? sequence : chain.state.restartSequence;
       chain = { ...replacement, state: { ...replacement.state, isReplacement: false, restartSequence } };
     } else if (replacement !== undefined || copy?.isBloated === true) {
       chains.set(secondKey, replacement ?? emptyChain(partition, true));

@@ -127,6 +127,7 @@ export class Rehearsal {
     const { checkedExtents, sequence } = this.state;
     const point = await this.#confirmed(() => loadRestorePoint(this.#store, { sequence }));
     if (failed(point)) return this.#ended(point);
+    if (this.#catalog().header.lostMs > point.header.timeMs) return false;
     const pacer = new Pacer(this.#parts.clock);
     let [count, damagedCount] = [0, 0];
     let wasDamaged = false;
@@ -147,8 +148,9 @@ export class Rehearsal {
       if (damagedCount === 0) this.state = { ...this.state, checkedExtents: count };
     }
     if (damagedCount > 0) return false;
-    const groupCount = await countGroups(this.#store, point);
-    if (failed(groupCount)) return groupCount;
+    const groupCount = await this.#confirmed(() => countGroups(this.#store, point));
+    // The next rehearsal begins with these extents, and marks the damaged one.
+    if (failed(groupCount)) return this.#ended(groupCount);
     const { earliestMs, timeMs } = point.header;
     if (this.#catalog().header.lostMs <= timeMs)
       this.state = { ...this.state, provenMs: timeMs, sinceMs: earliestMs };

@@ -37,7 +37,7 @@ function wanted(topics: DescribeLogDirsRequest['topics']): IsWanted {
 }
 
 function describe(
-  { path, failure, isCordoned, space, logs, futureLogs }: LogDirectoryDescription,
+  { path, failure, isCordoned, space, trashBytes, logs, futureLogs }: LogDirectoryDescription,
   isWanted: IsWanted,
 ): Result {
   if (failure !== undefined || space === undefined) {
@@ -69,6 +69,7 @@ function describe(
     topics: Array.from(topics, ([name, partitions]) => ({ name, partitions })),
     totalBytes: BigInt(space.totalBytes),
     usableBytes: BigInt(space.usableBytes),
+    trashBytes: BigInt(trashBytes),
     isCordoned,
   };
 }

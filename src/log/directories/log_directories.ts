@@ -70,6 +70,8 @@ export interface LogDirectoryDescription {
   readonly isCordoned: boolean;
   /** Undefined if the directory is offline. */
   readonly space: DirectorySpace | undefined;
+  /** The size of the trash, which counts as usable in `space`. */
+  readonly trashBytes: number;
   /** Open logs. */
   readonly logs: readonly PartitionLog[];
   /** Copies of logs that are moving here from another directory. */
@@ -480,6 +482,7 @@ export class LogDirectories {
         failure,
         isCordoned: cordoned.has(path),
         space: directory.space(),
+        trashBytes: directory.trashBytes(),
         logs: failure === undefined ? [...logs.values()] : [],
         futureLogs: failure === undefined ? this.#describeFutureLogs(futureLogs) : [],
       };
