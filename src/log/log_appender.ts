@@ -196,8 +196,9 @@ export class LogAppender {
       position += sizeBytes;
       return { lastOffset, maxTimestamp, sizeBytes, position: position - sizeBytes };
     });
-    // The copy of a compacted log may start with a gap, which belongs to the epoch of its first batch.
-    if (epochs.latest === undefined && segment.sizeBytes === 0)
+    // The copy of a compacted log may start with a gap, which belongs to the epoch of its first batch. It does not belong
+    // to one in which this replica led without a record.
+    if (segment.sizeBytes === 0 && (epochs.latest === undefined || this.#core.endOffset === 0n))
       epochs.assign(batches[0]!.partitionLeaderEpoch, this.#core.logStartOffset);
     try {
       segment.append(chunk, indexed);

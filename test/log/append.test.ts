@@ -241,6 +241,15 @@ test('one small fetch may span more offsets than a segment can hold, also into a
   }
 });
 
+test('a gap at the start of a copy belongs to the epoch of its first batch, also in a former leader', async () => {
+  const log = await new LogWorld().open();
+  log.beginLeaderEpoch(asLeaderEpoch(0));
+  const batch = new RecordBatch(batchOf('a', { leaderEpoch: asLeaderEpoch(1) }));
+  batch.baseOffset = asOffset(5n);
+  ok(log.appendAsFollower(batch.buffer, { leaderEpoch: asLeaderEpoch(1) }));
+  assert.deepEqual(log.leaderEpochs, [{ leaderEpoch: 1, startOffset: 0n }]);
+});
+
 test('a full index closes its segment', async () => {
   const world = new LogWorld();
   const log = await world.open({ config: { segmentIndexBytes: 80, indexIntervalBytes: 0 } });
