@@ -55,6 +55,7 @@ const OWN_FIELDS = new Set([
   'mirrorAnswer',
   'process',
   'remoteSize',
+  'trashBytes',
 ]);
 
 /** Leaves out what Kafka 4.3.1 does not know: newer settings, Odradek's own settings, and newer versions. */
