@@ -20,9 +20,14 @@ export function isInternalTopic(name: string): boolean {
   return INTERNAL_TOPICS.has(name);
 }
 
+/** Whether the topic has the state of the brokers, and no records of applications. */
+export function isOfBrokers(name: string): boolean {
+  return isInternalTopic(name) || name === REMOTE_METADATA_TOPIC;
+}
+
 /** Whether the topic may use the reserve of a full disk, because brokers need it to go on or to free space. */
 export function mayUseReserve(name: string): boolean {
-  return isInternalTopic(name) || name === REMOTE_METADATA_TOPIC;
+  return isOfBrokers(name);
 }
 
 /** Why a topic can't have this name, and what is allowed; undefined when it can. */

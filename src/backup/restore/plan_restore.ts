@@ -6,7 +6,7 @@ import { counted, listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
-import { isInternalTopic, REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
+import { isOfBrokers } from '../../model/topic_name.ts';
 import { TOPIC_SETTINGS } from '../../settings/tables.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { BackupStore } from '../format/backup_store.ts';
@@ -64,8 +64,6 @@ interface EarlierRestore {
   readonly source: string | undefined;
   readonly isCopied: boolean;
 }
-
-const isOfBrokers = (topic: string) => isInternalTopic(topic) || topic === REMOTE_METADATA_TOPIC;
 
 export const isToCopy = ({ state }: PlannedTopic): boolean => state === 'new' || state === 'unfinished';
 

@@ -1,12 +1,12 @@
 import { alterConfigs } from '../../client/admin/configs.ts';
-import { moveGroup } from '../../client/admin/group_positions.ts';
+import { isGroupInUse, moveGroup } from '../../client/admin/group_positions.ts';
 import { callImports } from '../../client/admin/imports.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { commitOffsets, fetchOffsets } from '../../client/group/group_offsets.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import { assert } from '../../model/assert.ts';
 import { listed } from '../../model/counted.ts';
-import { type ErrorCode, Errors } from '../../model/error_codes.ts';
+import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
 import { epochBeyond, producerIdBeyond } from '../../model/margins.ts';
@@ -32,12 +32,6 @@ const MAX_NAMED = 5;
 /** Settings that keep even their built-in default, because another one deletes records. */
 const RETENTION_SETTINGS = ['cleanup.policy', 'retention.bytes', 'retention.ms'] as const;
 const TIERING = 'remote.storage.enable';
-/** The answers for a group that has members, or is of another type. */
-const IN_USE: readonly ErrorCode[] = [
-  Errors.UNKNOWN_MEMBER_ID,
-  Errors.NON_EMPTY_GROUP,
-  Errors.GROUP_ID_NOT_FOUND,
-];
 
 export interface RestoreWatcher {
   /** `records` counts bytes; the other steps count topics or groups. */
@@ -231,7 +225,7 @@ export class RestoreRun {
     const failure = await this.#each(groups, async ({ group, isShare, own }) => {
       this.#watcher.progress('offsets', done++, groups.length);
       const refused = await (isShare ? this.#startShareGroup(group, own) : this.#commit(group, own));
-      if (refused === undefined || !IN_USE.includes(refused.code)) return refused;
+      if (refused === undefined || !isGroupInUse(refused.code)) return refused;
       active.push(group);
       return undefined;
     });

@@ -5,6 +5,7 @@ import { listed } from '../../model/counted.ts';
 import { asPartitionIndex, type LeaderEpoch, type NodeId, type PartitionIndex } from '../../model/ids.ts';
 import {
   isInternalTopic,
+  isOfBrokers,
   REMOTE_METADATA_TOPIC,
   SHARE_STATE_TOPIC,
   TRANSACTION_STATE_TOPIC,
@@ -50,7 +51,7 @@ function isMatch(topic: string, pattern: string): boolean {
 
 /** Names the entries of `backup.topics` that choose nothing while topics are left out, as after a typo. */
 export function findTopicsProblem(topics: readonly string[], patterns: readonly string[]): string {
-  const own = topics.filter(name => !isInternalTopic(name) && name !== REMOTE_METADATA_TOPIC);
+  const own = topics.filter(name => !isOfBrokers(name));
   const leftOut = own.filter(name => !isBackedUp(name, patterns));
   if (leftOut.length === 0) return '';
   const unused = patterns.filter(

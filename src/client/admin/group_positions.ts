@@ -142,3 +142,10 @@ export async function deleteShareOffsets(
     failure: answeredFailure(errorCode, errorMessage, `Cannot delete the offsets in the topic "${name}"`),
   }));
 }
+
+/** Whether a group could not be moved because it has members, or is of another type. */
+export function isGroupInUse(code: number): boolean {
+  return (
+    code === Errors.UNKNOWN_MEMBER_ID || code === Errors.NON_EMPTY_GROUP || code === Errors.GROUP_ID_NOT_FOUND
+  );
+}

@@ -1,3 +1,4 @@
+import { isGroupInUse } from '../../client/admin/group_positions.ts';
 import type { MirrorAnswer, MirrorRequest } from '../../messages/mirror/mirror_calls.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { isMirrored, unchangedMirror } from '../../metadata/mirror_rules.ts';
@@ -15,12 +16,6 @@ type Group = MirrorRequest['groups'][number];
 
 const COMMIT_VERSION = 9;
 const NO_MEMBER = { memberId: '', generationIdOrMemberEpoch: -1, groupInstanceId: null };
-/** The answers to a commit for a group with members, or of another type. */
-const IN_USE: readonly ErrorCode[] = [
-  Errors.UNKNOWN_MEMBER_ID,
-  Errors.NON_EMPTY_GROUP,
-  Errors.GROUP_ID_NOT_FOUND,
-];
 
 /** @returns the groups that keep other offsets than the source's */
 export async function commitCopiedOffsets(
@@ -63,7 +58,7 @@ async function commitGroup(
     requireStable: false,
     client: NO_MEMBER,
   });
-  if (errorCode !== Errors.NONE) return IN_USE.includes(errorCode as ErrorCode) ? 'kept' : refused(errorCode);
+  if (errorCode !== Errors.NONE) return isGroupInUse(errorCode) ? 'kept' : refused(errorCode);
   const present = new Map(
     stored.flatMap(({ name, partitions }) =>
       partitions.map(each => [`${name}-${each.partitionIndex}`, each]),
@@ -101,7 +96,7 @@ async function commitGroup(
       { groupId, ...NO_MEMBER, retentionTimeMs: -1n, topics },
       COMMIT_VERSION,
     );
-    if (failed(answer)) return IN_USE.includes(answer.code) ? 'kept' : refused(answer.code);
+    if (failed(answer)) return isGroupInUse(answer.code) ? 'kept' : refused(answer.code);
     const wrong = answer.topics
       .flatMap(({ partitions }) => partitions)
       .find(each => each.errorCode !== Errors.NONE);
@@ -116,7 +111,7 @@ async function moveShareGroup(
   call: MirrorRequest,
   { groupId, offsets }: Group,
 ): Promise<'copied' | 'kept' | Failure> {
-  const outcome = (code: number) => (IN_USE.includes(code as ErrorCode) ? 'kept' : refusal(groupId, code));
+  const outcome = (code: number) => (isGroupInUse(code) ? 'kept' : refusal(groupId, code));
   const stored = await groups.shares.describeOffsets({ groupId, topics: null }, false);
   const described = stored.topics.flatMap(({ partitions, topicName }) =>
     partitions.map(each => ({ key: `${topicName}-${each.partitionIndex}`, ...each })),
