@@ -50,6 +50,54 @@ test('while a partition has no leader, the others are copied into partial restor
   assert.deepEqual(await source.savedRecords('orders'), await source.read('orders'));
 });
 
+/** Broker 4 has the only replica of `lonely`. The broker 2 coordinates the backup, and has that of `first`. */
+async function withLonelyTopics(): Promise<BackupWorld> {
+  const world = await BackupWorld.start(3);
+  const alone = (name: string, id: number) => ({
+    name,
+    partitionCount: -1,
+    replicationFactor: -1,
+    assignments: [[id]],
+    configs: {},
+  });
+  ok(await world.use(client => createTopics(client, [alone('first', 2), alone('lonely', 4)])));
+  await world.create('orders');
+  for (const topic of ['first', 'lonely', 'orders']) await world.write(topic, 0, 3);
+  await world.saved();
+  return world;
+}
+
+for (const [id, topic] of [
+  [2, 'first'],
+  [4, 'lonely'],
+] as const) {
+  test(`the unchanged partition that broker ${id} leaves without a leader stops no restore point`, async () => {
+    const world = await withLonelyTopics();
+    await world.time.run(world.machine(id).stop());
+    await world.write('orders', 3, 5);
+    await world.saved();
+    assert.deepEqual(await world.savedRecords('orders'), numbered(0, 5));
+    assert.deepEqual(await world.savedRecords(topic), numbered(0, 3));
+    await world.start();
+    await world.write(topic, 3, 4);
+    await world.kill(id);
+    await world.time.advance(20_000);
+    assert.match(world.status.problem, new RegExp(`${topic}-0 has no leader`));
+  });
+}
+
+test('a partition that changed just before the shutdown of its only broker makes restore points partial', async () => {
+  const world = await withLonelyTopics();
+  world.store.faults = { refusal: 'down' };
+  await world.write('lonely', 3, 4);
+  await world.time.run(world.machine(4).stop());
+  world.store.faults = {};
+  await world.write('orders', 3, 5);
+  await world.time.advance(20_000);
+  assert.match(world.status.problem, /lonely-0 has no leader/);
+  assert.deepEqual(await world.savedRecords('orders'), numbered(0, 3));
+});
+
 test('a quiet topic whose tier is down stops no restore point after a restart', async () => {
   const world = await BackupWorld.start(1, TIER_SETTINGS);
   await world.create('archive', { ...TIERED, 'local.retention.ms': '1' });

@@ -30,9 +30,10 @@ test('the chains of many partitions advance in steps', async () => {
 async function grown({
   count,
   limit,
+  localRounds,
   roundBytes,
   rounds,
-}: Record<'count' | 'limit' | 'roundBytes' | 'rounds', number>) {
+}: Record<'count' | 'limit' | 'localRounds' | 'roundBytes' | 'rounds', number>) {
   const time = new SimulatedTime();
   const pacer = new Pacer(new SimulatedClock(time));
   const partitions = Array.from({ length: count }, (_, index) => ({
@@ -44,33 +45,43 @@ async function grown({
   }));
   let chains: Chains = new Map();
   for (let sequence = 1; sequence <= rounds; sequence++) {
-    const copies = ordersFor(asNodeId(1), partitions, { chains, limit, turn: (sequence * 0.618) % 1 }).map(
-      ({ mergeBytes, mergeOffset, state }) => {
-        const startOffset = mergeOffset < 0n ? state.endOffset : mergeOffset;
-        const endOffset = state.endOffset + 1n;
-        const extents = [
-          { pack: '', position: 0, crc: 0, sizeBytes: mergeBytes + roundBytes, startOffset, endOffset },
-        ];
-        return {
-          ...unchangedCopy(state, ''),
-          change: { ...state, endOffset, keptEndOffset: startOffset, extents },
-        };
-      },
-    );
+    const copies = ordersFor(asNodeId(1), partitions, {
+      chains,
+      limit,
+      packMergeMs: 5_000,
+      turn: (sequence * 0.618) % 1,
+    }).map(({ mergeBytes, mergeOffset, state }) => {
+      const startOffset = mergeOffset < 0n ? state.endOffset : mergeOffset;
+      const endOffset = state.endOffset + 1n;
+      const extents = [
+        { pack: '', position: 0, crc: 0, sizeBytes: mergeBytes + roundBytes, startOffset, endOffset },
+      ];
+      return {
+        ...unchangedCopy(state, ''),
+        change: {
+          ...state,
+          endOffset,
+          mergeFloor: endOffset - BigInt(localRounds),
+          keptEndOffset: startOffset,
+          extents,
+        },
+      };
+    });
     ({ chains } = await time.run(advanceChains(chains, partitions, copies, { pacer, sequence })));
   }
   return chains;
 }
 
-test('the limit of extents holds two megabytes for each, whatever the partitions and the interval', async () => {
-  for (const [count, roundBytes, rounds] of [
+test('the limit of extents holds two megabytes for each, whatever the partitions, the interval and the local retention', async () => {
+  for (const [count, roundBytes, rounds, localRounds = rounds] of [
     [3, 270_000, 3_000],
     [300, 22_000, 600],
     [300, 270_000, 200],
     [100, 1_300_000, 200],
+    [300, 22_000, 600, 10],
   ] as const) {
     const limit = Math.ceil((count * roundBytes * rounds) / 2e6);
-    const used = countExtents(await grown({ count, limit, roundBytes, rounds }), { limit });
+    const used = countExtents(await grown({ count, limit, localRounds, roundBytes, rounds }), { limit });
     assert.ok(
       used < limit,
       `${count} partitions with ${roundBytes} bytes in a round use ${used} of ${limit}`,
@@ -90,7 +101,7 @@ test('a manifest drops a first extent that a patch has left without batches', ()
         leaderEpoch: asLeaderEpoch(0),
       },
     ],
-    { chains: new Map(), limit: 1, turn: 0 },
+    { chains: new Map(), limit: 1, packMergeMs: 0, turn: 0 },
   );
   const extents = [0n, 5n].map(startOffset => ({
     pack: 'p',

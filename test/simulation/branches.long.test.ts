@@ -93,6 +93,7 @@ const SEARCHES: readonly (readonly [Profile, ...Branch[]])[] = [
     'a task of the tier fails',
     'the catalog of the tier is trimmed',
   ],
+  [{ shapes: [[1, 0, 0]], scenarios: ['lone'], faults: [{}] }, 'a damaged object of a backup is replaced'],
 ];
 
 test('every counted branch is searched for', () => {

@@ -11,6 +11,7 @@ import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
 import { chainKey } from '../format/chain.ts';
 import { statusInHeader } from '../read/status_problems.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
+import type { FinalLogs } from './final_logs.ts';
 import { coordinatorIn, currentLayout, findTopicsProblem, hasRepairs } from './layout.ts';
 import { ManifestWriter } from './manifest_writer.ts';
 import { metadataFrame } from './metadata_frame.ts';
@@ -36,6 +37,7 @@ const PARTIAL_AFTER_MS = 2_000;
 export class BackupCoordinator {
   readonly #parts: BackupParts;
   readonly #status: StatusKeeper;
+  readonly #finalLogs: FinalLogs;
   #writer: ManifestWriter | undefined;
   /** Whether the store has worked since the writer was opened. */
   #isOpen = false;
@@ -49,7 +51,8 @@ export class BackupCoordinator {
   readonly #ticks: RepeatedTask;
   #isStopped = false;
 
-  constructor(parts: BackupParts, status: StatusKeeper) {
+  constructor(parts: BackupParts, status: StatusKeeper, finalLogs: FinalLogs) {
+    this.#finalLogs = finalLogs;
     this.#parts = parts;
     this.#status = status;
     this.#ticks = new RepeatedTask({
@@ -101,7 +104,7 @@ export class BackupCoordinator {
     if (failed(writer)) return writer;
     const unrepaired = writer.refusal ?? (await this.#repair(writer));
     if (unrepaired !== undefined) return unrepaired;
-    const round = { roundId: randomUuid(parts.random), layout: currentLayout(parts) };
+    const round = this.#newRound(writer);
     const unprepared = await prepareCut(parts, round);
     if (unprepared !== undefined) this.#maxPauseMs = RETRY_MS;
     const cutMs = parts.clock.monotonicMs();
@@ -111,6 +114,12 @@ export class BackupCoordinator {
     if (this.#isOpen && writer.catalog.header.clusterId === parts.clusterId())
       void Promise.all([writer.expiry.review(writer.catalog), writer.rehearsal.review()]);
     return failure ?? round;
+  }
+
+  #newRound({ catalog }: ManifestWriter): Round {
+    const layout = currentLayout(this.#parts);
+    const unchanged = this.#finalLogs.unchangedIn(layout, catalog.chains);
+    return { roundId: randomUuid(this.#parts.random), layout, unchanged };
   }
 
   /** Stores what the reviews and the rehearsal have found. @returns a failure if that ends the round */
@@ -189,7 +198,7 @@ export class BackupCoordinator {
   /** Copies the records of the partitions that are available. Its own failure adds nothing to that of the round. */
   async #copyPartial(writer: ManifestWriter): Promise<void> {
     const parts = this.#parts;
-    const round = { roundId: randomUuid(parts.random), layout: currentLayout(parts) };
+    const round = this.#newRound(writer);
     const brokerIds = await takePartialCut(parts, round);
     // A topic may have been deleted meanwhile, and its settings with it.
     if (brokerIds.length > 0 && currentLayout(parts).digest === round.layout.digest)
@@ -237,7 +246,10 @@ export class BackupCoordinator {
     if (writer.refusal !== undefined) return writer.refusal;
     const isPoint = isConsistent && unfinished === undefined;
     const copiers = new Set(brokerIds.filter((_, at) => full === undefined && !failed(answers[at])));
-    const lacking = new Set([...layout.partitions.filter(({ leader }) => !copiers.has(leader)), ...behind]);
+    const uncopied = layout.partitions.filter(
+      each => !copiers.has(each.leader) && !round.unchanged.has(each),
+    );
+    const lacking = new Set([...uncopied, ...behind]);
     const unwritten = await writer.commit({
       chains,
       metadataFrame: frame,
@@ -277,7 +289,12 @@ export class BackupCoordinator {
   ) {
     const parts = this.#parts;
     const { backupIntervalMs, internalBackupMaxExtents: limit } = parts.node.current;
-    const orders = ordersFor(id, round.layout.partitions, { chains, limit, turn: parts.random.fraction() });
+    const orders = ordersFor(id, round.layout.partitions, {
+      chains,
+      limit,
+      turn: parts.random.fraction(),
+      packMergeMs: hasRepairs(parts.image()) ? backupIntervalMs : 0,
+    });
     const call = {
       operation,
       roundId: round.roundId,

@@ -25,6 +25,8 @@ export interface BackupParts {
   readonly cleanedOffsetOf: (log: PartitionLog) => Offset;
   readonly clusterId: () => string;
   readonly image: () => MetadataImage;
+  /** Waits for the metadata that is committed now. @returns whether the image has it */
+  readonly caughtUp: () => Promise<boolean>;
   readonly askBroker: (id: NodeId, call: BackupCall, extraMs?: number) => Promise<BackupResponse | Failure>;
 }
 

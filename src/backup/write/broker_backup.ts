@@ -8,7 +8,8 @@ import { BACKUP_CALLS, type ReceivedBackupCall } from '../../peers/calls/backup_
 import { BackupCoordinator } from './backup_coordinator.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
 import { compareExtent } from './compare_extent.ts';
-import { currentLayout, isBackedUp } from './layout.ts';
+import { FinalLogs, findFinalLogs } from './final_logs.ts';
+import { currentLayout, hasRepairs, isBackedUp } from './layout.ts';
 import { LocalCut, OTHER_LAYOUT } from './local_cut.ts';
 import { LogCopier } from './log_copier.ts';
 import { StatusKeeper } from './status_keeper.ts';
@@ -20,6 +21,7 @@ export class BrokerBackup implements HoldSource {
   uploadedBytes = 0;
   readonly #parts: BackupParts;
   readonly #coordinator: BackupCoordinator;
+  readonly #finalLogs: FinalLogs;
   /** The ends of logs in the last restore point for which this broker led them. */
   readonly #savedEnds = new WeakMap<object, Offset>();
   #cut: LocalCut | undefined;
@@ -33,7 +35,8 @@ export class BrokerBackup implements HoldSource {
   constructor(parts: BackupParts) {
     this.#parts = parts;
     this.keeper = new StatusKeeper(parts);
-    this.#coordinator = new BackupCoordinator(parts, this.keeper);
+    this.#finalLogs = new FinalLogs(parts);
+    this.#coordinator = new BackupCoordinator(parts, this.keeper, this.#finalLogs);
   }
 
   get status(): BackupStatus {
@@ -50,6 +53,15 @@ export class BrokerBackup implements HoldSource {
     return this.#cut?.compactionLimits.get(log);
   }
 
+  /** To be called in a shutdown, after the partitions were handed over. Any of the other brokers may become the coordinator. */
+  async leave(): Promise<void> {
+    const { askBroker, image, node } = this.#parts;
+    const finalLogs = findFinalLogs(this.#parts);
+    if (finalLogs.length === 0 || !hasRepairs(image())) return;
+    const others = currentLayout(this.#parts).brokerIds.filter(id => id !== node.current.nodeId);
+    await Promise.all(others.map(id => askBroker(id, { operation: 'leave', finalLogs })));
+  }
+
   stop(): void {
     this.#coordinator.stop();
     this.#closeCut();
@@ -60,6 +72,10 @@ export class BrokerBackup implements HoldSource {
     if (operation === 'prepare') return (await this.#prepare(request)) ?? {};
     if (operation === 'report') return this.#reported(request);
     if (operation === 'compare') return await this.#compare(request);
+    if (operation === 'leave') {
+      this.#finalLogs.note(request.finalLogs);
+      return {};
+    }
     const cut = this.#cut;
     if (cut?.roundId !== roundId || cut.isClosed) return obstacle('it has restarted, or begun another round');
     switch (operation) {

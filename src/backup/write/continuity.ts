@@ -1,6 +1,7 @@
 import { isFiller } from '../../log/files/holes.ts';
 import type { ChainState } from '../../messages/backup/backup_manifest.ts';
-import { asOffset } from '../../model/ids.ts';
+import { asOffset, type Uuid } from '../../model/ids.ts';
+import { crc32c } from '../../records/crc32c.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import type { PartitionCut } from './local_cut.ts';
 
@@ -11,6 +12,18 @@ import type { PartitionCut } from './local_cut.ts';
  * - `diverged`: it starts over, because it has records that the log has given up, as after an unclean election.
  */
 export type Continuity = 'continues' | 'outdated' | 'diverged';
+
+/** The fields of a chain that name the log from which it is copied. */
+export function identityOf(
+  incarnationId: Uuid,
+  { leaderEpoch, log }: Pick<PartitionCut, 'leaderEpoch' | 'log'>,
+): Pick<ChainState, 'leaderProcess' | 'source'> {
+  const leader = `${incarnationId} ${leaderEpoch} ${log.directory}`;
+  return {
+    leaderProcess: crc32c(Buffer.from(leader)),
+    source: crc32c(Buffer.from(`${leader} ${log.expiry.count}`)),
+  };
+}
 
 /** Judges a chain from another source by offsets and epochs. Those can only speak against it. */
 export function continuityByOffsets(state: ChainState, cut: PartitionCut): Continuity {

@@ -5,29 +5,24 @@ import { type Failure, failed } from '../../model/failure.ts';
 import { asOffset, maxOffset, type Offset } from '../../model/ids.ts';
 import { Pacer } from '../../model/pacer.ts';
 import { wait } from '../../model/wait.ts';
-import { crc32c } from '../../records/crc32c.ts';
 import { intactBatches } from '../../records/intact_batches.ts';
-import type { RecordBatch } from '../../records/record_batch.ts';
 import { chainKey } from '../format/chain.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
-import { type Continuity, continuityByBatch, continuityByOffsets } from './continuity.ts';
+import { type Continuity, continuityByBatch, continuityByOffsets, identityOf } from './continuity.ts';
 import { copyPauseMs } from './copy_pace.ts';
 import { type LocalCut, type PartitionCut, unchangedCopy } from './local_cut.ts';
-import { PACK_BYTES, PackWriter } from './pack_writer.ts';
+import { PackWriter } from './pack_writer.ts';
+import { type Merged, type Read, readFromLog, readFromPacks } from './read_merged.ts';
 
 const READ_BYTES = 1024 ** 2;
 /** A long copy stores its progress after this time, and goes on with a new cut. */
 const MAX_COPY_MS = 20_000;
+/** The share of the interval for which merges may download, so that a slow store delays no new records for long. */
+const DOWNLOAD_SHARE = 0.5;
 /** Replacements get this much in a round, and twice the new records, so that they catch up. */
 const REPLACEMENT_BYTES = 16 * 1024 ** 2;
 /** A chain is replaced when it has twice the size of its compacted log, and this much more. */
 const BLOAT_BYTES = 4 * 1024;
-
-interface Read {
-  readonly chunks: readonly Buffer[];
-  /** Empty if the log has no more batches in the range. */
-  readonly batches: readonly RecordBatch[];
-}
 
 /** The copy of a range, as far as it got. */
 interface Copied {
@@ -47,6 +42,7 @@ export class LogCopier {
   readonly #startedMs: number;
   readonly #deadlineMs: number;
   #maxBytes = Infinity;
+  #downloadMs = 0;
 
   constructor(parts: BackupParts, cut: LocalCut, sequence: number, lastRoundBytes: number) {
     this.#lastRoundBytes = lastRoundBytes;
@@ -95,12 +91,8 @@ export class LogCopier {
     return (await this.packs.finish()) ?? copies;
   }
 
-  #identity({ leaderEpoch, log }: PartitionCut): Pick<ChainState, 'leaderProcess' | 'source'> {
-    const leader = `${this.#parts.incarnationId} ${leaderEpoch} ${log.directory}`;
-    return {
-      leaderProcess: crc32c(Buffer.from(leader)),
-      source: crc32c(Buffer.from(`${leader} ${log.expiry.count}`)),
-    };
+  #identity(cut: PartitionCut): Pick<ChainState, 'leaderProcess' | 'source'> {
+    return identityOf(this.#parts.incarnationId, cut);
   }
 
   #isCurrent(order: ChainOrder, cut: PartitionCut): boolean {
@@ -136,10 +128,8 @@ export class LogCopier {
     const continues = continuity === 'continues';
     const startOffset = continues ? maxOffset(cut.startOffset, asOffset(state.startOffset)) : cut.startOffset;
     const extents: Extent[] = [];
-    const merged = continues
-      ? await this.#merge(order, cut, { extents, source: identity.source })
-      : undefined;
-    const keptEndOffset = !continues ? 0n : merged === 'merged' ? order.mergeOffset : state.endOffset;
+    const merged = continues ? await this.#merge(order, cut, extents) : {};
+    const keptEndOffset = !continues ? 0n : merged.chunks !== undefined ? order.mergeOffset : state.endOffset;
     const from = continues ? maxOffset(startOffset, asOffset(state.endOffset)) : startOffset;
     const copied = await this.#copyRange(
       cut,
@@ -165,10 +155,8 @@ export class LogCopier {
         seenEpoch,
         lastCrc: copied.lastCrc ?? (continues && from === state.endOffset ? state.lastCrc : 0),
         cleanedOffset: maxOffset(cut.cleanedOffset, asOffset(continues ? state.cleanedOffset : 0n)),
-        mergeFloor: maxOffset(
-          floor,
-          asOffset(!continues ? 0n : merged === 'refused' ? state.endOffset : state.mergeFloor),
-        ),
+        mergeFloor: maxOffset(floor, asOffset(continues ? (merged.mergeFloor ?? state.mergeFloor) : 0n)),
+        packFloor: continues ? (merged.packFloor ?? state.packFloor) : 0n,
         keptEndOffset,
         extents,
       },
@@ -204,37 +192,36 @@ export class LogCopier {
     return byBatch === 'outdated' ? (lossRefusal ?? byBatch) : byBatch;
   }
 
-  /**
-   * Copies the chain's last extents again, as one. They stay unless the log gives all of their records.
-   * @returns `refused` if it does not; undefined if a later round may try again
-   */
-  async #merge(
-    { mergeBytes, mergeOffset, state }: ChainOrder,
-    cut: PartitionCut,
-    { extents, source }: { readonly extents: Extent[]; readonly source: number },
-  ): Promise<'merged' | 'refused' | undefined> {
-    const { log } = cut;
-    const isAvailable = () => mergeOffset >= log.localLogStartOffset && mergeOffset >= log.expiry.endOffset;
-    if (!isAvailable()) return undefined;
-    if (log.damage.lossRefusal(asOffset(mergeOffset)) !== undefined) return 'refused';
-    const chunks: Buffer[] = [];
-    let [offset, sizeBytes] = [mergeOffset, 0];
-    while (offset < state.endOffset) {
-      const read = await this.#read(cut, { startOffset: offset, endOffset: state.endOffset }, READ_BYTES);
-      if (failed(read)) return undefined;
-      const last = read.batches.at(-1);
-      if (last === undefined) break;
-      if (read.batches.some(isFiller) || sizeBytes > 2 * PACK_BYTES) return 'refused';
-      for (const chunk of read.chunks) sizeBytes += chunk.length;
-      chunks.push(...read.chunks);
-      offset = last.nextOffset;
-      await this.#pacer.turn();
-    }
-    if (!isAvailable() || source !== this.#identity(cut).source) return undefined;
-    if (!log.config.cleanupPolicy.compact && mergeBytes > 0 && sizeBytes !== mergeBytes) return 'refused';
-    if (sizeBytes > 0) await this.packs.add(extents, chunks, { startOffset: mergeOffset, endOffset: offset });
+  /** Copies the chain's last extents again, as one. */
+  async #merge(order: ChainOrder, cut: PartitionCut, extents: Extent[]): Promise<Merged> {
+    const { mergeExtents, mergeOffset } = order;
+    if (mergeOffset < cut.startOffset) return {};
+    const merged = await (mergeExtents.length > 0
+      ? this.#download(mergeExtents)
+      : this.#readAgain(order, cut));
+    const { chunks = [], endOffset = mergeOffset } = merged;
+    if (endOffset > mergeOffset)
+      await this.packs.add(extents, chunks, { startOffset: mergeOffset, endOffset });
     await this.#pause();
-    return 'merged';
+    return merged;
+  }
+
+  async #readAgain(order: ChainOrder, cut: PartitionCut): Promise<Merged> {
+    const { source } = this.#identity(cut);
+    const merged = await readFromLog(order, cut, async range => {
+      await this.#pacer.turn();
+      return await this.#read(cut, range, READ_BYTES);
+    });
+    return source === this.#identity(cut).source ? merged : {};
+  }
+
+  async #download(extents: readonly Extent[]): Promise<Merged> {
+    const { clock, node, store } = this.#parts;
+    const startedMs = clock.monotonicMs();
+    if (this.#downloadMs > DOWNLOAD_SHARE * node.current.backupIntervalMs) return {};
+    const merged = await readFromPacks(store, extents);
+    this.#downloadMs += clock.monotonicMs() - startedMs;
+    return merged;
   }
 
   async #patch(

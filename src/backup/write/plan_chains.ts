@@ -10,7 +10,7 @@ import { PACK_BYTES } from './pack_writer.ts';
 /*
  * Each round adds an extent to each active partition. To keep the catalog small and restores fast, the leader copies a
  * row of small extents again from its log, as one. A merge makes each of its extents several times larger, so a record is
- * copied a logarithmic number of times.
+ * copied a logarithmic number of times. Extents that the log no longer has, as in a tiered partition, come from their packs.
  */
 
 const MERGE = { minExtents: 16, growth: 8, maxBytes: PACK_BYTES / 2 };
@@ -23,6 +23,8 @@ const MAX_MERGED_EXTENTS = 256;
 const MERGE_BUDGET_BYTES = 32 * 1024 ** 2;
 /** A record of a slow partition is copied again up to three times. */
 const MERGE_BUDGET_FACTOR = 3;
+/** The extents that a broker downloads for merges, for each second of the interval. */
+const DOWNLOADS_PER_SECOND = 100;
 /** The small extents that wait for a merge at the end of each chain. They don't count for the limit. */
 const TAIL_EXTENTS = 32;
 
@@ -34,24 +36,34 @@ export function countExtents(chains: Chains, { limit }: { readonly limit: number
   return count;
 }
 
+type Merge = Pick<ChainOrder, 'mergeBytes' | 'mergeExtents' | 'mergeOffset'>;
+
+const NO_MERGE: Merge = { mergeOffset: -1n, mergeBytes: 0, mergeExtents: [] };
+
 function findMerge(
   { extents, state }: Chain,
-  longExtents: number,
-): { readonly offset: bigint; readonly sizeBytes: number } | undefined {
-  if (state.damaged.length > 0) return undefined;
-  let found: ReturnType<typeof findMerge>;
-  let [sizeBytes, largest] = [0, 0];
+  { longExtents, mayDownload }: { readonly longExtents: number; readonly mayDownload: boolean },
+): Merge {
+  if (state.damaged.length > 0) return NO_MERGE;
+  let [mergeCount, mergeBytes, sizeBytes, largest] = [0, 0, 0, 0];
   for (let count = 1; count <= Math.min(extents.length, MAX_MERGED_EXTENTS); count++) {
     const extent = extents[extents.length - count]!;
     sizeBytes += extent.sizeBytes;
     largest = Math.max(largest, extent.sizeBytes);
     const rule = extents.length > longExtents && sizeBytes > MERGE.maxBytes ? LONG_MERGE : MERGE;
-    if (sizeBytes > rule.maxBytes) break;
-    if (extent.startOffset < state.startOffset || extent.startOffset < state.mergeFloor) break;
+    if (sizeBytes > rule.maxBytes || extent.startOffset < state.startOffset) break;
+    if (extent.startOffset < state.mergeFloor && (!mayDownload || extent.startOffset < state.packFloor))
+      break;
     if (count >= rule.minExtents && sizeBytes >= rule.growth * largest)
-      found = { offset: extent.startOffset, sizeBytes };
+      [mergeCount, mergeBytes] = [count, sizeBytes];
   }
-  return found;
+  if (mergeCount === 0) return NO_MERGE;
+  const mergeOffset = extents.at(-mergeCount)!.startOffset;
+  return {
+    mergeOffset,
+    mergeBytes,
+    mergeExtents: mergeOffset < state.mergeFloor ? extents.slice(-mergeCount) : [],
+  };
 }
 
 function emptyChain({ index, topicId }: LedPartition, isReplacement: boolean): Chain {
@@ -70,6 +82,7 @@ function emptyChain({ index, topicId }: LedPartition, isReplacement: boolean): C
       leaderProcess: 0,
       cleanedOffset: 0n,
       mergeFloor: 0n,
+      packFloor: 0n,
       restartSequence: 0,
       damaged: [],
     },
@@ -87,13 +100,15 @@ interface OrderFacts {
   readonly turn: number;
   /** The backup's limit of extents. */
   readonly limit: number;
+  /** The interval between rounds; 0 if leaders can't merge from packs. */
+  readonly packMergeMs: number;
 }
 
 /** The chains that a broker has to continue. */
 export function ordersFor(
   leader: NodeId,
   partitions: readonly LedPartition[],
-  { chains, limit, turn }: OrderFacts,
+  { chains, limit, packMergeMs, turn }: OrderFacts,
 ): ChainOrder[] {
   const own = partitions.filter(partition => partition.leader === leader);
   const first = Math.floor(turn * own.length);
@@ -101,20 +116,15 @@ export function ordersFor(
   const orders: ChainOrder[] = [];
   const lastBytes = own.reduce((sum, each) => sum + (chains.get(chainKey(each))?.addedBytes ?? 0), 0);
   let budgetBytes = MERGE_BUDGET_BYTES + MERGE_BUDGET_FACTOR * lastBytes;
+  let downloads = (DOWNLOADS_PER_SECOND * packMergeMs) / 1_000;
   for (const partition of [...own.slice(first), ...own.slice(0, first)]) {
     const chain = chains.get(chainKey(partition)) ?? emptyChain(partition, false);
-    const merge = budgetBytes > 0 ? findMerge(chain, longExtents) : undefined;
-    const mergeBytes = merge?.sizeBytes ?? 0;
-    budgetBytes -= mergeBytes;
-    orders.push({
-      state: chain.state,
-      sizeBytes: chain.sizeBytes,
-      mergeOffset: merge?.offset ?? -1n,
-      mergeBytes,
-    });
+    const merge = budgetBytes > 0 ? findMerge(chain, { longExtents, mayDownload: downloads > 0 }) : NO_MERGE;
+    budgetBytes -= merge.mergeBytes;
+    downloads -= merge.mergeExtents.length;
+    orders.push({ state: chain.state, sizeBytes: chain.sizeBytes, ...merge });
     const replacement = chains.get(replacementKey(partition));
-    if (replacement !== undefined)
-      orders.push({ state: replacement.state, sizeBytes: 0, mergeOffset: -1n, mergeBytes: 0 });
+    if (replacement !== undefined) orders.push({ state: replacement.state, sizeBytes: 0, ...NO_MERGE });
   }
   return orders;
 }

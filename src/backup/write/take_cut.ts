@@ -3,7 +3,7 @@ import { Failure, failed } from '../../model/failure.ts';
 import type { NodeId } from '../../model/ids.ts';
 import type { BackupCall } from '../../peers/calls/backup_calls.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
-import type { Layout } from './layout.ts';
+import type { Layout, LedPartition } from './layout.ts';
 
 /*
  * A cut is a start and an end offset for each partition. All brokers finish a step before the next begins:
@@ -30,6 +30,8 @@ const FENCING_LOOK_MS = 500;
 export interface Round {
   readonly roundId: string;
   readonly layout: Layout;
+  /** The partitions that have no leader, and need no cut. */
+  readonly unchanged: ReadonlySet<LedPartition>;
 }
 
 /** Asks a broker, and stops waiting when it is fenced or has restarted: a machine that loses power ends no connection. */
@@ -67,7 +69,9 @@ async function step(
 /** The first step. It delays no client, so it can be repeated often. */
 export async function prepareCut(parts: BackupParts, round: Round): Promise<Failure | undefined> {
   const { brokerIds, coordinators, partitions } = round.layout;
-  const offline = [...partitions, ...coordinators].find(({ leader }) => !brokerIds.includes(leader));
+  const offline = [...partitions, ...coordinators].find(
+    each => !brokerIds.includes(each.leader) && !round.unchanged.has(each),
+  );
   if (offline !== undefined) return obstacle(`${offline.topic}-${offline.index} has no leader`);
   return await step(parts, round, 'prepare');
 }
@@ -77,7 +81,11 @@ export async function takeCut(parts: BackupParts, round: Round): Promise<Failure
   for (const operation of ['hold', 'cut offsets', 'cut records'] as const)
     failure ??= await step(parts, round, operation);
   const unconfirmed = await step(parts, round, 'release');
-  return failure ?? unconfirmed;
+  if (failure !== undefined || unconfirmed !== undefined) return failure ?? unconfirmed;
+  // A broker that has returned takes no part in the steps, and may be the first to know that it leads.
+  if (round.unchanged.size > 0 && !(await parts.caughtUp()))
+    return obstacle('No controller confirms which partitions have no leader');
+  return undefined;
 }
 
 /** @returns the brokers that have a part of the cut */

@@ -81,6 +81,8 @@ export const BackupRequest = message(
         mergeOffset: int64('0+'),
         /** Their size; 0 from earlier releases. */
         mergeBytes: float64('0+', { tag: 0 }),
+        /** These extents, if they have to come from their packs instead of the log. */
+        mergeExtents: array('0+', EXTENT_FIELDS, { tag: 1 }),
       },
       { tag: 4 },
     ),
@@ -99,10 +101,23 @@ export const BackupRequest = message(
       },
       { tag: 7 },
     ),
+    /** The logs that a stopping broker leaves without a leader: see `backup/write/final_logs.ts`. */
+    finalLogs: array(
+      '0+',
+      {
+        topicId: uuid('0+'),
+        index: int32('0+'),
+        leaderEpoch: int32('0+'),
+        source: uint32('0+'),
+        ...RANGE_FIELDS,
+      },
+      { tag: 8 },
+    ),
   },
 );
 export type BackupRequest = MessageOf<typeof BackupRequest>;
 export type ChainOrder = BackupRequest['chains'][number];
+export type FinalLog = BackupRequest['finalLogs'][number];
 export type ComparedExtent = BackupRequest['compared'][number];
 export type BackupStatus = BackupRequest['status'][number];
 

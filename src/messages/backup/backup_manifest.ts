@@ -171,12 +171,14 @@ export const CHAIN_FIELDS = {
   leaderProcess: uint32('0+', { tag: 0 }),
   /** The log was compacted up to this offset. The extents may still have the values that this removed. */
   cleanedOffset: int64('0+', { tag: 1 }),
-  /** The leader can't copy the extents below this offset again. */
+  /** The leader can't copy the extents below this offset from its log again. */
   mergeFloor: int64('0+', { tag: 2 }),
   /** The manifest in which the chain last started over. The coordinator sets it, and `damaged`. */
   restartSequence: float64('0+', { tag: 3 }),
   /** The ranges whose extents have to be copied again, in order. A restore point has none. */
   damaged: array('0+', RANGE_FIELDS, { tag: 4 }),
+  /** The end of the last extent that a merge could not read from its pack. */
+  packFloor: int64('0+', { tag: 5 }),
 } as const;
 
 export const CHAIN_CHANGE_FIELDS = {

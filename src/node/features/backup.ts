@@ -14,7 +14,7 @@ export const BACKUP: Feature<'backup', 'transactions'> = {
   apis: [],
   calls: SERVED_BACKUP_CALLS,
   start(
-    { incarnationId, loggers, node, ports },
+    { incarnationId, loggers, node, ports, shutdown },
     { channel, cluster, directories, metadata, replicas, toBrokers, transactions },
   ) {
     const { backupUrl, roles } = node.current;
@@ -37,6 +37,7 @@ export const BACKUP: Feature<'backup', 'transactions'> = {
       cleanedOffsetOf: log => directories.cleanedOffsetOf(log),
       clusterId: () => directories.identity.clusterId ?? '',
       image: () => metadata.image,
+      caughtUp: () => channel.caughtUp(),
       askBroker: calls.askBroker,
     });
     const stop = () => {
@@ -45,6 +46,7 @@ export const BACKUP: Feature<'backup', 'transactions'> = {
       objects.close();
     };
     directories.addHold(backup);
+    shutdown.at('hand over', () => backup.leave());
     return { services: { backup }, metrics: () => backupMetrics(backup), stop };
   },
 };

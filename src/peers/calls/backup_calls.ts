@@ -3,6 +3,7 @@ import { BackupRequest, BackupResponse } from '../../messages/backup/backup_call
 import type { Call, CallFamily, ReceivedCall } from './call_family.ts';
 
 const ONE_STEP = { timeoutMs: 10_000 };
+const DELAYS_SHUTDOWN = { timeoutMs: 1_000 };
 /** The coordinator adds `backup.interval.ms`, over which a broker spreads its uploads. */
 const UPLOADS = { timeoutMs: 300_000 };
 
@@ -30,8 +31,9 @@ export const BACKUP_CALLS = {
     // Replaces `copy` while the backup has too many extents.
     trim: UPLOADS,
     report: ONE_STEP,
-    // Belongs to no round.
+    // These belong to no round.
     compare: UPLOADS,
+    leave: DELAYS_SHUTDOWN,
   },
   toController: {},
 } as const satisfies CallFamily;

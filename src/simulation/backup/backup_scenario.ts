@@ -1,4 +1,4 @@
-import { BackupStore } from '../../backup/format/backup_store.ts';
+import type { BackupStore } from '../../backup/format/backup_store.ts';
 import { replayManifests } from '../../backup/format/catalog.ts';
 import { isPartial } from '../../backup/read/find_points.ts';
 import {
@@ -9,14 +9,13 @@ import {
 } from '../../backup/read/restore_point.ts';
 import { verifyPoint } from '../../backup/read/verify_point.ts';
 import { orThrow } from '../../model/failure.ts';
-import { parseStoreUrl } from '../../model/store_location.ts';
 import { wait } from '../../model/wait.ts';
 import type { Scenario, ScenarioContext } from '../scenarios/scenario.ts';
 import { SimulatedClock } from '../simulated_clock.ts';
-import { SimulatedStore, type StoreFaults } from '../store/simulated_store.ts';
+import type { StoreFaults } from '../store/simulated_store.ts';
 import { Bookkeeping } from './bookkeeping.ts';
+import { BACKUP_URL, copyOfBackup } from './stored_copy.ts';
 
-const BACKUP_URL = 's3://bucket/backup';
 const AUDIT_MS = 5_000;
 const MAX_FAULT_MS = 6_000;
 
@@ -79,12 +78,9 @@ class BackupAudit {
     }
   }
 
-  /** The backup as it would be if all machines were lost now. */
   #snapshot(): BackupStore {
     const { random, world } = this.#context;
-    const copy = new SimulatedStore(this.#clock, random);
-    for (const [url, object] of world.store.objects) copy.objects.set(url, object);
-    return new BackupStore(copy.portFor(this.#clock).open(orThrow(parseStoreUrl(BACKUP_URL))), this.#clock);
+    return copyOfBackup(world.store, { clock: this.#clock, random });
   }
 
   async watch(): Promise<void> {

@@ -1,4 +1,7 @@
+import type { Profile } from '../run/plan.ts';
 import type { Mutant } from './mutant.ts';
+
+const LONE: Profile = { shapes: [[1, 0, 0]], scenarios: ['lone'], faults: [{}], chaosMs: 30_000 };
 
 /** Bugs of the backup. */
 export const BACKUP_MUTANTS: readonly Mutant[] = [
@@ -81,6 +84,30 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     find: "if (marker?.type === 'COMMIT') for",
     replace: 'for',
     profile: { scenarios: ['backup'] },
+  },
+  {
+    name: 'backup-merges-holes',
+    bug: 'a merge replaces intact extents with a hole of the log',
+    file: 'backup/write/read_merged.ts',
+    find: 'return isWhole ? { chunks, endOffset } : refused;',
+    replace: 'return { chunks, endOffset };',
+    profile: LONE,
+  },
+  {
+    name: 'backup-mixes-histories',
+    bug: 'the chain of a compacted log goes on after the return to a snapshot',
+    file: 'backup/write/continuity.ts',
+    find: '  // Earlier releases store no cleaned offset.',
+    replace: "  if (isCompacted) return 'continues';",
+    profile: LONE,
+  },
+  {
+    name: 'rehearsal-repairs-nothing',
+    bug: 'an extent that fails its checksum stays in later restore points',
+    file: 'backup/write/manifest_writer.ts',
+    find: ' || extents.has(extentId(extent))',
+    replace: '',
+    profile: LONE,
   },
   {
     name: 'backup-deletes-used-packs',

@@ -1,4 +1,4 @@
-import { BackupStore } from '../../backup/format/backup_store.ts';
+import type { BackupStore } from '../../backup/format/backup_store.ts';
 import { readGroupOffsets } from '../../backup/read/group_offsets.ts';
 import { loadRestorePoint, type PointTopic, type RestorePoint } from '../../backup/read/restore_point.ts';
 import { planRestore } from '../../backup/restore/plan_restore.ts';
@@ -12,16 +12,15 @@ import { importOf } from '../../metadata/topic_import.ts';
 import { Errors, isRetriable } from '../../model/error_codes.ts';
 import { Failure, failed, orThrow } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
-import { parseStoreUrl } from '../../model/store_location.ts';
 import { wait } from '../../model/wait.ts';
 import type { Record } from '../../records/record.ts';
 import { Bookkeeping } from '../backup/bookkeeping.ts';
 import { committedRecords } from '../backup/point_contents.ts';
+import { BACKUP_URL, copyOfBackup } from '../backup/stored_copy.ts';
 import type { Scenario, ScenarioContext } from '../scenarios/scenario.ts';
-import { SimulatedStore, type StoreFaults } from '../store/simulated_store.ts';
+import type { StoreFaults } from '../store/simulated_store.ts';
 import { ClientMachine } from '../workload/client_machine.ts';
 
-const BACKUP_URL = 's3://bucket/backup';
 const TOPICS = ['journal', 'accounts', 'queue'];
 /** Restored topics are compared record by record, so they are not compacted. */
 const CONFIGS = new Map([
@@ -115,13 +114,9 @@ class RestoreOperator {
     client.close();
   }
 
-  /** The backup as it is now. */
   #store(faults: StoreFaults = {}): BackupStore {
-    const { clock } = this.#machine;
-    const copy = new SimulatedStore(clock, this.#context.random);
-    for (const [url, object] of this.#context.world.store.objects) copy.objects.set(url, object);
-    copy.faults = faults;
-    return new BackupStore(copy.portFor(clock).open(orThrow(parseStoreUrl(BACKUP_URL))), clock);
+    const { random, world } = this.#context;
+    return copyOfBackup(world.store, { clock: this.#machine.clock, random, faults });
   }
 
   /** Runs the command once. @returns whether it has finished */

@@ -21,7 +21,7 @@ import { SeededRandom } from '../seeded_random.ts';
 import { Workload } from '../workload/workload.ts';
 import { workloadTopics } from '../workload/workload_topic.ts';
 import type { Coverage } from '../world/coverage.ts';
-import { World } from '../world/world.ts';
+import { ONE_NODE, World } from '../world/world.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import { clusterOptions } from './cluster_options.ts';
 import { compareReplicas } from './compare_replicas.ts';
@@ -99,7 +99,6 @@ const REPAIRED_MS = 60_000;
 const READ_BACK_MS = 120_000;
 /** How far the wall clocks of nodes differ at first. */
 const MAX_SKEW_MS = 500;
-const ONE_NODE = { combined: 1, controllers: 0, brokers: 0, machines: undefined, properties: [] };
 
 /** A world with its workload and its faults, from the first start to the last check. */
 export class Simulation {

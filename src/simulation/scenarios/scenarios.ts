@@ -1,4 +1,5 @@
 import { BACKUP } from '../backup/backup_scenario.ts';
+import { LONE_BACKUP } from '../backup/lone_scenario.ts';
 import { STANDBY } from '../mirror/standby_scenario.ts';
 import { RESTORE } from '../restore/restore_scenario.ts';
 import { FORKS } from '../tier/forks.ts';
@@ -27,6 +28,7 @@ export const DRAWN_SCENARIOS = {
   clocks: WRONG_CLOCKS,
   backup: BACKUP,
   restore: RESTORE,
+  lone: LONE_BACKUP,
   tier: TIER,
   mirror: STANDBY,
   rebuild: DEAD_BROKERS,

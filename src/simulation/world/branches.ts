@@ -31,6 +31,7 @@ export const BRANCHES = {
     'warning: The clock is in doubt, so nothing is deleted or expires by time: check the date of this machine',
   'a restore point fails': 'warning: The backup could not make a restore point, and tries again',
   'a partial restore point is checked': undefined,
+  'a damaged object of a backup is replaced': undefined,
   'a task of the tier fails': 'warning: A task of tiered storage failed, and will be tried again',
   'the catalog of the tier is trimmed': 'Trimmed the catalog of tiered storage',
 } as const satisfies Record<string, string | undefined>;

@@ -40,6 +40,9 @@ export interface WorldOptions {
   readonly diskCapacityBytes: number;
 }
 
+/** The changes of options for a site with one node and default settings. */
+export const ONE_NODE = { combined: 1, controllers: 0, brokers: 0, machines: undefined, properties: [] };
+
 /** Receives the events of nodes. */
 interface WorldWatcher {
   /** The services of a node's process exist, and have done nothing yet. */
