@@ -40,6 +40,8 @@ interface ChaosClusterOptions {
   readonly brokers: number;
   readonly folder: string;
   readonly engine: Engine;
+  /** Further lines of server.properties. */
+  readonly settings: readonly string[];
 }
 
 /** The name of a broker's host in the lab. */
@@ -49,7 +51,7 @@ export class ChaosCluster extends Cluster {
   readonly lab: NetworkLab;
   #hasSmallDisk = false;
 
-  constructor({ lab, brokers, folder, engine }: ChaosClusterOptions) {
+  constructor({ lab, brokers, folder, engine, settings }: ChaosClusterOptions) {
     const ids = Array.from({ length: brokers }, (_, index) => index + 1);
     super({
       engine,
@@ -60,7 +62,7 @@ export class ChaosCluster extends Cluster {
         port: BROKER_PORT,
         controllerPort: CONTROLLER_PORT,
       })),
-      settings: () => SETTINGS,
+      settings: () => [...SETTINGS, ...settings],
       around: (command, { id }) => lab.on(hostOf(id), new Sickness(folder, id).around(command)),
     });
     this.lab = lab;

@@ -1,7 +1,7 @@
 /*
  * npm run chaos -- upgrade [--from first|second|last] [--rounds N] [--keep] [--require-all]: three brokers of an earlier
  * release (by default the last) go to this build, one by one, and back, while librdkafka's clients are at work. No client
- * may get an error or see an anomaly, and no node may report damage.
+ * may get an error or see an anomaly, and no node may report damage. A backup must go on, and be read by both releases.
  */
 
 import { execFile } from 'node:child_process';
@@ -9,6 +9,7 @@ import { parseArgs, promisify } from 'node:util';
 import { type Engine, odradekEngine, THIS_BUILD } from '../harness/engines.ts';
 import { buildRelease, RELEASES, type Release } from '../harness/last_release.ts';
 import { VERSION } from '../src/model/version.ts';
+import { backupSettings, checkBackupGrows, checkBackupIsIntact } from './backup_checks.ts';
 import { BROKER_PORT, hostOf } from './chaos_cluster.ts';
 import { damageAlerts, damageInLog } from './damage_reports.ts';
 import { runSession, type Session } from './session.ts';
@@ -83,13 +84,20 @@ if (!Object.hasOwn(RELEASES, from)) {
   process.exit(2);
 }
 
+const hasBackup = from === 'last';
+let earlierProgram = '';
+
 await runSession(
   {
     seed: 1,
     brokers: 3,
     keep: values.keep,
     requireAll: values['require-all'],
-    engine: async workshop => odradekEngine(await buildRelease(workshop, from)),
+    engine: async workshop => {
+      earlierProgram = await buildRelease(workshop, from);
+      return odradekEngine(earlierProgram);
+    },
+    settings: folder => (hasBackup ? backupSettings(folder) : []),
   },
   async session => {
     const { cluster, clients, progress, firstEngine } = session;
@@ -108,9 +116,12 @@ await runSession(
           damage.push(...(await damageAlerts(session, id)));
           progress(`broker ${id} goes to ${to}`);
           const name = `broker ${id} goes to ${to}${rounds === 1 ? '' : ` (${round})`}`;
-          results.set(name, await exchange(id, engine, session));
+          const wrong = await exchange(id, engine, session);
+          results.set(name, wrong ?? (hasBackup ? await checkBackupGrows(session) : undefined));
         }
         results.set(`the versions with ${to} (${round})`, await checkVersions(session, version));
+        if (hasBackup)
+          results.set(`the backup with ${to} (${round})`, await checkBackupIsIntact(session, earlierProgram));
       }
     }
     for (const { id } of cluster.nodes)

@@ -32,6 +32,8 @@ interface SessionOptions {
   readonly requireAll: boolean;
   /** Makes the engine that the nodes begin with; this build without it. */
   readonly engine?: (workshop: Workshop) => Promise<Engine>;
+  /** Further lines of server.properties, given the folder of the run. */
+  readonly settings?: (folder: string) => readonly string[];
   /** Makes the programs that copy topics exactly once, by name; they are at work instead of workload.py. */
   readonly copiers?: (workshop: Workshop) => Promise<Readonly<Record<string, Program>>>;
 }
@@ -131,7 +133,7 @@ function checkCopy(name: string, clients: ChaosClients, check: Check): void {
 }
 
 async function inLab(
-  { seed, brokers, folder, python, firstEngine, copiers }: LabOptions,
+  { seed, brokers, folder, python, firstEngine, copiers, settings }: LabOptions,
   work: (session: Session) => Promise<ReadonlyMap<string, string | undefined>>,
   check: Check,
 ): Promise<void> {
@@ -141,12 +143,18 @@ async function inLab(
   ]);
   progress(`seed ${seed}, ${brokers} brokers; logs in ${folder}`);
   try {
-    const cluster = new ChaosCluster({ lab, brokers, folder, engine: firstEngine });
+    const cluster = new ChaosCluster({
+      lab,
+      brokers,
+      folder,
+      engine: firstEngine,
+      settings: settings?.(folder) ?? [],
+    });
     process.once('exit', () => cluster.unmount());
     await cluster.start();
     const script = copiers === undefined ? 'workload.py' : 'exactly_once.py';
     const earlier: ChaosClients[] = [];
-    const startClients = async (settings?: Readonly<Record<string, string>>) => {
+    const startClients = async (clientSettings?: Readonly<Record<string, string>>) => {
       const number = earlier.length + 1;
       const topic = number === 1 ? TOPIC : `${TOPIC}-${number}`;
       const common = {
@@ -155,7 +163,7 @@ async function inLab(
         partitions: PARTITIONS,
         seed: seed + number - 1,
       };
-      const args = [join(here, script), JSON.stringify({ ...common, copiers, settings })];
+      const args = [join(here, script), JSON.stringify({ ...common, copiers, settings: clientSettings })];
       const place = number === 1 ? folder : join(folder, `clients-${number}`);
       mkdirSync(place, { recursive: true });
       return await ChaosClients.start(lab.on(CLIENTS, { file: python, args }), place);
@@ -169,9 +177,9 @@ async function inLab(
       get clients() {
         return clients;
       },
-      exchangeClients: async settings => {
+      exchangeClients: async clientSettings => {
         earlier.push(clients);
-        clients = await startClients(settings);
+        clients = await startClients(clientSettings);
         await earlier.at(-1)!.finish(FINISH_TIMEOUT_MS);
       },
       progress,
