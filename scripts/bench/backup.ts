@@ -1,5 +1,5 @@
 /*
- * The cost of a backup at a fixed rate of writes, and the rate of its restore beside that of plain downloads. Six
+ * The cost of a backup and of its rehearsal at a fixed rate of writes, and the rate of its restore beside that of plain downloads. Six
  * partitions, acks=all, records of 100 KB. Small batches would use up two cores, and then grow to make room for the
  * backup, which hides its CPU time.
  */
@@ -17,6 +17,7 @@ import { loadRestorePoint } from '../../src/backup/read/restore_point.ts';
 import { produceLoad } from '../../src/cli/bench/load.ts';
 import { withBackup } from '../../src/cli/open_backup.ts';
 import { describeBackup } from '../../src/client/admin/backup.ts';
+import { alterConfigs } from '../../src/client/admin/configs.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
 import { orThrow } from '../../src/model/failure.ts';
 import { realPorts } from '../../test/support/real_broker.ts';
@@ -33,6 +34,8 @@ const PARTITIONS = 6;
 const RECORD_BYTES = 100_000;
 const WARM_UP_SECONDS = 10;
 const PARALLEL_DOWNLOADS = 6;
+/** The default. A rehearsal at this rate outlasts a load that is as long as the one which filled the backup. */
+const REHEARSAL = { key: 'backup.rehearsal.bytes.per.second', value: String(4 * 1024 ** 2) };
 
 const options = benchmark('backup')
   .option('--s3', 'SeaweedFS on this machine (needs weed in the PATH), instead of a folder')
@@ -44,22 +47,22 @@ const options = benchmark('backup')
   .parse()
   .opts<{ s3?: true; aside?: true; nodes: number; rate: number; seconds: number; times: number }>();
 const folder = makeFolder();
-const costs = new Report(['with a backup', 'without']);
+const COLUMNS = ['with a backup', 'without', 'during a rehearsal'] as const;
+const costs = new Report(COLUMNS);
 const rates = new Report(['restore', 'download']);
 
 async function withCluster(url: string, use: (cluster: BenchCluster) => Promise<void>): Promise<void> {
   const cluster = await BenchCluster.start(odradekEngine(), options.nodes, {
     folder: path.join(folder, randomUUID()),
-    settings: [`backup.url=${url}`],
+    settings: [`backup.url=${url}`, `${REHEARSAL.key}=0`],
   });
   await use(cluster);
   await cluster.stop();
   cluster.removeData();
 }
 
-async function measureLoad(cluster: BenchCluster, column: 'with a backup' | 'without'): Promise<void> {
+async function measureLoad(cluster: BenchCluster, column: (typeof COLUMNS)[number]): Promise<void> {
   const { bootstrap, replicationFactor } = cluster;
-  await createTopic(bootstrap, TOPIC, { partitions: PARTITIONS, replicationFactor, configs: {} });
   const client = new ClusterClient({ ports: realPorts, bootstrapServers: bootstrap, clientId: 'bench' });
   const load = async (seconds: number) =>
     orThrow(
@@ -75,6 +78,9 @@ async function measureLoad(cluster: BenchCluster, column: 'with a backup' | 'wit
       }),
     );
   try {
+    if (column === 'during a rehearsal')
+      orThrow(await alterConfigs(client, { type: 'broker', name: '' }, [{ ...REHEARSAL, operation: 'set' }]));
+    else await createTopic(bootstrap, TOPIC, { partitions: PARTITIONS, replicationFactor, configs: {} });
     await load(WARM_UP_SECONDS);
     const before = cluster.cpuSeconds;
     const running = load(options.seconds);
@@ -151,7 +157,10 @@ await inFolder(folder, async () => {
     for (let round = 1; round <= options.times; round++) {
       progress(`Round ${round} of ${options.times}`);
       await withCluster('', cluster => measureLoad(cluster, 'without'));
-      await withCluster(url, cluster => measureLoad(cluster, 'with a backup'));
+      await withCluster(url, async cluster => {
+        await measureLoad(cluster, 'with a backup');
+        await measureLoad(cluster, 'during a rehearsal');
+      });
       await withBackup(url, async store => {
         const { sizeBytes } = orThrow(await loadRestorePoint(store)).header;
         await measureDownload(store);
