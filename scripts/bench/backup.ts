@@ -34,8 +34,8 @@ const PARTITIONS = 6;
 const RECORD_BYTES = 100_000;
 const WARM_UP_SECONDS = 10;
 const PARALLEL_DOWNLOADS = 6;
-/** The default. A rehearsal at this rate outlasts a load that is as long as the one which filled the backup. */
-const REHEARSAL = { key: 'backup.rehearsal.bytes.per.second', value: String(4 * 1024 ** 2) };
+/** The default. At this rate, the rehearsal of what the warm-up has written outlasts the measured load. */
+const REHEARSAL = { key: 'backup.rehearsal.bytes.per.second', bytesPerSecond: 4 * 1024 ** 2 };
 
 const options = benchmark('backup')
   .option('--s3', 'SeaweedFS on this machine (needs weed in the PATH), instead of a folder')
@@ -78,10 +78,16 @@ async function measureLoad(cluster: BenchCluster, column: (typeof COLUMNS)[numbe
       }),
     );
   try {
-    if (column === 'during a rehearsal')
-      orThrow(await alterConfigs(client, { type: 'broker', name: '' }, [{ ...REHEARSAL, operation: 'set' }]));
-    else await createTopic(bootstrap, TOPIC, { partitions: PARTITIONS, replicationFactor, configs: {} });
-    await load(WARM_UP_SECONDS);
+    if (column !== 'with a backup') {
+      await createTopic(bootstrap, TOPIC, { partitions: PARTITIONS, replicationFactor, configs: {} });
+      await load(WARM_UP_SECONDS + options.seconds);
+    }
+    const value = String(column === 'during a rehearsal' ? REHEARSAL.bytesPerSecond : 0);
+    orThrow(
+      await alterConfigs(client, { type: 'broker', name: '' }, [
+        { key: REHEARSAL.key, operation: 'set', value },
+      ]),
+    );
     const before = cluster.cpuSeconds;
     const running = load(options.seconds);
     let residentMb = 0;
@@ -158,8 +164,8 @@ await inFolder(folder, async () => {
       progress(`Round ${round} of ${options.times}`);
       await withCluster('', cluster => measureLoad(cluster, 'without'));
       await withCluster(url, async cluster => {
-        await measureLoad(cluster, 'with a backup');
         await measureLoad(cluster, 'during a rehearsal');
+        await measureLoad(cluster, 'with a backup');
       });
       await withBackup(url, async store => {
         const { sizeBytes } = orThrow(await loadRestorePoint(store)).header;

@@ -33,12 +33,24 @@ test('extents whose records have left the local log are merged from their packs'
   assert.deepEqual(await target.read('archive'), numbered(0, 20 * SEGMENT_RECORDS));
 });
 
-test('a merge leaves out the extents up to a missing one, which stays listed', async () => {
+test('a merge that finds a pack missing reports it, and its records are copied again', async () => {
   const world = await withArchive();
   const before = await extentsOf(world);
   world.store.objects.delete(`${BACKUP_URL}/${PACKS}${before[1]!.pack}`);
   await grow(world, 3, 22);
+  await world.until(() => world.status.lostMs > 0, 30_000);
+  await world.saved();
+  assert.deepEqual(await world.savedRecords('archive'), numbered(0, 22 * SEGMENT_RECORDS));
+  assert.ok((await extentsOf(world)).length < 10);
+});
+
+test('a pack whose downloads hang stops no restore point, and later extents are merged without it', async () => {
+  const world = await withArchive();
+  const before = await extentsOf(world);
+  world.store.faults = { delayMs: (_, key) => (key.endsWith(before[1]!.pack) ? 40_000 : 0) };
+  await grow(world, 3, 22);
   const after = await extentsOf(world);
   assert.deepEqual(after.slice(0, 2), before.slice(0, 2));
   assert.ok(after.length < 10);
+  assert.equal(world.status.lostMs, 0);
 });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { groupPositions, moveGroup } from '../../src/client/admin/group_positions.ts';
 import { createTopics } from '../../src/client/admin/topics.ts';
-import { asPartitionIndex } from '../../src/model/ids.ts';
+import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
 import { TIER_SETTINGS, TIERED } from '../tier/tier_world.ts';
 import { numbered, ok } from '../trash/trash_world.ts';
 import { BackupWorld, restore, targetOf } from './backup_world.ts';
@@ -96,6 +97,28 @@ test('a partition that changed just before the shutdown of its only broker makes
   await world.time.advance(20_000);
   assert.match(world.status.problem, /lonely-0 has no leader/);
   assert.deepEqual(await world.savedRecords('orders'), numbered(0, 3));
+});
+
+test('a share group gets all of a partition that it began after the last complete restore point', async () => {
+  const source = await withLonelyTopics();
+  const group = { groupId: 'mailers', type: 'share' } as const;
+  const move = async (topic: string, offset: bigint) =>
+    ok(
+      await source.use(client =>
+        moveGroup(client, group, [{ topic, partition: asPartitionIndex(0), offset: asOffset(offset) }]),
+      ),
+    );
+  await move('orders', 1n);
+  await source.saved();
+  await source.kill(4);
+  await source.time.advance(20_000);
+  await move('orders', 2n);
+  await move('first', 2n);
+  await source.time.advance(5_000);
+  const target = await targetOf(source);
+  ok(await restore(target, { allowsPartial: true }));
+  const positions = ok(await target.use(client => groupPositions(client, group)));
+  assert.deepEqual([positions.get('orders-0')?.offset, positions.get('first-0')?.offset], [1n, 0n]);
 });
 
 test('a quiet topic whose tier is down stops no restore point after a restart', async () => {

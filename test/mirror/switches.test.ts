@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { alterConfigs } from '../../src/client/admin/configs.ts';
 import { groupPositions, moveGroup } from '../../src/client/admin/group_positions.ts';
 import { listTrash } from '../../src/client/admin/trash.ts';
 import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { TransactionalProducer } from '../../src/client/transaction/transactional_producer.ts';
 import { releaseProblem } from '../../src/controller/nodes/older_brokers.ts';
+import { Errors } from '../../src/model/error_codes.ts';
+import { Failure } from '../../src/model/failure.ts';
 import { asOffset } from '../../src/model/ids.ts';
+import { ShareStateShard } from '../../src/share/state/share_state_shard.ts';
 import { first, ok, SOURCE, TARGET, TwoClusters } from './two_clusters.ts';
 
 const RECORD = { ...first('orders'), key: null, value: null };
@@ -139,4 +143,36 @@ test('a share group goes on at its first unfinished record after a promotion, al
   await move(both.source, 7n);
   assert.deepEqual(ok(await both.switch('promote')).groups, ['mailers']);
   assert.equal(await here(), 7n);
+});
+
+test("a promotion waits while the source cannot read a share group's state", async t => {
+  const both = await TwoClusters.start();
+  const start = [{ ...first('orders'), offset: asOffset(3n) }];
+  ok(await both.run(moveGroup(both.source, { groupId: 'mailers', type: 'share' }, start)));
+  t.mock.method(
+    ShareStateShard.prototype,
+    'summary',
+    () => new Failure(Errors.UNKNOWN_SERVER_ERROR, 'broken'),
+  );
+  await both.mirror();
+  assert.match(String((await both.status()).problems), /Not all offsets.*mailers/);
+  await both.switch('promote');
+  assert.deepEqual(await both.states(), { orders: 'mirroring' });
+});
+
+test('a mirror names a share group that would begin later here than at the source', async () => {
+  const both = await TwoClusters.start();
+  const start = [{ ...first('orders'), offset: asOffset(3n) }];
+  ok(await both.run(moveGroup(both.source, { groupId: 'mailers', type: 'share' }, start)));
+  const change = { key: 'share.auto.offset.reset', operation: 'set', value: 'earliest' } as const;
+  const set = async (client: ClusterClient) =>
+    ok(await both.run(alterConfigs(client, { type: 'group', name: 'mailers' }, [change])));
+  await set(both.source);
+  await both.mirror();
+  const advice = /mailers would skip.*share.auto.offset.reset=earliest/;
+  assert.match(String((await both.status()).problems), advice);
+  assert.match(String(ok(await both.switch('promote', { isDryRun: true })).warnings), advice);
+  await set(both.target);
+  await both.sync();
+  assert.deepEqual((await both.status()).problems, []);
 });

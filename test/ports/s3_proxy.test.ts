@@ -54,7 +54,7 @@ test('NO_PROXY, loopback and link-local addresses get no proxy', () => {
     setEnvironment({ ...proxies, [name]: 's3.invalid, .inside.invalid,port.invalid:9000' });
     assert.equal(proxyOf('http://port.invalid'), 'http://plain.invalid:1');
     assert.equal(proxyOf('https://outside.invalid'), 'https://secure.invalid:2');
-    const exempt = ['s3.invalid', 'a.inside.invalid', 'port.invalid:9000'];
+    const exempt = ['s3.invalid', 'bucket.s3.invalid', 'a.inside.invalid', 'port.invalid:9000'];
     const local = ['localhost', '127.0.0.1:9000', '[::1]', '169.254.0.1', '[fe80::1]', '[fd00:ec2::1]'];
     for (const host of [...exempt, ...local]) assert.equal(proxyOf(`http://${host}`), undefined, host);
   }

@@ -42,6 +42,8 @@ export interface RestorePoint {
   readonly offsetLogs: readonly PointPartition[];
   /** The partitions of __share_group_state. */
   readonly shareLogs: readonly PointPartition[];
+  /** The same, as far as a partial restore point has copied them. They only tell which partitions a group has begun since. */
+  readonly laterShareLogs?: readonly PointPartition[];
 }
 
 export async function loadRestorePoint(
@@ -170,5 +172,6 @@ export function partialPointOf(catalog: Catalog, complete: RestorePoint | undefi
     topics,
     offsetLogs: complete?.offsetLogs ?? [],
     shareLogs: complete?.shareLogs ?? [],
+    laterShareLogs: later.shareLogs,
   };
 }

@@ -10,13 +10,14 @@ import { NO_START_OFFSET } from '../../share/state/state_batches.ts';
 import type { BackupStore } from '../format/backup_store.ts';
 import type { PointOffset } from './group_offsets.ts';
 import { readPartition } from './read_partition.ts';
-import type { RestorePoint } from './restore_point.ts';
+import type { PointPartition, RestorePoint } from './restore_point.ts';
 
 type Starts = Map<string, SharePartition & { readonly startOffset: bigint }>;
 
 /**
  * The start offsets of the share groups in a restore point. All records below were finished. Those above are delivered
- * again, also if they were finished out of order.
+ * again, also if they were finished out of order. A group gets the whole of a partition that it began after the last complete
+ * restore point.
  * @param warnOfDamage if set, damaged extents are left out
  */
 export async function readShareOffsets(
@@ -24,9 +25,32 @@ export async function readShareOffsets(
   point: RestorePoint,
   warnOfDamage?: (text: string) => void,
 ): Promise<PointOffset[] | Failure> {
+  const starts = await readStarts(store, point.shareLogs, warnOfDamage);
+  if (failed(starts)) return starts;
+  const later = await readStarts(store, point.laterShareLogs ?? [], warnOfDamage);
+  if (failed(later)) return later;
+  const topics = new Map(point.topics.map(topic => [topic.id, topic]));
+  return [...new Map([...later, ...starts])].flatMap(
+    ([key, { groupId: group, partition, startOffset, topicId }]) => {
+      const topic = topics.get(topicId);
+      const log = topic?.partitions[partition];
+      if (topic === undefined || log === undefined) return [];
+      const committedOffset = starts.has(key) ? asOffset(startOffset) : log.startOffset;
+      const offset = minOffset(committedOffset, log.endOffset);
+      return { group, topic: topic.name, partition, offset, committedOffset, metadata: '' };
+    },
+  );
+}
+
+/** @returns the share partitions that have a start offset */
+async function readStarts(
+  store: BackupStore,
+  logs: readonly PointPartition[],
+  warnOfDamage: ((text: string) => void) | undefined,
+): Promise<Starts | Failure> {
   const pacer = new Pacer(store.clock, { workMs: 20, restMs: 1 });
   const starts: Starts = new Map();
-  for (const log of point.shareLogs) {
+  for (const log of logs) {
     const skipped = (_: unknown, { message }: Failure) =>
       warnOfDamage?.(
         `The share groups in __share_group_state-${log.index} may get older offsets, or none. ${message}.`,
@@ -42,15 +66,7 @@ export async function readShareOffsets(
       }
     }
   }
-  const topics = new Map(point.topics.map(topic => [topic.id, topic]));
-  return [...starts.values()].flatMap(({ groupId: group, partition, startOffset, topicId }) => {
-    const topic = topics.get(topicId);
-    const endOffset = topic?.partitions[partition]?.endOffset;
-    if (topic === undefined || endOffset === undefined || startOffset === NO_START_OFFSET) return [];
-    const committedOffset = asOffset(startOffset);
-    const offset = minOffset(committedOffset, endOffset);
-    return { group, topic: topic.name, partition, offset, committedOffset, metadata: '' };
-  });
+  return new Map([...starts].filter(([, { startOffset }]) => startOffset !== NO_START_OFFSET));
 }
 
 function replay(record: ReturnType<typeof readShareRecord>, starts: Starts): void {

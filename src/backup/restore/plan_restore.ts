@@ -92,7 +92,7 @@ export async function planRestore(
   const shareGroups = new Set<string>();
   const offsets = await readGroupOffsets(store, point, { warnOfDamage, shareGroups });
   if (failed(offsets)) return offsets;
-  if (point.shareLogs.length === 0 && shareGroups.size > 0)
+  if ((point.laterShareLogs ?? point.shareLogs).length === 0 && shareGroups.size > 0)
     lacks.push(
       `This restore point lacks the progress of the share groups ${listed([...shareGroups], MAX_NAMED)}. Move each with "odradek group seek NAME --to start" before they start, or they skip the waiting records.`,
     );

@@ -227,6 +227,11 @@ export class BackupCoordinator {
       ),
     );
     const copies = answers.flatMap(answer => (failed(answer) ? [] : answer.copies));
+    for (const { change } of copies) {
+      const key = chainKey(change);
+      if (change.packFloor > (writer.catalog.chains.get(key)?.state.packFloor ?? 0n))
+        void writer.rehearsal.recheck(key, change.packFloor);
+    }
     const { behind, chains, diverged, problem, skipped } = await advanceChains(
       writer.catalog.chains,
       layout.partitions,

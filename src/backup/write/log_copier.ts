@@ -303,7 +303,10 @@ export class LogCopier {
     { endOffset, startOffset }: OffsetRange,
     maxBytes: number,
   ): Promise<Read | Failure> {
-    if (this.#parts.clock.monotonicMs() > this.#deadlineMs || this.packs.addedBytes > this.#maxBytes)
+    if (
+      this.#parts.clock.monotonicMs() > this.#deadlineMs + this.#downloadMs ||
+      this.packs.addedBytes > this.#maxBytes
+    )
       return obstacle(`the copy is catching up, at offset ${startOffset} of ${cut.endOffset}`);
     // DeleteRecords may have passed the start of the cut by now.
     const read = await cut.log.reads.readDeleted(asOffset(startOffset), {

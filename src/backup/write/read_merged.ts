@@ -3,12 +3,16 @@ import type { ChainOrder } from '../../messages/backup/backup_calls.ts';
 import type { Extent, OffsetRange } from '../../messages/backup/backup_manifest.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asOffset } from '../../model/ids.ts';
+import { Deadline, withTimeout } from '../../model/tasks/deadline.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
-import { type BackupStore, isDamage } from '../format/backup_store.ts';
+import type { BackupStore } from '../format/backup_store.ts';
 import { readAhead } from '../format/read_ahead.ts';
 import { readExtent } from '../read/verify_point.ts';
 import type { PartitionCut } from './local_cut.ts';
 import { PACK_BYTES } from './pack_writer.ts';
+
+/** The longest time for which the packs of one merge may delay a round. */
+const DOWNLOAD_TIMEOUT_MS = 10_000;
 
 /** Batches that were read from a log. */
 export interface Read {
@@ -58,19 +62,20 @@ export async function readFromLog(
   return isWhole ? { chunks, endOffset } : refused;
 }
 
-/** Reads the records of a merge from their packs. The rehearsal reports an extent that is damaged. */
+/** Reads the records of a merge from their packs. An extent that fails, or takes too long, is never merged. */
 export async function readFromPacks(store: BackupStore, extents: readonly Extent[]): Promise<Merged> {
+  const deadline = new Deadline(store.clock, DOWNLOAD_TIMEOUT_MS);
   const downloads = readAhead(
     extents.entries(),
-    async ([at, extent]) => ({
-      extent,
-      batches: await readExtent(store, { extent, previousEnd: extents[at - 1]?.endOffset ?? 0n }),
-    }),
+    async ([at, extent]) => {
+      const read = readExtent(store, { extent, previousEnd: extents[at - 1]?.endOffset ?? 0n });
+      return { extent, batches: await withTimeout(store.clock, deadline.leftMs, read) };
+    },
     ([, { sizeBytes }]) => sizeBytes,
   );
   const chunks: Buffer[] = [];
   for await (const { batches, extent } of downloads) {
-    if (failed(batches)) return isDamage(batches) ? { packFloor: extent.endOffset } : {};
+    if (batches === undefined || failed(batches)) return { packFloor: extent.endOffset };
     chunks.push(Buffer.concat(batches.map(({ buffer }) => buffer)));
   }
   return { chunks, endOffset: extents.at(-1)!.endOffset };

@@ -83,6 +83,21 @@ export class Rehearsal {
     this.state = { ...this.state, provenMs: 0 };
   }
 
+  /** Reads an extent again that a merge could not read, also while rehearsals are turned off. */
+  async recheck(key: string, endOffset: bigint): Promise<void> {
+    const { clock, store } = this.#parts;
+    const find = () =>
+      this.#catalog()
+        .chains.get(key)
+        ?.extents.find(each => each.endOffset === endOffset);
+    await wait(clock, CONFIRM_MS);
+    const extent = this.#isStopped ? undefined : find();
+    const read = extent && (await readExtent(store, { extent, previousEnd: 0n }));
+    if (!failed(read) || !isDamage(read) || extent !== find()) return;
+    this.#findings.damage ??= read;
+    this.#findings.extents.add(extentId(extent!));
+  }
+
   /** Starts or continues a rehearsal, if one is due. */
   async review(): Promise<void> {
     const { clock } = this.#parts;

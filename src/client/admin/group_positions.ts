@@ -26,7 +26,9 @@ export async function groupPositions(
   client: ClusterClient,
   { groupId, type }: Pick<DescribedGroup, 'groupId' | 'type'>,
 ): Promise<Map<string, GroupPosition> | Failure> {
-  return type === 'share' ? await shareOffsets(client, groupId) : await fetchOffsets(client, groupId, 'all');
+  if (type !== 'share') return await fetchOffsets(client, groupId, 'all');
+  const starts = await readShareStarts(client, groupId);
+  return failed(starts) ? starts : starts.positions;
 }
 
 /** As {@link groupPositions}, for a group whose kind is not known. A group that does not exist has no offsets. */
@@ -43,38 +45,55 @@ export async function findPositions(
   return failed(positions) ? positions : { group: known, positions };
 }
 
-async function shareOffsets(
+interface ShareStarts {
+  readonly positions: Map<string, GroupPosition>;
+  /** The partitions that are listed without a start offset. Kafka also lists those so whose state it could not read. */
+  readonly unknown: TopicPartition[];
+}
+
+export async function readShareStarts(
   client: ClusterClient,
   groupId: string,
-): Promise<Map<string, GroupPosition> | Failure> {
+): Promise<ShareStarts | Failure> {
   const what = `Cannot read the offsets of the share group "${groupId}"`;
   const response = await client.request(
     coordinatorOf(groupId),
     DescribeShareGroupOffsets,
     { groups: [{ groupId, topics: null }] },
     {
-      errorOf: ({ groups: [group] }) =>
-        answeredFailure(group?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR, group?.errorMessage, what),
+      errorOf: ({ groups: [group] }) => {
+        const partitions = group?.topics
+          .flatMap(topic => topic.partitions)
+          .filter(({ errorCode }) => !isGone(errorCode));
+        const wrong = [group, ...(partitions ?? [])].find(each => each?.errorCode !== Errors.NONE) ?? group;
+        return answeredFailure(wrong?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR, wrong?.errorMessage, what);
+      },
     },
   );
   return failed(response) ? response : positionsIn(response.groups[0]!);
 }
 
-function positionsIn({ topics }: DescribeShareGroupOffsetsResponse['groups'][number]) {
+const isGone = (code: number) =>
+  code === Errors.UNKNOWN_TOPIC_OR_PARTITION || code === Errors.UNKNOWN_TOPIC_ID;
+
+function positionsIn({ topics }: DescribeShareGroupOffsetsResponse['groups'][number]): ShareStarts {
+  const unknown: TopicPartition[] = [];
   const positions = new Map<string, GroupPosition>();
   for (const { partitions, topicName: topic } of topics) {
     for (const { errorCode, lag, leaderEpoch, partitionIndex, startOffset } of partitions) {
-      if (errorCode !== Errors.NONE || startOffset < 0n) continue;
+      if (errorCode !== Errors.NONE) continue;
       const target = { topic, partition: asPartitionIndex(partitionIndex) };
-      positions.set(partitionKey(target), {
-        ...target,
-        offset: asOffset(startOffset),
-        leaderEpoch: asLeaderEpoch(leaderEpoch),
-        ...(lag >= 0n && { lag }),
-      });
+      if (startOffset < 0n) unknown.push(target);
+      else
+        positions.set(partitionKey(target), {
+          ...target,
+          offset: asOffset(startOffset),
+          leaderEpoch: asLeaderEpoch(leaderEpoch),
+          ...(lag >= 0n && { lag }),
+        });
     }
   }
-  return positions;
+  return { positions, unknown };
 }
 
 /**

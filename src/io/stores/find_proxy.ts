@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import process from 'node:process';
 import { getProxyForUrl } from 'proxy-from-env';
 import { isLoopback } from '../../settings/address.ts';
@@ -14,11 +15,19 @@ export function findProxy(target: URL): URL | undefined {
   const variable = target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY';
   const value = process.env[variable.toLowerCase()] || process.env[variable];
   const host = target.hostname.replace(/^\[|\]$/g, '');
-  if (!value || isLoopback(host) || LINK_LOCAL.test(host) || getProxyForUrl(target.href) === '')
-    return undefined;
+  if (!value || isLoopback(host) || LINK_LOCAL.test(host) || isExempt(target)) return undefined;
   const proxy = parseProxy(value.includes('://') ? value : `http://${value}`);
   if (proxy !== undefined) return proxy;
   throw Object.assign(new Error(`${variable} is not the URL of an HTTP proxy`), { name: 'InvalidProxy' });
+}
+
+/** As with curl and Go, a name in NO_PROXY covers the names below it, such as those of buckets. */
+function isExempt({ hostname, port, protocol }: URL): boolean {
+  const labels = hostname.split('.');
+  const names = isIP(hostname) ? [hostname] : labels.map((_, at) => labels.slice(at).join('.'));
+  return names
+    .filter(Boolean)
+    .some(name => getProxyForUrl(`${protocol}//${name}${port && `:${port}`}`) === '');
 }
 
 function parseProxy(text: string): URL | undefined {

@@ -185,7 +185,8 @@ export class S3Store implements ObjectStore {
         if (problem === undefined) return;
         throw Object.assign(new Error(`${problem.Key}: ${problem.Message}`), { name: problem.Code });
       } catch (error) {
-        if ((error as Error).name !== 'NotImplemented') throw error;
+        // Google Cloud Storage has answered with the second.
+        if (!['NotImplemented', 'InvalidArgument'].includes((error as Error).name)) throw error;
         this.#deletesMany = false;
       }
     }

@@ -7,7 +7,7 @@ import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { OPERATIONS } from '../../security/operations.ts';
 import { copiedAcls } from '../sync/sync_acls.ts';
-import { deniedGroupsText, readSourceGroups, shareGroupsText } from '../sync/sync_offsets.ts';
+import { deniedGroupsText, readSourceGroups } from '../sync/sync_offsets.ts';
 import { chooseTopics, type SyncRound, takenText, unreadConfigsText } from '../sync/sync_topics.ts';
 import { omittedConfigs, readTopicConfigs } from '../sync/topic_configs.ts';
 
@@ -28,7 +28,7 @@ export async function surveySource(
   const unreadable = followed
     .filter(({ operations }) => lacks(operations, OPERATIONS.READ))
     .map(({ name }) => name);
-  const [{ denied, failure, groups, shareGroups }, ...others] = await Promise.all([
+  const [{ denied, failure, groups, warnings }, ...others] = await Promise.all([
     readSourceGroups(round),
     surveyConfigs(round, topics),
     surveyAcls(round),
@@ -53,7 +53,7 @@ export async function surveySource(
           `The records of ${listed(all, MAX_NAMED)} are not copied: the source's user needs Read on the topics.`,
       ),
       ...about(denied, deniedGroupsText),
-      ...about(shareGroups, shareGroupsText),
+      ...warnings,
       ...(failure === undefined ? [] : [failure.message]),
       ...others.flat(),
     ],

@@ -12,7 +12,7 @@ import { store } from '../definitions.ts';
 import type { MirrorParts } from '../mirror_parts.ts';
 import { isOtherTopic, readSourceTopics, unreachable, withSource } from '../source/source_client.ts';
 import { syncAcls } from '../sync/sync_acls.ts';
-import { copyOffsets, readSourceGroups, shareGroupsText } from '../sync/sync_offsets.ts';
+import { copyOffsets, readSourceGroups } from '../sync/sync_offsets.ts';
 import { chooseTopics, type SyncRound, syncTopics } from '../sync/sync_topics.ts';
 import { type Selection, sealTopics, selectTopics } from './seal_topics.ts';
 
@@ -85,20 +85,24 @@ async function finish(
   const topics = selection.topics.map(({ name }) => name);
   const mirror = await store(parts, round.mirror, { isDryRun });
   if (failed(mirror)) return waitFor(mirror);
-  const { denied, failure, groups: all, shareGroups } = await readSourceGroups(round, { isFinal: true });
+  const {
+    denied,
+    failure,
+    groups: all,
+    warnings: ofGroups,
+  } = await readSourceGroups(round, { isFinal: true });
   if (failure !== undefined) return waitFor(failure);
   if (denied.length > 0)
     return refuse(
       `the source's user may not read the offsets of ${listed(denied, 10)}. Grant it Describe on the groups, or leave them out with "odradek mirror alter ${mirror.name} --groups REGEX".`,
     );
   const groups = all.filter(({ offsets }) => [...offsets.keys()].some(key => ends.has(key)));
-  const warnings = [...selection.warnings];
+  const warnings = [...selection.warnings, ...ofGroups];
   const active = groups.filter(({ hasMembers }) => hasMembers).map(({ groupId }) => groupId);
   if (active.length > 0)
     warnings.push(
       `These groups still have members at the source: ${listed(active, 10)}. What they commit there from now on is not copied, and is read again here.`,
     );
-  if (shareGroups.length > 0) warnings.push(shareGroupsText(shareGroups));
   const answer = { topics, groups: groups.map(({ groupId }) => groupId).sort(), warnings };
   if (isDryRun) return answer;
   const kept = await copyOffsets(

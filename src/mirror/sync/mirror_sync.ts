@@ -7,13 +7,7 @@ import { gatherTopics } from '../reports.ts';
 import { readSourceTopics } from '../source/source_client.ts';
 import { settleReversal } from '../switch/reverse.ts';
 import { syncAcls } from './sync_acls.ts';
-import {
-  copyOffsets,
-  deniedGroupsText,
-  readSourceGroups,
-  type SourceGroup,
-  shareGroupsText,
-} from './sync_offsets.ts';
+import { copyOffsets, deniedGroupsText, readSourceGroups, type SourceGroup } from './sync_offsets.ts';
 import { type SyncRound, syncTopics } from './sync_topics.ts';
 
 const SYNC_INTERVAL_MS = 5_000;
@@ -89,7 +83,7 @@ export class MirrorSync {
 
   async #syncOffsets(round: SyncRound): Promise<string[]> {
     const startMs = this.#parts.ports.clock.monotonicMs();
-    const { denied, failure, groups, shareGroups } = await readSourceGroups(round);
+    const { denied, failure, groups, warnings } = await readSourceGroups(round);
     if (this.#isStopped) return [];
     const topics = groups.length === 0 ? [] : await gatherTopics(this.#parts, round.mirror);
     const renewsOffsets = startMs >= this.#renewDueMs;
@@ -99,9 +93,6 @@ export class MirrorSync {
     this.#copied = groups;
     this.offsetsCopiedMs = startMs;
     if (renewsOffsets) this.#renewDueMs = startMs + RENEW_OFFSETS_MS;
-    return [
-      ...(denied.length > 0 ? [deniedGroupsText(denied)] : []),
-      ...(shareGroups.length > 0 ? [shareGroupsText(shareGroups)] : []),
-    ];
+    return [...(denied.length > 0 ? [deniedGroupsText(denied)] : []), ...warnings];
   }
 }

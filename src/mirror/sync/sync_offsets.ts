@@ -1,4 +1,3 @@
-import { groupPositions } from '../../client/admin/group_positions.ts';
 import { listGroups } from '../../client/admin/groups.ts';
 import { fetchOffsets, type GroupOffset } from '../../client/group/group_offsets.ts';
 import { partitionOf } from '../../coordinator/partition_of.ts';
@@ -14,6 +13,7 @@ import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
 import { basedOn, type MirrorParts } from '../mirror_parts.ts';
 import { matcherOf } from '../name_pattern.ts';
 import { isOtherTopic } from '../source/source_client.ts';
+import { readShareGroup } from './share_groups.ts';
 import type { SyncRound } from './sync_topics.ts';
 
 const GROUPS_PER_CALL = 200;
@@ -21,7 +21,7 @@ const GROUPS_PER_CALL = 200;
 export const deniedGroupsText = (groups: readonly string[]): string =>
   `The offsets of ${listed(groups, 10)} are not copied: the source's user needs Describe on the groups. Grant it, or leave them out with --groups.`;
 
-export const shareGroupsText = (groups: readonly string[]): string =>
+const shareGroupsText = (groups: readonly string[]): string =>
   `The progress of share groups is not copied: ${listed(groups, 10)}. The source does not tell it, or this cluster does not serve or copy it yet. Set their offsets here before they start.`;
 
 export interface SourceGroup {
@@ -36,8 +36,8 @@ interface SourceGroups {
   readonly groups: readonly SourceGroup[];
   /** The groups whose offsets the mirror's user may not read. */
   readonly denied: readonly string[];
-  /** The share groups whose offsets can't be copied. */
-  readonly shareGroups: readonly string[];
+  /** The reasons why share groups might skip records here. */
+  readonly warnings: readonly string[];
   /** Set if groups are missing for another reason. */
   readonly failure: Failure | undefined;
 }
@@ -70,20 +70,19 @@ function takesShareGroups(parts: MirrorParts): boolean {
 }
 
 /** @param isFinal whether to wait for transactions that commit offsets, and to ask for groups that are not listed */
-export async function readSourceGroups(
-  { mirror, parts, source }: SyncRound,
-  { isFinal = false } = {},
-): Promise<SourceGroups> {
+export async function readSourceGroups(round: SyncRound, { isFinal = false } = {}): Promise<SourceGroups> {
+  const { mirror, parts, source } = round;
   const all = await listGroups(source);
-  if (failed(all)) return { groups: [], denied: [], shareGroups: [], failure: all };
+  if (failed(all)) return { groups: [], denied: [], warnings: [], failure: all };
   const unlisted = isFinal ? await unlistedGroups(parts, all) : [];
-  if (failed(unlisted)) return { groups: [], denied: [], shareGroups: [], failure: unlisted };
+  if (failed(unlisted)) return { groups: [], denied: [], warnings: [], failure: unlisted };
   for (const groupId of unlisted)
     all.push({ groupId, coordinator: NO_NODE, protocolType: '', state: '', type: '' });
   const matches = matcherOf(mirror.groupPattern);
   const groups: SourceGroup[] = [];
   const denied: string[] = [];
   const shareGroups: string[] = [];
+  const warnings: string[] = [];
   const failures = new Map<number, Failure>();
   await mapLimited(all, async ({ coordinator, groupId, protocolType, state }) => {
     // Each further group of a dead coordinator would wait for the same timeout.
@@ -91,7 +90,7 @@ export async function readSourceGroups(
     const isShare = protocolType === 'share';
     if (isShare && !takesShareGroups(parts)) return void shareGroups.push(groupId);
     const offsets = await (isShare
-      ? groupPositions(source, { groupId, type: 'share' })
+      ? readShareGroup(round, groupId, warnings)
       : fetchOffsets(source, groupId, 'all', { isStable: isFinal }));
     if (!failed(offsets))
       groups.push({ groupId, hasMembers: !['', 'Empty', 'Dead'].includes(state), isShare, offsets });
@@ -99,7 +98,8 @@ export async function readSourceGroups(
     else if (offsets.code === Errors.GROUP_AUTHORIZATION_FAILED) denied.push(groupId);
     else if (offsets.code !== Errors.GROUP_ID_NOT_FOUND) failures.set(coordinator, offsets);
   });
-  return { groups, denied, shareGroups, failure: [...failures.values()][0] };
+  if (shareGroups.length > 0) warnings.unshift(shareGroupsText(shareGroups));
+  return { groups, denied, warnings, failure: [...failures.values()][0] };
 }
 
 interface OffsetCopy {
