@@ -1,5 +1,7 @@
+import fs from 'node:fs';
 import { Errors } from '../model/error_codes.ts';
 import { failed } from '../model/failure.ts';
+import { fileText } from '../model/file_text.ts';
 import type { ClientSecurity, SaslLogin } from '../model/security.ts';
 import { clientLogin, TOKEN_KEYS } from '../settings/client_login.ts';
 import { ALLOWED_URLS, allowedUrlsIn } from '../settings/identity_address.ts';
@@ -22,8 +24,19 @@ const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
 /** Names that librdkafka's clients have for the same settings. */
 const ALIASES: Readonly<Record<string, string>> = {
   'sasl.mechanisms': MECHANISM,
+  'sasl.oauthbearer.client.id': TOKEN_KEYS.clientId,
+  'sasl.oauthbearer.client.secret': TOKEN_KEYS.clientSecret,
   'ssl.ca.location': 'ssl.truststore.location',
+  'ssl.ca.pem': 'ssl.truststore.certificates',
+  'ssl.certificate.pem': 'ssl.keystore.certificate.chain',
+  'ssl.key.pem': 'ssl.keystore.key',
 };
+/** Its names of PEM files, and the settings that take their contents. */
+const FILE_ALIASES: Readonly<Record<string, string>> = {
+  'ssl.certificate.location': 'ssl.keystore.certificate.chain',
+  'ssl.key.location': 'ssl.keystore.key',
+};
+const HOST_CHECK = 'ssl.endpoint.identification.algorithm';
 const SASL_KEYS = new Set<string>([
   MECHANISM,
   JAAS,
@@ -31,17 +44,32 @@ const SASL_KEYS = new Set<string>([
   PASSWORD,
   ALLOWED_URLS,
   ...Object.values(TOKEN_KEYS),
-  // Chooses the token's source in Java. Here the other settings do.
+  // These choose the token's source in Java and librdkafka. Here the other settings do.
   'sasl.login.callback.handler.class',
+  'sasl.oauthbearer.method',
 ]);
+
+/** Gives settings of librdkafka the names and values that they have in Java. */
+export function withJavaNames(given: ReadonlyMap<string, string>): Map<string, string> | Misuse {
+  const texts = new Map<string, string>();
+  for (const [key, text] of given) {
+    const ofFile = FILE_ALIASES[key];
+    try {
+      if (ofFile !== undefined) texts.set(ofFile, fileText(fs.readFileSync(text)));
+      else texts.set(ALIASES[key] ?? key, key === HOST_CHECK && text.toLowerCase() === 'none' ? '' : text);
+    } catch (error) {
+      return new Misuse(`Cannot read ${key}: ${(error as Error).message}`);
+    }
+  }
+  return texts;
+}
 
 /** Reads the security of a client from `security.protocol`, `sasl.*` and `ssl.*`. */
 export function readClientSecurity(
-  given: ReadonlyMap<string, string>,
+  texts: ReadonlyMap<string, string>,
   warn: (text: string) => void,
   environment: Environment = {},
 ): ClientSecurity | Misuse {
-  const texts = new Map([...given].map(([key, text]) => [ALIASES[key] ?? key, text]));
   const protocol = (texts.get(PROTOCOL) ?? 'PLAINTEXT').toUpperCase();
   if (!PROTOCOLS.includes(protocol))
     return new Misuse(`${PROTOCOL} is "${texts.get(PROTOCOL)}", but must be one of ${PROTOCOLS.join(', ')}`);

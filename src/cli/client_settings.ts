@@ -18,8 +18,8 @@ type Writable<T> = { -readonly [Key in keyof T]?: T[Key] };
 export interface ClientSettings {
   bootstrapServers: readonly Endpoint[];
   clientId: string;
-  /** `security.protocol`, `sasl.*` and `ssl.*`, as the user wrote them. */
-  readonly securityTexts: Map<string, string>;
+  /** `security.protocol`, `sasl.*` and `ssl.*`, under Java's names once they are all read. */
+  securityTexts: Map<string, string>;
   /** The result of {@link securityTexts}. */
   security: ClientSecurity;
   readonly timeouts: Writable<ClientTimeouts>;
@@ -259,7 +259,9 @@ export function parseServers(text: string): readonly Endpoint[] | Misuse {
   const servers: Endpoint[] = [];
   for (const each of text.split(',').map(item => item.trim())) {
     if (each === '') continue;
-    const server = parseHostPort(each) ?? parseHostPort(`${each}:${DEFAULT_PORT}`);
+    // Kafka's clients ignore a protocol too.
+    const address = each.replace(/^(SASL_)?(PLAINTEXT|SSL):\/\//i, '');
+    const server = parseHostPort(address) ?? parseHostPort(`${address}:${DEFAULT_PORT}`);
     if (server === undefined || server.host === '' || server.port === 0) {
       return new Misuse(`addresses such as host:port, separated by commas, but "${each}" is not one`);
     }

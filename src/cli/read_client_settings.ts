@@ -38,7 +38,7 @@ interface Surroundings {
   readonly warn: (text: string) => void;
 }
 
-const SECRET_KEY = /\.(?:password|passphrase|secret|jaas\.config|user\.info|key|certificates|chain)$/;
+const SECRET_KEY = /\.(?:password|passphrase|secret|jaas\.config|user\.info|key|pem|certificates|chain)$/;
 /** Keys that may be a part of a secret: of a JAAS configuration, or of a private key in PEM. */
 const STRAY_TEXT = /["';+/]|^[A-Za-z0-9]{24,}$/;
 const DEFAULT_PROFILE = 'default';
@@ -171,7 +171,10 @@ async function takeSecurity(
   { environment, warn }: Surroundings,
 ): Promise<Misuse | undefined> {
   if (settings.securityTexts.size === 0) return undefined;
-  const { readClientSecurity } = await import('./client_security.ts');
+  const { readClientSecurity, withJavaNames } = await import('./client_security.ts');
+  const texts = withJavaNames(settings.securityTexts);
+  if (failed(texts)) return texts;
+  settings.securityTexts = texts;
   const security = readClientSecurity(settings.securityTexts, warn, environment);
   if (failed(security)) return security;
   settings.security = security;

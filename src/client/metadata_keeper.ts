@@ -22,6 +22,7 @@ interface MetadataKeeperOptions {
 
 /** From this version on, an empty list means no topics, and null means all topics. */
 const FIRST_VERSION_WITH_NONE = 1;
+const FIRST_VERSION_WITHOUT_CREATION = 4;
 
 /**
  * Keeps the {@link ClusterMetadata} up to date. It is requested when it is first needed, when it turned out to be
@@ -204,7 +205,11 @@ export class MetadataKeeper {
         includeClusterAuthorizedOperations: false,
         includeTopicAuthorizedOperations: false,
       },
-      { timeoutMs, connectTimeoutMs: timeouts.connectTimeoutMs, minVersion: FIRST_VERSION_WITH_NONE },
+      {
+        timeoutMs,
+        connectTimeoutMs: timeouts.connectTimeoutMs,
+        minVersion: allowAutoTopicCreation ? FIRST_VERSION_WITH_NONE : FIRST_VERSION_WITHOUT_CREATION,
+      },
     );
     if (failed(response)) return response;
     const code = response.errorCode as ErrorCode;

@@ -10,7 +10,7 @@ import type { ClusterOffsets } from '../monitor/cluster_offsets.ts';
 import { minInsyncReplicas } from '../monitor/cluster_tally.ts';
 import { partitionHealth } from '../monitor/partition_health.ts';
 import { ConfigResourceType } from '../settings/config_resource.ts';
-import { isHalfRestored } from '../settings/import_status.ts';
+import { isHalfRestored, mirrorIn } from '../settings/import_status.ts';
 import type { Partition, Topic, TopicDetails, TopicRates } from './api/topics.ts';
 import type { StoredSizes } from './cluster_facts.ts';
 import type { ConsoleNode } from './console_node.ts';
@@ -38,13 +38,14 @@ export function topicView({ id, name, partitions }: TopicImage, facts: TopicFact
   }
   const sizeBytes = sizes === undefined ? null : String(sizes.topics.get(name) ?? 0n);
   const remote = sizes?.remote.get(name);
+  const own = image.configs.of({ type: ConfigResourceType.TOPIC, name });
+  const mirror = mirrorIn(own);
   return {
     name,
     topicId: id,
     isInternal: isInternalTopic(name),
-    ...(isHalfRestored(image.configs.of({ type: ConfigResourceType.TOPIC, name })) && {
-      isHalfRestored: true,
-    }),
+    ...(isHalfRestored(own) && { isHalfRestored: true }),
+    ...(mirror !== undefined && { mirror }),
     partitions: partitions.length,
     replicationFactor: partitions[0]?.replicas.length ?? 0,
     ...tally,

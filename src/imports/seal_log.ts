@@ -11,16 +11,20 @@ import { committed } from './import_batches.ts';
 import { lastBatchOf } from './last_batch.ts';
 
 /**
- * Aborts the open transactions of an imported partition and appends the seal, as the leader. Resolves when both are
- * committed. After a failure it can be repeated, on any leader.
+ * Aborts the open transactions of an imported partition, as the leader. Resolves when the whole log is committed. After a
+ * failure it can be repeated, on any leader.
+ * @param needsRecord whether to append the control record, without which earlier releases keep the source's producers
  */
-export async function sealLog(partition: Partition, clock: Clock): Promise<Failure | undefined> {
+export async function sealLog(
+  partition: Partition,
+  { clock, needsRecord }: { readonly clock: Clock; readonly needsRecord: boolean },
+): Promise<Failure | undefined> {
   const log = sealingLog(partition);
   if (failed(log)) return log;
   if (log.endOffset === 0n) return undefined;
   // The markers are committed first: a truncation does not reload a producer state that the seal has emptied.
   const failure = abortOpen(partition, log, clock.nowMs()) ?? (await committed(partition, log.endOffset));
-  if (failure !== undefined) return failure;
+  if (failure !== undefined || !needsRecord) return failure;
   const { endOffset } = log;
   const last = await lastBatchOf(log);
   if (failed(last)) return last;

@@ -214,7 +214,9 @@ export class LogAppender {
     persistence.written(segment.file);
     for (const batch of batches) {
       epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
-      applyToProducers(batch, producers, transaction => segment.growing.addTransaction(transaction));
+      applyToProducers(batch, producers, this.#core.config, transaction =>
+        segment.growing.addTransaction(transaction),
+      );
     }
     return undefined;
   }

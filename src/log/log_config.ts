@@ -26,6 +26,10 @@ export interface LogConfig {
   readonly remoteStorageEnable?: boolean;
   /** Set while a mirror copies the log. Its start then follows the source's, instead of retention. */
   readonly isMirrored?: boolean;
+  /** Set while the log gets the batches of another cluster. */
+  readonly importStatus?: object;
+  /** Set once it no longer does. Later leader epochs are this cluster's own. */
+  readonly lastImportedEpoch?: number;
   readonly cleanupPolicy: { readonly delete: boolean; readonly compact: boolean };
   /** `min.cleanable.dirty.ratio`: a log is compacted if a larger part of it was never compacted, 0 to 1. */
   readonly minCleanableDirtyRatio: number;

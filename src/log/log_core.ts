@@ -16,6 +16,7 @@ import type { LogConfig } from './log_config.ts';
 import { LogPersistence } from './log_persistence.ts';
 import type { LogServices, OpenLogOptions, StartReason } from './log_types.ts';
 import { assertOffsetOrder } from './offset_order.ts';
+import { lastForeignEpoch } from './producers/imported_producers.ts';
 import { loadProducers } from './producers/producer_loader.ts';
 import type { ProducerState } from './producers/producer_state.ts';
 import { CachingMark } from './recovery/caching_mark.ts';
@@ -195,6 +196,7 @@ export class LogCore {
   }
 
   updateConfig(config: LogConfig): void {
+    if (lastForeignEpoch(config) > lastForeignEpoch(this.#config)) this.#producers.forgetIdle();
     this.#config = config;
   }
 
@@ -366,6 +368,7 @@ export class LogCore {
   ): Promise<ProducerState> {
     return loadProducers(this.environment, {
       clock: this.services.clock,
+      config: this.#config,
       epochs: this.epochs,
       segments,
       snapshots: this.snapshots,

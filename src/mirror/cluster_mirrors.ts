@@ -57,7 +57,7 @@ export class ClusterMirrors {
       }
       case 'report': {
         const wanted = this.running.filter(({ mirror }) => mirror.name === call.mirror);
-        return { mirrors: wanted.map(each => each.report(call.withProducers)) };
+        return { mirrors: wanted.map(each => each.report()) };
       }
     }
   }

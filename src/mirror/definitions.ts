@@ -10,8 +10,8 @@ import { randomUuid } from '../model/uuid.ts';
 import { formatHostPort } from '../settings/address.ts';
 import { basedOn, type MirrorParts } from './mirror_parts.ts';
 import { ALL_NAMES, checkPattern } from './name_pattern.ts';
-import { checkSourceId, readSourceTopics, withSource } from './source/source_client.ts';
-import { surveySource } from './source/survey.ts';
+import { checkSourceApis, checkSourceId, readSourceTopics, withSource } from './source/source_client.ts';
+import { surveySize, surveySource } from './source/survey.ts';
 import { syncAcls } from './sync/sync_acls.ts';
 import { type SyncRound, syncTopics } from './sync/sync_topics.ts';
 
@@ -29,6 +29,7 @@ function withChoices(mirror: Mirror, call: MirrorRequest): Mirror | Failure {
     servers: call.servers ?? mirror.servers,
     security: call.security ?? mirror.security,
     topicPattern: call.topicPattern ?? mirror.topicPattern,
+    excludePattern: call.excludePattern ?? mirror.excludePattern,
     groupPattern: call.groupPattern ?? mirror.groupPattern,
     copiesAcls: call.copiesAcls < 0 ? mirror.copiesAcls : call.copiesAcls > 0,
     throttle: call.throttle < 0n ? mirror.throttle : call.throttle,
@@ -36,8 +37,12 @@ function withChoices(mirror: Mirror, call: MirrorRequest): Mirror | Failure {
   return checkPatterns(chosen) ?? chosen;
 }
 
-export function checkPatterns({ groupPattern, topicPattern }: Mirror): Failure | undefined {
-  return checkPattern(topicPattern, 'topics') ?? checkPattern(groupPattern, 'groups');
+export function checkPatterns({ excludePattern, groupPattern, topicPattern }: Mirror): Failure | undefined {
+  return (
+    checkPattern(topicPattern, 'topics') ??
+    checkPattern(excludePattern, 'excluded topics') ??
+    checkPattern(groupPattern, 'groups')
+  );
 }
 
 /** Stores the next revision of a mirror. */
@@ -89,6 +94,7 @@ export async function withNewMirror(
       sourceClusterId: '',
       security: [],
       topicPattern: ALL_NAMES,
+      excludePattern: '',
       groupPattern: ALL_NAMES,
       copiesAcls: false,
       throttle: 0n,
@@ -103,7 +109,9 @@ export async function withNewMirror(
         `${mirror.servers} is this cluster: --from names the source, and -B the cluster that gets the copies`,
       );
     }
-    const sourceTopics = await readSourceTopics(source, mirror, { withOperations: true });
+    const sourceTopics =
+      (await checkSourceApis(source, mirror)) ??
+      (await readSourceTopics(source, mirror, { withOperations: true }));
     return failed(sourceTopics) ? sourceTopics : await task({ parts, mirror, source, sourceTopics });
   });
 }
@@ -113,7 +121,7 @@ export function createMirror(parts: MirrorParts, call: MirrorRequest): Answer {
     const survey = await surveySource(round);
     const mirror = await store(parts, round.mirror, { isDryRun: call.isDryRun });
     if (failed(mirror)) return mirror;
-    if (call.isDryRun) return survey;
+    if (call.isDryRun) return { ...survey, ...(await surveySize(round, survey.topics)) };
     // The topics exist when the command ends.
     await syncAcls({ ...round, mirror });
     const { failures } = await syncTopics({ ...round, mirror });

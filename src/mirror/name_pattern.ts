@@ -1,4 +1,5 @@
 import { RE2JS } from 're2js';
+import type { Mirror } from '../metadata/image/mirror_image.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import { patternSizeProblem } from '../model/pattern_size.ts';
@@ -12,7 +13,16 @@ export function matcherOf(pattern: string): (name: string) => boolean {
   return name => compiled.matches(name);
 }
 
-export function checkPattern(pattern: string, subject: 'topics' | 'groups'): Failure | undefined {
+/** The test whether a mirror copies a topic that it does not have yet. */
+export function topicMatcherOf({ excludePattern, topicPattern }: Mirror): (name: string) => boolean {
+  const [isIncluded, isExcluded] = [matcherOf(topicPattern), matcherOf(excludePattern)];
+  return name => isIncluded(name) && !isExcluded(name);
+}
+
+export function checkPattern(
+  pattern: string,
+  subject: 'topics' | 'excluded topics' | 'groups',
+): Failure | undefined {
   const invalid = (why: string) =>
     new Failure(
       Errors.INVALID_REGULAR_EXPRESSION,

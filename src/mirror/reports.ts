@@ -1,21 +1,27 @@
 import type { MirrorReport, PartitionReport, TopicReport } from '../messages/mirror/mirror_calls.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { isSwitched, type Mirror } from '../metadata/image/mirror_image.ts';
+import { countSkipped, joinedSkips } from '../metadata/mirror_progress.ts';
 import { importOf } from '../metadata/topic_import.ts';
 import { failed } from '../model/failure.ts';
 import { type MirrorParts, unfencedBrokers } from './mirror_parts.ts';
 
 /* Each leader knows the progress of its partitions. The broker that needs the whole picture asks all others. */
 
-interface Progress extends Pick<MirrorReport, 'offsetsAgeMs' | 'problems'> {
+interface Progress extends Pick<MirrorReport, 'isAtQuota' | 'isSourceDown' | 'offsetsAgeMs' | 'problems'> {
   readonly partitionsOf: (topicId: string) => PartitionReport[];
 }
+
+export const skipsIn = (partitions: readonly PartitionReport[]) =>
+  partitions.flatMap(({ index, leaderEpoch, skippedCount: count }) =>
+    count > 0n ? { index, leaderEpoch, count } : [],
+  );
 
 /** Describes a mirror without its secrets. */
 export function reportOf(
   image: MetadataImage,
   mirror: Mirror,
-  { offsetsAgeMs, partitionsOf, problems }: Progress,
+  { partitionsOf, ...progress }: Progress,
 ): MirrorReport {
   const topics = image.configs.mirrors.topicsOf(mirror.name).flatMap<TopicReport>(entry => {
     const { name, sourceTopicId, switchOffsets, topicId } = entry;
@@ -38,11 +44,14 @@ export function reportOf(
       partitionCount: topic.partitions.length,
       switchOffsets,
       partitions,
+      skippedCount: countSkipped(joinedSkips(entry.skips, skipsIn(partitions))),
+      unreadBy: entry.unreadBy,
     };
   });
   topics.sort((one, other) => (one.name < other.name ? -1 : 1));
   const {
     copiesAcls,
+    excludePattern,
     groupPattern,
     name,
     revision,
@@ -62,8 +71,8 @@ export function reportOf(
     groupPattern,
     copiesAcls,
     throttle,
-    offsetsAgeMs,
-    problems,
+    excludePattern,
+    ...progress,
     topics,
   };
 }
@@ -85,6 +94,8 @@ export async function gatherReport(
   return reportOf(parts.image(), mirror, {
     offsetsAgeMs: reports.find(({ offsetsAgeMs }) => offsetsAgeMs >= 0n)?.offsetsAgeMs ?? -1n,
     problems: [...new Set(reports.flatMap(({ problems }) => problems))],
+    isSourceDown: reports.some(each => each.isSourceDown),
+    isAtQuota: reports.some(each => each.isAtQuota),
     partitionsOf: topicId => byTopic.get(topicId) ?? [],
   });
 }

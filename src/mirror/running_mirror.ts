@@ -1,5 +1,6 @@
 import type { MirrorReport } from '../messages/mirror/mirror_calls.ts';
 import type { Mirror } from '../metadata/image/mirror_image.ts';
+import { FIRST_COPY, levelMsOf, progressOf, whyNoProgress } from '../metadata/mirror_progress.ts';
 import { mirroredTopics } from '../metadata/mirror_rules.ts';
 import { failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
@@ -76,14 +77,23 @@ export class RunningMirror {
 
   *#ledPartitions(): Iterable<[Partition, PartitionCopy]> {
     const { image, nodeId, ports, replicas } = this.#parts;
+    const isStored = whyNoProgress(image()) === undefined;
+    const progress = isStored ? progressOf(image(), this.#mirror.name) : undefined;
     for (const entry of mirroredTopics(image(), this.#mirror.name)) {
       for (const [index, { leader }] of image().topics.byName(entry.name)!.partitions.entries()) {
         if (leader !== nodeId) continue;
         const replica = replicas.partition(entry.name, asPartitionIndex(index));
         if (failed(replica) || !replica.isLeader || replica.topicId !== entry.topicId) continue;
         const known = this.#copies.get(replica);
-        const copy = known?.isCurrent === true ? known : new PartitionCopy(replica, entry, ports);
+        const copy =
+          known?.isCurrent === true
+            ? known
+            : new PartitionCopy(replica, entry, {
+                ...ports,
+                levelMs: progress && levelMsOf(entry, progress),
+              });
         copy.entry = entry;
+        copy.isFirstCopy = isStored && entry.catchUp === FIRST_COPY;
         if (copy.isCurrent) yield [replica, copy];
       }
     }
@@ -135,7 +145,7 @@ export class RunningMirror {
   }
 
   /** The partitions that this broker leads, and its problems. */
-  report(withProducers = false): MirrorReport {
+  report(): MirrorReport {
     const byTopic = groupBy(
       [...this.#copies.values()].filter(({ isCurrent }) => isCurrent),
       ({ entry }) => entry.topicId,
@@ -145,7 +155,9 @@ export class RunningMirror {
       offsetsAgeMs:
         copiedMs === undefined ? -1n : BigInt(Math.round(this.#parts.ports.clock.monotonicMs() - copiedMs)),
       problems: this.#problem === undefined ? [...(this.#sync?.problems ?? [])] : [this.#problem],
-      partitionsOf: topicId => byTopic.get(topicId)?.map(copy => copy.report(withProducers)) ?? [],
+      isSourceDown: this.#sync?.isSourceDown === true,
+      isAtQuota: this.#fetcher?.isAtQuota === true,
+      partitionsOf: topicId => byTopic.get(topicId)?.map(copy => copy.report()) ?? [],
     });
   }
 }

@@ -11,6 +11,8 @@ export const CAPABILITY_TITLES = {
   'backup.repairs': 'partial restore points, and the backup of share groups',
   demotion: 'demotion of impaired brokers',
   imports: 'restores and mirrors',
+  'imports.boundaries': 'imports that end without a control record',
+  'mirror.progress': 'excluded topics, large trust stores and the stored progress of mirrors',
   'mirror.share.groups': 'the mirroring of share groups',
   objections: "objections to a leader's log",
   'tier.snapshots': "trimming of the tier's catalog",

@@ -5,8 +5,7 @@ import type { RecordBatch } from './record_batch.ts';
 
 /*
  * The seal is a control batch that follows the batches of another cluster. Producer ids before it have nothing to do
- * with those after it. Clients, Kafka and older releases skip control records of unknown types, and compaction keeps
- * them.
+ * with those after it. Only 0.2.0 needs it, and some clients hand it to their applications. Compaction keeps it.
  */
 
 /** Version 0 and type 10,280. */

@@ -1,4 +1,5 @@
 import type { FetchRequest } from '../messages/01_fetch.ts';
+import { FetchSessionIds } from '../peers/fetch_session_ids.ts';
 import type { MessageInput } from '../protocol/schema.ts';
 import type { FetchPosition, FollowedPartition } from './followed_partition.ts';
 
@@ -13,26 +14,8 @@ interface SessionRequest {
   readonly forgottenTopicsData: Forgotten;
 }
 
-const NO_SESSION = 0;
-const INITIAL_EPOCH = 0;
-const MAX_EPOCH = 0x7fffffff;
-
-/**
- * The follower's side of a fetch session (KIP-227). The leader remembers the position of each partition, so a request
- * lists only partitions whose position has changed.
- *
- *     none → open      the leader returned a session for a request with all partitions
- *     open → none      an error occurred: the next request lists all partitions again, and ends the session
- */
-export class FollowerSession {
-  #id = NO_SESSION;
-  /** The epoch of the next request. */
-  #epoch = INITIAL_EPOCH;
-
-  get isOpen(): boolean {
-    return this.#epoch !== INITIAL_EPOCH;
-  }
-
+/** The follower's side of a fetch session. */
+export class FollowerSession extends FetchSessionIds {
   /**
    * Creates the next request, and notes the positions that the leader will know.
    * @param changed partitions with a new position; all partitions while no session is open
@@ -64,8 +47,8 @@ export class FollowerSession {
       followed.sessionPosition = position;
     }
     return {
-      sessionId: this.#id,
-      sessionEpoch: this.#epoch,
+      sessionId: this.sessionId,
+      sessionEpoch: this.sessionEpoch,
       topics: listed,
       forgottenTopicsData: this.#forget(removed),
     };
@@ -83,21 +66,5 @@ export class FollowerSession {
       topic.partitions.push(index);
     }
     return topics === undefined ? [] : [...topics.values()];
-  }
-
-  /** The leader answered. If it returned no session, the next request lists all partitions again. */
-  answered(sessionId: number): void {
-    if (sessionId === NO_SESSION || (this.isOpen && sessionId !== this.#id)) {
-      this.#id = NO_SESSION;
-      this.#epoch = INITIAL_EPOCH;
-      return;
-    }
-    this.#id = sessionId;
-    this.#epoch = this.#epoch === MAX_EPOCH ? 1 : this.#epoch + 1;
-  }
-
-  /** The request failed. It is unknown which positions the leader has. */
-  failed(): void {
-    this.#epoch = INITIAL_EPOCH;
   }
 }

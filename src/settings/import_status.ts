@@ -44,3 +44,9 @@ export function isHalfRestored(own: Properties): boolean {
   const status = importStatusIn(own);
   return status?.state === 'importing' && mirrorOf(status) === undefined;
 }
+
+/** The mirror that keeps a topic with these settings read-only. */
+export function mirrorIn(own: Properties): string | undefined {
+  const status = importStatusIn(own);
+  return status === undefined || status.state === 'sealed' ? undefined : mirrorOf(status);
+}

@@ -19,6 +19,8 @@ export const STORAGE_KEYS = {
   alertState: 'alerts.state',
   impairments: 'broker.impairments',
   mirrorDefinition: 'mirror.definition',
+  mirrorLargeDefinition: 'mirror.large.definition',
+  mirrorProgress: 'mirror.progress',
   mirrorTopic: 'mirror.topic',
   recoveryState: 'recovery.state',
   securityHistory: 'security.history',

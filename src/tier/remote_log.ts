@@ -4,6 +4,7 @@ import { LEADER_EPOCH_FORMAT } from '../log/leader_epochs.ts';
 import type { LogRead } from '../log/log_types.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import { applyToProducers } from '../log/producers/batch_effects.ts';
+import { isForeign } from '../log/producers/imported_producers.ts';
 import type { ProducerEntry } from '../log/producers/producer_entry.ts';
 import { decodeProducerSnapshot } from '../log/producers/producer_snapshot.ts';
 import { ProducerState } from '../log/producers/producer_state.ts';
@@ -324,7 +325,7 @@ export class RemoteLog implements RemotePart {
 
   /** The producer state at a remote offset or at the local log start, from the last remote snapshot and the batches after it. */
   async producersAt(upTo: Offset): Promise<ProducerState | Failure> {
-    const { logStartOffset } = this.#log;
+    const { config, logStartOffset } = this.#log;
     const last = this.extents
       .from(logStartOffset)
       .findLast(({ endOffset, segment }) => endOffset <= upTo && endOffset === segment.endOffset);
@@ -332,11 +333,12 @@ export class RemoteLog implements RemotePart {
     if (failed(start)) return start;
     const state = new ProducerState(start?.offset ?? logStartOffset);
     if (start !== undefined) state.load(decodeProducerSnapshot(start.producerSnapshot) as ProducerEntry[]);
+    if (isForeign(start?.epochs.at(-1)?.leaderEpoch, config)) state.forgetIdle();
     while (state.endOffset < upTo) {
       const read = await this.read(state.endOffset, { maxBytes: BLOCK_BYTES, upTo, minOneBatch: true });
       if (failed(read)) return read;
       for (const batch of splitBatches(Buffer.concat(read.chunks)).batches)
-        applyToProducers(batch, state, () => {});
+        applyToProducers(batch, state, config, () => {});
       if (read.sizeBytes === 0) state.endOffset = upTo;
     }
     return state;

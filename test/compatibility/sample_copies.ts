@@ -91,7 +91,15 @@ export async function readCopies(client: ClusterClient): Promise<string[]> {
     ok(await describeMirrors(client, MIRROR))[0]!;
   const answers = {
     trash: ok(await listTrash(client)),
-    mirror: { name, state, source, sourceClusterId, topicPattern, groupPattern, throttleBytesPerSecond },
+    mirror: {
+      name,
+      state: state === 'interrupted' ? 'running' : state,
+      source,
+      sourceClusterId,
+      topicPattern,
+      groupPattern,
+      throttleBytesPerSecond,
+    },
     mirroredTopics: topics.map(topic => [topic.name, topic.partitionCount]),
   };
   return flatten(answers, 'copies');

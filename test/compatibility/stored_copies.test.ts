@@ -115,10 +115,13 @@ for (const release of RELEASES_WITH_COPIES) {
       await assert.rejects(world.write('mirrored', 0, 1), /POLICY_VIOLATION.*standby/s);
       const call = { operation: 'failover', mirror: MIRROR } as const;
       ok(await world.use(client => switchMirror(client, call, { timeoutMs: 30_000 })));
-      for (const topic of ['mirrored', 'switched']) {
-        // A switch takes one offset.
-        await world.write(topic, RECORDS + 1, RECORDS + 2);
-        await assertWhole(world, topic, [...ALL_RECORDS, ...numbered(RECORDS + 1, RECORDS + 2)]);
+      // The release's own switch has taken one offset.
+      for (const [topic, next] of [
+        ['mirrored', RECORDS],
+        ['switched', RECORDS + 1],
+      ] as const) {
+        await world.write(topic, next, next + 1);
+        await assertWhole(world, topic, [...ALL_RECORDS, ...numbered(next, next + 1)]);
       }
       assert.deepEqual(world.errors, []);
     });

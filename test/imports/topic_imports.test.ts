@@ -3,9 +3,14 @@ import { test } from 'node:test';
 import { Consumer } from '../../src/client/consumer/consumer.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { importBatches } from '../../src/imports/import_batches.ts';
+import { lastBatchOf } from '../../src/imports/last_batch.ts';
+import { sealLog } from '../../src/imports/seal_log.ts';
+import { encodeProducerSnapshot } from '../../src/log/producers/producer_snapshot.ts';
+import { ProducerState } from '../../src/log/producers/producer_state.ts';
 import { OffsetForLeaderEpoch } from '../../src/messages/23_offset_for_leader_epoch.ts';
 import { WriteTxnMarkers } from '../../src/messages/27_write_txn_markers.ts';
 import { AlterConfigs } from '../../src/messages/33_alter_configs.ts';
+import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import { importOf } from '../../src/metadata/topic_import.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
@@ -17,6 +22,8 @@ import {
   asProducerId,
 } from '../../src/model/ids.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
+import { isImportSeal } from '../../src/records/import_seal.ts';
+import { RecordBatch } from '../../src/records/record_batch.ts';
 import { numbered, ok, TrashWorld } from '../trash/trash_world.ts';
 
 const TOPIC = { topic: 'orders', owner: 'mirror:east' };
@@ -121,41 +128,41 @@ test('a seal outlives its leader, aborts open transactions, and frees the produc
   const { world, replicas, leader, batch, append, seal, opened } = await importing(3);
   ok(await append([batch(0), batch(1, { producerId: 7n, isTransactional: true })]));
   await seal();
-  await world.until(() => leader().log!.endOffset === 4n);
-  assert.equal((await append([batch(4)]))?.code, Errors.POLICY_VIOLATION);
+  await world.until(() => leader().log!.endOffset === 3n);
+  assert.equal((await append([batch(3)]))?.code, Errors.POLICY_VIOLATION);
   await world.kill(leader().leader);
   await opened();
   await world.cutPower();
   for (const { log } of replicas()) assert.equal(log!.producerCount, 0);
-  await world.write('orders', 4, 6);
+  await world.write('orders', 3, 5);
   assert.deepEqual(
     [...leader().log!.producers].map(each => each.producerId),
     [0n],
   );
-  assert.deepEqual(await world.read('orders'), ['0=0', ...numbered(4, 6)]);
+  assert.deepEqual(await world.read('orders'), ['0=0', ...numbered(3, 5)]);
   assert.ok(leader().leaderEpoch > 70);
   for (const leaderEpoch of [0, 70]) {
     const { topics } = await world.ask(leader().leader, OffsetForLeaderEpoch, {
       replicaId: -1,
       topics: [{ topic: 'orders', partitions: [{ partition: 0, leaderEpoch }] }],
     });
-    assert.equal(topics[0]!.partitions[0]!.endOffset, 4n);
+    assert.equal(topics[0]!.partitions[0]!.endOffset, 3n);
     const offsets = await world.use(async client => {
       const consumer = new Consumer(client, { offsetReset: 'none' });
       consumer.assign([
         {
           topic: 'orders',
           partition: FIRST,
-          start: { offset: asOffset(4n), leaderEpoch: asLeaderEpoch(leaderEpoch) },
+          start: { offset: asOffset(3n), leaderEpoch: asLeaderEpoch(leaderEpoch) },
         },
       ]);
       return ok(await consumer.poll({ timeoutMs: 5_000 })).map(({ offset }) => offset);
     });
-    assert.deepEqual(offsets, [4n, 5n]);
+    assert.deepEqual(offsets, [3n, 4n]);
   }
 });
 
-test('the seal survives compaction, and works when the producer state is rebuilt from the log', async () => {
+test('the boundary survives compaction, and holds when the producer state is rebuilt from the log', async () => {
   const { world, leader, batch, append, seal, opened } = await importing(1);
   ok(await append([batch(0, { producerId: 7n })]));
   await seal();
@@ -165,7 +172,7 @@ test('the seal survives compaction, and works when the producer state is rebuilt
     ['cleanup.policy', 'compact'],
   ] as const)
     await world.set({ type: 'topic', name: 'orders' }, key, value);
-  await world.write('orders', 2, 40, Buffer.from('key'));
+  await world.write('orders', 1, 40, Buffer.from('key'));
   await world.time.advance(120_000);
   assert.ok((await world.read('orders')).length < 20);
   await world.kill(1);
@@ -185,6 +192,40 @@ test('an imported topic comes back from the trash sealed', async () => {
   await world.delete('orders');
   ok(await world.undelete('orders'));
   await opened();
+  await world.write('orders', 1, 2);
+  assert.deepEqual(await world.read('orders'), ['0=0', '1=1']);
+});
+
+test("the source's producers in a snapshot of 0.2.0 are forgotten", async () => {
+  const { world, leader, batch, append, seal, opened } = await importing(1);
+  ok(await append([batch(0)]));
+  await seal();
+  await opened();
+  const kept = new ProducerState(asOffset(0n));
+  kept.apply(new RecordBatch(batch(0)));
+  await world.time.run(world.machine(1).stop());
+  const file = world.files(1).open(`/data/orders-0/${'1'.padStart(20, '0')}.snapshot`, 'create');
+  file.truncate(0);
+  file.write(0, [encodeProducerSnapshot(kept.producers)]);
+  file.close();
+  await world.start();
+  assert.equal(leader().log!.producerCount, 0);
+});
+
+test('a log gets one control record while a node needs it, however often it is sealed', async () => {
+  const { world, leader, batch, append, seal, opened } = await importing(1);
+  ok(await append([batch(0)]));
+  const { cluster } = world.machine(1).services!.metadata.image;
+  for (const broker of cluster.brokers.values()) {
+    const capabilities = OWN_RELEASE.capabilities.filter(name => name !== 'imports.boundaries');
+    Object.assign(broker, { release: { ...broker.release, capabilities } });
+  }
+  await seal();
+  await world.until(() => leader().log!.endOffset === 2n);
+  const { clock } = world.machine(1).services!;
+  await world.time.run(sealLog(leader(), { clock, needsRecord: true }));
+  await opened();
+  assert.ok(isImportSeal(ok(await world.time.run(lastBatchOf(leader().log!)))!));
   await world.write('orders', 2, 3);
   assert.deepEqual(await world.read('orders'), ['0=0', '2=2']);
 });

@@ -20,7 +20,10 @@ test('topics, partitions, settings and log starts follow, and the copy refuses c
   const topicPattern = 'orders|empty|taken|later';
   const plan = ok(await both.call('create', { topicPattern, isDryRun: true }));
   assert.deepEqual(plan.topics, ['empty', 'orders']);
-  assert.match(plan.warnings.join(), /these names: taken.*write.caching=true \(empty\)/);
+  assert.match(
+    plan.warnings.join(),
+    /these names: taken.*for empty: write.caching is true at the source, and false here/,
+  );
   await both.mirror({ topicPattern });
   const bounds = (topic: string) => [
     both.replica(topic).log!.logStartOffset,

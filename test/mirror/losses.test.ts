@@ -40,7 +40,7 @@ for (const [topic, index] of [
     ok(await both.run(new Producer(both.connect(SOURCE)).send({ topic, partition, key: null, value: null })));
     ok(await both.run(promotion));
     const copy = ok(both.world.machine(TARGET).services!.replicas.partition(topic, partition));
-    assert.equal(copy.log!.endOffset, 2n);
+    assert.equal(copy.log!.endOffset, 1n);
   });
 }
 
@@ -80,7 +80,7 @@ test('a copy keeps the records that the source keeps, and has its own retention 
   assert.equal(log.logStartOffset, 0n);
   ok(await both.switch('failover'));
   await both.run(log.deleteOldSegments());
-  assert.equal(log.logStartOffset, 11n);
+  assert.equal(log.logStartOffset, 10n);
 });
 
 test('a late reversal copies topics again whose records or tombstones have expired, and names those that it leaves out', async () => {
@@ -102,6 +102,7 @@ test('a late reversal copies topics again whose records or tombstones have expir
     ok(await both.run(producer.send({ ...first('table'), key: Buffer.from(key), value: null })));
     await both.world.time.advance(2_000);
   }
+  ok(await both.write('orders', 1, { client: both.target }));
   await both.run(deleteRecords(both.target, [{ ...first('orders'), offset: asOffset(11n) }]));
   ok(await both.run(deleteTopics(both.target, ['gone'])));
   await both.createTopic('new');

@@ -80,7 +80,7 @@ test('a failover names its losses, and a reversal keeps them in the trash', asyn
     ok(await both.switch('failover')).warnings.join(),
     /in the last \d+ seconds may be missing.*aborted in orders-0.*torn/,
   );
-  assert.equal(both.replica('orders').log!.lastStableOffset, 13n);
+  assert.equal(both.replica('orders').log!.lastStableOffset, 12n);
   // The source may still commit the aborted transaction, so the loss begins at its first record.
   assert.deepEqual(ok(await both.call('status')).mirrors[0]!.topics[0]!.switchOffsets, [10n]);
   both.world.network.heal();

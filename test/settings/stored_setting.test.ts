@@ -13,6 +13,8 @@ test('the keys are those that earlier releases wrote, and all hidden settings of
     'alerts.state',
     'broker.impairments',
     'mirror.definition',
+    'mirror.large.definition',
+    'mirror.progress',
     'mirror.topic',
     'recovery.state',
     'replication.throttled.before',

@@ -1,5 +1,5 @@
 import { describeConfigs } from '../../client/admin/configs.ts';
-import { findHalfRestored } from '../../client/admin/imports.ts';
+import { findImports } from '../../client/admin/imports.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { TopicMetadata } from '../../client/cluster_metadata.ts';
 import { listOffsets } from '../../client/list_offsets.ts';
@@ -39,11 +39,11 @@ async function describe(client: ClusterClient, topic: TopicMetadata) {
         .map(target => ({ ...target, timestamp })),
       { isolationLevel: 'read_uncommitted' },
     );
-  const [earliest, latest, configs, halfRestored] = await Promise.all([
+  const [earliest, latest, configs, importOf] = await Promise.all([
     ask(EARLIEST_TIMESTAMP),
     ask(LATEST_TIMESTAMP),
     describeConfigs(client, [{ type: 'topic', name: topic.name }]),
-    findHalfRestored(client, [topic.name]),
+    findImports(client, [topic.name]),
   ]);
   if (failed(configs)) return configs;
   const [entries] = configs;
@@ -56,7 +56,7 @@ async function describe(client: ClusterClient, topic: TopicMetadata) {
     name: topic.name,
     topicId: topic.topicId,
     isInternal: topic.isInternal,
-    isHalfRestored: halfRestored.has(topic.name),
+    ...importOf(topic.name),
     replicationFactor: Math.max(0, ...topic.partitions.map(({ replicas }) => replicas.length)),
     configs: (entries ?? [])
       .filter(({ source }) => source === 'topic')
@@ -79,6 +79,7 @@ function toBlocks({
   configs,
   isHalfRestored,
   isInternal,
+  mirror,
   name,
   partitions,
   replicationFactor,
@@ -92,6 +93,7 @@ function toBlocks({
       ['Replicas', replicationFactor],
       ...(isInternal ? ([['Internal', 'yes']] as const) : []),
       ...(isHalfRestored ? ([['State', 'restore unfinished: read-only, and lacks records']] as const) : []),
+      ...(mirror === null ? [] : ([['State', `read-only: the mirror ${mirror} copies it`]] as const)),
     ]),
     titled(
       'Changed settings',

@@ -1,4 +1,4 @@
-import { findHalfRestored } from '../../client/admin/imports.ts';
+import { findImports } from '../../client/admin/imports.ts';
 import { failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
 import { allTopics } from '../find_topics.ts';
@@ -10,7 +10,7 @@ export const topicList: Action<[], { readonly internal?: boolean }> = async (con
   if (failed(client)) return client;
   const topics = await allTopics(client);
   if (failed(topics)) return topics;
-  const halfRestored = await findHalfRestored(
+  const importOf = await findImports(
     client,
     topics.map(({ name }) => name),
   );
@@ -23,7 +23,7 @@ export const topicList: Action<[], { readonly internal?: boolean }> = async (con
       replicationFactor: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
       underReplicated: partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length,
       leaderless: partitions.filter(({ leader }) => leader === NO_NODE).length,
-      isHalfRestored: halfRestored.has(name),
+      ...importOf(name),
       isInternal,
     }));
   const block = table(

@@ -28,6 +28,7 @@ function withChoices(command: Command): Command {
   return withConnection(command)
     .option(...FROM_CONFIG)
     .option('--topics <regex>', 'only the topics whose whole names match')
+    .option('--exclude <regex>', 'not the topics whose whole names match')
     .option('--groups <regex>', 'only the offsets of the groups whose whole names match')
     .option('--acls', 'copy the ACLs on topics, groups and transactional ids')
     .option(...THROTTLE);

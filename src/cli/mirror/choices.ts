@@ -10,10 +10,14 @@ import { Misuse } from '../exit_codes.ts';
 import { parseRate } from '../parse.ts';
 import { readClientSettings } from '../read_client_settings.ts';
 
+/** Cuts a text into pieces that fit into the strings of the protocol. An empty text is one piece. */
+const PIECES = /.{1,8000}|^$/gsu;
+
 export interface ChoiceOptions {
   readonly from?: string;
   readonly fromConfig?: string;
   readonly topics?: string;
+  readonly exclude?: string;
   readonly groups?: string;
   readonly acls?: boolean;
   readonly throttle?: string;
@@ -21,13 +25,13 @@ export interface ChoiceOptions {
 
 type Choices = Pick<
   MirrorRequest,
-  'copiesAcls' | 'groupPattern' | 'security' | 'servers' | 'throttle' | 'topicPattern'
+  'copiesAcls' | 'excludePattern' | 'groupPattern' | 'security' | 'servers' | 'throttle' | 'topicPattern'
 >;
 
 /** Reads the options that define a mirror. */
 export async function readChoices(
   context: CommandContext,
-  { acls, from, fromConfig, groups, throttle, topics }: ChoiceOptions,
+  { acls, exclude, from, fromConfig, groups, throttle, topics }: ChoiceOptions,
 ): Promise<Choices | Misuse> {
   const servers = from === undefined ? undefined : parseServers(from);
   if (failed(servers)) return new Misuse(`--from takes ${servers.message}`);
@@ -39,6 +43,7 @@ export async function readChoices(
     servers: servers?.map(formatHostPort).join(',') ?? null,
     security,
     topicPattern: topics ?? null,
+    excludePattern: exclude ?? null,
     groupPattern: groups ?? null,
     copiesAcls: acls === undefined ? -1 : Number(acls),
     throttle: BigInt(rate),
@@ -66,7 +71,9 @@ async function readSecurity(context: CommandContext, file: string): Promise<Choi
       'ssl.truststore.certificates': pem?.trusted,
     };
     return Object.entries(texts).flatMap(([name, value]) =>
-      value !== undefined && SOURCE_SECURITY_KEYS.has(name) ? { name, value } : [],
+      value !== undefined && SOURCE_SECURITY_KEYS.has(name)
+        ? value.match(PIECES)!.map(piece => ({ name, value: piece }))
+        : [],
     );
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error;

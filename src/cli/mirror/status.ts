@@ -1,4 +1,4 @@
-import { describeMirrors, type MirrorStatus } from '../../client/admin/mirrors.ts';
+import { describeMirrors, type MirrorStatus, skippedText } from '../../client/admin/mirrors.ts';
 import { failed } from '../../model/failure.ts';
 import { type Block, facts, table, text, titled } from '../output/blocks.ts';
 import { formatCount, formatRate } from '../output/units.ts';
@@ -21,7 +21,11 @@ const seconds = (value: number | null) =>
   value === null ? null : `${value < 10 ? Number(value.toFixed(1)) : formatCount(value)} s`;
 
 function blocksOf(mirror: MirrorStatus): Block[] {
-  const { offsetsAgeSeconds, problems, throttleBytesPerSecond } = mirror;
+  const { excludePattern, isAtQuota, offsetsAgeSeconds, problems, throttleBytesPerSecond } = mirror;
+  const notes = [
+    ...(isAtQuota ? ["The source's quota slows the copy down."] : []),
+    ...mirror.topics.filter(({ skippedCount }) => skippedCount > 0).map(skippedText),
+  ];
   return [
     facts([
       ['Mirror', mirror.name],
@@ -29,7 +33,7 @@ function blocksOf(mirror: MirrorStatus): Block[] {
       ['Source', `${mirror.source} (cluster ${mirror.sourceClusterId})`],
       [
         'Copies',
-        `topics ${mirror.topicPattern}, groups ${mirror.groupPattern}${mirror.copiesAcls ? ', ACLs' : ''}`,
+        `topics ${mirror.topicPattern}${excludePattern === null ? '' : ` except ${excludePattern}`}, groups ${mirror.groupPattern}${mirror.copiesAcls ? ', ACLs' : ''}`,
       ],
       [
         'Throttle',
@@ -56,8 +60,8 @@ function blocksOf(mirror: MirrorStatus): Block[] {
       mirror.topics,
       { empty: 'The mirror has no topics.' },
     ),
-    ...(problems.length === 0
-      ? []
-      : [titled('Problems', text(problems.map(problem => `- ${problem}`).join('\n')))]),
+    ...Object.entries({ Problems: problems, Notes: notes })
+      .filter(([, lines]) => lines.length > 0)
+      .map(([title, lines]) => titled(title, text(lines.map(line => `- ${line}`).join('\n')))),
   ];
 }

@@ -73,13 +73,14 @@ interface DescribeConfigOptions {
   /** Returns only these settings; without it, all. */
   readonly keys?: readonly string[];
   readonly withDocumentation?: boolean;
+  readonly withSynonyms?: boolean;
 }
 
 /** Reads the settings of resources. @returns for each resource its settings, or why they can't be read */
 export async function describeConfigs(
   client: ClusterClient,
   resources: readonly ConfigResource[],
-  { keys, withDocumentation = false }: DescribeConfigOptions = {},
+  { keys, withDocumentation = false, withSynonyms = true }: DescribeConfigOptions = {},
 ): Promise<(ConfigEntry[] | Failure)[] | Failure> {
   const response = await client.request(
     targetOf(resources),
@@ -90,7 +91,7 @@ export async function describeConfigs(
         resourceName: name,
         configurationKeys: keys === undefined ? null : [...keys],
       })),
-      includeSynonyms: true,
+      includeSynonyms: withSynonyms,
       includeDocumentation: withDocumentation,
     },
     withDocumentation ? { minVersion: 3 } : {},

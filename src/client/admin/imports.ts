@@ -3,7 +3,7 @@ import type { Failure } from '../../model/failure.ts';
 import type { ImportCall } from '../../peers/calls/import_calls.ts';
 import { IMPORT_CALLS } from '../../peers/calls/import_calls.ts';
 import type { PeerClient } from '../../peers/peer_client.ts';
-import { IMPORT_STATUS_KEY, isHalfRestored } from '../../settings/import_status.ts';
+import { IMPORT_STATUS_KEY, isHalfRestored, mirrorIn } from '../../settings/import_status.ts';
 import type { ClusterClient, Target } from '../cluster_client.ts';
 import { describeTopics } from './configs.ts';
 import { callCluster } from './private_call.ts';
@@ -22,12 +22,14 @@ export function callImports(
   });
 }
 
-/** The topics that lack records because their restore is unfinished, among those whose settings the user may read. */
-export async function findHalfRestored(
+/** The reasons why topics are read-only. Topics whose settings the user may not read have none. */
+export async function findImports(
   client: ClusterClient,
   names: readonly string[],
-): Promise<Set<string>> {
+): Promise<(topic: string) => { readonly isHalfRestored: boolean; readonly mirror: string | null }> {
   const { topics } = await describeTopics(client, names, [IMPORT_STATUS_KEY]);
-  const ownOf = (topic: string) => new Map(topics.get(topic)?.map(({ name, value }) => [name, value ?? '']));
-  return new Set(names.filter(name => isHalfRestored(ownOf(name))));
+  return topic => {
+    const own = new Map(topics.get(topic)?.map(({ name, value }) => [name, value ?? '']));
+    return { isHalfRestored: isHalfRestored(own), mirror: mirrorIn(own) ?? null };
+  };
 }

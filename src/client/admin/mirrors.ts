@@ -4,6 +4,7 @@ import type {
   PartitionReport,
   TopicReport,
 } from '../../messages/mirror/mirror_calls.ts';
+import { counted, listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { MirrorCall } from '../../peers/calls/mirror_calls.ts';
@@ -38,18 +39,24 @@ interface MirroredTopicStatus extends Lag {
   readonly state: string;
   readonly partitionCount: number;
   readonly problem: string | null;
+  /** The offsets that the source deleted during the first copy, before they were fetched. */
+  readonly skippedCount: number;
+  /** Some groups that had not read them. */
+  readonly unreadBy: readonly string[];
 }
 
 export interface MirrorStatus extends Lag {
   readonly name: string;
-  /** `running`, `paused` or `switched`. */
+  /** `running`, `interrupted`, `paused` or `switched`. */
   readonly state: string;
   readonly source: string;
   readonly sourceClusterId: string;
   readonly topicPattern: string;
+  readonly excludePattern: string | null;
   readonly groupPattern: string;
   readonly copiesAcls: boolean;
   readonly throttleBytesPerSecond: number | null;
+  readonly isAtQuota: boolean;
   readonly offsetsAgeSeconds: number | null;
   readonly problems: readonly string[];
   readonly topics: readonly MirroredTopicStatus[];
@@ -97,18 +104,23 @@ function statusOf(report: MirrorReport): MirrorStatus {
     topicPattern,
   } = report;
   const topics = report.topics.map(topic => topicStatusOf(topic, state === 'paused'));
+  const copied = topics.filter((_, index) =>
+    ['mirroring', 'reversing'].includes(report.topics[index]!.state),
+  );
+  const isInterrupted =
+    report.isSourceDown || (copied.length > 0 && copied.every(each => each.state === 'interrupted'));
   return {
     name,
-    state,
+    state: state === 'running' && isInterrupted ? 'interrupted' : state,
     source: servers,
     sourceClusterId,
     topicPattern,
+    excludePattern: report.excludePattern || null,
     groupPattern,
     copiesAcls,
     throttleBytesPerSecond: throttle > 0n ? Number(throttle) : null,
-    ...totalLag(
-      topics.filter((_, index) => ['mirroring', 'reversing'].includes(report.topics[index]!.state)),
-    ),
+    isAtQuota: report.isAtQuota,
+    ...totalLag(copied),
     offsetsAgeSeconds: offsetsAgeMs < 0n ? null : Number(offsetsAgeMs) / 1000,
     problems,
     topics,
@@ -116,7 +128,7 @@ function statusOf(report: MirrorReport): MirrorStatus {
 }
 
 function topicStatusOf(
-  { name, partitionCount, partitions, state }: TopicReport,
+  { name, partitionCount, partitions, skippedCount, state, unreadBy }: TopicReport,
   isPaused: boolean,
 ): MirroredTopicStatus {
   const lag =
@@ -129,6 +141,8 @@ function topicStatusOf(
     partitionCount,
     ...lag,
     problem,
+    skippedCount: Number(skippedCount),
+    unreadBy,
   });
   if (state !== 'mirroring') return status(state);
   const stopped = partitions.find(({ stopReason }) => stopReason !== '');
@@ -141,4 +155,16 @@ function topicStatusOf(
   const broken = partitions.find(({ problem }) => problem !== '');
   if (broken !== undefined) return status('interrupted', `Partition ${broken.index}: ${broken.problem}`);
   return status(lag.lagRecords === null ? 'connecting' : state);
+}
+
+export function skippedText({
+  name,
+  skippedCount,
+  unreadBy,
+}: Pick<MirroredTopicStatus, 'name' | 'skippedCount' | 'unreadBy'>): string {
+  const groups =
+    unreadBy.length === 0
+      ? 'No group was seen to need them'
+      : `Not read by ${listed(unreadBy, unreadBy.length)}`;
+  return `The first copy of ${name} passed over ${counted(skippedCount, 'offset')} that the source had deleted meanwhile. ${groups}.`;
 }

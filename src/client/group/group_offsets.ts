@@ -2,7 +2,14 @@ import { OffsetCommit } from '../../messages/08_offset_commit.ts';
 import { OffsetFetch, type OffsetFetchResponse } from '../../messages/09_offset_fetch.ts';
 import { type ErrorCode, Errors, errorText, isRetriable } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { asLeaderEpoch, asOffset, asPartitionIndex, type LeaderEpoch, type Offset } from '../../model/ids.ts';
+import {
+  asLeaderEpoch,
+  asOffset,
+  asPartitionIndex,
+  type LeaderEpoch,
+  type NodeId,
+  type Offset,
+} from '../../model/ids.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { groupByTopic, partitionKey, type TopicPartition } from '../topic_partition.ts';
@@ -28,6 +35,7 @@ const FIRST_COMMIT_BY_ID = 10;
 const FIRST_FETCH_BY_ID = 10;
 const FIRST_FETCH_OF_GROUPS = 8;
 const FIRST_FETCH_OF_STABLE = 7;
+const FIRST_FETCH_OF_ALL = 2;
 const FIRST_COMMIT_WITH_INSTANCE = 7;
 
 /**
@@ -146,6 +154,7 @@ export async function fetchOffsets(
       {
         ...(timeoutMs !== undefined && { timeoutMs }),
         ...(!isById && { maxVersion: FIRST_FETCH_BY_ID - 1 }),
+        ...(topics === undefined && { minVersion: FIRST_FETCH_OF_ALL }),
         errorOf: answer => {
           const code = codesIn(answer).find(each => each !== Errors.NONE && !isOfOnePartition(each));
           if (code === undefined) return undefined;
@@ -159,6 +168,32 @@ export async function fetchOffsets(
     response = await request(false);
   if (failed(response)) return response;
   return offsetsIn(response, new Map(Array.from(ids, ([name, id]) => [id, name])));
+}
+
+/**
+ * Reads all offsets of several groups of one coordinator in one request.
+ * @returns by group, without those that have an error; UNSUPPORTED_VERSION from Kafka before 3.0
+ */
+export async function fetchOffsetsOfGroups(
+  client: ClusterClient,
+  coordinator: NodeId,
+  groupIds: readonly string[],
+  { isStable = false } = {},
+): Promise<Map<string, Map<string, GroupOffset>> | Failure> {
+  const groups = groupIds.map(groupId => ({ groupId, topics: null }));
+  const response = await client.request(
+    { node: coordinator },
+    OffsetFetch,
+    { groupId: '', topics: [], groups, requireStable: isStable },
+    { minVersion: FIRST_FETCH_OF_GROUPS, maxVersion: FIRST_FETCH_BY_ID - 1 },
+  );
+  if (failed(response)) return response;
+  const found = new Map<string, Map<string, GroupOffset>>();
+  for (const group of response.groups) {
+    const own = { ...response, groups: [group] };
+    if (codesIn(own).every(code => code === Errors.NONE)) found.set(group.groupId, offsetsIn(own, new Map()));
+  }
+  return found;
 }
 
 function codesIn(response: OffsetFetchResponse): ErrorCode[] {

@@ -12,20 +12,27 @@ export interface MirrorTopic extends MirrorLag {
   readonly state: string;
   readonly partitionCount: number;
   readonly problem: string | null;
+  /** The offsets that the source deleted during the first copy, before they were fetched. */
+  readonly skippedCount: number;
+  /** Some groups that had not read them. */
+  readonly unreadBy: readonly string[];
 }
 
 export interface Mirror extends MirrorLag {
   readonly name: string;
-  /** `running`, `paused` or `switched`. */
+  /** `running`, `interrupted`, `paused` or `switched`. */
   readonly state: string;
   readonly source: string;
   readonly sourceClusterId: string;
   readonly topicPattern: string;
+  readonly excludePattern: string | null;
   readonly groupPattern: string;
   readonly copiesAcls: boolean;
   /** For each broker; null without a throttle. */
   readonly throttleBytesPerSecond: number | null;
-  /** The time since the offsets of groups were copied. */
+  /** Whether the source's quota has delayed a fetch in the last seconds. */
+  readonly isAtQuota: boolean;
+  /** The age of the oldest copied offset of a group. */
   readonly offsetsAgeSeconds: number | null;
   readonly problems: readonly string[];
   readonly topics: readonly MirrorTopic[];

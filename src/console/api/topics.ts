@@ -31,6 +31,8 @@ export interface Topic {
   readonly offline: number;
   /** Present while a restore from a backup has not copied all records. */
   readonly isHalfRestored?: true;
+  /** The mirror that copies the topic, and keeps it read-only. */
+  readonly mirror?: string;
   /**
    * The distance from the first to the end offsets, at most some seconds old; null until the leaders have answered.
    * Compacted topics have fewer records.

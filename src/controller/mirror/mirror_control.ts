@@ -3,6 +3,7 @@ import type { MirrorAnswer, MirrorRequest } from '../../messages/mirror/mirror_c
 import { findIncapableNode } from '../../metadata/capabilities.ts';
 import type { Mirror } from '../../metadata/image/mirror_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
+import { whyNoProgress } from '../../metadata/mirror_progress.ts';
 import { aclIdPrefix, mirroredTopics, unchangedMirror } from '../../metadata/mirror_rules.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -35,13 +36,23 @@ export function changeMirror(
       checkNoTopics(context, mirror) ??
       separately({}, [
         ...forgetTopics(context, mirror),
+        ...image.configs.mirrors.progress.recordsToRemove(mirror.name),
         ...image.configs.mirrors.definitions.recordsToRemove(mirror.name),
       ])
     );
   }
+  if (operation === 'progress') return storeProgress(context, call);
   const records =
     operation === 'acls' ? changeAcls(context, mirror, call) : changeMirroredTopic(context, operation, call);
   return failed(records) ? records : atomically({}, records);
+}
+
+function storeProgress({ image }: ControllerContext, call: MirrorRequest): Decision<MirrorAnswer> | Failure {
+  const [progress] = call.progress;
+  const records = progress?.name === call.mirror && image.configs.mirrors.progress.recordsToStore(progress);
+  return records
+    ? atomically({}, records)
+    : new Failure(Errors.INVALID_REQUEST, 'The call has no progress to store');
 }
 
 function storeMirror(context: ControllerContext, call: MirrorRequest): MetadataRecord[] | Failure {
@@ -53,9 +64,12 @@ function storeMirror(context: ControllerContext, call: MirrorRequest): MetadataR
   if (records === undefined) {
     return new Failure(
       Errors.POLICY_VIOLATION,
-      "The mirror's settings are larger than 24 KB: use a trust store with only the source's certificate authority",
+      "The mirror's settings are larger than 380 KB: use an ssl.truststore with only the source's certificate authority",
     );
   }
+  const isNewKind = mirror.excludePattern !== '' || definitions.small.recordsToStore(mirror) === undefined;
+  const tooOld = isNewKind && mirror.state !== 'switched' ? whyNoProgress(context.image) : undefined;
+  if (tooOld !== undefined) return new Failure(Errors.UNSUPPORTED_VERSION, tooOld);
   const known = definitions.get(mirror.name);
   // The broker repeats a call whose answer was lost.
   if (known !== undefined && JSON.stringify(definitions.recordsToStore(known)) === JSON.stringify(records))

@@ -1,6 +1,7 @@
 import type { MirrorRequest } from '../../messages/mirror/mirror_calls.ts';
 import { importOwner, isSwitched, type MirroredTopic } from '../../metadata/image/mirror_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
+import { FIRST_COPY, joinedSkips } from '../../metadata/mirror_progress.ts';
 import { isMirrored } from '../../metadata/mirror_rules.ts';
 import { assert } from '../../model/assert.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
@@ -21,14 +22,16 @@ import { TrashChanges } from '../trash/trash_changes.ts';
  *     adopt     makes a topic of the old source read-only, for a reversal
  *     keep      lets an adopted topic go on in place
  *     discard   moves the topic to the trash, and forgets it
+ *     note      ends a catch-up, or adds what a first copy has skipped
  *     stop      stops partitions for good
  *     seal      ends the copy
  */
 
-type TopicChange = 'follow' | 'adopt' | 'keep' | 'discard' | 'stop' | 'seal';
+type TopicChange = 'follow' | 'adopt' | 'keep' | 'discard' | 'note' | 'stop' | 'seal';
 type Records = readonly MetadataRecord[] | Failure;
 
 const MAX_MIRRORED_TOPICS = 50_000;
+const MAX_NAMED_GROUPS = 10;
 const SET = 0;
 
 const refuse = (topic: string, why: string) =>
@@ -55,6 +58,13 @@ export function changeMirroredTopic(
   switch (operation) {
     case 'keep':
       return store(context, { ...live, state: 'mirroring', switchOffsets: [] });
+    case 'note':
+      return store(context, {
+        ...live,
+        catchUp: call.hasCaughtUp ? '' : live.catchUp,
+        skips: joinedSkips(live.skips, call.skips),
+        unreadBy: [...new Set([...live.unreadBy, ...call.unreadBy])].slice(0, MAX_NAMED_GROUPS),
+      });
     case 'stop':
       return store(context, {
         ...live,
@@ -103,6 +113,9 @@ function newEntry(
     sinceMs: BigInt(nowMs),
     switchOffsets,
     stops: [],
+    catchUp: 'reversal',
+    skips: [],
+    unreadBy: [],
   };
 }
 
@@ -118,7 +131,7 @@ function create(context: ControllerContext, call: MirrorRequest): Records {
   const records = createImported(context, { ...owned(call), replicationFactor: -1 });
   if (failed(records)) return refuse(call.topic, records.message);
   const { topicId } = records.find(record => record.type === 'TopicRecord')!.value;
-  return joined(records, store(context, { ...newEntry(context, call), topicId }));
+  return joined(records, store(context, { ...newEntry(context, call), topicId, catchUp: FIRST_COPY }));
 }
 
 function update(

@@ -1,6 +1,7 @@
 import { importBatches } from '../../imports/import_batches.ts';
 import { sealLog } from '../../imports/seal_log.ts';
 import type { ImportAnswer, ImportRequest } from '../../messages/imports/import_calls.ts';
+import { findIncapableNode } from '../../metadata/capabilities.ts';
 import { lastImportOf } from '../../metadata/topic_import.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -88,12 +89,15 @@ async function append(request: ImportRequest, services: ImportUses): Answer {
 }
 
 async function sealLogs({ indexes, topic, topicId }: ImportRequest, services: ImportUses): Answer {
+  const { clock, metadata } = services;
+  const needsRecord =
+    findIncapableNode(metadata.image.cluster, 'imports.boundaries', { voterIds: [] }) !== undefined;
   for (const some of chunksOf(indexes, SEALS_AT_ONCE)) {
     const seals = some.map(async index => {
       const partition = findPartition(topic, index, services);
       if (failed(partition)) return partition;
       return partition.topicId === topicId
-        ? await sealLog(partition, services.clock)
+        ? await sealLog(partition, { clock, needsRecord })
         : new Failure(Errors.INCONSISTENT_TOPIC_ID, `Topic ${topic} was deleted and created again`);
     });
     const failure = (await Promise.all(seals)).find(failed);

@@ -12,6 +12,7 @@ import type { Segment } from '../segments/segment.ts';
 /** The parts of a log that a replay needs. */
 export type ReplayedLog = Pick<
   LogCore,
+  | 'config'
   | 'damage'
   | 'directory'
   | 'endOffset'
@@ -103,7 +104,7 @@ async function replaySegment(
     await scanBatches(segment.file, range, { verify: false }, ({ batch, position, sizeBytes }) => {
       const { lastOffset, maxTimestamp } = batch;
       indexes.add({ lastOffset, maxTimestamp, position, sizeBytes }, interval);
-      applyToProducers(batch, producers, transaction => indexes.addTransaction(transaction));
+      applyToProducers(batch, producers, core.config, transaction => indexes.addTransaction(transaction));
     });
     from = range.to;
   }

@@ -4,6 +4,7 @@ import { isImportSeal } from '../../records/import_seal.ts';
 import { readRecords } from '../../records/read_records.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import type { AbortedTransaction } from '../indexes/transaction_index.ts';
+import { type ImportBoundary, isForeign } from './imported_producers.ts';
 import type { ProducerState } from './producer_state.ts';
 
 /** Limit for a control batch when decompressed. Kafka never compresses them. */
@@ -29,6 +30,7 @@ export function endMarkerOf(batch: RecordBatch): EndTransactionMarker | undefine
 export function applyToProducers(
   batch: RecordBatch,
   producers: ProducerState,
+  boundary: ImportBoundary,
   aborted: (transaction: AbortedTransaction) => void,
 ): void {
   const { producerId } = batch;
@@ -44,6 +46,7 @@ export function applyToProducers(
         if (completed.isAborted) aborted({ producerId, firstOffset, lastOffset, lastStableOffset });
       }
     }
+    if (isForeign(batch.partitionLeaderEpoch, boundary)) producers.forgetIfIdle(producerId);
   } else if (isImportSeal(batch)) {
     producers.forgetIdle();
   }

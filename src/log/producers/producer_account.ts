@@ -80,6 +80,10 @@ export class ProducerAccount {
     if (isNew) this.#budget.counted(this, 1);
   }
 
+  forgotten(producerId: ProducerId): void {
+    if (this.#writtenSeconds.delete(producerId)) this.#budget.counted(this, -1);
+  }
+
   /** To be called when producers have expired or were replaced after a truncation. */
   recount(): void {
     const before = this.#writtenSeconds;

@@ -8,12 +8,14 @@ import { scanBatches } from '../segments/batch_scan.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
 import { applyToProducers } from './batch_effects.ts';
+import { type ImportBoundary, isForeign } from './imported_producers.ts';
 import { isExpired, type ProducerEntry } from './producer_entry.ts';
 import { decodeProducerSnapshot } from './producer_snapshot.ts';
 import { ProducerState } from './producer_state.ts';
 
 interface ProducerLoadOptions {
   readonly clock: Clock;
+  readonly config: ImportBoundary;
   readonly epochs: LeaderEpochs;
   /** The segments of the log in order, up to the one that contains {@link endOffset} or ends there. */
   readonly segments: readonly Segment[];
@@ -55,7 +57,7 @@ export async function loadProducers(
     };
     await scanBatches(segment.file, range, { verify: false }, ({ batch }) => {
       if (batch.baseOffset >= startOffset && batch.baseOffset < endOffset) {
-        applyToProducers(batch, state, () => {});
+        applyToProducers(batch, state, options.config, () => {});
       }
     });
   }
@@ -69,7 +71,7 @@ export async function loadProducers(
  */
 async function fromSnapshot(
   environment: SegmentEnvironment,
-  { clock, epochs, snapshots, segments, endOffset, producerIdExpirationMs }: ProducerLoadOptions,
+  { clock, config, epochs, snapshots, segments, endOffset, producerIdExpirationMs }: ProducerLoadOptions,
 ): Promise<ProducerState | undefined> {
   const { disk, logger } = environment;
   const firstOffset = segments[0]?.baseOffset ?? endOffset;
@@ -85,6 +87,8 @@ async function fromSnapshot(
       state.load(
         entries.filter(entry => nowMs === undefined || !isExpired(entry, nowMs, producerIdExpirationMs)),
       );
+      // Earlier releases keep the source's producers, and so does a replica that learns of an import late.
+      if (isForeign(epochs.epochAt(asOffset(offset - 1n)), config)) state.forgetIdle();
       return state;
     }
     logger.warn('removed a corrupt producer snapshot', { path, problem: entries });

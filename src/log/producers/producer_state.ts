@@ -356,6 +356,12 @@ export class ProducerState {
     this.#account?.recount();
   }
 
+  forgetIfIdle(producerId: ProducerId): void {
+    if (this.#producers.get(producerId)?.transactionFirstOffset !== undefined) return;
+    this.#producers.delete(producerId);
+    this.#account?.forgotten(producerId);
+  }
+
   /** Takes over everything from another state, which must not be used afterwards. */
   replaceWith(other: ProducerState): void {
     this.#clear(other.endOffset);

@@ -10,6 +10,7 @@ import { SegmentIndexes } from '../indexes/segment_indexes.ts';
 import type { EpochEntry, LeaderEpochs } from '../leader_epochs.ts';
 import { contradictsEpoch, epochOfBatch } from '../leader_epochs.ts';
 import { applyToProducers } from '../producers/batch_effects.ts';
+import type { ImportBoundary } from '../producers/imported_producers.ts';
 import { loadProducers, snapshotPath } from '../producers/producer_loader.ts';
 import { encodeProducerSnapshot } from '../producers/producer_snapshot.ts';
 import { ProducerState } from '../producers/producer_state.ts';
@@ -53,6 +54,7 @@ export function emptyReport(): RecoveryReport {
 
 interface RecoveryOptions {
   readonly clock: Clock;
+  readonly config: ImportBoundary;
   /** Where the check starts. */
   readonly recoveryPoint: Offset;
   /**
@@ -301,7 +303,9 @@ export class Recovery {
       const hole = holes.get(position);
       if (hole)
         for (const entry of synced.epochsIn(hole)) epochs.assign(entry.leaderEpoch, entry.startOffset);
-      applyToProducers(batch, this.#producers, transaction => indexes.addTransaction(transaction));
+      applyToProducers(batch, this.#producers, this.#options.config, transaction =>
+        indexes.addTransaction(transaction),
+      );
     };
     const { file, sizeBytes, endOffset } = segment;
     const range = { from, to: sizeBytes, minOffset, endOffset };

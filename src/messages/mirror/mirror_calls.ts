@@ -11,7 +11,7 @@ import {
   string,
   uuid,
 } from '../../protocol/schema.ts';
-import { MIRROR_FIELDS, PROPERTY } from './mirror_entries.ts';
+import { MIRROR_FIELDS, PROGRESS_FIELDS, PROPERTY, SKIP_FIELDS } from './mirror_entries.ts';
 
 /* The messages of the calls in `peers/calls/mirror_calls.ts`. */
 
@@ -43,6 +43,7 @@ export const MirrorRequest = message(
     copiesAcls: int8('0+', { default: -1, tag: 5 }),
     throttle: int64('0+', { default: -1n, tag: 6 }),
     deletesTopics: bool('0+', { tag: 7 }),
+    excludePattern: string('0+', { ...OPTIONAL, tag: 28 }),
 
     // The version of the mirror that a broker's call is based on.
     mirrorId: uuid('0+', { tag: 8 }),
@@ -61,6 +62,11 @@ export const MirrorRequest = message(
     switchOffsets: array('0+', 'int64', { tag: 18 }),
     stops: array('0+', { index: int32('0+'), reason: string('0+') }, { tag: 19 }),
     isPlanned: bool('0+', { tag: 20 }),
+    hasCaughtUp: bool('0+', { tag: 29 }),
+    skips: array('0+', SKIP_FIELDS, { tag: 30 }),
+    unreadBy: array('0+', 'string', { tag: 31 }),
+    /** The one row to store. */
+    progress: array('0+', PROGRESS_FIELDS, { tag: 32 }),
 
     addedAcls: array('0+', ACL, { tag: 21 }),
     removedAcls: array('0+', 'uuid', { tag: 22 }),
@@ -86,7 +92,7 @@ export const MirrorRequest = message(
     ),
     /** Commits unchanged offsets too, so that they don't expire. */
     renewsOffsets: bool('0+', { tag: 24 }),
-    /** Asks for `highestProducerId` in a report. */
+    /** Asks a broker of 0.2.0 for `highestProducerId` in a report. */
     withProducers: bool('0+', { tag: 25 }),
     /** The time of the switch that a reversal goes on from. */
     switchedMs: int64('0+', { tag: 26 }),
@@ -112,6 +118,11 @@ const PARTITION_REPORT = {
   /** Empty unless the partition is stopped. */
   stopReason: string('0+'),
   problem: string('0+'),
+  /** Whether this leader has once fetched up to the source's end. */
+  hasCaughtUp: bool('0+', { tag: 0 }),
+  /** The offsets that this leader has skipped in a first copy, and the end of the last of them. */
+  skippedCount: int64('0+', { tag: 1 }),
+  skippedEnd: int64('0+', { tag: 2 }),
 } as const;
 
 export const MirrorResponse = message(
@@ -144,7 +155,14 @@ export const MirrorResponse = message(
           switchOffsets: array('0+', 'int64'),
           /** Those whose leaders have answered. */
           partitions: array('0+', PARTITION_REPORT),
+          skippedCount: int64('0+', { tag: 0 }),
+          unreadBy: array('0+', 'string', { tag: 1 }),
         }),
+        excludePattern: string('0+', { tag: 0 }),
+        /** Whether the last round of the sync got no answer from the source. */
+        isSourceDown: bool('0+', { tag: 1 }),
+        /** Whether the source's quota has delayed a fetch in the last seconds. */
+        isAtQuota: bool('0+', { tag: 2 }),
       },
       { tag: 2 },
     ),
@@ -155,6 +173,10 @@ export const MirrorResponse = message(
     /** The reasons why a promotion has to be asked for again. */
     waitsFor: array('0+', 'string', { tag: 6 }),
     isSourceWritten: bool('0+', { tag: 7 }),
+    /** The size of one replica of the topics at the source; -1 if unknown. */
+    sourceBytes: int64('0+', { default: -1n, tag: 8 }),
+    /** The replicas that their copies get. */
+    replicationFactor: int32('0+', { tag: 9 }),
   },
 );
 export type MirrorResponse = MessageOf<typeof MirrorResponse>;

@@ -20,7 +20,9 @@ export class ConfigsImage {
     Record<TableKey, { settingChanged(brokerId: string, read: ReadSetting): void }>
   > = {
     [STORAGE_KEYS.trashEntry]: this.trash,
-    [STORAGE_KEYS.mirrorDefinition]: this.mirrors.definitions,
+    [STORAGE_KEYS.mirrorDefinition]: this.mirrors.definitions.small,
+    [STORAGE_KEYS.mirrorLargeDefinition]: this.mirrors.definitions.large,
+    [STORAGE_KEYS.mirrorProgress]: this.mirrors.progress,
     [STORAGE_KEYS.mirrorTopic]: this.mirrors.topics,
   };
 

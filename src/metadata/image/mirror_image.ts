@@ -1,4 +1,4 @@
-import { MirroredTopicValue, MirrorValue } from '../../messages/mirror/mirror_entries.ts';
+import { MirroredTopicValue, MirrorProgress, MirrorValue } from '../../messages/mirror/mirror_entries.ts';
 import type { Message, MessageInput, MessageOf } from '../../protocol/schema.ts';
 import { STORAGE_KEYS } from '../../settings/storage.ts';
 import type { MetadataRecord } from '../metadata_record.ts';
@@ -76,10 +76,41 @@ class NamedRows<M extends Message, Value extends MessageOf<M> & MessageInput<M> 
   }
 }
 
+/** The mirrors. One that is too large for the table which 0.2.0 reads is in a second one. */
+class Definitions {
+  readonly small = new NamedRows<typeof MirrorValue, Mirror>(STORAGE_KEYS.mirrorDefinition, MirrorValue);
+  readonly large = new NamedRows<typeof MirrorValue, Mirror>(STORAGE_KEYS.mirrorLargeDefinition, MirrorValue);
+
+  get size(): number {
+    return this.small.size + this.large.size;
+  }
+
+  all(): Mirror[] {
+    return [...this.small.all(), ...this.large.all()];
+  }
+
+  get(name: string): Mirror | undefined {
+    return this.small.get(name) ?? this.large.get(name);
+  }
+
+  /** @returns undefined if the mirror is too large for both tables */
+  recordsToStore(mirror: Mirror): MetadataRecord[] | undefined {
+    return (
+      this.small.recordsToStore(mirror)?.concat(this.large.recordsToRemove(mirror.name)) ??
+      this.large.recordsToStore(mirror)?.concat(this.small.recordsToRemove(mirror.name))
+    );
+  }
+
+  recordsToRemove(name: string): MetadataRecord[] {
+    return [...this.small.recordsToRemove(name), ...this.large.recordsToRemove(name)];
+  }
+}
+
 export class MirrorImage {
-  readonly definitions = new NamedRows<typeof MirrorValue, Mirror>(
-    STORAGE_KEYS.mirrorDefinition,
-    MirrorValue,
+  readonly definitions = new Definitions();
+  readonly progress = new NamedRows<typeof MirrorProgress, MirrorProgress>(
+    STORAGE_KEYS.mirrorProgress,
+    MirrorProgress,
   );
   /** An entry outlives its topic: compare the topic id. */
   readonly topics = new NamedRows<typeof MirroredTopicValue, MirroredTopic>(
@@ -92,7 +123,9 @@ export class MirrorImage {
   }
 
   copyFrom(other: MirrorImage): void {
-    this.definitions.copyFrom(other.definitions);
+    this.definitions.small.copyFrom(other.definitions.small);
+    this.definitions.large.copyFrom(other.definitions.large);
+    this.progress.copyFrom(other.progress);
     this.topics.copyFrom(other.topics);
   }
 }

@@ -25,6 +25,9 @@ const LAYOUTS = {
   // Enough for a topic with 10,000 partitions, also after its undelete.
   [STORAGE_KEYS.trashEntry]: { baseId: 0, partsPerRow: 32 },
   [STORAGE_KEYS.mirrorDefinition]: { baseId: -(2 ** 30), partsPerRow: 1 },
+  // Enough for a copy of the JVM's cacerts, or of a system's bundle.
+  [STORAGE_KEYS.mirrorLargeDefinition]: { baseId: -(2 ** 30), partsPerRow: 16 },
+  [STORAGE_KEYS.mirrorProgress]: { baseId: -(2 ** 30), partsPerRow: 1 },
   [STORAGE_KEYS.mirrorTopic]: { baseId: -(2 ** 30), partsPerRow: 1 },
 } as const satisfies Record<string, Layout>;
 

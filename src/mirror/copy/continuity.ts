@@ -1,4 +1,4 @@
-import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
+import { BATCH_OVERHEAD_BYTES, CompressionType, RecordBatch } from '../../records/record_batch.ts';
 
 /*
  * Copied batches get this cluster's leader epochs, so epochs can't tell whether the source still has them. After each
@@ -10,10 +10,15 @@ export const headerOf = (batch: Buffer): RecordBatch =>
 
 const lacksRecords = (batch: RecordBatch): boolean => batch.recordCount <= batch.lastOffsetDelta;
 
-/** Whether the source's first batch from the last copied offset on fits the copy. Both may have been compacted. */
-export function continues(copied: RecordBatch, atSource: RecordBatch): boolean {
+/**
+ * Whether the source's first batch from the last copied offset on fits the copy. Both may have been compacted.
+ * @param isConverted whether the source has it in an old format
+ */
+export function continues(copied: RecordBatch, atSource: RecordBatch, { isConverted = false } = {}): boolean {
   if (atSource.baseOffset > copied.lastOffset) return true;
   if (atSource.lastOffset !== copied.lastOffset) return false;
+  // Such a batch keeps no trace of a compaction, and another machine may compress it to other bytes.
+  if (isConverted && atSource.compression !== CompressionType.none) return copied.producerId < 0n;
   if (atSource.crc === copied.crc || atSource.recordCount === 0 || copied.recordCount === 0) return true;
   return (
     [copied, atSource].some(batch => lacksRecords(batch) || batch.hasDeleteHorizon) &&

@@ -10,6 +10,7 @@ import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { PartitionIndex } from '../../model/ids.ts';
 import type { Clock, Logger } from '../../model/ports.ts';
+import { beginsInOldFormat, convertOldFormats } from '../../records/old_formats.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { splitBatches } from '../../records/split_batches.ts';
 import type { Partition } from '../../replica/partition.ts';
@@ -21,6 +22,9 @@ import { type StopReason, stopText } from './stop_reasons.ts';
 
 /** A partition waits for its followers and its disk while it is this far ahead of them. */
 const MAX_UNCOMMITTED_BYTES = 8 * 1024 ** 2;
+const MAX_PARTITION_BYTES = 4 * 1024 ** 2;
+/** This much in the formats before Kafka 0.11 is converted in some tens of milliseconds. */
+const MAX_CONVERTED_BYTES = 128 * 1024;
 const RETRY_MS = 200;
 /** The pause before a stopped partition, or one that this cluster can't write, is tried again. */
 const SLOW_RETRY_MS = 2_000;
@@ -34,6 +38,15 @@ const MIN_RISKY_LAG_MS = 60_000;
 const MAX_CLOCK_SKEW_MS = 60_000;
 const NO_RECORDS = Buffer.alloc(0);
 
+export type SourceAnswer = Pick<FetchedAnswer, 'errorCode' | 'highWatermark' | 'logStartOffset' | 'records'>;
+
+interface CopyOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The last time at which the topic was level with the source; undefined if the cluster has not stored one. */
+  readonly levelMs: bigint | undefined;
+}
+
 /** One partition in a fetch from the source. */
 export interface FetchPosition {
   readonly copy: PartitionCopy;
@@ -41,6 +54,7 @@ export interface FetchPosition {
   /** The end of the log when the fetch was sent. */
   readonly endOffset: bigint;
   readonly sourceEpoch: number;
+  readonly maxBytes: number;
   /** The batch that the response must begin with. */
   readonly expected: RecordBatch | undefined;
 }
@@ -56,9 +70,14 @@ export interface FetchPosition {
 export class PartitionCopy {
   readonly topic: string;
   readonly partition: PartitionIndex;
+  readonly name: string;
   entry: MirroredTopic;
-  /** Set when the source's first and last offset have to explain a response. */
-  needsBounds = false;
+  /** Whether the topic has never been level with the source. */
+  isFirstCopy = false;
+  /** Set when the source's first and last offset, or its cleanup.policy, have to explain a response. */
+  needs: 'bounds' | 'policy' | undefined;
+  /** Whether the last records had to be converted. */
+  hasOldFormats = false;
   /** A stop that has to be stored in the metadata, because its evidence can expire at the source. */
   finalStop: StopReason | undefined;
   readonly #replica: Partition;
@@ -74,19 +93,25 @@ export class PartitionCopy {
   #sourceStart = 0n;
   #sourceEnd = -1n;
   #heardMs = -Infinity;
+  /** The last time at which a throttle or a quota kept the fetcher from asking. */
+  #notAskedMs = -Infinity;
+  #hasCaughtUp = false;
+  #skipped = { skippedCount: 0n, skippedEnd: 0n };
+  /** Whether the source has said since the last interruption that it does not compact the topic. */
+  #isUncompacted = false;
+  readonly #guessesLag: boolean;
   /** The last time at which the log was empty. It has no use for tombstones that had expired by then. */
   #emptyMs = -Infinity;
   #notBeforeMs = 0;
   #uncommittedBytes = 0;
   #imports = 0;
+  /** Of the batches that this leader has seen. */
+  #highestProducerId = -1n;
   #stop: StopReason | undefined;
   #problem = '';
 
-  constructor(
-    replica: Partition,
-    entry: MirroredTopic,
-    { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-  ) {
+  constructor(replica: Partition, entry: MirroredTopic, { clock, levelMs, logger }: CopyOptions) {
+    this.name = replica.name;
     this.topic = replica.topic;
     this.partition = replica.index;
     this.entry = entry;
@@ -95,7 +120,8 @@ export class PartitionCopy {
     this.#log = replica.log!;
     this.#clock = clock;
     this.#logger = logger;
-    this.#lag = new LagClock(this.#monotonicOf(entry.sinceMs));
+    this.#lag = new LagClock(this.#monotonicOf(levelMs ?? entry.sinceMs));
+    this.#guessesLag = levelMs === undefined;
   }
 
   #monotonicOf(timestamp: bigint): number {
@@ -134,8 +160,10 @@ export class PartitionCopy {
     const batch = await lastBatchOf(this.#log);
     if (failed(batch)) return this.interrupt(batch.message);
     this.#lastBatch = batch && headerOf(batch.buffer);
-    // The best guess at the progress of the previous leader.
+    this.#noteProducers(batch === undefined ? [] : [batch]);
+    // Clusters with a node of 0.2.0 have nothing better.
     if (
+      this.#guessesLag &&
       batch !== undefined &&
       this.#sourceEnd < 0n &&
       batch.maxTimestamp <= this.#clock.nowMs() + MAX_CLOCK_SKEW_MS
@@ -149,7 +177,7 @@ export class PartitionCopy {
       this.#lastBatch === 'unread' ||
       !this.isActive ||
       this.isAhead ||
-      this.needsBounds ||
+      this.needs !== undefined ||
       nowMs < this.#notBeforeMs
     )
       return undefined;
@@ -158,38 +186,64 @@ export class PartitionCopy {
     const expected = isChecked ? undefined : this.#lastBatch;
     const fetchOffset =
       this.#sourceStart > endOffset ? this.#sourceStart : (expected?.lastOffset ?? endOffset);
-    return { copy: this, fetchOffset, endOffset, sourceEpoch, expected };
+    const maxBytes = this.hasOldFormats ? MAX_CONVERTED_BYTES : MAX_PARTITION_BYTES;
+    return { copy: this, fetchOffset, endOffset, sourceEpoch, maxBytes, expected };
+  }
+
+  notAsked(nowMs: number): void {
+    this.#notAskedMs = nowMs;
   }
 
   /** Takes the source's answer without an error. */
-  fetched(position: FetchPosition, answer: FetchedAnswer): void {
+  fetched(position: FetchPosition, answer: SourceAnswer): void {
     if (!this.isActive || this.isUnread || position.endOffset !== this.#log.endOffset) return;
-    const records = answer.records?.[0] ?? NO_RECORDS;
-    const { batches, failure } = splitBatches(records);
-    const reason = failure === undefined ? this.#findBreak(position, batches) : 'unreadable';
+    const fetched = answer.records?.[0] ?? NO_RECORDS;
+    const read = this.#batchesIn(fetched);
+    if (failed(read)) {
+      this.stop('unreadable');
+      return;
+    }
+    const { batches, records } = read;
+    const reason = this.#findBreak(position, batches, { isConverted: beginsInOldFormat(fetched) });
     const [gap] = openGapsIn(records);
     if (gap !== undefined)
       this.interrupt(
         `The source is damaged at ${offsetsText(gap)}: start its other replicas, or run odradek cluster accept-loss there`,
         SLOW_RETRY_MS,
       );
+    else if (reason === 'compacted' && !this.#replica.config.cleanupPolicy.compact) this.needs = 'policy';
     else if (reason !== undefined) this.stop(reason);
     else if (answer.highWatermark < position.endOffset) this.outOfRange();
     else if (position.expected === undefined || batches.length > 0)
       this.#accept(position, answer, { records, batches });
   }
 
+  #batchesIn(
+    fetched: Buffer,
+  ): { readonly records: Buffer; readonly batches: readonly RecordBatch[] } | Failure {
+    const { batches, failure } = splitBatches(fetched);
+    this.hasOldFormats = failure?.code === Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT;
+    if (!this.hasOldFormats) return failure ?? { records: fetched, batches };
+    const records = convertOldFormats(fetched, MAX_CONVERTED_BYTES);
+    if (failed(records)) return records;
+    const converted = splitBatches(records);
+    return converted.failure ?? { records, batches: converted.batches };
+  }
+
   #findBreak(
     { endOffset, expected, fetchOffset }: FetchPosition,
     batches: readonly RecordBatch[],
+    options: { readonly isConverted: boolean },
   ): StopReason | undefined {
     const [first] = batches;
-    if (expected !== undefined && first !== undefined && !continues(expected, first))
+    if (expected !== undefined && first !== undefined && !continues(expected, first, options))
       return first.isCrcValid() ? 'diverged' : 'unreadable';
     const nowMs = this.#clock.monotonicMs();
     const lagMs = Math.min(this.#lag.lagMs(this.#log.highWatermark, nowMs), nowMs - this.#emptyMs);
     const isLate =
-      endOffset > 0n && lagMs > Math.max(this.#replica.config.deleteRetentionMs, MIN_RISKY_LAG_MS);
+      endOffset > 0n &&
+      (this.#replica.config.cleanupPolicy.compact || !this.#isUncompacted) &&
+      lagMs > Math.max(this.#replica.config.deleteRetentionMs, MIN_RISKY_LAG_MS);
     return isLate && hasGaps(batches, fetchOffset > endOffset ? fetchOffset : endOffset)
       ? 'compacted'
       : undefined;
@@ -197,7 +251,7 @@ export class PartitionCopy {
 
   #accept(
     { endOffset, fetchOffset, sourceEpoch }: FetchPosition,
-    { highWatermark, logStartOffset }: FetchedAnswer,
+    { highWatermark, logStartOffset }: SourceAnswer,
     { batches, records }: { readonly records: Buffer; readonly batches: readonly RecordBatch[] },
   ): void {
     const nowMs = this.#clock.monotonicMs();
@@ -210,7 +264,9 @@ export class PartitionCopy {
     this.#heardMs = nowMs;
     this.#sourceEnd = highWatermark;
     this.#lag.sourceEndedAt(highWatermark, nowMs);
+    this.#hasCaughtUp ||= (batches.at(-1)?.nextOffset ?? fetchOffset) >= highWatermark;
     if (batches.length === 0 && (logStartOffset <= this.#log.logStartOffset || this.#imports > 0)) return;
+    this.#noteProducers(batches);
     // A log can skip to the source's start only if that is its end too. Otherwise the start may lie inside a batch.
     const isEmpty = fetchOffset === highWatermark;
     const imported = importBatches(this.#replica, {
@@ -222,8 +278,28 @@ export class PartitionCopy {
     });
     void this.#awaitImport(imported, records.length);
     if (this.#log.endOffset === endOffset) return;
+    if (endOffset > 0n && fetchOffset > endOffset) this.#noteSkip(endOffset, fetchOffset);
     const last = batches.at(-1);
     this.#lastBatch = last?.nextOffset === this.#log.endOffset ? headerOf(last.buffer) : 'unread';
+  }
+
+  #noteSkip(startOffset: bigint, endOffset: bigint): void {
+    if (losesOnlyProcessedRecords(this.topic, this.#replica.config)) return;
+    this.#skipped = {
+      skippedCount: this.#skipped.skippedCount + endOffset - startOffset,
+      skippedEnd: endOffset,
+    };
+    this.#logger.warn('A first copy passes over records that the source has deleted meanwhile', {
+      mirror: this.entry.mirror,
+      partition: this.name,
+      startOffset,
+      endOffset,
+    });
+  }
+
+  #noteProducers(batches: readonly RecordBatch[]): void {
+    for (const { producerId } of batches)
+      if (producerId > this.#highestProducerId) this.#highestProducerId = producerId;
   }
 
   /** The records stay out of this function: they would keep the whole response in memory while it waits. */
@@ -240,14 +316,17 @@ export class PartitionCopy {
 
   outOfRange(): void {
     this.#checkedEpoch = undefined;
-    this.needsBounds = true;
+    this.needs = 'bounds';
   }
 
   /** @param endOffset the end of the log when the source was asked */
   boundsFound(bounds: LogBounds | Failure, endOffset: bigint): void {
-    this.needsBounds = false;
+    this.needs = undefined;
     if (endOffset !== this.#log.endOffset) return;
-    const maySkip = endOffset === 0n || losesOnlyProcessedRecords(this.topic, this.#replica.config);
+    const maySkip =
+      endOffset === 0n ||
+      (this.isFirstCopy && !this.#hasCaughtUp) ||
+      losesOnlyProcessedRecords(this.topic, this.#replica.config);
     if (failed(bounds)) this.interrupt(bounds.message);
     else if (bounds.latest < endOffset) this.stop('truncated');
     else if (bounds.earliest > endOffset && !maySkip) this.stop('overtaken');
@@ -255,7 +334,16 @@ export class PartitionCopy {
     if (!failed(bounds)) this.#sourceEnd = bounds.latest;
   }
 
+  /** Offsets are missing after a long lag. That is harmless unless the source compacts, as after transactions in Redpanda. */
+  policyFound(policy: { readonly mayCompact: boolean } | Failure): void {
+    this.needs = undefined;
+    if (failed(policy)) this.interrupt(policy.message, SLOW_RETRY_MS);
+    else if (policy.mayCompact) this.stop('compacted');
+    else this.#isUncompacted = true;
+  }
+
   interrupt(problem: string, pauseMs = RETRY_MS): void {
+    this.#isUncompacted = false;
     this.#checkedEpoch = undefined;
     this.#problem = problem;
     this.#notBeforeMs = this.#clock.monotonicMs() + pauseMs;
@@ -273,19 +361,16 @@ export class PartitionCopy {
     this.interrupt('', SLOW_RETRY_MS);
   }
 
-  /** @param withProducers whether to search the producer state, which only a switch needs */
-  report(withProducers: boolean): PartitionReport {
-    const { endOffset, highWatermark, oldestTransaction, producers } = this.#log;
+  report(): PartitionReport {
+    const { endOffset, highWatermark, oldestTransaction } = this.#log;
     const nowMs = this.#clock.monotonicMs();
     const stopReason = this.storedStop ?? this.finalStop ?? this.#stop ?? '';
     const isConnected =
-      stopReason === '' && this.#checkedEpoch !== undefined && nowMs - this.#heardMs < SILENCE_MS;
+      stopReason === '' &&
+      this.#checkedEpoch !== undefined &&
+      nowMs - Math.max(this.#heardMs, this.#notAskedMs) < SILENCE_MS;
     const hasAll = isConnected && highWatermark >= this.#sourceEnd && nowMs - this.#heardMs < IDLE_ANSWER_MS;
     const lagMs = hasAll ? 0 : this.#lag.lagMs(highWatermark, nowMs);
-    let highestProducerId = -1n;
-    if (withProducers)
-      for (const { producerId } of producers)
-        if (producerId > highestProducerId) highestProducerId = producerId;
     return {
       index: this.partition,
       leaderEpoch: this.#replica.leaderEpoch,
@@ -295,7 +380,9 @@ export class PartitionCopy {
       lagMs: BigInt(Math.round(lagMs)),
       isConnected,
       transactionOffset: oldestTransaction?.firstOffset ?? -1n,
-      highestProducerId,
+      highestProducerId: this.#highestProducerId,
+      hasCaughtUp: this.#hasCaughtUp,
+      ...this.#skipped,
       stopReason,
       problem: stopReason === '' ? this.#problem : stopText(stopReason),
     };

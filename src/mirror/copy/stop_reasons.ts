@@ -9,7 +9,7 @@ const STOP_REASONS = {
     'the mirror was behind for longer than delete.retention.ms, and may have missed tombstones or transaction markers',
   recreated: 'the topic was deleted and created again at the source',
   deleted: 'the source no longer has it',
-  unreadable: 'the source sends batches that are damaged, or in the format of Kafka before 0.11',
+  unreadable: 'the source sends batches that are damaged',
 } as const;
 
 export type StopReason = keyof typeof STOP_REASONS;

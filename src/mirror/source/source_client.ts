@@ -1,6 +1,9 @@
 import { SOURCE_UNREACHABLE } from '../../client/admin/mirrors.ts';
 import { ClusterClient } from '../../client/cluster_client.ts';
+import { Fetch } from '../../messages/01_fetch.ts';
+import { ListOffsets } from '../../messages/02_list_offsets.ts';
 import { Metadata } from '../../messages/03_metadata.ts';
+import { ApiVersions } from '../../messages/18_api_versions.ts';
 import type { Mirror } from '../../metadata/image/mirror_image.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -16,6 +19,13 @@ const TIMEOUTS = { requestTimeoutMs: 5_000, connectTimeoutMs: 3_000, apiTimeoutM
 
 /** Topics in which brokers of other products keep their own state. */
 const BROKER_TOPIC = /^(__remote_log_metadata$|__amazon_msk_|_confluent[-_](?!ksql)|__?redpanda[._])/;
+
+const FIRST_METADATA_WITH_OPERATIONS = 8;
+/** The requests without which no record can be copied, with their lowest versions: those of Kafka 0.11. */
+const NEEDED_APIS = [
+  [Fetch, 4],
+  [ListOffsets, 2],
+] as const;
 
 export function openSource({ node, ports }: MirrorParts, mirror: Mirror): ClusterClient | Failure {
   const security = sourceSecurity(mirror.security, node.resolved.values[ALLOWED_URLS]);
@@ -60,6 +70,19 @@ export function unreachable({ servers }: Mirror, { message }: Failure): Failure 
   return new Failure(SOURCE_UNREACHABLE, `Cannot read from the source at ${servers}: ${message}`);
 }
 
+export async function checkSourceApis(source: ClusterClient, mirror: Mirror): Promise<Failure | undefined> {
+  const response = await source.request('any', ApiVersions, {}, { maxVersion: 0 });
+  if (failed(response)) return unreachable(mirror, response);
+  for (const [{ key, name }, version] of NEEDED_APIS) {
+    if (response.apiKeys.some(({ apiKey, maxVersion }) => apiKey === key && maxVersion >= version)) continue;
+    return new Failure(
+      Errors.UNSUPPORTED_VERSION,
+      `The source at ${mirror.servers} is too old for a mirror: it lacks ${name} in version ${version} or later`,
+    );
+  }
+  return undefined;
+}
+
 /** Refuses another cluster behind the source's address, such as this one after a change of DNS. */
 export function checkSourceId(
   { servers, sourceClusterId }: Mirror,
@@ -92,12 +115,12 @@ export async function readSourceTopics(
   mirror: Mirror,
   { withOperations = false } = {},
 ): Promise<ReadonlyMap<string, SourceTopic> | Failure> {
-  const response = await source.request('any', Metadata, {
+  const response = await source.request('any', Metadata, version => ({
     topics: null,
     allowAutoTopicCreation: false,
     includeClusterAuthorizedOperations: false,
-    includeTopicAuthorizedOperations: withOperations,
-  });
+    includeTopicAuthorizedOperations: withOperations && version >= FIRST_METADATA_WITH_OPERATIONS,
+  }));
   if (failed(response)) return unreachable(mirror, response);
   const topics = new Map<string, SourceTopic>();
   for (const {

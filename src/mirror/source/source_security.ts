@@ -32,7 +32,8 @@ export function sourceSecurity(
 ): ClientSecurity | Failure {
   const unknown = settings.find(({ name }) => !SOURCE_SECURITY_KEYS.has(name));
   if (unknown !== undefined) return invalid(`a mirror does not take ${unknown.name}`);
-  const texts = new Map(settings.map(({ name, value }) => [name, value]));
+  const texts = new Map<string, string>();
+  for (const { name, value } of settings) texts.set(name, (texts.get(name) ?? '') + value);
   const protocol = (texts.get('security.protocol') ?? 'PLAINTEXT').toUpperCase();
   if (!/^(SASL_)?(PLAINTEXT|SSL)$/.test(protocol))
     return invalid(`there is no security.protocol ${protocol}`);

@@ -1,15 +1,20 @@
 import { ALL_ACLS, listAcls } from '../../client/admin/acls.ts';
+import { describeLogDirs } from '../../client/admin/cluster.ts';
 import { listQuotas } from '../../client/admin/quotas.ts';
 import { listUsers } from '../../client/admin/users.ts';
+import { defaultReplicationFactor } from '../../controller/topics/topic_defaults.ts';
 import { DescribeCluster } from '../../messages/60_describe_cluster.ts';
+import type { MirrorResponse } from '../../messages/mirror/mirror_calls.ts';
+import { EffectiveSettings } from '../../metadata/effective_settings.ts';
 import { counted, listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
+import { groupBy } from '../../model/group_by.ts';
 import { OPERATIONS } from '../../security/operations.ts';
 import { copiedAcls } from '../sync/sync_acls.ts';
 import { deniedGroupsText, readSourceGroups } from '../sync/sync_offsets.ts';
 import { chooseTopics, type SyncRound, takenText, unreadConfigsText } from '../sync/sync_topics.ts';
-import { omittedConfigs, readTopicConfigs } from '../sync/topic_configs.ts';
+import { differingConfigs, omittedConfigs, readTopicConfigs } from '../sync/topic_configs.ts';
 
 const MAX_NAMED = 10;
 
@@ -60,25 +65,61 @@ export async function surveySource(
   };
 }
 
-async function surveyConfigs({ source }: SyncRound, topics: readonly string[]): Promise<string[]> {
+async function surveyConfigs({ parts, source }: SyncRound, topics: readonly string[]): Promise<string[]> {
   const described = await readTopicConfigs(source, topics);
   if (failed(described)) return [described.message];
-  const omitted = [...described].flatMap(([topic, entries]) =>
-    failed(entries) ? [] : { topic, ...omittedConfigs(entries) },
+  const here = EffectiveSettings.in({ image: parts.image(), node: parts.node });
+  const known = [...described].flatMap(([topic, entries]) => (failed(entries) ? [] : { topic, entries }));
+  const unsupported = known.flatMap(({ entries, topic }) =>
+    omittedConfigs(entries).map(setting => `${setting} (${topic})`),
   );
-  const named = (kind: 'local' | 'unsupported') =>
-    omitted.flatMap(each => each[kind].map(setting => `${setting} (${each.topic})`));
+  const differing = groupBy(
+    known.flatMap(({ entries, topic }) => differingConfigs(entries, here).map(text => ({ text, topic }))),
+    ({ text }) => text,
+  );
   return [
     ...about(
       topics.filter(topic => failed(described.get(topic))),
       unreadConfigsText,
     ),
-    ...about(named('unsupported'), all => `Odradek lacks these topic settings: ${listed(all, MAX_NAMED)}.`),
-    ...about(
-      named('local'),
-      all => `Settings about replicas and disks are not copied: ${listed(all, MAX_NAMED)}.`,
-    ),
+    ...about(unsupported, all => `Odradek lacks these topic settings: ${listed(all, MAX_NAMED)}.`),
+    ...Array.from(differing, ([text, places]) => {
+      const names =
+        places.length === topics.length
+          ? 'all topics'
+          : listed(
+              places.map(({ topic }) => topic),
+              MAX_NAMED,
+            );
+      return `Not copied for ${names}: ${text}.`;
+    }),
   ];
+}
+
+/** The size of the topics on the disks of the source, if all its brokers tell it. */
+export async function surveySize(
+  { parts: { image, node }, source }: SyncRound,
+  topics: readonly string[],
+): Promise<Pick<MirrorResponse, 'replicationFactor' | 'sourceBytes'>> {
+  const wanted = new Set(topics);
+  const answers = await Promise.all(
+    [...source.metadata.brokers.keys()].map(id => describeLogDirs(source, id)),
+  );
+  const sizes = new Map<string, bigint>();
+  for (const { name, partitions } of answers
+    .flatMap(disks => (failed(disks) ? [] : disks))
+    .flatMap(disk => disk.topics)) {
+    for (const { partitionIndex, partitionSize } of wanted.has(name) ? partitions : []) {
+      const key = `${name}-${partitionIndex}`;
+      if (partitionSize > (sizes.get(key) ?? 0n)) sizes.set(key, partitionSize);
+    }
+  }
+  // Before version 3, a refusal is an answer without disks.
+  const isKnown = answers.every(disks => !failed(disks) && disks.length > 0);
+  return {
+    sourceBytes: isKnown ? [...sizes.values()].reduce((sum, each) => sum + each, 0n) : -1n,
+    replicationFactor: defaultReplicationFactor({ image: image(), node, settings: node.current }),
+  };
 }
 
 async function surveyAcls({ mirror, parts, source }: SyncRound): Promise<string[]> {

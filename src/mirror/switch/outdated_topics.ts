@@ -40,8 +40,7 @@ export async function findOutdatedTopics(
   for (const { isLate, offset, ...target } of partitions) {
     const bounds = found.get(partitionKey(target))!;
     if (failed(bounds)) unknown.set(target.topic, bounds);
-    // The first offset after the switch is the seal.
-    else if (bounds.earliest > offset || (isLate && bounds.latest > offset + 1n)) outdated.add(target.topic);
+    else if (bounds.earliest > offset || (isLate && bounds.latest > offset)) outdated.add(target.topic);
   }
   return { outdated, unknown };
 }

@@ -10,7 +10,7 @@ import { mapLimited } from '../../model/tasks/in_chunks.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import { checkPatterns, store, withNewMirror } from '../definitions.ts';
 import { basedOn, type MirrorParts } from '../mirror_parts.ts';
-import { matcherOf } from '../name_pattern.ts';
+import { topicMatcherOf } from '../name_pattern.ts';
 import { gatherTopics, reportOf } from '../reports.ts';
 import { adoptAcls } from '../sync/sync_acls.ts';
 import type { SyncRound } from '../sync/sync_topics.ts';
@@ -48,10 +48,11 @@ export function reverse(parts: MirrorParts, call: MirrorRequest): Promise<Mirror
       theirs.topics.some(topic => wasSwitchedBack(round, topic))
     )
       return refuse(`this cluster was switched to last. ${usage}`);
-    const { copiesAcls, groupPattern, topicPattern } = theirs;
+    const { copiesAcls, excludePattern, groupPattern, topicPattern } = theirs;
     const reversed: Mirror = {
       ...draft,
       copiesAcls,
+      excludePattern,
       groupPattern,
       topicPattern,
       id: known?.id ?? draft.id,
@@ -120,7 +121,7 @@ async function warningsOf(round: SyncRound, reversed: readonly TopicReport[]): P
   const names = new Set(reversed.map(({ name }) => name));
   const left = Array.from(topics.all(), ({ name }) => name)
     .filter(name => !names.has(name) && !isInternalTopic(name) && importOf(configs, name) === undefined)
-    .filter(matcherOf(round.mirror.topicPattern))
+    .filter(topicMatcherOf(round.mirror))
     .sort();
   const warnings: string[] = [];
   if (outdated.size > 0)
@@ -134,7 +135,13 @@ async function warningsOf(round: SyncRound, reversed: readonly TopicReport[]): P
   return warnings;
 }
 
-const NO_PROGRESS = { offsetsAgeMs: -1n, problems: [], partitionsOf: () => [] };
+const NO_PROGRESS = {
+  offsetsAgeMs: -1n,
+  problems: [],
+  isSourceDown: false,
+  isAtQuota: false,
+  partitionsOf: () => [],
+};
 
 /** Decides about the topics that a reversal has made read-only. @returns the problems */
 export async function settleReversal(round: SyncRound): Promise<string[]> {

@@ -1,3 +1,4 @@
+import { skippedText } from '../../client/admin/mirrors.ts';
 import type { MirrorRequest, TopicReport } from '../../messages/mirror/mirror_calls.ts';
 import { isSwitched, type Mirror } from '../../metadata/image/mirror_image.ts';
 import { assert } from '../../model/assert.ts';
@@ -47,7 +48,13 @@ export async function selectTopics(
     topics,
     matches,
     isWhole: topicPattern === null,
-    warnings: others.length > 0 && topics.length > 0 ? [partial] : [],
+    warnings: [
+      ...(others.length > 0 && topics.length > 0 ? [partial] : []),
+      ...topics
+        .filter(({ skippedCount }) => skippedCount > 0n)
+        .slice(0, 10)
+        .map(each => skippedText({ ...each, skippedCount: Number(each.skippedCount) })),
+    ],
   };
 }
 

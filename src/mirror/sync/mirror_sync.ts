@@ -1,18 +1,30 @@
 import type { ClusterClient } from '../../client/cluster_client.ts';
+import type { TopicReport } from '../../messages/mirror/mirror_calls.ts';
 import type { Mirror } from '../../metadata/image/mirror_image.ts';
+import { whyNoProgress } from '../../metadata/mirror_progress.ts';
 import { failed } from '../../model/failure.ts';
 import { RepeatedTask } from '../../model/tasks/repeated_task.ts';
 import type { MirrorParts } from '../mirror_parts.ts';
 import { gatherTopics } from '../reports.ts';
 import { readSourceTopics } from '../source/source_client.ts';
 import { settleReversal } from '../switch/reverse.ts';
+import { SettingsTurns } from './settings_turns.ts';
+import { storeCatchUps, storeLevels } from './store_progress.ts';
 import { syncAcls } from './sync_acls.ts';
-import { copyOffsets, deniedGroupsText, readSourceGroups, type SourceGroup } from './sync_offsets.ts';
+import {
+  agesOfOffsets,
+  copyOffsets,
+  deniedGroupsText,
+  readSourceGroups,
+  type SourceGroup,
+} from './sync_offsets.ts';
 import { type SyncRound, syncTopics } from './sync_topics.ts';
 
 const SYNC_INTERVAL_MS = 5_000;
 /** Unchanged offsets are committed again after this time. */
 const RENEW_OFFSETS_MS = 3_600_000;
+/** The time between two rows of progress in the metadata log. */
+const STORE_LEVELS_MS = 9_000;
 const MAX_PROBLEMS = 10;
 
 /**
@@ -22,13 +34,19 @@ const MAX_PROBLEMS = 10;
 export class MirrorSync {
   /** The problems of the last round. */
   problems: readonly string[] = [];
-  /** The start of the last round that copied all offsets, on the monotonic clock. */
+  /** The time at which the source had the oldest of the copied offsets, on the monotonic clock. */
   offsetsCopiedMs: number | undefined;
+  isSourceDown = false;
   readonly #parts: MirrorParts;
   readonly #source: ClusterClient;
   readonly #mirror: () => Mirror;
   #copied: readonly SourceGroup[] = [];
+  /** The same for each partition that had offsets in the last whole round, and the start of that round. */
+  #copiedMs: ReadonlyMap<string, number> = new Map();
+  #roundMs = -Infinity;
   #renewDueMs = 0;
+  #levelsDueMs = 0;
+  readonly #settingsTurns = new SettingsTurns();
   readonly #rounds: RepeatedTask;
   #isStopped = false;
 
@@ -65,12 +83,13 @@ export class MirrorSync {
 
   async #round(mirror: Mirror): Promise<string[]> {
     const sourceTopics = await readSourceTopics(this.#source, mirror);
+    this.isSourceDown = failed(sourceTopics);
     if (failed(sourceTopics)) return [sourceTopics.message];
     const round = { parts: this.#parts, mirror, source: this.#source, sourceTopics };
     const reversal = await settleReversal(round);
     // ACLs come first, so that a new topic is never without those that protect it.
     const aclFailure = await syncAcls(round);
-    const { failures, warnings } = await syncTopics(round);
+    const { failures, warnings } = await syncTopics(round, this.#settingsTurns);
     const ofOffsets = await this.#syncOffsets(round);
     return [
       ...(aclFailure === undefined ? [] : [aclFailure.message]),
@@ -82,17 +101,54 @@ export class MirrorSync {
   }
 
   async #syncOffsets(round: SyncRound): Promise<string[]> {
-    const startMs = this.#parts.ports.clock.monotonicMs();
+    const { clock } = this.#parts.ports;
+    const startMs = clock.monotonicMs();
     const { denied, failure, groups, warnings } = await readSourceGroups(round);
     if (this.#isStopped) return [];
-    const topics = groups.length === 0 ? [] : await gatherTopics(this.#parts, round.mirror);
+    const askedMs = clock.trustedNowMs();
+    const topics = await gatherTopics(this.#parts, round.mirror);
     const renewsOffsets = startMs >= this.#renewDueMs;
     const copied = await copyOffsets(round, { groups, earlier: this.#copied, topics, renewsOffsets });
+    await this.#storeProgress(round, { askedMs, groups, topics });
     const problem = failed(copied) ? copied : failure;
     if (problem !== undefined) return [`Not all offsets of groups are copied. ${problem.message}`];
     this.#copied = groups;
-    this.offsetsCopiedMs = startMs;
+    this.#noteAges(agesOfOffsets(round, { groups, topics }), startMs);
     if (renewsOffsets) this.#renewDueMs = startMs + RENEW_OFFSETS_MS;
     return [...(denied.length > 0 ? [deniedGroupsText(denied)] : []), ...warnings];
+  }
+
+  #noteAges(ages: ReadonlyMap<string, number>, startMs: number): void {
+    const copiedMs = new Map<string, number>();
+    let oldestMs = startMs;
+    for (const [key, ageMs] of ages) {
+      const atMs = Math.max(startMs - ageMs, this.#copiedMs.get(key) ?? this.#roundMs);
+      copiedMs.set(key, atMs);
+      oldestMs = Math.min(oldestMs, atMs);
+    }
+    [this.#copiedMs, this.#roundMs] = [copiedMs, startMs];
+    this.offsetsCopiedMs = oldestMs === -Infinity ? undefined : oldestMs;
+  }
+
+  /** A failure leaves older times in the metadata, which errs on the safe side. */
+  async #storeProgress(
+    round: SyncRound,
+    {
+      askedMs,
+      groups,
+      topics,
+    }: {
+      readonly askedMs: number | undefined;
+      readonly groups: readonly SourceGroup[];
+      readonly topics: readonly TopicReport[];
+    },
+  ): Promise<void> {
+    const { image, ports } = this.#parts;
+    if (whyNoProgress(image()) !== undefined) return;
+    if (askedMs !== undefined && ports.clock.monotonicMs() >= this.#levelsDueMs) {
+      this.#levelsDueMs = ports.clock.monotonicMs() + STORE_LEVELS_MS;
+      await storeLevels(round, topics, askedMs);
+    }
+    await storeCatchUps(round, topics, groups);
   }
 }

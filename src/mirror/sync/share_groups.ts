@@ -5,7 +5,7 @@ import { listed } from '../../model/counted.ts';
 import { failed } from '../../model/failure.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { GROUP_SETTINGS } from '../../settings/tables/group.ts';
-import { matcherOf } from '../name_pattern.ts';
+import { topicMatcherOf } from '../name_pattern.ts';
 import type { SyncRound } from './sync_topics.ts';
 
 const RESET = 'share.auto.offset.reset';
@@ -21,7 +21,7 @@ export async function readShareGroup(
     describeConfigs(source, [{ type: 'group', name: groupId }], { keys: [RESET] }),
   ]);
   if (failed(starts)) return starts;
-  const isCopied = matcherOf(mirror.topicPattern);
+  const isCopied = topicMatcherOf(mirror);
   const unknown = starts.unknown.filter(({ topic }) => isCopied(topic)).map(partitionKey);
   if (unknown.length > 0)
     warnings.push(

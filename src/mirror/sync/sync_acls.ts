@@ -7,7 +7,7 @@ import { chunksOf } from '../../model/tasks/in_chunks.ts';
 import { type Acl, aclText, PATTERN_TYPES, PERMISSION_TYPES, WILDCARD } from '../../security/acl/acl.ts';
 import { RESOURCE_TYPES } from '../../security/operations.ts';
 import { basedOn } from '../mirror_parts.ts';
-import { matcherOf } from '../name_pattern.ts';
+import { matcherOf, topicMatcherOf } from '../name_pattern.ts';
 import type { SyncRound } from './sync_topics.ts';
 
 const ACLS_PER_CALL = 500;
@@ -15,7 +15,7 @@ const ACLS_PER_CALL = 500;
 /** The ACLs that a mirror copies. Those on the cluster stay behind: they would make the source's admins admins here. */
 export function copiedAcls<Each extends Acl>(mirror: Mirror, acls: readonly Each[]): Each[] {
   const matchers = new Map<number, (name: string) => boolean>([
-    [RESOURCE_TYPES.Topic, matcherOf(mirror.topicPattern)],
+    [RESOURCE_TYPES.Topic, topicMatcherOf(mirror)],
     [RESOURCE_TYPES.Group, matcherOf(mirror.groupPattern)],
     [RESOURCE_TYPES.TransactionalId, () => true],
   ]);

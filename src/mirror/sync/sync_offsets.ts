@@ -1,13 +1,14 @@
 import { listGroups } from '../../client/admin/groups.ts';
-import { fetchOffsets, type GroupOffset } from '../../client/group/group_offsets.ts';
+import type { ClusterClient } from '../../client/cluster_client.ts';
+import { fetchOffsets, fetchOffsetsOfGroups, type GroupOffset } from '../../client/group/group_offsets.ts';
 import { partitionOf } from '../../coordinator/partition_of.ts';
-import type { MirrorRequest, TopicReport } from '../../messages/mirror/mirror_calls.ts';
+import type { MirrorRequest, PartitionReport, TopicReport } from '../../messages/mirror/mirror_calls.ts';
 import { findIncapableNode } from '../../metadata/capabilities.ts';
 import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
-import { NO_NODE } from '../../model/ids.ts';
+import { NO_NODE, type NodeId } from '../../model/ids.ts';
 import { chunksOf, mapLimited } from '../../model/tasks/in_chunks.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
 import { basedOn, type MirrorParts } from '../mirror_parts.ts';
@@ -17,6 +18,7 @@ import { readShareGroup } from './share_groups.ts';
 import type { SyncRound } from './sync_topics.ts';
 
 const GROUPS_PER_CALL = 200;
+const GROUPS_PER_FETCH = 100;
 
 export const deniedGroupsText = (groups: readonly string[]): string =>
   `The offsets of ${listed(groups, 10)} are not copied: the source's user needs Describe on the groups. Grant it, or leave them out with --groups.`;
@@ -69,6 +71,26 @@ function takesShareGroups(parts: MirrorParts): boolean {
   );
 }
 
+/** Asks each coordinator for many groups at once. The groups that this leaves out have to be asked for one by one. */
+async function fetchTogether(
+  source: ClusterClient,
+  groups: readonly { readonly coordinator: NodeId; readonly groupId: string }[],
+  options: { readonly isStable: boolean },
+) {
+  const fetched = new Map<string, SourceGroup['offsets']>();
+  const failures = new Map<NodeId, Failure>();
+  await mapLimited([...groupBy(groups, each => each.coordinator)], async ([coordinator, own]) => {
+    for (const some of chunksOf(own, GROUPS_PER_FETCH)) {
+      const ids = some.map(({ groupId }) => groupId);
+      const found = await fetchOffsetsOfGroups(source, coordinator, ids, options);
+      if (failed(found) && found.code !== Errors.UNSUPPORTED_VERSION) failures.set(coordinator, found);
+      if (failed(found)) return;
+      for (const [groupId, offsets] of found) fetched.set(groupId, offsets);
+    }
+  });
+  return { fetched, failures };
+}
+
 /** @param isFinal whether to wait for transactions that commit offsets, and to ask for groups that are not listed */
 export async function readSourceGroups(round: SyncRound, { isFinal = false } = {}): Promise<SourceGroups> {
   const { mirror, parts, source } = round;
@@ -83,7 +105,13 @@ export async function readSourceGroups(round: SyncRound, { isFinal = false } = {
   const denied: string[] = [];
   const shareGroups: string[] = [];
   const warnings: string[] = [];
-  const failures = new Map<number, Failure>();
+  const { failures, fetched } = await fetchTogether(
+    source,
+    all.filter(
+      each => matches(each.groupId) && each.protocolType !== 'share' && each.coordinator !== NO_NODE,
+    ),
+    { isStable: isFinal },
+  );
   await mapLimited(all, async ({ coordinator, groupId, protocolType, state }) => {
     // Each further group of a dead coordinator would wait for the same timeout.
     if (!matches(groupId) || failures.has(coordinator)) return;
@@ -91,7 +119,7 @@ export async function readSourceGroups(round: SyncRound, { isFinal = false } = {
     if (isShare && !takesShareGroups(parts)) return void shareGroups.push(groupId);
     const offsets = await (isShare
       ? readShareGroup(round, groupId, warnings)
-      : fetchOffsets(source, groupId, 'all', { isStable: isFinal }));
+      : (fetched.get(groupId) ?? fetchOffsets(source, groupId, 'all', { isStable: isFinal })));
     if (!failed(offsets))
       groups.push({ groupId, hasMembers: !['', 'Empty', 'Dead'].includes(state), isShare, offsets });
     else if (isShare && offsets.code === Errors.UNSUPPORTED_VERSION) shareGroups.push(groupId);
@@ -147,26 +175,54 @@ export async function copyOffsets(round: SyncRound, copy: OffsetCopy): Promise<s
   return failure ?? kept;
 }
 
-function commitsOf(
+/** The partitions that the source still has, by `topic-partition`. One without a leader has no report. */
+function reportsOf(
   { sourceTopics }: SyncRound,
-  { earlier = [], groups, topics }: OffsetCopy,
-): MirrorRequest['groups'] {
-  const ends = new Map<string, bigint>();
-  for (const { name, partitions, sourceTopicId } of topics) {
+  topics: readonly TopicReport[],
+): Map<string, PartitionReport | undefined> {
+  const reports = new Map<string, PartitionReport | undefined>();
+  for (const { name, partitionCount, partitions, sourceTopicId } of topics) {
     const atSource = sourceTopics.get(name);
     if (atSource === undefined || isOtherTopic(sourceTopicId, atSource.topicId)) continue;
-    for (const { highWatermark, index, isConnected } of partitions) {
-      if (isConnected && highWatermark >= 0n) ends.set(`${name}-${index}`, highWatermark);
-    }
+    for (let index = 0; index < partitionCount; index++) reports.set(`${name}-${index}`, undefined);
+    for (const report of partitions) reports.set(`${name}-${report.index}`, report);
   }
+  return reports;
+}
+
+const takesOffsets = (report: PartitionReport | undefined): report is PartitionReport =>
+  report?.isConnected === true && report.highWatermark >= 0n;
+
+/**
+ * The age that a copy of offsets has at its start, by `topic-partition`. An offset that is lowered is as old as the copied records.
+ * @returns Infinity for partitions that get none of their offsets
+ */
+export function agesOfOffsets(
+  round: SyncRound,
+  { groups, topics }: Pick<OffsetCopy, 'groups' | 'topics'>,
+): Map<string, number> {
+  const reports = reportsOf(round, topics);
+  const ages = new Map<string, number>();
+  for (const [key, { offset }] of groups.flatMap(({ offsets }) => [...offsets])) {
+    if (!reports.has(key)) continue;
+    const report = reports.get(key);
+    const lowered = takesOffsets(report) && offset > report.highWatermark ? Number(report.lagMs) : 0;
+    ages.set(key, Math.max(ages.get(key) ?? 0, takesOffsets(report) ? lowered : Infinity));
+  }
+  return ages;
+}
+
+function commitsOf(round: SyncRound, { earlier = [], groups, topics }: OffsetCopy): MirrorRequest['groups'] {
+  const reports = reportsOf(round, topics);
   const before = new Map(earlier.map(({ groupId, offsets }) => [groupId, offsets]));
   return groups
     .map(({ groupId, isShare, offsets }) => ({
       groupId,
       isShare,
       offsets: [...offsets].flatMap(([key, { metadata, offset, partition, topic }]) => {
-        const end = ends.get(key);
-        if (end === undefined) return [];
+        const report = reports.get(key);
+        if (!takesOffsets(report)) return [];
+        const end = report.highWatermark;
         const isRewound = offset < (before.get(groupId)?.get(key)?.offset ?? 0n);
         return { topic, partition, offset: offset < end ? offset : end, metadata: metadata ?? '', isRewound };
       }),

@@ -4,16 +4,16 @@ import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import { isSwitched, type Mirror } from '../../metadata/image/mirror_image.ts';
 import { isMirrored } from '../../metadata/mirror_rules.ts';
 import { listed } from '../../model/counted.ts';
-import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { mapLimited } from '../../model/tasks/in_chunks.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { basedOn, type MirrorParts } from '../mirror_parts.ts';
-import { matcherOf } from '../name_pattern.ts';
+import { topicMatcherOf } from '../name_pattern.ts';
 import { gatherTopics } from '../reports.ts';
 import { isOtherTopic, type SourceTopic } from '../source/source_client.ts';
-import { configChanges, KEEP_EVERYTHING, readTopicConfigs } from './topic_configs.ts';
+import { SettingsTurns } from './settings_turns.ts';
+import { configChanges, isWithheld, KEEP_EVERYTHING, readTopicConfigs } from './topic_configs.ts';
 
 /** One look at the source, and the version of the mirror that was known before it. */
 export interface SyncRound {
@@ -28,7 +28,7 @@ export function chooseTopics(
   image: MetadataImage,
   { mirror, sourceTopics }: SyncRound,
 ): { followed: SourceTopic[]; taken: string[] } {
-  const matches = matcherOf(mirror.topicPattern);
+  const matches = topicMatcherOf(mirror);
   const followed: SourceTopic[] = [];
   const taken: string[] = [];
   for (const topic of sourceTopics.values()) {
@@ -46,35 +46,39 @@ export function chooseTopics(
 }
 
 export const takenText = (topics: readonly string[]): string =>
-  `Not mirrored, because this cluster has other topics with these names: ${listed(topics, 10)}. Delete them here, or leave them out with --topics.`;
+  `Not mirrored, because this cluster has other topics with these names: ${listed(topics, 10)}. Delete them here, or leave them out with --exclude.`;
 
 export const unreadConfigsText = (topics: readonly string[]): string =>
-  `The settings of ${listed(topics, 10)} are not copied: the source's user needs DescribeConfigs on the topics. New copies are not compacted, and have no retention of their own.`;
+  `The settings of ${listed(topics, 10)} are not copied: the source does not tell them, or its user needs DescribeConfigs on the topics. New copies are not compacted, and have no retention of their own.`;
 
 /**
  * Creates the source's new topics and partitions here, and copies changed settings.
+ * @param turns chooses the topics whose settings are read; a new one chooses all
  * @returns the failures, which a later round may overcome, and the warnings, which need an operator
  */
-export async function syncTopics(round: SyncRound): Promise<{ failures: string[]; warnings: string[] }> {
+export async function syncTopics(
+  round: SyncRound,
+  turns = new SettingsTurns(),
+): Promise<{ failures: string[]; warnings: string[] }> {
   const { mirror, parts, source } = round;
   const { followed, taken } = chooseTopics(parts.image(), round);
+  const names = followed.map(({ name }) => name);
   const described = await readTopicConfigs(
     source,
-    followed.map(({ name }) => name),
+    turns.next(names, name => parts.image().topics.byName(name) === undefined),
   );
   if (failed(described)) return { failures: [described.message], warnings: [] };
   const here = EffectiveSettings.in({ image: parts.image(), node: parts.node });
-  const unread: string[] = [];
   let stopped: Promise<ReadonlySet<string>> | undefined;
   const results = await mapLimited(followed, async ({ highestEpoch, name, partitionCount, topicId }) => {
     const image = parts.image();
     const local = image.topics.byName(name);
-    const entries = described.get(name)!;
-    if (failed(entries) && entries.code !== Errors.TOPIC_AUTHORIZATION_FAILED) return entries;
-    if (failed(entries)) unread.push(name);
+    const entries = described.get(name);
+    if (failed(entries) && !isWithheld(entries)) return entries;
+    if (entries === undefined && local === undefined) return undefined;
     const own = image.configs.of({ type: ConfigResourceType.TOPIC, name });
     const fallback = local === undefined ? KEEP_EVERYTHING : [];
-    let configs = failed(entries) ? fallback : configChanges(entries, { here, own });
+    let configs = failed(entries) ? fallback : configChanges(entries ?? [], { here, own });
     if (local !== undefined && configs.length > 0) {
       stopped ??= stoppedTopics(round);
       if ((await stopped).has(name)) configs = [];
@@ -94,6 +98,11 @@ export async function syncTopics(round: SyncRound): Promise<{ failures: string[]
       configs,
     });
   });
+  for (const [at, name] of names.entries()) {
+    if (described.has(name) && !failed(results[at]))
+      turns.copied(name, { isWithheld: failed(described.get(name)) });
+  }
+  const unread = turns.withheld;
   await forgetDeletedTopics(round);
   return {
     failures: results.filter(failed).map(({ message }) => message),

@@ -1,6 +1,7 @@
 import { type ConfigEntry, describeConfigs } from '../../client/admin/configs.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { EffectiveSettings } from '../../metadata/effective_settings.ts';
+import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { chunksOf } from '../../model/tasks/in_chunks.ts';
 import { entryOf, type Setting } from '../../settings/setting.ts';
@@ -24,6 +25,26 @@ export const KEEP_EVERYTHING = [
 
 const TOPICS_PER_REQUEST = 200;
 
+/** Kafka before 3.6 has only this limit for timestamps. Until 4.0 it applies where the two newer ones are not set. */
+const TIMESTAMP_DIFFERENCE = 'message.timestamp.difference.max.ms';
+const TIMESTAMP_LIMITS = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms'];
+const NO_LIMIT = String(2n ** 63n - 1n);
+
+/** Whether the source will never tell a topic's settings, as it is now. */
+export const isWithheld = ({ code }: Failure): boolean =>
+  code === Errors.TOPIC_AUTHORIZATION_FAILED || code === Errors.UNSUPPORTED_VERSION;
+
+/** Replaces the settings of earlier versions of Kafka with their successors. */
+function translated(entries: readonly ConfigEntry[]): ConfigEntry[] {
+  const old = entries.find(({ name }) => name === TIMESTAMP_DIFFERENCE);
+  if (old === undefined) return [...entries];
+  const limits = TIMESTAMP_LIMITS.map(name => {
+    const own = entries.find(each => each.name === name);
+    return own !== undefined && own.value !== NO_LIMIT ? own : { ...old, name };
+  });
+  return [...entries.filter(each => each !== old && !TIMESTAMP_LIMITS.includes(each.name)), ...limits];
+}
+
 export async function readTopicConfigs(
   source: ClusterClient,
   topics: readonly string[],
@@ -33,9 +54,13 @@ export async function readTopicConfigs(
     const described = await describeConfigs(
       source,
       names.map(name => ({ type: 'topic', name })),
+      { withSynonyms: false },
     );
-    if (failed(described)) return described;
-    for (const [index, name] of names.entries()) configs.set(name, described[index]!);
+    if (failed(described) && !isWithheld(described)) return described;
+    for (const [index, name] of names.entries()) {
+      const entries = failed(described) ? described : described[index]!;
+      configs.set(name, failed(entries) ? entries : translated(entries));
+    }
   }
   return configs;
 }
@@ -44,14 +69,26 @@ function isSupported({ name, value }: ConfigEntry): boolean {
   return value !== null && entryOf<Setting>(TOPIC_SETTINGS, name)?.parse(value) !== undefined;
 }
 
-/** The topic's own settings that are not copied, as `name=value`. */
-export function omittedConfigs(entries: readonly ConfigEntry[]): { local: string[]; unsupported: string[] } {
-  const own = entries.filter(({ source }) => source === 'topic');
-  const text = ({ name, value }: ConfigEntry) => `${name}=${value}`;
-  return {
-    local: own.filter(({ name }) => LOCAL_SETTING.test(name)).map(text),
-    unsupported: own.filter(each => !LOCAL_SETTING.test(each.name) && !isSupported(each)).map(text),
-  };
+/** The topic's own settings that Odradek lacks, as `name=value`. */
+export function omittedConfigs(entries: readonly ConfigEntry[]): string[] {
+  return entries
+    .filter(each => each.source === 'topic' && !LOCAL_SETTING.test(each.name) && !isSupported(each))
+    .map(({ name, value }) => `${name}=${value}`);
+}
+
+/** The settings that a new copy will have with other values: `name is 1 at the source, and 2 here`. */
+export function differingConfigs(entries: readonly ConfigEntry[], here: EffectiveSettings): string[] {
+  const copied = new Set(configChanges(entries, { here, own: new Map() }).map(({ name }) => name));
+  return entries
+    .filter(entry => !copied.has(entry.name) && (isSupported(entry) || entry.source === 'topic'))
+    .filter(
+      ({ name, value }) =>
+        entryOf<Setting>(TOPIC_SETTINGS, name) !== undefined && !here.isDefault(name, value ?? ''),
+    )
+    .map(({ name, value }) => {
+      const own = here.defaults.get(name) ?? entryOf<Setting>(TOPIC_SETTINGS, name)!.defaultText;
+      return `${name} is ${value || 'empty'} at the source, and ${own || 'empty'} here`;
+    });
 }
 
 /** The settings to change, so that a topic behaves as at the source. */

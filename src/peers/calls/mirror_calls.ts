@@ -36,11 +36,13 @@ export const MIRROR_CALLS = {
     store: ONE_STEP,
     remove: ONE_STEP,
     acls: ONE_STEP,
+    progress: ONE_STEP,
     // The changes of one topic: see `controller/mirror/mirrored_topics.ts`.
     follow: ONE_STEP,
     adopt: ONE_STEP,
     keep: ONE_STEP,
     discard: ONE_STEP,
+    note: ONE_STEP,
     stop: ONE_STEP,
     seal: ONE_STEP,
   },

@@ -137,6 +137,14 @@ function readHeader(bytes: Buffer): FrameHeader {
   };
 }
 
+/** A copy of a frame in a message of format 0, with the right checksum of its header. Kafka computed that wrongly (KAFKA-3160). */
+export function withHeaderChecksum(frame: Buffer): Buffer {
+  const end = FIXED_HEADER_BYTES + (((frame[4] ?? 0) & CONTENT_SIZE) === 0 ? 0 : 8);
+  const copy = Buffer.from(frame);
+  if (copy.length > end) copy[end] = headerChecksum(copy.subarray(4, end));
+  return copy;
+}
+
 /**
  * @throws {Malformed}
  * @throws {TooMuchOutput}

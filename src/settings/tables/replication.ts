@@ -15,6 +15,18 @@ export const REPLICATION_SETTINGS = table({
     hidden: true,
     doc: 'Written by the controller: a mirror, with the credentials for its source.',
   }),
+  'mirror.large.definition': password({
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'Written by the controller: a part of a mirror with a large trust store.',
+  }),
+  'mirror.progress': string('', {
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'Written by the controller: the times at which the topics of a mirror were last level with their source.',
+  }),
   'mirror.topic': string('', {
     importance: 'low',
     ours: true,

@@ -34,7 +34,7 @@ export const IMPORT_MUTANTS: readonly Mutant[] = [
     name: 'seal-keeps-producers',
     bug: "replicas remember the source's producers",
     file: 'log/producers/batch_effects.ts',
-    find: 'producers.forgetIdle();',
+    find: 'if (isForeign(batch.partitionLeaderEpoch, boundary)) producers.forgetIfIdle(producerId);',
     replace: '',
   },
   {

@@ -8,6 +8,8 @@ export const MIRRORS: Mirrors = {
       source: 'east1:9092',
       sourceClusterId: 'q1Sh9ISiTwGQzrLJwE8yVg',
       topicPattern: '.*',
+      excludePattern: null,
+      isAtQuota: false,
       groupPattern: '.*',
       copiesAcls: false,
       throttleBytesPerSecond: 50_000_000,
@@ -19,6 +21,8 @@ export const MIRRORS: Mirrors = {
         {
           name: 'orders',
           state: 'mirroring',
+          skippedCount: 0,
+          unreadBy: [],
           partitionCount: 6,
           lagRecords: 120,
           lagSeconds: 0.2,
@@ -27,6 +31,8 @@ export const MIRRORS: Mirrors = {
         {
           name: 'payments',
           state: 'stopped',
+          skippedCount: 0,
+          unreadBy: [],
           partitionCount: 3,
           lagRecords: null,
           lagSeconds: 340,

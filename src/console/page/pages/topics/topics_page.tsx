@@ -117,6 +117,8 @@ export function TopicState({ topic }: { topic: Topic }) {
   if (underMinIsr > 0) return <Badge tone="bad">{formatCount(underMinIsr)} under min ISR</Badge>;
   if (topic.isHalfRestored) return <Badge tone="warn">restore unfinished</Badge>;
   if (underReplicated > 0) return <Badge tone="warn">{formatCount(underReplicated)} under-replicated</Badge>;
+  if (topic.mirror !== undefined)
+    return <Badge title={`The mirror ${topic.mirror} copies it`}>mirrored, read-only</Badge>;
   return <Badge tone="good">in sync</Badge>;
 }
 
