@@ -8,7 +8,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     name: 'mirror-splices-logs',
     bug: 'a mirror goes on after the source has replaced copied records',
     file: 'mirror/copy/partition_copy.ts',
-    find: '!continues(expected, first)',
+    find: '!continues(expected, first, options)',
     replace: 'false',
     profile: {
       ...PROFILES.switches,
