@@ -7,6 +7,7 @@ import { clientLogin, TOKEN_KEYS } from '../settings/client_login.ts';
 import { ALLOWED_URLS, allowedUrlsIn } from '../settings/identity_address.ts';
 import { clientConfigIn } from '../settings/jaas_file.ts';
 import type { Environment } from '../settings/java_properties.ts';
+import { mskEndpointOf, mskRegionOfBroker } from '../settings/msk_login.ts';
 import { splitList } from '../settings/setting.ts';
 import { TLS_SETTINGS } from '../settings/tables/tls.ts';
 import { clientTls } from '../settings/tls_settings.ts';
@@ -62,6 +63,28 @@ export function withJavaNames(given: ReadonlyMap<string, string>): Map<string, s
     }
   }
   return texts;
+}
+
+/** Turns the settings of AWS's library for Java into a login with a signed token. */
+export function withMskLogin(
+  given: Map<string, string>,
+  host: string,
+  environment: Environment,
+): Map<string, string> | Misuse {
+  const handlers = ['sasl.login.callback.handler.class', 'sasl.client.callback.handler.class'];
+  const isMsk =
+    given.get(MECHANISM) === 'AWS_MSK_IAM' ||
+    handlers.some(key => given.get(key)?.includes('.msk.auth.iam.'));
+  if (!isMsk) return given;
+  const [, option] = /\b(aws(?:ProfileName|RoleArn))\b/.exec(given.get(JAAS) ?? '') ?? [];
+  if (option !== undefined)
+    return new Misuse(
+      `${JAAS}: ${option} is not supported. Remove it, and choose the role with AWS_PROFILE where the login is made`,
+    );
+  const region = mskRegionOfBroker(host) ?? environment['AWS_REGION'];
+  if (!region) return new Misuse(`The address ${host} names no region of Amazon MSK: set AWS_REGION`);
+  const kept = [...given].filter(([key]) => key !== JAAS && !handlers.includes(key));
+  return new Map([...kept, [MECHANISM, 'OAUTHBEARER'], [TOKEN_KEYS.endpointUrl, mskEndpointOf(region)]]);
 }
 
 /** Reads the security of a client from `security.protocol`, `sasl.*` and `ssl.*`. */

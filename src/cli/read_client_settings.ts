@@ -171,8 +171,9 @@ async function takeSecurity(
   { environment, warn }: Surroundings,
 ): Promise<Misuse | undefined> {
   if (settings.securityTexts.size === 0) return undefined;
-  const { readClientSecurity, withJavaNames } = await import('./client_security.ts');
-  const texts = withJavaNames(settings.securityTexts);
+  const { readClientSecurity, withJavaNames, withMskLogin } = await import('./client_security.ts');
+  const named = withJavaNames(settings.securityTexts);
+  const texts = failed(named) ? named : withMskLogin(named, settings.bootstrapServers[0]!.host, environment);
   if (failed(texts)) return texts;
   settings.securityTexts = texts;
   const security = readClientSecurity(settings.securityTexts, warn, environment);

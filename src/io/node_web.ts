@@ -4,10 +4,13 @@ import { fileText } from '../model/file_text.ts';
 import { type KeySet, NetworkError, type Web, type WebAnswer, type WebRequest } from '../model/ports.ts';
 import type { TlsSettings } from '../model/security.ts';
 import { type HttpRequest, httpRequest } from './http_request.ts';
+import { presign } from './stores/presign.ts';
 import { UNKNOWN_AUTHORITY } from './tls/handshake_problems.ts';
 
 /** Gets documents over HTTP and from files. */
 export class NodeWeb implements Web {
+  readonly presign = presign;
+
   async request(request: WebRequest): Promise<WebAnswer> {
     try {
       return request.url.startsWith('file:') ? await readFile(request) : await send(request);

@@ -201,6 +201,15 @@ export interface Web {
   request(request: WebRequest): Promise<WebAnswer>;
   /** Reads the document with a provider's keys. @returns undefined if it is not a JSON Web Key Set */
   parseKeySet(text: string): Promise<KeySet | undefined>;
+  /** Signs a URL with this machine's AWS credentials, and sends nothing to it. @throws if there are none */
+  presign?(request: UrlToSign): Promise<{ readonly url: string; readonly lifetimeMs: number }>;
+}
+
+export interface UrlToSign {
+  readonly url: string;
+  readonly service: string;
+  readonly region: string;
+  readonly lifetimeMs: number;
 }
 
 export type SignatureVerdict = 'valid' | 'invalid' | 'unknown key';

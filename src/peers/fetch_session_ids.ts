@@ -17,7 +17,7 @@ export class FetchSessionIds {
     return this.#id;
   }
 
-  /** That of the next request. */
+  /** The epoch of the next request. */
   get sessionEpoch(): number {
     return this.#epoch;
   }

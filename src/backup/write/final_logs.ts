@@ -24,7 +24,7 @@ export function findFinalLogs({ incarnationId, node, replicas }: BackupParts): F
   return found;
 }
 
-/** What stopping brokers have told this process. */
+/** The final logs of which stopping brokers have told this process. */
 export class FinalLogs {
   readonly #parts: BackupParts;
   readonly #logs = new Map<string, FinalLog>();

@@ -37,7 +37,7 @@ export async function readChoices(
   if (failed(servers)) return new Misuse(`--from takes ${servers.message}`);
   const rate = throttle === undefined ? -1 : throttle === 'off' ? 0 : parseRate(throttle, '--throttle');
   if (failed(rate)) return rate;
-  const security = fromConfig === undefined ? null : await readSecurity(context, fromConfig);
+  const security = fromConfig === undefined ? null : await readSecurity(context, fromConfig, from);
   if (failed(security)) return security;
   return {
     servers: servers?.map(formatHostPort).join(',') ?? null,
@@ -51,13 +51,19 @@ export async function readChoices(
 }
 
 /** Reads a client properties file. Its key store and trust store become PEM, since the brokers don't have the files. */
-async function readSecurity(context: CommandContext, file: string): Promise<Choices['security'] | Misuse> {
+async function readSecurity(
+  context: CommandContext,
+  file: string,
+  from: string | undefined,
+): Promise<Choices['security'] | Misuse> {
   // These variables have the credentials for this cluster, which the source must not get.
   const environment = Object.fromEntries(
     Object.entries(context.terminal.environment).filter(([name]) => !name.startsWith('ODRADEK_')),
   );
-  const settings = await readClientSettings({ X: [], commandConfig: file }, environment, text =>
-    context.note(`odradek: ${text}`),
+  const settings = await readClientSettings(
+    { X: [], commandConfig: file, ...(from !== undefined && { bootstrapServer: from }) },
+    environment,
+    text => context.note(`odradek: ${text}`),
   );
   if (failed(settings)) return settings;
   const { sasl, tls } = settings.security;

@@ -1,8 +1,11 @@
-/* The parts of AWS's SDK that the S3 store uses. This file is loaded at the first request. */
+/* The parts of AWS's SDK that the S3 store and the login to Amazon MSK use. This file is loaded at the first request. */
+
 import { createHash, webcrypto } from 'node:crypto';
 import process from 'node:process';
 import { S3Client } from '@aws-sdk/client-s3';
+import { SignatureV4 } from '@smithy/signature-v4';
 import type { S3Location } from '../../model/object_store.ts';
+import type { UrlToSign } from '../../model/ports.ts';
 import { providerAt } from '../../model/store_location.ts';
 import { translateConditionalWrites } from './google_writes.ts';
 import { BucketRegion } from './s3_region.ts';
@@ -28,10 +31,41 @@ interface HttpRequest {
   readonly body?: unknown;
 }
 
+/** The SDK is bundled, so its notice about the Node versions of its future releases means nothing to an operator. */
+function silenceNotice(): void {
+  process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
+}
+
+/** Signs a GET with the credentials that a store would get. The signature ends no later than they do. */
+export async function presign({
+  lifetimeMs,
+  region,
+  service,
+  url,
+}: UrlToSign): Promise<{ url: string; lifetimeMs: number }> {
+  silenceNotice();
+  const client = new S3Client({ region, requestHandler: new S3Transport(undefined) });
+  try {
+    const credentials = await client.config.credentials();
+    const leftMs = Math.min(lifetimeMs, (credentials.expiration?.getTime() ?? Infinity) - Date.now());
+    const { host, hostname, origin, pathname: path, protocol, searchParams } = new URL(url);
+    const signer = new SignatureV4({ credentials, region, service, sha256: client.config.sha256 });
+    const { query = {} } = await signer.presign(
+      { method: 'GET', protocol, hostname, path, query: Object.fromEntries(searchParams), headers: { host } },
+      { expiresIn: Math.max(1, Math.floor(leftMs / 1000)) },
+    );
+    const parameters = Object.entries(query).map(
+      ([name, value]) => `${name}=${encodeURIComponent(String(value))}`,
+    );
+    return { url: `${origin}${path}?${parameters.join('&')}`, lifetimeMs: leftMs };
+  } finally {
+    client.destroy();
+  }
+}
+
 export async function createClient(location: S3Location, onRoute?: RouteListener): Promise<S3Client> {
   const { credentials, endpoint, isPathStyle, region } = location;
-  // The SDK is bundled, so its notice about the Node versions of its future releases means nothing to an operator.
-  process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
+  silenceNotice();
   const { AWS_DEFAULT_REGION, AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_S3, AWS_REGION } = process.env;
   const otherEndpoint = endpoint || AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL;
   const isOtherStore = Boolean(otherEndpoint);

@@ -60,7 +60,7 @@ export type MirroredTopicValue = MessageOf<typeof MirroredTopicValue>;
 export const PROGRESS_FIELDS = {
   name: string('0+'),
   id: uuid('0+'),
-  /** That of the topics which are neither listed nor catching up. */
+  /** The time of the topics that are neither listed nor catching up. */
   levelMs: int64('0+'),
   topics: array('0+', { topicId: uuid('0+'), levelMs: int64('0+') }),
 } as const;

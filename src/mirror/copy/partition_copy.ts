@@ -105,7 +105,7 @@ export class PartitionCopy {
   #notBeforeMs = 0;
   #uncommittedBytes = 0;
   #imports = 0;
-  /** Of the batches that this leader has seen. */
+  /** The highest producer id in the batches that this leader has seen. */
   #highestProducerId = -1n;
   #stop: StopReason | undefined;
   #problem = '';

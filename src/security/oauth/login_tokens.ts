@@ -4,19 +4,21 @@ import { MAX_IDENTITY_DOCUMENT_BYTES } from '../../model/limits.ts';
 import type { Clock, Web } from '../../model/ports.ts';
 import type { TokenSource } from '../../model/security.ts';
 import { addressProblem, identityProviderTls, shownAddress } from '../../settings/identity_address.ts';
+import { mskRegionOfEndpoint } from '../../settings/msk_login.ts';
 import type { BearerToken, TokenProvider } from '../login/token_provider.ts';
 import { unsecuredToken } from './unsecured_token.ts';
 import { parseWebToken, timeMs } from './web_token.ts';
 
 interface LoginTokensOptions {
   readonly clock: Clock;
-  readonly web: Pick<Web, 'request'>;
+  readonly web: Pick<Web, 'presign' | 'request'>;
 }
 
 const TIMEOUT_MS = 10_000;
 /** The part of a token's lifetime after which a new one is fetched. Kafka's `sasl.login.refresh.window.factor`. */
 const REFRESH_FACTOR = 0.8;
 const MAX_SHOWN_CHARACTERS = 200;
+const MSK = { service: 'kafka-cluster', query: 'Action=kafka-cluster%3AConnect', lifetimeMs: 900_000 };
 
 interface Held {
   readonly token: BearerToken;
@@ -83,6 +85,17 @@ export class LoginTokens implements TokenProvider {
       if (url.startsWith('file:')) {
         const value = (await web.request({ url, ...limits })).text.trim();
         return value === '' ? refuse('the file is empty') : { value };
+      }
+      const region = mskRegionOfEndpoint(url);
+      if (region !== undefined && web.presign !== undefined) {
+        const { lifetimeMs, query, service } = MSK;
+        const signed = await web.presign({
+          url: `${new URL(url).href}?${query}`,
+          service,
+          region,
+          lifetimeMs,
+        });
+        return { ...signed, value: Buffer.from(`${signed.url}&User-Agent=odradek`).toString('base64url') };
       }
       if (clientId === undefined || clientSecret === undefined) {
         return refuse(

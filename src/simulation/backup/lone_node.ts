@@ -18,7 +18,7 @@ const POLL_MS = 100;
 const SMALL_SEGMENTS = { 'internal.segment.bytes': '1024' };
 const partition = asPartitionIndex(0);
 
-/** What clients read from a ledger and its accounts. */
+/** The records and the offset that clients read from a ledger and its accounts. */
 export interface Contents {
   /** Values by offset. */
   readonly ledger: ReadonlyMap<bigint, string>;
