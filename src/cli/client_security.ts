@@ -54,6 +54,8 @@ const SASL_KEYS = new Set<string>([
 export function withJavaNames(given: ReadonlyMap<string, string>): Map<string, string> | Misuse {
   const texts = new Map<string, string>();
   for (const [key, text] of given) {
+    // Such a client looks for the system's authorities, as this one does without the setting.
+    if (key === 'ssl.ca.location' && text === 'probe') continue;
     const ofFile = FILE_ALIASES[key];
     try {
       if (ofFile !== undefined) texts.set(ofFile, fileText(fs.readFileSync(text)));

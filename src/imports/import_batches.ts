@@ -7,6 +7,7 @@ import { buildBatch } from '../records/build_batch.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { splitBatches } from '../records/split_batches.ts';
 import type { Partition } from '../replica/partition.ts';
+import { abortOpen } from './abort_open.ts';
 
 /** Half of the range of offsets, so that those of later records never overflow. */
 const MAX_OFFSET = 2n ** 62n;
@@ -81,7 +82,7 @@ export function committed(partition: Partition, offset: Offset): Promise<Failure
 function appendNew(
   partition: Partition,
   log: PartitionLog,
-  { records, fromOffset, endOffset = 0n }: ForeignBatches,
+  { records, fromOffset, endOffset = 0n, logStartOffset = 0n }: ForeignBatches,
 ): Failure | undefined {
   const outOfRange = (offset: bigint) =>
     new Failure(
@@ -100,6 +101,10 @@ function appendNew(
     else first ??= batch;
     batch.partitionLeaderEpoch = partition.leaderEpoch;
   }
+  // The source has deleted the offsets in between, perhaps with the markers of the transactions that are open here.
+  const gapEnd = minOffset(asOffset(logStartOffset), first?.baseOffset ?? asOffset(endOffset));
+  const unended = gapEnd > log.endOffset ? abortOpen(partition, log, { belowOffset: gapEnd }) : undefined;
+  if (unended !== undefined) return unended;
   if (first !== undefined) {
     const refused =
       beginEpoch(partition, log, first.baseOffset) ??

@@ -1,12 +1,11 @@
-import { endMarker } from '../coordinator/end_marker.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import { assert } from '../model/assert.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { Clock } from '../model/ports.ts';
 import { buildImportSeal, isImportSeal } from '../records/import_seal.ts';
-import type { RecordBatch } from '../records/record_batch.ts';
 import type { Partition } from '../replica/partition.ts';
+import { abortOpen, appendAtEnd } from './abort_open.ts';
 import { committed } from './import_batches.ts';
 import { lastBatchOf } from './last_batch.ts';
 
@@ -23,7 +22,8 @@ export async function sealLog(
   if (failed(log)) return log;
   if (log.endOffset === 0n) return undefined;
   // The markers are committed first: a truncation does not reload a producer state that the seal has emptied.
-  const failure = abortOpen(partition, log, clock.nowMs()) ?? (await committed(partition, log.endOffset));
+  const failure =
+    abortOpen(partition, log, { nowMs: clock.nowMs() }) ?? (await committed(partition, log.endOffset));
   if (failure !== undefined || !needsRecord) return failure;
   const { endOffset } = log;
   const last = await lastBatchOf(log);
@@ -33,6 +33,10 @@ export async function sealLog(
     return new Failure(Errors.OPERATION_NOT_ATTEMPTED, `${partition.name} changed while it was sealed`);
   // With the time of the last batch, the seal changes neither retention nor searches by time.
   const seal = buildImportSeal(last?.maxTimestamp ?? -1n);
+  assert(
+    partition.config.importStatus?.state === 'sealing',
+    'a seal would go into a log that still takes batches',
+  );
   return appendAtEnd(partition, log, seal) ?? (await committed(partition, log.endOffset));
 }
 
@@ -42,30 +46,4 @@ function sealingLog(partition: Partition): PartitionLog | Failure {
     Errors.OPERATION_NOT_ATTEMPTED,
     `The leader of ${partition.name} does not know that it is being sealed`,
   );
-}
-
-function abortOpen(partition: Partition, log: PartitionLog, nowMs: number): Failure | undefined {
-  const open = [...log.producers].filter(each => each.transactionFirstOffset !== undefined);
-  for (const { producerId, epoch, coordinatorEpoch } of open) {
-    const end = {
-      producerId,
-      producerEpoch: epoch,
-      coordinatorEpoch: Math.max(0, coordinatorEpoch),
-      isCommit: false,
-      protocol: 'v1',
-    } as const;
-    const failure = appendAtEnd(partition, log, endMarker(end, nowMs, partition.leaderEpoch));
-    if (failure !== undefined) return failure;
-  }
-  return undefined;
-}
-
-function appendAtEnd(partition: Partition, log: PartitionLog, batch: RecordBatch): Failure | undefined {
-  assert(
-    partition.config.importStatus?.state === 'sealing',
-    'a seal would go into a log that still takes batches',
-  );
-  batch.baseOffset = log.endOffset;
-  batch.partitionLeaderEpoch = partition.leaderEpoch;
-  return partition.appendImported(batch.buffer);
 }

@@ -6,6 +6,8 @@ import type { MirroredTopic } from './image/mirror_image.ts';
 /* The stored progress of mirrors. A new leader knows nothing else about the time for which its copy has been behind. */
 
 export const FIRST_COPY = 'first copy';
+/** The groups that are named for the skipped records of a topic. */
+export const MAX_UNREAD_GROUPS = 10;
 
 /** The reason why the cluster can't store the progress, exclusions and large settings of mirrors; undefined if it can. */
 export const whyNoProgress = ({ cluster }: MetadataImage): string | undefined =>
@@ -29,16 +31,21 @@ export function levelMsOf(
   return levelMs > sinceMs ? levelMs : sinceMs;
 }
 
+/** The skips of more partitions are stored as one total. */
+const MAX_SKIPS = 500;
+
 type Skips = MirroredTopic['skips'];
 
-/** Each leader counts for itself, so a report can be added repeatedly. */
-export function joinedSkips(earlier: Skips, later: Skips): Skips {
-  const joined = new Map<string, Skips[number]>();
-  for (const skip of [...earlier, ...later]) {
-    const key = `${skip.index} ${skip.leaderEpoch}`;
-    if (skip.count > (joined.get(key)?.count ?? 0n)) joined.set(key, skip);
+/** Adds ranges to what their partitions have skipped. Offsets that were added before don't count again. */
+export function joinedSkips(earlier: Skips, ranges: Skips): Skips {
+  const joined = new Map(earlier.map(skip => [skip.index, skip]));
+  for (const { count, endOffset, index } of ranges) {
+    const known = joined.get(index) ?? { count: 0n, endOffset: 0n };
+    const newCount = endOffset - known.endOffset < count ? endOffset - known.endOffset : count;
+    if (newCount > 0n) joined.set(index, { index, count: known.count + newCount, endOffset });
   }
-  return [...joined.values()];
+  if (joined.size <= MAX_SKIPS) return [...joined.values()];
+  return [{ index: -1, count: countSkipped([...joined.values()]), endOffset: 0n }];
 }
 
 export const countSkipped = (skips: Skips): bigint => skips.reduce((sum, { count }) => sum + count, 0n);

@@ -57,6 +57,7 @@ export class ClusterMirrors {
       }
       case 'report': {
         const wanted = this.running.filter(({ mirror }) => mirror.name === call.mirror);
+        if (call.sourceEpochs >= 0n) for (const each of wanted) each.sourceEpochsSeen(call.sourceEpochs);
         return { mirrors: wanted.map(each => each.report()) };
       }
     }

@@ -1,7 +1,12 @@
-import type { MirrorReport, PartitionReport, TopicReport } from '../messages/mirror/mirror_calls.ts';
+import type {
+  MirrorReport,
+  MirrorRequest,
+  PartitionReport,
+  TopicReport,
+} from '../messages/mirror/mirror_calls.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { isSwitched, type Mirror } from '../metadata/image/mirror_image.ts';
-import { countSkipped, joinedSkips } from '../metadata/mirror_progress.ts';
+import { countSkipped } from '../metadata/mirror_progress.ts';
 import { importOf } from '../metadata/topic_import.ts';
 import { failed } from '../model/failure.ts';
 import { type MirrorParts, unfencedBrokers } from './mirror_parts.ts';
@@ -12,10 +17,7 @@ interface Progress extends Pick<MirrorReport, 'isAtQuota' | 'isSourceDown' | 'of
   readonly partitionsOf: (topicId: string) => PartitionReport[];
 }
 
-export const skipsIn = (partitions: readonly PartitionReport[]) =>
-  partitions.flatMap(({ index, leaderEpoch, skippedCount: count }) =>
-    count > 0n ? { index, leaderEpoch, count } : [],
-  );
+type ReportOptions = Partial<Pick<MirrorRequest, 'sourceEpochs' | 'withProducers'>>;
 
 /** Describes a mirror without its secrets. */
 export function reportOf(
@@ -44,7 +46,7 @@ export function reportOf(
       partitionCount: topic.partitions.length,
       switchOffsets,
       partitions,
-      skippedCount: countSkipped(joinedSkips(entry.skips, skipsIn(partitions))),
+      skippedCount: countSkipped(entry.skips),
       unreadBy: entry.unreadBy,
     };
   });
@@ -80,11 +82,11 @@ export function reportOf(
 export async function gatherReport(
   parts: MirrorParts,
   mirror: Mirror,
-  { withProducers = false } = {},
+  options: ReportOptions = {},
 ): Promise<MirrorReport> {
   const brokers = mirror.state === 'switched' ? [] : unfencedBrokers(parts.image());
   const answers = await Promise.all(
-    brokers.map(id => parts.askBroker(id, { operation: 'report', mirror: mirror.name, withProducers })),
+    brokers.map(id => parts.askBroker(id, { operation: 'report', mirror: mirror.name, ...options })),
   );
   const reports = answers.flatMap(answer => (failed(answer) ? [] : answer.mirrors));
   const byTopic = new Map<string, PartitionReport[]>();
@@ -104,8 +106,8 @@ export async function gatherReport(
 export async function gatherTopics(
   parts: MirrorParts,
   mirror: Mirror,
-  { withProducers = false } = {},
+  options: ReportOptions = {},
 ): Promise<TopicReport[]> {
-  const { topics } = await gatherReport(parts, mirror, { withProducers });
+  const { topics } = await gatherReport(parts, mirror, options);
   return topics.filter(({ state }) => state === 'mirroring' || state === 'reversing');
 }

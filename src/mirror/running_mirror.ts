@@ -1,6 +1,6 @@
 import type { MirrorReport } from '../messages/mirror/mirror_calls.ts';
 import type { Mirror } from '../metadata/image/mirror_image.ts';
-import { FIRST_COPY, levelMsOf, progressOf, whyNoProgress } from '../metadata/mirror_progress.ts';
+import { levelMsOf, progressOf, whyNoProgress } from '../metadata/mirror_progress.ts';
 import { mirroredTopics } from '../metadata/mirror_rules.ts';
 import { failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
@@ -28,8 +28,9 @@ export class RunningMirror {
   /** Set while this broker's settings don't allow the connection. */
   #problem: string | undefined;
   readonly #reviews: RepeatedTask;
+  #sourceEpochs = -1n;
   #isReading = false;
-  #isStoringStops = false;
+  #isStoring = false;
 
   constructor(parts: MirrorParts, mirror: Mirror) {
     this.#parts = parts;
@@ -69,7 +70,7 @@ export class RunningMirror {
     this.#copies = new Map(this.#ledPartitions());
     const copies = [...this.#copies.values()];
     void this.#readLastBatches(copies);
-    void this.#storeStops(copies);
+    void this.#storeStopsAndSkips(copies);
     if (this.#mirror.state !== 'running') return;
     this.#connect();
     this.#fetcher?.assign(copies.filter(({ isActive }) => isActive));
@@ -93,7 +94,7 @@ export class RunningMirror {
                 levelMs: progress && levelMsOf(entry, progress),
               });
         copy.entry = entry;
-        copy.isFirstCopy = isStored && entry.catchUp === FIRST_COPY;
+        copy.storesProgress = isStored;
         if (copy.isCurrent) yield [replica, copy];
       }
     }
@@ -133,15 +134,39 @@ export class RunningMirror {
     this.#isReading = false;
   }
 
-  async #storeStops(copies: readonly PartitionCopy[]): Promise<void> {
-    if (this.#isStoringStops) return;
-    this.#isStoringStops = true;
+  async #storeStopsAndSkips(copies: readonly PartitionCopy[]): Promise<void> {
+    if (this.#isStoring) return;
+    this.#isStoring = true;
     const stopped = copies.filter(copy => copy.finalStop !== undefined && copy.storedStop === undefined);
     for (const [{ name: topic, topicId }, ofTopic] of groupBy(stopped, ({ entry }) => entry)) {
       const stops = ofTopic.map(({ finalStop, partition }) => ({ index: partition, reason: finalStop! }));
       await this.#parts.askController({ operation: 'stop', ...basedOn(this.#mirror), topic, topicId, stops });
     }
-    this.#isStoringStops = false;
+    const skipping = copies.filter(({ skip }) => skip !== undefined);
+    await mapLimited(
+      [...groupBy(skipping, ({ entry }) => entry)],
+      async ([{ name: topic, topicId }, ofTopic]) => {
+        const skips = ofTopic.map(({ skip }) => skip!);
+        const answer = await this.#parts.askController({
+          operation: 'note',
+          ...basedOn(this.#mirror),
+          topic,
+          topicId,
+          skips,
+        });
+        for (const copy of ofTopic) {
+          if (failed(answer)) copy.interrupt(`Cannot store that records are passed over: ${answer.message}`);
+          else copy.skipStored();
+        }
+      },
+    );
+    this.#isStoring = false;
+  }
+
+  /** The sync sees the source's leaders more often than the fetcher does. */
+  sourceEpochsSeen(sum: bigint): void {
+    if (sum !== this.#sourceEpochs) this.#fetcher?.leadersChanged();
+    this.#sourceEpochs = sum;
   }
 
   /** The partitions that this broker leads, and its problems. */

@@ -9,6 +9,7 @@ import { UNASSIGNED_DIRECTORY } from '../model/uuid.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { TopicSettings } from '../settings/topic_settings.ts';
+import { partitionSettings } from '../settings/topic_settings.ts';
 import { Admission } from './admission.ts';
 import { Disputes } from './disputes.ts';
 import { FollowerWaits } from './follower_waits.ts';
@@ -211,6 +212,7 @@ export class ReplicaManager {
     }
     const known = partitions.get(index);
     if (known !== undefined && known.topicId === topicId && !this.#shouldRetryOpen(known, identity)) {
+      if (config.lastImportedEpoch !== undefined) known.config = partitionSettings(config, state.leaderEpoch);
       known.apply(state);
       // This broker may have missed that the replica was removed and added again.
       if (identity.directoryId === UNASSIGNED_DIRECTORY && known.log !== undefined && !known.isOffline)
@@ -218,7 +220,10 @@ export class ReplicaManager {
       return;
     }
     known?.close(this.#deleted(known));
-    const partition = new Partition({ ...identity, config }, this.#environment);
+    const partition = new Partition(
+      { ...identity, config: partitionSettings(config, state.leaderEpoch) },
+      this.#environment,
+    );
     partitions.set(index, partition);
     void this.#enqueue(partition.name, () => this.#open(partition, identity));
     partition.apply(state);
@@ -294,7 +299,7 @@ export class ReplicaManager {
   /** The topic's settings changed. */
   configure(topic: string, config: TopicSettings): void {
     for (const partition of this.#topics.get(topic)?.values() ?? []) {
-      partition.config = config;
+      partition.config = partitionSettings(config, partition.leaderEpoch);
       this.configured?.(partition);
     }
   }

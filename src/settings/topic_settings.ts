@@ -48,3 +48,10 @@ export function topicSettings(broker: BrokerSettings, own: Properties): TopicSet
     ? { ...settings, lastImportedEpoch: importStatus.epoch }
     : { ...settings, importStatus, isMirrored: mirrorOf(importStatus) !== undefined };
 }
+
+/** The settings for one partition. One that was added after an import has lower epochs than its end, and none of its batches. */
+export function partitionSettings(topic: TopicSettings, leaderEpoch: number): TopicSettings {
+  if (topic.lastImportedEpoch === undefined || leaderEpoch > topic.lastImportedEpoch) return topic;
+  const { lastImportedEpoch: _, ...others } = topic;
+  return others;
+}

@@ -3,10 +3,11 @@ import { test } from 'node:test';
 import { alterConfigs } from '../../src/client/admin/configs.ts';
 import { findImports } from '../../src/client/admin/imports.ts';
 import { deleteRecords } from '../../src/client/admin/records.ts';
-import { createTopics } from '../../src/client/admin/topics.ts';
+import { addPartitions, createTopics } from '../../src/client/admin/topics.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
+import { TransactionalProducer } from '../../src/client/transaction/transactional_producer.ts';
 import { summarize } from '../../src/mirror/sync/store_progress.ts';
-import { asOffset } from '../../src/model/ids.ts';
+import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
 import { first, ok, SOURCE, TARGET, TwoClusters } from './two_clusters.ts';
 
 const trim = async (both: TwoClusters, offset: bigint) =>
@@ -27,9 +28,10 @@ test('a first copy goes on where the source has deleted records, and names them;
   await both.mirror({ throttle: 5_000n });
   const copiedEnd = both.replica('orders').log!.endOffset;
   await trim(both, 35n);
+  await both.world.until(() => both.replica('orders').log!.endOffset > 35n);
+  await restartTarget(both, async () => {});
   ok(await both.call('alter', { throttle: 0n }));
   await both.sync();
-  await restartTarget(both, async () => {});
   const [{ skippedCount, state, unreadBy } = assert.fail()] = (await both.status()).topics;
   assert.deepEqual([state, skippedCount, unreadBy], ['mirroring', Number(35n - copiedEnd), ['billing']]);
   const { endOffset, logStartOffset } = both.replica('orders').log!;
@@ -207,4 +209,64 @@ test('a mirror with a large trust store is stored whole, and can become a small 
   );
   ok(await both.switch('promote'));
   assert.deepEqual([definitions().small.size, definitions().large.size], [1, 0]);
+});
+
+test('a partition that is added after a switch remembers its producers, also after a restart', async () => {
+  const both = await TwoClusters.start();
+  await both.mirror();
+  ok(await both.switch('promote'));
+  ok(await both.run(addPartitions(both.target, { topic: 'orders', count: 2 })));
+  await both.sync();
+  const partitions = [0, 1].map(asPartitionIndex);
+  const producer = new Producer(both.connect(TARGET), { isIdempotent: true });
+  for (const partition of partitions)
+    ok(await both.run(producer.send({ topic: 'orders', partition, key: null, value: null })));
+  const counts = () =>
+    partitions.map(
+      index =>
+        ok(both.world.machine(TARGET).services!.replicas.partition('orders', index)).log!.producerCount,
+    );
+  assert.deepEqual(counts(), [1, 1]);
+  await restartTarget(both, async () => {});
+  assert.deepEqual(counts(), [1, 1]);
+});
+
+test('a transaction whose marker is passed over does not stay open', async () => {
+  const both = await TwoClusters.start();
+  const producer = new TransactionalProducer(both.connect(SOURCE), {
+    transactionalId: 'clerk',
+    timeoutMs: 60_000,
+  });
+  ok(await both.run(producer.begin()));
+  ok(await both.run(producer.send({ ...first('orders'), key: null, value: Buffer.alloc(10_000) })));
+  for (let count = 0; count < 30; count++) ok(await both.write('orders', 1, { bytes: 10_000 }));
+  ok(await both.run(producer.commit()));
+  ok(await both.write('orders', 3));
+  await both.mirror({ throttle: 5_000n });
+  assert.equal(both.replica('orders').log!.lastStableOffset, 10n);
+  await trim(both, 42n);
+  await both.world.time.advance(20_000);
+  assert.equal(both.replica('orders').log!.lastStableOffset, 45n);
+});
+
+test('a copy stops compacting as soon as its source does, however many topics the mirror has', async () => {
+  const both = await TwoClusters.start();
+  const configs = { 'cleanup.policy': 'compact' };
+  const names = Array.from({ length: 20 }, (_, at) => `table${at}`);
+  ok(
+    await both.run(
+      createTopics(
+        both.source,
+        names.map(name => ({ name, partitionCount: 1, replicationFactor: 1, configs })),
+      ),
+    ),
+  );
+  await both.mirror();
+  const change = { key: 'cleanup.policy', operation: 'set', value: 'delete' } as const;
+  for (const name of names) ok(await both.run(alterConfigs(both.source, { type: 'topic', name }, [change])));
+  await both.sync();
+  assert.deepEqual(
+    names.filter(name => both.replica(name).config.cleanupPolicy.compact),
+    [],
+  );
 });

@@ -1,7 +1,7 @@
 import type { MirrorRequest } from '../../messages/mirror/mirror_calls.ts';
 import { importOwner, isSwitched, type MirroredTopic } from '../../metadata/image/mirror_image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata/metadata_record.ts';
-import { FIRST_COPY, joinedSkips } from '../../metadata/mirror_progress.ts';
+import { FIRST_COPY, joinedSkips, MAX_UNREAD_GROUPS, whyNoProgress } from '../../metadata/mirror_progress.ts';
 import { isMirrored } from '../../metadata/mirror_rules.ts';
 import { assert } from '../../model/assert.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
@@ -31,7 +31,6 @@ type TopicChange = 'follow' | 'adopt' | 'keep' | 'discard' | 'note' | 'stop' | '
 type Records = readonly MetadataRecord[] | Failure;
 
 const MAX_MIRRORED_TOPICS = 50_000;
-const MAX_NAMED_GROUPS = 10;
 const SET = 0;
 
 const refuse = (topic: string, why: string) =>
@@ -63,7 +62,7 @@ export function changeMirroredTopic(
         ...live,
         catchUp: call.hasCaughtUp ? '' : live.catchUp,
         skips: joinedSkips(live.skips, call.skips),
-        unreadBy: [...new Set([...live.unreadBy, ...call.unreadBy])].slice(0, MAX_NAMED_GROUPS),
+        unreadBy: [...new Set([...live.unreadBy, ...call.unreadBy])].slice(0, MAX_UNREAD_GROUPS),
       });
     case 'stop':
       return store(context, {
@@ -130,8 +129,10 @@ function create(context: ControllerContext, call: MirrorRequest): Records {
     return refuse(call.topic, `a cluster can mirror ${MAX_MIRRORED_TOPICS} topics`);
   const records = createImported(context, { ...owned(call), replicationFactor: -1 });
   if (failed(records)) return refuse(call.topic, records.message);
+  // Nobody would store the end of the first copy.
+  const catchUp = whyNoProgress(context.image) === undefined ? FIRST_COPY : '';
   const { topicId } = records.find(record => record.type === 'TopicRecord')!.value;
-  return joined(records, store(context, { ...newEntry(context, call), topicId, catchUp: FIRST_COPY }));
+  return joined(records, store(context, { ...newEntry(context, call), topicId, catchUp }));
 }
 
 function update(

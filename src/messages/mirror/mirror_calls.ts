@@ -63,6 +63,7 @@ export const MirrorRequest = message(
     stops: array('0+', { index: int32('0+'), reason: string('0+') }, { tag: 19 }),
     isPlanned: bool('0+', { tag: 20 }),
     hasCaughtUp: bool('0+', { tag: 29 }),
+    /** One range for each partition. */
     skips: array('0+', SKIP_FIELDS, { tag: 30 }),
     unreadBy: array('0+', 'string', { tag: 31 }),
     /** The one row to store. */
@@ -94,6 +95,8 @@ export const MirrorRequest = message(
     renewsOffsets: bool('0+', { tag: 24 }),
     /** Asks a broker of 0.2.0 for `highestProducerId` in a report. */
     withProducers: bool('0+', { tag: 25 }),
+    /** In the sync's call for a report, the sum of the source's leader epochs; else -1. */
+    sourceEpochs: int64('0+', { default: -1n, tag: 33 }),
     /** The time of the switch that a reversal goes on from. */
     switchedMs: int64('0+', { tag: 26 }),
   },
@@ -120,9 +123,6 @@ const PARTITION_REPORT = {
   problem: string('0+'),
   /** Whether this leader has once fetched up to the source's end. */
   hasCaughtUp: bool('0+', { tag: 0 }),
-  /** The offsets that this leader has skipped in a first copy, and the end of the last of them. */
-  skippedCount: int64('0+', { tag: 1 }),
-  skippedEnd: int64('0+', { tag: 2 }),
 } as const;
 
 export const MirrorResponse = message(

@@ -27,8 +27,8 @@ export const MIRROR_FIELDS = {
 export const MirrorValue = message({ name: 'MirrorValue', versions: '0', flexible: '0+' }, MIRROR_FIELDS);
 export type MirrorValue = MessageOf<typeof MirrorValue>;
 
-/** The offsets that the source deleted during a first copy, before the leader of one epoch had fetched them. */
-export const SKIP_FIELDS = { index: int32('0+'), leaderEpoch: int32('0+'), count: int64('0+') } as const;
+/** The offsets of a partition that the source deleted before a first copy had them: their number, and the end of the last. */
+export const SKIP_FIELDS = { index: int32('0+'), count: int64('0+'), endOffset: int64('0+') } as const;
 
 export const MirroredTopicValue = message(
   { name: 'MirroredTopicValue', versions: '0', flexible: '0+' },

@@ -99,6 +99,10 @@ export class MirrorFetcher {
     void this.#findPolicies(copies.filter(({ needs }) => needs === 'policy'));
   }
 
+  leadersChanged(): void {
+    this.#leaders.doubt();
+  }
+
   #retry(copy: PartitionCopy, problem: string): void {
     copy.interrupt(problem);
     this.#leaders.doubt();

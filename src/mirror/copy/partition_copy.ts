@@ -6,6 +6,7 @@ import { offsetsText, openGapsIn } from '../../log/files/holes.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { PartitionReport } from '../../messages/mirror/mirror_calls.ts';
 import { importOwner, type MirroredTopic } from '../../metadata/image/mirror_image.ts';
+import { FIRST_COPY } from '../../metadata/mirror_progress.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { PartitionIndex } from '../../model/ids.ts';
@@ -72,8 +73,10 @@ export class PartitionCopy {
   readonly partition: PartitionIndex;
   readonly name: string;
   entry: MirroredTopic;
-  /** Whether the topic has never been level with the source. */
-  isFirstCopy = false;
+  /** Whether the cluster stores first copies and what they skip. */
+  storesProgress = false;
+  /** The deleted records that the copy will pass over, once the metadata says so. */
+  skip: MirroredTopic['skips'][number] | undefined;
   /** Set when the source's first and last offset, or its cleanup.policy, have to explain a response. */
   needs: 'bounds' | 'policy' | undefined;
   /** Whether the last records had to be converted. */
@@ -96,7 +99,6 @@ export class PartitionCopy {
   /** The last time at which a throttle or a quota kept the fetcher from asking. */
   #notAskedMs = -Infinity;
   #hasCaughtUp = false;
-  #skipped = { skippedCount: 0n, skippedEnd: 0n };
   /** Whether the source has said since the last interruption that it does not compact the topic. */
   #isUncompacted = false;
   readonly #guessesLag: boolean;
@@ -177,7 +179,7 @@ export class PartitionCopy {
       this.#lastBatch === 'unread' ||
       !this.isActive ||
       this.isAhead ||
-      this.needs !== undefined ||
+      (this.needs ?? this.skip) !== undefined ||
       nowMs < this.#notBeforeMs
     )
       return undefined;
@@ -278,23 +280,8 @@ export class PartitionCopy {
     });
     void this.#awaitImport(imported, records.length);
     if (this.#log.endOffset === endOffset) return;
-    if (endOffset > 0n && fetchOffset > endOffset) this.#noteSkip(endOffset, fetchOffset);
     const last = batches.at(-1);
     this.#lastBatch = last?.nextOffset === this.#log.endOffset ? headerOf(last.buffer) : 'unread';
-  }
-
-  #noteSkip(startOffset: bigint, endOffset: bigint): void {
-    if (losesOnlyProcessedRecords(this.topic, this.#replica.config)) return;
-    this.#skipped = {
-      skippedCount: this.#skipped.skippedCount + endOffset - startOffset,
-      skippedEnd: endOffset,
-    };
-    this.#logger.warn('A first copy passes over records that the source has deleted meanwhile', {
-      mirror: this.entry.mirror,
-      partition: this.name,
-      startOffset,
-      endOffset,
-    });
   }
 
   #noteProducers(batches: readonly RecordBatch[]): void {
@@ -323,15 +310,29 @@ export class PartitionCopy {
   boundsFound(bounds: LogBounds | Failure, endOffset: bigint): void {
     this.needs = undefined;
     if (endOffset !== this.#log.endOffset) return;
-    const maySkip =
-      endOffset === 0n ||
-      (this.isFirstCopy && !this.#hasCaughtUp) ||
-      losesOnlyProcessedRecords(this.topic, this.#replica.config);
     if (failed(bounds)) this.interrupt(bounds.message);
     else if (bounds.latest < endOffset) this.stop('truncated');
-    else if (bounds.earliest > endOffset && !maySkip) this.stop('overtaken');
+    else if (bounds.earliest > endOffset) this.#overtaken(bounds.earliest);
     else this.#sourceStart = bounds.earliest;
     if (!failed(bounds)) this.#sourceEnd = bounds.latest;
+  }
+
+  #overtaken(sourceStart: bigint): void {
+    const { endOffset } = this.#log;
+    const isFirstCopy = this.storesProgress && this.entry.catchUp === FIRST_COPY && !this.#hasCaughtUp;
+    const isStart = endOffset === 0n && (isFirstCopy || !this.storesProgress);
+    if (isStart || losesOnlyProcessedRecords(this.topic, this.#replica.config))
+      this.#sourceStart = sourceStart;
+    else if (isFirstCopy || endOffset === 0n)
+      this.skip = { index: this.partition, count: sourceStart - endOffset, endOffset: sourceStart };
+    else this.stop('overtaken');
+  }
+
+  skipStored(): void {
+    const { count, endOffset } = this.skip!;
+    [this.skip, this.#sourceStart] = [undefined, endOffset];
+    const fields = { mirror: this.entry.mirror, partition: this.name, count, endOffset };
+    this.#logger.warn('A first copy passes over records that the source has deleted meanwhile', fields);
   }
 
   /** Offsets are missing after a long lag. That is harmless unless the source compacts, as after transactions in Redpanda. */
@@ -382,7 +383,6 @@ export class PartitionCopy {
       transactionOffset: oldestTransaction?.firstOffset ?? -1n,
       highestProducerId: this.#highestProducerId,
       hasCaughtUp: this.#hasCaughtUp,
-      ...this.#skipped,
       stopReason,
       problem: stopReason === '' ? this.#problem : stopText(stopReason),
     };

@@ -7,7 +7,7 @@ import { NO_NODE, type NodeId } from '../../model/ids.ts';
 import { checkSourceId, isOtherTopic, unreachable } from '../source/source_client.ts';
 import type { PartitionCopy } from './partition_copy.ts';
 
-/** A leader that was replaced without knowing it gives no error. */
+/** A leader that was replaced without knowing it gives no error. The sync notices that sooner, unless it fails. */
 const MAX_AGE_MS = 60_000;
 /** The pause between two refreshes grows to this while the metadata stays in doubt. */
 const DOUBT_PAUSE = { firstMs: 250, maxMs: 3_000 };
@@ -22,8 +22,6 @@ export class SourceLeaders {
   readonly #source: ClusterClient;
   readonly #mirror: () => Mirror;
   #topics: ReadonlySet<string> = new Set();
-  /** The sum of the source's leader epochs that the sync has stored. */
-  #epochs = 0;
   #isInDoubt = true;
   #refreshedMs = -Infinity;
   #pauseMs = 0;
@@ -45,10 +43,9 @@ export class SourceLeaders {
     const topics = new Set(copies.map(({ topic }) => topic));
     for (const topic of this.#topics) if (!topics.has(topic)) source.forgetTopic(topic);
     for (const topic of topics) source.watchTopic(topic);
-    const epochs = copies.reduce((sum, { entry }) => sum + entry.sourceEpoch, 0);
     const byLeader = groupBy(copies, copy => this.#leaderOf(copy));
-    if (byLeader.delete(NO_NODE) || epochs !== this.#epochs) this.doubt();
-    [this.#topics, this.#epochs] = [topics, epochs];
+    if (byLeader.delete(NO_NODE)) this.doubt();
+    this.#topics = topics;
     if (copies.length > 0) void this.#refreshIfDue();
     return byLeader;
   }

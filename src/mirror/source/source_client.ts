@@ -105,6 +105,8 @@ export interface SourceTopic {
   readonly topicId: string;
   readonly partitionCount: number;
   readonly highestEpoch: number;
+  /** The sum of the leader epochs, which rises with each election. */
+  readonly epochSum: number;
   /** A bit for each operation that the mirror's user may do; negative if the source does not tell. */
   readonly operations: number;
 }
@@ -132,8 +134,16 @@ export async function readSourceTopics(
   } of response.topics) {
     if (name === null || isInternal || isInternalTopic(name) || BROKER_TOPIC.test(name)) continue;
     const highestEpoch = partitions.reduce((most, each) => Math.max(most, each.leaderEpoch), 0);
+    const epochSum = partitions.reduce((sum, each) => sum + Math.max(0, each.leaderEpoch), 0);
     if (partitions.length > 0)
-      topics.set(name, { name, topicId, partitionCount: partitions.length, highestEpoch, operations });
+      topics.set(name, {
+        name,
+        topicId,
+        partitionCount: partitions.length,
+        highestEpoch,
+        epochSum,
+        operations,
+      });
   }
   return checkSourceId(mirror, response.clusterId) ?? topics;
 }

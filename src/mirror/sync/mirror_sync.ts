@@ -106,7 +106,8 @@ export class MirrorSync {
     const { denied, failure, groups, warnings } = await readSourceGroups(round);
     if (this.#isStopped) return [];
     const askedMs = clock.trustedNowMs();
-    const topics = await gatherTopics(this.#parts, round.mirror);
+    const epochs = [...round.sourceTopics.values()].reduce((sum, { epochSum }) => sum + epochSum, 0);
+    const topics = await gatherTopics(this.#parts, round.mirror, { sourceEpochs: BigInt(epochs) });
     const renewsOffsets = startMs >= this.#renewDueMs;
     const copied = await copyOffsets(round, { groups, earlier: this.#copied, topics, renewsOffsets });
     await this.#storeProgress(round, { askedMs, groups, topics });

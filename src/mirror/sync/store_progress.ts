@@ -1,19 +1,15 @@
 import type { TopicReport } from '../../messages/mirror/mirror_calls.ts';
 import type { MirrorProgress } from '../../messages/mirror/mirror_entries.ts';
 import type { MirroredTopic } from '../../metadata/image/mirror_image.ts';
-import { countSkipped, joinedSkips, levelMsOf, progressOf } from '../../metadata/mirror_progress.ts';
-import { Errors } from '../../model/error_codes.ts';
-import { failed } from '../../model/failure.ts';
+import { levelMsOf, MAX_UNREAD_GROUPS, progressOf } from '../../metadata/mirror_progress.ts';
 import { mapLimited } from '../../model/tasks/in_chunks.ts';
 import { basedOn } from '../mirror_parts.ts';
-import { skipsIn } from '../reports.ts';
 import type { SourceGroup } from './sync_offsets.ts';
 import type { SyncRound } from './sync_topics.ts';
 
 /** A topic that is further behind gets a time of its own, so that it does not make the others look late. */
 const LEVEL_WITHIN_MS = 5_000n;
 const MAX_LISTED_TOPICS = 100;
-const MAX_NAMED_GROUPS = 10;
 
 interface TopicLevel {
   readonly topicId: string;
@@ -70,7 +66,7 @@ export async function storeLevels(
   await parts.askController({ operation: 'progress', ...basedOn(mirror), progress });
 }
 
-/** Stores the ends of first copies and reversals, and what the former have skipped. */
+/** Stores the ends of first copies and reversals, and the groups that had not read what was skipped. */
 export async function storeCatchUps(
   round: SyncRound,
   topics: readonly TopicReport[],
@@ -84,29 +80,23 @@ export async function storeCatchUps(
         entry.catchUp !== '' &&
         partitions.length === partitionCount &&
         partitions.every(each => each.hasCaughtUp);
-      const skips = skipsIn(partitions);
-      const hasSkipped = countSkipped(joinedSkips(entry.skips, skips)) > countSkipped(entry.skips);
-      if (!hasCaughtUp && !hasSkipped) return;
-      const isUnread = ({ offsets }: SourceGroup) =>
-        partitions.some(
-          ({ index, skippedEnd }) => (offsets.get(`${name}-${index}`)?.offset ?? skippedEnd) < skippedEnd,
-        );
+      const isUnread = ({ groupId, offsets }: SourceGroup) =>
+        entry.skips.some(
+          ({ endOffset, index }) => (offsets.get(`${name}-${index}`)?.offset ?? endOffset) < endOffset,
+        ) && !entry.unreadBy.includes(groupId);
       const unreadBy = groups
         .filter(isUnread)
-        .slice(0, MAX_NAMED_GROUPS)
+        .slice(0, MAX_UNREAD_GROUPS - entry.unreadBy.length)
         .map(({ groupId }) => groupId);
-      const note = {
-        operation: 'note',
-        ...basedOn(mirror),
-        topic: name,
-        topicId,
-        hasCaughtUp,
-        unreadBy,
-      } as const;
-      const answer = await parts.askController({ ...note, skips });
-      // The skips of over a thousand partitions don't fit. The leaders have logged them.
-      if (failed(answer) && hasCaughtUp && answer.code === Errors.POLICY_VIOLATION)
-        await parts.askController(note);
+      if (hasCaughtUp || unreadBy.length > 0)
+        await parts.askController({
+          operation: 'note',
+          ...basedOn(mirror),
+          topic: name,
+          topicId,
+          hasCaughtUp,
+          unreadBy,
+        });
     },
   );
 }

@@ -13,7 +13,13 @@ import { topicMatcherOf } from '../name_pattern.ts';
 import { gatherTopics } from '../reports.ts';
 import { isOtherTopic, type SourceTopic } from '../source/source_client.ts';
 import { SettingsTurns } from './settings_turns.ts';
-import { configChanges, isWithheld, KEEP_EVERYTHING, readTopicConfigs } from './topic_configs.ts';
+import {
+  configChanges,
+  isWithheld,
+  KEEP_EVERYTHING,
+  REMOVING_SETTINGS,
+  readTopicConfigs,
+} from './topic_configs.ts';
 
 /** One look at the source, and the version of the mirror that was known before it. */
 export interface SyncRound {
@@ -69,13 +75,24 @@ export async function syncTopics(
   );
   if (failed(described)) return { failures: [described.message], warnings: [] };
   const here = EffectiveSettings.in({ image: parts.image(), node: parts.node });
+  const removesRecords = (name: string) =>
+    here.atAnyBroker(
+      parts.image().configs.of({ type: ConfigResourceType.TOPIC, name }),
+      each => each.cleanupPolicy.compact || each.remoteStorageEnable,
+    );
+  const urgent = await readTopicConfigs(
+    source,
+    names.filter(name => !described.has(name) && removesRecords(name)),
+    REMOVING_SETTINGS,
+  );
+  if (failed(urgent)) return { failures: [urgent.message], warnings: [] };
   let stopped: Promise<ReadonlySet<string>> | undefined;
   const results = await mapLimited(followed, async ({ highestEpoch, name, partitionCount, topicId }) => {
     const image = parts.image();
     const local = image.topics.byName(name);
-    const entries = described.get(name);
+    const entries = described.get(name) ?? urgent.get(name);
     if (failed(entries) && !isWithheld(entries)) return entries;
-    if (entries === undefined && local === undefined) return undefined;
+    if (!described.has(name) && local === undefined) return undefined;
     const own = image.configs.of({ type: ConfigResourceType.TOPIC, name });
     const fallback = local === undefined ? KEEP_EVERYTHING : [];
     let configs = failed(entries) ? fallback : configChanges(entries ?? [], { here, own });

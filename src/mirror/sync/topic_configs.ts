@@ -23,6 +23,15 @@ export const KEEP_EVERYTHING = [
   { name: 'retention.bytes', value: '-1' },
 ];
 
+/** The settings by which a compacted or tiered copy removes records itself. Other copies follow the source's log start. */
+export const REMOVING_SETTINGS = [
+  'cleanup.policy',
+  'delete.retention.ms',
+  'min.compaction.lag.ms',
+  'retention.bytes',
+  'retention.ms',
+];
+
 const TOPICS_PER_REQUEST = 200;
 
 /** Kafka before 3.6 has only this limit for timestamps. Until 4.0 it applies where the two newer ones are not set. */
@@ -48,13 +57,14 @@ function translated(entries: readonly ConfigEntry[]): ConfigEntry[] {
 export async function readTopicConfigs(
   source: ClusterClient,
   topics: readonly string[],
+  keys?: readonly string[],
 ): Promise<Map<string, ConfigEntry[] | Failure> | Failure> {
   const configs = new Map<string, ConfigEntry[] | Failure>();
   for (const names of chunksOf(topics, TOPICS_PER_REQUEST)) {
     const described = await describeConfigs(
       source,
       names.map(name => ({ type: 'topic', name })),
-      { withSynonyms: false },
+      { withSynonyms: false, ...(keys !== undefined && { keys }) },
     );
     if (failed(described) && !isWithheld(described)) return described;
     for (const [index, name] of names.entries()) {

@@ -26,7 +26,7 @@ export const IMPORT_MUTANTS: readonly Mutant[] = [
   {
     name: 'seal-commits-open',
     bug: 'transactions that were open at the restore point are committed',
-    file: 'imports/seal_log.ts',
+    file: 'imports/abort_open.ts',
     find: 'isCommit: false',
     replace: 'isCommit: true',
   },
