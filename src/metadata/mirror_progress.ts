@@ -31,7 +31,7 @@ export function levelMsOf(
   return levelMs > sinceMs ? levelMs : sinceMs;
 }
 
-/** The skips of more partitions are stored as one total. */
+/** The skips of further partitions are stored as one total, which a repeated call raises again. */
 const MAX_SKIPS = 500;
 
 type Skips = MirroredTopic['skips'];
@@ -42,10 +42,12 @@ export function joinedSkips(earlier: Skips, ranges: Skips): Skips {
   for (const { count, endOffset, index } of ranges) {
     const known = joined.get(index) ?? { count: 0n, endOffset: 0n };
     const newCount = endOffset - known.endOffset < count ? endOffset - known.endOffset : count;
-    if (newCount > 0n) joined.set(index, { index, count: known.count + newCount, endOffset });
+    if (newCount <= 0n) continue;
+    if (joined.has(index) || joined.size < MAX_SKIPS)
+      joined.set(index, { index, count: known.count + newCount, endOffset });
+    else joined.set(-1, { index: -1, count: (joined.get(-1)?.count ?? 0n) + count, endOffset: 0n });
   }
-  if (joined.size <= MAX_SKIPS) return [...joined.values()];
-  return [{ index: -1, count: countSkipped([...joined.values()]), endOffset: 0n }];
+  return [...joined.values()];
 }
 
 export const countSkipped = (skips: Skips): bigint => skips.reduce((sum, { count }) => sum + count, 0n);

@@ -1,6 +1,7 @@
 import type { ClusterClient } from '../client/cluster_client.ts';
 import type { MirrorAnswer, MirrorRequest } from '../messages/mirror/mirror_calls.ts';
 import type { Mirror } from '../metadata/image/mirror_image.ts';
+import { whyNoProgress } from '../metadata/mirror_progress.ts';
 import { mirroredTopics } from '../metadata/mirror_rules.ts';
 import { listed } from '../model/counted.ts';
 import { Errors } from '../model/error_codes.ts';
@@ -51,6 +52,10 @@ export async function store(
   mirror: Mirror,
   { isDryRun = false, above = 0 } = {},
 ): Promise<Mirror | Failure> {
+  // A controller of 0.2.0 would store the mirror without its exclusions.
+  const tooOld =
+    mirror.excludePattern !== '' && mirror.state !== 'switched' ? whyNoProgress(parts.image()) : undefined;
+  if (tooOld !== undefined) return new Failure(Errors.UNSUPPORTED_VERSION, tooOld);
   const next = { ...mirror, revision: Math.max(mirror.revision, above) + 1 };
   const answer = await parts.askController({
     operation: 'store',

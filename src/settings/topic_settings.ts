@@ -49,7 +49,7 @@ export function topicSettings(broker: BrokerSettings, own: Properties): TopicSet
     : { ...settings, importStatus, isMirrored: mirrorOf(importStatus) !== undefined };
 }
 
-/** The settings for one partition. One that was added after an import has lower epochs than its end, and none of its batches. */
+/** The settings for one partition. One that 0.2.0 added after an import has lower epochs than its end, and none of its batches. */
 export function partitionSettings(topic: TopicSettings, leaderEpoch: number): TopicSettings {
   if (topic.lastImportedEpoch === undefined || leaderEpoch > topic.lastImportedEpoch) return topic;
   const { lastImportedEpoch: _, ...others } = topic;

@@ -5,6 +5,7 @@ import { Producer } from '../../src/client/producer/producer.ts';
 import { importBatches } from '../../src/imports/import_batches.ts';
 import { lastBatchOf } from '../../src/imports/last_batch.ts';
 import { sealLog } from '../../src/imports/seal_log.ts';
+import { LogDirectories } from '../../src/log/directories/log_directories.ts';
 import { encodeProducerSnapshot } from '../../src/log/producers/producer_snapshot.ts';
 import { ProducerState } from '../../src/log/producers/producer_state.ts';
 import { OffsetForLeaderEpoch } from '../../src/messages/23_offset_for_leader_epoch.ts';
@@ -228,4 +229,39 @@ test('a log gets one control record while a node needs it, however often it is s
   assert.ok(isImportSeal(ok(await world.time.run(lastBatchOf(leader().log!)))!));
   await world.write('orders', 2, 3);
   assert.deepEqual(await world.read('orders'), ['0=0', '2=2']);
+});
+
+test('a log that opens while its import ends gets the new settings', async t => {
+  const { world, replicas, leader, batch, append, seal, opened } = await importing(3);
+  ok(await append([batch(0)]));
+  const id = leader().replicas.find(each => each !== leader().leader)!;
+  await world.kill(id);
+  const { openLog } = LogDirectories.prototype;
+  let finishOpening = () => {};
+  const isAllowed = new Promise<void>(resolve => {
+    finishOpening = resolve;
+  });
+  t.mock.method(
+    LogDirectories.prototype,
+    'openLog',
+    async function (this: LogDirectories, ...args: Parameters<typeof openLog>) {
+      const log = await openLog.apply(this, args);
+      if (args[0].topic === 'orders') await isAllowed;
+      return log;
+    },
+  );
+  void world.machine(id).start();
+  await world.time.advance(5_000);
+  await seal();
+  await opened();
+  await world.time.advance(1_000);
+  finishOpening();
+  await world.until(() => replicas().every(({ log }) => log !== undefined));
+  for (const { log } of replicas()) assert.equal(log!.config.importStatus, undefined);
+  await world.write('orders', 1, 2);
+  await world.until(() => leader().isr.length === 3);
+  assert.deepEqual(
+    replicas().map(({ log }) => log!.producerCount),
+    [1, 1, 1],
+  );
 });

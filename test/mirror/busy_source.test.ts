@@ -6,6 +6,7 @@ import { deleteRecords } from '../../src/client/admin/records.ts';
 import { addPartitions, createTopics } from '../../src/client/admin/topics.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { TransactionalProducer } from '../../src/client/transaction/transactional_producer.ts';
+import { OWN_RELEASE } from '../../src/metadata/capabilities.ts';
 import { summarize } from '../../src/mirror/sync/store_progress.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
 import { first, ok, SOURCE, TARGET, TwoClusters } from './two_clusters.ts';
@@ -227,6 +228,8 @@ test('a partition that is added after a switch remembers its producers, also aft
         ok(both.world.machine(TARGET).services!.replicas.partition('orders', index)).log!.producerCount,
     );
   assert.deepEqual(counts(), [1, 1]);
+  const { partitions: states } = both.world.machine(TARGET).services!.metadata.image.topics.byName('orders')!;
+  assert.equal(states[1]!.leaderEpoch, states[0]!.leaderEpoch);
   await restartTarget(both, async () => {});
   assert.deepEqual(counts(), [1, 1]);
 });
@@ -269,4 +272,13 @@ test('a copy stops compacting as soon as its source does, however many topics th
     names.filter(name => both.replica(name).config.cleanupPolicy.compact),
     [],
   );
+});
+
+test('a broker refuses exclusions while another node would ignore them', async () => {
+  const both = await TwoClusters.start();
+  for (const broker of both.world.machine(TARGET).services!.metadata.image.cluster.brokers.values()) {
+    const capabilities = OWN_RELEASE.capabilities.filter(name => name !== 'mirror.progress');
+    Object.assign(broker, { release: { ...broker.release, capabilities } });
+  }
+  assert.match(String(await both.call('create', { excludePattern: 'audit' })), /upgrade it first/);
 });

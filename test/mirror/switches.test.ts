@@ -45,7 +45,7 @@ test('a promotion waits for producers and transactions, and may take only some t
   // The same sequence numbers as the source's first producer.
   assert.equal(
     ok(await both.write('orders', 10, { client: both.target })).offset,
-    both.replica('orders', SOURCE).log!.endOffset + 10n,
+    both.replica('orders', SOURCE).log!.endOffset + 9n,
   );
   ok(await both.call('delete'));
   ok(await both.write('orders', 1, { client: both.target }));

@@ -67,8 +67,8 @@ function storeMirror(context: ControllerContext, call: MirrorRequest): MetadataR
       "The mirror's settings are larger than 380 KB: use an ssl.truststore with only the source's certificate authority",
     );
   }
-  const isNewKind = mirror.excludePattern !== '' || definitions.small.recordsToStore(mirror) === undefined;
-  const tooOld = isNewKind && mirror.state !== 'switched' ? whyNoProgress(context.image) : undefined;
+  const isLarge = definitions.small.recordsToStore(mirror) === undefined;
+  const tooOld = isLarge && mirror.state !== 'switched' ? whyNoProgress(context.image) : undefined;
   if (tooOld !== undefined) return new Failure(Errors.UNSUPPORTED_VERSION, tooOld);
   const known = definitions.get(mirror.name);
   // The broker repeats a call whose answer was lost.

@@ -5,6 +5,7 @@ import {
 } from '../../metadata/image/broker_registration.ts';
 import { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
+import { lastImportOf } from '../../metadata/topic_import.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import { asLeaderEpoch, asPartitionIndex, type NodeId, type Uuid } from '../../model/ids.ts';
@@ -63,6 +64,10 @@ export function newPartitions(
   replicasOf: readonly (readonly NodeId[])[],
 ): MetadataRecord[] | Failure {
   const { brokers } = image.cluster;
+  const name = image.topics.byId(topicId)?.name;
+  const imported = name === undefined ? undefined : lastImportOf(image.configs, name);
+  // Batches of the epochs up to the end of an import count as another cluster's.
+  const leaderEpoch = asLeaderEpoch(imported?.state === 'sealed' ? imported.epoch + 1 : 0);
   const records: MetadataRecord[] = [];
   for (const [position, replicas] of replicasOf.entries()) {
     const index = asPartitionIndex(firstIndex + position);
@@ -84,7 +89,7 @@ export function newPartitions(
       addingReplicas: [],
       leader,
       leaderRecoveryState: 0,
-      leaderEpoch: asLeaderEpoch(0),
+      leaderEpoch,
       partitionEpoch: 0,
     });
     records.push(partition.toRecord(topicId, index, metadataVersion));

@@ -320,10 +320,13 @@ export class PartitionCopy {
   #overtaken(sourceStart: bigint): void {
     const { endOffset } = this.#log;
     const isFirstCopy = this.storesProgress && this.entry.catchUp === FIRST_COPY && !this.#hasCaughtUp;
+    // Each open transaction needs one of the skipped offsets for its abort marker. The source may still delete more.
+    const open = [...this.#log.producers].filter(each => each.transactionFirstOffset !== undefined);
+    const hasRoom = open.length <= sourceStart - endOffset;
     const isStart = endOffset === 0n && (isFirstCopy || !this.storesProgress);
     if (isStart || losesOnlyProcessedRecords(this.topic, this.#replica.config))
       this.#sourceStart = sourceStart;
-    else if (isFirstCopy || endOffset === 0n)
+    else if ((isFirstCopy && hasRoom) || endOffset === 0n)
       this.skip = { index: this.partition, count: sourceStart - endOffset, endOffset: sourceStart };
     else this.stop('overtaken');
   }

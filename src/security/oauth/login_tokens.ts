@@ -115,7 +115,12 @@ export class LoginTokens implements TokenProvider {
       });
       return tokenIn(text) ?? refuse(`it answered with the status ${status}${reasonIn(text)}`);
     } catch (error) {
-      return refuse((error as Error).message);
+      const { message } = error as Error;
+      return refuse(
+        mskRegionOfEndpoint(url) === undefined
+          ? message
+          : `${message}. The process that logs in needs AWS credentials: for a mirror, each broker`,
+      );
     }
   }
 }
