@@ -89,7 +89,7 @@ export function withMskLogin(
   return new Map([...kept, [MECHANISM, 'OAUTHBEARER'], [TOKEN_KEYS.endpointUrl, mskEndpointOf(region)]]);
 }
 
-/** Reads the security of a client from `security.protocol`, `sasl.*` and `ssl.*`. */
+/** Reads the security of a client from `security.protocol`, `sasl.*` and `ssl.*`, under Java's names. */
 export function readClientSecurity(
   texts: ReadonlyMap<string, string>,
   warn: (text: string) => void,

@@ -207,8 +207,6 @@ export class Partition {
     // The partition was closed before the log was open. The caller closes the log.
     if (this.#offline !== undefined) return;
     this.#log = log;
-    // The settings may have changed while the log opened.
-    log.updateConfig(this.#config);
     log.onDurable(() => this.#leader.advanceHighWatermark());
     log.onNewStart(() => this.leadership?.reviewIdle(log));
     this.#takeRole();

@@ -253,6 +253,8 @@ export class ReplicaManager {
       partition.close(new Failure(Errors.KAFKA_STORAGE_ERROR, log.message));
       return;
     }
+    // The settings may have changed meanwhile.
+    log.updateConfig(partition.config);
     partition.opened(log);
     this.#options.opened(partition);
     this.configured?.(partition);

@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readClientSecurity } from '../../src/cli/client_security.ts';
-import { failed } from '../../src/model/failure.ts';
+import { readClientSecurity, withJavaNames } from '../../src/cli/client_security.ts';
+import { failed, orThrow } from '../../src/model/failure.ts';
 import { parsePropertiesFile } from '../../src/settings/properties_file.ts';
 
 function read(file: string) {
   const warnings: string[] = [];
   const texts = new Map(parsePropertiesFile(file).map(({ key, value }) => [key, value]));
-  return { security: readClientSecurity(texts, text => warnings.push(text)), warnings };
+  return {
+    security: readClientSecurity(orThrow(withJavaNames(texts)), text => warnings.push(text)),
+    warnings,
+  };
 }
 
 test('client files are read as the documentation of Kafka, Confluent, Strimzi and librdkafka has them', () => {
