@@ -1,5 +1,6 @@
 import { endMarker } from '../coordinator/end_marker.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
+import { assert } from '../model/assert.ts';
 import type { Failure } from '../model/failure.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import type { Partition } from '../replica/partition.ts';
@@ -11,14 +12,16 @@ interface AbortOptions {
   readonly belowOffset?: bigint;
 }
 
+export const openTransactionsIn = (log: PartitionLog) =>
+  [...log.producers].filter(each => each.transactionFirstOffset !== undefined);
+
 /** Appends an abort marker for each open transaction of an imported log, as its leader. */
 export function abortOpen(
   partition: Partition,
   log: PartitionLog,
   { belowOffset, nowMs }: AbortOptions,
 ): Failure | undefined {
-  const open = [...log.producers].filter(each => each.transactionFirstOffset !== undefined);
-  for (const { coordinatorEpoch, epoch, lastTimestamp, producerId } of open) {
+  for (const { coordinatorEpoch, epoch, lastTimestamp, producerId } of openTransactionsIn(log)) {
     if (belowOffset !== undefined && log.endOffset >= belowOffset) break;
     const end = {
       producerId,
@@ -39,6 +42,7 @@ export function appendAtEnd(
   log: PartitionLog,
   batch: RecordBatch,
 ): Failure | undefined {
+  assert(partition.config.importStatus !== undefined, 'an import would append to a log that clients write');
   batch.baseOffset = log.endOffset;
   batch.partitionLeaderEpoch = partition.leaderEpoch;
   return partition.appendImported(batch.buffer);

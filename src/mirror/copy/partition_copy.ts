@@ -1,5 +1,6 @@
 import type { FetchedAnswer } from '../../client/consumer/fetch_request.ts';
 import type { LogBounds } from '../../client/log_bounds.ts';
+import { openTransactionsIn } from '../../imports/abort_open.ts';
 import { importBatches } from '../../imports/import_batches.ts';
 import { lastBatchOf } from '../../imports/last_batch.ts';
 import { offsetsText, openGapsIn } from '../../log/files/holes.ts';
@@ -321,8 +322,7 @@ export class PartitionCopy {
     const { endOffset } = this.#log;
     const isFirstCopy = this.storesProgress && this.entry.catchUp === FIRST_COPY && !this.#hasCaughtUp;
     // Each open transaction needs one of the skipped offsets for its abort marker. The source may still delete more.
-    const open = [...this.#log.producers].filter(each => each.transactionFirstOffset !== undefined);
-    const hasRoom = open.length <= sourceStart - endOffset;
+    const hasRoom = openTransactionsIn(this.#log).length <= sourceStart - endOffset;
     const isStart = endOffset === 0n && (isFirstCopy || !this.storesProgress);
     if (isStart || losesOnlyProcessedRecords(this.topic, this.#replica.config))
       this.#sourceStart = sourceStart;
