@@ -11,6 +11,8 @@ import type { LocalStart } from './tiering/remote_part.ts';
 
 /** Keeps the records that a truncation removes. Its failures are its own, and stop nothing. */
 export interface BranchKeeper {
+  /** To be awaited before each {@link take}. Syncs the segment. */
+  prepare(segment: Segment): Promise<unknown>;
   /** Takes the synced file of a segment away before it returns. */
   take(segment: Segment): Promise<unknown>;
   /** Copies the batches of a segment from the point of truncation on. */
@@ -40,7 +42,8 @@ export class LogTruncation {
         return;
       }
       // The producer state inside the tier is unknown, so such a log is copied again from its start.
-      if (offset < core.segments.first.baseOffset)
+      // A keeper that takes all segments needs no room for a copy of the first.
+      if (offset < core.segments.first.baseOffset || (offset === 0n && keeper !== undefined))
         return this.#deleteAll(minOffset(offset, core.logStartOffset), keeper);
       const last = core.segments.floor(offset)!;
       if (!last.hasUsableAborts) await replayFrom(core, last.baseOffset, { isAlone: true });
@@ -49,7 +52,7 @@ export class LogTruncation {
       await this.#prepare((await last.truncationAt(offset)).endOffset);
       while (core.segments.active.baseOffset > offset) {
         const { active } = core.segments;
-        if (keeper !== undefined) await active.file.sync();
+        if (keeper !== undefined) await keeper.prepare(active);
         const taken = keeper?.take(active);
         core.removeSegments([active], 'the log is truncated');
         await taken;
@@ -124,7 +127,7 @@ export class LogTruncation {
     await this.#prepare(minOffset(offset, segments.first.baseOffset));
     const old = [...segments.all];
     for (const segment of old.reverse()) {
-      if (keeper !== undefined) await segment.file.sync();
+      if (keeper !== undefined) await keeper.prepare(segment);
       const taken = keeper?.take(segment);
       this.#core.deleteFiles(segment, { reason: 'the log starts over' });
       await taken;

@@ -1,8 +1,11 @@
 import type { MirrorRequest } from '../messages/mirror/mirror_calls.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
+import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { MetadataImage } from './image/metadata_image.ts';
 import { isSwitched, type Mirror, type MirroredTopic } from './image/mirror_image.ts';
+import { whyNoProgress } from './mirror_progress.ts';
+import { trashRetentionMs } from './trash_rules.ts';
 
 /* The questions about mirrors that both brokers and the controller ask. */
 
@@ -40,3 +43,15 @@ export function mirroredTopics(image: MetadataImage, mirror: string): MirroredTo
 
 /** The ids of copied ACLs begin with this text, so that a mirror removes only ACLs that it has added. */
 export const aclIdPrefix = ({ id }: Mirror): string => id.slice(0, 8);
+
+/** The reason why no stopped partition can be copied again. */
+export function whyNoRecopy(image: MetadataImage, settings: BrokerSettings): Failure | undefined {
+  const tooOld = whyNoProgress(image);
+  if (tooOld !== undefined) return new Failure(Errors.UNSUPPORTED_VERSION, tooOld);
+  return trashRetentionMs(image, settings) > 0
+    ? undefined
+    : new Failure(
+        Errors.POLICY_VIOLATION,
+        'Cannot copy a partition again while the trash is off: its present copy may have records that the source has lost. Set trash.retention.ms first.',
+      );
+}

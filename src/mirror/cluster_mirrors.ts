@@ -4,6 +4,7 @@ import { type Failure, failed } from '../model/failure.ts';
 import type { ReceivedMirrorCall } from '../peers/calls/mirror_calls.ts';
 import { alterMirror, createMirror, deleteMirror, setState } from './definitions.ts';
 import type { MirrorParts } from './mirror_parts.ts';
+import { recopy } from './recopy.ts';
 import { gatherReport } from './reports.ts';
 import { RunningMirror } from './running_mirror.ts';
 import { failOver } from './switch/failover.ts';
@@ -86,6 +87,8 @@ export class ClusterMirrors {
         return await setState(parts, mirror, 'paused');
       case 'resume':
         return await setState(parts, mirror, 'running');
+      case 'recopy':
+        return await recopy(parts, mirror, call);
       case 'promote':
         return await promote(parts, mirror, call);
       case 'failover':

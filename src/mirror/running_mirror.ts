@@ -139,7 +139,11 @@ export class RunningMirror {
     this.#isStoring = true;
     const stopped = copies.filter(copy => copy.finalStop !== undefined && copy.storedStop === undefined);
     for (const [{ name: topic, topicId }, ofTopic] of groupBy(stopped, ({ entry }) => entry)) {
-      const stops = ofTopic.map(({ finalStop, partition }) => ({ index: partition, reason: finalStop! }));
+      const stops = ofTopic.map(({ finalStop, leaderEpoch, partition }) => ({
+        index: partition,
+        reason: finalStop!,
+        leaderEpoch,
+      }));
       await this.#parts.askController({ operation: 'stop', ...basedOn(this.#mirror), topic, topicId, stops });
     }
     const skipping = copies.filter(({ skip }) => skip !== undefined);

@@ -222,7 +222,7 @@ export class Partition {
     if (!this.#takeRole()) this.#leader.update(state);
   }
 
-  /** To be called when the replica has begun or ended to stand aside (`disputes.ts`), and after a truncation. */
+  /** To be called when the replica has begun or ended to stand aside (`disputes.ts`, `earlier_copies.ts`), and after a truncation. */
   reviewRole(): void {
     this.#takeRole();
   }

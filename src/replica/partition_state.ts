@@ -20,6 +20,8 @@ export interface PartitionState {
   readonly cleanSinceEpoch?: LeaderEpoch;
   /** Whether that epoch began with a fork. */
   readonly isForked?: boolean;
+  /** Whether it began with an empty log. */
+  readonly isEmptied?: boolean;
 }
 
 /** Asserts that leader epochs only rise, and that each has one leader. */

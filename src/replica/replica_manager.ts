@@ -12,6 +12,7 @@ import type { TopicSettings } from '../settings/topic_settings.ts';
 import { partitionSettings } from '../settings/topic_settings.ts';
 import { Admission } from './admission.ts';
 import { Disputes } from './disputes.ts';
+import { EarlierCopies } from './earlier_copies.ts';
 import { FollowerWaits } from './follower_waits.ts';
 import { type AlterPartitionPort, IsrChangeSender } from './isr_change_sender.ts';
 import type { LogIdentity, LogStore } from './log_store.ts';
@@ -104,6 +105,7 @@ export class ReplicaManager {
       throttle: new ReplicationThrottle({ clock, settings, side: 'follower' }),
       topicStatistics: this.topicStatistics,
     });
+    const earlierCopies = new EarlierCopies(options);
     this.#environment = {
       nodeId,
       clock,
@@ -114,7 +116,8 @@ export class ReplicaManager {
       sessionTimeoutMs: options.sessionTimeoutMs ?? (() => settings().brokerSessionTimeoutMs),
       isControllerSilent: options.isControllerSilent,
       roleChanged: (partition, before) => this.#roleChanged(partition, before),
-      standsAside: (partition, state) => this.disputes.standsAside(partition, state),
+      standsAside: (partition, state) =>
+        earlierCopies.standsAside(partition, state) || this.disputes.standsAside(partition, state),
       storeLogStart: log => options.logs.storeLogStart(log),
       changeIsr: (partition, change) => this.#isrChangeSender.submit(partition, change),
     };

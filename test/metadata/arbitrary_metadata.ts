@@ -170,6 +170,7 @@ export const metadataRecords: fc.Arbitrary<MetadataRecord[]> = fc
           topicId: value.topicId,
           cleanSinceEpoch: -1,
           isForked: false,
+          isEmptied: false,
           ...fields,
         }),
       ),

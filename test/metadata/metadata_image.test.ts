@@ -87,6 +87,7 @@ function topicRecords(): MetadataRecord[] {
     metadataRecord('PartitionRecord', 2, {
       cleanSinceEpoch: -1,
       isForked: false,
+      isEmptied: false,
       partitionId: 0,
       topicId: TOPIC,
       replicas: [1, 2, 3],

@@ -60,7 +60,7 @@ test('topics, partitions, settings and log starts follow, and the copy refuses c
   assert.match(problems.join(), /these names: taken/);
 });
 
-test('a source that does not continue the copy stops it with an alert, and deleting the copy starts it over', async () => {
+test('a source that does not continue the copy stops it with an alert, and a recopy starts it over', async () => {
   const both = await TwoClusters.start();
 
   const compacted = {
@@ -123,7 +123,15 @@ test('a source that does not continue the copy stops it with an alert, and delet
   await both.sync();
   assert.deepEqual(await reasons(), expected);
 
-  ok(await both.run(deleteTopics(both.target, Object.keys(await both.states()))));
+  const plan = ok(await both.call('recopy', { isDryRun: true }));
+  assert.deepEqual(await reasons(), expected);
+  assert.deepEqual(ok(await both.call('recopy')), plan);
+  assert.deepEqual(
+    [plan.topics, plan.partitions],
+    [['recreated'], ['orders-0', 'rewritten-0', 'shorter-0', 'table-0']],
+  );
+  assert.match(plan.warnings.join(), /no longer has deleted/);
+  ok(await both.run(deleteTopics(both.target, ['deleted'])));
   await both.sync();
   assert.deepEqual(await reasons(), [
     'orders  15',

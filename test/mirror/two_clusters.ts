@@ -23,7 +23,7 @@ export function ok<T>(result: T): Exclude<T, Failure> {
   return result as Exclude<T, Failure>;
 }
 
-/** Two simulated clusters of one node each. Further brokers belong to the source. The mirror is called `m`. */
+/** Two simulated clusters of one node each. Further `brokers` belong to the source, and `targetBrokers` follow them. The mirror is called `m`. */
 export class TwoClusters {
   readonly world: ClusterWorld;
   readonly source: ClusterClient;
@@ -31,22 +31,29 @@ export class TwoClusters {
   readonly #isSecured: boolean;
   readonly #port: number;
 
-  constructor({ brokers = 0, isSecured = false, ofSource = [] as string[] } = {}) {
+  constructor({
+    brokers = 0,
+    isSecured = false,
+    ofSource = [] as string[],
+    ofTarget = [] as string[],
+    seed = 1,
+    targetBrokers = 0,
+  } = {}) {
     const settings = [
       'offsets.topic.num.partitions=2',
       'transaction.state.log.num.partitions=1',
       'log.cleaner.backoff.ms=1000',
       'group.initial.rebalance.delay.ms=0',
     ];
-    this.world = new ClusterWorld({ combined: 2, brokers, settings });
+    this.world = new ClusterWorld({ combined: 2, brokers: brokers + targetBrokers, seed, settings });
     this.#isSecured = isSecured;
     this.#port = isSecured ? 9192 : 9092;
     for (const machine of this.world.all) {
-      const voter = machine.id === TARGET ? TARGET : SOURCE;
+      const voter = machine.id === TARGET || machine.id > TARGET + brokers ? TARGET : SOURCE;
       machine.settings = [
         `controller.quorum.voters=${voter}@node${voter}:9093`,
         ...(isSecured ? securitySettings(machine, 'with rights') : []),
-        ...(voter === SOURCE ? ofSource : []),
+        ...(voter === SOURCE ? ofSource : ofTarget),
       ];
     }
     this.source = this.connect(SOURCE);

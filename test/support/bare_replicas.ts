@@ -152,6 +152,7 @@ export class BareReplicas {
     return metadataRecord('PartitionRecord', 2, {
       cleanSinceEpoch: -1,
       isForked: false,
+      isEmptied: false,
       partitionId: index,
       topicId: TOPIC_ID,
       replicas: [...replicas],

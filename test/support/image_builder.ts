@@ -81,6 +81,7 @@ export class ImageBuilder {
     return this.record('PartitionRecord', {
       cleanSinceEpoch: -1,
       isForked: false,
+      isEmptied: false,
       partitionId: index,
       topicId,
       replicas: [...replicas],

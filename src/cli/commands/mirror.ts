@@ -69,6 +69,15 @@ export function declareMirror(program: Command, session: Session): void {
     withConnection(mirror.command('resume <name>')).description('continue a paused mirror'),
     async () => (await definitions()).mirrorResume,
   );
+  runs(
+    session,
+    withConsent(withConnection(mirror.command('recopy <name>')))
+      .description('copy stopped partitions again; their present copies go to the trash')
+      .option('--topics <regex>', 'only in the topics whose whole names match')
+      .option('-p, --partition <numbers>', 'only these partitions, such as 0,2-4'),
+    async () =>
+      asksFirst((await import('../mirror/recopy.ts')).mirrorRecopy, { question: 'Copy them again?' }),
+  );
   declareSwitches(mirror, session);
   runs(
     session,

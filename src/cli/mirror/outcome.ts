@@ -8,17 +8,21 @@ const MAX_NAMED = 20;
 interface Outcome extends Pick<MirrorResponse, 'groups' | 'topics' | 'warnings'> {
   readonly mirror: string;
   readonly executed: boolean;
+  /** Only a recopy has them. */
+  readonly partitions?: readonly string[] | undefined;
 }
 
 /** Prints the result of a command that changes a mirror, or would. */
 export async function showOutcome(
   { output }: CommandContext,
-  { executed, groups, mirror, topics, warnings }: Outcome,
+  { executed, groups, mirror, partitions = [], topics, warnings }: Outcome,
   sentences: readonly string[],
 ): Promise<undefined> {
-  const lists = Object.entries({ Topics: topics, Groups: groups }).filter(([, names]) => names.length > 0);
+  const lists = Object.entries({ Topics: topics, Partitions: partitions, Groups: groups }).filter(
+    ([, names]) => names.length > 0,
+  );
   await output.show(
-    { mirror, executed, topics, groups, warnings },
+    { mirror, executed, topics, ...(partitions.length > 0 && { partitions }), groups, warnings },
     ...(lists.length === 0
       ? []
       : [

@@ -14,6 +14,7 @@ import { adoptTopic, beginSeal, createImported, skipProducerIds } from '../impor
 import { FREE_OF_CHARGE } from '../topics/mutation_charge.ts';
 import { addPartitions } from '../topics/partition_creation.ts';
 import { TrashChanges } from '../trash/trash_changes.ts';
+import { emptyPartitions, withStops } from './stopped_partitions.ts';
 
 /*
  * The changes of one mirrored topic. Its entry and its import status change in one batch, and each call can be repeated.
@@ -24,10 +25,11 @@ import { TrashChanges } from '../trash/trash_changes.ts';
  *     discard   moves the topic to the trash, and forgets it
  *     note      ends a catch-up, or adds what a first copy has skipped
  *     stop      stops partitions for good
+ *     empty     has stopped partitions copied again
  *     seal      ends the copy
  */
 
-type TopicChange = 'follow' | 'adopt' | 'keep' | 'discard' | 'note' | 'stop' | 'seal';
+type TopicChange = 'follow' | 'adopt' | 'keep' | 'discard' | 'note' | 'stop' | 'empty' | 'seal';
 type Records = readonly MetadataRecord[] | Failure;
 
 const MAX_MIRRORED_TOPICS = 50_000;
@@ -63,12 +65,17 @@ export function changeMirroredTopic(
         catchUp: call.hasCaughtUp ? '' : live.catchUp,
         skips: joinedSkips(live.skips, call.skips),
         unreadBy: [...new Set([...live.unreadBy, ...call.unreadBy])].slice(0, MAX_UNREAD_GROUPS),
+        recopies: live.recopies.filter(
+          ({ index, leaderEpoch }) =>
+            !call.endedRecopies.some(each => each.index === index && each.leaderEpoch === leaderEpoch),
+        ),
       });
     case 'stop':
-      return store(context, {
-        ...live,
-        stops: [...new Map([...call.stops, ...live.stops].map(stop => [stop.index, stop])).values()],
-      });
+      return store(context, withStops(context, live, call.stops));
+    case 'empty': {
+      const emptied = emptyPartitions(context, live, call.stops);
+      return failed(emptied) ? emptied : joined(emptied.records, store(context, emptied.entry));
+    }
     case 'seal':
       return joined(
         skipProducerIds(context, call.sourceProducerId),
@@ -115,6 +122,7 @@ function newEntry(
     catchUp: 'reversal',
     skips: [],
     unreadBy: [],
+    recopies: [],
   };
 }
 

@@ -52,9 +52,9 @@ export interface PartitionTarget {
   readonly leader?: NodeId;
   /**
    * Begins a new leader epoch in any case. With `kept`, replicas may go on objecting to a leader that lacks their committed
-   * records, even after an unclean election. With `given up` they may not.
+   * records, even after an unclean election. Otherwise they may not. With `emptied` the leader gives up its records too.
    */
-  readonly history?: 'kept' | 'forked';
+  readonly history?: 'kept' | 'forked' | 'emptied';
   /** Replicas that an unclean election tries before the others. */
   readonly uncleanOrder?: readonly NodeId[];
   /** The new log directory of a replica. */
@@ -155,6 +155,7 @@ export function unchanged({ topicId, index }: Pick<PartitionChangeInput, 'topicI
     lastKnownElr: null,
     cleanSinceEpoch: -1,
     isForked: false,
+    isEmptied: false,
   };
 }
 
@@ -277,6 +278,7 @@ function setHistory(
   const isKept = target.history === undefined ? !isChosen : target.history === 'kept';
   if (change.leader !== NO_LEADER_CHANGE && isKept) change.cleanSinceEpoch = partition.cleanSinceEpoch;
   change.isForked = target.history === 'forked';
+  change.isEmptied = target.history === 'emptied';
 }
 
 function setLastKnownLeader(input: PartitionChangeInput, change: Change): void {

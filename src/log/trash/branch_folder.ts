@@ -86,9 +86,16 @@ export class BranchFolder implements BranchKeeper {
     return `${this.#folder.path}/${segmentFileName(baseOffset, FileSuffix.log)}`;
   }
 
+  /** Nothing repeats a truncation that has emptied the log, so the manifest is completed before the first segment leaves. */
+  async prepare(segment: Segment): Promise<void> {
+    await segment.file.sync();
+    this.#isWhole &&= segment.file.holes.length === 0;
+    if (segment.baseOffset <= this.#folder.manifest.startOffset && segment.sizeBytes > 0)
+      await this.#describe([segment]);
+  }
+
   take(segment: Segment): Promise<void> {
     return this.#attempt(async () => {
-      this.#isWhole &&= segment.file.holes.length === 0;
       this.#disk.rename(segment.file.path, this.#pathOf(segment.baseOffset));
       await this.#disk.syncDirectory(this.#folder.path);
     });
@@ -122,9 +129,15 @@ export class BranchFolder implements BranchKeeper {
 
   /** To be called after the truncation. */
   async finish(): Promise<void> {
+    await this.#describe([]);
+    this.#trash.policy?.filled();
+  }
+
+  /** @param expected segments that are about to arrive. An undelete notices if they have not. */
+  async #describe(expected: readonly Segment[]): Promise<void> {
     const folder = this.#folder;
     await this.#trash.use(folder, async () => {
-      const files = segmentFiles(this.#disk, folder.path, folder.manifest.endOffset);
+      const files = [...expected, ...segmentFiles(this.#disk, folder.path, folder.manifest.endOffset)];
       folder.manifest = {
         ...folder.manifest,
         sizeBytes: BigInt(sizeOf(files)),
@@ -134,7 +147,6 @@ export class BranchFolder implements BranchKeeper {
       };
       await writeManifest(this.#disk, folder.path, folder.manifest);
     });
-    this.#trash.policy?.filled();
   }
 
   /** The folder may have given way meanwhile. */

@@ -22,6 +22,8 @@ export const PartitionRecord = message(
     cleanSinceEpoch: int32('0+', { default: -1, tag: 10_300 }),
     /** Odradek's own field: see `PartitionRegistration.isForked`. */
     isForked: bool('0+', { default: false, tag: 10_301 }),
+    /** Odradek's own field: see `PartitionRegistration.isEmptied`. */
+    isEmptied: bool('0+', { default: false, tag: 10_302 }),
   },
 );
 export type PartitionRecord = MessageOf<typeof PartitionRecord>;

@@ -20,6 +20,8 @@ export const PartitionChangeRecord = message(
     cleanSinceEpoch: int32('0+', { default: -1, tag: 10_300 }),
     /** Odradek's own field: see `PartitionRegistration.isForked`. It counts if `cleanSinceEpoch` changes. */
     isForked: bool('0+', { default: false, tag: 10_301 }),
+    /** Odradek's own field: see `PartitionRegistration.isEmptied`. It counts if `cleanSinceEpoch` changes. */
+    isEmptied: bool('0+', { default: false, tag: 10_302 }),
   },
 );
 export type PartitionChangeRecord = MessageOf<typeof PartitionChangeRecord>;

@@ -44,6 +44,8 @@ export const MirrorRequest = message(
     throttle: int64('0+', { default: -1n, tag: 6 }),
     deletesTopics: bool('0+', { tag: 7 }),
     excludePattern: string('0+', { ...OPTIONAL, tag: 28 }),
+    /** Empty for all. */
+    indexes: array('0+', 'int32', { tag: 34 }),
 
     // The version of the mirror that a broker's call is based on.
     mirrorId: uuid('0+', { tag: 8 }),
@@ -60,9 +62,20 @@ export const MirrorRequest = message(
     /** The settings that change. */
     configs: array('0+', PROPERTY, { tag: 17 }),
     switchOffsets: array('0+', 'int64', { tag: 18 }),
-    stops: array('0+', { index: int32('0+'), reason: string('0+') }, { tag: 19 }),
+    stops: array(
+      '0+',
+      {
+        index: int32('0+'),
+        reason: string('0+'),
+        /** The leader epoch in which the partition was found to have stopped; -1 from a broker of 0.2.0. */
+        leaderEpoch: int32('0+', { default: -1, tag: 0 }),
+      },
+      { tag: 19 },
+    ),
     isPlanned: bool('0+', { tag: 20 }),
     hasCaughtUp: bool('0+', { tag: 29 }),
+    /** The leader epochs that began those recopies which have caught up. */
+    endedRecopies: array('0+', { index: int32('0+'), leaderEpoch: int32('0+') }, { tag: 35 }),
     /** One range for each partition. */
     skips: array('0+', SKIP_FIELDS, { tag: 30 }),
     unreadBy: array('0+', 'string', { tag: 31 }),
@@ -85,6 +98,8 @@ export const MirrorRequest = message(
           metadata: string('0+'),
           /** Whether the group was seen to go back at the source. */
           isRewound: bool('0+'),
+          /** The offset at the source, if a recopy has lowered it. */
+          sourceOffset: int64('0+', { tag: 0 }),
         }),
         /** Whether the offsets are the start offsets of a share group. */
         isShare: bool('0+', { tag: 0 }),
@@ -177,6 +192,8 @@ export const MirrorResponse = message(
     sourceBytes: int64('0+', { default: -1n, tag: 8 }),
     /** The replicas that their copies get. */
     replicationFactor: int32('0+', { tag: 9 }),
+    /** The partitions that are copied again, as `topic-partition`. */
+    partitions: array('0+', 'string', { tag: 10 }),
   },
 );
 export type MirrorResponse = MessageOf<typeof MirrorResponse>;

@@ -52,6 +52,8 @@ export const MirroredTopicValue = message(
     skips: array('0+', SKIP_FIELDS, { tag: 1 }),
     /** Some groups that had not read the skipped records. */
     unreadBy: array('0+', 'string', { tag: 2 }),
+    /** The partitions that are being copied again, each since a leader epoch, until it has been level with the source. */
+    recopies: array('0+', { index: int32('0+'), leaderEpoch: int32('0+'), sinceMs: int64('0+') }, { tag: 3 }),
   },
 );
 export type MirroredTopicValue = MessageOf<typeof MirroredTopicValue>;

@@ -49,6 +49,8 @@ export interface PartitionFields {
   readonly cleanSinceEpoch?: LeaderEpoch | undefined;
   /** Whether {@link cleanSinceEpoch} began with a fork, so that nobody has chosen to give records up. */
   readonly isForked?: boolean;
+  /** Whether {@link cleanSinceEpoch} began with an empty log, because a mirror copies the partition again. */
+  readonly isEmptied?: boolean;
 }
 
 /** A partition in the metadata. Immutable: each change creates a new one. */
@@ -66,6 +68,7 @@ export class PartitionRegistration implements PartitionFields {
   readonly partitionEpoch: number;
   readonly cleanSinceEpoch: LeaderEpoch;
   readonly isForked: boolean;
+  readonly isEmptied: boolean;
 
   constructor(fields: PartitionFields) {
     assert(
@@ -85,6 +88,7 @@ export class PartitionRegistration implements PartitionFields {
     this.partitionEpoch = fields.partitionEpoch;
     this.cleanSinceEpoch = fields.cleanSinceEpoch ?? fields.leaderEpoch;
     this.isForked = fields.isForked ?? false;
+    this.isEmptied = fields.isEmptied ?? false;
   }
 
   static fromRecord(record: MetadataRecordValue<'PartitionRecord'>): PartitionRegistration {
@@ -102,6 +106,7 @@ export class PartitionRegistration implements PartitionFields {
       partitionEpoch: record.partitionEpoch,
       cleanSinceEpoch: record.cleanSinceEpoch < 0 ? undefined : asLeaderEpoch(record.cleanSinceEpoch),
       isForked: record.isForked,
+      isEmptied: record.isEmptied,
     });
   }
 
@@ -113,6 +118,7 @@ export class PartitionRegistration implements PartitionFields {
     const replicas = (change.replicas as NodeId[] | null) ?? this.replicas;
     const leaderChanges = change.leader !== NO_LEADER_CHANGE;
     const named = change.cleanSinceEpoch < 0 ? undefined : asLeaderEpoch(change.cleanSinceEpoch);
+    const history = leaderChanges && named === undefined ? change : this;
     return new PartitionRegistration({
       replicas,
       directories: this.#directoriesAfter(change, replicas),
@@ -129,7 +135,8 @@ export class PartitionRegistration implements PartitionFields {
       leaderEpoch: leaderChanges ? asLeaderEpoch(this.leaderEpoch + 1) : this.leaderEpoch,
       partitionEpoch: this.partitionEpoch + 1,
       cleanSinceEpoch: leaderChanges ? named : this.cleanSinceEpoch,
-      isForked: leaderChanges && named === undefined ? change.isForked : this.isForked,
+      isForked: history.isForked,
+      isEmptied: history.isEmptied,
     });
   }
 
@@ -149,6 +156,7 @@ export class PartitionRegistration implements PartitionFields {
       partitionEpoch: this.partitionEpoch,
       cleanSinceEpoch: this.cleanSinceEpoch === this.leaderEpoch ? -1 : this.cleanSinceEpoch,
       isForked: this.isForked,
+      isEmptied: this.isEmptied,
       directories: withDirectories ? [...this.directories] : [],
       eligibleLeaderReplicas: withElr && this.elr.length > 0 ? [...this.elr] : null,
       lastKnownElr: withElr && this.lastKnownElr.length > 0 ? [...this.lastKnownElr] : null,

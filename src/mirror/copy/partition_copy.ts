@@ -10,14 +10,14 @@ import { importOwner, type MirroredTopic } from '../../metadata/image/mirror_ima
 import { FIRST_COPY } from '../../metadata/mirror_progress.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import type { PartitionIndex } from '../../model/ids.ts';
+import type { LeaderEpoch, PartitionIndex } from '../../model/ids.ts';
 import type { Clock, Logger } from '../../model/ports.ts';
-import { beginsInOldFormat, convertOldFormats } from '../../records/old_formats.ts';
+import { beginsInOldFormat } from '../../records/old_formats.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
-import { splitBatches } from '../../records/split_batches.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { Role } from '../../replica/role.ts';
 import { continues, hasGaps, headerOf } from './continuity.ts';
+import { MAX_CONVERTED_BYTES, readFetched } from './fetched_batches.ts';
 import { LagClock } from './lag_clock.ts';
 import { losesOnlyProcessedRecords } from './repartition_topic.ts';
 import { type StopReason, stopText } from './stop_reasons.ts';
@@ -25,8 +25,6 @@ import { type StopReason, stopText } from './stop_reasons.ts';
 /** A partition waits for its followers and its disk while it is this far ahead of them. */
 const MAX_UNCOMMITTED_BYTES = 8 * 1024 ** 2;
 const MAX_PARTITION_BYTES = 4 * 1024 ** 2;
-/** This much in the formats before Kafka 0.11 is converted in some tens of milliseconds. */
-const MAX_CONVERTED_BYTES = 128 * 1024;
 const RETRY_MS = 200;
 /** The pause before a stopped partition, or one that this cluster can't write, is tried again. */
 const SLOW_RETRY_MS = 2_000;
@@ -73,6 +71,7 @@ export class PartitionCopy {
   readonly topic: string;
   readonly partition: PartitionIndex;
   readonly name: string;
+  readonly leaderEpoch: LeaderEpoch;
   entry: MirroredTopic;
   /** Whether the cluster stores first copies and what they skip. */
   storesProgress = false;
@@ -117,13 +116,16 @@ export class PartitionCopy {
     this.name = replica.name;
     this.topic = replica.topic;
     this.partition = replica.index;
+    this.leaderEpoch = replica.role.kind === 'leading' ? replica.role.epoch : replica.leaderEpoch;
     this.entry = entry;
     this.#replica = replica;
     this.#role = replica.role;
     this.#log = replica.log!;
     this.#clock = clock;
     this.#logger = logger;
-    this.#lag = new LagClock(this.#monotonicOf(levelMs ?? entry.sinceMs));
+    const topicMs = levelMs ?? entry.sinceMs;
+    const recopyMs = this.#recopy?.sinceMs ?? 0n;
+    this.#lag = new LagClock(this.#monotonicOf(recopyMs > topicMs ? recopyMs : topicMs));
     this.#guessesLag = levelMs === undefined;
   }
 
@@ -142,6 +144,10 @@ export class PartitionCopy {
 
   get storedStop(): string | undefined {
     return this.entry.stops.find(({ index }) => index === this.partition)?.reason;
+  }
+
+  get #recopy(): MirroredTopic['recopies'][number] | undefined {
+    return this.entry.recopies.find(({ index }) => index === this.partition);
   }
 
   get isActive(): boolean {
@@ -201,7 +207,8 @@ export class PartitionCopy {
   fetched(position: FetchPosition, answer: SourceAnswer): void {
     if (!this.isActive || this.isUnread || position.endOffset !== this.#log.endOffset) return;
     const fetched = answer.records?.[0] ?? NO_RECORDS;
-    const read = this.#batchesIn(fetched);
+    const read = readFetched(fetched);
+    this.hasOldFormats = !failed(read) && read.isConverted;
     if (failed(read)) {
       this.stop('unreadable');
       return;
@@ -219,18 +226,6 @@ export class PartitionCopy {
     else if (answer.highWatermark < position.endOffset) this.outOfRange();
     else if (position.expected === undefined || batches.length > 0)
       this.#accept(position, answer, { records, batches });
-  }
-
-  #batchesIn(
-    fetched: Buffer,
-  ): { readonly records: Buffer; readonly batches: readonly RecordBatch[] } | Failure {
-    const { batches, failure } = splitBatches(fetched);
-    this.hasOldFormats = failure?.code === Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT;
-    if (!this.hasOldFormats) return failure ?? { records: fetched, batches };
-    const records = convertOldFormats(fetched, MAX_CONVERTED_BYTES);
-    if (failed(records)) return records;
-    const converted = splitBatches(records);
-    return converted.failure ?? { records, batches: converted.batches };
   }
 
   #findBreak(
@@ -320,7 +315,10 @@ export class PartitionCopy {
 
   #overtaken(sourceStart: bigint): void {
     const { endOffset } = this.#log;
-    const isFirstCopy = this.storesProgress && this.entry.catchUp === FIRST_COPY && !this.#hasCaughtUp;
+    const isFirstCopy =
+      this.storesProgress &&
+      (this.entry.catchUp === FIRST_COPY || this.#recopy !== undefined) &&
+      !this.#hasCaughtUp;
     // Each open transaction needs one of the skipped offsets for its abort marker. The source may still delete more.
     const hasRoom = openTransactionsIn(this.#log).length <= sourceStart - endOffset;
     const isStart = endOffset === 0n && (isFirstCopy || !this.storesProgress);
@@ -377,7 +375,7 @@ export class PartitionCopy {
     const lagMs = hasAll ? 0 : this.#lag.lagMs(highWatermark, nowMs);
     return {
       index: this.partition,
-      leaderEpoch: this.#replica.leaderEpoch,
+      leaderEpoch: this.leaderEpoch,
       endOffset,
       highWatermark: this.#replica.offsetsUnavailable() === undefined ? highWatermark : -1n,
       sourceOffset: this.#sourceEnd,

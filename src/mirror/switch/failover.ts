@@ -18,7 +18,7 @@ export async function failOver(
 ): Promise<MirrorAnswer | Failure> {
   const selection = await selectTopics(parts, mirror, call);
   if (failed(selection)) return selection;
-  const earlier = earlierLosses(parts, mirror, selection);
+  const earlier = [...unfinishedRecopies(parts, selection), ...earlierLosses(parts, mirror, selection)];
   const failure = call.isDryRun
     ? undefined
     : await sealTopics(parts, mirror, { ...selection, isPlanned: false });
@@ -29,6 +29,20 @@ export async function failOver(
       warnings: [...lossesOf(topics), ...earlier, ...warnings],
     }
   );
+}
+
+function unfinishedRecopies({ image }: MirrorParts, { topics }: Selection): string[] {
+  const names = topics.flatMap(
+    ({ name }) =>
+      image()
+        .configs.mirrors.topics.get(name)
+        ?.recopies.map(({ index }) => `${name}-${index}`) ?? [],
+  );
+  return names.length === 0
+    ? []
+    : [
+        `These partitions were being copied again, and may lack old records too: ${listed(names, 10)}. "odradek topic trash" lists their earlier copies.`,
+      ];
 }
 
 /** The answer to an attempt may be lost, and its warnings with it. */

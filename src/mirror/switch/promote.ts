@@ -181,7 +181,7 @@ function checkIntact(
       : partitions.find(({ stopReason }) => stopReason !== '')?.problem;
     if (why === undefined) continue;
     return refuse(
-      `${name} has stopped, because ${why}. Delete the topic in this cluster, or keep it as it is with "odradek mirror failover ${mirror.name} --topics ${name}". "odradek mirror status ${mirror.name}" lists all stopped topics.`,
+      `${name} has stopped, because ${why}. ${atSource === undefined ? 'Delete the topic in this cluster' : `Copy it again with "odradek mirror recopy ${mirror.name}"`}, or keep it as it is with "odradek mirror failover ${mirror.name} --topics ${name}". "odradek mirror status ${mirror.name}" lists all stopped topics.`,
     );
   }
   return undefined;

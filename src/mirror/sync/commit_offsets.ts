@@ -67,11 +67,12 @@ async function commitGroup(
   const mirror = unchangedMirror(image(), call);
   if (failed(mirror)) return mirror;
   let isAhead = false;
-  const due = offsets.filter(({ isRewound, metadata, offset, partition, topic }) => {
+  const due = offsets.filter(({ isRewound, metadata, offset, partition, sourceOffset, topic }) => {
     if (!isCopiedBy(image(), mirror.name, topic)) return false;
     const here = present.get(`${topic}-${partition}`);
     if (here === undefined) return true;
-    const staysAhead = offset < here.committedOffset && hadMembers && !isRewound;
+    const staysAhead =
+      offset < here.committedOffset && sourceOffset < here.committedOffset && hadMembers && !isRewound;
     isAhead ||= staysAhead;
     return (
       !staysAhead && (call.renewsOffsets || offset !== here.committedOffset || metadata !== here.metadata)

@@ -66,7 +66,7 @@ export async function storeLevels(
   await parts.askController({ operation: 'progress', ...basedOn(mirror), progress });
 }
 
-/** Stores the ends of first copies and reversals, and the groups that had not read what was skipped. */
+/** Stores the ends of first copies, recopies and reversals, and the groups that had not read what was skipped. */
 export async function storeCatchUps(
   round: SyncRound,
   topics: readonly TopicReport[],
@@ -80,6 +80,9 @@ export async function storeCatchUps(
         entry.catchUp !== '' &&
         partitions.length === partitionCount &&
         partitions.every(each => each.hasCaughtUp);
+      const endedRecopies = entry.recopies.filter(({ index, leaderEpoch }) =>
+        partitions.some(each => each.index === index && each.leaderEpoch >= leaderEpoch && each.hasCaughtUp),
+      );
       const isUnread = ({ groupId, offsets }: SourceGroup) =>
         entry.skips.some(
           ({ endOffset, index }) => (offsets.get(`${name}-${index}`)?.offset ?? endOffset) < endOffset,
@@ -88,13 +91,14 @@ export async function storeCatchUps(
         .filter(isUnread)
         .slice(0, MAX_UNREAD_GROUPS - entry.unreadBy.length)
         .map(({ groupId }) => groupId);
-      if (hasCaughtUp || unreadBy.length > 0)
+      if (hasCaughtUp || endedRecopies.length + unreadBy.length > 0)
         await parts.askController({
           operation: 'note',
           ...basedOn(mirror),
           topic: name,
           topicId,
           hasCaughtUp,
+          endedRecopies,
           unreadBy,
         });
     },

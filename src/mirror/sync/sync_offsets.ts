@@ -143,9 +143,16 @@ interface OffsetCopy {
  * after a failover, other records get the offsets beyond it.
  * @returns the groups that keep other offsets, because they are used in this cluster
  */
-export async function copyOffsets(round: SyncRound, copy: OffsetCopy): Promise<string[] | Failure> {
-  const { mirror, parts } = round;
-  const commits = commitsOf(round, copy);
+export function copyOffsets(round: SyncRound, copy: OffsetCopy): Promise<string[] | Failure> {
+  return commitOffsets(round, commitsOf(round, copy), copy);
+}
+
+/** @returns as {@link copyOffsets} */
+export async function commitOffsets(
+  { mirror, parts }: SyncRound,
+  commits: MirrorRequest['groups'],
+  { renewsOffsets = false } = {},
+): Promise<string[] | Failure> {
   if (commits.length === 0) return [];
   if (parts.image().topics.byName(GROUP_OFFSETS_TOPIC) === undefined) await parts.createOffsetsTopic();
   const partitions = parts.image().topics.byName(GROUP_OFFSETS_TOPIC)?.partitions;
@@ -166,7 +173,7 @@ export async function copyOffsets(round: SyncRound, copy: OffsetCopy): Promise<s
         operation: 'commit',
         ...basedOn(mirror),
         groups,
-        renewsOffsets: copy.renewsOffsets,
+        renewsOffsets,
       });
       if (failed(answer)) failure ??= answer;
       else kept.push(...answer.groups);
@@ -224,7 +231,14 @@ function commitsOf(round: SyncRound, { earlier = [], groups, topics }: OffsetCop
         if (!takesOffsets(report)) return [];
         const end = report.highWatermark;
         const isRewound = offset < (before.get(groupId)?.get(key)?.offset ?? 0n);
-        return { topic, partition, offset: offset < end ? offset : end, metadata: metadata ?? '', isRewound };
+        return {
+          topic,
+          partition,
+          offset: offset < end ? offset : end,
+          metadata: metadata ?? '',
+          isRewound,
+          sourceOffset: 0n,
+        };
       }),
     }))
     .filter(({ offsets }) => offsets.length > 0);

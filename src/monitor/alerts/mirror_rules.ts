@@ -43,7 +43,7 @@ export const MIRROR_RULES: readonly Rule<MirrorView>[] = [
           summary: `The mirror ${mirror.name} has stopped copying ${listed(
             stopped.map(({ name }) => name),
             3,
-          )}. ${first.name}: ${first.report.problem}. Delete the topic in this cluster to copy it again, or fail it over to keep it.`,
+          )}. ${first.name}: ${first.report.problem}. "odradek mirror recopy ${mirror.name}" copies again what the source has, and a failover keeps the topic as it is.`,
         }
       );
     }),

@@ -26,6 +26,7 @@ export const MIRROR_CALLS = {
     alter: CHANGE,
     pause: CHANGE,
     resume: CHANGE,
+    recopy: CHANGE,
     promote: CHANGE,
     // It is urgent, and another broker can finish it if the first one has died without a word.
     failover: { ...CHANGE, timeoutMs: 20_000, totalMs: CHANGE.timeoutMs },
@@ -44,6 +45,7 @@ export const MIRROR_CALLS = {
     discard: ONE_STEP,
     note: ONE_STEP,
     stop: ONE_STEP,
+    empty: ONE_STEP,
     seal: ONE_STEP,
   },
 } as const satisfies CallFamily;
