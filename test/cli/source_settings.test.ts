@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
-import { createHash, createHmac } from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { type TestContext, test } from 'node:test';
 import { readClientSettings } from '../../src/cli/read_client_settings.ts';
-import { NodeWeb } from '../../src/io/node_web.ts';
 import { sourceSecurity } from '../../src/mirror/source/source_security.ts';
 import { orThrow } from '../../src/model/failure.ts';
-import { LoginTokens } from '../../src/security/oauth/login_tokens.ts';
-import { realPorts } from '../support/real_broker.ts';
+import { MskMock } from '../mirror/msk_mock.ts';
+import { run } from '../support/command_line.ts';
+import { RealBroker } from '../support/real_broker.ts';
 
 const MSK_BROKER = 'b-1.shop.abc123.c2.kafka.eu-west-1.amazonaws.com:9098';
 const MSK_ENDPOINT = 'https://kafka.eu-west-1.amazonaws.com';
@@ -34,24 +33,7 @@ function folderFor(t: TestContext): string {
   return folder;
 }
 
-/** The signature that AWS expects for a presigned GET, by its description of Signature Version 4. */
-function signatureOf({ host, pathname, searchParams }: URL, secret: string): string {
-  const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
-  const query = [...searchParams]
-    .filter(([name]) => name !== 'X-Amz-Signature' && name !== 'User-Agent')
-    .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
-    .sort();
-  const request = ['GET', pathname, query.join('&'), `host:${host}`, '', 'host', sha256('')].join('\n');
-  const scope = searchParams.get('X-Amz-Credential')!.split('/').slice(1);
-  const signed = ['AWS4-HMAC-SHA256', searchParams.get('X-Amz-Date'), scope.join('/'), sha256(request)].join(
-    '\n',
-  );
-  return [...scope, signed]
-    .reduce((key, part) => createHmac('sha256', key).update(part).digest(), Buffer.from(`AWS4${secret}`))
-    .toString('hex');
-}
-
-test("the settings of MSK's guide give a token with a valid signature, at brokers that allow it", async () => {
+test("a mirror logs in with the settings of MSK's guide, at brokers that allow it", async t => {
   for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
   Object.assign(process.env, {
     AWS_EC2_METADATA_DISABLED: 'true',
@@ -69,17 +51,40 @@ test("the settings of MSK's guide give a token with a valid signature, at broker
     String(sourceSecurity(settings, [])),
     /add the token endpoint https:\/\/kafka.eu-west-1.amazonaws.com/,
   );
-  const { sasl } = orThrow(sourceSecurity(settings, [MSK_ENDPOINT]));
-  assert.ok(sasl?.mechanism === 'OAUTHBEARER');
-  const tokens = new LoginTokens({ clock: realPorts.clock, web: new NodeWeb() });
-  const url = new URL(Buffer.from(orThrow(await tokens.token(sasl.source)).value, 'base64url').toString());
+  const msk = new MskMock('another secret');
+  const address = `127.0.0.1:${await msk.listen()}`;
+  const source = await RealBroker.start([`advertised.listeners=PLAINTEXT://${address}`]);
+  const target = await RealBroker.start([`sasl.oauthbearer.allowed.urls=${MSK_ENDPOINT}`]);
+  t.after(async () => {
+    await target.stop();
+    await source.stop();
+    msk.close();
+  });
+  msk.nodePort = source.port;
+  const file = path.join(folderFor(t), 'msk.properties');
+  fs.writeFileSync(file, [...IAM, 'security.protocol=SASL_PLAINTEXT'].join('\n'));
+  const create = () =>
+    run(['mirror', 'create', 'move', '--from', address, '--from-config', file, '-B', target.address], {
+      environment: { AWS_REGION: 'eu-west-1' },
+    });
+  assert.match((await create()).stderr, /Access denied/);
+  msk.secret = 'dummy-secret';
+  const atSource = (line: string) =>
+    run([...line.split(' '), '-B', address, '--command-config', file], {
+      environment: { AWS_REGION: 'eu-west-1' },
+    });
+  assert.equal((await atSource('topic create orders')).code, 0);
+  assert.equal((await atSource('produce orders --value signed')).code, 0);
+  assert.equal((await create()).code, 0);
+  const copied = await run(['consume', 'orders', '--from', 'start', '-n', '1', '-B', target.address]);
+  assert.match(copied.stdout, /signed/);
+  const url = msk.logins.at(-1)!;
   const field = (name: string) => url.searchParams.get(name);
   assert.deepEqual(
     [url.origin, field('Action'), field('X-Amz-Expires'), field('X-Amz-Security-Token')],
     [MSK_ENDPOINT, 'kafka-cluster:Connect', '900', 'dummy/+session='],
   );
   assert.match(field('X-Amz-Credential')!, /^dummy\/\d{8}\/eu-west-1\/kafka-cluster\/aws4_request$/);
-  assert.equal(field('X-Amz-Signature'), signatureOf(url, 'dummy-secret'));
 });
 
 test('an IAM login without a region, or with a role of its own, is refused', async () => {
