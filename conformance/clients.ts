@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { Command } from '../harness/children.ts';
 import { buildRelease } from '../harness/last_release.ts';
-import { build, requireTool, TOOLS, type Workshop } from '../harness/toolchain.ts';
+import { build, buildGo, buildPython, requireTool, TOOLS, type Workshop } from '../harness/toolchain.ts';
 import { COMMON_CASES, type CommonCase, LOGIN_CASES, SHARE_CASES, STREAMS_CASE } from './cases.ts';
 import { cases as fileCases, secondReleaseCases } from './files/cases.ts';
 import { cases as interopCases } from './interop/cases.ts';
@@ -150,19 +150,8 @@ const java: Client = {
 };
 
 /** Builds the suite's program with franz-go. @returns its path */
-export async function franzGoProgram(workshop: Workshop): Promise<string> {
-  await requireTool(TOOLS.go);
-  const folder = join(here, 'franz-go');
-  const into = join(workshop.cache, 'franz-go');
-  const program = join(into, 'program');
-  await build(workshop, {
-    what: 'building the program with Go',
-    into,
-    sources: [`${folder}/`],
-    steps: [{ file: 'go', args: ['build', '-o', program, '.'], cwd: folder }],
-  });
-  return program;
-}
+export const franzGoProgram = (workshop: Workshop): Promise<string> =>
+  buildGo(workshop, join(here, 'franz-go'));
 
 const franzGo: Client = {
   name: 'franz-go',
@@ -201,26 +190,8 @@ const platformatic: Client = {
   },
 };
 
-/** Makes a client of Python's a virtual environment of its own. @returns the path of its interpreter */
-async function pythonWith(workshop: Workshop, name: string, module: string): Promise<string> {
-  await requireTool(TOOLS.python);
-  const requirements = join(here, 'python', module, 'requirements.txt');
-  const into = join(workshop.cache, name);
-  const interpreter = join(into, 'bin/python');
-  await build(workshop, {
-    what: 'installing the client with pip',
-    into,
-    sources: [requirements],
-    steps: [
-      { file: 'python3', args: ['-m', 'venv', into] },
-      {
-        file: interpreter,
-        args: ['-m', 'pip', 'install', '--disable-pip-version-check', '-r', requirements],
-      },
-    ],
-  });
-  return interpreter;
-}
+const pythonWith = (workshop: Workshop, name: string, module: string): Promise<string> =>
+  buildPython(workshop, name, join(here, 'python', module, 'requirements.txt'));
 
 /** A Python that has librdkafka's client, for other programs than the suite's. */
 export const librdkafkaPython = (workshop: Workshop): Promise<string> =>

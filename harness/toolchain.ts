@@ -13,7 +13,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { type Command, start } from './children.ts';
 
 /** A tool that the machine does not have, with how to get it. */
@@ -156,6 +156,40 @@ export async function build(workshop: Workshop, { what, into, sources, steps }: 
   mkdirSync(into, { recursive: true });
   for (const step of steps) await run(workshop, step);
   writeFileSync(stamp, from);
+}
+
+/** Builds the Go program of a folder. @returns its path */
+export async function buildGo(workshop: Workshop, folder: string): Promise<string> {
+  await requireTool(TOOLS.go);
+  const into = join(workshop.cache, basename(folder));
+  const program = join(into, 'program');
+  await build(workshop, {
+    what: 'building the program with Go',
+    into,
+    sources: [`${folder}/`],
+    steps: [{ file: 'go', args: ['build', '-o', program, '.'], cwd: folder }],
+  });
+  return program;
+}
+
+/** Makes a client of Python's a virtual environment of its own. @returns the path of its interpreter */
+export async function buildPython(workshop: Workshop, name: string, requirements: string): Promise<string> {
+  await requireTool(TOOLS.python);
+  const into = join(workshop.cache, name);
+  const interpreter = join(into, 'bin/python');
+  await build(workshop, {
+    what: 'installing the client with pip',
+    into,
+    sources: [requirements],
+    steps: [
+      { file: 'python3', args: ['-m', 'venv', into] },
+      {
+        file: interpreter,
+        args: ['-m', 'pip', 'install', '--disable-pip-version-check', '-r', requirements],
+      },
+    ],
+  });
+  return interpreter;
 }
 
 async function run(workshop: Workshop, step: Command): Promise<void> {

@@ -31,16 +31,19 @@ const KAFKA_SETTINGS = [
   'offsets.topic.num.partitions=4',
   'log.cleaner.backoff.ms=1000',
   'log.cleaner.dedupe.buffer.size=4000000',
+  'log.initial.task.delay.ms=1000',
+  'log.retention.check.interval.ms=1000',
+  'log.index.size.max.bytes=65536',
 ];
 
-/** Two brokers, of which the first is the only controller: the fewest JVMs among which leaders can move. */
+/** Three brokers, of which the first is the only controller. */
 export async function startKafka(classPath: string, { folder, security }: SiteOptions): Promise<Site> {
-  const [first, second] = await testedPlaces(2);
+  const [first, ...others] = await testedPlaces(3);
   const cluster = await TestedCluster.start(
     smallKafkaEngine(classPath, QUICK_JVM),
     path.join(folder, 'kafka'),
     {
-      places: [first!, { ...second!, role: 'broker' }],
+      places: [first!, ...others.map(place => ({ ...place, role: 'broker' as const }))],
       security,
       settings: KAFKA_SETTINGS,
     },

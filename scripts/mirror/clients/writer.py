@@ -2,6 +2,7 @@
 
 `orders` gets transactions, of which every third is aborted and the last stays open. An idempotent producer writes
 `events`, `audit`, and `profiles`, which gets tombstones too. A value is a frequent word and a unique one.
+`wide` gets a record in each of its partitions in turn, and `bulk` more bytes than its retention keeps.
 """
 
 import itertools
@@ -14,6 +15,9 @@ from confluent_kafka import KafkaException, Producer
 
 RECORDS = 12
 PAUSE_SECONDS = 0.5
+WIDE_PARTITIONS = 1000
+WIDE_RECORDS = 50
+BULK_BYTES = 700_000
 
 settings, name = json.loads(sys.argv[1]), sys.argv[2]
 plain = Producer({**settings, "enable.idempotence": True, "compression.type": "gzip"})
@@ -29,6 +33,14 @@ def write(producer, topic, turn, **options):
     values = [f"word{at} {topic}-{name}-{turn}-{at}" for at in range(RECORDS)]
     for at, value in enumerate(values):
         producer.produce(topic, key=f"key{at}", value=value, **options)
+    return values
+
+
+def spread(turn):
+    numbers = range(turn * WIDE_RECORDS, (turn + 1) * WIDE_RECORDS)
+    values = [f"word wide-{name}-{number}" for number in numbers]
+    for number, value in zip(numbers, values, strict=True):
+        plain.produce("wide", value=value, partition=number % WIDE_PARTITIONS, on_delivery=delivered)
     return values
 
 
@@ -62,8 +74,10 @@ for turn in itertools.count():
     write(plain, "audit", turn, on_delivery=delivered, headers={"writer": name})
     write(plain, "profiles", turn, on_delivery=delivered)
     plain.produce("profiles", key=f"key{turn % RECORDS}", value=None, on_delivery=delivered)
+    plain.produce("bulk", key=f"{name}-{turn}", value=os.urandom(BULK_BYTES), on_delivery=delivered)
+    wide = spread(turn)
     plain.flush()
-    print(*events, *transact(turn), sep="\n", flush=True)
+    print(*events, *wide, *transact(turn), sep="\n", flush=True)
     if select.select([sys.stdin], [], [], PAUSE_SECONDS)[0]:
         break
 
