@@ -10,7 +10,7 @@ import { RunningMirror } from './running_mirror.ts';
 import { failOver } from './switch/failover.ts';
 import { promote } from './switch/promote.ts';
 import { reverse } from './switch/reverse.ts';
-import { commitCopiedOffsets } from './sync/commit_offsets.ts';
+import { commitCopiedOffsets, findReaders } from './sync/commit_offsets.ts';
 
 /** A broker's mirrors: it runs those of the metadata, and answers the calls of clients and other brokers. */
 export class ClusterMirrors {
@@ -56,6 +56,8 @@ export class ClusterMirrors {
         const groups = await this.#parts.groups.list([], []);
         return failed(groups) ? groups : { groups: groups.map(({ groupId }) => groupId) };
       }
+      case 'readers':
+        return await findReaders(this.#parts, call);
       case 'report': {
         const wanted = this.running.filter(({ mirror }) => mirror.name === call.mirror);
         if (call.sourceEpochs >= 0n) for (const each of wanted) each.sourceEpochsSeen(call.sourceEpochs);

@@ -16,7 +16,7 @@ import { basedOn, type MirrorParts } from './mirror_parts.ts';
 import { ALL_NAMES, checkPattern, matcherOf, topicMatcherOf } from './name_pattern.ts';
 import { gatherTopics } from './reports.ts';
 import { isOtherTopic, readSourceTopics, withSource } from './source/source_client.ts';
-import { commitOffsets, readSourceGroups } from './sync/sync_offsets.ts';
+import { commitOffsets, localGroups, readSourceGroups } from './sync/sync_offsets.ts';
 import type { SyncRound } from './sync/sync_topics.ts';
 
 /*
@@ -62,25 +62,34 @@ async function recopyIn(round: SyncRound, call: MirrorRequest): Promise<MirrorAn
   const topics = (await gatherTopics(round.parts, round.mirror)).filter(({ name }) => matches(name));
   if (topics.length === 0 && call.topicPattern !== null)
     return refuse(`no topic of the mirror "${round.mirror.name}" matches "${call.topicPattern}" as a whole`);
+  const absent = call.indexes.filter(index => topics.every(({ partitionCount }) => index >= partitionCount));
+  if (absent.length > 0) return refuse(`none of these topics has a partition ${absent[0]}`);
   const plans = topics.map(topic => planOf(round, topic, call.indexes));
   const recopies = plans.flatMap(plan => plan.recopy ?? []);
   const left = plans.flatMap(plan => plan.left).slice(0, MAX_WARNINGS);
   if (recopies.length === 0 && left.length > 0) return refuse(left.join(' '));
-  const kept = call.isDryRun ? [] : await rewindGroups(round, recopies);
+  const kept =
+    (await begin(round, recopies, { isDryRun: true })) ?? (await rewindGroups(round, recopies, call));
   if (failed(kept)) return kept;
-  const failure = (await mapLimited(call.isDryRun ? [] : recopies, each => begin(round, each))).find(failed);
+  const failure = call.isDryRun ? undefined : await begin(round, recopies, { isDryRun: false });
+  if (failure !== undefined) return afterRewind(failure);
   await round.parts.caughtUp();
-  return (
-    failure ?? {
-      topics: recopies.filter(({ isWhole }) => isWhole).map(({ topic }) => topic.name),
-      partitions: recopies.flatMap(({ partitions, topic }) =>
-        partitions.map(({ index }) => `${topic.name}-${index}`),
-      ),
-      groups: kept,
-      warnings: left,
-    }
-  );
+  return {
+    topics: recopies.filter(({ isWhole }) => isWhole).map(({ topic }) => topic.name),
+    partitions: namesOf(recopies),
+    groups: kept,
+    warnings: left,
+  };
 }
+
+const namesOf = (recopies: readonly Recopy[]): string[] =>
+  recopies.flatMap(({ partitions, topic }) => partitions.map(({ index }) => `${topic.name}-${index}`));
+
+const afterRewind = ({ code, message }: Failure) =>
+  new Failure(
+    code,
+    `${message}. Groups may be at offset 0 in the stopped partitions until this command has succeeded.`,
+  );
 
 /** @returns also the reasons why stopped partitions are left as they are */
 function planOf(
@@ -140,9 +149,13 @@ function obstacleOf(
 /**
  * Lowers the copied offsets before the logs are emptied. They then rise with the new copies, and a failover in between finds
  * none beyond the end of its log. A stopped partition gets no other offsets meanwhile.
- * @returns the groups that keep their offsets, because they are used in this cluster
+ * @returns the groups that keep their offsets, because they are used in this cluster, or the source has none for them
  */
-async function rewindGroups(round: SyncRound, recopies: readonly Recopy[]): Promise<string[] | Failure> {
+async function rewindGroups(
+  round: SyncRound,
+  recopies: readonly Recopy[],
+  { isDryRun }: MirrorRequest,
+): Promise<string[] | Failure> {
   const rewound = recopies.flatMap(({ partitions, topic }) =>
     partitions.map(({ index, stopReason }) => ({
       topic: topic.name,
@@ -153,7 +166,12 @@ async function rewindGroups(round: SyncRound, recopies: readonly Recopy[]): Prom
     })),
   );
   if (rewound.length === 0) return [];
+  const readers = () =>
+    localGroups(round.parts, { operation: 'readers', mirror: '', partitions: namesOf(recopies) });
+  const before = await readers();
+  if (failed(before)) return before;
   const { failure, groups } = await readSourceGroups(round);
+  if (failure !== undefined) return failure;
   const commits = groups.flatMap(({ groupId, isShare, offsets: atSource }) => {
     const offsets = rewound.flatMap(each => {
       const sourceOffset = atSource.get(`${each.topic}-${each.partition}`)?.offset;
@@ -161,19 +179,31 @@ async function rewindGroups(round: SyncRound, recopies: readonly Recopy[]): Prom
     });
     return offsets.length === 0 ? [] : { groupId, isShare, offsets };
   });
-  return failure ?? (await commitOffsets(round, commits));
+  const copied = new Set(commits.map(({ groupId }) => groupId));
+  if (isDryRun) return before.filter(groupId => !copied.has(groupId));
+  const inUse = await commitOffsets(round, commits);
+  if (failed(inUse)) return afterRewind(inUse);
+  const after = await readers();
+  return failed(after) ? afterRewind(after) : [...new Set([...inUse, ...after])];
 }
 
-function begin({ mirror, parts }: SyncRound, { isWhole, partitions, topic: { name, topicId } }: Recopy) {
-  const about = { ...basedOn(mirror), topic: name, topicId };
-  const stops = partitions.map(({ index, leaderEpoch, stopReason }) => ({
-    index,
-    leaderEpoch,
-    reason: stopReason,
-  }));
-  return parts.askController(
-    isWhole
-      ? { operation: 'discard', ...about, deletesTopics: true }
-      : { operation: 'empty', ...about, stops },
-  );
+async function begin(
+  { mirror, parts }: SyncRound,
+  recopies: readonly Recopy[],
+  { isDryRun }: { readonly isDryRun: boolean },
+): Promise<Failure | undefined> {
+  const answers = await mapLimited(recopies, ({ isWhole, partitions, topic: { name, topicId } }) => {
+    const about = { ...basedOn(mirror), topic: name, topicId, isDryRun };
+    const stops = partitions.map(({ index, leaderEpoch, stopReason }) => ({
+      index,
+      leaderEpoch,
+      reason: stopReason,
+    }));
+    return parts.askController(
+      isWhole
+        ? { operation: 'discard', ...about, deletesTopics: true }
+        : { operation: 'empty', ...about, stops },
+    );
+  });
+  return answers.find(failed);
 }

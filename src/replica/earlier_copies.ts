@@ -1,6 +1,6 @@
 import { offsetsText } from '../log/files/holes.ts';
 import { type Failure, failed } from '../model/failure.ts';
-import { asOffset, type LeaderEpoch, type NodeId, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
+import { asOffset, type LeaderEpoch, NO_NODE, type NodeId, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
 import type { Clock, Logger } from '../model/ports.ts';
 import { wait } from '../model/wait.ts';
 import type { LogStore } from './log_store.ts';
@@ -35,6 +35,7 @@ export class EarlierCopies {
   standsAside(partition: Partition, state: PartitionState): boolean {
     if (this.#leaving.has(partition)) return true;
     if (state.isEmptied !== true || this.#goneSince.get(partition) === state.cleanSinceEpoch) return false;
+    if (state.leader === NO_NODE) return false;
     if (!this.#hasEarlierCopy(partition, state)) {
       this.#goneSince.set(partition, state.cleanSinceEpoch);
       return false;
@@ -49,9 +50,13 @@ export class EarlierCopies {
     { config, log }: Partition,
     { cleanSinceEpoch = UNKNOWN_LEADER_EPOCH, elr = [], isr }: PartitionState,
   ): boolean {
-    // After the switch nothing would bring the records back. A leader of an older release may have kept them.
-    const isNeeded = config.importStatus === undefined && [...isr, ...elr].includes(this.#options.nodeId);
-    return !isNeeded && log!.endOffset > 0n && (log!.latestLeaderEpoch ?? -1) < cleanSinceEpoch;
+    const { endOffset, latestLeaderEpoch } = log!;
+    if (endOffset === 0n || (latestLeaderEpoch ?? -1) >= cleanSinceEpoch) return false;
+    // Such a replica gets all that it needs from its leader.
+    if (![...isr, ...elr].includes(this.#options.nodeId)) return true;
+    // A log without records may have no epochs, in either copy. After the switch nothing would bring records back that a
+    // leader of an older release has kept.
+    return latestLeaderEpoch !== undefined && config.importStatus !== undefined;
   }
 
   async #remove(partition: Partition, state: PartitionState): Promise<void> {
@@ -68,7 +73,8 @@ export class EarlierCopies {
     const log = partition.asFollower.followedLog(partition.role);
     if (failed(log)) return log;
     const offsets = offsetsText({ offset: log.logStartOffset, endOffset: log.endOffset });
-    const branch = await logs.takeBranch(log, log.logStartOffset);
+    const hasRecords = log.logStartOffset < log.endOffset;
+    const branch = hasRecords ? await logs.takeBranch(log, log.logStartOffset) : undefined;
     if (failed(branch)) return branch;
     for (const loss of log.damage.losses) await log.repair.forget(loss);
     // An unclean election may have chosen the earlier copy meanwhile.
@@ -79,7 +85,7 @@ export class EarlierCopies {
     if (failure !== undefined) return failure;
     await branch?.finish();
     const fields = { partition: partition.name, offsets, isInTrash: branch !== undefined };
-    logger.info('A replica has given up its earlier copy of a mirrored partition', fields);
+    if (hasRecords) logger.info('A replica has given up its earlier copy of a mirrored partition', fields);
     return undefined;
   }
 }

@@ -15,13 +15,15 @@ const THREE_BROKERS = {
   targetBrokers: 2,
   ofTarget: ['default.replication.factor=3', 'min.insync.replicas=2', 'log.segment.bytes=1048576'],
 };
+/** Four records fill a segment. */
+const VALUE_BYTES = 300_000;
 const TARGETS = [TARGET, 3, 4];
 
 async function write(both: TwoClusters, index: number, values: readonly string[], client = both.source) {
   const producer = new Producer(client, { acks: -1, isIdempotent: true });
   const target = { topic: 'orders', partition: asPartitionIndex(index), key: null };
   for (const value of values)
-    ok(await both.run(producer.send({ ...target, value: Buffer.from(value.padEnd(300_000)) })));
+    ok(await both.run(producer.send({ ...target, value: Buffer.from(value.padEnd(VALUE_BYTES)) })));
 }
 
 const numbered = (name: string, count: number) => Array.from({ length: count }, (_, at) => `${name}${at}`);
@@ -153,6 +155,45 @@ for (let seed = 1; seed <= 12; seed++) {
   });
 }
 
+for (const [count, options] of [
+  [1, {}],
+  [3, THREE_BROKERS],
+] as const) {
+  test(`a new copy without records keeps its offsets when its ${count} replicas restart`, async () => {
+    const { both, earlier } = await diverged(options);
+    const ids = TARGETS.slice(0, count);
+    ok(await both.call('recopy', { indexes: [1] }));
+    await both.sync();
+    await both.run(
+      deleteRecords(both.source, [{ topic: 'orders', partition: asPartitionIndex(1), offset: asOffset(6n) }]),
+    );
+    await both.sync();
+    for (const id of ids) await both.run(logOf(both, id, 1).deleteOldSegments());
+    ok(await both.call('pause'));
+    for (const id of ids.toReversed()) await both.run(both.world.machine(id).stop());
+    await both.world.start();
+    await both.world.time.advance(20_000);
+    for (const id of ids) assert.equal(logOf(both, id, 1).endOffset, 6n);
+    assert.deepEqual(await earlierCopy(both), earlier);
+  });
+}
+
+test("an undeleted earlier copy does not take a new producer for the source's", async () => {
+  const both = await TwoClusters.start();
+  await both.mirror();
+  ok(await both.call('pause'));
+  await both.write('orders', 5);
+  await both.run(deleteRecords(both.source, [{ ...first('orders'), offset: asOffset(11n) }]));
+  ok(await both.call('resume'));
+  await both.sync();
+  ok(await both.call('recopy'));
+  await both.sync();
+  ok(await both.run(undeleteTopic(both.target, { topic: 'orders.branch-0-1', as: 'earlier' })));
+  await both.sync();
+  ok(await both.write('earlier', 10, { client: both.target }));
+  assert.equal(both.replica('earlier').log!.endOffset, 20n);
+});
+
 test('a recopy passes over what the source deletes meanwhile, until it has caught up', async () => {
   const { both } = await diverged();
   const trim = (offset: bigint) =>
@@ -185,7 +226,7 @@ test('a recopy passes over what the source deletes meanwhile, until it has caugh
   assert.deepEqual(await reasonsOf(both), ['', 'overtaken', 'diverged']);
 });
 
-test('no copied offset lies beyond the end of a new copy', async () => {
+test('no copied offset lies beyond the end of a new copy, and groups that keep theirs are named', async () => {
   const both = await TwoClusters.start();
   await both.commit('billing', 10n);
   await both.mirror();
@@ -197,7 +238,10 @@ test('no copied offset lies beyond the end of a new copy', async () => {
   ok(await both.call('resume'));
   await both.sync();
   assert.equal(await both.copiedOffset('billing'), 10n);
-  ok(await both.call('recopy'));
+  await both.commit('analytics', 9n, both.target);
+  assert.deepEqual(ok(await both.call('recopy', { isDryRun: true })).groups, ['analytics']);
+  assert.equal(await both.copiedOffset('billing'), 10n);
+  assert.deepEqual(ok(await both.call('recopy')).groups, ['analytics']);
   assert.equal(await both.copiedOffset('billing'), 0n);
   await both.sync();
   assert.equal(await both.copiedOffset('billing'), 13n);
@@ -217,6 +261,7 @@ test('a recopy is refused if the earlier copy could not be kept, or the source d
   assert.match(String(await both.call('recopy')), /trash is off/);
   await setTrash('3600000');
   assert.match(String(await both.call('recopy', { topicPattern: 'order' })), /no topic .* matches/);
+  assert.match(String(await both.call('recopy', { indexes: [7] })), /has a partition 7/);
   both.world.machine(SOURCE).kill();
   assert.match(String(await both.call('recopy')), /Cannot read from the source/);
   assert.deepEqual(await contentOf(both, logOf(both, TARGET, 1)), earlier);

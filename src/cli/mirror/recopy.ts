@@ -30,7 +30,7 @@ export const mirrorRecopy: Action<[name: string], Options> = async (context, [mi
   const what = Object.entries({ partition: partitions, topic: topics })
     .flatMap(([noun, names]) => (names.length === 0 ? [] : counted(names.length, noun)))
     .join(' and ');
-  const kept = `These groups are used in this cluster and keep their offsets, so they may skip or repeat records: ${listed(groups, 10)}. Check them when the copy has caught up.`;
+  const kept = `These groups keep their offsets, since they are used in this cluster or the source has none for them, so they may skip or repeat records: ${listed(groups, 10)}. Check them when the copy has caught up.`;
   const warnings = [...answer.warnings, ...(groups.length > 0 ? [kept] : [])];
   const outcome = { mirror, executed, topics, partitions, groups: [], warnings };
   if (what === '')

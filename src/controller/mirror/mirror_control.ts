@@ -44,7 +44,7 @@ export function changeMirror(
   if (operation === 'progress') return storeProgress(context, call);
   const records =
     operation === 'acls' ? changeAcls(context, mirror, call) : changeMirroredTopic(context, operation, call);
-  return failed(records) ? records : atomically({}, records);
+  return failed(records) ? records : atomically({}, call.isDryRun ? [] : records);
 }
 
 function storeProgress({ image }: ControllerContext, call: MirrorRequest): Decision<MirrorAnswer> | Failure {

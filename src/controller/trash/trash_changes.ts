@@ -21,6 +21,7 @@ import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
 import { applyChanges, type ConfigChange } from '../../settings/config_changes.ts';
 import { type ConfigResource, ConfigResourceType } from '../../settings/config_resource.ts';
+import { IMPORT_STATUS_KEY } from '../../settings/import_status.ts';
 import {
   isRetentionLowered,
   RETENTION_SETTING,
@@ -110,7 +111,10 @@ export class TrashChanges {
     if (known !== undefined && (known.state !== 'kept' || inSync.includes(brokerId))) return [];
     const name = `${topic.name.slice(0, MAX_BRANCH_STEM)}.branch-${index}-${partition.cleanSinceEpoch}`;
     const { maxMessageBytes } = this.#settings.of(this.#configsOf(topic));
+    const importStatus = this.#configsOf(topic).get(IMPORT_STATUS_KEY);
     const configs = {
+      // Another cluster's producers must not be taken for those that write to the undeleted branch.
+      ...(importStatus !== undefined && { [IMPORT_STATUS_KEY]: importStatus }),
       'cleanup.policy': 'delete',
       'retention.ms': '-1',
       'retention.bytes': '-1',

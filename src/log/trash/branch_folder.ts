@@ -1,7 +1,7 @@
 import type { TrashManifest } from '../../messages/trash/trash_manifest.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
-import { asOffset, asPartitionIndex, maxOffset } from '../../model/ids.ts';
+import { asOffset, asPartitionIndex, maxOffset, minOffset } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
 import type { LogDirectory } from '../directories/log_directory.ts';
 import { partitionName } from '../directories/partition_name.ts';
@@ -67,9 +67,11 @@ export class BranchFolder implements BranchKeeper {
       trash.plan(directory, partitionName(name, asPartitionIndex(0)), facts);
     const isReady = await trash.use(folder, async () => {
       const endOffset = maxOffset(asOffset(folder.manifest.endOffset), log.endOffset);
+      const earlierStart =
+        folder.manifest.endOffset > 0n ? asOffset(folder.manifest.startOffset) : startOffset;
       folder.manifest = {
         ...folder.manifest,
-        startOffset,
+        startOffset: minOffset(earlierStart, startOffset),
         endOffset,
         recoveryPoint: endOffset,
         isWhole: false,

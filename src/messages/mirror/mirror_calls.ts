@@ -106,6 +106,8 @@ export const MirrorRequest = message(
       },
       { tag: 23 },
     ),
+    /** As `topic-partition`. */
+    partitions: array('0+', 'string', { tag: 36 }),
     /** Commits unchanged offsets too, so that they don't expire. */
     renewsOffsets: bool('0+', { tag: 24 }),
     /** Asks a broker of 0.2.0 for `highestProducerId` in a report. */

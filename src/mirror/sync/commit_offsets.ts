@@ -5,6 +5,7 @@ import { isMirrored, unchangedMirror } from '../../metadata/mirror_rules.ts';
 import { type ErrorCode, Errors, errorText } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
+import { mapLimited } from '../../model/tasks/in_chunks.ts';
 import type { MirrorParts } from '../mirror_parts.ts';
 
 /*
@@ -44,6 +45,29 @@ export async function commitCopiedOffsets(
       groups: call.groups.filter((_, index) => results[index] === 'kept').map(({ groupId }) => groupId),
     }
   );
+}
+
+/** @returns this coordinator's groups that have an offset above 0 in one of the partitions */
+export async function findReaders(
+  { groups }: MirrorParts,
+  call: MirrorRequest,
+): Promise<MirrorAnswer | Failure> {
+  const known = await groups.list([], []);
+  if (failed(known)) return known;
+  const wanted = new Set(call.partitions);
+  const readers = await mapLimited(known, async ({ groupId }) => {
+    const { topics } = await groups.fetchOffsets({
+      groupId,
+      topics: null,
+      requireStable: false,
+      client: NO_MEMBER,
+    });
+    const hasRead = topics.some(({ name, partitions }) =>
+      partitions.some(each => each.committedOffset > 0n && wanted.has(`${name}-${each.partitionIndex}`)),
+    );
+    return hasRead ? [groupId] : [];
+  });
+  return { groups: readers.flat() };
 }
 
 async function commitGroup(

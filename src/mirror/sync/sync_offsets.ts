@@ -11,6 +11,7 @@ import { groupBy } from '../../model/group_by.ts';
 import { NO_NODE, type NodeId } from '../../model/ids.ts';
 import { chunksOf, mapLimited } from '../../model/tasks/in_chunks.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
+import type { MirrorCall } from '../../peers/calls/mirror_calls.ts';
 import { basedOn, type MirrorParts } from '../mirror_parts.ts';
 import { matcherOf } from '../name_pattern.ts';
 import { isOtherTopic } from '../source/source_client.ts';
@@ -44,10 +45,10 @@ interface SourceGroups {
   readonly failure: Failure | undefined;
 }
 
-/** A source leaves the groups of a coordinator that is down or moving out of its list. This cluster knows most of them. */
-async function unlistedGroups(
+/** Asks all coordinators of this cluster for groups. */
+export async function localGroups(
   parts: MirrorParts,
-  found: readonly { readonly groupId: string }[],
+  call: MirrorCall<'toBrokers'>,
 ): Promise<string[] | Failure> {
   const coordinators = new Set(
     parts
@@ -55,12 +56,20 @@ async function unlistedGroups(
       .topics.byName(GROUP_OFFSETS_TOPIC)
       ?.partitions.map(({ leader }) => leader),
   );
-  const answers = await mapLimited([...coordinators], id =>
-    parts.askBroker(id, { operation: 'groups', mirror: '' }),
+  const answers = await mapLimited([...coordinators], id => parts.askBroker(id, call));
+  return (
+    answers.find(failed) ?? [...new Set(answers.flatMap(answer => (failed(answer) ? [] : answer.groups)))]
   );
-  const known = new Set(answers.flatMap(answer => (failed(answer) ? [] : answer.groups)));
-  for (const { groupId } of found) known.delete(groupId);
-  return answers.find(failed) ?? [...known];
+}
+
+/** A source leaves the groups of a coordinator that is down or moving out of its list. This cluster knows most of them. */
+async function unlistedGroups(
+  parts: MirrorParts,
+  found: readonly { readonly groupId: string }[],
+): Promise<string[] | Failure> {
+  const known = await localGroups(parts, { operation: 'groups', mirror: '' });
+  const listedIds = new Set(found.map(({ groupId }) => groupId));
+  return failed(known) ? known : known.filter(groupId => !listedIds.has(groupId));
 }
 
 function takesShareGroups(parts: MirrorParts): boolean {

@@ -32,7 +32,7 @@ export const MIRROR_CALLS = {
     failover: { ...CHANGE, timeoutMs: 20_000, totalMs: CHANGE.timeoutMs },
     delete: CHANGE,
   },
-  toBrokers: { report: { timeoutMs: 3_000 }, groups: ONE_STEP, commit: ONE_STEP },
+  toBrokers: { report: { timeoutMs: 3_000 }, groups: ONE_STEP, readers: ONE_STEP, commit: ONE_STEP },
   toController: {
     store: ONE_STEP,
     remove: ONE_STEP,
