@@ -106,6 +106,7 @@ export class LoopWatch {
       trustedNowMs: () => clock.trustedNowMs(),
       uptimeMs: () => clock.uptimeMs?.() ?? clock.monotonicMs(),
       monotonicMs: () => clock.monotonicMs(),
+      afterTurn: callback => clock.afterTurn(callback),
       startTimer: (delayMs, callback) =>
         clock.startTimer(delayMs, () => {
           this.begun(clock.monotonicMs());

@@ -7,7 +7,7 @@ import { metadataLogDirectory } from '../raft/partition_metadata_log.ts';
 /* The files of a disaster recovery. `directory` is always the log directory that has the metadata. */
 
 /** Has the input of a disaster recovery from its first change to its last. */
-export const journalPath = (directory: string): string => `${directory}/.recovery`;
+export const inputPath = (directory: string): string => `${directory}/.recovery`;
 
 /** Marks a node whose cluster was recovered without it, and has the message that says so. */
 export const supersededPath = (directory: string): string => `${metadataLogDirectory(directory)}/.superseded`;
@@ -22,7 +22,7 @@ export function backupPath(directory: string, newClusterId: string): string {
 /** The reason why a node must not start with this directory; undefined if it may. */
 export function disasterRecoveryObstacle(disk: Disk, directory: string): Failure | undefined {
   try {
-    const text = disk.exists(journalPath(directory))
+    const text = disk.exists(inputPath(directory))
       ? `The recovery of ${directory} has not finished. Repeat "odradek cluster recover" with the same options`
       : readText(disk, supersededPath(directory));
     return text === undefined ? undefined : new Failure(Errors.INCONSISTENT_CLUSTER_ID, text);

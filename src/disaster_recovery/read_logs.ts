@@ -6,6 +6,9 @@ import { type CheckpointFormat, readCheckpoint } from '../log/files/checkpoint_f
 import { FileState, FileSuffix, LEADER_EPOCH_FILE, parseSegmentFileName } from '../log/files/file_names.ts';
 import { LogFile, OpenFiles } from '../log/files/open_files.ts';
 import { storedTopicId } from '../log/files/partition_metadata.ts';
+import type { RegisteredProcess } from '../log/inventory/inventory.ts';
+import { JOURNAL_FILES } from '../log/journal/journal_format.ts';
+import { asReplayed } from '../log/journal/replayed_disk.ts';
 import { LEADER_EPOCH_FORMAT } from '../log/leader_epochs.ts';
 import { MAX_SUMMARIZED_EPOCHS } from '../log/log_comparison.ts';
 import { decodeProducerSnapshot } from '../log/producers/producer_snapshot.ts';
@@ -17,6 +20,7 @@ import { readManifest } from '../log/trash/trash_folder.ts';
 import { failed } from '../model/failure.ts';
 import { asOffset, minOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
 import type { Disk } from '../model/ports.ts';
+import { chunksOf } from '../model/tasks/in_chunks.ts';
 import { topicNameProblem } from '../model/topic_name.ts';
 import { readBytes } from '../raft/repair/install_copy.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
@@ -45,7 +49,7 @@ export function filesOf(disk: Disk, folder: string, suffix: FileSuffix): FileAtO
 export async function syncSegments(
   disk: Disk,
   folder: string,
-  segments: readonly FileAtOffset[],
+  segments: readonly Pick<FileAtOffset, 'path'>[],
 ): Promise<void> {
   for (const { path } of segments) {
     const file = disk.open(path, 'write');
@@ -73,14 +77,19 @@ export async function scanSegment(
   }
 }
 
+/** Reads the logs with what their journal has of them. @param last the broker's last registration */
 export async function readLogs(
-  disk: Disk,
-  { id, path, wasCleanShutdown }: SurvivingDirectory,
+  stored: Disk,
+  directory: SurvivingDirectory,
+  last: RegisteredProcess | undefined,
 ): Promise<SurvivingLog[]> {
+  const { id, path, wasCleanShutdown } = directory;
+  const folders = logFoldersIn(stored, path);
+  const disk = await asReplayed(stored, directory, { folders, last });
   const highWatermarks = new Map(entriesOf(disk, `${path}/${OffsetFile.highWatermarks}`, OFFSET_FORMAT));
   const recoveryPoints = new Map(entriesOf(disk, `${path}/${OffsetFile.recoveryPoints}`, OFFSET_FORMAT));
   const logs: SurvivingLog[] = [];
-  if (!wasCleanShutdown) await syncTails(disk, path, recoveryPoints);
+  if (!wasCleanShutdown) await syncTails(stored, path, recoveryPoints);
   for (const name of disk.list(path)) {
     const parsed = parsePartitionDirectory(name);
     const folder = `${path}/${name}`;
@@ -141,25 +150,31 @@ function tailOf(disk: Disk, segments: readonly FileAtOffset[], recoveryPoint: bi
   return segments.slice(Math.max(0, first));
 }
 
+const logFoldersIn = (disk: Disk, directory: string): string[] =>
+  disk
+    .list(directory)
+    .filter(name => parsePartitionDirectory(name)?.kind === 'log' && disk.isDirectory(`${directory}/${name}`))
+    .map(name => `${directory}/${name}`);
+
 async function syncTails(
   disk: Disk,
   directory: string,
   recoveryPoints: ReadonlyMap<string, bigint>,
 ): Promise<void> {
-  const names = disk
-    .list(directory)
-    .filter(
-      name => parsePartitionDirectory(name)?.kind === 'log' && disk.isDirectory(`${directory}/${name}`),
-    );
-  for (let at = 0; at < names.length; at += SYNCS_AT_ONCE) {
-    const syncs = names.slice(at, at + SYNCS_AT_ONCE).map(async name => {
-      const folder = `${directory}/${name}`;
+  for (const folders of chunksOf(logFoldersIn(disk, directory), SYNCS_AT_ONCE)) {
+    const syncs = folders.map(async folder => {
       const segments = filesOf(disk, folder, FileSuffix.log);
-      await syncSegments(disk, folder, tailOf(disk, segments, recoveryPoints.get(name) ?? 0n));
+      const recoveryPoint = recoveryPoints.get(folder.slice(directory.length + 1)) ?? 0n;
+      await syncSegments(disk, folder, tailOf(disk, segments, recoveryPoint));
     });
     await Promise.all(syncs);
   }
-  await disk.syncDirectory(directory);
+  const journal = JOURNAL_FILES.map(name => ({ path: `${directory}/${name}` }));
+  await syncSegments(
+    disk,
+    directory,
+    journal.filter(({ path }) => disk.exists(path)),
+  );
 }
 
 async function readTail(disk: Disk, tail: readonly FileAtOffset[]) {

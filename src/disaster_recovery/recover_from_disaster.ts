@@ -25,8 +25,8 @@ import { type DisasterRecoveryInput, refusal, type Survivor } from './survivor.t
  * 1. Lock and survey the directories (stopped_node.ts). Surveys of other machines come in files.
  * 2. Plan the new metadata from the surveys alone (plan_disaster_recovery.ts).
  * 3. Refuse if a node of the cluster runs (running_nodes.ts).
- * 4. Write the surveys to a journal, rewrite the metadata and the cluster id, and remove the journal. A repeated run
- *    plans from the journal.
+ * 4. Store the surveys as the input, rewrite the metadata and the cluster id, and remove the input. A repeated run
+ *    plans from the stored input.
  *
  * The new cluster id fences the lost nodes: every request of the quorum and every registration carries it, in all
  * releases and in Kafka. Higher leader epochs fence their replication. broker/controllers/cluster_search.ts stops such
@@ -64,7 +64,7 @@ interface LocalNode {
   readonly node: StoppedNode;
   /** The node's state before any unfinished disaster recovery. */
   readonly own: Survivor;
-  readonly journal: DisasterRecoveryInput | undefined;
+  readonly storedInput: DisasterRecoveryInput | undefined;
 }
 
 export async function recoverFromDisaster(
@@ -84,10 +84,10 @@ export async function recoverFromDisaster(
     const survivors = local.map(({ own }) => own);
     if (request.task === 'survey') return { kind: 'surveyed', survivors };
     const due = local.filter(
-      ({ journal, node, own }) => journal !== undefined || !node.awaitsStart(own.clusterId),
+      ({ storedInput, node, own }) => storedInput !== undefined || !node.awaitsStart(own.clusterId),
     );
     if (due.length === 0) {
-      // The last run may have been killed before the removal of its journal was durable.
+      // The last run may have been killed before the removal of its input was durable.
       for (const { directory } of nodes) await ports.disk.syncDirectory(directory);
       return { kind: 'finished', survivors };
     }
@@ -105,11 +105,11 @@ const surveyOf = ({ survivors }: DisasterRecoveryInput, { id }: StoppedNode) =>
   survivors.find(({ nodeId }) => nodeId === id);
 
 async function read({ random }: DisasterRecoveryPorts, node: StoppedNode): Promise<LocalNode | Failure> {
-  const journal = node.journal();
-  if (failed(journal)) return journal;
-  const own = journal === undefined ? await node.survey(random) : surveyOf(journal, node);
+  const storedInput = node.storedInput();
+  if (failed(storedInput)) return storedInput;
+  const own = storedInput === undefined ? await node.survey(random) : surveyOf(storedInput, node);
   if (failed(own)) return own;
-  if (own !== undefined && node.hasDirectoriesOf(own)) return { node, own, journal };
+  if (own !== undefined && node.hasDirectoriesOf(own)) return { node, own, storedInput };
   return refusal(
     `The recovery of ${node.directory} began with another node.id or log.dirs: finish it with those`,
   );
@@ -120,7 +120,7 @@ async function recover(
   request: DisasterRecoveryRequest,
   local: readonly LocalNode[],
 ): Promise<DisasterRecoveryOutcome | Failure> {
-  const begun = local.find(({ journal }) => journal !== undefined)?.journal;
+  const begun = local.find(({ storedInput }) => storedInput !== undefined)?.storedInput;
   if (begun?.isJoin === true)
     return refusal('This node began to join a recovered cluster: repeat the command with --join');
   const survivors =
@@ -144,7 +144,7 @@ async function recover(
 }
 
 /** Checks that the node is in the state from which the disaster recovery was planned. */
-function checkFits({ journal, node, own }: LocalNode, input: DisasterRecoveryInput): Failure | undefined {
+function checkFits({ storedInput, node, own }: LocalNode, input: DisasterRecoveryInput): Failure | undefined {
   const planned = surveyOf(input, node);
   if (planned === undefined) {
     return refusal(
@@ -162,7 +162,7 @@ function checkFits({ journal, node, own }: LocalNode, input: DisasterRecoveryInp
       `Node ${node.id} has changed since it was saved. Repeat --save; if other survivors are recovered already, start them and use --join`,
     );
   }
-  if (journal !== undefined || !node.isSuperseded) return undefined;
+  if (storedInput !== undefined || !node.isSuperseded) return undefined;
   return refusal(
     `The cluster was already recovered without node ${node.id}: --join adds the node to it. If that cluster is lost too, delete ${supersededPath(node.directory)} and repeat the command`,
   );
@@ -261,7 +261,7 @@ async function change(
   }: { readonly due: readonly LocalNode[]; readonly input: DisasterRecoveryInput; readonly start: NewStart },
 ): Promise<Change> {
   if (execute) {
-    // All journals come first: a node that is done no longer has the state from which the others are planned.
+    // All inputs come first: a node that is done no longer has the state from which the others are planned.
     for (const { node } of due) await node.begin(input);
     for (const { node } of due) await node.rewrite(surveyOf(input, node)!, start, clock.nowMs());
   }

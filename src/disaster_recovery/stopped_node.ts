@@ -16,6 +16,8 @@ import { KEEP_MARK } from '../log/directories/stray_logs.ts';
 import { readText, writeFileDurably } from '../log/files/durable_file.ts';
 import { TEMPORARY_SUFFIX } from '../log/files/file_names.ts';
 import { carryInventoryOver } from '../log/inventory/inventory.ts';
+import { removeJournalFiles } from '../log/journal/journal_files.ts';
+import { isSuperseded, readJournalHead } from '../log/journal/read_journal.ts';
 import { removeTrashMarks } from '../log/trash/trash_folder.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
@@ -34,7 +36,7 @@ import { VoterSet } from '../raft/voter_set.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import type { Configuration } from '../settings/configuration.ts';
 import { topicSettings } from '../settings/topic_settings.ts';
-import { BACKUP_PREFIX, backupPath, journalPath, supersededPath } from './marks.ts';
+import { BACKUP_PREFIX, backupPath, inputPath, supersededPath } from './marks.ts';
 import { readLogs, readTrashedLogs } from './read_logs.ts';
 import { imageOf, readMetadata } from './read_metadata.ts';
 import {
@@ -104,8 +106,8 @@ export class StoppedNode {
   }
 
   /** The input of a disaster recovery that was interrupted. */
-  journal(): DisasterRecoveryInput | Failure | undefined {
-    const path = journalPath(this.directory);
+  storedInput(): DisasterRecoveryInput | Failure | undefined {
+    const path = inputPath(this.directory);
     const text = readText(this.#disk, path);
     return text === undefined ? undefined : decodeInput(text, path);
   }
@@ -146,7 +148,9 @@ export class StoppedNode {
       wasCleanShutdown: disk.exists(`${path}/${CLEAN_SHUTDOWN_FILE}`),
     }));
     const logs: SurvivingLog[][] = [];
-    for (const directory of directories) if (directory.isForLogs) logs.push(await readLogs(disk, directory));
+    const last = imageOf(metadata).cluster.brokers.get(this.id);
+    for (const directory of directories)
+      if (directory.isForLogs) logs.push(await readLogs(disk, directory, last));
     return {
       nodeId: this.id,
       nonce: randomUuid(random),
@@ -191,9 +195,9 @@ export class StoppedNode {
     return directories.map(({ path }) => path).join() === this.#paths.join();
   }
 
-  /** Writes the journal. The node refuses to start until {@link rewrite} has finished. */
+  /** Stores the input. The node refuses to start until {@link rewrite} has finished. */
   async begin(input: DisasterRecoveryInput): Promise<void> {
-    await writeFileDurably(this.#disk, journalPath(this.directory), encodeInput(input));
+    await writeFileDurably(this.#disk, inputPath(this.directory), encodeInput(input));
   }
 
   /** Gives the node its new metadata and cluster id. Every step can be repeated. */
@@ -223,14 +227,16 @@ export class StoppedNode {
     });
     const folder = metadataLogDirectory(this.directory);
     await writeFileDurably(disk, `${folder}/${snapshotName(snapshot.id)}`, Buffer.concat([...batches]));
-    const lastId = imageOf(own.metadata).cluster.brokers.get(this.id)?.incarnationId;
+    const last = imageOf(own.metadata).cluster.brokers.get(this.id);
     for (const { id, path } of own.directories) {
       const meta = { ...newMetaProperties(this.id, id), clusterId };
       // The report has named the missing logs, and the operator has accepted it.
-      await carryInventoryOver(disk, path, lastId);
+      await carryInventoryOver(disk, path, last?.incarnationId);
+      // The next start has no registration that would tell this.
+      if (isSuperseded(readJournalHead(disk, path), id, last)) await removeJournalFiles(disk, path);
       await writeFileDurably(disk, `${path}/${META_PROPERTIES_FILE}`, formatMetaProperties(meta));
     }
-    disk.remove(journalPath(this.directory));
+    disk.remove(inputPath(this.directory));
     await disk.syncDirectory(this.directory);
   }
 

@@ -95,7 +95,7 @@ export interface DisasterRecoveryInput {
   readonly survivors: readonly Survivor[];
   /** Whether partitions without a surviving replica start empty, instead of staying offline. */
   readonly emptiesLost: boolean;
-  /** Set in the journal of nodes that join a recovered cluster. */
+  /** Set in the stored input of nodes that join a recovered cluster. */
   readonly isJoin?: boolean;
 }
 

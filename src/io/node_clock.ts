@@ -51,6 +51,10 @@ export class NodeClock implements Clock {
     return timer;
   }
 
+  afterTurn(callback: () => void): void {
+    setImmediate(callback);
+  }
+
   readonly #remove = (timer: NodeTimer): void => {
     this.#timers.remove(timer);
     if (this.#timers.size === 0) this.#disarm();

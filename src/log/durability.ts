@@ -7,19 +7,36 @@ import type { Clock, Timer } from '../model/ports.ts';
 import type { TaskSlots } from '../model/tasks/task_slots.ts';
 import type { LogConfig } from './log_config.ts';
 
+/**
+ * With more bytes than this waiting for the disk, a log syncs its own segment, so that they are not written twice. On a usual
+ * cloud volume an operation costs as much as 43 KB.
+ */
+const MAX_JOURNALED_BYTES = 32 * 1024;
+
+/** The end of a log at some moment, and the bytes that this process had appended by then. */
+export interface LogEnd {
+  readonly offset: Offset;
+  readonly appendedBytes: number;
+}
+
 /** The parts of a log that {@link Durability} needs. */
 interface DurabilityOwner {
   readonly config: LogConfig;
   readonly endOffset: Offset;
   readonly syncSlots: TaskSlots;
   readonly syncedMark: { synced(): void };
-  readonly listing: { synced(): void };
+  readonly listing: { synced(): void; journaled(): void };
+  readonly journalMember: {
+    offer(chunk: Buffer, end: LogEnd): boolean;
+    syncBegan(): void;
+    synced(): void;
+  };
   readonly cachingMark: {
     readonly isCaching: boolean;
     /** Makes the records durable that were appended before the call. @throws {DiskError} */
     sync(): Promise<void>;
   };
-  /** Called when {@link Durability.durableOffset} has risen after a sync. */
+  /** Called when {@link Durability.durableOffset} has risen after a sync of the log or the journal. */
   announceDurable(): void;
   /** Called whenever {@link Durability.durableOffset} has risen. */
   changed(): void;
@@ -35,7 +52,8 @@ interface Waiter {
 /**
  * Group commit: one sync runs at a time. It covers everything that was appended before it began, and appends made
  * meanwhile share the next one. While other logs sync, a sync waits for its turn, and also covers what is appended
- * until then. With `write.caching` appends do not wait, unless `flush.messages` is reached.
+ * until then. With `write.caching` appends do not wait, unless `flush.messages` is reached. A small append is
+ * durable without a sync of its own once the journal has it, and everything before it is durable.
  *
  *     idle → (an append, a request) → queued → (its turn) → syncing → (done, nothing more is wanted) → idle
  *                                                                   → (done, more was appended) → queued
@@ -46,6 +64,13 @@ export class Durability {
   readonly #clock: Clock;
   #syncedOffset: Offset;
   #durableOffset: Offset;
+  /** The end of the last append that only a sync makes durable, and of the last one that is durable in the journal. */
+  #directOffset: Offset;
+  #journaledOffset: Offset;
+  #safeOffset: Offset;
+  #appendedBytes = 0;
+  /** The part of {@link #appendedBytes} that a sync or the journal has made durable. */
+  #durableBytes = 0;
   /** Settles at the end of the sync that is queued or running. */
   #syncing: Promise<void> | undefined;
   /**
@@ -68,11 +93,19 @@ export class Durability {
     this.#syncedOffset = offset;
     this.#durableOffset = offset;
     this.#wantedOffset = offset;
+    this.#journaledOffset = offset;
+    this.#safeOffset = offset;
+    this.#directOffset = owner.endOffset;
   }
 
-  /** Everything below this offset is on the disk. */
+  /** The segments have everything below this offset on the disk. */
   get syncedOffset(): Offset {
     return this.#syncedOffset;
+  }
+
+  /** Everything below this offset is on the disk, in the segments or in the journal. */
+  get safeOffset(): Offset {
+    return this.#safeOffset;
   }
 
   /**
@@ -87,9 +120,14 @@ export class Durability {
     return this.#syncing !== undefined;
   }
 
-  /** To be called after an append. */
-  appended(): void {
-    const { cachingMark, config, endOffset } = this.#owner;
+  /** To be called after an append of this chunk. */
+  appended(chunk: Buffer): void {
+    const { cachingMark, config, endOffset, journalMember } = this.#owner;
+    this.#appendedBytes += chunk.length;
+    const appendedBytes = this.#appendedBytes;
+    const isSmall = appendedBytes - this.#durableBytes <= MAX_JOURNALED_BYTES;
+    if (isSmall && journalMember.offer(chunk, { offset: endOffset, appendedBytes })) return;
+    this.#directOffset = endOffset;
     if (!cachingMark.isCaching) {
       this.request();
     } else if (this.#isHeld || Number(endOffset - this.#syncedOffset) >= config.flushMessages) {
@@ -100,6 +138,23 @@ export class Durability {
       this.#owner.changed();
       this.#startFlushTimer(config.flushMs);
     }
+  }
+
+  /** To be called when the journal has made the appends durable that it took up to this end. */
+  journaled({ appendedBytes, offset }: LogEnd): void {
+    if (this.#failure !== undefined) return;
+    this.#journaledOffset = offset;
+    if (this.#syncedOffset < this.#directOffset || offset <= this.#safeOffset) return;
+    this.#safeOffset = offset;
+    this.#durableBytes = appendedBytes;
+    this.#owner.listing.journaled();
+    this.#raiseDurable(offset);
+  }
+
+  /** To be called when the journal can't keep appends that it took. */
+  needsSync(): void {
+    this.#directOffset = this.#owner.endOffset;
+    this.request();
   }
 
   #startFlushTimer(flushMs: number): void {
@@ -121,11 +176,11 @@ export class Durability {
     if (offset > this.#owner.endOffset) assert(false, `offset ${offset} is past the end of the log`);
     if (this.#failure !== undefined) return Promise.resolve(this.#failure);
     if (offset <= this.#durableOffset) return Promise.resolve(undefined);
-    if (this.#wantedOffset < offset) this.request();
+    if (this.#wantedOffset < minOffset(offset, this.#directOffset)) this.request();
     return new Promise(settle => this.#durableWaiters.push({ offset, settle }));
   }
 
-  /** Resolves when everything appended so far is on the disk, or with a failure if that will never happen. */
+  /** Resolves when the segments have everything appended so far on the disk, or with a failure if that will never happen. */
   awaitSynced(): Promise<Failure | undefined> {
     const { endOffset } = this.#owner;
     if (this.#failure !== undefined) return Promise.resolve(this.#failure);
@@ -150,7 +205,7 @@ export class Durability {
     this.#flushTimer = undefined;
     const sync = this.#owner.syncSlots.run(() => this.#sync());
     this.#syncing = sync.then(
-      offset => this.#synced(offset),
+      end => this.#synced(end),
       error => {
         this.#syncing = undefined;
         this.#owner.fail(error);
@@ -158,27 +213,38 @@ export class Durability {
     );
   }
 
-  /** Syncs everything appended so far. Returns the offset after it. */
-  async #sync(): Promise<Offset> {
+  /** Syncs everything appended so far. Returns the end of that. */
+  async #sync(): Promise<LogEnd> {
+    const { endOffset: offset, cachingMark, journalMember } = this.#owner;
+    const end = { offset, appendedBytes: this.#appendedBytes };
     // While the sync waited for its turn, the log may have failed, and its files may be closed.
-    if (this.#failure !== undefined) return this.#syncedOffset;
-    const { endOffset, cachingMark } = this.#owner;
+    if (this.#failure !== undefined) return end;
+    journalMember.syncBegan();
     await cachingMark.sync();
-    return endOffset;
+    return end;
   }
 
-  #synced(offset: Offset): void {
+  #synced({ appendedBytes, offset }: LogEnd): void {
     this.#syncing = undefined;
     if (this.#failure !== undefined) return;
     this.#syncedOffset = maxOffset(this.#syncedOffset, offset);
-    const { cachingMark, config, endOffset, syncedMark } = this.#owner;
+    this.#durableBytes = Math.max(this.#durableBytes, appendedBytes);
+    this.#safeOffset = maxOffset(this.#safeOffset, this.#syncedOffset);
+    if (this.#syncedOffset >= this.#directOffset)
+      this.#safeOffset = maxOffset(this.#safeOffset, this.#journaledOffset);
+    const { cachingMark, config, endOffset, journalMember, syncedMark } = this.#owner;
     syncedMark.synced();
     this.#owner.listing.synced();
     this.#isHeld = cachingMark.isCaching && Number(endOffset - this.#syncedOffset) >= config.flushMessages;
-    const durable = cachingMark.isCaching && !this.#isHeld ? endOffset : this.#syncedOffset;
-    const rose = durable > this.#durableOffset;
-    this.#durableOffset = maxOffset(this.#durableOffset, durable);
+    const durable = cachingMark.isCaching && !this.#isHeld ? endOffset : this.#safeOffset;
+    journalMember.synced();
     if (this.#wantedOffset > this.#syncedOffset) this.#start();
+    this.#raiseDurable(durable);
+  }
+
+  #raiseDurable(offset: Offset): void {
+    const rose = offset > this.#durableOffset;
+    if (rose) this.#durableOffset = offset;
     this.#release();
     if (!rose) return;
     this.#owner.changed();
@@ -200,6 +266,8 @@ export class Durability {
     );
     this.#syncedOffset = offset;
     this.#durableOffset = offset;
+    [this.#directOffset, this.#journaledOffset, this.#safeOffset] = [offset, offset, offset];
+    this.#durableBytes = this.#appendedBytes;
     this.#release();
     this.#dismiss(gone);
     this.#wantedOffset = minOffset(this.#wantedOffset, offset);

@@ -86,7 +86,7 @@ export class LogAppender {
     const appended = this.#append(chunk, batches, timestamp, writeKind);
     if (failed(appended)) return appended;
     if (chunk.length < FULL_BATCH_BYTES) core.persistence.deferSync();
-    core.durability.appended();
+    core.durability.appended(chunk);
     return appended;
   }
 
@@ -113,7 +113,7 @@ export class LogAppender {
     for (const { chunk, batches } of splitForSegments(accepted, this.#core.config.segmentBytes)) {
       const part = this.#append(chunk, batches, NO_TIMESTAMP, writeKind, isLent);
       if (failed(part)) return part;
-      this.#core.durability.appended();
+      this.#core.durability.appended(chunk);
       appended = appended === undefined ? part : { ...part, firstOffset: appended.firstOffset };
     }
     return appended;

@@ -11,6 +11,7 @@ import { Durability } from './durability.ts';
 import { FileState } from './files/file_names.ts';
 import { DamagedIndex } from './indexes/damaged_index.ts';
 import { LogListing } from './inventory/log_listing.ts';
+import { JournalMember } from './journal/journal_member.ts';
 import type { LeaderEpochs } from './leader_epochs.ts';
 import type { LogConfig } from './log_config.ts';
 import { LogPersistence } from './log_persistence.ts';
@@ -70,6 +71,7 @@ export class LogCore {
   readonly syncedMark: SyncedMark = new SyncedMark(this);
   readonly listing: LogListing = new LogListing(this);
   readonly cachingMark: CachingMark;
+  readonly journalMember: JournalMember = new JournalMember(this);
   readonly tieredMark: TieredMark;
   readonly fileWatch: WatchedFiles;
   readonly damage: LogDamage;
@@ -261,6 +263,7 @@ export class LogCore {
   #end(failure: Failure): void {
     this.#failure = failure;
     this.durability.fail(failure);
+    this.journalMember.ended();
     this.syncedMark.stop();
     this.tail.clear();
     this.#producers.leave();

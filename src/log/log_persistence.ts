@@ -25,6 +25,7 @@ interface PersistedParts {
   readonly producers: ProducerState;
   readonly durability: Durability;
   readonly listing: { changed(): void };
+  readonly journalMember: { leaveClosed(): Promise<void> };
   /** Offsets of the producer snapshots on the disk, in rising order. */
   readonly snapshots: Offset[];
 }
@@ -92,6 +93,11 @@ export class LogPersistence {
     return this.#isNewestUnnamed;
   }
 
+  /** Whether a sync would have nothing to do but the records. */
+  get hasOnlyRecords(): boolean {
+    return !this.#hasUnsyncedNames && this.#unsyncedPath === undefined && !this.#isUnnamed;
+  }
+
   /** Runs tasks on the log's files one after the other. */
   exclusively<T>(task: () => Promise<T>): Promise<T> {
     const run = this.#tasks.then(task);
@@ -146,8 +152,7 @@ export class LogPersistence {
     const isDeferred = this.#isDeferred;
     this.#unsyncedFiles = [];
     this.#isDeferred = false;
-    const hasOnlyRecords = !this.#hasUnsyncedNames && this.#unsyncedPath === undefined && !this.#isUnnamed;
-    return hasOnlyRecords ? syncInOrder(files, isDeferred) : this.#syncAll(files);
+    return this.hasOnlyRecords ? syncInOrder(files, isDeferred) : this.#syncAll(files);
   }
 
   async #syncAll(files: readonly LogFile[]): Promise<void> {
@@ -192,6 +197,8 @@ export class LogPersistence {
     if (this.#closed.length === 0 && closedEnd <= this.#recoveryPoint) return;
     const closed = this.#closed;
     this.#closed = [];
+    // From the recovery point down, compactions and repairs replace files under their names.
+    await this.#parts.journalMember.leaveClosed();
     if ((await this.#parts.durability.awaitSynced()) !== undefined) return;
     for (const { segment, endOffset, producers } of closed) {
       if (segment.isDeleted) continue;

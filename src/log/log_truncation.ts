@@ -110,6 +110,7 @@ export class LogTruncation {
   }
 
   async #prepare(offset: Offset): Promise<void> {
+    await this.#core.journalMember.leave();
     await this.#core.durability.pause();
     await this.#core.options.owner.lowerRecoveryPoint(offset);
     await this.#core.listing.limitTo(offset);

@@ -4,6 +4,7 @@ import type { Clock, Disk, DiskError, Logger, Random } from '../model/ports.ts';
 import type { ValidationBudget } from '../records/validate_records.ts';
 import type { OpenFiles } from './files/open_files.ts';
 import type { IndexCache } from './indexes/index_cache.ts';
+import type { Journal } from './journal/journal.ts';
 import type { LogConfig } from './log_config.ts';
 import type { ProducerBudget } from './producers/producer_budget.ts';
 import type { AppendOrigin } from './producers/producer_state.ts';
@@ -40,6 +41,8 @@ export interface LogServices {
 /** The log directory that a log belongs to, as the log sees it. */
 export interface LogOwner {
   readonly room?: DirectoryRoom;
+  /** Undefined until the broker has registered. */
+  readonly journal?: Journal | undefined;
   /** Whether a copy of this size fits now. If not, the trash may give way for a later attempt. */
   makeRoom?(sizeBytes: number): boolean;
   /**
@@ -58,7 +61,7 @@ export interface LogOwner {
   changed?(): void;
   /** Called when the log has more to list in the inventory. */
   listingChanged?(): void;
-  /** Called after each fsync. */
+  /** Called after each fsync of the log, and of the journal with records of it. */
   synced?(): void;
   /** Resolves when the inventory on the disk has the log's present entry. If it rejects with a DiskError, the log fails. */
   storeListing?(): Promise<void>;

@@ -257,13 +257,9 @@ export class PartitionLog {
     return this.#appender.appendAsFollower(records, options);
   }
 
-  /**
-   * Lets the system drop the active segment from its cache, except for at least `keptBytes` at its end. Does nothing while
-   * records are not synced.
-   */
+  /** Lets the system drop the synced part of the active segment from its cache, except for at least `keptBytes` at its end. */
   uncache(keptBytes: number): void {
-    const { durability, endOffset, segments } = this.#core;
-    if (durability.syncedOffset === endOffset) segments.active.uncache(keptBytes);
+    this.#core.segments.active.uncache(keptBytes);
   }
 
   /**
@@ -454,9 +450,9 @@ export class PartitionLog {
     return this.#core.damage;
   }
 
-  /** The records below are on the disk, also with `write.caching`. */
-  get syncedOffset(): Offset {
-    return this.#core.durability.syncedOffset;
+  /** The records below are on the disk, in the segments or the journal, also with `write.caching`. */
+  get safeOffset(): Offset {
+    return this.#core.durability.safeOffset;
   }
 
   /** The log's entry for the inventory. */
@@ -515,13 +511,21 @@ export class PartitionLog {
    */
   async close(): Promise<Offset | Failure> {
     const { persistence } = this.#core;
+    await this.leaveJournal();
     const failure = await this.#core.exclusively(() => persistence.checkpoint({ isFinal: true }));
     this.#core.close(this.#gone('closed'));
     return failure ?? persistence.recoveryPoint;
   }
 
-  /** Closes the log without making anything durable, because its directory is about to be deleted. */
+  /** Syncs the records that only the journal has on the disk, and uses it no more. */
+  leaveJournal(): Promise<void> | undefined {
+    return this.#core.journalMember.leaveForGood();
+  }
+
+  /** Closes the log without making more durable than was acknowledged, because its directory is about to be deleted. */
   async discard(): Promise<void> {
+    const leaving = this.leaveJournal();
+    if (leaving !== undefined) await leaving;
     this.#core.close(this.#gone('deleted'));
     await this.#core.exclusively(async () => {});
   }

@@ -32,6 +32,8 @@ export interface Clock {
   monotonicMs(): number;
   /** Calls `callback` once after `delayMs` (0 or more), never synchronously. */
   startTimer(delayMs: number, callback: () => void): Timer;
+  /** Calls `callback` once the events that are ready now have been handled. Unlike a timer, that adds no wait. */
+  afterTurn(callback: () => void): void;
 }
 
 export interface Random {

@@ -58,6 +58,10 @@ export class SimulatedClock implements Clock {
     return timer;
   }
 
+  afterTurn(callback: () => void): void {
+    this.startTimer(0, callback);
+  }
+
   /** Moves the wall clock forward, or back with a negative number. Timers are not affected. */
   jumpWall(byMs: number): void {
     this.#wallStartMs += byMs;

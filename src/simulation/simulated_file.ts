@@ -73,13 +73,32 @@ export class SimulatedFile {
 
   /** Whether everything that a reader sees is on the disk itself, so that a power failure would leave it. */
   get isOnDisk(): boolean {
-    if (this.#stableSizeBytes < this.#sizeBytes) return false;
+    return this.bytesOnDisk === this.#sizeBytes;
+  }
+
+  /** The size of the start of the file of which that is true. */
+  get bytesOnDisk(): number {
+    let end = Math.min(this.#stableSizeBytes, this.#sizeBytes);
     for (const index of this.#unstable) {
-      const page = this.#pages.get(index)!;
-      const length = Math.min(PAGE_BYTES, this.#sizeBytes - index * PAGE_BYTES);
-      if (length > 0 && !hasSameBytes(page.current, page.stable, length)) return false;
+      const { current, stable } = this.#pages.get(index)!;
+      const start = index * PAGE_BYTES;
+      const length = Math.min(PAGE_BYTES, end - start);
+      if (length <= 0 || hasSameBytes(current, stable, length)) continue;
+      let at = 0;
+      while ((current?.[at] ?? 0) === (stable?.[at] ?? 0)) at++;
+      end = start + at;
     }
-    return true;
+    return end;
+  }
+
+  /** Whole pages as they are on the disk itself; fewer bytes at its end of the file. */
+  readStablePages(position: number, length: number): Buffer {
+    const result = Buffer.alloc(Math.max(0, Math.min(length, this.#stableSizeBytes - position)));
+    for (let at = 0; at < result.length; at += PAGE_BYTES) {
+      const stable = this.#pages.get((position + at) / PAGE_BYTES)?.stable;
+      if (stable !== undefined) result.set(stable.subarray(0, result.length - at), at);
+    }
+    return result;
   }
 
   /** The pages that the file takes in the cache. Holes take none. */

@@ -1,5 +1,6 @@
 import type { SimulatedDisk } from './simulated_disk.ts';
 import { SimulatedFile } from './simulated_file.ts';
+import { isRestInJournal } from './simulated_journal.ts';
 import { SimulatedDirectory } from './simulated_namespace.ts';
 
 const LOG_FILE = /^\d{20}\.log$/;
@@ -25,13 +26,19 @@ export function logFilesOf(disk: SimulatedDisk, directory: string): SimulatedFil
   return segmentFilesOf(disk, directory).map(({ file }) => file);
 }
 
-/** Whether all log files of a directory are on the disk itself, so that a power failure would leave them. */
+/** Whether all log files of a directory are on the disk itself or in its journal there, so that a power failure would leave them. */
 export function areLogFilesOnDisk(disk: SimulatedDisk, directory: string): boolean {
   const entry = disk.namespace.find(directory);
   if (!(entry instanceof SimulatedDirectory)) return true;
   for (const [name, file] of entry.entries) {
     // The name is checked last, because few files have unsynced bytes.
-    if (file instanceof SimulatedFile && !file.isOnDisk && LOG_FILE.test(name)) return false;
+    if (
+      file instanceof SimulatedFile &&
+      !file.isOnDisk &&
+      LOG_FILE.test(name) &&
+      !isRestInJournal(disk, directory, name)
+    )
+      return false;
   }
   return true;
 }

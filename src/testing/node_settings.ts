@@ -1,5 +1,6 @@
 import type { ClusterOptions, Settings } from './api.ts';
 
+export const FOLDER_IN_MEMORY = '/data';
 export const CLIENT_LISTENER = 'PLAINTEXT';
 export const NODE_LISTENER = 'NODES';
 /** Ports in the simulated network. They must differ from those for clients, which may well be 9092 and 9093. */
@@ -53,6 +54,8 @@ export function nodeSettings(
     ...(isBroker ? ['inter.broker.listener.name=NODES'] : []),
     'controller.listener.names=CONTROLLER',
     `log.dirs=${folder}`,
+    // An fsync costs nothing there.
+    ...(folder === FOLDER_IN_MEMORY ? ['log.journal.bytes=0'] : []),
     `default.replication.factor=${replicas}`,
     `min.insync.replicas=${inSync}`,
     `offsets.topic.replication.factor=${replicas}`,

@@ -13,13 +13,12 @@ import { Lifetime } from './helpers/lifetime.ts';
 import { topicEntries, warnOfUnknownKeys } from './helpers/options.ts';
 import { LiveClock, type WallShift } from './live_clock.ts';
 import { LiveTime } from './live_time.ts';
-import { type ClusterShape, hostOf, NODE_PORT, nodeSettings } from './node_settings.ts';
+import { type ClusterShape, FOLDER_IN_MEMORY, hostOf, NODE_PORT, nodeSettings } from './node_settings.ts';
 import { type MemoryDisk, TestBroker } from './test_broker.ts';
 import { newestImage, TestCluster } from './test_cluster.ts';
 import { type NodeMount, TestNode } from './test_node.ts';
 
 const MOST_BROKERS = 9;
-const FOLDER_IN_MEMORY = '/data';
 /** The host name of the cluster's own client. */
 const TEST_HOST = 'test';
 /** Maximum time in which the other nodes notice that a broker is gone. */

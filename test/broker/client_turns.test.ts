@@ -10,6 +10,7 @@ test('each turn serves one slice of clients, and a client with many requests let
     nowMs: () => nowMs,
     trustedNowMs: () => nowMs,
     monotonicMs: () => nowMs,
+    afterTurn: () => assert.fail(),
     startTimer: (_, callback) => {
       timers.push(callback);
       return { cancel() {} };

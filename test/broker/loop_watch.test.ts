@@ -29,6 +29,7 @@ beforeEach(() => {
     nowMs: () => simulated.nowMs() + tookMs,
     trustedNowMs: () => simulated.nowMs(),
     monotonicMs: () => simulated.monotonicMs() + tookMs,
+    afterTurn: callback => simulated.afterTurn(callback),
     startTimer: (delayMs, callback) => simulated.startTimer(delayMs, callback),
   };
   logger = new SimulatedLogger(simulated);

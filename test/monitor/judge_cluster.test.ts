@@ -172,6 +172,7 @@ test('the judgement of a large cluster lets the event loop serve others', async 
     // Each look at the clock finds it a millisecond later.
     trustedNowMs: () => undefined,
     monotonicMs: () => nowMs++,
+    afterTurn: () => assert.fail(),
     startTimer: (_, callback) => {
       rests++;
       setImmediate(callback);

@@ -45,7 +45,7 @@ export class DirectoriesWorld extends LogWorld {
   }
 
   configure(properties: Readonly<Record<string, string>>): void {
-    this.settings = { current: settingsOf(properties) };
+    this.settings.current = settingsOf(properties);
   }
 
   async tryStart(): Promise<LogDirectories | Failure> {

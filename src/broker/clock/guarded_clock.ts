@@ -75,6 +75,10 @@ export class GuardedClock implements Clock {
     return this.#machine.startTimer(delayMs, callback);
   }
 
+  afterTurn(callback: () => void): void {
+    this.#machine.afterTurn(callback);
+  }
+
   machineNowMs(): number {
     return this.#machine.nowMs();
   }

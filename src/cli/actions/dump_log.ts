@@ -1,9 +1,12 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { FileSuffix, parseSegmentFileName } from '../../log/files/file_names.ts';
+import { JOURNAL_FILES, JOURNAL_HEAD_FILE } from '../../log/journal/journal_format.ts';
+import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';
+import { DiskError } from '../../model/ports.ts';
 import { readControlRecord } from '../../records/control_records.ts';
 import { readRecords } from '../../records/read_records.ts';
 import type { Record as LogRecord } from '../../records/record.ts';
@@ -17,6 +20,7 @@ import {
   dumpTimeIndex,
   dumpTransactionIndex,
 } from '../dump/index_files.ts';
+import { dumpJournal, openBatches } from '../dump/journal_files.ts';
 import { readBatches } from '../dump/log_file_reader.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { toJson } from '../output/json.ts';
@@ -78,6 +82,8 @@ async function dumpFile(
     const segment = parseSegmentFileName(name);
     if (segment?.suffix === FileSuffix.log || SNAPSHOT_NAME.test(name))
       return await dumpBatches(context, file, wish);
+    if ([JOURNAL_HEAD_FILE, ...JOURNAL_FILES].includes(name))
+      return await showEntries(context, file, { dumped: await dumpJournal(file), maxCount: wish.maxCount });
     if (segment === undefined) return await dumpText(context, file);
     const dump = {
       [FileSuffix.offsetIndex]: () => dumpOffsetIndex(file, segment.offset),
@@ -89,7 +95,10 @@ async function dumpFile(
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
-    return new Failure(Errors.KAFKA_STORAGE_ERROR, `Cannot read ${file}: ${message}`);
+    return new Failure(
+      Errors.KAFKA_STORAGE_ERROR,
+      error instanceof DiskError ? message : `Cannot read ${file}: ${message}`,
+    );
   }
 }
 
@@ -122,15 +131,17 @@ async function dumpText({ output }: CommandContext, file: string): Promise<strin
   return undefined;
 }
 
-async function dumpBatches(
-  { output }: CommandContext,
-  file: string,
-  wish: Wish,
-): Promise<string | undefined> {
+async function dumpBatches(context: CommandContext, file: string, wish: Wish): Promise<string | undefined> {
+  const { output } = context;
+  const { journalBytes, opened } = await openBatches(file);
+  if (journalBytes > 0)
+    context.note(
+      `odradek: ${file}: the last ${counted(journalBytes, 'byte')} are only in the journal, until the node starts again`,
+    );
   if (!output.isForPrograms) await output.raw(`${file}\n`);
   let shown = 0;
   let problem: string | undefined;
-  for (const read of readBatches(file)) {
+  for (const read of readBatches(opened)) {
     if (shown++ >= wish.maxCount) break;
     if (!('batch' in read)) {
       return read.failure?.message ?? `the batch at byte ${read.position} is incomplete`;

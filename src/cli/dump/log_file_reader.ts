@@ -1,5 +1,5 @@
-import fs from 'node:fs';
 import { type Failure, failed } from '../../model/failure.ts';
+import type { DiskFile } from '../../model/ports.ts';
 import type { RecordBatch } from '../../records/record_batch.ts';
 import { batchAt, validBatchSizeAt } from '../../records/split_batches.ts';
 
@@ -20,17 +20,16 @@ interface BrokenEnd {
 
 /**
  * Reads the batches of a file one after the other, with only a part of the file in memory. If the file does not end
- * with a complete batch, the last item describes the damage.
+ * with a complete batch, the last item describes the damage. Closes the file.
  */
-export function* readBatches(file: string): Generator<ReadBatch | BrokenEnd> {
-  const descriptor = fs.openSync(file, 'r');
+export function* readBatches(file: DiskFile): Generator<ReadBatch | BrokenEnd> {
   try {
-    const { size } = fs.fstatSync(descriptor);
+    const size = file.sizeBytes;
     let position = 0;
     let wantedBytes = CHUNK_BYTES;
     while (position < size) {
       const buffer = Buffer.alloc(Math.min(wantedBytes, size - position));
-      fs.readSync(descriptor, buffer, 0, buffer.length, position);
+      file.readNow(position, buffer.length).copy(buffer);
       let at = 0;
       for (;;) {
         const batch = batchAt(buffer, at);
@@ -51,7 +50,7 @@ export function* readBatches(file: string): Generator<ReadBatch | BrokenEnd> {
       wantedBytes = at > 0 ? CHUNK_BYTES : nextSize(buffer, wantedBytes);
     }
   } finally {
-    fs.closeSync(descriptor);
+    file.close();
   }
 }
 

@@ -23,7 +23,9 @@ import { correctedMarker, substitutesFor } from './lost_markers.ts';
 import { type ReplayedLog, replayFrom } from './replay.ts';
 
 /** The parts of a log that {@link LogRepair} needs. It changes none of the offsets. */
-type RepairedLog = ReplayedLog & RewrittenLog & Pick<LogCore, 'config' | 'options' | 'roll'>;
+type RepairedLog = ReplayedLog &
+  RewrittenLog &
+  Pick<LogCore, 'config' | 'journalMember' | 'options' | 'roll'>;
 
 /** The batches of a hole. Those of a large one arrive while they are written. */
 export type HoleBatches = readonly RecordBatch[] | AsyncIterable<RecordBatch | 'interrupted'>;
@@ -112,6 +114,7 @@ export class LogRepair {
     const isDone = await this.#exclusively(async () => {
       if (!this.#core.damage.places.includes(place)) return false;
       await this.#markSegments();
+      await this.#core.journalMember.leave();
       const { file } = segment;
       try {
         file.write(hole.position, [Buffer.concat(batches.map(({ buffer }) => buffer))]);

@@ -15,6 +15,7 @@ import { TaskSlots } from '../../model/tasks/task_slots.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { DamagedFile } from '../inventory/damaged_files.ts';
 import type { RegisteredProcess } from '../inventory/inventory.ts';
+import { Journal } from '../journal/journal.ts';
 import type { LogConfig } from '../log_config.ts';
 import type { HoldSource, LogServices } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
@@ -307,9 +308,17 @@ export class LogDirectories {
    */
   async registered(): Promise<void> {
     this.#marks.start();
+    for (const directory of this.#directories) this.#startJournal(directory);
     this.#clearing = Promise.all(this.#directories.map(directory => directory.registered()));
     await this.#clearing;
     if (!this.#isClosing) await this.#table.moves.resume();
+  }
+
+  #startJournal(directory: LogDirectory): void {
+    const { id: directoryId, isOnline, path, room } = directory;
+    if (!isOnline || directoryId === undefined || this.#isClosing || !this.#table.isReplayed) return;
+    const fail = (error: unknown) => directory.fail(error);
+    directory.journal ??= new Journal({ ...this.#services, ...this.#options, directoryId, fail, path, room });
   }
 
   /**

@@ -14,6 +14,7 @@ import { readText, writeFileDurably } from '../files/durable_file.ts';
 import { DamagedFiles } from '../inventory/damaged_files.ts';
 import type { InventoryServices, RegisteredProcess } from '../inventory/inventory.ts';
 import { Inventory } from '../inventory/inventory.ts';
+import type { Journal } from '../journal/journal.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { clearIncomplete } from '../recovery/incomplete_mark.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
@@ -59,6 +60,8 @@ export class LogDirectory {
   #cleanShutdown: CleanShutdown | undefined;
   #offsets: DirectoryOffsets | undefined;
   readonly inventory: Inventory;
+  /** Undefined until the broker has registered: only then does the metadata show who has written it. */
+  journal: Journal | undefined;
   /** The files that were not as this broker had left them. */
   readonly damagedFiles: DamagedFiles;
   readonly #sync = new SharedTask(() => this.#disk.syncDirectory(this.path));
@@ -214,6 +217,7 @@ export class LogDirectory {
       error: error.message,
     });
     this.inventory.stop();
+    void this.journal?.stop();
     this.release();
     this.#failed(this, failure);
     return failure;
@@ -428,6 +432,7 @@ export class LogDirectory {
    */
   async markClosed(brokerEpoch: BrokerEpoch): Promise<boolean> {
     const marked = await this.attempt(async () => {
+      await this.journal?.close();
       await this.offsets.storeAll();
       const isClean = !this.#isUnchecked;
       await this.inventory.close(isClean ? brokerEpoch : undefined);

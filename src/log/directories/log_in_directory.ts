@@ -1,6 +1,7 @@
 import type { Offset } from '../../model/ids.ts';
 import { asOffset } from '../../model/ids.ts';
 import type { DiskError } from '../../model/ports.ts';
+import type { Journal } from '../journal/journal.ts';
 import type { LogOwner, SegmentKeeper } from '../log_types.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
@@ -44,6 +45,10 @@ export class OwnerOfLog implements LogOwner {
 
   get room(): DirectoryRoom {
     return this.#directory.room;
+  }
+
+  get journal(): Journal | undefined {
+    return this.#directory.journal;
   }
 
   makeRoom(sizeBytes: number): boolean {

@@ -25,6 +25,7 @@ export class OpenFiles {
   readonly #syncSlots = new Map<string, TaskSlots>();
   /** The open files, the least recently used first. */
   readonly #open = new Set<LogFile>();
+  #pinnedCount = 0;
 
   constructor(disk: Disk, maxOpen = Math.min(DEFAULT_MAX_OPEN_FILES, disk.maxKeptFiles ?? Infinity)) {
     this.#disk = disk;
@@ -42,15 +43,26 @@ export class OpenFiles {
   }
 
   /**
-   * Logs use all of the disk's parallel fsyncs but one, which is left for the metadata log and for checkpoints. Further
+   * Logs use all of the disk's parallel fsyncs but two, which are left for the journal, the metadata log and checkpoints. Further
    * logs wait here and not for a thread, because here later appends still join their sync.
    */
   get #maxSyncingLogs(): number {
     const { parallelSyncs = 0 } = this.#disk;
     return Math.max(
       MIN_SYNCING_LOGS,
-      Math.min(parallelSyncs - 1, Math.floor(SYNCING_FILES_SHARE * this.#maxOpen)),
+      Math.min(parallelSyncs - 2, Math.floor(SYNCING_FILES_SHARE * this.#maxOpen)),
     );
+  }
+
+  /** Asks whether one more file may stay open and unsynced for long, because the journal has its records. */
+  pin(): boolean {
+    if (this.#pinnedCount >= (1 - SYNCING_FILES_SHARE) * this.#maxOpen) return false;
+    this.#pinnedCount++;
+    return true;
+  }
+
+  unpin(): void {
+    this.#pinnedCount--;
   }
 
   get openCount(): number {

@@ -17,7 +17,14 @@ import { resize, segmentSizes, setAsideIfOutdated, sizeProblem } from './recreat
 type WatchedLog = ReplayedLog &
   Pick<
     LogCore,
-    'cachingMark' | 'config' | 'exclusively' | 'failure' | 'options' | 'services' | 'truncationCount'
+    | 'cachingMark'
+    | 'config'
+    | 'exclusively'
+    | 'failure'
+    | 'journalMember'
+    | 'options'
+    | 'services'
+    | 'truncationCount'
   >;
 
 /**
@@ -56,6 +63,7 @@ export class FileWatch implements WatchedFiles {
       persistence.writtenAt(writePartitionMetadata(disk, directory, options.topicId));
     persistence.folderLost();
     this.#core.cachingMark.lost();
+    void this.#core.journalMember.leave();
     void this.review();
     return true;
   }

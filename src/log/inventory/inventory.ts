@@ -33,7 +33,7 @@ export interface InventoryServices {
 interface InventoryOwner {
   readonly path: string;
   readonly id: Uuid | undefined;
-  readonly logs: ReadonlyMap<string, { listed(): ListedLog | undefined; readonly syncedOffset: Offset }>;
+  readonly logs: ReadonlyMap<string, { listed(): ListedLog | undefined; readonly safeOffset: Offset }>;
   attempt(task: () => Promise<void>): Promise<unknown>;
 }
 
@@ -181,7 +181,7 @@ export class Inventory {
     });
   }
 
-  /** To be called after each fsync of an open log. */
+  /** To be called when more records of an open log are on the disk. Those in the journal count, since it is replayed first. */
   synced(name: string): void {
     this.#synced.add(name);
     this.#hasNewEnds = true;
@@ -259,7 +259,7 @@ export class Inventory {
     this.#hasNewEnds = false;
     const ends = [...this.#foundEnds].map(([name, endOffset]) => ({ name, endOffset }));
     for (const name of this.#synced)
-      ends.push({ name, endOffset: this.#owner.logs.get(name)?.syncedOffset ?? 0n });
+      ends.push({ name, endOffset: this.#owner.logs.get(name)?.safeOffset ?? 0n });
     this.#file.writeGeneration(ends);
   }
 

@@ -86,6 +86,11 @@ export class LogListing {
     this.#log.options.owner.synced?.();
   }
 
+  /** To be called when the journal has made records of the log durable. */
+  journaled(): void {
+    this.#log.options.owner.synced?.();
+  }
+
   /** To be called when the log has more to list. */
   changed(): void {
     this.#log.options.owner.listingChanged?.();

@@ -2,7 +2,8 @@ import type { Disk } from '../../model/ports.ts';
 
 /*
  * `.write-caching`: marks a log whose records may have been acknowledged before their fsync, in the log's directory. After
- * a crash such a log may lack acknowledged records, whatever `write.caching` is by then.
+ * a crash such a log may lack acknowledged records, whatever `write.caching` is by then. A log in the journal has the mark too
+ * (`journal/journal_member.ts`).
  */
 
 export const CACHING_MARK = '.write-caching';
@@ -11,6 +12,7 @@ interface CachingLog {
   readonly environment: { readonly disk: Disk };
   readonly directory: string;
   readonly config: { readonly writeCaching: boolean };
+  readonly journalMember: { readonly isOutside: boolean };
   readonly persistence: { renamed(): void; sync(): Promise<void> };
 }
 
@@ -29,6 +31,10 @@ export class CachingMark {
     return this.#log.config.writeCaching && this.#state === 'durable';
   }
 
+  get isAbsent(): boolean {
+    return this.#state === 'absent';
+  }
+
   /** To be called when the log's folder was made again. */
   lost(): void {
     this.#state = 'absent';
@@ -36,8 +42,8 @@ export class CachingMark {
 
   /** Syncs the log, and makes the mark follow the setting. @throws {DiskError} */
   sync(): Promise<void> {
-    const { config, persistence } = this.#log;
-    const wanted = config.writeCaching ? 'durable' : 'absent';
+    const { config, journalMember, persistence } = this.#log;
+    const wanted = config.writeCaching && journalMember.isOutside ? 'durable' : 'absent';
     return this.#state === wanted ? persistence.sync() : this.#change(wanted);
   }
 

@@ -246,9 +246,11 @@ export class Segment {
     }
   }
 
-  /** Lets the system drop the file from its cache, except for at least `keptBytes` at its end. */
+  /** Lets the system drop the synced bytes from its cache, except for at least `keptBytes` at its end. */
   uncache(keptBytes: number): void {
-    const end = Math.floor((this.#sizeBytes - keptBytes) / UNCACHE_STEP_BYTES) * UNCACHE_STEP_BYTES;
+    const end =
+      Math.floor(Math.min(this.syncedBytes, this.#sizeBytes - keptBytes) / UNCACHE_STEP_BYTES) *
+      UNCACHE_STEP_BYTES;
     if (end > this.#uncachedBytes) this.file.uncache(this.#uncachedBytes, end - this.#uncachedBytes);
     this.#uncachedBytes = Math.max(0, end);
   }

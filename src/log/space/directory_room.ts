@@ -69,6 +69,11 @@ export class DirectoryRoom {
     this.#options = options;
   }
 
+  /** The size of the disk at the last measurement; 0 if it is unknown. */
+  get totalBytes(): number {
+    return this.#totalBytes;
+  }
+
   get reserveBytes(): number {
     return reserveOf(this.#options.settings.current.logDirReserveBytes, this.#totalBytes);
   }

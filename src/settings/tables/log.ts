@@ -70,6 +70,13 @@ export const LOG_SETTINGS = table({
     importance: 'low',
     doc: 'How long a log that was renamed to -stray is kept if its topic is deleted or no other broker has its records; -1 for ever. Other stray logs are deleted once all replicas of their partition are in sync.',
   }),
+  'log.journal.bytes': long(134_217_728, {
+    atLeast: 0,
+    ours: true,
+    importance: 'medium',
+    update: 'cluster-wide',
+    doc: 'The largest size of the journal of each log directory; at most a twentieth of the disk counts. Small appends of all partitions share one fsync there. 0 turns the journal off, so that each partition has its own.',
+  }),
   'log.dir.reserve.bytes': long(536_870_912, {
     atLeast: 1_048_576,
     ours: true,

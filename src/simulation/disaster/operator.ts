@@ -1,4 +1,4 @@
-import { journalPath } from '../../disaster_recovery/marks.ts';
+import { inputPath } from '../../disaster_recovery/marks.ts';
 import {
   type DisasterRecoveryOutcome,
   type DisasterRecoveryRequest,
@@ -80,7 +80,7 @@ export class Operator {
       const outcome = await this.run(node, { ...request, execute: true }, changes);
       if (failed(outcome)) throw new Error(`The recovery of ${node.name} was refused: ${outcome.message}`);
       if (outcome !== undefined && this.#random.chance(0.7)) return;
-      if (node.disk.namespace.find(journalPath('/data')) === undefined) continue;
+      if (node.disk.namespace.find(inputPath('/data')) === undefined) continue;
       node.start();
       await this.#world.runUntil(() => !node.isUp || node.services !== undefined, COMMAND_MS);
       if (node.isUp) throw new Error(`${node.name} starts in the middle of its recovery`);

@@ -8,6 +8,7 @@ import { BitFlips } from './bit_flips.ts';
 import { type DiskTrouble, DiskTroubles, isDiskTrouble, needsRestart } from './disk_troubles.ts';
 import type { Fault } from './fault_context.ts';
 import type { FaultKind, FaultPlan } from './fault_kinds.ts';
+import { JOURNAL_STEPS } from './journal_steps.ts';
 import { mayLoseDisk } from './last_copy.ts';
 import { LostDisks, type LostDisksOptions } from './lost_disks.ts';
 import { MetadataFlips } from './metadata_flips.ts';
@@ -27,6 +28,8 @@ interface FaultInjectorOptions extends LostDisksOptions {
 }
 
 /** A node that ended by itself is started again within this time. */
+/** The share of the aimed power cuts that hit all machines. */
+const BLACKOUT_SHARE = 0.25;
 const RESTART_MS = 3_000;
 const DOWN_MS = 8_000;
 const PAUSE_MS = 6_000;
@@ -78,6 +81,7 @@ export class FaultInjector {
       kill: node => this.#takeDown('kill', node),
       'power cut': node => this.#takeDown('power cut', node),
       ambush: node => this.#ambush(world.brokers.find(({ isUp }) => !isUp) ?? node),
+      'aimed power cut': node => this.#aimPowerCut(node),
       blackout: () => this.#blackOut(),
       pause: node => this.#pause(node),
       restart: node => this.#restart(node),
@@ -192,24 +196,44 @@ export class FaultInjector {
 
   /** A node that is down has the most to delete when it returns. */
   #ambush(node: WorldNode): boolean {
-    const { disk } = node;
+    const deletes = ({ kind, path }: DiskOperation) =>
+      ['remove', 'rename', 'truncate'].includes(kind) && path.endsWith('.log') && node.isServing;
+    return (
+      this.#lieInWait(node, deletes, () => this.#takeDown('kill', node)) &&
+      this.#note('ambush', { node: node.id })
+    );
+  }
+
+  #aimPowerCut(node: WorldNode): boolean {
+    const { random } = this.#options;
+    const [step, { isReplay, kind, path }] = random.pick(Object.entries(JOURNAL_STEPS));
+    const cut = random.chance(BLACKOUT_SHARE)
+      ? () => this.#blackOut()
+      : () => this.#takeDown('power cut', node);
+    if (!this.#lieInWait(node, each => each.kind === kind && path.test(each.path), cut)) return false;
+    if (isReplay === true) this.#takeDown(random.pick(['kill', 'power cut'] as const), node);
+    return this.#note('aimed power cut', { node: node.id, step });
+  }
+
+  /** Strikes soon after the first of some operations of a node's disk. @returns false if the disk has another fault */
+  #lieInWait(
+    { disk }: WorldNode,
+    isAwaited: (operation: DiskOperation) => boolean,
+    strike: () => void,
+  ): boolean {
     if (disk.faults !== undefined) return false;
     const { random, world } = this.#options;
     const disarm = () => {
       if (disk.faults === watch) disk.faults = undefined;
     };
-    const watch = ({ kind, path }: DiskOperation): undefined => {
-      if (!['remove', 'rename', 'truncate'].includes(kind) || !path.endsWith('.log') || !node.isServing)
-        return;
+    const watch = (operation: DiskOperation): undefined => {
+      if (!isAwaited(operation)) return;
       disarm();
-      world.time.schedule(
-        disk.syncMs * random.fraction(),
-        () => this.#isOver || this.#takeDown('kill', node),
-      );
+      world.time.schedule(disk.syncMs * random.fraction(), () => this.#isOver || strike());
     };
     disk.faults = watch;
     this.#later(2 * DOWN_MS, disarm);
-    return this.#note('ambush', { node: node.id });
+    return true;
   }
 
   #blackOut(): boolean {

@@ -70,6 +70,8 @@ export const USUAL_WEIGHTS = {
   'metadata flips': 1,
   /** The offset or leader epoch of a recent batch flips, and the process dies before anything reads it. */
   'header flips': 1,
+  /** One machine or all lose power at a chosen step of a journal: an append, a trim or a replay. */
+  'aimed power cut': 4,
 } as const;
 
 export type FaultKind = keyof typeof USUAL_WEIGHTS;

@@ -12,7 +12,7 @@ export const DISASTER_MUTANTS: readonly Mutant[] = [
     profile: PROFILES.recovery,
   },
   {
-    name: 'recovery-without-journal',
+    name: 'recovery-without-input',
     bug: 'a repeated recovery plans from half-changed files',
     file: 'disaster_recovery/recover_from_disaster.ts',
     find: 'for (const { node } of due) await node.begin(input);',

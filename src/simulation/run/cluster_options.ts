@@ -105,6 +105,8 @@ function tunedBrokers(replicationFactor: number, random: SeededRandom): string[]
     'transaction.abort.timed.out.transaction.cleanup.interval.ms=2000',
     `replica.fetch.wait.max.ms=${random.pick([500, 1_500])}`,
     'log.segment.delete.delay.ms=5000',
+    // Small journals use their files again, and are full at times.
+    `log.journal.bytes=${random.pick([0, 100_000, 1_000_000, 4_000_000])}`,
     'log.scrub.interval.ms=15000',
   ];
 }

@@ -41,6 +41,12 @@ const BETWEEN_SITES: FaultWeights = {
 export const PROFILES = {
   /** The seed chooses everything. */
   default: {},
+  /** Power cuts at each step of the journal. */
+  journal: {
+    shapes: [THREE, THREE, [1, 0, 0]],
+    settings: ['default', 'tuned', 'tuned'],
+    faults: [{ 'aimed power cut': 6, 'power cut': 1, blackout: 1, kill: 1, partition: 1, 'slow disk': 1 }],
+  },
   /** One machine at a time has a disk or link that hangs, crawls or fails. The others have to take over in time. */
   sick: {
     shapes: [THREE, THREE, [0, 3, 3], [5, 0, 0]],

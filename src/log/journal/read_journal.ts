@@ -1,0 +1,182 @@
+/* Reads the journal that a process has left. Nothing here changes a file. All functions throw DiskError. */
+
+import { JournalHead } from '../../messages/storage/journal_head.ts';
+import { failed } from '../../model/failure.ts';
+import type { Uuid } from '../../model/ids.ts';
+import type { Disk } from '../../model/ports.ts';
+import { decodeChecked } from '../../records/checked_message.ts';
+import { batchAt } from '../../records/split_batches.ts';
+import { openIfThere, readText } from '../files/durable_file.ts';
+import { FileSuffix, segmentFileName } from '../files/file_names.ts';
+import type { RegisteredProcess } from '../inventory/inventory.ts';
+import {
+  type Commit,
+  commitAt,
+  type Frame,
+  framesOf,
+  JOURNAL_FILES,
+  JOURNAL_HEAD_FILE,
+  JOURNAL_PAGE_BYTES,
+  MAX_COMMIT_BYTES,
+  paddedSize,
+  parseTicketName,
+  type Ticket,
+} from './journal_format.ts';
+
+const READ_BYTES = 8 * MAX_COMMIT_BYTES;
+
+/** The commits of one process that a log directory has. */
+export interface FoundJournal {
+  /** Undefined if it is missing or damaged. */
+  readonly head: JournalHead | undefined;
+  /** In the order in which they were written. Without a head, all intact ones of any process. */
+  readonly commits: readonly Commit[];
+  /** The reason why acknowledged records may be missing. A torn last commit is none. */
+  readonly problem: string | undefined;
+}
+
+export const hasJournal = (disk: Disk, directory: string): boolean =>
+  [JOURNAL_HEAD_FILE, ...JOURNAL_FILES].some(name => disk.exists(`${directory}/${name}`));
+
+/** @returns undefined if it is missing or damaged */
+export const readJournalHead = (disk: Disk, directory: string): JournalHead | undefined =>
+  decodeChecked(JournalHead, readText(disk, `${directory}/${JOURNAL_HEAD_FILE}`) ?? '');
+
+export async function readJournal(disk: Disk, directory: string): Promise<FoundJournal> {
+  const head = readJournalHead(disk, directory);
+  const isNeeded = ({ incarnationId, sequence }: Commit) =>
+    head === undefined || (incarnationId === head.incarnationId && sequence >= head.firstSequence);
+  const commits: Commit[] = [];
+  for (const name of JOURNAL_FILES)
+    for await (const commit of commitsIn(disk, `${directory}/${name}`))
+      if (isNeeded(commit)) commits.push(commit);
+  commits.sort((one, other) => one.sequence - other.sequence);
+  return {
+    head,
+    commits,
+    problem: head === undefined ? 'its head is missing or damaged' : gapIn(commits, head),
+  };
+}
+
+/** A commit is written only when the one before is on the disk. So one that is missing before another is damage. */
+function gapIn(commits: readonly Commit[], head: JournalHead): string | undefined {
+  let next = Number(head.firstSequence);
+  for (const { sequence } of commits) if (sequence === next) next++;
+  const endSequence = Math.max(Number(head.endSequence), (commits.at(-1)?.sequence ?? -1) + 1);
+  return next < endSequence ? `commit ${next} is missing or damaged` : undefined;
+}
+
+export async function* commitsIn(disk: Disk, path: string): AsyncIterable<Commit> {
+  const file = openIfThere(disk, path);
+  if (file === undefined) return;
+  try {
+    for (let position = 0; position < file.sizeBytes; ) {
+      const bytes = await file.read(position, READ_BYTES);
+      let at = 0;
+      while (at <= READ_BYTES - MAX_COMMIT_BYTES) {
+        const commit = commitAt(bytes, at);
+        if (commit !== undefined) yield commit;
+        at += commit === undefined ? JOURNAL_PAGE_BYTES : paddedSize(commit.bytes.length);
+      }
+      position += at;
+    }
+  } finally {
+    file.close();
+  }
+}
+
+/**
+ * Whether Kafka or an older release has had the directory since the journal was written. A process of this release replays
+ * and removes it before it registers.
+ * @param last the broker's last registration
+ */
+export function isSuperseded(
+  head: JournalHead | undefined,
+  directoryId: Uuid,
+  last: RegisteredProcess | undefined,
+): boolean {
+  if (head === undefined || last === undefined || last.incarnationId === head.incarnationId) return false;
+  const { directories = [], epoch } = last;
+  return epoch > head.metadataOffset && (directories.length === 0 || directories.includes(directoryId));
+}
+
+/** The frames of each ticket, in order. */
+export class FramesByTicket {
+  readonly #frames = new Map<string, Frame[]>();
+
+  add(commit: Commit): void {
+    for (const frame of framesOf(commit)) {
+      const key = `${commit.incarnationId} ${frame.ticket}`;
+      const frames = this.#frames.get(key);
+      if (frames === undefined) this.#frames.set(key, [frame]);
+      else frames.push(frame);
+    }
+  }
+
+  of({ incarnationId, number }: Ticket): readonly Frame[] {
+    return this.#frames.get(`${incarnationId} ${number}`) ?? [];
+  }
+}
+
+export const ticketsIn = (disk: Disk, folder: string): Ticket[] =>
+  disk.list(folder).flatMap(name => parseTicketName(name) ?? []);
+
+export const segmentPathOf = (folder: string, { baseOffset }: Ticket): string =>
+  `${folder}/${segmentFileName(baseOffset, FileSuffix.log)}`;
+
+/** The bytes of adjacent frames, and their position in the segment. */
+export interface Run {
+  readonly position: number;
+  readonly bytes: Buffer;
+}
+
+/**
+ * The frames that continue a segment. Those behind a gap were never acknowledged, since a large append before them was not
+ * synced yet; or the segment is damaged, which the inventory shows.
+ * @returns undefined if the segment has other records in the place of some
+ */
+export async function runsFor(
+  disk: Disk,
+  path: string,
+  frames: readonly Frame[],
+): Promise<Run[] | undefined> {
+  const file = frames.length === 0 ? undefined : openIfThere(disk, path);
+  if (file === undefined) return [];
+  try {
+    const runs: Run[] = [];
+    let end = file.sizeBytes;
+    for (const adjacent of splitAtGaps(frames)) {
+      const { position } = adjacent[0]!;
+      if (position > end) break;
+      const bytes = Buffer.concat(adjacent.map(frame => frame.bytes));
+      const found = await file.read(position, bytes.length);
+      if (
+        !found.equals(bytes) &&
+        adjacent.some(frame => isReplaced(frame, found.subarray(frame.position - position)))
+      )
+        return undefined;
+      runs.push({ position, bytes });
+      end = Math.max(end, position + bytes.length);
+    }
+    return runs;
+  } finally {
+    file.close();
+  }
+}
+
+function splitAtGaps(frames: readonly Frame[]): Frame[][] {
+  const groups: Frame[][] = [];
+  let end = -1;
+  for (const frame of frames) {
+    if (frame.position !== end) groups.push([]);
+    groups.at(-1)!.push(frame);
+    end = frame.position + frame.bytes.length;
+  }
+  return groups;
+}
+
+function isReplaced({ bytes }: Frame, found: Buffer): boolean {
+  const [own, other] = [batchAt(bytes, 0), batchAt(found, 0)];
+  if (own === undefined || other === undefined || failed(own) || failed(other)) return false;
+  return other.crc !== own.crc && other.isCrcValid();
+}

@@ -1,0 +1,246 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readLogs } from '../../../src/disaster_recovery/read_logs.ts';
+import type { SurvivingDirectory } from '../../../src/disaster_recovery/survivor.ts';
+import { asBrokerEpoch, asOffset, asUuid } from '../../../src/model/ids.ts';
+import { batchOf, EPOCH, ok } from '../../support/log_world.ts';
+import { JOURNAL, JournalWorld } from './journal_world.ts';
+
+const SEGMENT = '/data/events-0/00000000000000000000.log';
+const isSegment = (path: string) => path.endsWith('.log');
+const marksOf = (world: JournalWorld, folder = '/data/events-0') =>
+  world.disk.list(folder).flatMap(name => /^\.(ticket|write-caching)/.exec(name)?.[1] ?? []);
+
+test('small appends of all logs share one sync, and survive a power cut', async () => {
+  const world = await JournalWorld.start(30);
+  assert.deepEqual(await world.syncsDuring(() => world.writeAll()), [JOURNAL[0]]);
+  const before = await world.contents();
+  world.crash();
+  await world.startWith();
+  assert.deepEqual([await world.contents(), world.wholeCount], [before, 30]);
+  assert.deepEqual([marksOf(world), JOURNAL.some(path => world.disk.exists(path))], [[], false]);
+});
+
+test('a large append syncs its own segment, and a small one behind it waits for both', async () => {
+  const world = await JournalWorld.start(1);
+  const log = world.opened[0]!;
+  assert.deepEqual(await world.syncsDuring(() => world.writeAll(40_000)), [SEGMENT]);
+  let release = () => {};
+  world.device.faults = ({ kind, path }) =>
+    kind === 'sync' && isSegment(path) ? { hold: go => (release = go) } : undefined;
+  const { durableOffset } = log;
+  // A full commit leaves an append to its segment too.
+  world.configure({ 'log.journal.bytes': '1' });
+  world.appendTo(log);
+  await world.time.advance(10);
+  world.configure({});
+  world.appendTo(log);
+  await world.time.advance(100);
+  assert.equal(log.durableOffset, durableOffset);
+  world.device.faults = undefined;
+  release();
+  await world.durable(log);
+});
+
+test('segments are synced later, one after the other, and then the journal is idle', async () => {
+  const world = await JournalWorld.start(100);
+  await world.writeAll();
+  const times: number[] = [];
+  world.device.faults = ({ kind, path }) =>
+    void (kind === 'sync' && isSegment(path) && times.push(world.time.nowMs));
+  await world.time.advance(45_000);
+  assert.equal(times.length, 100);
+  assert.ok(times.at(-1)! - times[0]! > 3_000);
+  const idle = await world.syncsDuring(() => world.time.advance(120_000));
+  assert.deepEqual(
+    idle.filter(path => path.includes('journal') || isSegment(path)),
+    [],
+  );
+});
+
+test('the journal stays within its size, and uses its files again', async () => {
+  const world = await JournalWorld.start(5, { settings: { 'log.journal.bytes': '400000' } });
+  const syncs = await world.syncsDuring(async () => {
+    for (let round = 0; round < 1_000; round++) {
+      await world.writeAll();
+      await world.time.advance(50);
+    }
+  });
+  assert.ok(world.journalBytes <= 400_000);
+  assert.ok(syncs.filter(isSegment).length < 300, `${syncs.filter(isSegment).length} syncs of segments`);
+  const before = await world.contents();
+  world.crash();
+  await world.startWith();
+  assert.deepEqual([await world.contents(), world.wholeCount], [before, 5]);
+});
+
+test('without room for the journal, logs sync their own segments', async () => {
+  const world = await JournalWorld.start(3);
+  world.device.faults = ({ kind, path }) =>
+    kind === 'write' && path.includes('.journal') ? { code: 'ENOSPC' } : undefined;
+  await world.writeAll();
+  await world.time.advance(2_000);
+  world.device.faults = undefined;
+  await world.writeAll();
+  const before = await world.contents();
+  assert.deepEqual(world.failures, []);
+  world.crash();
+  await world.startWith();
+  assert.deepEqual([await world.contents(), world.wholeCount], [before, 3]);
+});
+
+test('only as many logs use the journal as may keep their files open', async () => {
+  const world = await JournalWorld.start(40, { maxOpenFiles: 16 });
+  for (let round = 0; round < 3; round++) await world.writeAll();
+  assert.ok(world.services.files.openCount <= 16);
+});
+
+test('a clean stop leaves nothing of the journal, and the setting turns it off', async () => {
+  const world = await JournalWorld.start(2);
+  await world.writeAll();
+  assert.deepEqual(marksOf(world), ['ticket', 'write-caching']);
+  const before = await world.contents();
+  await world.shutDown();
+  world.crash();
+  assert.deepEqual([marksOf(world), world.list('/data').filter(name => name.includes('journal'))], [[], []]);
+  world.configure({ 'log.journal.bytes': '0' });
+  await world.startWith();
+  assert.deepEqual(await world.contents(), before);
+  await world.register();
+  for (let round = 0; round < 3; round++) await world.writeAll();
+  assert.deepEqual(marksOf(world), []);
+});
+
+test('a log that begins to cache its writes counts as incomplete after a power cut', async () => {
+  const world = await JournalWorld.start(1);
+  const log = world.opened[0]!;
+  await world.writeAll();
+  log.updateConfig({ ...log.config, writeCaching: true });
+  for (let round = 0; round < 4; round++) {
+    await world.writeAll();
+    await world.time.advance(50);
+  }
+  assert.deepEqual(await world.syncsDuring(() => world.writeAll()), []);
+  world.crash();
+  await world.startWith();
+  assert.equal(world.wholeCount, 0);
+});
+
+test('a replay writes bytes again whose sync has failed, although they read correctly', async () => {
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  const before = await world.contents();
+  world.device.faults = ({ kind, path }) =>
+    kind === 'sync' && isSegment(path) ? { code: 'EIO' } : undefined;
+  await world.time.advance(40_000);
+  assert.equal(world.failures.length, 1);
+  world.device.faults = undefined;
+  world.kill();
+  await world.start();
+  await world.run(
+    world.directories.setAsideStrays(
+      () => world.opened[0]!.topicId,
+      () => 'fragile',
+    ),
+  );
+  world.crash();
+  await world.startWith();
+  assert.deepEqual(await world.contents(), before);
+});
+
+const DAMAGES: Readonly<Record<string, (world: JournalWorld) => void>> = {
+  'a flipped bit in a commit': ({ device }) => device.flipBit(JOURNAL[0]!, 4096 + 60, 1),
+  'a flipped bit in the last commit': ({ device, disk }) =>
+    device.flipBit(JOURNAL[0]!, disk.fileSizeBytes(JOURNAL[0]!) - 4096 + 60, 1),
+  'a short file': ({ disk }) => disk.open(JOURNAL[0]!, 'write').truncate(4096),
+  'a missing file': ({ disk }) => disk.remove(JOURNAL[0]!),
+  'a damaged head': ({ device }) => device.flipBit('/data/.journal-head', 9, 0),
+  'no journal': ({ disk }) => [...JOURNAL, '/data/.journal-head'].map(path => disk.remove(path)),
+};
+
+for (const [name, damage] of Object.entries(DAMAGES)) {
+  test(`logs count as incomplete after a power cut and ${name}, also after the next one`, async () => {
+    const world = await JournalWorld.start(3);
+    for (let round = 0; round < 4; round++) await world.writeAll();
+    await world.time.advance(600);
+    world.crash();
+    damage(world);
+    for (let start = 0; start < 2; start++) {
+      await world.startWith();
+      assert.equal(world.wholeCount, 0);
+      await world.time.advance(1_000);
+      world.crash();
+    }
+  });
+}
+
+test('damage is told from a torn end by the commit after it, before the head knows either', async () => {
+  for (const [damaged, wholeCount] of [
+    [0, 0],
+    [1, 1],
+  ]) {
+    const world = await JournalWorld.start(1);
+    for (let round = 0; round < 2; round++) await world.writeAll();
+    world.crash();
+    world.device.flipBit(JOURNAL[0]!, 4096 * damaged! + 60, 1);
+    await world.startWith();
+    assert.equal(world.wholeCount, wholeCount);
+  }
+});
+
+test('frames are dropped if another release has registered with the directory since', async () => {
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  world.crash();
+  world.registered = { incarnationId: asUuid('O0000000000000000000AA'), epoch: asBrokerEpoch(9n) };
+  await world.startWith();
+  assert.deepEqual([world.opened[0]!.endOffset, world.wholeCount], [2n, 0]);
+  assert.equal(world.said('dropped the journal, since another release has used its directory').length, 1);
+});
+
+test('frames do not replace records that another program has written', async () => {
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  world.crash();
+  const other = batchOf('theirs');
+  other.writeBigInt64BE(2n);
+  other.writeInt32BE(EPOCH, 12);
+  const file = world.disk.open(SEGMENT, 'write');
+  file.write(file.sizeBytes, [other]);
+  await world.startWith();
+  assert.match((await world.contents())[0]!.at(-1)!, /theirs/);
+  assert.equal(world.wholeCount, 0);
+});
+
+test('a deleted log does not give its frames to the next one of its name', async () => {
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  ok(await world.delete());
+  world.opened = await world.logs(1);
+  for (let round = 0; round < 2; round++) await world.writeAll();
+  const before = await world.contents();
+  world.crash();
+  await world.startWith();
+  assert.deepEqual(await world.contents(), before);
+});
+
+test('truncated records do not come back', async () => {
+  const world = await JournalWorld.start(1);
+  for (let round = 0; round < 3; round++) await world.writeAll();
+  ok(await world.run(world.opened[0]!.truncateTo(asOffset(3n))));
+  world.crash();
+  await world.startWith();
+  assert.deepEqual([world.opened[0]!.endOffset, world.wholeCount], [3n, 1]);
+});
+
+test('a disaster recovery sees the records that only the journal has, and changes no file', async () => {
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  const id = world.directories.onlineDirectoryIds[0];
+  world.crash();
+  const sizeBytes = world.disk.fileSizeBytes(SEGMENT);
+  const directory = { path: '/data', id, wasCleanShutdown: false } as SurvivingDirectory;
+  const [log] = await world.run(readLogs(world.disk, directory, world.registered));
+  assert.deepEqual([log!.end.offset, log!.wasCaching, log!.isIncomplete], [3n, false, false]);
+  assert.equal(world.disk.fileSizeBytes(SEGMENT), sizeBytes);
+});
