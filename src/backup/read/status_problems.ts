@@ -27,11 +27,14 @@ export const UNKNOWN_STATUS: BackupStatus = {
   topicsProblem: '',
 };
 
+/** A backup that begins while the clock is in doubt counts its earliest times from 0, until the first trusted one. */
+export const isDated = (earliestMs: number): boolean => earliestMs > Date.UTC(1980, 0);
+
 /** The part of the status that the newest manifest has. */
 export function statusInHeader(head: ManifestHeader) {
   const { differences, earliestMs, gaps, lostMs, timeMs } = head;
   const { provenMs = 0, sinceMs = 0 } = head.rehearsal[0] ?? {};
-  const unprovenMs = sinceMs === 0 ? 0 : Math.max(0, earliestMs - sinceMs);
+  const unprovenMs = isDated(sinceMs) ? Math.max(0, earliestMs - sinceMs) : 0;
   return { gaps, lostMs, differences, partialMs: isPartial(head) ? timeMs : 0, provenMs, unprovenMs };
 }
 

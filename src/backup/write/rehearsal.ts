@@ -8,6 +8,7 @@ import { BackupStore, isDamage } from '../format/backup_store.ts';
 import type { Catalog } from '../format/catalog.ts';
 import { chainKey } from '../format/chain.ts';
 import { loadRestorePoint, type RestorePoint } from '../read/restore_point.ts';
+import { isDated } from '../read/status_problems.ts';
 import { countGroups, extentsOf, type PointExtent, readExtent } from '../read/verify_point.ts';
 import { type BackupParts, obstacle } from './backup_parts.ts';
 import { ask } from './take_cut.ts';
@@ -110,7 +111,7 @@ export class Rehearsal {
     if (!isResumed)
       this.state = {
         ...this.state,
-        sinceMs: this.state.sinceMs || header.earliestMs,
+        sinceMs: isDated(this.state.sinceMs) ? this.state.sinceMs : header.earliestMs,
         sequence: header.sequence,
         checkedExtents: 0,
       };
