@@ -68,9 +68,11 @@ async function replayLog(
   { ends, isWhole, tickets }: JournaledLog,
 ): Promise<void> {
   for (const [path, runs] of ends) await rewrite(disk, path, runs);
+  // With the mark and without a ticket, the log would count as incomplete.
   if (isWhole) disk.remove(`${folder}/${CACHING_MARK}`);
   await disk.syncDirectory(folder);
   for (const ticket of tickets) disk.remove(`${folder}/${ticketName(ticket)}`);
+  await disk.syncDirectory(folder);
 }
 
 /** Writes also the bytes that read correctly. After a failed sync the system may have them only in its cache. */

@@ -8,6 +8,7 @@ import { HEALING_MUTANTS } from './healing_mutants.ts';
 import { HEALTH_MUTANTS } from './health_mutants.ts';
 import { CRASHES, TRIMS } from './hunting_grounds.ts';
 import { IMPORT_MUTANTS } from './import_mutants.ts';
+import { JOURNAL_MUTANTS } from './journal_mutants.ts';
 import { MACHINE_MUTANTS } from './machine_mutants.ts';
 import { MIRROR_MUTANTS } from './mirror_mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -353,6 +354,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...COMPACTION_MUTANTS,
   ...RETENTION_MUTANTS,
   ...DAMAGE_MUTANTS,
+  ...JOURNAL_MUTANTS,
   ...MIRROR_MUTANTS,
   ...UNDO_MUTANTS,
   ...TIER_MUTANTS,
