@@ -44,6 +44,11 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
       },
       load: { file: 'chaos/heavy_load.ts', summary: 'restarts under a heavy load', hasHelp: true },
       network: { file: 'chaos/network_trouble.ts', summary: 'each network fault once' },
+      'power-cut': {
+        file: 'chaos/power_cut.ts',
+        summary: 'a power cut of ext4 on a loop device',
+        buildsFirst: true,
+      },
       rollback: { file: 'chaos/early_rollback.ts', summary: 'a rollback to 0.1.0 with tier and mirror' },
       security: { file: 'chaos/rolling_security.ts', summary: 'a plain cluster gets TLS and logins' },
       upgrade: { file: 'chaos/rolling_upgrade.ts', summary: 'a rolling upgrade from a release, and back' },

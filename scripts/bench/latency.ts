@@ -35,6 +35,7 @@ const options = benchmark('latency')
   )
   .addOption(new Option('--only <rows...>', 'the rows to measure').choices([...STEADY_ROWS, ...STORAGE_ROWS]))
   .option('--seconds <n>', 'the duration of each load', wholeNumber, 20)
+  .option('--runs <n>', 'the runs of each load, whose median counts', wholeNumber, 3)
   .option('--warm-up <seconds>', 'the longest warm-up', wholeNumber, 600)
   .option(
     '--out <dir>',
@@ -51,6 +52,7 @@ const options = benchmark('latency')
     engines: (keyof typeof NAMES)[];
     only?: string[];
     seconds: number;
+    runs: number;
     warmUp: number;
     out: string;
     report?: true;
@@ -96,6 +98,7 @@ async function measureEngines(results: Results): Promise<void> {
       engine,
       folder: fs.mkdtempSync(path.join(folder, 'run-')),
       seconds: options.seconds,
+      runs: options.runs,
       maxWarmUpSeconds: options.warmUp,
       wants: id => options.only?.includes(id) ?? true,
       progress: tell,

@@ -13,6 +13,7 @@ const STEPS: readonly Step[] = [
   npm('exactly-once', 'chaos -- --exactly-once --minutes 10 --require-all'),
   npm('load', 'chaos -- load --minutes 10'),
   npm('bad-days', 'chaos -- bad-days'),
+  npm('power-cut', 'chaos -- power-cut'),
   npm('upgrade-first', 'chaos -- upgrade --from first --require-all'),
   npm('upgrade-second', 'chaos -- upgrade --from second --require-all'),
   npm('upgrade-last', 'chaos -- upgrade --rounds 2 --require-all'),

@@ -59,6 +59,7 @@ export class LogCore {
   readonly name: string;
   readonly options: OpenLogOptions;
   readonly environment: SegmentEnvironment;
+  readonly syncSlots: TaskSlots;
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochs;
   /** Offsets of the producer snapshots on the disk, in rising order. */
@@ -94,6 +95,7 @@ export class LogCore {
     this.options = options;
     this.name = `${options.topic}-${options.partition}`;
     this.environment = environment;
+    this.syncSlots = services.files.syncSlotsOf(environment.directory);
     this.#config = options.config;
     this.segments = new SegmentList(loaded.segments);
     this.epochs = loaded.epochs;
@@ -170,10 +172,6 @@ export class LogCore {
   /** The active segment is closed this much earlier than `segment.ms` says. */
   get rollJitterMs(): number {
     return this.#rollJitterMs;
-  }
-
-  get syncSlots(): TaskSlots {
-    return this.services.files.syncSlotsOf(this.environment.directory);
   }
 
   /** See {@link PartitionLog.localLogStartOffset}. */

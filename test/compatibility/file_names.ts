@@ -9,6 +9,9 @@ export const NAMES = [
   '.kafka_cleanshutdown',
   '.inventory',
   '.inventory-generation',
+  '.journal-0',
+  '.journal-1',
+  '.journal-head',
   '.last-change',
   '.reserve',
   '.scrub',
@@ -41,6 +44,8 @@ export const NAMES = [
   '.failed-sync',
   '.incomplete',
   '.synced',
+  '.ticket.*',
+  '.write-caching',
   '.set-stray',
   '.trash',
   '.restoring',
@@ -52,15 +57,7 @@ export const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
   cli: ['.http-port', 'brokers', 'ca.pem', 'ca.key'],
   cluster: ['broker-', 'dev.pid'],
   io: ['.lock', '.lock-'],
-  log: [
-    '.damaged',
-    '.write-caching',
-    '.set-aside',
-    '.checked',
-    '.keep',
-    '.tiered',
-    'deletion-expiry-checkpoint',
-  ],
+  log: ['.damaged', '.set-aside', '.checked', '.keep', '.tiered', 'deletion-expiry-checkpoint'],
   monitor: ['.probe'],
   disaster_recovery: ['.recovery', '.superseded', 'before-recovery-'],
   raft: ['.founding-', '.replacing-voter', 'repair.part', 'repair.ready', 'bootstrap.checkpoint'],
@@ -69,6 +66,7 @@ export const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
 export function patternOf(name: string): string {
   if (name === '__cluster_metadata-0') return `${name}/`;
   return name
+    .replace(/(?<=^\.ticket\.).*/, '*')
     .replace(/^\d+-\d+-\d+(?=\.cut$)/, '*')
     .replace(/^.*(?=\.(tmp|deleted|cleaned|swap)$)/, '*')
     .replace(/^\d{20}(-\d{10})?(?=\.)/, '*')

@@ -12,9 +12,9 @@ function syncingLogs(parallelSyncs: number | undefined, maxKeptFiles: number): n
   return 100 - slots.waitingCount;
 }
 
-test('logs leave one fsync to the metadata log, and most open files to others', () => {
-  assert.equal(syncingLogs(10, 1_000), 9);
-  assert.equal(syncingLogs(80, 1_000), 79);
+test('logs leave two fsyncs to the journal and the metadata log, and most open files to others', () => {
+  assert.equal(syncingLogs(10, 1_000), 8);
+  assert.equal(syncingLogs(80, 1_000), 78);
   assert.equal(syncingLogs(80, 40), 10);
   assert.equal(syncingLogs(undefined, 1_000), 4);
 });

@@ -23,7 +23,7 @@ async function beforeFsync(fsyncMs = FSYNC_MS): Promise<SingleNode> {
   for (const [at, acks] of [-1, -1, 1, 1].entries()) {
     if (acks === 1)
       node.disk.faults = ({ kind, path }) =>
-        kind === 'sync' && path.includes(name) ? { delayMs: fsyncMs } : undefined;
+        kind === 'sync' && /orders|journal/.test(path) ? { delayMs: fsyncMs } : undefined;
     const { buffer } = buildBatch([{ timestamp: START + BigInt(at), key: null, value: null }]);
     const topicData = [{ name, topicId, partitionData: [{ index: 0, records: [buffer] }] }];
     await node.send(Produce, 13, { transactionalId: null, acks, timeoutMs: 10_000, topicData });

@@ -1,3 +1,5 @@
+import type { VolumeLimits } from '../../../harness/block_device.ts';
+
 export type ProducerName = 'librdkafka' | 'Java' | 'kafkajs';
 
 /** One producer that sends records to random partitions of a topic with three replicas, with `acks=all`. */
@@ -14,6 +16,8 @@ export interface SteadyLoad {
   readonly batchBytes?: number;
   /** The additional time of each fsync. */
   readonly fsyncMs?: number;
+  /** The limits of each node's volume. */
+  readonly volume?: VolumeLimits;
   readonly isCaching?: boolean;
   readonly hasBusyNeighbours?: boolean;
 }
@@ -42,6 +46,8 @@ export const LOADS: readonly SteadyLoad[] = [
   { ...WIDE, id: 'wide' },
   { ...WIDE, id: 'wide-slow', fsyncMs: 2 },
   { ...WIDE, id: 'wide-slow-java', fsyncMs: 2, producer: 'Java' },
+  // These limits are included in a usual cloud volume.
+  { ...WIDE, id: 'wide-volume', volume: { operationsPerSecond: 3000, bytesPerSecond: 125e6 } },
   { ...WIDE, id: 'wide-slow-caching', fsyncMs: 2, isCaching: true },
   { ...LARGE, id: 'large', perSecond: 300 },
   { ...LARGE, id: 'large-neighbours', perSecond: 300, hasBusyNeighbours: true },
@@ -67,6 +73,11 @@ export function describeLoad(load: SteadyLoad): string {
     `${load.partitions} partitions`,
     load.producer,
     ...(load.fsyncMs ? [`fsync +${load.fsyncMs} ms`] : []),
+    ...(load.volume
+      ? [
+          `${load.volume.operationsPerSecond.toLocaleString('en')} IOPS and ${load.volume.bytesPerSecond / 1e6} MB/s`,
+        ]
+      : []),
     ...(load.isCaching ? ['`write.caching`'] : []),
     ...(load.hasBusyNeighbours ? ['a busy loop on each core'] : []),
   ].join(', ');

@@ -12,7 +12,7 @@ interface Row {
   readonly cores?: number;
   /** A further figure. Less is better, except for MB/s. */
   readonly value?: number;
-  readonly unit?: 'MB/s' | 'CPU s/GB' | 'CPU ms' | 'MB' | 'ms';
+  readonly unit?: 'MB/s' | 'CPU s/GB' | 'CPU ms' | 'MB' | 'ms' | 'writes/s';
   readonly warmUp?: WarmUp;
 }
 
@@ -27,6 +27,8 @@ export interface Run {
   readonly engine: Engine;
   readonly folder: string;
   readonly seconds: number;
+  /** A row with a producer has the medians of this many runs. */
+  readonly runs: number;
   readonly maxWarmUpSeconds: number;
   wants(id: string): boolean;
   note(id: string, row: Row): void;
@@ -67,7 +69,8 @@ export function tableOf({ rows }: Results, engines: readonly string[]): string {
       const best = shown(key === 'value' && unit === 'MB/s' ? Math.max(...known) : Math.min(...known));
       // A faster engine does more work in a row without a fixed rate, so its cores say nothing alone.
       const hasWinner =
-        known.some(value => shown(value) !== best) && !(key === 'cores' && unit !== undefined);
+        known.some(value => shown(value) !== best) &&
+        !(key === 'cores' && unit !== undefined && unit !== 'writes/s');
       const texts = values.map(value => (value === undefined ? '–' : shown(value)));
       const cell = texts.map(text => (hasWinner && text === best ? `**${text}**` : text)).join(' / ');
       return key === 'value' ? `${cell} ${unit}` : cell;

@@ -1,8 +1,10 @@
 /* The rows with producers. One warmed cluster of three nodes serves all of them. */
+
 import { execFileSync } from 'node:child_process';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { deviceWrites, limitWrites } from '../../../harness/block_device.ts';
 import { end, start } from '../../../harness/children.ts';
 import {
   activeController,
@@ -14,7 +16,7 @@ import {
 import { Sickness } from '../../../harness/sickness.ts';
 import { ConfigResourceType } from '../../../src/settings/config_resource.ts';
 import { BenchCluster } from '../clusters/bench_cluster.ts';
-import { geometricMean, quantile } from '../runner/statistics.ts';
+import { geometricMean, median, quantile } from '../runner/statistics.ts';
 import { rounded } from '../runner/table.ts';
 import { describeLoad, LOADS, SMALL, type SteadyLoad } from './loads.ts';
 import { Producers, type ProducerTools, topicOf } from './producers.ts';
@@ -51,16 +53,18 @@ export async function measureSteadyRows(run: Run, tools: ProducerTools): Promise
       minSeconds: engine.name === 'Kafka' ? MIN_KAFKA_WARM_UP_SECONDS : MIN_WARM_UP_SECONDS,
       maxSeconds: run.maxWarmUpSeconds,
     });
-    for (const load of loads) {
-      const { figures, count, seconds } = await measureLoad(bench, load, run.seconds);
-      const rate = { value: (count * load.recordBytes) / 1e6 / seconds, unit: 'MB/s' } as const;
-      run.note(load.id, {
-        title: describeLoad(load),
-        ...figures,
-        ...(load.inFlight ? rate : {}),
-        warmUp: warmed,
-      });
+    const samples = new Map(loads.map(load => [load, [] as Sample[]]));
+    // The machine's speed drifts, so the runs of one load lie apart.
+    for (let round = 0; round < run.runs; round++) {
+      for (const load of loads) {
+        const sample = await measureLoad(bench, load, run.seconds);
+        if (sample === undefined) run.progress(`${load.id} is left out: limits need root and control groups`);
+        else samples.get(load)!.push(sample);
+      }
     }
+    for (const [load, own] of samples)
+      if (own.length > 0)
+        run.note(load.id, { title: describeLoad(load), ...mediansOf(load, own), warmUp: warmed });
     const memoryMb = cluster.cost().residentMb / cluster.nodeCount;
     if (loads.length === LOADS.length)
       run.note('memory', { title: 'memory of a node after these loads', value: memoryMb, unit: 'MB' });
@@ -92,7 +96,35 @@ async function warmUpRound(
   return [cpuMs, p50Ms];
 }
 
-async function measureLoad({ cluster, producers, disks }: Bench, load: SteadyLoad, seconds: number) {
+interface Sample extends Awaited<ReturnType<typeof measure>> {
+  /** Those of the device, for each node. */
+  readonly writes: number;
+}
+
+function mediansOf(load: SteadyLoad, samples: readonly Sample[]) {
+  const of = (figure: (sample: Sample) => number) => median(samples.map(figure))!;
+  const rate = {
+    value: of(({ count, seconds }) => (count * load.recordBytes) / 1e6 / seconds),
+    unit: 'MB/s',
+  } as const;
+  const writes = { value: of(each => each.writes / each.seconds), unit: 'writes/s' } as const;
+  return {
+    p50Ms: of(({ figures }) => figures.p50Ms),
+    p99Ms: of(({ figures }) => figures.p99Ms),
+    cores: of(({ figures }) => figures.cores),
+    ...(load.inFlight ? rate : Number.isNaN(writes.value) ? {} : writes),
+  };
+}
+
+/** @returns undefined if the machine can't limit volumes */
+async function measureLoad(
+  { cluster, producers, disks }: Bench,
+  load: SteadyLoad,
+  seconds: number,
+): Promise<Sample | undefined> {
+  const pids = cluster.nodes.map(({ pid }) => pid!);
+  const lift = load.volume ? limitWrites(cluster.folder, pids, load.volume) : () => {};
+  if (lift === undefined) return undefined;
   const setCaching = async (isCaching: boolean) => {
     // Kafka has no such setting: it always acknowledges from the page cache.
     if (!load.isCaching || cluster.engine.name === 'Kafka') return;
@@ -106,11 +138,14 @@ async function measureLoad({ cluster, producers, disks }: Bench, load: SteadyLoa
   disks.set({ fsyncMs: load.fsyncMs ?? 0 });
   const length = load.hasBusyNeighbours ? os.availableParallelism() : 0;
   const neighbours = Array.from({ length }, () => start(BUSY_LOOP, 'ignore'));
-  const sample = await measure(cluster, () => producers.run(load, seconds));
+  const writes = () => (deviceWrites(cluster.folder) ?? Number.NaN) / cluster.nodeCount;
+  const before = writes();
+  const sample = await measure(cluster, () => producers.run(load, seconds)).finally(lift);
+  const after = writes();
   await Promise.all(neighbours.map(child => end(child, { patienceMs: 0 })));
   disks.set({});
   await setCaching(false);
-  return sample;
+  return { ...sample, writes: after - before };
 }
 
 async function failOver({ cluster, producers }: Bench): Promise<number> {

@@ -41,7 +41,8 @@ interface InventoryOwner {
 const WRITE_DELAY_MS = 100;
 
 /** The offsets of more logs are written less often, so that the cost stays small. */
-const SYNCED_DELAY_PER_LOG_MS = 0.1;
+const syncedDelayMs = (logCount: number): number =>
+  Math.max(WRITE_DELAY_MS, Math.min(3 * logCount, 900), 0.1 * logCount);
 
 const NO_EPOCH = -1n;
 /** Stands for the last process if a recovery has removed the broker's registration. */
@@ -186,7 +187,7 @@ export class Inventory {
     this.#synced.add(name);
     this.#hasNewEnds = true;
     if (this.#isClosed || this.#syncedTimer !== undefined) return;
-    const delayMs = Math.max(WRITE_DELAY_MS, this.#synced.size * SYNCED_DELAY_PER_LOG_MS);
+    const delayMs = syncedDelayMs(this.#synced.size);
     this.#syncedTimer = this.#services.clock.startTimer(delayMs, () => {
       this.#syncedTimer = undefined;
       void this.#owner.attempt(() => this.store());

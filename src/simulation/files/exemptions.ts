@@ -44,7 +44,6 @@ export const NEVER_FOUND: Readonly<Record<string, string>> = {
   '*-stray': AFTER_MOVE,
   '.set-stray': AFTER_MOVE,
   '.founding-': 'needs a configured cluster id',
-  '.write-caching': 'needs `write.caching`, with which one disk may lose acknowledged records',
 };
 
 export interface Refusal {

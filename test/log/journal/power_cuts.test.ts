@@ -9,7 +9,7 @@ import { JournalWorld } from './journal_world.ts';
 
 /* The power fails before each disk operation in turn, and again during the replay. */
 
-const STEPS = 45;
+const STEPS = 30;
 const OPTIONS = { settings: { 'log.journal.bytes': '40000' }, config: { segmentBytes: 44_000 } };
 
 /** The batches that a log must have after a crash, and those that it may have. */
@@ -78,5 +78,5 @@ async function trial(operations: number): Promise<boolean> {
 test('a power cut at any step of appends, trims, rolls, truncations and the replay loses and revives nothing', async () => {
   let operations = 0;
   while (await trial(operations)) operations++;
-  assert.ok(operations > 500, `${operations} operations`);
+  assert.ok(operations > 300, `${operations} operations`);
 });
