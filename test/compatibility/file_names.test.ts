@@ -30,7 +30,13 @@ async function exerciseLogs(seen: Set<string>): Promise<void> {
   let isFailing = false;
   world.device.faults = ({ kind }) =>
     note(seen, world.device) ?? (isFailing && kind === 'sync' ? { code: 'EIO' } : undefined);
-  await world.run((await world.start()).registered());
+  await world.start();
+  await world.register();
+  const journaled = await world.log({ index: 3 });
+  for (let at = 0; at < 3; at++) {
+    append(journaled, batchOf('small'));
+    await world.durable(journaled);
+  }
   for (const log of await world.logs(3, {
     segmentBytes: 500,
     cleanupPolicy: { compact: true, delete: false },
