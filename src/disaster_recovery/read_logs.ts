@@ -6,7 +6,6 @@ import { type CheckpointFormat, readCheckpoint } from '../log/files/checkpoint_f
 import { FileState, FileSuffix, LEADER_EPOCH_FILE, parseSegmentFileName } from '../log/files/file_names.ts';
 import { LogFile, OpenFiles } from '../log/files/open_files.ts';
 import { storedTopicId } from '../log/files/partition_metadata.ts';
-import type { RegisteredProcess } from '../log/inventory/inventory.ts';
 import { JOURNAL_FILES } from '../log/journal/journal_format.ts';
 import { asReplayed } from '../log/journal/replayed_disk.ts';
 import { LEADER_EPOCH_FORMAT } from '../log/leader_epochs.ts';
@@ -77,15 +76,11 @@ export async function scanSegment(
   }
 }
 
-/** Reads the logs with what their journal has of them. @param last the broker's last registration */
-export async function readLogs(
-  stored: Disk,
-  directory: SurvivingDirectory,
-  last: RegisteredProcess | undefined,
-): Promise<SurvivingLog[]> {
+/** Reads the logs with what their journal has of them. */
+export async function readLogs(stored: Disk, directory: SurvivingDirectory): Promise<SurvivingLog[]> {
   const { id, path, wasCleanShutdown } = directory;
   const folders = logFoldersIn(stored, path);
-  const disk = await asReplayed(stored, directory, { folders, last });
+  const disk = await asReplayed(stored, directory, folders);
   const highWatermarks = new Map(entriesOf(disk, `${path}/${OffsetFile.highWatermarks}`, OFFSET_FORMAT));
   const recoveryPoints = new Map(entriesOf(disk, `${path}/${OffsetFile.recoveryPoints}`, OFFSET_FORMAT));
   const logs: SurvivingLog[] = [];

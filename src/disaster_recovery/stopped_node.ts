@@ -16,8 +16,6 @@ import { KEEP_MARK } from '../log/directories/stray_logs.ts';
 import { readText, writeFileDurably } from '../log/files/durable_file.ts';
 import { TEMPORARY_SUFFIX } from '../log/files/file_names.ts';
 import { carryInventoryOver } from '../log/inventory/inventory.ts';
-import { removeJournalFiles } from '../log/journal/journal_files.ts';
-import { isSuperseded, readJournalHead } from '../log/journal/read_journal.ts';
 import { removeTrashMarks } from '../log/trash/trash_folder.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { NodeId } from '../model/ids.ts';
@@ -148,9 +146,7 @@ export class StoppedNode {
       wasCleanShutdown: disk.exists(`${path}/${CLEAN_SHUTDOWN_FILE}`),
     }));
     const logs: SurvivingLog[][] = [];
-    const last = imageOf(metadata).cluster.brokers.get(this.id);
-    for (const directory of directories)
-      if (directory.isForLogs) logs.push(await readLogs(disk, directory, last));
+    for (const directory of directories) if (directory.isForLogs) logs.push(await readLogs(disk, directory));
     return {
       nodeId: this.id,
       nonce: randomUuid(random),
@@ -227,13 +223,11 @@ export class StoppedNode {
     });
     const folder = metadataLogDirectory(this.directory);
     await writeFileDurably(disk, `${folder}/${snapshotName(snapshot.id)}`, Buffer.concat([...batches]));
-    const last = imageOf(own.metadata).cluster.brokers.get(this.id);
+    const lastId = imageOf(own.metadata).cluster.brokers.get(this.id)?.incarnationId;
     for (const { id, path } of own.directories) {
       const meta = { ...newMetaProperties(this.id, id), clusterId };
       // The report has named the missing logs, and the operator has accepted it.
-      await carryInventoryOver(disk, path, last?.incarnationId);
-      // The next start has no registration that would tell this.
-      if (isSuperseded(readJournalHead(disk, path), id, last)) await removeJournalFiles(disk, path);
+      await carryInventoryOver(disk, path, lastId);
       await writeFileDurably(disk, `${path}/${META_PROPERTIES_FILE}`, formatMetaProperties(meta));
     }
     disk.remove(inputPath(this.directory));

@@ -11,10 +11,11 @@ import {
   JOURNAL_HEAD_FILE,
   JOURNAL_PAGE_BYTES,
   paddedSize,
-  parseTicketName,
+  TICKET_FILE,
 } from '../log/journal/journal_format.ts';
 import { CACHING_MARK } from '../log/recovery/caching_mark.ts';
-import { JournalHead } from '../messages/storage/journal_head.ts';
+import { JournalHead, Ticket } from '../messages/storage/journal.ts';
+import { asOffset } from '../model/ids.ts';
 import { decodeChecked } from '../records/checked_message.ts';
 import type { SimulatedDisk } from './simulated_disk.ts';
 import { SimulatedFile } from './simulated_file.ts';
@@ -79,11 +80,13 @@ function stableFrames(file: unknown, key: string): readonly StableFrame[] {
 export function isRestInJournal(disk: SimulatedDisk, folder: string, name: string): boolean {
   const { entries, stable } = disk.namespace.find(folder) as SimulatedDirectory;
   const isSafe = (each: string) => entries.has(each) && stable.get(each) === entries.get(each);
-  const ticket = [...entries.keys()]
-    .filter(isSafe)
-    .map(parseTicketName)
-    .find(each => each !== undefined);
-  if (ticket === undefined || segmentFileName(ticket.baseOffset, FileSuffix.log) !== name) return false;
+  const stored = entries.get(TICKET_FILE);
+  const isStored = stored instanceof SimulatedFile && stored.isOnDisk && isSafe(TICKET_FILE);
+  const ticket = isStored
+    ? decodeChecked(Ticket, stored.readAsWritten(stored.sizeBytes).toString())
+    : undefined;
+  if (ticket === undefined || segmentFileName(asOffset(ticket.baseOffset), FileSuffix.log) !== name)
+    return false;
   const journal = (disk.namespace.find(folder.slice(0, folder.lastIndexOf('/'))) as SimulatedDirectory)
     .stable;
   const headFile = journal.get(JOURNAL_HEAD_FILE);

@@ -32,11 +32,6 @@ async function exerciseLogs(seen: Set<string>): Promise<void> {
     note(seen, world.device) ?? (isFailing && kind === 'sync' ? { code: 'EIO' } : undefined);
   await world.start();
   await world.register();
-  const journaled = await world.log({ index: 3 });
-  for (let at = 0; at < 3; at++) {
-    append(journaled, batchOf('small'));
-    await world.durable(journaled);
-  }
   for (const log of await world.logs(3, {
     segmentBytes: 500,
     cleanupPolicy: { compact: true, delete: false },
@@ -46,6 +41,11 @@ async function exerciseLogs(seen: Set<string>): Promise<void> {
       await world.durable(log);
     }
     log.setHighWatermark(log.endOffset);
+  }
+  const journaled = await world.log({ index: 3 });
+  for (let at = 0; at < 3; at++) {
+    append(journaled, batchOf('small'));
+    await world.durable(journaled);
   }
   await world.time.advance(90_000);
   const trimmed = await world.log();

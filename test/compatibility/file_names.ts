@@ -44,7 +44,7 @@ export const NAMES = [
   '.failed-sync',
   '.incomplete',
   '.synced',
-  '.ticket.*',
+  '09223372036854775807.snapshot.deleted',
   '.write-caching',
   '.set-stray',
   '.trash',
@@ -65,8 +65,8 @@ export const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
 
 export function patternOf(name: string): string {
   if (name === '__cluster_metadata-0') return `${name}/`;
+  if (NAMES.includes(name)) return name;
   return name
-    .replace(/(?<=^\.ticket\.).*/, '*')
     .replace(/^\d+-\d+-\d+(?=\.cut$)/, '*')
     .replace(/^.*(?=\.(tmp|deleted|cleaned|swap)$)/, '*')
     .replace(/^\d{20}(-\d{10})?(?=\.)/, '*')

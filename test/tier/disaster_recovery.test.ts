@@ -69,8 +69,6 @@ test('records that the catalog has lost are not skipped', async () => {
 
 test('a log without local records has an epoch, so a stale replica does not outrank it', async () => {
   const ruins = await without();
-  const logs = await ruins.onDisk(1, disk =>
-    readLogs(disk, { path: '/data' } as SurvivingDirectory, undefined),
-  );
+  const logs = await ruins.onDisk(1, disk => readLogs(disk, { path: '/data' } as SurvivingDirectory));
   assert.deepEqual(logs.find(({ topic }) => topic === 'orders')!.end, { offset: 1n, epoch: 0 });
 });

@@ -1,9 +1,9 @@
 import path from 'node:path';
 import { NodeDisk } from '../../io/node_disk.ts';
-import { CLEAN_SHUTDOWN_FILE } from '../../log/directories/clean_shutdown_file.ts';
 import { framesOf, JOURNAL_HEAD_FILE } from '../../log/journal/journal_format.ts';
-import { commitsIn, readJournal, ticketsIn } from '../../log/journal/read_journal.ts';
+import { commitsIn, readJournal, readTicket, segmentPathOf } from '../../log/journal/read_journal.ts';
 import { asReplayed } from '../../log/journal/replayed_disk.ts';
+import { asUuid } from '../../model/ids.ts';
 import type { DiskFile } from '../../model/ports.ts';
 import type { DumpedEntries } from './index_files.ts';
 
@@ -42,16 +42,11 @@ export async function openBatches(
   const absolute = stored.absolutePath(file);
   const folder = path.posix.dirname(absolute);
   const directory = path.posix.dirname(folder);
-  const [ticket] = ticketsIn(stored, folder);
-  const wasCleanShutdown = stored.exists(`${directory}/${CLEAN_SHUTDOWN_FILE}`);
-  const disk =
-    ticket === undefined
-      ? stored
-      : await asReplayed(
-          stored,
-          { path: directory, id: ticket.directoryId, wasCleanShutdown },
-          { folders: [folder], last: undefined },
-        );
+  const ticket = readTicket(stored, folder);
+  const isJournaled = ticket !== undefined && segmentPathOf(folder, ticket) === absolute;
+  const disk = isJournaled
+    ? await asReplayed(stored, { path: directory, id: asUuid(ticket.directoryId) }, [folder])
+    : stored;
   const opened = disk.open(absolute, 'read');
   return { opened, journalBytes: opened.sizeBytes - stored.fileSizeBytes(absolute) };
 }

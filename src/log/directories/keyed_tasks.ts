@@ -4,19 +4,10 @@
  */
 export class KeyedTasks {
   readonly #last = new Map<string, Promise<unknown>>();
-  #hold: Promise<void> | undefined;
-
-  /** Starts no further task until the promise resolves. */
-  holdUntil(promise: Promise<void>): void {
-    this.#hold = promise.then(() => {
-      this.#hold = undefined;
-    });
-  }
 
   run<T>(name: string, task: () => Promise<T>): Promise<T> {
     const key = name.toLowerCase();
-    const last = this.#last.get(key);
-    const before = this.#hold === undefined ? last : Promise.all([this.#hold, last]);
+    const before = this.#last.get(key);
     const running = before === undefined ? task() : before.then(task);
     const settled = running.then(
       () => {},

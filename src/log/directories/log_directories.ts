@@ -315,10 +315,18 @@ export class LogDirectories {
   }
 
   #startJournal(directory: LogDirectory): void {
-    const { id: directoryId, isOnline, path, room } = directory;
-    if (!isOnline || directoryId === undefined || this.#isClosing || !this.#table.isReplayed) return;
+    const { damagedFiles, id: directoryId, isOnline, path, room } = directory;
+    if (!isOnline || directoryId === undefined || this.#isClosing) return;
     const fail = (error: unknown) => directory.fail(error);
-    directory.journal ??= new Journal({ ...this.#services, ...this.#options, directoryId, fail, path, room });
+    directory.journal ??= new Journal({
+      ...this.#services,
+      ...this.#options,
+      damagedFiles,
+      directoryId,
+      fail,
+      path,
+      room,
+    });
   }
 
   /**

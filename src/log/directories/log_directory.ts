@@ -60,7 +60,7 @@ export class LogDirectory {
   #cleanShutdown: CleanShutdown | undefined;
   #offsets: DirectoryOffsets | undefined;
   readonly inventory: Inventory;
-  /** Undefined until the broker has registered: only then does the metadata show who has written it. */
+  /** Undefined until the broker has registered. */
   journal: Journal | undefined;
   /** The files that were not as this broker had left them. */
   readonly damagedFiles: DamagedFiles;
@@ -432,7 +432,7 @@ export class LogDirectory {
    */
   async markClosed(brokerEpoch: BrokerEpoch): Promise<boolean> {
     const marked = await this.attempt(async () => {
-      await this.journal?.close();
+      if ((await this.journal?.close()) === 'needed') this.hasUncheckedLogs = true;
       await this.offsets.storeAll();
       const isClean = !this.#isUnchecked;
       await this.inventory.close(isClean ? brokerEpoch : undefined);

@@ -256,6 +256,8 @@ export class LogMove {
   async #removeOld(): Promise<Failure | undefined> {
     const { log, from, name, random, removal } = this.#options;
     const old = this.#copy;
+    // No directory has these files any more, and they are the log if the new ones fail.
+    await old.leaveJournal();
     // A truncation interrupts the wait for a sync.
     while ((await log.awaitSynced()) !== undefined) if (log.failure !== undefined) return log.failure;
     // Produce requests that wait for the old files learn that their records are durable.

@@ -6,8 +6,6 @@ import { randomUuid } from '../../model/uuid.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import { findTopicId } from '../files/partition_metadata.ts';
 import type { RegisteredProcess } from '../inventory/inventory.ts';
-import { hasJournal } from '../journal/read_journal.ts';
-import { replayJournal } from '../journal/replay_journal.ts';
 import { bestLogFirst, summaryOf } from '../log_comparison.ts';
 import type { LogConfig } from '../log_config.ts';
 import type { LogServices } from '../log_types.ts';
@@ -56,9 +54,6 @@ export class LogTable {
   readonly trash: LogTrash;
   readonly undelete: LogUndelete;
   #isClosing = false;
-  #isConfirmed = false;
-  /** Set while journals are replayed. */
-  #replaying: Promise<void> | undefined;
 
   constructor(services: LogServices, options: LogTableOptions) {
     const { directories, pacer } = options;
@@ -100,7 +95,6 @@ export class LogTable {
     this.#isClosing = true;
     this.#opener.stop();
     await this.#strays.stop();
-    await this.#replaying;
     await this.#tasks.settled();
     await this.moves.stop();
     await this.#removal.stop();
@@ -123,26 +117,8 @@ export class LogTable {
     return this.#tasks.run(former, () => this.#trashUnopened(former)).then(open);
   }
 
-  /** Whether the journals that the last process has left are gone. */
-  get isReplayed(): boolean {
-    return this.#isConfirmed && this.#replaying === undefined;
-  }
-
-  /** Finds out who had the directories last, and replays their journals. The tasks on logs wait for that. */
   #confirm(): void {
-    if (this.#isConfirmed) return;
-    this.#isConfirmed = true;
-    const { lastRegistered } = this.#options;
-    for (const directory of this.#directories) directory.confirm(lastRegistered);
-    const due = this.#online(({ path }) => hasJournal(this.#services.disk, path));
-    if (due.length === 0 || this.#isClosing) return;
-    const replays = due.map(each =>
-      each.attempt(() => replayJournal(this.#services, each, lastRegistered())),
-    );
-    this.#replaying = Promise.all(replays).then(() => {
-      this.#replaying = undefined;
-    });
-    this.#tasks.holdUntil(this.#replaying);
+    for (const directory of this.#directories) directory.confirm(this.#options.lastRegistered);
   }
 
   async #trashUnopened(name: string): Promise<void> {
@@ -275,7 +251,6 @@ export class LogTable {
   /** See LogDirectories. */
   async setAsideStrays(assignedTopicId: AssignedTopicId, healthOf: HealthOf): Promise<void> {
     this.#confirm();
-    if (this.#replaying !== undefined) await this.#replaying;
     const tasks: Promise<unknown>[] = [];
     for (const directory of this.#online(() => true)) {
       for (const [name, { topic, index }] of directory.unopenedLogs) {

@@ -4,6 +4,7 @@ import type { NodeId } from '../../model/ids.ts';
 import type { Disk, Random } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import type { InventoryServices } from '../inventory/inventory.ts';
+import { replayJournal } from '../journal/replay_journal.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
 import { freeAtStart } from '../space/free_at_start.ts';
 import { LogDirectory, METADATA_LOG } from './log_directory.ts';
@@ -39,7 +40,7 @@ interface Ports extends InventoryServices {
 
 /**
  * Locks all directories of a node for this process, checks that they belong to the node, writes `meta.properties` where
- * it is missing, and finds the logs.
+ * it is missing, finds the logs, and replays their journals.
  * @returns why the broker can't start: INVALID_CONFIG, INCONSISTENT_CLUSTER_ID or KAFKA_STORAGE_ERROR. No directory is
  *   locked then.
  */
@@ -115,6 +116,7 @@ async function prepare(
   const unusable = checkUsable(forLogs, forMetadata);
   if (unusable !== undefined) return unusable;
   for (const directory of forLogs) await directory.findLogs();
+  await Promise.all(forLogs.map(directory => directory.attempt(() => replayJournal(ports, directory))));
   return checkUsable(forLogs, forMetadata);
 }
 

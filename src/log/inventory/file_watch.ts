@@ -162,6 +162,7 @@ export class FileWatch implements WatchedFiles {
     const { config, directory, environment, options, persistence, segments, services } = this.#core;
     const { disk } = environment;
     if (!this.#isActive) return;
+    this.#core.journalMember.review();
     const pacer = new Pacer(services.clock);
     for (const segment of [...segments.all]) {
       if (!segment.isRecognized || segment.hasOtherSize) await this.#compareFirstBatch(segment);

@@ -1,4 +1,4 @@
-import type { JournalHead } from '../../messages/storage/journal_head.ts';
+import type { JournalHead, Ticket } from '../../messages/storage/journal.ts';
 import type { Offset, Uuid } from '../../model/ids.ts';
 import type { Clock, Disk, DiskFile, Timer } from '../../model/ports.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
@@ -9,10 +9,10 @@ import {
   FRAME_HEADER_BYTES,
   type Frame,
   JOURNAL_FILES,
+  JOURNAL_HEAD_FILE,
   MAX_COMMIT_BYTES,
   paddedSize,
   sealCommit,
-  type Ticket,
   writeFrame,
 } from './journal_format.ts';
 import { JournalPins, type Pin } from './journal_pins.ts';
@@ -20,6 +20,8 @@ import { JournalPins, type Pin } from './journal_pins.ts';
 /** The head follows the commits within this time. */
 const HEAD_INTERVAL_MS = 500;
 const MAX_DISK_SHARE = 0.05;
+/** Further logs join at a later append, so that their syncs hold up neither commits nor the metadata log. */
+const MAX_JOINING_LOGS = 4;
 
 export interface JournalOptions {
   readonly disk: Disk;
@@ -29,7 +31,7 @@ export interface JournalOptions {
   readonly incarnationId: Uuid;
   readonly room: Pick<DirectoryRoom, 'admit' | 'isLow' | 'totalBytes'>;
   readonly settings: { readonly current: { readonly logJournalBytes: number } };
-  readonly metadataOffset: () => Offset;
+  readonly damagedFiles: { add(path: string, problem: string): void };
   /** Takes the directory offline after a disk error. Rethrows other errors. */
   readonly fail: (error: unknown) => void;
 }
@@ -47,6 +49,7 @@ export interface Committer {
  * up to the end of the event loop's turn, and those that come during its sync share the next one.
  *
  *     unused → open   the first log joins
+ *     open → unused   it is turned off or has lost a file, and the last log has left
  *     any → stopped   the directory is closed, or has failed
  */
 export class Journal {
@@ -66,7 +69,9 @@ export class Journal {
   #headTimer: Timer | undefined;
   #storingHead: Promise<void> | undefined;
   #isHeadOutdated = false;
-  #metadataOffset = 0n;
+  #joiningCount = 0;
+  /** Set when a file was removed under the journal, until it has new ones. */
+  #isLost = false;
   #ticketCount = 0;
   /** The tickets that may be on the disk. */
   readonly #tickets = new Set<Ticket>();
@@ -78,11 +83,11 @@ export class Journal {
   }
 
   get isOn(): boolean {
-    return !this.#isStopped && this.#options.settings.current.logJournalBytes > 0;
+    return !this.#isStopped && !this.#isLost && this.#options.settings.current.logJournalBytes > 0;
   }
 
   get takesLogs(): boolean {
-    return this.isOn && !this.#options.room.isLow;
+    return this.isOn && !this.#options.room.isLow && this.#joiningCount < MAX_JOINING_LOGS;
   }
 
   /** The size that each file may have. */
@@ -97,24 +102,44 @@ export class Journal {
     return !room.isLow && room.admit(sizeBytes, 'new') === undefined;
   }
 
-  /** @returns undefined if the journal can't be used now */
-  async issueTicket(baseOffset: Offset): Promise<Ticket | undefined> {
-    this.#opening ??= this.#open();
-    if (!(await this.#opening) || this.#isStopped) return undefined;
+  /** Lets a log make its ticket durable. It gets none if the journal can't be used now. */
+  async admit(baseOffset: Offset, join: (ticket: Ticket | undefined) => Promise<void>): Promise<void> {
     const { directoryId, incarnationId } = this.#options;
-    const ticket = { directoryId, incarnationId, baseOffset, number: this.#ticketCount++ };
-    this.#tickets.add(ticket);
-    return ticket;
+    this.#joiningCount++;
+    this.#opening ??= this.#open();
+    const isOpen = (await this.#opening) && this.#files !== undefined && this.isOn;
+    const ticket = isOpen
+      ? { directoryId, incarnationId, baseOffset, number: this.#ticketCount++ }
+      : undefined;
+    if (ticket !== undefined) this.#tickets.add(ticket);
+    await join(ticket);
+    this.#joiningCount--;
   }
 
   /** To be called when the ticket is gone from the disk. */
   returnTicket(ticket: Ticket): void {
     this.#tickets.delete(ticket);
+    if (this.#tickets.size === 0 && !this.isOn && !this.#isStopped) this.#opening = this.#remove();
+  }
+
+  async #remove(): Promise<boolean> {
+    await this.#closeFiles();
+    await this.#unlessFull(() => removeJournalFiles(this.#options.disk, this.#options.path));
+    [this.#opening, this.#isLost] = [undefined, false];
+    return false;
+  }
+
+  async #closeFiles(): Promise<void> {
+    const files = this.#files;
+    this.#files = undefined;
+    this.#headTimer?.cancel();
+    this.#headTimer = undefined;
+    await Promise.all([this.#committing, this.#storingHead]);
+    files?.close();
   }
 
   async #open(): Promise<boolean> {
-    const { disk, metadataOffset, path } = this.#options;
-    this.#metadataOffset = metadataOffset();
+    const { disk, path } = this.#options;
     await this.#unlessFull(async () => {
       this.#files = await JournalFiles.create(disk, path, this.#head);
       this.#buffer = Buffer.allocUnsafeSlow(MAX_COMMIT_BYTES);
@@ -152,7 +177,6 @@ export class Journal {
 
   readonly #beginCommit = (): void => {
     this.#isCommitDue = false;
-    if (this.#isStopped) return;
     const committers = this.#committers;
     this.#committers = [];
     for (const each of committers) each.commitBegan();
@@ -163,7 +187,7 @@ export class Journal {
     }
     this.#committing = file.sync().then(
       () => this.#committed(committers),
-      error => this.#options.fail(error),
+      error => this.#failed(committers, error),
     );
   };
 
@@ -174,7 +198,7 @@ export class Journal {
     this.#endByte = COMMIT_HEADER_BYTES;
     let file: DiskFile | undefined;
     try {
-      file = this.#files!.write(
+      file = (this.#isStopped ? undefined : this.#files)?.write(
         sealCommit(this.#buffer, endByte, { incarnationId, sequence }),
         sequence,
         this,
@@ -184,7 +208,7 @@ export class Journal {
     }
     if (file !== undefined) this.#sequence++;
     // Without room, all logs are due at once.
-    this.#pins.advance(file === undefined ? 1 : paddedSize(endByte) / this.fileBytes);
+    if (!this.#isStopped) this.#pins.advance(file === undefined ? 1 : paddedSize(endByte) / this.fileBytes);
     return file;
   }
 
@@ -196,10 +220,17 @@ export class Journal {
     this.#commitSoon();
   }
 
+  /** The directory's logs fail with it. One that is moving away is no longer among them. */
+  #failed(committers: readonly Committer[], error: unknown): void {
+    this.#options.fail(error);
+    this.#committing = undefined;
+    for (const each of committers) each.commitEnded(false);
+    this.#commitSoon();
+  }
+
   get #head(): JournalHead {
     return {
       incarnationId: this.#options.incarnationId,
-      metadataOffset: this.#metadataOffset,
       firstSequence: BigInt(Math.min(this.#pins.firstSequence ?? Infinity, this.#endSequence)),
       endSequence: BigInt(this.#endSequence),
     };
@@ -207,7 +238,8 @@ export class Journal {
 
   #headChanged(): void {
     this.#isHeadOutdated = true;
-    if (this.#headTimer !== undefined || this.#storingHead !== undefined || this.#isStopped) return;
+    if (this.#headTimer !== undefined || this.#storingHead !== undefined) return;
+    if (this.#files === undefined || this.#isStopped) return;
     this.#headTimer = this.#options.clock.startTimer(HEAD_INTERVAL_MS, () => {
       this.#headTimer = undefined;
       this.#storingHead = this.#storeHead();
@@ -216,9 +248,21 @@ export class Journal {
 
   async #storeHead(): Promise<void> {
     this.#isHeadOutdated = false;
-    const isStored = await this.#unlessFull(() => this.#files!.storeHead(this.#head));
+    const files = this.#files!;
+    this.#checkFiles();
+    const isStored = await this.#unlessFull(() => files.storeHead(this.#head));
     this.#storingHead = undefined;
     if (this.#isHeadOutdated || !isStored) this.#headChanged();
+  }
+
+  /** Commits to a file that was removed would be acknowledged, and never replayed. */
+  #checkFiles(): void {
+    const { damagedFiles, disk, path } = this.#options;
+    const missing = [JOURNAL_HEAD_FILE, ...JOURNAL_FILES].find(name => !disk.exists(`${path}/${name}`));
+    if (missing === undefined || this.#isLost) return;
+    damagedFiles.add(`${path}/${missing}`, 'it is missing');
+    this.#isLost = true;
+    this.#pins.advance(1);
   }
 
   /** Some file systems need free space even to overwrite. @returns whether the task has succeeded */
@@ -236,16 +280,15 @@ export class Journal {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#pins.stop();
-    this.#headTimer?.cancel();
-    await Promise.all([this.#opening, this.#committing, this.#storingHead]);
-    this.#files?.close();
-    this.#files = undefined;
+    await this.#opening;
+    await this.#closeFiles();
   }
 
   /** To be called when the logs are closed. Removes the files, unless a log still needs them. @throws {DiskError} */
-  async close(): Promise<void> {
-    const isUsed = this.#opening !== undefined;
+  async close(): Promise<'needed' | 'removed'> {
     await this.stop();
-    if (isUsed && this.#tickets.size === 0) await removeJournalFiles(this.#options.disk, this.#options.path);
+    if (this.#tickets.size > 0) return 'needed';
+    if (this.#opening !== undefined) await removeJournalFiles(this.#options.disk, this.#options.path);
+    return 'removed';
   }
 }

@@ -1,4 +1,4 @@
-import { JournalHead } from '../../messages/storage/journal_head.ts';
+import { JournalHead } from '../../messages/storage/journal.ts';
 import type { Disk, DiskFile } from '../../model/ports.ts';
 import { encodeChecked } from '../../records/checked_message.ts';
 import { JOURNAL_FILES, JOURNAL_HEAD_FILE } from './journal_format.ts';

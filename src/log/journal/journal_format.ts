@@ -7,11 +7,16 @@
  * No commit shares a page with another, so a torn write harms no earlier one.
  */
 
-import { asOffset, asUuid, type Offset, type Uuid } from '../../model/ids.ts';
+import { asUuid, type Uuid } from '../../model/ids.ts';
 import { crc32c } from '../../records/crc32c.ts';
 
 export const JOURNAL_FILES = ['.journal-0', '.journal-1'] as const;
 export const JOURNAL_HEAD_FILE = '.journal-head';
+/**
+ * A ticket has the name of a deleted file, at an offset that no log reaches. So Kafka and older releases remove it when they open
+ * the log, and no frame is written over what they do to it.
+ */
+export const TICKET_FILE = '09223372036854775807.snapshot.deleted';
 
 export const JOURNAL_PAGE_BYTES = 4096;
 export const MAX_COMMIT_BYTES = 1024 * 1024;
@@ -87,28 +92,4 @@ export function* framesOf({ bytes }: Commit): Iterable<Frame> {
     };
     at = end;
   }
-}
-
-/** An empty file in a log's folder. While it exists, the frames with its number are the end of the segment that it names. */
-export interface Ticket {
-  readonly directoryId: Uuid;
-  readonly incarnationId: Uuid;
-  readonly baseOffset: Offset;
-  readonly number: number;
-}
-
-const TICKET_NAME = /^\.ticket\.([\w-]{22})\.([\w-]{22})\.(\d{1,19})\.(\d{1,10})$/;
-
-export const ticketName = ({ baseOffset, directoryId, incarnationId, number }: Ticket): string =>
-  `.ticket.${directoryId}.${incarnationId}.${baseOffset}.${number}`;
-
-export function parseTicketName(name: string): Ticket | undefined {
-  const match = TICKET_NAME.exec(name);
-  if (match === null) return undefined;
-  return {
-    directoryId: asUuid(match[1]!),
-    incarnationId: asUuid(match[2]!),
-    baseOffset: asOffset(BigInt(match[3]!)),
-    number: Number(match[4]),
-  };
 }

@@ -1,17 +1,25 @@
+import { Ticket } from '../../messages/storage/journal.ts';
 import { failed } from '../../model/failure.ts';
 import type { Disk } from '../../model/ports.ts';
+import type { TaskSlots } from '../../model/tasks/task_slots.ts';
+import { encodeChecked } from '../../records/checked_message.ts';
 import type { Durability, LogEnd } from '../durability.ts';
 import type { OpenFiles } from '../files/open_files.ts';
 import { CACHING_MARK } from '../recovery/caching_mark.ts';
 import type { Segment } from '../segments/segment.ts';
 import { isOutOfSpace } from '../space/reserve_file.ts';
 import type { Committer, Journal } from './journal.ts';
-import { type Ticket, ticketName } from './journal_format.ts';
+import { TICKET_FILE } from './journal_format.ts';
 import type { Pin } from './journal_pins.ts';
 
 /** The parts of a log that {@link JournalMember} needs. */
 interface MemberLog {
-  readonly environment: { readonly disk: Disk; readonly files: OpenFiles };
+  readonly environment: {
+    readonly disk: Disk;
+    readonly files: OpenFiles;
+    fileDamaged(path: string, problem: string): void;
+  };
+  readonly syncSlots: TaskSlots;
   readonly options: { readonly owner: { readonly journal?: Journal | undefined } };
   readonly directory: string;
   readonly config: { readonly writeCaching: boolean };
@@ -139,17 +147,18 @@ export class JournalMember {
       return;
     if (config.writeCaching || !cachingMark.isAbsent) return;
     this.#state = 'joining';
-    this.#changing = this.#join(segments.active);
+    const { active } = segments;
+    this.#changing = this.#journal.admit(active.baseOffset, ticket => this.#join(active, ticket));
   }
 
-  async #join(segment: Segment): Promise<void> {
+  async #join(segment: Segment, ticket: Ticket | undefined): Promise<void> {
     const { directory, durability, environment } = this.#log;
-    const ticket = await this.#journal.issueTicket(segment.baseOffset);
+    const isWanted = () => this.#state === 'joining' && this.#log.failure === undefined;
     this.#membership = ticket && new Membership(segment, ticket, durability);
     try {
-      for (const name of ticket === undefined ? [] : [ticketName(ticket), CACHING_MARK]) {
-        if (this.#state !== 'joining' || this.#log.failure !== undefined) return;
-        environment.disk.open(`${directory}/${name}`, 'create').close();
+      if (ticket !== undefined && isWanted()) await storeTicket(environment.disk, directory, ticket);
+      if (ticket !== undefined && isWanted()) {
+        environment.disk.open(`${directory}/${CACHING_MARK}`, 'create').close();
         await environment.disk.syncDirectory(directory);
       }
       if (this.#state === 'joining') this.#state = ticket === undefined ? 'outside' : 'joined';
@@ -157,6 +166,17 @@ export class JournalMember {
       if (isOutOfSpace(error)) void this.leave();
       else this.#log.fail(error);
     }
+  }
+
+  /** To be called now and then. Leaves if the journal is off, or if a replay would no longer find the log. */
+  review(): void {
+    if (this.#state !== 'joined') return;
+    const { directory, environment } = this.#log;
+    const missing = [TICKET_FILE, CACHING_MARK].find(
+      name => !environment.disk.exists(`${directory}/${name}`),
+    );
+    if (missing !== undefined) environment.fileDamaged(`${directory}/${missing}`, 'it is missing');
+    if (missing !== undefined || !this.#journal.isOn) void this.leave();
   }
 
   /** Leaves, unless the ticket is one for the active segment. To be awaited before closed segments count as stored. */
@@ -188,10 +208,10 @@ export class JournalMember {
     const membership = this.#membership;
     try {
       if (membership !== undefined) membership.isOver = true;
-      for (const name of membership === undefined ? [] : [CACHING_MARK, ticketName(membership.ticket)]) {
+      for (const name of membership === undefined ? [] : [CACHING_MARK, TICKET_FILE]) {
         if (this.#log.failure !== undefined) return;
         environment.disk.remove(`${directory}/${name}`);
-        await environment.disk.syncDirectory(directory);
+        await this.#log.syncSlots.run(() => environment.disk.syncDirectory(directory));
       }
     } catch (error) {
       this.#log.fail(error);
@@ -207,4 +227,16 @@ export class JournalMember {
       if (pin !== undefined) this.#log.environment.files.unpin();
     [this.#pin, this.#syncingPin] = [undefined, undefined];
   }
+}
+
+/** @throws {DiskError} */
+async function storeTicket(disk: Disk, folder: string, ticket: Ticket): Promise<void> {
+  const file = disk.open(`${folder}/${TICKET_FILE}`, 'create');
+  try {
+    file.write(0, [Buffer.from(encodeChecked(Ticket, ticket))]);
+    await file.sync();
+  } finally {
+    file.close();
+  }
+  await disk.syncDirectory(folder);
 }

@@ -1,29 +1,25 @@
 import type { Uuid } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
-import type { RegisteredProcess } from '../inventory/inventory.ts';
-import type { Ticket } from './journal_format.ts';
 import {
   type FoundJournal,
   FramesByTicket,
-  isSuperseded,
   type Run,
   readJournal,
+  readTicket,
   runsFor,
   segmentPathOf,
-  ticketsIn,
 } from './read_journal.ts';
 
 export interface JournalDirectory {
   readonly path: string;
   readonly id: Uuid | undefined;
-  readonly wasCleanShutdown: boolean;
 }
 
 /** What the journal has of a log that had a ticket when its process ended. */
 export interface JournaledLog {
-  readonly tickets: readonly Ticket[];
-  /** The bytes to write, by the path of their segment. */
-  readonly ends: ReadonlyMap<string, readonly Run[]>;
+  /** The segment that the ticket names, and the bytes to write into it. */
+  readonly path: string;
+  readonly runs: readonly Run[];
   /** Whether the log has all acknowledged records with them. */
   readonly isWhole: boolean;
 }
@@ -34,48 +30,36 @@ export class JournaledLogs {
   readonly #directory: JournalDirectory;
   readonly #journal: FoundJournal;
   readonly #frames = new FramesByTicket();
-  /** Whether another program has used the directory since, so that no frame counts. */
-  readonly isSuperseded: boolean;
 
-  private constructor(
-    disk: Disk,
-    directory: JournalDirectory,
-    journal: FoundJournal,
-    last: RegisteredProcess | undefined,
-  ) {
+  private constructor(disk: Disk, directory: JournalDirectory, journal: FoundJournal) {
     this.#disk = disk;
     this.#directory = directory;
     this.#journal = journal;
-    this.isSuperseded = directory.wasCleanShutdown || isSuperseded(journal.head, directory.id!, last);
-    if (!this.isSuperseded) for (const commit of journal.commits) this.#frames.add(commit);
+    for (const commit of journal.commits) this.#frames.add(commit);
   }
 
-  /** @param last the broker's last registration */
-  static async read(
-    disk: Disk,
-    directory: JournalDirectory,
-    last: RegisteredProcess | undefined,
-  ): Promise<JournaledLogs> {
-    return new JournaledLogs(disk, directory, await readJournal(disk, directory.path), last);
+  static async read(disk: Disk, directory: JournalDirectory): Promise<JournaledLogs> {
+    return new JournaledLogs(disk, directory, await readJournal(disk, directory.path));
   }
 
   get problem(): string | undefined {
-    return this.isSuperseded ? undefined : this.#journal.problem;
+    return this.#journal.problem;
   }
 
-  /** @returns undefined if the log in this folder has no ticket */
+  /** No replay needs more room than this. */
+  get sizeBytes(): number {
+    return this.#journal.commits.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  }
+
+  /** @returns undefined unless the log in this folder has a ticket of this directory */
   async of(folder: string): Promise<JournaledLog | undefined> {
-    const tickets = ticketsIn(this.#disk, folder);
-    if (tickets.length === 0) return undefined;
+    const ticket = readTicket(this.#disk, folder);
+    if (ticket === undefined || ticket.directoryId !== this.#directory.id) return undefined;
     const { head, problem } = this.#journal;
-    const ends = new Map<string, readonly Run[]>();
-    let isWhole = false;
-    for (const ticket of tickets.filter(({ directoryId }) => directoryId === this.#directory.id)) {
-      const path = segmentPathOf(folder, ticket);
-      const runs = await runsFor(this.#disk, path, this.#frames.of(ticket));
-      if (runs !== undefined && runs.length > 0) ends.set(path, runs);
-      isWhole ||= runs !== undefined && ticket.incarnationId === head?.incarnationId;
-    }
-    return { tickets, ends, isWhole: isWhole && !this.isSuperseded && problem === undefined };
+    const path = segmentPathOf(folder, ticket);
+    const runs = await runsFor(this.#disk, path, this.#frames.of(ticket));
+    const isWhole =
+      runs !== undefined && problem === undefined && ticket.incarnationId === head?.incarnationId;
+    return { path, runs: runs ?? [], isWhole };
   }
 }

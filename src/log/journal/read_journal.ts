@@ -1,14 +1,13 @@
 /* Reads the journal that a process has left. Nothing here changes a file. All functions throw DiskError. */
 
-import { JournalHead } from '../../messages/storage/journal_head.ts';
+import { JournalHead, Ticket } from '../../messages/storage/journal.ts';
 import { failed } from '../../model/failure.ts';
-import type { Uuid } from '../../model/ids.ts';
+import { asOffset } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
 import { decodeChecked } from '../../records/checked_message.ts';
 import { batchAt } from '../../records/split_batches.ts';
 import { openIfThere, readText } from '../files/durable_file.ts';
 import { FileSuffix, segmentFileName } from '../files/file_names.ts';
-import type { RegisteredProcess } from '../inventory/inventory.ts';
 import {
   type Commit,
   commitAt,
@@ -19,8 +18,7 @@ import {
   JOURNAL_PAGE_BYTES,
   MAX_COMMIT_BYTES,
   paddedSize,
-  parseTicketName,
-  type Ticket,
+  TICKET_FILE,
 } from './journal_format.ts';
 
 const READ_BYTES = 8 * MAX_COMMIT_BYTES;
@@ -38,12 +36,8 @@ export interface FoundJournal {
 export const hasJournal = (disk: Disk, directory: string): boolean =>
   [JOURNAL_HEAD_FILE, ...JOURNAL_FILES].some(name => disk.exists(`${directory}/${name}`));
 
-/** @returns undefined if it is missing or damaged */
-export const readJournalHead = (disk: Disk, directory: string): JournalHead | undefined =>
-  decodeChecked(JournalHead, readText(disk, `${directory}/${JOURNAL_HEAD_FILE}`) ?? '');
-
 export async function readJournal(disk: Disk, directory: string): Promise<FoundJournal> {
-  const head = readJournalHead(disk, directory);
+  const head = decodeChecked(JournalHead, readText(disk, `${directory}/${JOURNAL_HEAD_FILE}`) ?? '');
   const isNeeded = ({ incarnationId, sequence }: Commit) =>
     head === undefined || (incarnationId === head.incarnationId && sequence >= head.firstSequence);
   const commits: Commit[] = [];
@@ -85,21 +79,6 @@ export async function* commitsIn(disk: Disk, path: string): AsyncIterable<Commit
   }
 }
 
-/**
- * Whether Kafka or an older release has had the directory since the journal was written. A process of this release replays
- * and removes it before it registers.
- * @param last the broker's last registration
- */
-export function isSuperseded(
-  head: JournalHead | undefined,
-  directoryId: Uuid,
-  last: RegisteredProcess | undefined,
-): boolean {
-  if (head === undefined || last === undefined || last.incarnationId === head.incarnationId) return false;
-  const { directories = [], epoch } = last;
-  return epoch > head.metadataOffset && (directories.length === 0 || directories.includes(directoryId));
-}
-
 /** The frames of each ticket, in order. */
 export class FramesByTicket {
   readonly #frames = new Map<string, Frame[]>();
@@ -118,11 +97,12 @@ export class FramesByTicket {
   }
 }
 
-export const ticketsIn = (disk: Disk, folder: string): Ticket[] =>
-  disk.list(folder).flatMap(name => parseTicketName(name) ?? []);
+/** @returns undefined if the log has none, or a damaged one */
+export const readTicket = (disk: Disk, folder: string): Ticket | undefined =>
+  decodeChecked(Ticket, readText(disk, `${folder}/${TICKET_FILE}`) ?? '');
 
 export const segmentPathOf = (folder: string, { baseOffset }: Ticket): string =>
-  `${folder}/${segmentFileName(baseOffset, FileSuffix.log)}`;
+  `${folder}/${segmentFileName(asOffset(baseOffset), FileSuffix.log)}`;
 
 /** The bytes of adjacent frames, and their position in the segment. */
 export interface Run {

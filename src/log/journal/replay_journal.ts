@@ -1,12 +1,13 @@
 import { Pacer } from '../../model/pacer.ts';
 import type { Clock, Disk, Logger } from '../../model/ports.ts';
+import { DiskError } from '../../model/ports.ts';
 import { TaskSlots } from '../../model/tasks/task_slots.ts';
-import type { RegisteredProcess } from '../inventory/inventory.ts';
 import { CACHING_MARK } from '../recovery/caching_mark.ts';
+import { isOutOfSpace } from '../space/reserve_file.ts';
 import { removeJournalFiles } from './journal_files.ts';
-import { JOURNAL_HEAD_FILE, ticketName } from './journal_format.ts';
+import { JOURNAL_HEAD_FILE, TICKET_FILE } from './journal_format.ts';
 import { type JournalDirectory, type JournaledLog, JournaledLogs } from './journaled_logs.ts';
-import type { Run } from './read_journal.ts';
+import { hasJournal, type Run } from './read_journal.ts';
 
 const LOGS_AT_ONCE = 16;
 
@@ -16,18 +17,17 @@ interface ReplayedDirectory extends JournalDirectory {
 }
 
 /**
- * Writes the frames that the last process has left into their segments, and removes its journal. To be awaited before a log is
- * opened or renamed. It may be interrupted at any point and run again. A log that may still lack records keeps `.write-caching`,
+ * Writes the frames that the last process has left into their segments, and removes its journal. It may be interrupted at any point and run again. A log that may still lack records keeps `.write-caching`,
  * and so counts as incomplete.
  * @throws {DiskError}
  */
 export async function replayJournal(
   { clock, disk, logger }: { readonly clock: Clock; readonly disk: Disk; readonly logger: Logger },
   directory: ReplayedDirectory,
-  last: RegisteredProcess | undefined,
 ): Promise<void> {
+  if (!hasJournal(disk, directory.path)) return;
   const startedMs = clock.monotonicMs();
-  const journal = await JournaledLogs.read(disk, directory, last);
+  const journal = await JournaledLogs.read(disk, directory);
   const slots = new TaskSlots(() => LOGS_AT_ONCE);
   const pacer = new Pacer(clock);
   const replayed = { logs: 0, incompleteLogs: 0, bytes: 0 };
@@ -35,16 +35,15 @@ export async function replayJournal(
     await pacer.turn();
     const log = await journal.of(folder);
     if (log === undefined) return;
-    const isWhole = log.isWhole || directory.wasCleanShutdown;
-    await replayLog(disk, folder, { ...log, isWhole });
+    await replayLog(disk, folder, log);
     replayed.logs++;
-    if (!isWhole) replayed.incompleteLogs++;
-    for (const { bytes } of [...log.ends.values()].flat()) replayed.bytes += bytes.length;
+    if (!log.isWhole) replayed.incompleteLogs++;
+    for (const { bytes } of log.runs) replayed.bytes += bytes.length;
   };
   const results = await Promise.allSettled(
     Array.from(directory.unopenedLogs.keys(), name => slots.run(() => replay(`${directory.path}/${name}`))),
   );
-  for (const result of results) if (result.status === 'rejected') throw result.reason;
+  for (const result of results) if (result.status === 'rejected') throw explained(result.reason, journal);
   await removeJournalFiles(disk, directory.path);
   if (replayed.logs === 0) return;
   if (journal.problem !== undefined)
@@ -57,21 +56,21 @@ export async function replayJournal(
     ...replayed,
     durationMs: Math.round(clock.monotonicMs() - startedMs),
   };
-  if (journal.isSuperseded)
-    logger.warn('dropped the journal, since another release has used its directory', fields);
-  else logger.info('replayed the journal', fields);
+  logger.info('replayed the journal', fields);
 }
 
-async function replayLog(
-  disk: Disk,
-  folder: string,
-  { ends, isWhole, tickets }: JournaledLog,
-): Promise<void> {
-  for (const [path, runs] of ends) await rewrite(disk, path, runs);
+function explained(error: unknown, { sizeBytes }: JournaledLogs): unknown {
+  if (!(error instanceof DiskError) || !isOutOfSpace(error)) return error;
+  const advice = `The records in the journal need up to ${Math.ceil(sizeBytes / 1e6)} MB: make room outside of the log directory`;
+  return new DiskError(error.code, error.path, `${error.message}. ${advice}`);
+}
+
+async function replayLog(disk: Disk, folder: string, { isWhole, path, runs }: JournaledLog): Promise<void> {
+  if (runs.length > 0) await rewrite(disk, path, runs);
   // With the mark and without a ticket, the log would count as incomplete.
   if (isWhole) disk.remove(`${folder}/${CACHING_MARK}`);
   await disk.syncDirectory(folder);
-  for (const ticket of tickets) disk.remove(`${folder}/${ticketName(ticket)}`);
+  disk.remove(`${folder}/${TICKET_FILE}`);
   await disk.syncDirectory(folder);
 }
 

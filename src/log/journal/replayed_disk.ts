@@ -1,6 +1,5 @@
 import type { Disk, DiskFile, OpenMode } from '../../model/ports.ts';
 import { WrappedDisk } from '../files/wrapped_disk.ts';
-import type { RegisteredProcess } from '../inventory/inventory.ts';
 import { CACHING_MARK } from '../recovery/caching_mark.ts';
 import { type JournalDirectory, JournaledLogs } from './journaled_logs.ts';
 import { hasJournal, type Run } from './read_journal.ts';
@@ -13,14 +12,14 @@ import { hasJournal, type Run } from './read_journal.ts';
 export async function asReplayed(
   disk: Disk,
   directory: JournalDirectory,
-  { folders, last }: { readonly folders: readonly string[]; readonly last: RegisteredProcess | undefined },
+  folders: readonly string[],
 ): Promise<Disk> {
   if (!hasJournal(disk, directory.path)) return disk;
-  const journal = await JournaledLogs.read(disk, directory, last);
+  const journal = await JournaledLogs.read(disk, directory);
   const replayed = new ReplayedDisk(disk);
   for (const folder of folders) {
     const log = await journal.of(folder);
-    for (const [path, runs] of log?.ends ?? []) replayed.ends.set(path, runs);
+    if (log !== undefined && log.runs.length > 0) replayed.ends.set(log.path, log.runs);
     if (log?.isWhole === true) replayed.removed.add(`${folder}/${CACHING_MARK}`);
   }
   return replayed;

@@ -18,7 +18,6 @@ import {
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import { MAY_HAVE_GROWN, UNCONFIRMED_TIMESTAMP } from '../inventory/log_listing.ts';
 import { recreateSegments, removePlaceholder, segmentSizes } from '../inventory/recreate_segments.ts';
-import { parseTicketName } from '../journal/journal_format.ts';
 import { LEADER_EPOCH_FORMAT, LeaderEpochs } from '../leader_epochs.ts';
 import type { LogConfig } from '../log_config.ts';
 import { loadProducers, removeStaleSnapshots, snapshotPath } from '../producers/producer_loader.ts';
@@ -276,8 +275,6 @@ async function findFiles(environment: SegmentEnvironment, options: LoadOptions):
       isClean: options.isClean,
     }));
   if (recreated?.hasChanged === true) await findAgain();
-  // No journal has the frames of these tickets any more.
-  for (const name of names) if (parseTicketName(name) !== undefined) disk.remove(`${directory}/${name}`);
   const listed = new Map(options.listed?.segments.map(segment => [segment.baseOffset, segment]));
   const createdMs = options.clock.nowMs();
   const found: SegmentFileName[] = [];

@@ -3,6 +3,7 @@ import { wait } from '../../model/wait.ts';
 import type { LogDirectory } from '../directories/log_directory.ts';
 import { parsePartitionDirectory } from '../directories/partition_name.ts';
 import { FileState, parseSegmentFileName } from '../files/file_names.ts';
+import { TICKET_FILE } from '../journal/journal_format.ts';
 import type { LogServices } from '../log_types.ts';
 import { HOLD_MARK, MANIFEST_FILE } from '../trash/trash_folder.ts';
 
@@ -61,6 +62,7 @@ export async function freeAtStart(
 
 function removeDeletedSegments(disk: Disk, path: string): void {
   for (const name of disk.list(path)) {
-    if (parseSegmentFileName(name)?.state === FileState.deleted) disk.remove(`${path}/${name}`);
+    if (name !== TICKET_FILE && parseSegmentFileName(name)?.state === FileState.deleted)
+      disk.remove(`${path}/${name}`);
   }
 }

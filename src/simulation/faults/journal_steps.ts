@@ -8,7 +8,7 @@ interface JournalStep {
 }
 
 const COMMITS = /\/\.journal-\d$/;
-const MARKS = /\/\.(ticket\.|write-caching$)/;
+const MARKS = /(807\.snapshot\.deleted|\/\.write-caching)$/;
 const SEGMENTS = /(?<!__cluster_metadata-0)\/\d{20}\.log$/;
 
 /** The steps at which a power cut is aimed. It comes within about a sync of one. */

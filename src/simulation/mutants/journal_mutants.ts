@@ -22,7 +22,7 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     name: 'journal-not-replayed',
     bug: 'a start removes the journal without writing its frames',
     file: 'log/journal/replay_journal.ts',
-    find: 'for (const [path, runs] of ends) await rewrite(disk, path, runs);',
+    find: 'if (runs.length > 0) await rewrite(disk, path, runs);',
     replace: '',
     profile: CUTS,
   },
@@ -35,11 +35,11 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     profile: CUTS,
   },
   {
-    name: 'logs-open-during-replay',
-    bug: 'logs are loaded before their ends are replayed',
-    file: 'log/directories/log_table.ts',
-    find: 'this.#tasks.holdUntil(this.#replaying);',
-    replace: '',
+    name: 'replay-keeps-mark',
+    bug: 'logs count as incomplete although the journal had all their records',
+    file: 'log/journal/replay_journal.ts',
+    find: 'if (isWhole) disk.remove(',
+    replace: 'if (!isWhole) disk.remove(',
     profile: CUTS,
   },
   {
@@ -62,9 +62,8 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     name: 'ticket-not-synced',
     bug: 'a log uses the journal before its ticket is on the disk',
     file: 'log/journal/journal_member.ts',
-    find: `'create').close();
-        await environment.disk.syncDirectory(directory);`,
-    replace: `'create').close();`,
+    find: 'await file.sync();',
+    replace: '',
     profile: CUTS,
   },
   {

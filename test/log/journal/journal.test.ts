@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readLogs } from '../../../src/disaster_recovery/read_logs.ts';
 import type { SurvivingDirectory } from '../../../src/disaster_recovery/survivor.ts';
+import { TICKET_FILE } from '../../../src/log/journal/journal_format.ts';
 import { asBrokerEpoch, asOffset, asUuid } from '../../../src/model/ids.ts';
 import { batchOf, EPOCH, ok } from '../../support/log_world.ts';
 import { JOURNAL, JournalWorld } from './journal_world.ts';
@@ -9,7 +10,10 @@ import { JOURNAL, JournalWorld } from './journal_world.ts';
 const SEGMENT = '/data/events-0/00000000000000000000.log';
 const isSegment = (path: string) => path.endsWith('.log');
 const marksOf = (world: JournalWorld, folder = '/data/events-0') =>
-  world.disk.list(folder).flatMap(name => /^\.(ticket|write-caching)/.exec(name)?.[1] ?? []);
+  world.disk
+    .list(folder)
+    .flatMap(name => (name === TICKET_FILE ? 'ticket' : name === '.write-caching' ? 'write-caching' : []))
+    .sort();
 
 test('small appends of all logs share one sync, and survive a power cut', async () => {
   const world = await JournalWorld.start(30);
@@ -137,12 +141,6 @@ test('a replay writes bytes again whose sync has failed, although they read corr
   world.device.faults = undefined;
   world.kill();
   await world.start();
-  await world.run(
-    world.directories.setAsideStrays(
-      () => world.opened[0]!.topicId,
-      () => 'fragile',
-    ),
-  );
   world.crash();
   await world.startWith();
   assert.deepEqual(await world.contents(), before);
@@ -188,15 +186,102 @@ test('damage is told from a torn end by the commit after it, before the head kno
   }
 });
 
-test('frames are dropped if another release has registered with the directory since', async () => {
+test('frames are dropped if another release has opened the log since', async () => {
   const world = await JournalWorld.start(1);
   await world.writeAll();
   world.crash();
-  world.registered = { incarnationId: asUuid('O0000000000000000000AA'), epoch: asBrokerEpoch(9n) };
+  // Such a release opens a log without a replay.
+  await world.open({ directory: '/data/events-0' });
+  world.kill();
   await world.startWith();
-  assert.deepEqual([world.opened[0]!.endOffset, world.wholeCount], [2n, 0]);
-  assert.equal(world.said('dropped the journal, since another release has used its directory').length, 1);
+  assert.equal(world.opened[0]!.endOffset, 2n);
 });
+
+test('a node that never sees the metadata replays its journal, also from an old snapshot of its disk', async () => {
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  const sizeBytes = world.disk.fileSizeBytes(SEGMENT);
+  world.crash();
+  world.registered = { incarnationId: asUuid('O0000000000000000000AA'), epoch: asBrokerEpoch(9n) };
+  await world.tryStart();
+  await world.shutDown();
+  world.crash();
+  assert.deepEqual([world.disk.fileSizeBytes(SEGMENT), marksOf(world)], [sizeBytes, []]);
+});
+
+test('a replay without room says how much it needs, and keeps the journal', async () => {
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  world.crash();
+  world.device.faults = ({ kind, path }) =>
+    kind === 'write' && isSegment(path) ? { code: 'ENOSPC' } : undefined;
+  assert.match(String(await world.tryStart()), /ENOSPC.*need up to 1 MB/);
+  world.device.faults = undefined;
+  world.kill();
+  await world.startWith();
+  assert.deepEqual([world.opened[0]!.endOffset, world.wholeCount], [3n, 1]);
+});
+
+for (const path of [
+  `/data/events-0/${TICKET_FILE}`,
+  '/data/events-0/.write-caching',
+  JOURNAL[0]!,
+  '/data/.journal-head',
+]) {
+  test(`records are safe again soon after ${path} is removed under the node`, async () => {
+    const world = await JournalWorld.start(1);
+    await world.writeAll();
+    world.disk.remove(path);
+    await world.run(world.disk.syncDirectory(path.slice(0, path.lastIndexOf('/'))));
+    for (let round = 0; round < 15; round++) {
+      await world.time.advance(1_000);
+      await world.writeAll();
+    }
+    assert.equal(world.directories.damagedFiles[0]?.path, path);
+    const before = await world.contents();
+    world.crash();
+    await world.startWith();
+    assert.deepEqual([await world.contents(), world.wholeCount], [before, 1]);
+  });
+}
+
+test('a journal that is turned off goes, although its logs are idle', async () => {
+  const world = await JournalWorld.start(2);
+  await world.writeAll();
+  world.configure({ 'log.journal.bytes': '0' });
+  await world.time.advance(15_000);
+  assert.deepEqual([marksOf(world), world.disk.exists(JOURNAL[0]!)], [[], false]);
+});
+
+for (const failing of ['/data', '/other']) {
+  test(`a move ends, and loses nothing, if ${failing} fails just after the exchange of files`, async () => {
+    const world = await JournalWorld.start(1, { settings: { 'log.dirs': '/data,/other' } });
+    const log = world.opened[0]!;
+    assert.equal(log.directory, '/data/events-0');
+    await world.writeAll();
+    const held: (() => void)[] = [];
+    const isFailing = (path: string) =>
+      failing === '/data'
+        ? path === JOURNAL[0]
+        : log.directory.startsWith('/other') && path.startsWith('/other');
+    world.device.faults = ({ kind, path }) =>
+      kind === 'sync' && isFailing(path) ? { code: 'EIO', hold: go => held.push(go) } : undefined;
+    void world.directories.moveLog('events', log.partition, '/other');
+    let acknowledged = log.durableOffset;
+    while (log.directory.startsWith('/data') || held.length === 0) {
+      world.appendTo(log);
+      await world.time.advance(3);
+      acknowledged = log.durableOffset;
+    }
+    for (const go of held) go();
+    await world.time.advance(1_000);
+    world.device.faults = undefined;
+    await world.shutDown();
+    world.crash();
+    await world.startWith();
+    assert.ok(world.opened[0]!.endOffset >= acknowledged);
+  });
+}
 
 test('frames do not replace records that another program has written', async () => {
   const world = await JournalWorld.start(1);
@@ -240,7 +325,7 @@ test('a disaster recovery sees the records that only the journal has, and change
   world.crash();
   const sizeBytes = world.disk.fileSizeBytes(SEGMENT);
   const directory = { path: '/data', id, wasCleanShutdown: false } as SurvivingDirectory;
-  const [log] = await world.run(readLogs(world.disk, directory, world.registered));
+  const [log] = await world.run(readLogs(world.disk, directory));
   assert.deepEqual([log!.end.offset, log!.wasCaching, log!.isIncomplete], [3n, false, false]);
   assert.equal(world.disk.fileSizeBytes(SEGMENT), sizeBytes);
 });

@@ -23,8 +23,12 @@ export class JournalWorld extends DirectoriesWorld {
     world.#config = config;
     await world.startWith(count);
     await world.register();
-    for (let round = 0; round < 2; round++) await world.writeAll();
-    await world.time.advance(100);
+    await world.writeAll();
+    // A few logs join at a time.
+    for (let joined = 0; joined < count; joined += 4) {
+      await world.writeAll();
+      await world.time.advance(100);
+    }
     return world;
   }
 

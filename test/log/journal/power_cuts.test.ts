@@ -51,14 +51,11 @@ async function trial(operations: number): Promise<boolean> {
   await world.time.advance(20_000);
   if (world.device.faults !== undefined) return false;
   world.kill();
-  await world.start();
-  world.crashAfter(world.random.below(40));
-  void world.directories
-    .setAsideStrays(
-      () => world.opened[0]!.topicId,
-      () => 'fragile',
-    )
-    .catch(() => {});
+  world.crashAfter(world.random.below(60));
+  const { run } = world;
+  world.run = async promise => await promise;
+  void world.tryStart().catch(() => {});
+  world.run = run;
   await world.time.advance(100);
   world.device.faults = undefined;
   world.crash({ random: world.random });
