@@ -83,7 +83,7 @@ export function isRestInJournal(disk: SimulatedDisk, folder: string, name: strin
   const stored = entries.get(TICKET_FILE);
   const isStored = stored instanceof SimulatedFile && stored.isOnDisk && isSafe(TICKET_FILE);
   const ticket = isStored
-    ? decodeChecked(Ticket, stored.readAsWritten(stored.sizeBytes).toString())
+    ? decodeChecked(Ticket, stored.readAsWritten(stored.sizeBytes / 2).toString())
     : undefined;
   if (ticket === undefined || segmentFileName(asOffset(ticket.baseOffset), FileSuffix.log) !== name)
     return false;

@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { FileSuffix, parseSegmentFileName } from '../../log/files/file_names.ts';
-import { JOURNAL_FILES, JOURNAL_HEAD_FILE } from '../../log/journal/journal_format.ts';
+import { JOURNAL_FILES, JOURNAL_HEAD_FILE, TICKET_FILE } from '../../log/journal/journal_format.ts';
 import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -20,7 +20,7 @@ import {
   dumpTimeIndex,
   dumpTransactionIndex,
 } from '../dump/index_files.ts';
-import { dumpJournal, openBatches } from '../dump/journal_files.ts';
+import { dumpJournal, dumpTicket, openBatches } from '../dump/journal_files.ts';
 import { readBatches } from '../dump/log_file_reader.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { toJson } from '../output/json.ts';
@@ -84,6 +84,8 @@ async function dumpFile(
       return await dumpBatches(context, file, wish);
     if ([JOURNAL_HEAD_FILE, ...JOURNAL_FILES].includes(name))
       return await showEntries(context, file, { dumped: await dumpJournal(file), maxCount: wish.maxCount });
+    if (name === TICKET_FILE)
+      return await showEntries(context, file, { dumped: dumpTicket(file), maxCount: wish.maxCount });
     if (segment === undefined) return await dumpText(context, file);
     const dump = {
       [FileSuffix.offsetIndex]: () => dumpOffsetIndex(file, segment.offset),

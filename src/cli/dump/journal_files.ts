@@ -30,6 +30,14 @@ export async function dumpJournal(file: string): Promise<DumpedEntries> {
   return { entries, problem: problem ?? null };
 }
 
+/** @throws {DiskError} */
+export function dumpTicket(file: string): DumpedEntries {
+  const ticket = readTicket(new NodeDisk(), path.dirname(file));
+  return typeof ticket === 'object'
+    ? { entries: [ticket], problem: null }
+    : { entries: [], problem: `the ticket is ${ticket ?? 'missing'}` };
+}
+
 /**
  * Opens a file of batches. A segment has the end that the journal of its log directory has for it.
  * @returns also the number of bytes that only the journal has
@@ -43,7 +51,7 @@ export async function openBatches(
   const folder = path.posix.dirname(absolute);
   const directory = path.posix.dirname(folder);
   const ticket = readTicket(stored, folder);
-  const isJournaled = ticket !== undefined && segmentPathOf(folder, ticket) === absolute;
+  const isJournaled = typeof ticket === 'object' && segmentPathOf(folder, ticket) === absolute;
   const disk = isJournaled
     ? await asReplayed(stored, { path: directory, id: asUuid(ticket.directoryId) }, [folder])
     : stored;

@@ -134,6 +134,7 @@ export class LogMaintenance {
 
   async #reviewFiles(): Promise<void> {
     const { directories, pacer } = this.#options;
+    for (const { journal } of directories) journal?.review();
     if (this.#unreviewed.length === 0)
       this.#unreviewed = directories.flatMap(({ logs }) => [...logs.values()]);
     for (let count = 0; count < REVIEWED_SEGMENTS && !this.#isStopping; ) {

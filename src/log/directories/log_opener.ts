@@ -162,6 +162,11 @@ export class LogOpener {
       wholeLogs.add(log);
       return;
     }
+    if (log.wasCaching && !log.config.writeCaching && log.endOffset < stored.highWatermark)
+      directory.damagedFiles.add(
+        log.directory,
+        `it lacks the committed records from offset ${log.endOffset} on, which were only in the journal`,
+      );
     incompleteLogs.add(log);
     directory.hasDamagedLogs = true;
     if (!log.isMarkedIncomplete) await markIncomplete(this.#services.disk, log.directory);

@@ -1,6 +1,7 @@
 import type { JournalHead, Ticket } from '../../messages/storage/journal.ts';
 import type { Offset, Uuid } from '../../model/ids.ts';
 import type { Clock, Disk, DiskFile, Timer } from '../../model/ports.ts';
+import { ignoringDiskErrors } from '../files/durable_file.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
 import { isOutOfSpace } from '../space/reserve_file.ts';
 import { JournalFiles, removeJournalFiles } from './journal_files.ts';
@@ -9,7 +10,6 @@ import {
   FRAME_HEADER_BYTES,
   type Frame,
   JOURNAL_FILES,
-  JOURNAL_HEAD_FILE,
   MAX_COMMIT_BYTES,
   paddedSize,
   sealCommit,
@@ -119,7 +119,13 @@ export class Journal {
   /** To be called when the ticket is gone from the disk. */
   returnTicket(ticket: Ticket): void {
     this.#tickets.delete(ticket);
-    if (this.#tickets.size === 0 && !this.isOn && !this.#isStopped) this.#opening = this.#remove();
+    this.review();
+  }
+
+  /** To be called now and then. Removes the files of a journal that is off, once no log needs them. */
+  review(): void {
+    if (this.#files !== undefined && this.#tickets.size === 0 && !this.isOn && !this.#isStopped)
+      this.#opening = this.#remove();
   }
 
   async #remove(): Promise<boolean> {
@@ -249,18 +255,18 @@ export class Journal {
   async #storeHead(): Promise<void> {
     this.#isHeadOutdated = false;
     const files = this.#files!;
-    this.#checkFiles();
+    this.#checkFiles(files);
     const isStored = await this.#unlessFull(() => files.storeHead(this.#head));
     this.#storingHead = undefined;
     if (this.#isHeadOutdated || !isStored) this.#headChanged();
   }
 
   /** Commits to a file that was removed would be acknowledged, and never replayed. */
-  #checkFiles(): void {
-    const { damagedFiles, disk, path } = this.#options;
-    const missing = [JOURNAL_HEAD_FILE, ...JOURNAL_FILES].find(name => !disk.exists(`${path}/${name}`));
-    if (missing === undefined || this.#isLost) return;
-    damagedFiles.add(`${path}/${missing}`, 'it is missing');
+  #checkFiles(files: JournalFiles): void {
+    const { damagedFiles, disk } = this.#options;
+    const lost = this.#isLost ? undefined : ignoringDiskErrors(() => files.findLost(disk));
+    if (lost === undefined) return;
+    damagedFiles.add(lost, 'it was removed or replaced');
     this.#isLost = true;
     this.#pins.advance(1);
   }

@@ -60,6 +60,7 @@ export class JournalFiles {
     if (!stays && isOtherFree && fits(this.#other, 0)) {
       [this.#current, this.#other] = [this.#other, this.#current];
       [this.#position, this.#fileSequence] = [0, sequence];
+      if (this.#current.sizeBytes > limits.fileBytes) this.#current.truncate(Math.floor(limits.fileBytes));
     } else if (!stays && !fits(this.#current, this.#position)) return undefined;
     this.#current.write(this.#position, [pages]);
     this.#position += pages.length;
@@ -71,6 +72,13 @@ export class JournalFiles {
     this.#head.write(0, [Buffer.from(encodeChecked(JournalHead, head))]);
     await this.#head.sync();
     this.#firstSequence = Number(head.firstSequence);
+  }
+
+  /** The path of a file that was removed or replaced under the journal. @throws {DiskError} */
+  findLost(disk: Disk): string | undefined {
+    return [this.#head, this.#current, this.#other].find(
+      ({ path, sizeBytes }) => !disk.exists(path) || disk.fileSizeBytes(path) < sizeBytes,
+    )?.path;
   }
 
   close(): void {

@@ -101,6 +101,7 @@ export class JournalMember {
   offer(bytes: Buffer, end: LogEnd): boolean {
     const { config, environment, persistence, segments } = this.#log;
     if (this.#state === 'outside') this.#joinIfDue();
+    if (this.#pin === undefined) this.review();
     if (this.#state !== 'joined') return false;
     const journal = this.#journal;
     const membership = this.#membership!;
@@ -233,7 +234,7 @@ export class JournalMember {
 async function storeTicket(disk: Disk, folder: string, ticket: Ticket): Promise<void> {
   const file = disk.open(`${folder}/${TICKET_FILE}`, 'create');
   try {
-    file.write(0, [Buffer.from(encodeChecked(Ticket, ticket))]);
+    file.write(0, [Buffer.from(encodeChecked(Ticket, ticket).repeat(2))]);
     await file.sync();
   } finally {
     file.close();

@@ -1,5 +1,6 @@
 import type { Uuid } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
+import { CACHING_MARK } from '../recovery/caching_mark.ts';
 import {
   type FoundJournal,
   FramesByTicket,
@@ -52,8 +53,10 @@ export class JournaledLogs {
   }
 
   /** @returns undefined unless the log in this folder has a ticket of this directory */
-  async of(folder: string): Promise<JournaledLog | undefined> {
+  async of(folder: string): Promise<JournaledLog | 'damaged' | undefined> {
     const ticket = readTicket(this.#disk, folder);
+    // A crash may tear a ticket, but only before the log has the mark.
+    if (ticket === 'damaged') return this.#disk.exists(`${folder}/${CACHING_MARK}`) ? ticket : undefined;
     if (ticket === undefined || ticket.directoryId !== this.#directory.id) return undefined;
     const { head, problem } = this.#journal;
     const path = segmentPathOf(folder, ticket);

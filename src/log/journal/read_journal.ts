@@ -3,11 +3,11 @@
 import { JournalHead, Ticket } from '../../messages/storage/journal.ts';
 import { failed } from '../../model/failure.ts';
 import { asOffset } from '../../model/ids.ts';
-import type { Disk } from '../../model/ports.ts';
+import type { Disk, DiskFile } from '../../model/ports.ts';
 import { decodeChecked } from '../../records/checked_message.ts';
 import { batchAt } from '../../records/split_batches.ts';
-import { openIfThere, readText } from '../files/durable_file.ts';
 import { FileSuffix, segmentFileName } from '../files/file_names.ts';
+import { isMissingFile } from '../files/open_files.ts';
 import {
   type Commit,
   commitAt,
@@ -31,6 +31,25 @@ export interface FoundJournal {
   readonly commits: readonly Commit[];
   /** The reason why acknowledged records may be missing. A torn last commit is none. */
   readonly problem: string | undefined;
+}
+
+/** A file that can't be looked up does not count as absent here, since the journal would then be removed without its replay. */
+function openIfThere(disk: Disk, path: string): DiskFile | undefined {
+  try {
+    return disk.open(path, 'read');
+  } catch (error) {
+    if (!isMissingFile(error)) throw error;
+    return undefined;
+  }
+}
+
+function readText(disk: Disk, path: string): string | undefined {
+  const file = openIfThere(disk, path);
+  try {
+    return file?.readNow(0, JOURNAL_PAGE_BYTES).toString('latin1');
+  } finally {
+    file?.close();
+  }
 }
 
 export const hasJournal = (disk: Disk, directory: string): boolean =>
@@ -97,9 +116,13 @@ export class FramesByTicket {
   }
 }
 
-/** @returns undefined if the log has none, or a damaged one */
-export const readTicket = (disk: Disk, folder: string): Ticket | undefined =>
-  decodeChecked(Ticket, readText(disk, `${folder}/${TICKET_FILE}`) ?? '');
+/** The file has the ticket twice. @returns undefined if the log has none */
+export function readTicket(disk: Disk, folder: string): Ticket | 'damaged' | undefined {
+  const text = readText(disk, `${folder}/${TICKET_FILE}`);
+  if (text === undefined) return undefined;
+  const half = text.length >> 1;
+  return decodeChecked(Ticket, text.slice(0, half)) ?? decodeChecked(Ticket, text.slice(half)) ?? 'damaged';
+}
 
 export const segmentPathOf = (folder: string, { baseOffset }: Ticket): string =>
   `${folder}/${segmentFileName(asOffset(baseOffset), FileSuffix.log)}`;

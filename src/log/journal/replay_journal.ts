@@ -12,6 +12,7 @@ import { hasJournal, type Run } from './read_journal.ts';
 const LOGS_AT_ONCE = 16;
 
 interface ReplayedDirectory extends JournalDirectory {
+  readonly wasCleanShutdown: boolean;
   readonly unopenedLogs: ReadonlyMap<string, unknown>;
   readonly damagedFiles: { add(path: string, problem: string): void };
 }
@@ -25,7 +26,9 @@ export async function replayJournal(
   { clock, disk, logger }: { readonly clock: Clock; readonly disk: Disk; readonly logger: Logger },
   directory: ReplayedDirectory,
 ): Promise<void> {
-  if (!hasJournal(disk, directory.path)) return;
+  const isThere = hasJournal(disk, directory.path);
+  // After a crash, tickets show that a journal is missing.
+  if (!isThere && directory.wasCleanShutdown) return;
   const startedMs = clock.monotonicMs();
   const journal = await JournaledLogs.read(disk, directory);
   const slots = new TaskSlots(() => LOGS_AT_ONCE);
@@ -34,7 +37,12 @@ export async function replayJournal(
   const replay = async (folder: string) => {
     await pacer.turn();
     const log = await journal.of(folder);
-    if (log === undefined) return;
+    if (log === 'damaged')
+      directory.damagedFiles.add(
+        `${folder}/${TICKET_FILE}`,
+        "it can't be read, so the journal is not replayed",
+      );
+    if (typeof log !== 'object') return;
     await replayLog(disk, folder, log);
     replayed.logs++;
     if (!log.isWhole) replayed.incompleteLogs++;
@@ -44,7 +52,7 @@ export async function replayJournal(
     Array.from(directory.unopenedLogs.keys(), name => slots.run(() => replay(`${directory.path}/${name}`))),
   );
   for (const result of results) if (result.status === 'rejected') throw explained(result.reason, journal);
-  await removeJournalFiles(disk, directory.path);
+  if (isThere) await removeJournalFiles(disk, directory.path);
   if (replayed.logs === 0) return;
   if (journal.problem !== undefined)
     directory.damagedFiles.add(

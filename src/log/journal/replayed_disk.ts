@@ -19,8 +19,9 @@ export async function asReplayed(
   const replayed = new ReplayedDisk(disk);
   for (const folder of folders) {
     const log = await journal.of(folder);
-    if (log !== undefined && log.runs.length > 0) replayed.ends.set(log.path, log.runs);
-    if (log?.isWhole === true) replayed.removed.add(`${folder}/${CACHING_MARK}`);
+    if (typeof log !== 'object') continue;
+    if (log.runs.length > 0) replayed.ends.set(log.path, log.runs);
+    if (log.isWhole) replayed.removed.add(`${folder}/${CACHING_MARK}`);
   }
   return replayed;
 }

@@ -1,9 +1,7 @@
 import type { Profile } from '../run/plan.ts';
-import { THREE } from '../run/profiles.ts';
 import type { Mutant } from './mutant.ts';
 
 const CUTS: Profile = {
-  shapes: [[1, 0, 0], THREE],
   faults: [{ 'aimed power cut': 3, blackout: 1, kill: 1 }],
   faultEveryMs: [4_000],
   load: { writeEveryMs: 150 },
@@ -32,14 +30,6 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     file: 'log/journal/replay_journal.ts',
     find: 'await file.sync();',
     replace: '',
-    profile: CUTS,
-  },
-  {
-    name: 'replay-keeps-mark',
-    bug: 'logs count as incomplete although the journal had all their records',
-    file: 'log/journal/replay_journal.ts',
-    find: 'if (isWhole) disk.remove(',
-    replace: 'if (!isWhole) disk.remove(',
     profile: CUTS,
   },
   {
@@ -80,7 +70,7 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     file: 'log/log_truncation.ts',
     find: 'await this.#core.journalMember.leave();',
     replace: '',
-    profile: { ...CUTS, shapes: [THREE], faults: [{ partition: 3, 'one-way partition': 2, 'power cut': 2 }] },
+    profile: { ...CUTS, faults: [{ partition: 3, 'one-way partition': 2, 'power cut': 2 }] },
   },
   {
     name: 'frames-of-another-segment',

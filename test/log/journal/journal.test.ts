@@ -153,6 +153,8 @@ const DAMAGES: Readonly<Record<string, (world: JournalWorld) => void>> = {
   'a short file': ({ disk }) => disk.open(JOURNAL[0]!, 'write').truncate(4096),
   'a missing file': ({ disk }) => disk.remove(JOURNAL[0]!),
   'a damaged head': ({ device }) => device.flipBit('/data/.journal-head', 9, 0),
+  'empty tickets': ({ disk }) =>
+    [0, 1, 2].map(index => disk.open(`/data/events-${index}/${TICKET_FILE}`, 'write').truncate(0)),
   'no journal': ({ disk }) => [...JOURNAL, '/data/.journal-head'].map(path => disk.remove(path)),
 };
 
@@ -166,6 +168,7 @@ for (const [name, damage] of Object.entries(DAMAGES)) {
     for (let start = 0; start < 2; start++) {
       await world.startWith();
       assert.equal(world.wholeCount, 0);
+      if (start === 0) assert.equal(world.directories.damagedFiles.length, 1);
       await world.time.advance(1_000);
       world.crash();
     }
@@ -207,6 +210,31 @@ test('a node that never sees the metadata replays its journal, also from an old 
   await world.shutDown();
   world.crash();
   assert.deepEqual([world.disk.fileSizeBytes(SEGMENT), marksOf(world)], [sizeBytes, []]);
+});
+
+test("a ticket survives a flipped bit, and the journal stays while a ticket can't be read", async () => {
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  world.crash();
+  const ticket = `/data/events-0/${TICKET_FILE}`;
+  world.device.flipBit(ticket, 20, 0);
+  world.device.faults = ({ path }) => (path === ticket ? { code: 'EACCES' } : undefined);
+  assert.match(String(await world.tryStart()), /EACCES/);
+  world.device.faults = undefined;
+  world.kill();
+  await world.startWith();
+  assert.deepEqual([world.opened[0]!.endOffset, world.wholeCount], [3n, 1]);
+});
+
+test('committed records that are lost with a ticket are reported', async () => {
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  world.opened[0]!.setHighWatermark(asOffset(3n));
+  await world.time.advance(6_000);
+  world.crash();
+  world.disk.remove(`/data/events-0/${TICKET_FILE}`);
+  await world.startWith();
+  assert.match(world.directories.damagedFiles[0]!.problem, /lacks the committed records from offset 2 on/);
 });
 
 test('a replay without room says how much it needs, and keeps the journal', async () => {
