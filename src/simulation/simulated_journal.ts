@@ -1,4 +1,4 @@
-/* What a power failure would leave of a journal, for the checks that acknowledged records are on disk. */
+/* The frames that a power failure would leave of a journal, for the checks that acknowledged records are on disk. */
 
 import { FileSuffix, segmentFileName } from '../log/files/file_names.ts';
 import {

@@ -23,7 +23,7 @@ const MAX_DISK_SHARE = 0.05;
 /** Further logs join at a later append, so that their syncs hold up neither commits nor the metadata log. */
 const MAX_JOINING_LOGS = 4;
 
-export interface JournalOptions {
+interface JournalOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly path: string;

@@ -16,7 +16,7 @@ export interface JournalDirectory {
   readonly id: Uuid | undefined;
 }
 
-/** What the journal has of a log that had a ticket when its process ended. */
+/** The frames of a log that had a ticket when its process ended. */
 export interface JournaledLog {
   /** The segment that the ticket names, and the bytes to write into it. */
   readonly path: string;
