@@ -165,7 +165,7 @@ export class LogOpener {
     if (log.wasCaching && !log.config.writeCaching && log.endOffset < stored.highWatermark)
       directory.damagedFiles.add(
         log.directory,
-        `it lacks the committed records from offset ${log.endOffset} on, which were only in the journal`,
+        `it lacks the committed records from offset ${log.endOffset} on, which were only in the journal or the page cache`,
       );
     incompleteLogs.add(log);
     directory.hasDamagedLogs = true;

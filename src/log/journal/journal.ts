@@ -236,6 +236,7 @@ export class Journal {
 
   get #head(): JournalHead {
     return {
+      directoryId: this.#options.directoryId,
       incarnationId: this.#options.incarnationId,
       firstSequence: BigInt(Math.min(this.#pins.firstSequence ?? Infinity, this.#endSequence)),
       endSequence: BigInt(this.#endSequence),

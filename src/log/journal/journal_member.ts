@@ -169,15 +169,15 @@ export class JournalMember {
     }
   }
 
-  /** To be called now and then. Leaves if the journal is off, or if a replay would no longer find the log. */
+  /** To be called now and then. Leaves if the journal is off or the log caches its writes, or if a replay would no longer find the log. */
   review(): void {
     if (this.#state !== 'joined') return;
-    const { directory, environment } = this.#log;
+    const { config, directory, environment } = this.#log;
     const missing = [TICKET_FILE, CACHING_MARK].find(
       name => !environment.disk.exists(`${directory}/${name}`),
     );
     if (missing !== undefined) environment.fileDamaged(`${directory}/${missing}`, 'it is missing');
-    if (missing !== undefined || !this.#journal.isOn) void this.leave();
+    if (missing !== undefined || !this.#journal.isOn || config.writeCaching) void this.leave();
   }
 
   /** Leaves, unless the ticket is one for the active segment. To be awaited before closed segments count as stored. */

@@ -57,8 +57,9 @@ export class JournaledLogs {
     const ticket = readTicket(this.#disk, folder);
     // A crash may tear a ticket, but only before the log has the mark.
     if (ticket === 'damaged') return this.#disk.exists(`${folder}/${CACHING_MARK}`) ? ticket : undefined;
-    if (ticket === undefined || ticket.directoryId !== this.#directory.id) return undefined;
     const { head, problem } = this.#journal;
+    if (ticket === undefined || ticket.directoryId !== (head?.directoryId ?? this.#directory.id))
+      return undefined;
     const path = segmentPathOf(folder, ticket);
     const runs = await runsFor(this.#disk, path, this.#frames.of(ticket));
     const isWhole =

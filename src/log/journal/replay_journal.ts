@@ -18,8 +18,8 @@ interface ReplayedDirectory extends JournalDirectory {
 }
 
 /**
- * Writes the frames that the last process has left into their segments, and removes its journal. It may be interrupted at any point and run again. A log that may still lack records keeps `.write-caching`,
- * and so counts as incomplete.
+ * Writes the frames that the last process has left into their segments, and removes its journal. It may be interrupted
+ * at any point and run again. A log that may still lack records keeps `.write-caching`, and so counts as incomplete.
  * @throws {DiskError}
  */
 export async function replayJournal(
@@ -51,7 +51,10 @@ export async function replayJournal(
   const results = await Promise.allSettled(
     Array.from(directory.unopenedLogs.keys(), name => slots.run(() => replay(`${directory.path}/${name}`))),
   );
-  for (const result of results) if (result.status === 'rejected') throw explained(result.reason, journal);
+  // Without a journal there is nothing to keep: a log meets its error again when it opens, and still has its mark.
+  for (const result of results)
+    if (result.status === 'rejected' && (isThere || !(result.reason instanceof DiskError)))
+      throw explained(result.reason, journal);
   if (isThere) await removeJournalFiles(disk, directory.path);
   if (replayed.logs === 0) return;
   if (journal.problem !== undefined)

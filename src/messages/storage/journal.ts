@@ -4,6 +4,8 @@ import { int32, int64, type MessageOf, message, uuid } from '../../protocol/sche
 export const JournalHead = message(
   { name: 'JournalHead', versions: '0', flexible: '0+' },
   {
+    /** The id in its tickets. The directory may get another one before the replay. */
+    directoryId: uuid('0+'),
     /** The process that writes the journal. */
     incarnationId: uuid('0+'),
     /** The commits before this one have only bytes that their segments have on the disk. */

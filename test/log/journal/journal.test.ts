@@ -226,6 +226,49 @@ test("a ticket survives a flipped bit, and the journal stays while a ticket can'
   assert.deepEqual([world.opened[0]!.endOffset, world.wholeCount], [3n, 1]);
 });
 
+test("a folder that can't be read fails no directory that has no journal", async () => {
+  const world = await JournalWorld.start(2, { settings: { 'log.journal.bytes': '0' } });
+  world.kill();
+  world.device.faults = ({ path }) => (path.startsWith('/data/events-1/') ? { code: 'EACCES' } : undefined);
+  await world.startWith(1);
+  assert.deepEqual([world.opened[0]!.endOffset, world.failures], [2n, []]);
+});
+
+test('a journal is replayed although its directory has a new id', async () => {
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  world.crash();
+  const path = '/data/meta.properties';
+  await world.write(path, world.text(path).replace(/directory.id=.*\n/, ''));
+  await world.startWith();
+  assert.equal(world.opened[0]!.endOffset, 3n);
+});
+
+test('a log that begins to cache its writes leaves the journal, although all its appends are large', async () => {
+  const world = await JournalWorld.start(1);
+  const log = world.opened[0]!;
+  log.updateConfig({ ...log.config, writeCaching: true });
+  for (let round = 0; round < 15; round++) {
+    await world.writeAll(40_000);
+    await world.time.advance(1_000);
+  }
+  assert.deepEqual(await world.syncsDuring(() => world.writeAll(40_000)), []);
+});
+
+test('small appends to a segment that a large one has begun survive a power cut', async () => {
+  const world = await JournalWorld.start(1, { config: { segmentBytes: 60_000 } });
+  for (let round = 0; round < 2; round++) await world.writeAll(40_000);
+  await world.time.advance(1_000);
+  for (let round = 0; round < 4; round++) {
+    await world.writeAll(10);
+    await world.time.advance(50);
+  }
+  const before = await world.contents();
+  world.crash();
+  await world.startWith();
+  assert.deepEqual([await world.contents(), world.wholeCount], [before, 1]);
+});
+
 test('committed records that are lost with a ticket are reported', async () => {
   const world = await JournalWorld.start(1);
   await world.writeAll();
