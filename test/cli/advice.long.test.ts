@@ -16,7 +16,7 @@ const VALUES: readonly (readonly [before: RegExp, value: string])[] = [
   [/(topic describe|-t) $/, 'orders'],
   [/topic\/$|--partition $/, 'orders'],
   [/(group (describe|delete)) $/, 'readers'],
-  [/(transaction (describe|abort)|mirror status) $/, 'none'],
+  [/(transaction (describe|abort)|mirror (status|recopy)) $/, 'none'],
   [/:$/, '0'],
   [/$/, '2'],
 ];
@@ -28,7 +28,7 @@ const REFUSED: readonly (readonly [command: RegExp, answer: RegExp])[] = [
   [/^broker drain/, /broker/],
   [/^cluster accept-loss/, /orders/],
   [/^transaction /, /none|producer/i],
-  [/^mirror status/, /mirror/i],
+  [/^mirror (status|recopy)/, /mirror/i],
   [/^backup status/, /backup/i],
 ];
 
