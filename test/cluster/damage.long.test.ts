@@ -38,7 +38,8 @@ async function append(
 }
 
 async function filled(nodes: number, settings: string[] = [], configs = {}): Promise<ClusterWorld> {
-  const world = new ClusterWorld({ combined: nodes, settings });
+  // A replay of the journal would undo the damage to new records before a repair could.
+  const world = new ClusterWorld({ combined: nodes, settings: ['log.journal.bytes=0', ...settings] });
   await world.start();
   for (const name of ['early', 'orders']) await world.createTopic(1, name, { replicas: nodes, configs });
   await world.time.advance(500);
