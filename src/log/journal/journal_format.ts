@@ -37,7 +37,7 @@ export interface Frame {
 export interface Commit {
   readonly incarnationId: Uuid;
   readonly sequence: number;
-  /** With its header, and without the rest of its last page. */
+  /** The header and the frames, without the padding of the last page. */
   readonly bytes: Buffer;
 }
 
