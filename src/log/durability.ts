@@ -8,10 +8,12 @@ import type { TaskSlots } from '../model/tasks/task_slots.ts';
 import type { LogConfig } from './log_config.ts';
 
 /**
- * With more bytes than this waiting for the disk, a log syncs its own segment, so that they are not written twice. On a usual
- * cloud volume an operation costs as much as 43 KB.
+ * With more bytes than this waiting for the disk, a log syncs its own segment, so that they are not written twice. That
+ * would cost more time than the shared sync saves. A full batch of Java's default size still fits.
  */
-const MAX_JOURNALED_BYTES = 32 * 1024;
+const MAX_JOURNALED_BYTES = 16 * 1024;
+/** A log syncs its segment after this many journaled bytes, without waiting for it. Commits would queue behind a larger sync. */
+const MAX_DEFERRED_BYTES = 256 * 1024;
 
 /** The end of a log at some moment, and the bytes that this process had appended by then. */
 export interface LogEnd {
@@ -71,6 +73,8 @@ export class Durability {
   #appendedBytes = 0;
   /** The part of {@link #appendedBytes} that a sync or the journal has made durable. */
   #durableBytes = 0;
+  /** The part of {@link #appendedBytes} for which a sync was requested. */
+  #requestedBytes = 0;
   /** Settles at the end of the sync that is queued or running. */
   #syncing: Promise<void> | undefined;
   /**
@@ -126,7 +130,10 @@ export class Durability {
     this.#appendedBytes += chunk.length;
     const appendedBytes = this.#appendedBytes;
     const isSmall = appendedBytes - this.#durableBytes <= MAX_JOURNALED_BYTES;
-    if (isSmall && journalMember.offer(chunk, { offset: endOffset, appendedBytes })) return;
+    if (isSmall && journalMember.offer(chunk, { offset: endOffset, appendedBytes })) {
+      if (appendedBytes - this.#requestedBytes > MAX_DEFERRED_BYTES) this.request();
+      return;
+    }
     this.#directOffset = endOffset;
     if (!cachingMark.isCaching) {
       this.request();
@@ -168,6 +175,7 @@ export class Durability {
   /** Starts a sync of everything appended so far, now or after the sync that is running. */
   request(): void {
     this.#wantedOffset = this.#owner.endOffset;
+    this.#requestedBytes = this.#appendedBytes;
     this.#start();
   }
 

@@ -46,6 +46,22 @@ test('a large append syncs its own segment, and a small one behind it waits for 
   await world.durable(log);
 });
 
+test('a busy log syncs its segment in small portions, and its appends do not wait for that', async () => {
+  const world = await JournalWorld.start(1);
+  const held: (() => void)[] = [];
+  world.device.faults = ({ kind, path }) =>
+    kind === 'sync' && isSegment(path) ? { hold: go => held.push(go) } : undefined;
+  for (let round = 0; round < 20; round++) await world.writeAll(10_000);
+  assert.equal(held.length, 0);
+  for (let round = 0; round < 10; round++) await world.writeAll(10_000);
+  assert.equal(held.length, 1);
+  const before = await world.contents();
+  world.device.faults = undefined;
+  world.crash();
+  await world.startWith();
+  assert.deepEqual([await world.contents(), world.wholeCount], [before, 1]);
+});
+
 test('segments are synced later, one after the other, and then the journal is idle', async () => {
   const world = await JournalWorld.start(100);
   await world.writeAll();
