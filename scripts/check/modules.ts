@@ -46,6 +46,8 @@ export const MODULES: readonly Module[] = [
   { name: 'imports', kind: 'pure' },
   // Operators choose topics and groups by regular expressions.
   { name: 'mirror', kind: 'pure', packages: ['re2js'] },
+  // Digests of schemas.
+  { name: 'registry', kind: 'pure', packages: ['node:crypto'] },
   // Checksums of files, and ids that all survivors compute alike.
   { name: 'disaster_recovery', kind: 'pure', packages: ['node:crypto'] },
   // Clients filter transactions by regular expressions.

@@ -138,6 +138,8 @@ export class Broker {
       backup: this.#services.backup,
       healthReports: this.#services.healthReports,
       mirrors: this.#services.mirrors,
+      registry: this.#services.registry,
+      tokenValidators: this.#network.tokenValidators,
       membership: late.broker.ifSet?.membership,
       replicas,
       sharePartitions,

@@ -6,6 +6,7 @@ import type { MemoryLimits } from '../model/memory_budgets.ts';
 import type { ObjectStores } from '../model/object_store.ts';
 import type { Clock, Disk, Network, Random, Web } from '../model/ports.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
+import type { SchemaJudge } from '../registry/schema_judge.ts';
 import type { TokenProvider } from '../security/login/token_provider.ts';
 import type { Configuration } from '../settings/configuration.ts';
 import type { LoopWatch } from './loop_watch.ts';
@@ -19,6 +20,8 @@ export interface BrokerPorts {
   readonly disk: Disk;
   readonly loggers: Loggers;
   readonly batchThread: BatchThread;
+  /** Makes the parser of users' schemas, which costs nothing until it is asked. */
+  readonly schemaJudge: (clock: Clock) => SchemaJudge;
   /** For logins to other nodes with OAUTHBEARER. */
   readonly tokens?: TokenProvider;
   /** For the keys of identity providers. Without it, clients can't log in with signed tokens of OAUTHBEARER. */

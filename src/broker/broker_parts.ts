@@ -4,6 +4,7 @@ import type { ControllerChannel } from '../handlers/controller_channel.ts';
 import type { Disk } from '../model/ports.ts';
 import type { PeerClient } from '../peers/peer_client.ts';
 import type { PeerConnectionOptions } from '../peers/peer_connection.ts';
+import type { TokenValidators } from './authentication/token_validators.ts';
 import type { GuardedClock } from './clock/guarded_clock.ts';
 import type { Listeners } from './connections/listeners.ts';
 import type { DiskWatch } from './impairments/disk_watch.ts';
@@ -27,6 +28,7 @@ export interface BrokerParts
     | 'node'
     | 'nodeId'
     | 'quorum'
+    | 'registry'
     | 'replicas'
     | 'sharePartitions'
     | 'transactions'
@@ -43,6 +45,7 @@ export interface BrokerParts
   /** Undefined at a node without the broker role. */
   readonly membership: BrokerMembership | undefined;
   readonly listeners: Listeners;
+  readonly tokenValidators: TokenValidators;
   readonly diskWatch: DiskWatch;
   readonly loop: LoopWatch;
   /** Undefined if the host's clock is exact. */

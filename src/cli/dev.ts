@@ -29,6 +29,8 @@ export interface DevOptions {
 }
 
 const MOST_BROKERS = 9;
+/** The schema registry has its usual port, 8081, beside 9092. */
+const REGISTRY_BELOW = 1_011;
 const KILL = process.platform === 'win32' ? 'taskkill /f /pid' : 'kill -9';
 
 /**
@@ -53,8 +55,11 @@ export async function dev(options: DevOptions): Promise<ExitCode> {
     const text = `--override has no effect on the cluster in ${shownPath(folder)}: change its files, such as ${shownPath(secured.nodes[0]!.configFile)}`;
     return complain(text, ExitCode.misused);
   }
-  const httpPorts = secured === undefined ? await httpPortsFor(port, brokers) : [];
-  const layout = { brokers, port, folder, overrides: options.override, httpPorts };
+  const httpPorts = secured === undefined ? await freePorts(port - HTTP_BELOW, brokers) : [];
+  const hasRegistry =
+    secured === undefined && !options.override.some(each => each.startsWith('schema.registry.listeners='));
+  const registryPorts = hasRegistry ? await freePorts(port - REGISTRY_BELOW, brokers) : [];
+  const layout = { brokers, port, folder, overrides: options.override, httpPorts, registryPorts };
   const problem = secured === undefined ? folderProblem(layout) : undefined;
   if (problem !== undefined) return complain(problem, ExitCode.failed);
   const nodes =
@@ -77,7 +82,7 @@ export async function dev(options: DevOptions): Promise<ExitCode> {
     return complain(`cannot write the settings into ${folder}: ${(error as Error).message}`, ExitCode.failed);
   }
   say(`Odradek starts ${counted(nodes.length, 'broker')}, with everything in ${shownPath(folder)}`);
-  const code = await new LocalCluster(nodes, secured?.clientFile).run();
+  const code = await new LocalCluster(nodes, secured?.clientFile, registryPorts).run();
   lock.release();
   return code;
 }
@@ -86,10 +91,8 @@ export async function dev(options: DevOptions): Promise<ExitCode> {
  * The brokers find each other's HTTP addresses in their settings, so the ports must be chosen before they start. A taken
  * one is replaced in the same way at each start.
  */
-async function httpPortsFor(port: number, brokers: number): Promise<number[]> {
-  return await Promise.all(
-    Array.from({ length: brokers }, (_, index) => freeFrom(port - HTTP_BELOW + index)),
-  );
+async function freePorts(first: number, brokers: number): Promise<number[]> {
+  return await Promise.all(Array.from({ length: brokers }, (_, index) => freeFrom(first + index)));
 }
 
 async function freeFrom(port: number): Promise<number> {
@@ -115,6 +118,7 @@ const GONE = 'its process is gone';
 class LocalCluster {
   readonly #brokers: readonly LocalBroker[];
   readonly #clientFile: string | undefined;
+  readonly #registryPorts: readonly number[];
   #isStopping = false;
   /** Whether all brokers have started. */
   #isReady = false;
@@ -125,8 +129,9 @@ class LocalCluster {
   #said: Promise<void> = Promise.resolve();
 
   /** @param clientFile the settings that clients need to log in; undefined if they need none */
-  constructor(nodes: readonly LocalNode[], clientFile: string | undefined) {
+  constructor(nodes: readonly LocalNode[], clientFile: string | undefined, registryPorts: readonly number[]) {
     this.#clientFile = clientFile;
+    this.#registryPorts = registryPorts;
     const program = [path.resolve(process.argv[1]!)];
     this.#brokers = nodes.map(node => {
       const broker: LocalBroker = new LocalBroker(node, program, {
@@ -177,6 +182,9 @@ class LocalCluster {
     say(`\n${table(['broker', 'listens on', 'console, metrics', 'pid', 'log'], rows)}\n
 ${this.#clientFile === undefined ? `Connect clients with bootstrap.servers=${all}` : `Connect clients with the settings in ${shownPath(this.#clientFile)}`}
 The console shows the whole cluster: http://${http[0]}/console/`);
+    const registries = this.#registryPorts.map(port => `http://${LOCAL_HOST}:${port}`);
+    if (registries.length > 0)
+      say(`The schema registry has the address schema.registry.url=${registries.join(',')}`);
     if (victim !== undefined) {
       say(`
 Watch a failover, from another terminal:

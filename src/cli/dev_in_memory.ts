@@ -18,10 +18,13 @@ export async function devInMemory({ brokers, override, port }: DevOptions): Prom
     const cluster = await startCluster({
       brokers: Number(brokers),
       port: Number(port),
+      schemaRegistry: true,
       settings: Object.fromEntries(override.map(setting => pair(setting))),
     });
-    const { bootstrap, bootstrapServers } = cluster;
-    process.stdout.write(`${JSON.stringify({ event: 'ready', bootstrapServers, brokers: bootstrap })}\n`);
+    const { bootstrap, bootstrapServers, schemaRegistryUrl } = cluster;
+    process.stdout.write(
+      `${JSON.stringify({ event: 'ready', bootstrapServers, brokers: bootstrap, schemaRegistryUrl })}\n`,
+    );
     await ended;
     await cluster.stop();
     return ExitCode.ok;

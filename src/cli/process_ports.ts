@@ -16,7 +16,8 @@ import { NODE_STORES } from '../io/stores/node_stores.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { Loggers } from '../model/loggers.ts';
 import type { Logger } from '../model/ports.ts';
-import type { NodePorts } from '../node/odradek_node.ts';
+import type { Listen, NodePorts } from '../node/odradek_node.ts';
+import { SchemaProcess } from '../schema/schema_process.ts';
 import type { Configuration } from '../settings/configuration.ts';
 import { notedHttpPort } from './http_port_note.ts';
 import { serveHttp } from './serve_http.ts';
@@ -50,6 +51,16 @@ export function processPorts(configuration: Configuration, loggers: Loggers): No
     batchThread: new NodeBatchThread(),
     alertTransport: new NodeAlertTransport(),
     listenHttp: httpPort(configuration, loggers.of('console').with({ part: 'console' })),
+    listenRegistry: (loadApp, tls) =>
+      serveHttp({
+        addresses: configuration.settings.schemaRegistryListeners,
+        setting: 'schema.registry.listeners',
+        isConfigured: true,
+        loadApp,
+        logger,
+        tls,
+      }),
+    schemaJudge: clock => new SchemaProcess({ clock }),
     facts,
     memory,
     loggers,
@@ -57,10 +68,7 @@ export function processPorts(configuration: Configuration, loggers: Loggers): No
   };
 }
 
-function httpPort(
-  { properties, settings }: Configuration,
-  logger: Logger,
-): NonNullable<NodePorts['listenHttp']> {
+function httpPort({ properties, settings }: Configuration, logger: Logger): Listen {
   return async (loadApp, tls) => {
     const isConfigured = properties.has('http.listeners');
     const lastPort = isConfigured ? undefined : notedHttpPort(settings.metadataLogDir);

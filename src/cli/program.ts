@@ -18,6 +18,7 @@ import { declareLogDirs } from './commands/log_dirs.ts';
 import { declareMirror } from './commands/mirror.ts';
 import { declareProduce } from './commands/produce.ts';
 import { declareQuota } from './commands/quota.ts';
+import { declareSchema } from './commands/schema.ts';
 import { declareSecure } from './commands/secure.ts';
 import { declareServe } from './commands/serve.ts';
 import { declareToken } from './commands/token.ts';
@@ -52,6 +53,7 @@ export function buildProgram(session: Session): Command {
   declareAcl(program, session);
   declareToken(program, session);
   declareQuota(program, session);
+  declareSchema(program, session);
   declareAlert(program, session);
   declareConsole(program, session);
   declareLogDirs(program, session);

@@ -10,6 +10,8 @@ import { formatHttpAddress, type HttpAddress } from '../settings/address.ts';
 
 export interface ServeHttpOptions {
   readonly addresses: readonly HttpAddress[];
+  /** The setting that they come from. */
+  readonly setting?: 'schema.registry.listeners';
   readonly loadApp: AppLoader;
   /** The TLS settings of https:// addresses. */
   readonly tls: TlsSettings | undefined;
@@ -29,11 +31,11 @@ const MOST_STEPS = 9;
  * consoles of a machine keep their addresses in whatever order the nodes start.
  */
 export async function serveHttp(options: ServeHttpOptions): Promise<HttpListeners | Failure> {
-  const { addresses, isConfigured, lastPort, loadApp, logger, tls } = options;
-  const server = new HttpServer();
+  const { addresses, isConfigured, lastPort, loadApp, logger, setting = 'http.listeners', tls } = options;
+  const server = new HttpServer(setting);
   let credentials: ListenerCredentials | undefined;
   if (addresses.some(({ isSecure }) => isSecure)) {
-    const loaded = await loadCredentials(tls!, logger);
+    const loaded = await loadCredentials(tls!, logger, setting);
     if (failed(loaded)) return loaded;
     credentials = loaded;
   }
@@ -65,13 +67,17 @@ export async function serveHttp(options: ServeHttpOptions): Promise<HttpListener
   return { addresses: server.addresses, tls: credentials, close: () => server.close() };
 }
 
-async function loadCredentials(tls: TlsSettings, logger: Logger): Promise<ListenerCredentials | Failure> {
+async function loadCredentials(
+  tls: TlsSettings,
+  logger: Logger,
+  setting: string,
+): Promise<ListenerCredentials | Failure> {
   const { ListenerCredentials } = await import('../io/tls/listener_credentials.ts');
   try {
     return await ListenerCredentials.load(tls, logger);
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error;
-    const text = `Cannot serve the https:// address in http.listeners, whose settings are listener.name.http.ssl.* and ssl.*: ${error.message}`;
+    const text = `Cannot serve the https:// address in ${setting}, whose settings are listener.name.http.ssl.* and ssl.*: ${error.message}`;
     return new Failure(Errors.INVALID_CONFIG, text);
   }
 }

@@ -15,6 +15,8 @@ interface LocalClusterOptions {
   readonly overrides: readonly string[];
   /** The HTTP port of each broker. */
   readonly httpPorts: readonly number[];
+  /** The port of each broker's schema registry; none without one. */
+  readonly registryPorts?: readonly number[];
 }
 
 /** One broker of a local cluster. */
@@ -124,6 +126,9 @@ export function writeSettings(nodes: readonly LocalNode[], options: LocalCluster
       'listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
       `listeners=PLAINTEXT://${LOCAL_HOST}:${node.port},CONTROLLER://${LOCAL_HOST}:${node.controllerPort}`,
       `http.listeners=http://${LOCAL_HOST}:${node.httpPort}`,
+      ...(options.registryPorts?.slice(node.id - 1, node.id) ?? []).map(
+        port => `schema.registry.listeners=http://${LOCAL_HOST}:${port}`,
+      ),
       `log.dirs=${propertyValue(dataOf(options.folder, node.id))}`,
       `default.replication.factor=${replicas}`,
       `min.insync.replicas=${inSync}`,

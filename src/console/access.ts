@@ -23,6 +23,8 @@ interface AccessOptions {
   readonly credentials?: () => CredentialStore | undefined;
   /** Undefined at the start of the node. */
   readonly audit?: () => Audit | undefined;
+  /** Checks a password that belongs to neither kind of user. */
+  readonly otherAccount?: (name: string, password: string) => Promise<Account | undefined>;
 }
 
 /** A user who can log in. */
@@ -32,6 +34,8 @@ export interface Account {
   readonly role: Role | undefined;
   /** Another one after each change of the password or role, which ends older sessions. */
   readonly version: string;
+  /** Set for {@link AccessOptions.otherAccount}: whether the password is still valid. */
+  readonly isCurrent?: () => boolean;
 }
 
 /** The content of a token. */
@@ -124,12 +128,10 @@ export class Access {
     // Both are always computed, so that the time does not reveal which users exist.
     const isOfConsole = await isPassword(password, user?.hash);
     const isOfCluster = await isScramPassword(password, mechanism => credentials?.scram(mechanism, name));
-    if (account !== undefined && (isOfConsole || isOfCluster)) {
-      this.#wrong.forget(name, from);
-      return account;
-    }
-    this.#wrong.count(name, from);
-    return undefined;
+    const found = isOfConsole || isOfCluster ? account : await this.#options.otherAccount?.(name, password);
+    if (found === undefined) this.#wrong.count(name, from);
+    else this.#wrong.forget(name, from);
+    return found;
   }
 
   /** Like {@link login}, with the credentials of HTTP Basic: `name:password` in base64. */
@@ -151,8 +153,8 @@ export class Access {
   }
 
   /** Whether the user still exists, with the same password and role. */
-  isCurrent({ name, version }: Account): boolean {
-    return this.accountOf(name)?.version === version;
+  isCurrent({ isCurrent, name, version }: Account): boolean {
+    return isCurrent?.() ?? this.accountOf(name)?.version === version;
   }
 
   /** Creates the token of a session. */

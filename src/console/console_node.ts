@@ -5,9 +5,11 @@ import type { TopicPartition } from '../client/topic_partition.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import type { TopicImage } from '../metadata/image/topics_image.ts';
 import { asPartitionIndex } from '../model/ids.ts';
+import { SCHEMAS_TOPIC } from '../model/topic_name.ts';
 import type { Monitor } from '../monitor/monitor.ts';
+import { OwnSchemas } from '../schema/own_schemas.ts';
+import type { SchemaLookup } from '../schema/schema_lookup.ts';
 import { SchemaProcess } from '../schema/schema_process.ts';
-import type { SchemaRegistry } from '../schema/schema_registry.ts';
 import type { HttpAddress } from '../settings/address.ts';
 import { Refusal } from './refusal.ts';
 
@@ -16,8 +18,8 @@ interface ConsoleNodeOptions {
   readonly ports: ClientPorts;
   /** The addresses at which this node serves HTTP. */
   readonly httpAddresses: () => readonly HttpAddress[];
-  /** Undefined if no Schema Registry is configured. */
-  readonly schemas?: SchemaRegistry | undefined;
+  /** Undefined unless `schema.registry.url` names another registry. */
+  readonly schemas?: SchemaLookup | undefined;
 }
 
 /** Short timeouts, because people wait for the answers. */
@@ -28,7 +30,8 @@ export class ConsoleNode {
   readonly monitor: Monitor;
   readonly ports: ClientPorts;
   readonly httpAddresses: () => readonly HttpAddress[];
-  readonly schemas: SchemaRegistry | undefined;
+  readonly #otherSchemas: SchemaLookup | undefined;
+  readonly #ownSchemas = new OwnSchemas(() => this.parts.registry);
   readonly schemaProcess: SchemaProcess;
   #client: ClusterClient | undefined;
   #isClosed = false;
@@ -37,8 +40,14 @@ export class ConsoleNode {
     this.monitor = monitor;
     this.ports = ports;
     this.httpAddresses = httpAddresses;
-    this.schemas = schemas;
+    this.#otherSchemas = schemas;
     this.schemaProcess = new SchemaProcess({ clock: ports.clock });
+  }
+
+  /** The registry whose schemas the records name; undefined if there is none. */
+  get schemas(): SchemaLookup | undefined {
+    const hasOwn = this.monitor.parts?.metadata.image.topics.byName(SCHEMAS_TOPIC) !== undefined;
+    return this.#otherSchemas ?? (hasOwn ? this.#ownSchemas : undefined);
   }
 
   get isClosed(): boolean {

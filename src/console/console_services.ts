@@ -75,7 +75,11 @@ export function consoleServices(services: HttpServices): ConsoleServices {
 }
 
 /** Whether clients of the cluster have to tell who they are. Then visitors of the console have to as well. */
-function isSecured({ authorizerClassName, controllerListenerNames, listeners }: BrokerSettings): boolean {
+export function isSecured({
+  authorizerClassName,
+  controllerListenerNames,
+  listeners,
+}: BrokerSettings): boolean {
   const asks = ({ sasl, tls }: ListenerSecurity) => sasl !== undefined || tls?.clientAuth === 'required';
   return (
     authorizerClassName !== '' ||

@@ -95,7 +95,7 @@ async function authenticate(context: Context, options: GuardOptions): Promise<()
   };
 }
 
-function credentialsOf(context: Context, scheme: 'basic' | 'bearer'): string | undefined {
+export function credentialsOf(context: Context, scheme: 'basic' | 'bearer'): string | undefined {
   const [given = '', credentials = ''] = (context.req.header('authorization') ?? '').split(' ');
   return given.toLowerCase() === scheme ? credentials : undefined;
 }

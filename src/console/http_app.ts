@@ -19,6 +19,7 @@ import { metricsRoutes } from './routes/metrics.ts';
 import { mirrorRoutes } from './routes/mirrors.ts';
 import { moveRoutes } from './routes/moves.ts';
 import { pageRoutes } from './routes/page.ts';
+import { schemaRoutes } from './routes/schemas.ts';
 import { sessionRoutes } from './routes/session.ts';
 import { settingRoutes } from './routes/settings.ts';
 import { topicRoutes } from './routes/topics.ts';
@@ -67,6 +68,7 @@ const ROUTES = [
   groupRoutes,
   transactionRoutes,
   mirrorRoutes,
+  schemaRoutes,
   settingRoutes,
   accessRoutes,
   historyRoutes,

@@ -91,6 +91,12 @@ function makeServer(loadApp: AppLoader): http.Server {
 export class HttpServer {
   readonly #endpoints: Endpoint[] = [];
   readonly #addresses: HttpAddress[] = [];
+  readonly #setting: string;
+
+  /** @param setting the one with the addresses, for errors */
+  constructor(setting = 'http.listeners') {
+    this.#setting = setting;
+  }
 
   /**
    * Listens at another address. The app is loaded at the first request, because loading it would make the start of a
@@ -115,7 +121,7 @@ export class HttpServer {
       const { code, message } = error as NodeJS.ErrnoException;
       const why =
         code === 'EADDRINUSE'
-          ? 'another process listens there. Set http.listeners to another address, or to nothing'
+          ? `another process listens there. Set ${this.#setting} to another address, or to nothing`
           : message;
       const text = `Cannot listen on ${formatHttpAddress({ host, isSecure, port })}: ${why}`;
       return new Failure(Errors.INVALID_CONFIG, text);

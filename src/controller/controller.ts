@@ -63,6 +63,7 @@ import type {
 } from '../messages/94_unregister_controller.ts';
 import type { ImportResponse } from '../messages/imports/import_calls.ts';
 import type { MirrorResponse } from '../messages/mirror/mirror_calls.ts';
+import type { RegistryResponse } from '../messages/registry/registry_calls.ts';
 import type { TrashResponse } from '../messages/trash/trash_calls.ts';
 import type { ListenerEndpoint } from '../metadata/image/broker_registration.ts';
 import type { MetadataDelta } from '../metadata/image/metadata_delta.ts';
@@ -74,6 +75,7 @@ import { asNodeId, type BrokerEpoch, type NodeId } from '../model/ids.ts';
 import { wait } from '../model/wait.ts';
 import type { ReceivedImportCall } from '../peers/calls/import_calls.ts';
 import type { ReceivedMirrorCall } from '../peers/calls/mirror_calls.ts';
+import type { ReceivedRegistryCall } from '../peers/calls/registry_calls.ts';
 import type { ReceivedTrashCall } from '../peers/calls/trash_calls.ts';
 import type { Message, MessageInput } from '../protocol/schema.ts';
 import type { LeaderAndEpoch } from '../raft/metadata_quorum.ts';
@@ -98,6 +100,7 @@ import { alterReassignments, listReassignments, REASSIGNMENTS } from './partitio
 import { assignReplicasToDirs } from './partitions/replica_directories.ts';
 import { allocateProducerIds } from './producer_ids.ts';
 import { joinResponses, type StepRules, stepsOf } from './request_steps.ts';
+import { countSchemaId } from './schema_ids.ts';
 import { createAcls, DELETED_ACLS, deleteAcls, NEW_ACLS } from './security/acl_changes.ts';
 import {
   createDelegationToken,
@@ -277,6 +280,10 @@ export class Controller implements MetadataSubscriber {
 
   changeMirror(request: ReceivedMirrorCall<'toController'>): Answer<typeof MirrorResponse> {
     return this.#decide(context => changeMirror(context, request));
+  }
+
+  countSchemaId(request: ReceivedRegistryCall<'toController'>): Answer<typeof RegistryResponse> {
+    return this.#decide(({ image }) => countSchemaId(image, request));
   }
 
   changeTrash(request: ReceivedTrashCall<'toController'>): Answer<typeof TrashResponse> {

@@ -1,6 +1,8 @@
+import { MAX_SCHEMA_BYTES } from '../model/limits.ts';
 import {
   GROUP_OFFSETS_TOPIC,
   REMOTE_METADATA_TOPIC,
+  SCHEMAS_TOPIC,
   SHARE_STATE_TOPIC,
   TRANSACTION_STATE_TOPIC,
 } from '../model/topic_name.ts';
@@ -81,6 +83,17 @@ export function coordinatorKindOf(topic: string): CoordinatorKind | undefined {
 
 /** @returns undefined for a topic that brokers keep no state in */
 export function internalTopic(name: string, settings: BrokerSettings): InternalTopic | undefined {
+  const durable = topicSettings(settings, new Map()).writeCaching && { 'write.caching': 'false' };
+  if (name === SCHEMAS_TOPIC) {
+    const configs = {
+      'cleanup.policy': 'compact',
+      // Escapes make the record of a schema longer than its text.
+      'max.message.bytes': String(4 * MAX_SCHEMA_BYTES),
+      'unclean.leader.election.enable': 'false',
+      ...durable,
+    };
+    return { partitions: 1, replicationFactor: settings.offsetsTopicReplicationFactor, configs };
+  }
   if (name !== REMOTE_METADATA_TOPIC) return coordinatorKindOf(name)?.layout(settings);
   return {
     partitions: settings.rlmmConfigRemoteLogMetadataTopicNumPartitions,
@@ -93,7 +106,7 @@ export function internalTopic(name: string, settings: BrokerSettings): InternalT
       'unclean.leader.election.enable': 'false',
       // A wrong clock must not stop uploads, and a power cut must not take a listed segment back.
       'message.timestamp.type': 'LogAppendTime',
-      ...(topicSettings(settings, new Map()).writeCaching && { 'write.caching': 'false' }),
+      ...durable,
     },
   };
 }

@@ -10,6 +10,8 @@ import type { Loggers } from '../model/loggers.ts';
 import type { Clock, Logger, Random } from '../model/ports.ts';
 import type { Api, MessageInput, MessageOf } from '../protocol/schema.ts';
 import type { KraftNode } from '../raft/kraft_node.ts';
+import type { Registry } from '../registry/registry.ts';
+import type { TopicSchemas } from '../registry/topic_schemas.ts';
 import type { FetchMemory } from '../replica/fetch_memory.ts';
 import type { FetchSessions } from '../replica/fetch_sessions.ts';
 import type { ReplicaRepair } from '../replica/repair/replica_repair.ts';
@@ -64,6 +66,8 @@ export interface FeatureServices {
   readonly imports: TopicImports;
   readonly mirrors: ClusterMirrors;
   readonly trash: ClusterTrash;
+  readonly registry: Registry;
+  readonly topicSchemas: TopicSchemas;
   readonly streamsTopics: StreamsTopics;
   /** Undefined without `backup.url`, and at a node that is no broker. */
   readonly backup: BrokerBackup | undefined;

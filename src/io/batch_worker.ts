@@ -1,5 +1,6 @@
 import { parentPort } from 'node:worker_threads';
 import { failed } from '../model/failure.ts';
+import { UnverifiedSchemasFailure } from '../records/check_schemas.ts';
 import { RecordBatch } from '../records/record_batch.ts';
 import { InvalidRecordsFailure, validateRecords } from '../records/validate_records.ts';
 import type { BatchRequest, BatchResponse } from './node_batch_thread.ts';
@@ -11,7 +12,8 @@ parentPort!.on('message', ({ bytes, rules }: BatchRequest) => {
   if (failed(checked)) {
     const { code, message } = checked;
     const recordErrors = checked instanceof InvalidRecordsFailure ? checked.recordErrors : undefined;
-    parentPort!.postMessage({ code, message, recordErrors } satisfies BatchResponse);
+    const schemas = checked instanceof UnverifiedSchemasFailure ? checked.schemas : undefined;
+    parentPort!.postMessage({ code, message, recordErrors, schemas } satisfies BatchResponse);
     return;
   }
   // Only memory that holds nothing else can be transferred to another thread.

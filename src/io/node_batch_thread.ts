@@ -3,6 +3,7 @@ import { Worker } from 'node:worker_threads';
 import { type ErrorCode, Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
+import { type Unverified, UnverifiedSchemasFailure } from '../records/check_schemas.ts';
 import { RecordBatch } from '../records/record_batch.ts';
 import { InvalidRecordsFailure, type RecordError, type RecordRules } from '../records/validate_records.ts';
 
@@ -19,6 +20,7 @@ export type BatchResponse =
       readonly code: ErrorCode;
       readonly message: string;
       readonly recordErrors: readonly RecordError[] | undefined;
+      readonly schemas: readonly Unverified[] | undefined;
     };
 
 /** The thread's program in the built package, next to the chunk that contains this file. */
@@ -106,7 +108,8 @@ function resultOf(response: BatchResponse): RecordBatch | Failure {
     const { buffer, byteOffset, byteLength } = response.bytes;
     return new RecordBatch(Buffer.from(buffer, byteOffset, byteLength));
   }
-  const { code, message, recordErrors } = response;
+  const { code, message, recordErrors, schemas } = response;
+  if (schemas !== undefined) return new UnverifiedSchemasFailure(schemas);
   return recordErrors === undefined
     ? new Failure(code, message)
     : new InvalidRecordsFailure(code, message, recordErrors);

@@ -152,7 +152,7 @@ export function splitForSegments(
  */
 function takeClientBatch(
   batch: RecordBatch,
-  { config, nowMs, machineMs, budget, isChecked }: LeaderCheckOptions,
+  { config, nowMs, machineMs, budget, isChecked, schemas }: LeaderCheckOptions,
 ): readonly RecordBatch[] | Failure {
   if (isChecked === true) return checkSize(batch, config) ?? [batch];
   const refused =
@@ -160,7 +160,7 @@ function takeClientBatch(
     checkProducedHeader(batch) ??
     checkTimestampType(batch, config);
   if (refused !== undefined) return refused;
-  const valid = validateRecords(batch, recordRules(config, nowMs, machineMs), budget);
+  const valid = validateRecords(batch, recordRules(config, nowMs, machineMs, schemas), budget);
   if (failed(valid)) return valid;
   // Recompression may have made the batch larger.
   return checkSize(valid, config) ?? [valid];

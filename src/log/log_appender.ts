@@ -43,7 +43,16 @@ export class LogAppender {
 
   appendAsLeader(
     records: Buffer,
-    { budget, isChecked, leaderEpoch, markerProtocol, origin, transaction, writeKind }: LeaderAppendOptions,
+    {
+      budget,
+      isChecked,
+      leaderEpoch,
+      markerProtocol,
+      origin,
+      schemas,
+      transaction,
+      writeKind,
+    }: LeaderAppendOptions,
   ): Appended | Failure {
     const core = this.#core;
     this.#assertNotTruncating();
@@ -64,6 +73,7 @@ export class LogAppender {
       machineMs: core.services.clock.machineNowMs?.(),
       origin,
       producers,
+      schemas,
       transaction,
     });
     if (failed(checked)) return checked;

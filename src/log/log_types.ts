@@ -1,6 +1,7 @@
 import type { ListedLog } from '../messages/storage/inventory.ts';
 import type { LeaderEpoch, Offset, PartitionIndex, Uuid } from '../model/ids.ts';
 import type { Clock, Disk, DiskError, Logger, Random } from '../model/ports.ts';
+import type { SchemaRules } from '../records/check_schemas.ts';
 import type { ValidationBudget } from '../records/validate_records.ts';
 import type { OpenFiles } from './files/open_files.ts';
 import type { IndexCache } from './indexes/index_cache.ts';
@@ -132,6 +133,7 @@ export interface LeaderAppendOptions extends TransactionAppend, RoomOptions {
   readonly budget?: ValidationBudget | undefined;
   /** Whether the batch thread has already checked the client's batch. */
   readonly isChecked?: boolean | undefined;
+  readonly schemas?: SchemaRules | undefined;
 }
 
 /** The result of an append. */

@@ -1,4 +1,5 @@
 import { MAX_RECORD_BYTES } from '../model/limits.ts';
+import type { SchemaRules } from '../records/check_schemas.ts';
 import { CompressionType } from '../records/record_batch.ts';
 import type { RecordRules } from '../records/validate_records.ts';
 import type { LogConfig } from './log_config.ts';
@@ -7,7 +8,12 @@ import type { LogConfig } from './log_config.ts';
  * The rules of a topic's settings for records that clients produce at `nowMs`.
  * @param machineMs differs from `nowMs` while the clock is in doubt. Timestamps that fit either time are accepted
  */
-export function recordRules(config: LogConfig, nowMs: number, machineMs = nowMs): RecordRules {
+export function recordRules(
+  config: LogConfig,
+  nowMs: number,
+  machineMs = nowMs,
+  schemas?: SchemaRules,
+): RecordRules {
   const isProducersTime = config.messageTimestampType === 'CreateTime';
   const { messageTimestampBeforeMaxMs: beforeMs, messageTimestampAfterMaxMs: afterMs } = config;
   return {
@@ -21,6 +27,7 @@ export function recordRules(config: LogConfig, nowMs: number, machineMs = nowMs)
     latestTimestamp:
       isProducersTime && isLimit(afterMs) ? BigInt(Math.max(nowMs, machineMs)) + BigInt(afterMs) : undefined,
     maxRecordBytes: MAX_RECORD_BYTES,
+    schemas,
   };
 }
 

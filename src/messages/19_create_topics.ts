@@ -16,6 +16,7 @@ import {
 /* Creates topics. */
 
 const IMPORT_CALL_TAG = 10_280;
+const REGISTRY_CALL_TAG = 10_400;
 
 export const CreateTopicsRequest = message(
   { name: 'CreateTopicsRequest', key: 19, versions: '2-7', flexible: '5+' },
@@ -37,6 +38,8 @@ export const CreateTopicsRequest = message(
     validateOnly: bool('1+', { default: false }),
     /** Odradek's own: see peers/calls/import_calls.ts. As `records`, it is sent without a copy. */
     importCall: records('5+', { nullable: '5+', default: null, ignorable: true, tag: IMPORT_CALL_TAG }),
+    /** Odradek's own: see peers/calls/registry_calls.ts. */
+    registryCall: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: REGISTRY_CALL_TAG }),
   },
 );
 export type CreateTopicsRequest = MessageOf<typeof CreateTopicsRequest>;
@@ -66,6 +69,7 @@ export const CreateTopicsResponse = message(
       ),
     }),
     importAnswer: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: IMPORT_CALL_TAG }),
+    registryAnswer: bytes('5+', { nullable: '5+', default: null, ignorable: true, tag: REGISTRY_CALL_TAG }),
   },
 );
 export type CreateTopicsResponse = MessageOf<typeof CreateTopicsResponse>;

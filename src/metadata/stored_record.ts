@@ -3,13 +3,17 @@ import { ConfigResourceType } from '../settings/config_resource.ts';
 import { type StoredSetting, WHOLE_CLUSTER } from '../settings/storage.ts';
 import { type MetadataRecord, metadataRecord } from './metadata_record.ts';
 
-/** The record that stores a value for the whole cluster. The value must fit into a setting. */
-export function storedRecord<Value>(setting: StoredSetting<Value>, value: NoInfer<Value>): MetadataRecord {
+/** The record that stores a value, by default for the whole cluster. The value must fit into a setting. */
+export function storedRecord<Value>(
+  setting: StoredSetting<Value>,
+  value: NoInfer<Value>,
+  owner = WHOLE_CLUSTER,
+): MetadataRecord {
   const text = setting.encode(value);
   assert(text !== undefined, `the value of ${setting.key} is too long`);
   return metadataRecord('ConfigRecord', 0, {
     resourceType: ConfigResourceType.BROKER,
-    resourceName: WHOLE_CLUSTER,
+    resourceName: owner,
     name: setting.key,
     value: text,
   });

@@ -15,6 +15,7 @@ export const CAPABILITY_TITLES = {
   'mirror.progress': 'excluded topics, large trust stores and the stored progress of mirrors',
   'mirror.share.groups': 'the mirroring of share groups',
   objections: "objections to a leader's log",
+  'schema.registry': 'a schema registry',
   'tier.snapshots': "trimming of the tier's catalog",
   'tiered.storage': 'tiered storage',
   trash: 'a trash',

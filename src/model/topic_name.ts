@@ -6,6 +6,8 @@ export const TRANSACTION_STATE_TOPIC = '__transaction_state';
 export const SHARE_STATE_TOPIC = '__share_group_state';
 /** The catalog of tiered storage. As in Kafka, it does not count as internal: brokers are its clients. */
 export const REMOTE_METADATA_TOPIC = '__remote_log_metadata';
+/** The store of the schema registry. It is an ordinary topic, so backups and mirrors copy it. */
+export const SCHEMAS_TOPIC = '_schemas';
 /** The quorum's own log, which clients can't use as a topic. */
 export const CLUSTER_METADATA_TOPIC = '__cluster_metadata';
 

@@ -1,6 +1,7 @@
 import type { Hono } from 'hono';
 import { Broker } from '../broker/broker.ts';
 import type { BrokerOptions, BrokerPorts } from '../broker/broker_options.ts';
+import type { HttpServices } from '../console/console_services.ts';
 import type { ApiHandler } from '../handlers/api_handler.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { RecentHistogram } from '../model/recent_histogram.ts';
@@ -27,6 +28,11 @@ export interface HttpListeners {
   close(): Promise<void>;
 }
 
+export type Listen = (
+  loadApp: () => Promise<Hono>,
+  tls: TlsSettings | undefined,
+) => Promise<HttpListeners | Failure>;
+
 /** Everything in which the hosts of a node differ: `odradek serve`, the simulator and `odradek/testing`. */
 export interface NodePorts extends Omit<BrokerPorts, 'tokens'> {
   readonly facts: ProcessFacts;
@@ -34,10 +40,9 @@ export interface NodePorts extends Omit<BrokerPorts, 'tokens'> {
   readonly syncTimes?: RecentHistogram;
   readonly alertTransport: AlertTransport;
   /** Opens sockets for the HTTP routes. Without it, only {@link OdradekNode.httpApp} reaches them. */
-  readonly listenHttp?: (
-    loadApp: () => Promise<Hono>,
-    tls: TlsSettings | undefined,
-  ) => Promise<HttpListeners | Failure>;
+  readonly listenHttp?: Listen;
+  /** Likewise for `schema.registry.listeners` and {@link OdradekNode.registryApp}. */
+  readonly listenRegistry?: Listen;
 }
 
 export interface NodeOptions extends Omit<BrokerOptions, 'handlers' | 'ports'> {
@@ -63,6 +68,8 @@ export class OdradekNode {
   #features: readonly RunningFeature[] = [];
   #http: HttpListeners | undefined;
   #app: Promise<Hono> | undefined;
+  #registryHttp: HttpListeners | undefined;
+  #registryApp: Promise<Hono> | undefined;
   #started: Promise<Failure | undefined> | undefined;
   #stopped: Promise<void> | undefined;
 
@@ -101,13 +108,26 @@ export class OdradekNode {
 
   /** The HTTP routes. They are loaded at the first call, because most starts don't need them at once. */
   httpApp(): Promise<Hono> {
-    this.#app ??= this.#loadApp();
+    this.#app ??= import('../console/http_app.ts').then(({ createHttpApp }) =>
+      createHttpApp(this.#httpServices),
+    );
     return this.#app;
   }
 
-  async #loadApp(): Promise<Hono> {
-    const { createHttpApp } = await import('../console/http_app.ts');
-    return createHttpApp({
+  get registryAddresses(): readonly HttpAddress[] {
+    return this.#registryHttp?.addresses ?? [];
+  }
+
+  /** The routes of the schema registry. */
+  registryApp(): Promise<Hono> {
+    this.#registryApp ??= import('../console/registry/registry_app.ts').then(({ createRegistryApp }) =>
+      createRegistryApp(this.#httpServices),
+    );
+    return this.#registryApp;
+  }
+
+  get #httpServices(): HttpServices {
+    return {
       monitor: this.monitor,
       ports: {
         ...this.#ports,
@@ -118,7 +138,7 @@ export class OdradekNode {
       httpAddresses: () => this.httpAddresses,
       tls: this.#httpTls,
       ending: this.#ending.signal,
-    });
+    };
   }
 
   get #httpTls(): TlsSettings | undefined {
@@ -147,6 +167,9 @@ export class OdradekNode {
       this.#http = http;
       if (http.tls !== undefined) this.monitor.watchHttp(http.tls);
     }
+    const registry = await this.#ports.listenRegistry?.(() => this.registryApp(), this.#httpTls);
+    if (failed(registry)) return registry;
+    this.#registryHttp = registry;
     const failure = await this.broker.start();
     if (failure === undefined) this.monitor.attach(() => this.broker.parts);
     return failure;
@@ -163,6 +186,6 @@ export class OdradekNode {
     await this.#started;
     this.monitor.stop();
     this.#ending.abort();
-    await this.#http?.close();
+    await Promise.all([this.#http?.close(), this.#registryHttp?.close()]);
   }
 }

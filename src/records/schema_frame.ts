@@ -1,3 +1,5 @@
+import { writeVarint } from './varint.ts';
+
 /** A key or value, with the headers of its record. */
 interface EncodedPart {
   readonly part: 'key' | 'value';
@@ -82,4 +84,14 @@ export function messageIndexes(bytes: Uint8Array): {
   const indexes = Array.from({ length: count }, varint);
   // The first message is so common that it has a short form.
   return { indexes: count === 0 ? [0] : indexes, rest: bytes.subarray(at) };
+}
+
+/** The reverse of {@link messageIndexes}. */
+export function indexBytes(indexes: readonly number[]): Buffer {
+  const numbers = indexes.length === 1 && indexes[0] === 0 ? [0] : [indexes.length, ...indexes];
+  const bytes = Buffer.alloc(5 * numbers.length);
+  return bytes.subarray(
+    0,
+    numbers.reduce((at, number) => writeVarint(bytes, at, number), 0),
+  );
 }

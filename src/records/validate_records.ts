@@ -2,6 +2,7 @@ import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { MAX_COMPRESSED_AT_ONCE_BYTES, MAX_RECORD_ERRORS } from '../model/limits.ts';
 import { buildBatch, type RecordInput, withRecords } from './build_batch.ts';
+import { SchemaCheck, type SchemaRules } from './check_schemas.ts';
 import { ReusedMemory } from './compression/bounded_output.ts';
 import { compress } from './compression/compression.ts';
 import { checkPlainRecords } from './plain_records.ts';
@@ -42,6 +43,8 @@ export interface RecordRules {
   readonly latestTimestamp: bigint | undefined;
   /** The largest allowed size of a batch when it is decompressed. */
   readonly maxRecordBytes: number;
+  /** Undefined unless the topic validates schemas. */
+  readonly schemas?: SchemaRules | undefined;
 }
 
 /** The error in one record of a batch, for `recordErrors` in the Produce response. */
@@ -106,8 +109,9 @@ export function validateRecords(
     ? undefined
     : eachRecordOf(batch, bytes, record => survey.take(record));
   if (malformed !== undefined) return malformed;
-  if (mayBreakRules(survey, rules)) {
-    const refused = findErrors(batch, bytes, rules);
+  const checksAll = mayBreakRules(survey, rules);
+  if (checksAll || rules.schemas !== undefined) {
+    const refused = findErrors(batch, bytes, rules, checksAll);
     if (refused !== undefined) return refused;
   }
   const isWrittenAnew = !survey.isConsecutive || compression !== batch.compression;
@@ -221,21 +225,25 @@ function findErrors(
   batch: RecordBatch,
   bytes: Buffer,
   rules: RecordRules,
-): InvalidRecordsFailure | undefined {
+  checksAll: boolean,
+): Failure | undefined {
+  const schemas = rules.schemas && new SchemaCheck(rules.schemas);
   const errors: RecordError[] = [];
   let refusedCount = 0;
   let code: Failure['code'] = Errors.INVALID_RECORD;
   eachRecordOf(batch, bytes, record => {
-    let message: string;
+    let message: string | undefined;
     if (rules.needsKeys && !record.hasKey) {
       message = 'The record has no key, but a compacted topic needs one';
-    } else if (!isWithinBounds(record.createTimestamp, rules)) {
+    } else if (checksAll && !isWithinBounds(record.createTimestamp, rules)) {
       message = `The timestamp ${record.createTimestamp} of the record is not ${boundsText(rules)}`;
       code = Errors.INVALID_TIMESTAMP;
-    } else return;
+    } else message = schemas?.errorOf(record);
+    if (message === undefined) return;
     refusedCount++;
     if (errors.length < MAX_RECORD_ERRORS) errors.push({ batchIndex: record.index, message });
   });
+  if (schemas?.failure !== undefined) return schemas.failure;
   return refusedCount === 0 ? undefined : refuse(batch, { code, refusedCount, errors });
 }
 

@@ -343,10 +343,11 @@ export class Partition {
   produce(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
     const { admission, batchThread } = this.#environment;
     this.#produces ??= new ProduceQueue({
-      append: (each, { requiredAcks, budget, isChecked, transaction }) =>
-        this.append(each, { requiredAcks, budget, isChecked, transaction, origin: 'client' }),
+      append: (each, { requiredAcks, budget, isChecked, schemas, transaction }) =>
+        this.append(each, { requiredAcks, budget, isChecked, schemas, transaction, origin: 'client' }),
       answered: (each, failure) => admission.answered(this.name, each, failure),
       thread: batchThread,
+      unverified: ({ message }) => admission.refuse('schema_unverified', message),
     });
     return this.#produces.append(batch, options);
   }
@@ -364,6 +365,7 @@ export class Partition {
       isChecked,
       markerProtocol,
       origin,
+      schemas,
       transaction,
     }: ProduceOptions & { readonly origin: 'client' | 'coordinator' },
   ): Appended | Failure {
@@ -377,6 +379,7 @@ export class Partition {
       isChecked,
       markerProtocol,
       origin,
+      schemas,
       transaction,
       writeKind: writeKindOf(this.topic, origin),
     });

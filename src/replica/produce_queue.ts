@@ -3,8 +3,17 @@ import type { PartitionLog } from '../log/partition_log.ts';
 import type { TransactionAppend, TransactionGuard } from '../log/producers/transaction_guards.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { BatchThread } from '../records/batch_thread.ts';
+import { type SchemaRules, type Unverified, UnverifiedSchemasFailure } from '../records/check_schemas.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { LargeBatchFailure, type ValidationBudget } from '../records/validate_records.ts';
+
+/** The schemas that the records of a topic may have. */
+export interface SchemaGate {
+  /** Those that are known without asking the registry. */
+  rules(): SchemaRules;
+  /** @returns the rules with the verdict on these schemas; a failure while there is none */
+  verify(schemas: readonly Unverified[]): Promise<SchemaRules | Failure>;
+}
 
 export interface ProduceOptions extends TransactionAppend {
   /** -1 when all in-sync replicas must have the batch. */
@@ -16,6 +25,8 @@ export interface ProduceOptions extends TransactionAppend {
   /** How much may be validated on the event loop. {@link LargeBatchFailure} is returned for larger batches. */
   readonly budget?: ValidationBudget | undefined;
   readonly isChecked?: boolean | undefined;
+  readonly gate?: SchemaGate | undefined;
+  readonly schemas?: SchemaRules | undefined;
 }
 
 type Verified = TransactionGuard | 'open' | Failure;
@@ -25,11 +36,14 @@ interface ProduceQueueOptions {
   /** Called once for each batch, before the next one has its turn. The failure is undefined if it was appended. */
   readonly answered: (batch: RecordBatch, failure: Failure | undefined) => void;
   readonly thread: BatchThread;
+  /** Names and counts the failure of a gate. */
+  readonly unverified: (failure: Failure) => Failure;
 }
 
 /**
  * Appends clients' batches to a partition in the order of their arrival. A batch is appended at once, unless an earlier
- * one still waits for its records to be validated on the {@link BatchThread}, or too many files wait for their fsync.
+ * one still waits for its records to be validated on the {@link BatchThread}, or for their schemas to be verified, or too many files
+ * wait for their fsync.
  * Waiting batches are part of requests, whose memory is limited.
  */
 export class ProduceQueue {
@@ -56,13 +70,31 @@ export class ProduceQueue {
 
   #verify(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
     const verified = options.verify?.();
-    if (verified === undefined) return this.#appendInTurn(batch, options);
-    const { requiredAcks, budget, log } = options;
+    if (verified === undefined) return this.#appendWithSchemas(batch, options);
+    const { requiredAcks, budget, gate, log } = options;
     const proceed = (transaction: Verified) =>
       failed(transaction)
         ? transaction
-        : this.#appendInTurn(batch, { requiredAcks, budget, log, transaction });
+        : this.#appendWithSchemas(batch, { requiredAcks, budget, gate, log, transaction });
     return verified instanceof Promise ? verified.then(proceed) : proceed(verified);
+  }
+
+  #appendWithSchemas(
+    batch: RecordBatch,
+    options: ProduceOptions,
+  ): Appended | Failure | Promise<Appended | Failure> {
+    const { requiredAcks, budget, gate, log, transaction } = options;
+    if (gate === undefined) return this.#appendInTurn(batch, options);
+    const attempt = (schemas: SchemaRules) =>
+      this.#appendInTurn(batch, { requiredAcks, budget, log, transaction, schemas });
+    const verifyIfDue = (result: Appended | Failure) =>
+      result instanceof UnverifiedSchemasFailure
+        ? gate
+            .verify(result.schemas)
+            .then(rules => (failed(rules) ? this.#options.unverified(rules) : attempt(rules)))
+        : result;
+    const first = attempt(gate.rules());
+    return first instanceof Promise ? first.then(verifyIfDue) : verifyIfDue(first);
   }
 
   #appendInTurn(

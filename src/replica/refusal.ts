@@ -22,6 +22,7 @@ const CODES = {
   earlier_batch_missing: Errors.NOT_ENOUGH_REPLICAS,
   disk_full: Errors.KAFKA_STORAGE_ERROR,
   transaction_unverified: Errors.NOT_ENOUGH_REPLICAS,
+  schema_unverified: Errors.NOT_ENOUGH_REPLICAS,
   transaction_ending: Errors.CONCURRENT_TRANSACTIONS,
 } as const;
 

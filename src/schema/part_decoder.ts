@@ -1,9 +1,9 @@
 import type { ConsumedRecord } from '../client/consumer/consumer.ts';
 import { MAX_UNKNOWN_SCHEMAS } from '../model/limits.ts';
-import { type SchemaFrame, schemaFrame, schemaIdOf } from './schema_frame.ts';
+import { type SchemaFrame, schemaFrame, schemaIdOf } from '../records/schema_frame.ts';
+import type { SchemaLookup } from './schema_lookup.ts';
 import { SchemaProblem } from './schema_problem.ts';
 import type { SchemaProcess } from './schema_process.ts';
-import { SchemaRegistry } from './schema_registry.ts';
 import type { SchemaSource } from './schema_task.ts';
 
 /** A payload that was decoded with its schema, as JSON. */
@@ -19,7 +19,7 @@ type Encoded = Pick<ConsumedRecord, 'key' | 'value' | 'headers'>;
 interface PartDecoderOptions {
   readonly process: SchemaProcess;
   /** The registry whose schemas the records name, or one schema for all records. */
-  readonly schemas: SchemaRegistry | SchemaSource;
+  readonly schemas: SchemaLookup | SchemaSource;
 }
 
 /** A record is decoded together with those after it, because a trip to the process costs more than most records. */
@@ -91,7 +91,7 @@ export class PartDecoder {
 
   async #schema(path: string): Promise<SchemaSource | SchemaProblem | undefined> {
     const { schemas } = this.#options;
-    if (!(schemas instanceof SchemaRegistry)) return schemas;
+    if (!('get' in schemas)) return schemas;
     if (this.#unknownSchemas.size >= MAX_UNKNOWN_SCHEMAS) return await schemas.kept(path);
     const schema = await schemas.get(path);
     if (schema instanceof SchemaProblem && schema.kind === 'unknown') this.#unknownSchemas.add(path);
@@ -100,8 +100,7 @@ export class PartDecoder {
 
   #frame({ headers, [this.#part]: bytes }: Encoded): SchemaFrame | undefined {
     if (bytes === null) return undefined;
-    if (this.#options.schemas instanceof SchemaRegistry)
-      return schemaFrame({ part: this.#part, bytes, headers });
+    if ('get' in this.#options.schemas) return schemaFrame({ part: this.#part, bytes, headers });
     return { schema: '', bytes, indexes: undefined };
   }
 }

@@ -28,9 +28,15 @@ const enumeration = (name: string, values: string) =>
     .map((value, index) => `${value} = ${index};`)
     .join(' ')} }`;
 
+const metaOption = (owner: string) =>
+  `extend google.protobuf.${owner}Options { Meta ${owner.replace('mV', 'm_V').toLowerCase()}_meta = 1088; }`;
+
 /** The package of each file is its folder. */
 const DECLARED = new Map(
   Object.entries({
+    'confluent/meta.proto': `import "google/protobuf/descriptor.proto";
+    message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }
+    ${['File', 'Message', 'Field', 'Enum', 'EnumValue'].map(metaOption).join(' ')}`,
     'confluent/type/decimal.proto': message('Decimal', 'bytes value, uint32 precision, int32 scale'),
     'google/type/calendar_period.proto': enumeration(
       'CalendarPeriod',
@@ -100,7 +106,10 @@ export function addBuiltIn(root: protobuf.Root, files: readonly string[]): void 
     addShipped(root, file);
     const declared = DECLARED.get(file);
     if (declared === undefined) continue;
-    const text = `syntax = "proto3"; package ${file.split('/').slice(0, -1).join('.')}; ${declared}`;
+    const name = file.split('/').slice(0, -1).join('.');
+    // Some serializers register these files themselves.
+    if (root.lookup(`.${name}.${/\b(?:message|enum) (\w+)/.exec(declared)![1]}`) !== null) continue;
+    const text = `syntax = "proto3"; package ${name}; ${declared}`;
     for (const imported of protobuf.parse(text, root, { keepCase: true }).imports ?? []) wanted.add(imported);
   }
 }

@@ -22,7 +22,7 @@ export function protobufCodecs(
   text: string,
   imports: readonly ImportedSchema[] = [],
 ): (choice: MessageChoice) => SchemaCodec {
-  const root = rootOf([...imports.filter(({ name }) => !isBuiltIn(name)).map(other => other.text), text]);
+  const root = protobufRoot([text], imports);
   // In `root`, other files may have added messages to the package.
   const own = outlineOf(text);
   return choice => {
@@ -32,7 +32,15 @@ export function protobufCodecs(
   };
 }
 
-function rootOf(files: readonly string[]): protobuf.Root {
+export const isDescriptor = (text: string): boolean => DESCRIPTOR.test(text);
+
+/** The types of some files and of those that they import. @throws {Error} if a file is invalid */
+export function protobufRoot(texts: readonly string[], imports: readonly ImportedSchema[]): protobuf.Root {
+  // Two versions of a file would declare its types twice.
+  const byName = new Map(
+    imports.filter(({ name }) => !isBuiltIn(name)).map(({ name, text }) => [name, text]),
+  );
+  const files = [...byName.values(), ...texts];
   const described = files.filter(file => DESCRIPTOR.test(file)).map(descriptorOf);
   const imported = described.flatMap(({ dependency }) => (dependency ?? []) as string[]);
   const root = new protobuf.Root();
@@ -99,6 +107,22 @@ function namesAt({ maps = 0, name = '', nestedType = [] }: Outline, indexes: rea
   return nestedType
     .filter((_, at) => at <= index && index <= at + maps)
     .flatMap(nested => namesAt(nested, inner).map(each => `${name}.${each}`));
+}
+
+/** The indexes of a message in its file. The name may lack its package. @throws {Error} if there is no such message */
+export function placeOfMessage(text: string, wanted: string): number[] {
+  const search = ({ name = '', nestedType = [] }: Outline, outer: string): number[] | undefined => {
+    const fullName = outer + name;
+    for (const [at, nested] of nestedType.entries()) {
+      if (`${fullName}.${nested.name}`.endsWith(`.${wanted.replace(/^\./, '')}`)) return [at];
+      const inner = search(nested, `${fullName}.`);
+      if (inner !== undefined) return [at, ...inner];
+    }
+    return undefined;
+  };
+  const place = search(outlineOf(text), '');
+  if (place === undefined) throw new Error(`the file declares no message ${wanted}`);
+  return place;
 }
 
 function codecOf(candidates: readonly protobuf.Type[]): SchemaCodec {

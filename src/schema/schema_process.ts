@@ -15,8 +15,16 @@ import {
   MAX_WAITING_SCHEMA_TASKS,
 } from '../model/limits.ts';
 import type { Clock, Timer } from '../model/ports.ts';
+import type { Answered, Asked, SchemaJudge, SchemaQuestions } from '../registry/schema_judge.ts';
 import { SchemaProblem } from './schema_problem.ts';
-import type { EncodedPayload, SchemaAnswer, SchemaOutput, SchemaSource, SchemaTask } from './schema_task.ts';
+import type {
+  EncodedPayload,
+  QuestionTask,
+  SchemaAnswer,
+  SchemaOutput,
+  SchemaSource,
+  SchemaTask,
+} from './schema_task.ts';
 
 export interface SchemaProcessOptions {
   readonly clock: Clock;
@@ -35,11 +43,14 @@ const ABORTED = 134;
 
 type Outcome = readonly SchemaOutput[] | SchemaProblem;
 
-interface Waiting extends Pick<SchemaTask, 'schema' | 'inputs'> {
+type Work = Omit<SchemaTask, 'timeoutMs'> | Omit<QuestionTask, 'timeoutMs'>;
+
+interface Waiting {
+  readonly work: Work;
   readonly resolve: (outcome: Outcome) => void;
 }
 
-export class SchemaProcess {
+export class SchemaProcess implements SchemaJudge {
   readonly #options: Required<SchemaProcessOptions>;
   readonly #waiting: Waiting[] = [];
   /** The schemas that reached a limit lately, by their key. */
@@ -56,12 +67,12 @@ export class SchemaProcess {
 
   /** Parses a schema. @returns undefined if it can be used */
   async check(schema: SchemaSource): Promise<SchemaProblem | undefined> {
-    const outcome = await this.#run(schema, []);
+    const outcome = await this.#run({ schema, inputs: [] });
     return outcome instanceof SchemaProblem ? outcome : undefined;
   }
 
   async encode(schema: SchemaSource, json: string): Promise<Buffer | SchemaProblem> {
-    const outcome = await this.#run(schema, [json]);
+    const outcome = await this.#run({ schema, inputs: [json] });
     return outcome instanceof SchemaProblem ? outcome : (resultOf(outcome[0]!) as Buffer | SchemaProblem);
   }
 
@@ -72,11 +83,19 @@ export class SchemaProcess {
   ): Promise<(string | SchemaProblem)[]> {
     // Once a batch has reached a limit, payloads go one by one, so that only the bad ones are blamed.
     const inputs = this.#exhaustionsOf(schema) > 0 ? payloads.slice(0, 1) : payloads;
-    const outcome = await this.#run(schema, inputs);
+    const outcome = await this.#run({ schema, inputs });
     if (!(outcome instanceof SchemaProblem)) return outcome.map(resultOf) as (string | SchemaProblem)[];
     if (outcome.kind === 'exhausted' && inputs.length > 1)
       return await this.decode(schema, inputs.slice(0, 1));
     return inputs.map(() => outcome);
+  }
+
+  async ask<Name extends keyof SchemaQuestions>(
+    name: Name,
+    asked: Asked<Name>,
+  ): Promise<Answered<Name> | SchemaProblem> {
+    const outcome = await this.#run({ name, asked });
+    return outcome instanceof SchemaProblem ? outcome : JSON.parse(outcome[0] as string);
   }
 
   /** Ends the process. All open and later tasks are refused. */
@@ -85,13 +104,13 @@ export class SchemaProcess {
     this.#fail(new SchemaProblem('the process is shutting down'));
   }
 
-  async #run(schema: SchemaSource, inputs: SchemaTask['inputs']): Promise<Outcome> {
+  async #run(work: Work): Promise<Outcome> {
     if (this.#waiting.length >= MAX_WAITING_SCHEMA_TASKS)
       return new SchemaProblem(
         `${MAX_WAITING_SCHEMA_TASKS} other requests are waiting, the maximum: try again in a moment`,
       );
     return await new Promise(resolve => {
-      this.#waiting.push({ schema, inputs, resolve });
+      this.#waiting.push({ work, resolve });
       if (this.#current === undefined) this.#next();
     });
   }
@@ -110,19 +129,19 @@ export class SchemaProcess {
       return;
     }
     this.#timer = clock.startTimer(timeoutMs + GRACE_MS, () => this.#answered({ isTimedOut: true }));
-    const { inputs, schema } = this.#current;
+    const { work } = this.#current;
     try {
       this.#child ??= this.#start();
       // A process that could not start reports that as an event.
-      if (this.#child.connected) this.#child.send({ schema, inputs, timeoutMs } satisfies SchemaTask);
+      if (this.#child.connected) this.#child.send({ ...work, timeoutMs });
     } catch (error) {
       this.#broken((error as Error).message);
     }
   }
 
-  #refusalOf({ schema }: Waiting): SchemaProblem | undefined {
+  #refusalOf({ work }: Waiting): SchemaProblem | undefined {
     if (this.#isClosed) return new SchemaProblem('the process is shutting down');
-    if (this.#exhaustionsOf(schema) < MAX_EXHAUSTIONS) return undefined;
+    if (!('schema' in work) || this.#exhaustionsOf(work.schema) < MAX_EXHAUSTIONS) return undefined;
     const text =
       'it is suspended for a minute, because it keeps exceeding the limits of time or memory. Check that it is the schema of these records';
     return new SchemaProblem(text, 'exhausted');
@@ -160,7 +179,8 @@ export class SchemaProcess {
   }
 
   #exhausted(limit: string): void {
-    const schema = this.#current?.schema;
+    const work = this.#current?.work;
+    const schema = work !== undefined && 'schema' in work ? work.schema : undefined;
     if (schema !== undefined) {
       const untilMs = this.#options.clock.monotonicMs() + SUSPENDED_MS;
       this.#exhaustions.set(schema.key, { count: this.#exhaustionsOf(schema) + 1, untilMs });
@@ -169,7 +189,7 @@ export class SchemaProcess {
     }
     this.#fail(
       new SchemaProblem(
-        `it needs more than the limit of ${limit}. Check that it is the schema of this record`,
+        `it needs more than the limit of ${limit}${schema === undefined ? '' : '. Check that it is the schema of this record'}`,
         'exhausted',
       ),
     );

@@ -1,12 +1,14 @@
-import { explainHttpError, httpRequest } from '../io/http_request.ts';
+import { explainHttpError, type HttpRequest, httpRequest } from '../io/http_request.ts';
 import { ClientCredentials } from '../io/tls/client_credentials.ts';
 import { MAX_KEPT_SCHEMAS, MAX_SCHEMA_BYTES, MAX_SCHEMA_REFERENCES } from '../model/limits.ts';
 import type { Clock, Logger } from '../model/ports.ts';
 import type { TlsSettings } from '../model/security.ts';
+import { schemaIdOf } from '../records/schema_frame.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import { clientTls } from '../settings/tls_settings.ts';
+import { isJson } from './json_text.ts';
 import type { ImportedSchema } from './schema_codec.ts';
-import { schemaIdOf } from './schema_frame.ts';
+import type { SchemaLookup } from './schema_lookup.ts';
 import { SchemaProblem } from './schema_problem.ts';
 import { type SchemaSource, schemaSource } from './schema_task.ts';
 
@@ -23,6 +25,7 @@ export interface SchemaRegistryOptions {
 
 /** An answer of the registry. Schemas of Avro have no type. */
 interface RegisteredSchema {
+  readonly id?: number;
   readonly schema: string;
   readonly schemaType?: string;
   readonly references?: readonly SchemaReference[] | null;
@@ -45,10 +48,13 @@ const TIMEOUT_MS = 3_000;
 /** After a failure, the registry is not asked for the same schema for this time. */
 const RETRY_MS = 10_000;
 const NOT_FOUND = 404;
-const ACCEPT = 'application/vnd.schemaregistry.v1+json, application/json';
+const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
+const ACCEPT = `${MEDIA_TYPE}, application/json`;
+
+type RegistryRequest = Omit<HttpRequest, 'connect' | 'headers'>;
 
 /** Gets schemas from a Schema Registry with Confluent's API, and keeps them. Only the addresses of the settings are asked. */
-export class SchemaRegistry {
+export class SchemaRegistry implements SchemaLookup {
   readonly #options: SchemaRegistryOptions;
   readonly #credentials: ClientCredentials;
   /** The schemas by their path; the one that was used last is the last. */
@@ -73,6 +79,31 @@ export class SchemaRegistry {
   /** Like {@link get}, but never asks the registry. */
   kept(schema: string): Promise<SchemaSource | SchemaProblem> | undefined {
     return this.#kept.get(schema)?.source;
+  }
+
+  async latestId(subject: string): Promise<number | SchemaProblem> {
+    try {
+      return (
+        await this.#get(`/subjects/${encodeURIComponent(subject)}/versions/latest`, `the subject ${subject}`)
+      ).id!;
+    } catch (error) {
+      if (error instanceof SchemaProblem) return error;
+      throw error;
+    }
+  }
+
+  /** Sends any request of the API, to the first address that answers. */
+  async send(
+    path: string,
+    request: RegistryRequest,
+  ): Promise<(Answer & { readonly url: string }) | SchemaProblem> {
+    const problems: string[] = [];
+    for (const url of this.#options.urls) {
+      const answer = await this.#ask(url, path, request);
+      if (typeof answer !== 'string') return { ...answer, url };
+      problems.push(`${url} does not answer: ${answer}`);
+    }
+    return new SchemaProblem(`The Schema Registry ${problems.join('; ')}`);
   }
 
   #load(schema: string): Kept {
@@ -117,26 +148,20 @@ export class SchemaRegistry {
     }
   }
 
-  /** Asks the addresses one after another, until one answers. */
   async #get(path: string, what: string): Promise<RegisteredSchema> {
-    const { clock, urls } = this.#options;
+    const { clock } = this.#options;
     if (this.#away !== undefined && clock.monotonicMs() < this.#away.untilMs) throw this.#away.problem;
-    const problems: string[] = [];
-    for (const url of urls) {
-      const answer = await this.#ask(url, path);
-      if (typeof answer !== 'string') {
-        this.#away = undefined;
-        return schemaIn(answer, { url, what });
-      }
-      problems.push(`${url} does not answer: ${answer}`);
-    }
-    const problem = new SchemaProblem(`The Schema Registry ${problems.join('; ')}`);
-    this.#away = { problem, untilMs: clock.monotonicMs() + RETRY_MS };
-    throw problem;
+    const answer = await this.send(path, { timeoutMs: TIMEOUT_MS, maxBytes: MAX_SCHEMA_BYTES });
+    this.#away =
+      answer instanceof SchemaProblem
+        ? { problem: answer, untilMs: clock.monotonicMs() + RETRY_MS }
+        : undefined;
+    if (answer instanceof SchemaProblem) throw answer;
+    return schemaIn(answer, { url: answer.url, what });
   }
 
   /** @returns why there is no answer, as a text */
-  async #ask(address: string, path: string): Promise<Answer | string> {
+  async #ask(address: string, path: string, request: RegistryRequest): Promise<Answer | string> {
     const { tls, userInfo } = this.#options;
     const url = new URL(`${address}${path}`);
     try {
@@ -144,13 +169,16 @@ export class SchemaRegistry {
         tls !== undefined && url.protocol === 'https:' ? await this.#credentials.connector(tls) : undefined;
       const authorization = userInfo && `Basic ${Buffer.from(userInfo).toString('base64')}`;
       const answer = await httpRequest(url, {
-        headers: { accept: ACCEPT, ...(authorization && { authorization }) },
-        timeoutMs: TIMEOUT_MS,
-        maxBytes: MAX_SCHEMA_BYTES,
+        ...request,
+        headers: {
+          accept: ACCEPT,
+          ...(request.body && { 'content-type': MEDIA_TYPE }),
+          ...(authorization && { authorization }),
+        },
         connect: connect && (place => connect({ ...place, keepAliveInitialDelay: 0 })),
       });
       // 500 is about one schema: the registry may still have others.
-      return answer.status > 500 ? `it has the status ${answer.status}` : answer;
+      return answer.status > 500 ? `it has the status ${answer.status}${reasonIn(answer)}` : answer;
     } catch (error) {
       return explainHttpError(url, error as Error);
     }
@@ -226,6 +254,11 @@ function parsed(text: string): RegisteredSchema | undefined {
   } catch {
     return undefined;
   }
+}
+
+function reasonIn({ text }: Answer): string {
+  const { message } = (isJson(text) ? JSON.parse(text) : undefined) ?? {};
+  return typeof message === 'string' ? ` (${message.slice(0, 500)})` : '';
 }
 
 function nameOf(schema: string): string {

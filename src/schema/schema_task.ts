@@ -1,8 +1,9 @@
 /* The messages between a `SchemaProcess` and its program, schema_worker.ts. */
 
 import { createHash } from 'node:crypto';
+import type { SchemaFrame } from '../records/schema_frame.ts';
+import type { Asked, SchemaQuestions } from '../registry/schema_judge.ts';
 import type { ImportedSchema } from './schema_codec.ts';
-import type { SchemaFrame } from './schema_frame.ts';
 
 /** A user's schema, not parsed yet. */
 export interface SchemaSource {
@@ -27,6 +28,13 @@ export interface SchemaTask {
   readonly schema: SchemaSource;
   /** Payloads to decode, or JSON to encode. */
   readonly inputs: readonly (EncodedPayload | string)[];
+  readonly timeoutMs: number;
+}
+
+/** A question of the registry. Its one output is the answer as JSON. */
+export interface QuestionTask {
+  readonly name: keyof SchemaQuestions;
+  readonly asked: Asked<keyof SchemaQuestions>;
   readonly timeoutMs: number;
 }
 

@@ -3,7 +3,15 @@
 import vm from 'node:vm';
 import { MAX_DECODED_CHARACTERS, MAX_KEPT_SCHEMAS, MAX_SCHEMA_BYTES } from '../model/limits.ts';
 import { type PayloadCodec, payloadCodec } from './payload_codec.ts';
-import type { EncodedPayload, SchemaAnswer, SchemaOutput, SchemaSource, SchemaTask } from './schema_task.ts';
+import { answerOf } from './rules/answers.ts';
+import type {
+  EncodedPayload,
+  QuestionTask,
+  SchemaAnswer,
+  SchemaOutput,
+  SchemaSource,
+  SchemaTask,
+} from './schema_task.ts';
 
 /** A task starts no further input after this time or this much output, so that other tasks get their turn. */
 const TURN_MS = 50;
@@ -46,6 +54,14 @@ function answer({ inputs, schema }: SchemaTask): SchemaAnswer {
   return { outputs };
 }
 
+function answerQuestion({ asked, name }: QuestionTask): SchemaAnswer {
+  try {
+    return { outputs: [JSON.stringify(answerOf(name, asked))] };
+  } catch (error) {
+    return { invalid: reasonOf(error) };
+  }
+}
+
 function convert(codec: PayloadCodec, input: EncodedPayload | string): SchemaOutput {
   try {
     const output = typeof input === 'string' ? codec.encode(input) : codec.decode(input);
@@ -67,8 +83,8 @@ const context = vm.createContext();
 const script = new vm.Script('run()');
 
 /** The time limit is enforced here, so that it also holds after the parent was killed. */
-function answerInTime(task: SchemaTask): SchemaAnswer {
-  context['run'] = () => answer(task);
+function answerInTime(task: SchemaTask | QuestionTask): SchemaAnswer {
+  context['run'] = () => ('asked' in task ? answerQuestion(task) : answer(task));
   try {
     return script.runInContext(context, { timeout: task.timeoutMs }) as SchemaAnswer;
   } catch (error) {
@@ -77,6 +93,6 @@ function answerInTime(task: SchemaTask): SchemaAnswer {
   }
 }
 
-process.on('message', (task: SchemaTask) => process.send?.(answerInTime(task)));
+process.on('message', (task: SchemaTask | QuestionTask) => process.send?.(answerInTime(task)));
 // Ctrl-C reaches the whole process group, but a command still prints the records that it has fetched.
 process.on('SIGINT', () => {});

@@ -10,6 +10,7 @@ const TEXTS = {
   tokens: { allowed: 'Delegation tokens changed', denied: 'Change of delegation tokens refused' },
   topics: { allowed: 'Topics changed', denied: 'Change of topics refused' },
   console: { allowed: 'Changed in the console', denied: 'Change in the console refused' },
+  schemas: { allowed: 'Schemas changed', denied: 'Change of schemas refused' },
   settings: { allowed: 'Settings changed', denied: 'Change of settings refused' },
 } as const;
 

@@ -23,6 +23,7 @@ export const STORAGE_KEYS = {
   mirrorProgress: 'mirror.progress',
   mirrorTopic: 'mirror.topic',
   recoveryState: 'recovery.state',
+  schemaIds: 'schema.registry.ids',
   securityHistory: 'security.history',
   throttlesBefore: 'replication.throttled.before',
   topicDefaults: 'topic.defaults.by.size',

@@ -12,6 +12,7 @@ import { NO_ALERT_RECEIVERS } from './no_alert_receivers.ts';
 import { SimulatedBatchThread } from './simulated_batch_thread.ts';
 import type { SimulatedDisk } from './simulated_disk.ts';
 import type { SimulatedHost } from './simulated_host.ts';
+import { simulatedJudge } from './simulated_judge.ts';
 import { SimulatedProcess } from './simulated_process.ts';
 import type { SimulatedStore } from './store/simulated_store.ts';
 
@@ -52,6 +53,7 @@ export class BrokerProcess extends SimulatedProcess {
         facts: IDLE_PROCESS,
         alertTransport: NO_ALERT_RECEIVERS,
         batchThread: new SimulatedBatchThread(this.clock),
+        schemaJudge: simulatedJudge,
       },
       fatal,
       watch: services => {

@@ -69,6 +69,8 @@ export interface ClusterOptions {
   readonly tls?: { readonly key: string | Uint8Array; readonly cert: string | Uint8Array };
   /** Serves the web console at `cluster.consoleUrl`. */
   readonly console?: boolean;
+  /** Serves a schema registry with Confluent's API at `cluster.schemaRegistryUrl`. */
+  readonly schemaRegistry?: boolean;
   /** Makes advances of the clock add up. The timestamps of new records are then moved to the cluster's date. */
   readonly clock?: 'cumulative';
   /** 1 to 9. Default: 1. */
@@ -123,11 +125,37 @@ export interface StoredRecord {
   readonly keyBytes: Uint8Array | null;
   /** Not enumerable, like `keyBytes`. */
   readonly valueBytes: Uint8Array | null;
+  /** The headers in their order. Not enumerable, like `keyBytes`. */
+  readonly headerBytes: readonly { readonly key: string; readonly value: Uint8Array | null }[];
+  /** With the option `decode`: the key or value, if it has a schema. `key` or `value` is then its JSON. */
+  readonly keyData?: unknown;
+  readonly valueData?: unknown;
+}
+
+export interface ProduceOptions {
+  /** Encodes each value with the latest schema of this subject, as a registry's serializer does. */
+  readonly valueSubject?: string;
+  readonly keySubject?: string;
+  /** The value's message in a Protobuf schema. Default: the first. */
+  readonly message?: string;
+}
+
+export interface SchemaOptions {
+  /** Default: `avro`. */
+  readonly type?: 'avro' | 'protobuf' | 'json';
+  /** The schemas that it imports. The default version is the latest. */
+  readonly references?: readonly {
+    readonly name: string;
+    readonly subject: string;
+    readonly version?: number;
+  }[];
 }
 
 export interface RecordsOptions {
   /** Reads only this partition. */
   readonly partition?: number;
+  /** Decodes keys and values that have a schema of the cluster's registry. */
+  readonly decode?: boolean;
 }
 
 export interface Group {
@@ -323,6 +351,8 @@ export interface Cluster extends AsyncDisposable {
   readonly bootstrapServers: string;
   /** The address of the web console; undefined without the option `console`. */
   readonly consoleUrl: string | undefined;
+  /** The address of the schema registry; undefined without the option `schemaRegistry`. */
+  readonly schemaRegistryUrl: string | undefined;
   readonly clock: ClusterClock;
   readonly brokers: readonly TestBroker[];
   /** @param id from 1 */
@@ -334,7 +364,13 @@ export interface Cluster extends AsyncDisposable {
   /** All records of a topic, ordered by partition and offset. */
   records(topic: string, options?: RecordsOptions): Promise<StoredRecord[]>;
   /** Writes records to a topic. Faults of requests do not affect it. */
-  produce(topic: string, records: readonly (NewRecord | string | Uint8Array)[]): Promise<void>;
+  produce(
+    topic: string,
+    records: readonly (NewRecord | string | Uint8Array)[],
+    options?: ProduceOptions,
+  ): Promise<void>;
+  /** Adds a schema to a subject of the cluster's registry, unless it is there. Resolves with its id. */
+  registerSchema(subject: string, schema: string | object, options?: SchemaOptions): Promise<number>;
   /** Waits until a topic has enough records, and returns all of them. */
   waitForRecords(topic: string, options?: WaitOptions): Promise<StoredRecord[]>;
   /** The consumer groups with their members and offsets. */

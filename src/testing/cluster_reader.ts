@@ -312,7 +312,11 @@ function isBefore(
 
 type Consumed = Exclude<Awaited<ReturnType<Consumer['poll']>>, Failure>[number];
 
-const HIDDEN_BYTES = { keyBytes: { enumerable: false }, valueBytes: { enumerable: false } };
+const HIDDEN_BYTES = {
+  keyBytes: { enumerable: false },
+  valueBytes: { enumerable: false },
+  headerBytes: { enumerable: false },
+};
 
 function stored({ headers, key, offset, partition, timestamp, topic, value }: Consumed): StoredRecord {
   const text = {
@@ -326,7 +330,11 @@ function stored({ headers, key, offset, partition, timestamp, topic, value }: Co
   };
   // Not enumerable, so that assertions compare and print only the text. Copies, because the consumer's buffers are
   // views of whole responses.
-  const bytes = { keyBytes: key && Buffer.from(key), valueBytes: value && Buffer.from(value) };
+  const bytes = {
+    keyBytes: key && Buffer.from(key),
+    valueBytes: value && Buffer.from(value),
+    headerBytes: headers.map(each => ({ key: each.key, value: each.value && Buffer.from(each.value) })),
+  };
   return Object.defineProperties({ ...text, ...bytes }, HIDDEN_BYTES);
 }
 

@@ -1,6 +1,7 @@
 import path from 'node:path';
 import { NodeRandom } from '../io/node_random.ts';
 import { keepingAlive, realSleep } from '../io/real_timers.ts';
+import { SchemaProcess } from '../schema/schema_process.ts';
 import { SimulatedDisk } from '../simulation/simulated_disk.ts';
 import { SimulatedNetwork } from '../simulation/simulated_network.ts';
 import type * as api from './api.ts';
@@ -11,6 +12,7 @@ import { FolderMount } from './folder_mount.ts';
 import { ConsoleServer } from './helpers/console_server.ts';
 import { Lifetime } from './helpers/lifetime.ts';
 import { topicEntries, warnOfUnknownKeys } from './helpers/options.ts';
+import { TestSchemas } from './helpers/test_schemas.ts';
 import { LiveClock, type WallShift } from './live_clock.ts';
 import { LiveTime } from './live_time.ts';
 import { type ClusterShape, FOLDER_IN_MEMORY, hostOf, NODE_PORT, nodeSettings } from './node_settings.ts';
@@ -50,6 +52,7 @@ export async function startCluster(options: api.ClusterOptions = {}): Promise<ap
     'acls',
     'tls',
     'console',
+    'schemaRegistry',
   ]);
   if (options.clock !== undefined && options.clock !== 'cumulative') {
     throw new TypeError(`clock is "${options.clock}": use 'cumulative', or leave it out`);
@@ -86,6 +89,7 @@ function build(
     data,
     log: printed,
     port: firstPort = 0,
+    schemaRegistry,
     settings = {},
     users,
     versions,
@@ -108,6 +112,8 @@ function build(
   ];
   for (const id of ids) network.host(hostOf(id));
   const disks = new Map<number, SimulatedDisk>();
+  const clock = new LiveClock(time, wallShift);
+  const judge = new SchemaProcess({ clock });
   const nodes = ids.map(id => {
     if (data === undefined) disks.set(id, new SimulatedDisk({ time, random }));
     const folder = data === undefined ? FOLDER_IN_MEMORY : path.resolve(data, `broker-${id}`);
@@ -119,6 +125,7 @@ function build(
       network,
       mount: (clock): NodeMount => disks.get(id)?.mount(clock) ?? new FolderMount(),
       logger: log.of(id),
+      judge,
       settings: port => nodeSettings(id, shape, { folder: folder.replaceAll('\\', '/'), port }),
       handlers: clock => traffic.handlers(id, clock, versions),
       beforeEnd: node => traffic.stale.cutOff(traffic.connected([node], 'consumers')),
@@ -133,16 +140,17 @@ function build(
         disk: data === undefined ? memoryDisk(() => disks.get(node.id)!) : undefined,
       }),
   );
-  const clock = new LiveClock(time, wallShift);
   const reader = new ClusterReader({
     ports: { clock, random, network: network.host(TEST_HOST).open(clock), logger: log.of(0) },
     bootstrapServers: brokers.map(({ id }) => ({ host: hostOf(id), port: NODE_PORT })),
     unsettled: traffic.unsettled,
     partitionsOf: topic => newestImage(nodes)?.topics.byName(topic)?.partitions ?? [],
   });
-  const web = new ConsoleServer();
+  const [web, registryServer] = [new ConsoleServer(), new ConsoleServer()];
   const handle = new TestCluster({
     web,
+    registryServer,
+    schemas: new TestSchemas(nodes, judge),
     brokers,
     nodes,
     time,
@@ -162,7 +170,8 @@ function build(
       if (acls?.length) await reader.allow(acls);
       await haveSameMetadata(nodes);
     }
-    if (hasConsole) await web.open(nodes);
+    if (hasConsole) await web.open(nodes, 'httpApp');
+    if (schemaRegistry) await registryServer.open(nodes, 'registryApp');
     // A data folder may have the topics from an earlier run.
     const missing = topics.filter(([name]) => newestImage(nodes)?.topics.byName(name) === undefined);
     if (missing.length > 0) await reader.createTopics(missing);

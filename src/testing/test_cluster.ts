@@ -1,6 +1,7 @@
 import { keepingAlive, realSleep, realTimers } from '../io/real_timers.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
 import { asNodeId, asPartitionIndex } from '../model/ids.ts';
+import { SCHEMAS_TOPIC } from '../model/topic_name.ts';
 import type { SimulatedDisk } from '../simulation/simulated_disk.ts';
 import type { SimulatedNetwork } from '../simulation/simulated_network.ts';
 import type * as api from './api.ts';
@@ -14,6 +15,7 @@ import { Lifetime } from './helpers/lifetime.ts';
 import { producerRecord } from './helpers/new_record.ts';
 import { warnOfUnknownKeys } from './helpers/options.ts';
 import type { ConsumerHistory } from './helpers/stale_consumers.ts';
+import type { TestSchemas } from './helpers/test_schemas.ts';
 import type { WallShift } from './live_clock.ts';
 import type { LiveTime } from './live_time.ts';
 import { hostOf } from './node_settings.ts';
@@ -31,6 +33,8 @@ const SHOWN_CHARACTERS = 80;
 
 interface ClusterParts {
   readonly web: ConsoleServer;
+  readonly registryServer: ConsoleServer;
+  readonly schemas: TestSchemas;
   readonly lifetime: Lifetime;
   readonly isCumulative: boolean;
   readonly brokers: readonly TestBroker[];
@@ -75,6 +79,10 @@ export class TestCluster implements api.Cluster {
     return this.#parts.web.url;
   }
 
+  get schemaRegistryUrl(): string | undefined {
+    return this.#parts.registryServer.url;
+  }
+
   get bootstrap(): string[] {
     return this.brokers.map(({ address }) => address);
   }
@@ -104,6 +112,8 @@ export class TestCluster implements api.Cluster {
     const { network, nodes, reader, time } = this.#parts;
     reader.close();
     this.#parts.web.close();
+    this.#parts.registryServer.close();
+    this.#parts.schemas.close();
     network.heal();
     // The data is not needed, so a clean shutdown would only take time.
     for (const node of nodes) node.kill();
@@ -130,25 +140,40 @@ export class TestCluster implements api.Cluster {
   }
 
   records(topic: string, options: api.RecordsOptions = {}): Promise<api.StoredRecord[]> {
-    warnOfUnknownKeys('records', options, ['partition']);
-    const { partition } = options;
-    return this.#parts.lifetime.run(() => this.#parts.reader.records(topic, partition));
+    warnOfUnknownKeys('records', options, ['partition', 'decode']);
+    const { lifetime, reader } = this.#parts;
+    return lifetime.run(
+      async () => await this.#decoded(await reader.records(topic, options.partition), options),
+    );
   }
 
-  produce(topic: string, records: readonly (api.NewRecord | string | Uint8Array)[]): Promise<void> {
-    const { lifetime, reader } = this.#parts;
-    return lifetime.run(() =>
-      reader.produce(
-        topic,
-        [records].flat().map(each => producerRecord(topic, each)),
-      ),
-    );
+  async #decoded(records: api.StoredRecord[], { decode }: api.RecordsOptions): Promise<api.StoredRecord[]> {
+    return decode === true ? await this.#parts.schemas.decode(records) : records;
+  }
+
+  produce(
+    topic: string,
+    records: readonly (api.NewRecord | string | Uint8Array)[],
+    options: api.ProduceOptions = {},
+  ): Promise<void> {
+    warnOfUnknownKeys('produce', options, ['keySubject', 'valueSubject', 'message']);
+    const { lifetime, reader, schemas } = this.#parts;
+    return lifetime.run(async () => {
+      const given = [records].flat();
+      const plain = given.map(each => producerRecord(topic, each));
+      const hasSchemas = (options.keySubject ?? options.valueSubject) !== undefined;
+      await reader.produce(topic, hasSchemas ? await schemas.encode(given, plain, options) : plain);
+    });
+  }
+
+  registerSchema(subject: string, schema: string | object, options: api.SchemaOptions = {}): Promise<number> {
+    return this.#parts.lifetime.run(() => this.#parts.schemas.register(subject, schema, options));
   }
 
   async waitForRecords(topic: string, options: api.WaitOptions = {}): Promise<api.StoredRecord[]> {
     if (typeof options !== 'object')
       throw new TypeError(`waitForRecords takes options: use { count: ${options} }`);
-    warnOfUnknownKeys('waitForRecords', options, ['count', 'partition', 'timeout']);
+    warnOfUnknownKeys('waitForRecords', options, ['count', 'decode', 'partition', 'timeout']);
     const { count = 1, partition, timeout } = options;
     if (!Number.isInteger(count) || count < 0)
       throw new RangeError(`count is ${count}: use a whole number from 0`);
@@ -166,7 +191,7 @@ export class TestCluster implements api.Cluster {
       const counts = `The topic "${topic}" has ${found.length} of ${count} records after ${ms} ms. The last values: ${JSON.stringify(last)}`;
       return [counts, ...hidden].join('\n');
     });
-    return found!;
+    return await this.#parts.lifetime.run(() => this.#decoded(found!, options));
   }
 
   async #caughtUp(id: string, options: { readonly timeout?: api.Duration } = {}): Promise<void> {
@@ -283,7 +308,7 @@ export class TestCluster implements api.Cluster {
   chaos(options: api.ChaosOptions = {}): api.Chaos {
     const topics = () =>
       [...(this.#image?.topics.all() ?? [])]
-        .filter(({ name }) => !name.startsWith('__'))
+        .filter(({ name }) => !name.startsWith('__') && name !== SCHEMAS_TOPIC)
         .map(({ name, partitions }) => ({ name, leaders: partitions.map(({ leader }) => leader) }));
     const { lifetime, reader } = this.#parts;
     const hidden = (topic: string) => lifetime.run(() => reader.hidden(topic));

@@ -6,8 +6,10 @@ import { providerHost } from '../io/provider_host.ts';
 import type { Failure } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { Disk, Logger } from '../model/ports.ts';
+import { wait } from '../model/wait.ts';
 import { LastingNode } from '../node/lasting_node.ts';
 import type { OdradekNode } from '../node/odradek_node.ts';
+import type { SchemaJudge } from '../registry/schema_judge.ts';
 import { type Configuration, loadConfiguration } from '../settings/configuration.ts';
 import { IDLE_PROCESS } from '../simulation/idle_process.ts';
 import { NO_ALERT_RECEIVERS } from '../simulation/no_alert_receivers.ts';
@@ -35,6 +37,8 @@ interface TestNodeOptions {
   readonly network: SimulatedNetwork;
   readonly mount: (clock: LiveClock) => NodeMount;
   readonly logger: Logger;
+  /** Shared by all nodes, and closed with the cluster. */
+  readonly judge: SchemaJudge;
   /** The settings as `key=value`. @param port the port for clients; 0 for any free one */
   readonly settings: (port: number) => readonly string[];
   readonly handlers: (clock: LiveClock) => readonly ApiHandler[];
@@ -92,6 +96,15 @@ export class TestNode {
     return this.#process?.node.current.httpApp();
   }
 
+  registryApp(): ReturnType<OdradekNode['registryApp']> | undefined {
+    return this.#process?.node.current.registryApp();
+  }
+
+  /** Whether it serves clients, and is not paused. */
+  get isAnswering(): boolean {
+    return isServing(this.#process);
+  }
+
   /**
    * Runs retention, compaction and expiry.
    * @param isThorough also ends all segments, so that later records do not keep earlier ones, and compacts clean logs
@@ -143,6 +156,11 @@ export class TestNode {
         facts: IDLE_PROCESS,
         alertTransport: NO_ALERT_RECEIVERS,
         batchThread: new SimulatedBatchThread(clock),
+        schemaJudge: () => ({
+          // A node that is paused or killed gets no answer.
+          ask: (name, asked) => this.#options.judge.ask(name, asked).finally(() => wait(clock, 0)),
+          close: () => {},
+        }),
       },
       handlers: handlers(clock),
       fatal: failure => {

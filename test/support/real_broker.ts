@@ -16,6 +16,7 @@ import { Loggers } from '../../src/model/loggers.ts';
 import type { Logger } from '../../src/model/ports.ts';
 import { OdradekNode } from '../../src/node/odradek_node.ts';
 import { type Configuration, loadConfiguration } from '../../src/settings/configuration.ts';
+import { simulatedJudge } from '../../src/simulation/simulated_judge.ts';
 
 const QUIET: Logger = { debug() {}, info() {}, warn() {}, error() {}, with: () => QUIET };
 
@@ -34,6 +35,7 @@ export const realPorts = {
   stores: NODE_STORES,
   logger: QUIET,
   batchThread: realBatchThread(),
+  schemaJudge: simulatedJudge,
 };
 
 /** A node with the ports of this machine, but without sockets for HTTP. */

@@ -22,6 +22,7 @@ export interface NodeNetwork {
   readonly listeners: Listeners;
   readonly served: ServedListeners;
   readonly requests: RequestStatistics;
+  readonly tokenValidators: TokenValidators;
   /** For brokers, at their inter-broker listener. */
   readonly peers: PeerClient;
   /** For controllers, at their listener. */
@@ -103,6 +104,7 @@ export function makeNetwork(context: StartContext): NodeNetwork {
     listeners,
     served,
     requests,
+    tokenValidators,
     peers,
     controllerPeers,
     quorumPeers,

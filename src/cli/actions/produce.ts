@@ -11,12 +11,13 @@ import { formatCount } from '../output/units.ts';
 import { parseCount, parsePairs, parseTime } from '../parse.ts';
 import { splitLines, withoutByteOrderMark } from '../records/input_lines.ts';
 import { jsonToRecord } from '../records/json_record.ts';
+import type { EncodingOptions, RecordEncoder } from '../records/record_encoder.ts';
 import { parseDelimiter } from '../records/record_format.ts';
 import { type InputOptions, pieceToRecord, splitStream } from '../records/record_input.ts';
 import { arrayElements, csvRows, wholeText } from '../records/whole_input.ts';
 import type { Action } from '../run_action.ts';
 
-interface Options {
+interface Options extends EncodingOptions {
   readonly value: readonly string[];
   readonly key?: string;
   readonly keyDelimiter?: string;
@@ -46,6 +47,8 @@ export const produce: Action<[topic: string], Options> = async (context, [topic]
   if (failed(input)) return input;
   const producerOptions = await readProducerOptions(context, options);
   if (failed(producerOptions)) return producerOptions;
+  const encoder = await openEncoder(context, topic, options);
+  if (failed(encoder)) return encoder;
   const client = await context.connect({ allowAutoTopicCreation: true });
   if (failed(client)) return client;
   const unknown = await client.waitForTopic(topic, client.timeouts.requestTimeoutMs);
@@ -53,7 +56,9 @@ export const produce: Action<[topic: string], Options> = async (context, [topic]
   const producer = new Producer(client, producerOptions);
   context.handleInterrupts();
   const ledger = new Ledger(context, topic);
-  const misuse = await sendAll(context, input, { options, producer, ledger });
+  const misuse = await sendAll(context, input, { options, producer, ledger, encoder }).finally(() =>
+    encoder?.close(),
+  );
   await producer.close();
   await ledger.end();
   const code = ledger.report();
@@ -61,6 +66,21 @@ export const produce: Action<[topic: string], Options> = async (context, [topic]
     ? code
     : new Misuse(`${misuse.message}. Records written before it: ${formatCount(ledger.delivered)}`);
 };
+
+async function openEncoder(
+  context: CommandContext,
+  topic: string,
+  options: Options,
+): Promise<RecordEncoder | Failure | undefined> {
+  if (options.valueSubject === undefined && options.message !== undefined)
+    return new Misuse('--message needs --value-subject');
+  if ((options.keySubject ?? options.valueSubject) === undefined)
+    return options.registry === undefined
+      ? undefined
+      : new Misuse('--registry needs --value-subject or --key-subject');
+  const { RecordEncoder } = await import('../records/record_encoder.ts');
+  return await RecordEncoder.open(context, topic, options);
+}
 
 /** The delimiter is missing if the input consists of lines. */
 type Input = InputOptions & { readonly delimiter: Buffer | undefined };
@@ -103,6 +123,7 @@ function parseInput(topic: string, options: Options): Input | Misuse {
     headers: Object.entries(headers).map(([name, value]) => ({ key: name, value: Buffer.from(value) })),
     timestamp,
     keepsPartitions: keepPartitions,
+    encodedParts: (['key', 'value'] as const).filter(part => options[`${part}Subject`] !== undefined),
     areEmptyNull: options.emptyAsNull === true,
   };
 }
@@ -131,19 +152,27 @@ interface Sending {
   readonly options: Options;
   readonly producer: Producer;
   readonly ledger: Ledger;
+  readonly encoder: RecordEncoder | undefined;
 }
 
 /** Sends all records. Stops at the first line that is not a valid record. */
 async function sendAll(
   context: CommandContext,
   input: Input,
-  { ledger, options, producer }: Sending,
+  { encoder, ledger, options, producer }: Sending,
 ): Promise<Misuse | undefined> {
+  let count = 0;
+  const send = async (plain: ProducerRecord | undefined): Promise<Misuse | undefined> => {
+    if (plain === undefined) return undefined;
+    const record = encoder === undefined ? plain : await encoder.encode(plain);
+    count++;
+    if (failed(record)) return new Misuse(`Cannot send record ${count}: ${record.message}`);
+    await ledger.add(record, producer);
+    return undefined;
+  };
   if (options.tombstone === true) {
     const record = pieceToRecord(Buffer.alloc(0), { ...input, keyDelimiter: undefined, areEmptyNull: true });
-    if (failed(record)) return record;
-    if (record !== undefined) await ledger.add(record, producer);
-    return undefined;
+    return failed(record) ? record : await send(record);
   }
   if (options.csv === true || options.array === true) {
     let isInterrupted = false;
@@ -152,7 +181,10 @@ async function sendAll(
     });
     const records = await wholeInput(context, input, options);
     if (failed(records)) return records;
-    for (const record of records) if (!isInterrupted) await ledger.add(record, producer);
+    for (const record of records) {
+      const refused = isInterrupted ? undefined : await send(record);
+      if (refused !== undefined) return refused;
+    }
     return undefined;
   }
   const pieces =
@@ -171,7 +203,8 @@ async function sendAll(
       return new Misuse(
         `Cannot send line ${line}, ${excerpt(piece)}: ${record.message}${options.json === true && /^\s*\[/.test(excerpt(piece)) ? '. For a JSON array, add --array' : ''}${hint(options)}`,
       );
-    if (record !== undefined) await ledger.add(record, producer);
+    const refused = await send(record);
+    if (refused !== undefined) return refused;
   }
   return undefined;
 }

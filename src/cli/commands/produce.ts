@@ -21,6 +21,16 @@ export function declareProduce(program: Command, session: Session): void {
     .option('--csv', 'the input is CSV with a header: each row is sent as a JSON object of texts')
     .option('--key-column <name>', 'with --csv: the column that has the key')
     .option('--keep-partitions', 'with --json: send each record to the partition that its line names')
+    .option(
+      '--value-subject [subject]',
+      "encode each value, which is JSON, with this subject's latest schema (default: TOPIC-value)",
+    )
+    .option('--key-subject [subject]', 'the same for each key (default: TOPIC-key)')
+    .option('--message <name>', "the value's message in a Protobuf schema (default: the first)")
+    .option(
+      '--registry <url,…>',
+      'addresses of the schema registry (default: schema.registry.url, or http://127.0.0.1:8081)',
+    )
     .option('-Z, --empty-as-null', 'send a tombstone for an empty value')
     .option('--tombstone', 'send one tombstone (a record without a value) for the key')
     .option('-z, --compression <codec>', 'none, gzip, snappy, lz4 or zstd')

@@ -15,7 +15,7 @@ const OTHER_NAMES: Readonly<Record<string, string>> = { payload: 'value', ts: 't
 
 /** The fields of `consume -o json` and `kcat -J`. Some, such as the offset, are accepted and ignored. */
 const KNOWN: ReadonlySet<string> = new Set([
-  ...['key', 'keyEncoding', 'value', 'valueEncoding', 'headers', 'timestamp'],
+  ...['key', 'keyEncoding', 'value', 'valueEncoding', 'keyStored', 'valueStored', 'headers', 'timestamp'],
   ...['topic', 'partition', 'offset', 'tstype', 'broker'],
 ]);
 
@@ -32,9 +32,9 @@ export function jsonToRecord(line: Buffer, options: InputOptions): ProducerRecor
   if (text.trim() === '') return undefined;
   const fields = readFields(text);
   if (failed(fields)) return fields;
-  const key = 'key' in fields ? bytesOf(fields, 'key') : options.key;
+  const key = 'key' in fields ? partOf(fields, 'key', options) : options.key;
   if (failed(key)) return key;
-  const value = bytesOf(fields, 'value');
+  const value = partOf(fields, 'value', options);
   if (failed(value)) return value;
   const headers = 'headers' in fields ? headersOf(fields['headers'], text) : options.headers;
   if (failed(headers)) return headers;
@@ -93,6 +93,19 @@ function preciseJson(line: string, path: readonly string[]): string | undefined 
   const isRounded = (token: string) =>
     /^-?\d+(\.|e-)/i.test(token) && compareNumbers(token, String(Number(token))) !== 0;
   return jsonTokens(text).some(isRounded) ? text : undefined;
+}
+
+/** A part that was decoded for the export keeps its stored bytes, unless it is to be encoded again. */
+function partOf(
+  fields: Fields,
+  name: 'key' | 'value',
+  { encodedParts = [] }: InputOptions,
+): Buffer | null | Misuse {
+  const stored = fields[`${name}Stored`];
+  if (stored === undefined || encodedParts.includes(name)) return bytesOf(fields, name);
+  return typeof stored === 'string' && BASE64.test(stored)
+    ? Buffer.from(stored, 'base64')
+    : new Misuse(`"${name}Stored" is not valid base64`);
 }
 
 /** Returns the bytes of a text, which may be in base64. Other values become JSON. */

@@ -4,6 +4,7 @@ import { decodeParts, PartDecoder } from '../../schema/part_decoder.ts';
 import { SchemaProblem } from '../../schema/schema_problem.ts';
 import { SchemaProcess } from '../../schema/schema_process.ts';
 import type { SchemaRegistry } from '../../schema/schema_registry.ts';
+import type { ShownRecord } from './record_text.ts';
 
 const MAX_WARNINGS = 20;
 
@@ -23,13 +24,15 @@ export class RecordDecoder {
   }
 
   /** Replaces such keys and values by their JSON. What cannot be decoded stays as it is, with a warning. */
-  async decode(records: readonly ConsumedRecord[]): Promise<ConsumedRecord[]> {
-    const decoded: ConsumedRecord[] = [];
+  async decode(records: readonly ConsumedRecord[]): Promise<ShownRecord[]> {
+    const decoded: ShownRecord[] = [];
     for (const [at, record] of records.entries()) {
       const decoding = decodeParts(this.#parts, records, at);
       if (decoding !== undefined) await decoding;
       const [key, value] = [this.#part(record, 'key'), this.#part(record, 'value')];
-      decoded.push(key === record.key && value === record.value ? record : { ...record, key, value });
+      decoded.push(
+        key === record.key && value === record.value ? record : { ...record, key, value, stored: record },
+      );
     }
     return decoded;
   }

@@ -37,6 +37,8 @@ export async function* splitStream(
 
 /** Options that apply to all records of an input. */
 export interface InputOptions {
+  /** The parts that are encoded with a schema afterwards. */
+  readonly encodedParts?: readonly ('key' | 'value')[];
   readonly topic: string;
   readonly key: Buffer | null;
   readonly keyDelimiter: Buffer | undefined;

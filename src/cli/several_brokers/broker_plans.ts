@@ -83,6 +83,7 @@ function furtherBroker({ settings, values, properties }: Configuration, index: n
     `listeners=${ofBroker(values.listeners)}`,
     ...(advertised === undefined ? [] : [`advertised.listeners=${ofBroker(advertised)}`]),
     `http.listeners=${settings.httpListeners.map(address => formatHttpAddress(shifted(address))).join()}`,
+    `schema.registry.listeners=${settings.schemaRegistryListeners.map(address => formatHttpAddress(shifted(address))).join()}`,
     `log.dirs=${settings.logDirs.map(below).join()}`,
     ...(properties.has('metadata.log.dir') ? [`metadata.log.dir=${below(settings.metadataLogDir)}`] : []),
     ...(cordoned.length === 0 || cordoned.includes('*')
@@ -106,7 +107,9 @@ function unsuitable({ settings, values }: Configuration): string | undefined {
     ({ name }) => !controllerListenerNames.includes(name),
   );
   const further = Array.from({ length: numBrokers - 1 }, (_, at) => (at + 1) * STEP);
-  const bound = [...ofBroker, ...httpListeners].filter(({ port }) => port !== 0);
+  const bound = [...ofBroker, ...httpListeners, ...settings.schemaRegistryListeners].filter(
+    ({ port }) => port !== 0,
+  );
   const highest = Math.max(...[...bound, ...advertised].map(({ port }) => port)) + (numBrokers - 1) * STEP;
   if (highest > MAX_PORT) {
     return `the last broker would need port ${highest}, and the highest is ${MAX_PORT}. Choose lower ports`;

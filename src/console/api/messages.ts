@@ -162,7 +162,10 @@ export interface ProduceRequest {
 export interface Input {
   readonly text: string;
   /** Default: `text`. `json` is validated, and sent as written. */
-  readonly encoding?: Encoding | 'avro' | 'protobuf';
+  readonly encoding?: Encoding | 'avro' | 'protobuf' | 'subject';
+  /** For `subject`, whose text is JSON: the subject whose latest schema encodes it, and a message of a Protobuf schema. */
+  readonly subject?: string;
+  readonly messageType?: string;
   /** The schema for `avro` and `protobuf`, whose text is JSON. */
   readonly schema?: Schema;
 }

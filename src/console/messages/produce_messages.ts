@@ -2,7 +2,10 @@ import type { ProducerRecord } from '../../client/producer/delivery.ts';
 import { Producer } from '../../client/producer/producer.ts';
 import { failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
+import { MAX_SUBJECT_CHARACTERS } from '../../model/limits.ts';
 import { CompressionType } from '../../records/record_batch.ts';
+import { SchemaProblem } from '../../schema/schema_problem.ts';
+import { subjectEncoder } from '../../schema/subject_encoder.ts';
 import type { Produced } from '../api/messages.ts';
 import type { ConsoleNode } from '../console_node.ts';
 import { orRefuse, Refusal } from '../refusal.ts';
@@ -12,7 +15,7 @@ import { encodeField, pastedSchema } from './pasted_schema.ts';
 import { readRecord } from './read_record.ts';
 
 const COMPRESSIONS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
-const ENCODINGS = ['text', 'json', 'hex', 'base64', 'avro', 'protobuf'] as const;
+const ENCODINGS = ['text', 'json', 'hex', 'base64', 'avro', 'protobuf', 'subject'] as const;
 const MAX_COPIES = 1_000;
 const MAX_HEADERS = 1_000;
 const MAX_PARTITION = 1_000_000;
@@ -89,7 +92,7 @@ export class MessageWriter {
 }
 
 async function inputOf(
-  { schemaProcess }: ConsoleNode,
+  { schemaProcess, schemas }: ConsoleNode,
   fields: RequestFields,
   name: string,
 ): Promise<Buffer | null> {
@@ -97,6 +100,20 @@ async function inputOf(
   if (input === undefined) return null;
   const text = input.text('text', { least: 0, most: 8 * 1024 * 1024 });
   const encoding = input.word('encoding', ENCODINGS, 'text');
+  if (encoding === 'subject') {
+    if (schemas === undefined)
+      throw new Refusal(400, `${name} names a subject, but the cluster has no schemas: register one first`);
+    const subject = input.text('subject', { most: MAX_SUBJECT_CHARACTERS });
+    const encode = await subjectEncoder(
+      { schemas, process: schemaProcess },
+      subject,
+      input.optionalText('messageType'),
+    );
+    const bytes = encode instanceof SchemaProblem ? encode : await encode(text);
+    if (bytes instanceof SchemaProblem)
+      throw new Refusal(bytes.kind === 'unavailable' ? 503 : 400, `Cannot encode ${name}. ${bytes.message}`);
+    return bytes;
+  }
   if (encoding !== 'avro' && encoding !== 'protobuf') return decodeText(text, encoding, name);
   const schema = schemaOf(input, 'schema');
   if (schema === undefined)

@@ -10,6 +10,8 @@ import { MirrorsPage } from './pages/mirrors_page.tsx';
 import { NothingHere } from './pages/nothing_here.tsx';
 import { OverviewPage } from './pages/overview/overview_page.tsx';
 import { QuorumPage } from './pages/quorum_page.tsx';
+import { SubjectPage } from './pages/schemas/subject_page.tsx';
+import { SubjectsPage } from './pages/schemas/subjects_page.tsx';
 import { SettingsPage } from './pages/settings/settings_page.tsx';
 import { TopicPage } from './pages/topics/topic_page.tsx';
 import { TopicsPage } from './pages/topics/topics_page.tsx';
@@ -76,6 +78,8 @@ function pageFor({ path }: Route): ComponentChildren {
     if (place === 'groups') return name === undefined ? <GroupsPage /> : <GroupPage key={name} id={name} />;
     if (place === 'transactions')
       return name === undefined ? <TransactionsPage /> : <TransactionPage key={name} id={name} />;
+    if (place === 'schemas')
+      return name === undefined ? <SubjectsPage /> : <SubjectPage key={name} name={name} />;
     if (place === 'mirrors' && name === undefined) return <MirrorsPage />;
     if (place === 'quorum' && name === undefined) return <QuorumPage />;
     if (place === 'alerts' && name === undefined) return <AlertsPage />;

@@ -7,13 +7,14 @@ import { isTiered } from '../../metadata/tiered_topics.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex, type NodeId } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
-import { REMOTE_METADATA_TOPIC } from '../../model/topic_name.ts';
+import { REMOTE_METADATA_TOPIC, SCHEMAS_TOPIC } from '../../model/topic_name.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import type { PartitionTarget } from '../partitions/partition_change.ts';
 import { PartitionChanger, type PartitionPlace } from '../partitions/partition_changer.ts';
 import { cancellationOf, reassignmentTo } from '../partitions/reassignments.ts';
+import { hasSchemaIds } from '../schema_ids.ts';
 import { finishDisasterRecovery, rebuiltTopics } from './after_disaster.ts';
 import { WantedSizes } from './disk_reports.ts';
 import { DiskRoom } from './disk_room.ts';
@@ -335,7 +336,8 @@ export class SelfHealing {
 function planAdditions(context: ControllerContext, planner: MovePlanner, budget: number): ReplicaAddition[] {
   const additions: ReplicaAddition[] = [];
   const { image, settings } = context;
-  const internal = GROWING_TOPICS.map(
+  // The topic of another registry stays as its owner has made it.
+  const internal = [...GROWING_TOPICS, ...(hasSchemaIds(image) ? [SCHEMAS_TOPIC] : [])].map(
     name => [name, internalTopic(name, settings)?.replicationFactor ?? 0] as const,
   );
   for (const [name, wanted] of new Map([...rebuiltTopics(context), ...internal])) {

@@ -24,7 +24,7 @@ type AtBroker<Family extends CallFamily, Way extends Route> = (
 
 /** A handler gets only the operations of its rows, from senders that have the rights of the row. */
 interface CallHandlers<Family extends CallFamily> {
-  readonly fromClients: AtBroker<Family, 'fromClients'>;
+  readonly fromClients?: AtBroker<Family, 'fromClients'>;
   readonly toBrokers: AtBroker<Family, 'toBrokers'>;
   /** Runs on the active controller. A family without such rows needs none. */
   readonly toController?: (
@@ -121,7 +121,7 @@ function run(
   call: AnyCall,
   { context, services }: Handling,
 ) {
-  if (route !== 'toController') return handlers[route](call, context, services);
+  if (route !== 'toController') return handlers[route]!(call, context, services);
   return services.controller.decideHere(({ controller }) => handlers.toController!(controller, call));
 }
 

@@ -22,7 +22,14 @@ import { countProduced } from './count_produced.ts';
 import { CurrentLeaders, isLeadershipError } from './current_leader.ts';
 
 type Uses = Services<
-  'authorizer' | 'clock' | 'metadata' | 'quotas' | 'replicas' | 'settings' | 'transactionGate'
+  | 'authorizer'
+  | 'clock'
+  | 'metadata'
+  | 'quotas'
+  | 'replicas'
+  | 'settings'
+  | 'topicSchemas'
+  | 'transactionGate'
 >;
 
 type Response = MessageInput<(typeof Produce)['response']>;
@@ -202,7 +209,8 @@ function appendTo(
     batch.isTransactional && transactionalId !== null
       ? () => verifyTransaction(partition, batch, transactionalId, { context, services })
       : undefined;
-  const appended = partition.produce(batch, { requiredAcks: acks, budget, verify, log: partition.log });
+  const gate = services.topicSchemas.gateOf(topic, partition.config);
+  const appended = partition.produce(batch, { requiredAcks: acks, budget, gate, verify, log: partition.log });
   return appended instanceof Promise
     ? appended.then(each => outcomeOf(each, partition))
     : outcomeOf(appended, partition);

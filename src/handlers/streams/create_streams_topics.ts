@@ -33,6 +33,7 @@ export async function createStreamsTopics(
     timeoutMs: CREATE_TIMEOUT_MS,
     validateOnly: false,
     importCall: null,
+    registryCall: null,
   };
   const handler = services.handlers.find(({ api }) => api === CreateTopics)!;
   const apiVersion = handler.versions.highest;

@@ -9,6 +9,7 @@ import { IMPORTS } from './imports.ts';
 import { MIRRORS } from './mirrors.ts';
 import { QUOTAS } from './quotas.ts';
 import { RECORDS } from './records.ts';
+import { REGISTRY } from './registry.ts';
 import { SECURITY } from './security.ts';
 import { SHARES } from './shares.ts';
 import { SPACE } from './space.ts';
@@ -32,6 +33,7 @@ export const FEATURES = FeatureList.EMPTY.with(SECURITY)
   .with(BACKUP)
   .with(IMPORTS)
   .with(MIRRORS)
+  .with(REGISTRY)
   .with(CLUSTER);
 
 /**

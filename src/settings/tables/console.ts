@@ -1,7 +1,7 @@
-/* The web console, and the Schema Registry that it asks. */
+/* The web console, the cluster's own schema registry, and another one that the console asks. */
 
 import { consoleUsers } from '../console_users.ts';
-import { apiUrls, hostNames } from '../parsers.ts';
+import { apiUrls, hostNames, httpAddresses } from '../parsers.ts';
 import { custom, password, string, table } from '../setting.ts';
 
 export const CONSOLE_SETTINGS = table({
@@ -20,10 +20,21 @@ export const CONSOLE_SETTINGS = table({
     ours: true,
     doc: "Secret that signs the sessions of the console. With the same secret on all brokers, a login at one is valid at all, and they can read each other's history. If this is not set, sessions end with the process.",
   }),
+  'schema.registry.listeners': custom('list', '', httpAddresses, {
+    importance: 'high',
+    ours: true,
+    doc: "Addresses at which this node serves the cluster's schema registry with Confluent's API, such as http://:8081. An https:// address has the certificate of http.listeners. If this is empty, the registry is off. Leave it so while another registry writes to the topic _schemas.",
+  }),
+  'schema.registry.ids': string('', {
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'Written by the controller: the highest id that a context of the schema registry has given.',
+  }),
   'schema.registry.url': custom('list', null, apiUrls, {
     importance: 'medium',
     ours: true,
-    doc: "Address of a Schema Registry with Confluent's API, as Karapace has it too, and Apicurio below /apis/ccompat/v7. The console then shows Avro, Protobuf and JSON records that were written with its schemas. Of several addresses, the next is asked if one does not answer.",
+    doc: "Address of another Schema Registry with Confluent's API, as Karapace has it too, and Apicurio below /apis/ccompat/v7. The console then shows Avro, Protobuf and JSON records that were written with its schemas. Of several addresses, the next is asked if one does not answer. If this is not set, the console uses the cluster's own registry.",
   }),
   'schema.registry.basic.auth.user.info': password({
     importance: 'medium',

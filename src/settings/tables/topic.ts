@@ -1,10 +1,40 @@
 /* Settings of topics. The broker has their defaults (`synonyms.ts`). */
 
 import { throttledReplicas } from '../parsers.ts';
-import { boolean, custom, double, int, list, long, MAX_LONG, oneOf, table } from '../setting.ts';
+import { boolean, custom, double, int, list, long, MAX_LONG, oneOf, string, table } from '../setting.ts';
 import { NO_DECOMPRESSED_BOUND, NO_LZ4_LEVELS, NO_PREALLOCATE } from './unused.ts';
 
+const STRATEGIES = ['TopicName', 'RecordName', 'TopicRecordName'].map(
+  name => `io.confluent.kafka.serializers.subject.${name}Strategy`,
+);
+
+const validation = (part: string) =>
+  boolean(false, {
+    importance: 'medium',
+    ours: true,
+    hidden: true,
+    doc: `Whether the leader refuses records whose ${part} lacks the id of a schema that the cluster's registry has under the topic's subject. A null ${part} is accepted.`,
+  });
+
+const strategy = (part: string) =>
+  oneOf(STRATEGIES, STRATEGIES[0]!, {
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: `The subject for the validation of each ${part}: TOPIC-${part}, the full name of the record, or TOPIC- and that name.`,
+  });
+
 export const TOPIC_SETTINGS = table({
+  'confluent.key.schema.validation': validation('key'),
+  'confluent.value.schema.validation': validation('value'),
+  'confluent.key.subject.name.strategy': strategy('key'),
+  'confluent.value.subject.name.strategy': strategy('value'),
+  'confluent.schema.validation.context.name': string('default', {
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'The context of the schema registry in which records are validated.',
+  }),
   'write.caching': boolean(false, {
     importance: 'medium',
     ours: true,

@@ -13,6 +13,7 @@ import { MACHINE_MUTANTS } from './machine_mutants.ts';
 import { MIRROR_MUTANTS } from './mirror_mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { OVERLOAD_MUTANTS } from './overload_mutants.ts';
+import { REGISTRY_MUTANTS } from './registry_mutants.ts';
 import { RETENTION_MUTANTS } from './retention_mutants.ts';
 import { SICKNESS_MUTANTS } from './sickness_mutants.ts';
 import { TIER_MUTANTS } from './tier_mutants.ts';
@@ -355,6 +356,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RETENTION_MUTANTS,
   ...DAMAGE_MUTANTS,
   ...JOURNAL_MUTANTS,
+  ...REGISTRY_MUTANTS,
   ...MIRROR_MUTANTS,
   ...UNDO_MUTANTS,
   ...TIER_MUTANTS,

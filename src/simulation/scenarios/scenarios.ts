@@ -7,6 +7,7 @@ import { TIER } from '../tier/tier_scenario.ts';
 import { DEAD_BROKERS } from './dead_brokers.ts';
 import { FULL_DISKS } from './full_disks.ts';
 import type { Scenario } from './scenario.ts';
+import { SCHEMAS } from './schemas.ts';
 import { VOTERS } from './voters.ts';
 import * as workloads from './workloads.ts';
 import { WRONG_CLOCKS } from './wrong_clocks.ts';
@@ -33,6 +34,7 @@ export const DRAWN_SCENARIOS = {
   mirror: STANDBY,
   rebuild: DEAD_BROKERS,
   voters: VOTERS,
+  schemas: SCHEMAS,
 } satisfies Record<string, Scenario>;
 
 /** The last two control the machines or fill their disks themselves, so they have profiles. */

@@ -23,6 +23,7 @@ export const PLACES: readonly Place[] = [
   { key: 'topics', title: 'Topics', icon: 'topics', shortcut: 't' },
   { key: 'groups', title: 'Groups', icon: 'groups', shortcut: 'g' },
   { key: 'transactions', title: 'Transactions', icon: 'transactions', shortcut: 'x' },
+  { key: 'schemas', title: 'Schemas', icon: 'schemas', shortcut: 'h' },
   { key: 'quorum', title: 'Quorum', icon: 'quorum', shortcut: 'q' },
   { key: 'mirrors', title: 'Mirrors', icon: 'copy', shortcut: 'm' },
   { key: 'alerts', title: 'Alerts', icon: 'alerts', shortcut: 'a' },

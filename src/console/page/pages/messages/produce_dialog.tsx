@@ -40,6 +40,7 @@ const VALUE_ENCODINGS: typeof KEY_ENCODINGS = [
   ['json', 'JSON'],
   ['hex', 'hex'],
   ['base64', 'base64'],
+  ['subject', 'a schema of the registry'],
   ['avro', 'Avro'],
   ['protobuf', 'Protobuf'],
   ['none', 'null (tombstone)'],
@@ -55,6 +56,7 @@ export function ProduceDialog({ topic, partitions, start, onProduced, onClose }:
   const [headerLines, setHeaderLines] = useState(start.headers ?? '');
   const [count, setCount] = useState('1');
   const [compression, setCompression] = useState('none');
+  const [subject, setSubject] = useState(`${topic}-value`);
   const [schema, setSchema] = useState<SchemaParts>({ schemaText: '', messageType: '', framing: 'none' });
 
   const { headers, problem } = parseHeaders(headerLines);
@@ -64,7 +66,10 @@ export function ProduceDialog({ topic, partitions, start, onProduced, onClose }:
       ...(partition !== 'auto' && { partition: Number(partition) }),
       // An empty field means no key, because an empty key is rarely intended.
       key: keyEncoding === 'none' || key === '' ? null : { text: key, encoding: keyEncoding },
-      value: inputOf(value, valueEncoding, schema),
+      value:
+        valueEncoding === 'subject'
+          ? { text: value, encoding: valueEncoding, subject }
+          : inputOf(value, valueEncoding, schema),
       headers: headers.map(header => ({ name: header.name, value: { text: header.value } })),
       count: Number(count),
       compression: compression as (typeof COMPRESSIONS)[number],
@@ -128,6 +133,11 @@ export function ProduceDialog({ topic, partitions, start, onProduced, onClose }:
           {...schema}
           onChange={change => setSchema(before => ({ ...before, ...change }))}
         />
+      )}
+      {valueEncoding === 'subject' && (
+        <Field label="Subject" hint="Its latest schema encodes the value, which is JSON.">
+          {attributes => <TextInput {...attributes} isMono value={subject} onInput={setSubject} />}
+        </Field>
       )}
       <Field label="Headers" hint="One per line, as name: value" problem={problem}>
         {attributes => <TextArea {...attributes} rows={2} value={headerLines} onInput={setHeaderLines} />}

@@ -1,0 +1,116 @@
+import type { Context, MiddlewareHandler } from 'hono';
+import type { BrokerParts } from '../../broker/broker_parts.ts';
+import { failed } from '../../model/failure.ts';
+import { ANONYMOUS } from '../../model/principal.ts';
+import { Codes, RegistryError } from '../../registry/registry_error.ts';
+import { plainExchange } from '../../security/sasl/plain_exchange.ts';
+import { SCRAM_MECHANISMS } from '../../security/scram_credential.ts';
+import { Access, type Account } from '../access.ts';
+import { type HttpServices, isSecured } from '../console_services.ts';
+import { addressOf, credentialsOf, refuseRebinding, visitorFor } from '../guard.ts';
+import { isScramPassword } from '../scram_password.ts';
+import type { Visitor } from '../visitor.ts';
+
+const ANYONE: Visitor = { user: null, role: 'admin', why: null, principal: ANONYMOUS };
+
+/**
+ * Finds out who sends a request. The registry is as open as the cluster, where anyone who may connect can write to `_schemas`.
+ * Web pages get no access to an open one.
+ */
+export function registryLogin(
+  { monitor, ports, settings }: HttpServices,
+  parts: () => BrokerParts,
+): MiddlewareHandler {
+  const needsLogin = isSecured(settings());
+  const access = new Access({
+    clock: ports.clock,
+    users: settings().consoleAuth ?? [],
+    secret: undefined,
+    credentials: () => monitor.parts?.credentials,
+    audit: () => monitor.parts?.audit,
+    otherAccount: (name, password) => otherAccount(parts(), name, password),
+  });
+  return async (context, next) => {
+    if (context.req.header('origin') !== undefined && context.req.method !== 'GET')
+      throw new RegistryError(Codes.forbidden, 'Web pages may not change the registry');
+    context.set('needsLogin', needsLogin);
+    if (context.req.header('user-agent')?.startsWith('Mozilla/') === true) {
+      const host = new URL(context.req.url).hostname;
+      context.set('isAllowedHost', settings().consoleAllowedHosts?.includes(host) === true);
+      refuseRebinding(context);
+    }
+    const account = needsLogin ? await accountOf(context, access, parts()) : undefined;
+    context.set(
+      'visitor',
+      account ? visitorFor(context, account, { authorizer: () => parts().authorizer }) : ANYONE,
+    );
+    await next();
+  };
+}
+
+async function accountOf(context: Context, access: Access, parts: BrokerParts): Promise<Account> {
+  const [basic, bearer] = [credentialsOf(context, 'basic'), credentialsOf(context, 'bearer')];
+  if (basic === undefined && bearer === undefined)
+    throw new RegistryError(
+      Codes.noLogin,
+      'Log in first: send the name and password of a user of the cluster, or a bearer token',
+    );
+  const from = addressOf(context);
+  const account =
+    basic === undefined ? await holderOf(parts, bearer!, from) : await access.basic(basic, from);
+  if (account !== undefined) return account;
+  throw new RegistryError(
+    Codes.noLogin,
+    basic === undefined ? 'The token is not valid' : 'Wrong user name or password',
+  );
+}
+
+const clientListeners = ({ node: { current } }: BrokerParts) =>
+  current.listeners.filter(({ name }) => !current.controllerListenerNames.includes(name));
+
+/** The user of a token that a listener with OAUTHBEARER would accept. */
+async function holderOf(parts: BrokerParts, token: string, host: string): Promise<Account | undefined> {
+  let rule = 'no listener has OAUTHBEARER';
+  for (const { name } of clientListeners(parts)) {
+    const identity = await parts.tokenValidators.of(name)?.validate(token);
+    if (failed(identity)) rule = identity.message;
+    else if (identity !== undefined) return { name: identity.user, role: undefined, version: '' };
+  }
+  parts.audit.record({
+    subject: 'login',
+    result: 'denied',
+    principal: ANONYMOUS,
+    host,
+    listener: 'HTTP',
+    rule,
+  });
+  return undefined;
+}
+
+/** A user of PLAIN, or the owner of a delegation token whose id and HMAC are given. */
+async function otherAccount(
+  parts: BrokerParts,
+  name: string,
+  password: string,
+): Promise<Account | undefined> {
+  const { credentials } = parts;
+  const isPlain = () =>
+    clientListeners(parts).some(({ sasl }) => {
+      const answer = sasl && plainExchange(sasl.plainUsers).next(Buffer.from(`\0${name}\0${password}`));
+      return answer !== undefined && 'identity' in answer;
+    });
+  if (isPlain()) return { name, role: undefined, version: '', isCurrent: isPlain };
+  const token = () => credentials.token(SCRAM_MECHANISMS[0]!, name)?.token;
+  const owner = token()?.owner;
+  if (
+    owner === undefined ||
+    !(await isScramPassword(password, each => credentials.token(each, name)?.credential))
+  )
+    return undefined;
+  return {
+    name: owner.replace(/^User:/, ''),
+    role: undefined,
+    version: '',
+    isCurrent: () => token() !== undefined,
+  };
+}

@@ -1,0 +1,154 @@
+import { candidateOf, conflictsOf, findSame, type SchemaRequest } from '../../registry/candidate.ts';
+import { deleteSubject, deleteVersion } from '../../registry/deletions.ts';
+import { findVersion, inAnyContext } from '../../registry/lookups.ts';
+import type { View } from '../../registry/registry.ts';
+import { Codes, noSubject, noVersion, RegistryError } from '../../registry/registry_error.ts';
+import type { Version } from '../../registry/registry_state.ts';
+import { hasPrefix } from '../../registry/subject_name.ts';
+import { RawText, type RegistryCall, type Routes } from './registry_call.ts';
+
+export const SUBJECT_ROUTES: Routes = {
+  'GET /subjects': call =>
+    call.registry.read(({ state }) => {
+      const isListed = (subject: string) => {
+        const isLive = state.versionsOf(subject).length > 0;
+        return call.flag('deletedOnly') ? !isLive : isLive || call.withDeleted;
+      };
+      return call.page(subjectsFor(call, state.subjects(), 'list').filter(isListed));
+    }),
+
+  'GET /subjects/:subject/versions': call =>
+    call.read('list', ({ state }, subject) => {
+      const versions = state.versionsOf(subject, call.withDeleted);
+      if (versions.length === 0) throw noSubject(subject);
+      const deletedOnly = call.flag('deletedOnly');
+      return call.page(
+        versions.filter(({ deleted }) => deleted || !deletedOnly).map(({ version }) => version),
+      );
+    }),
+
+  'GET /subjects/:subject/versions/:version': call =>
+    withVersion(call, (version, view) => call.shown(version, view)),
+
+  'GET /subjects/:subject/versions/:version/schema': call =>
+    withVersion(call, async (version, view) => new RawText(await call.textOf(version, view))),
+
+  'GET /subjects/:subject/versions/:version/referencedby': call =>
+    call.read('read', ({ state }, subject) => {
+      const users = state.referrersOf(findVersion(state, subject, call.version, true));
+      const ids = users.filter(each => !each.deleted && call.may('list', each.subject)).map(({ id }) => id);
+      return call.page([...new Set(ids)].sort((one, other) => one - other));
+    }),
+
+  'GET /subjects/:subject/metadata': call =>
+    call.read('read', (view, subject) => {
+      const [keys = [], values = []] = ['key', 'value'].map(name => call.context.req.queries(name));
+      const fits = ({ metadata }: Version) =>
+        keys.every((key, at) => metadata?.properties?.[key] === values[at]);
+      const versions = view.state.versionsOf(subject, call.withDeleted);
+      return call.shown(foundIn(versions, versions.findLast(fits), subject), view);
+    }),
+
+  async 'POST /subjects/:subject'(call) {
+    const request = await call.schemaRequest();
+    return await call.read('read', async (view, name) => {
+      const subject = inAnyContext(view.state, name);
+      const versions = view.state.versionsOf(subject, call.withDeleted);
+      if (versions.length === 0) throw noSubject(subject);
+      const candidate = await candidateOf(view, { ...request, subject });
+      const asked = versions.filter(({ version }) => version === (request.version ?? version));
+      return await call.shown(
+        foundIn(versions, await findSame(view, candidate, asked, request), subject),
+        view,
+      );
+    });
+  },
+
+  async 'POST /subjects/:subject/versions'(call) {
+    call.requireChange('register', call.subject);
+    const registered = await call.registry.register(await call.schemaRequest(), {
+      admit: subject => call.requireChange('register', subject),
+      stored: ({ id, subject, version }) =>
+        call.changed('register', subject, `version ${version} with the id ${id}`),
+    });
+    return { ...(await call.shown(registered)), subject: undefined };
+  },
+
+  'DELETE /subjects/:subject': call =>
+    call.change('delete', (state, subject) => deleteSubject(state, subject, call.flag('permanent'))),
+
+  'DELETE /subjects/:subject/versions/:version': call =>
+    call.change('delete', (state, subject) =>
+      deleteVersion(state, subject, call.version, call.flag('permanent')),
+    ),
+
+  'POST /compatibility/subjects/:subject/versions': call =>
+    compatibility(call, ({ state }, subject) => state.versionsOf(subject)),
+
+  'POST /compatibility/subjects/:subject/versions/:version': call =>
+    compatibility(call, ({ state }, subject) => {
+      const { version: name } = call;
+      const versions = state.versionsOf(subject);
+      if (name === 'latest') return versions.slice(-1);
+      const found = versions.filter(({ version }) => version === name);
+      if (found.length === 0) throw noVersion(name);
+      return found;
+    }),
+};
+
+/** The subjects that the query's prefix and the visitor's rights allow, in order. */
+export function subjectsFor(
+  call: RegistryCall,
+  subjects: readonly string[],
+  action: 'list' | 'read',
+): string[] {
+  const { subjectPrefix } = call;
+  return subjects.filter(subject => hasPrefix(subject, subjectPrefix) && call.may(action, subject)).sort();
+}
+
+function withVersion(
+  call: RegistryCall,
+  answer: (version: Version, view: View) => unknown,
+): Promise<unknown> {
+  const { version, withDeleted } = call;
+  return call.read('read', (view, subject) =>
+    answer(findVersion(view.state, inAnyContext(view.state, subject), version, withDeleted), view),
+  );
+}
+
+function foundIn(versions: readonly Version[], found: Version | undefined, subject: string): Version {
+  if (found !== undefined) return found;
+  throw versions.length === 0 ? noSubject(subject) : new RegistryError(Codes.noSchema, 'Schema not found');
+}
+
+async function compatibility(
+  call: RegistryCall,
+  versionsOf: (view: View, subject: string) => readonly Version[],
+) {
+  const request = await call.schemaRequest();
+  const messages = await call.read('read', (view, subject) => {
+    // A pipeline that asks would go on with a schema that the registry then refuses.
+    if (view.doubt !== undefined)
+      throw new RegistryError(Codes.unavailable, `${view.doubt}. Try again, or ask another node`);
+    return messagesOf(
+      view,
+      { ...request, subject },
+      { versions: versionsOf(view, subject), isVerbose: call.flag('verbose') },
+    );
+  });
+  return { is_compatible: messages.length === 0, messages: call.flag('verbose') ? messages : undefined };
+}
+
+async function messagesOf(
+  view: View,
+  request: SchemaRequest,
+  { isVerbose, versions }: { readonly versions: readonly Version[]; readonly isVerbose: boolean },
+): Promise<string[]> {
+  try {
+    return await conflictsOf(view, await candidateOf(view, request), versions);
+  } catch (error) {
+    if (isVerbose && error instanceof RegistryError && error.code === Codes.invalidSchema)
+      return [error.message];
+    throw error;
+  }
+}

@@ -1,0 +1,88 @@
+/*
+ * Counts the ids of schemas, for each context. The count is in the metadata, so no id is given twice although `_schemas` may
+ * lose records. Where the count may be behind as well, new ids leave a gap.
+ */
+
+import type { RegistryAnswer } from '../messages/registry/registry_calls.ts';
+import { DISASTER_RECOVERY_STATE } from '../metadata/disaster_recovery_state.ts';
+import type { MetadataImage } from '../metadata/image/metadata_image.ts';
+import { storedRecord } from '../metadata/stored_record.ts';
+import { lastImportOf } from '../metadata/topic_import.ts';
+import { Errors } from '../model/error_codes.ts';
+import { Failure } from '../model/failure.ts';
+import { MAX_SCHEMA_CONTEXTS } from '../model/limits.ts';
+import { SCHEMAS_TOPIC } from '../model/topic_name.ts';
+import type { ReceivedRegistryCall } from '../peers/calls/registry_calls.ts';
+import { MAX_INT } from '../settings/setting.ts';
+import { STORAGE_KEYS, StoredSetting } from '../settings/storage.ts';
+import { atomically, type Decision } from './decision.ts';
+
+/** More schemas than a cluster gets between two backups. 31 bits have room for 21,000 such gaps. */
+const SCHEMA_ID_GAP = 100_000;
+
+interface IdCount {
+  readonly highestId: number;
+  /** The {@link originOf} the cluster when it gave the last id; `?` if it has only imported some. */
+  readonly origin: string;
+  readonly context: string;
+}
+
+/** Stored as `ID ORIGIN CONTEXT`. */
+const ID_COUNT = new StoredSetting<IdCount | undefined>(STORAGE_KEYS.schemaIds, {
+  encode: count => `${count!.highestId} ${count!.origin} ${count!.context}`,
+  decode: text => {
+    const [, id, origin = '', context = ''] = /^(\d+) (\S+) (.*)$/s.exec(text) ?? [];
+    return id === undefined ? undefined : { highestId: Number(id), origin, context };
+  },
+});
+
+/** As with tables, the owners are brokers that can't exist. */
+const ownerOf = (slot: number) => String(-(2 ** 30) - 1 - slot);
+
+/** Whether the cluster's own registry has stored a schema. */
+export const hasSchemaIds = ({ configs }: MetadataImage): boolean =>
+  ID_COUNT.read(configs, ownerOf(0)) !== undefined;
+
+/** Changes with each disaster recovery, and with each restore or mirror of `_schemas`. */
+function originOf({ configs, topics }: MetadataImage): string {
+  const status = lastImportOf(configs, SCHEMAS_TOPIC);
+  const copy = status === undefined ? '' : `${topics.byName(SCHEMAS_TOPIC)?.id}:${status.epoch}`;
+  return `${DISASTER_RECOVERY_STATE.read(configs).formerIds.length}/${copy}`;
+}
+
+/** Records that came from another cluster have its ids, whether or not its schemas came too. */
+function hasForeignIds(image: MetadataImage): boolean {
+  const { configs, topics } = image;
+  return (
+    originOf(image) !== '0/' ||
+    [...topics.all()].some(({ name }) => lastImportOf(configs, name) !== undefined)
+  );
+}
+
+export function countSchemaId(
+  image: MetadataImage,
+  { context, highestId: known, operation }: ReceivedRegistryCall<'toController'>,
+): Decision<RegistryAnswer> | Failure {
+  let slot = 0;
+  const countAt = () => ID_COUNT.read(image.configs, ownerOf(slot));
+  while ((countAt()?.context ?? context) !== context) slot++;
+  if (slot >= MAX_SCHEMA_CONTEXTS)
+    return new Failure(
+      Errors.POLICY_VIOLATION,
+      `The registry has had the maximum of ${MAX_SCHEMA_CONTEXTS} contexts: use one of them`,
+    );
+  const { highestId: counted = 0, origin: before = '?' } = countAt() ?? {};
+  const highestId = Math.max(counted, known);
+  const store = (count: IdCount) => [storedRecord(ID_COUNT, count, ownerOf(slot))];
+  if (operation === 'reserveId')
+    return atomically({}, known > counted ? store({ highestId, origin: before, context }) : []);
+  const origin = originOf(image);
+  const mayBeBehind = before === '?' ? hasForeignIds(image) : before !== origin;
+  const id = highestId + 1 + (mayBeBehind ? SCHEMA_ID_GAP : 0);
+  if (id > MAX_INT)
+    return new Failure(
+      Errors.POLICY_VIOLATION,
+      `The context ${context} has no ids left after ${highestId}: use another context`,
+    );
+  return atomically({ id }, store({ highestId: id, origin, context }));
+}

@@ -1,0 +1,119 @@
+import { createHash } from 'node:crypto';
+import type { SchemaType } from './schema_judge.ts';
+
+export type Json = Readonly<Record<string, unknown>>;
+
+export interface Reference {
+  readonly name: string;
+  readonly subject: string;
+  readonly version: number;
+}
+
+export interface Metadata {
+  readonly tags?: Readonly<Record<string, readonly string[]>> | undefined;
+  readonly properties?: Readonly<Record<string, string>> | undefined;
+  readonly sensitive?: readonly string[] | undefined;
+}
+
+/** Lists of named rules, which only clients run. */
+export type RuleSet = Json;
+
+/** All that an id stands for. */
+export interface SchemaContent {
+  readonly schemaType: SchemaType;
+  readonly schema: string;
+  readonly references: readonly Reference[];
+  readonly metadata: Metadata | undefined;
+  readonly ruleSet: RuleSet | undefined;
+}
+
+export const isJson = (value: unknown): value is Json =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+const isTexts = (value: unknown) => Array.isArray(value) && value.every(each => typeof each === 'string');
+
+export function isReferences(value: unknown): value is Reference[] {
+  const isReference = (each: unknown) =>
+    isJson(each) &&
+    typeof each['name'] === 'string' &&
+    typeof each['subject'] === 'string' &&
+    Number.isInteger(each['version']);
+  return Array.isArray(value) && value.every(isReference);
+}
+
+export function isMetadata(value: unknown): value is Metadata {
+  if (!isJson(value)) return false;
+  const [tags, properties] = [value['tags'] ?? {}, value['properties'] ?? {}];
+  return (
+    isJson(tags) &&
+    Object.values(tags).every(isTexts) &&
+    isJson(properties) &&
+    Object.values(properties).every(each => typeof each !== 'object') &&
+    isTexts(value['sensitive'] ?? [])
+  );
+}
+
+/** JSON in one spelling: with sorted keys, and without what is null or empty. */
+export function tidied<Value>(value: Value): Value | undefined {
+  if (Array.isArray(value))
+    return value.length === 0 ? undefined : (value.map(each => tidied(each) ?? each) as Value);
+  if (!isJson(value)) return value ?? undefined;
+  const entries = Object.keys(value)
+    .sort()
+    .map(key => [key, tidied(value[key])])
+    .filter(([, each]) => each !== undefined);
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+}
+
+export const isSameJson = (one: unknown, other: unknown): boolean =>
+  JSON.stringify(tidied(one)) === JSON.stringify(tidied(other));
+
+export function isSameContent(one: SchemaContent, other: SchemaContent): boolean {
+  const rest = ({ metadata, references, ruleSet, schemaType }: SchemaContent) => ({
+    metadata,
+    references,
+    ruleSet,
+    schemaType,
+  });
+  return one.schema === other.schema && isSameJson(rest(one), rest(other));
+}
+
+/** The id that is the same in all registries: the MD5 of the content. */
+export function guidOf({ metadata, references, ruleSet, schema }: SchemaContent): string {
+  const hash = createHash('md5').update(schema);
+  for (const { name, subject, version } of references) {
+    const number = Buffer.alloc(4);
+    number.writeInt32BE(version | 0);
+    hash.update(name).update(subject).update(number);
+  }
+  const { properties = {}, sensitive = [], tags = {} } = tidied(metadata) ?? {};
+  for (const text of [Object.entries(tags), Object.entries(properties), sensitive].flat(3))
+    hash.update(String(text));
+  hash.update(JSON.stringify(tidied(ruleSet)) ?? '');
+  return hash.digest('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+}
+
+/** Later ones take precedence, name by name. */
+export function mergedMetadata(...all: readonly (Metadata | undefined)[]): Metadata | undefined {
+  const properties = all.flatMap(each => Object.entries(each?.properties ?? {}));
+  return tidied({
+    tags: Object.fromEntries(all.flatMap(each => Object.entries(each?.tags ?? {}))),
+    properties: Object.fromEntries(properties.map(([name, value]) => [name, String(value)])),
+    sensitive: [...new Set(all.flatMap(each => each?.sensitive ?? []))].sort(),
+  });
+}
+
+/** A later rule replaces an earlier one of its name. */
+export function mergedRules(...all: readonly (RuleSet | undefined)[]): RuleSet | undefined {
+  const merged = new Map<string, unknown>();
+  const nameOf = (rule: unknown) => (isJson(rule) ? rule['name'] : undefined);
+  for (const [key, value] of all.flatMap(each => Object.entries(tidied(each) ?? {}))) {
+    const before = merged.get(key);
+    if (!Array.isArray(before) || !Array.isArray(value)) merged.set(key, value);
+    else
+      merged.set(key, [
+        ...before.filter(rule => !value.some(each => nameOf(each) === nameOf(rule))),
+        ...value,
+      ]);
+  }
+  return tidied(Object.fromEntries(merged));
+}

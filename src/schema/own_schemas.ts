@@ -1,0 +1,77 @@
+import { MAX_KEPT_SCHEMAS } from '../model/limits.ts';
+import { schemaIdOf } from '../records/schema_frame.ts';
+import { findVersion, wholeSchema } from '../registry/lookups.ts';
+import type { Registry } from '../registry/registry.ts';
+import { Codes, RegistryError } from '../registry/registry_error.ts';
+import type { RegistryState, Version } from '../registry/registry_state.ts';
+import { DEFAULT_CONTEXT } from '../registry/subject_name.ts';
+import { unaliased } from '../registry/subject_settings.ts';
+import type { SchemaLookup } from './schema_lookup.ts';
+import { SchemaProblem } from './schema_problem.ts';
+import { type SchemaSource, schemaSource } from './schema_task.ts';
+
+/** The schemas in the default context of the cluster's own registry, for a part of a node. */
+export class OwnSchemas implements SchemaLookup {
+  readonly #registry: () => Registry;
+  readonly #sources = new Map<Version, SchemaSource>();
+
+  constructor(registry: () => Registry) {
+    this.#registry = registry;
+  }
+
+  get(schema: string): Promise<SchemaSource | SchemaProblem> {
+    const find = ({ state }: { readonly state: RegistryState }) => {
+      const version = versionOf(state, schema);
+      if (version !== undefined) return this.#sourceOf(state, version);
+      throw new RegistryError(
+        Codes.noSchema,
+        `The cluster's schema registry does not know the schema ${schemaIdOf(schema)}`,
+      );
+    };
+    return this.kept(schema) ?? orProblem(() => this.#registry().read(find));
+  }
+
+  kept(schema: string): Promise<SchemaSource | SchemaProblem> | undefined {
+    const { known } = this.#registry();
+    const version = known && versionOf(known, schema);
+    return version && orProblem(() => this.#sourceOf(known, version));
+  }
+
+  latestId(subject: string): Promise<number | SchemaProblem> {
+    return orProblem(() =>
+      this.#registry().read(({ state }) => findVersion(state, unaliased(state, subject), 'latest').id),
+    );
+  }
+
+  #sourceOf(state: RegistryState, version: Version): SchemaSource {
+    const known = this.#sources.get(version);
+    if (known !== undefined) return known;
+    const { imports, text, type } = wholeSchema(state, version);
+    const source = schemaSource({
+      form: type.toLowerCase() as SchemaSource['form'],
+      text,
+      imports,
+      framing: 'registry',
+    });
+    if (this.#sources.size >= MAX_KEPT_SCHEMAS) this.#sources.clear();
+    this.#sources.set(version, source);
+    return source;
+  }
+}
+
+function versionOf(state: RegistryState, schema: string): Version | undefined {
+  const id = schemaIdOf(schema);
+  const [version] = schema.startsWith('ids/')
+    ? state.withId(DEFAULT_CONTEXT, Number(id))
+    : state.withGuid(id);
+  return version;
+}
+
+async function orProblem<Value>(work: () => Value | Promise<Value>): Promise<Value | SchemaProblem> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof RegistryError)) throw error;
+    return new SchemaProblem(error.message, error.status === 404 ? 'unknown' : 'unavailable');
+  }
+}

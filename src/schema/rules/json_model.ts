@@ -1,0 +1,204 @@
+/* A JSON Schema of any draft as a graph in the words of 2020-12, without references and annotations. */
+
+import { dereference, type Schema, validate } from '@cfworker/json-schema';
+import type { SchemaForm, WholeSchema } from '../../registry/schema_judge.ts';
+import { parseExact, printExact, withSortedKeys } from './exact_json.ts';
+
+export type JsonSchema = boolean | Rules;
+type Named = Readonly<Record<string, JsonSchema>>;
+
+const ONE = [
+  'items',
+  'contains',
+  'additionalProperties',
+  'propertyNames',
+  'not',
+  'if',
+  'then',
+  'else',
+  'unevaluatedItems',
+  'unevaluatedProperties',
+] as const;
+const LISTS = ['allOf', 'anyOf', 'oneOf', 'prefixItems'] as const;
+const BY_NAME = ['properties', 'patternProperties', 'dependentSchemas'] as const;
+const NUMBERS = [
+  'minimum',
+  'maximum',
+  'exclusiveMinimum',
+  'exclusiveMaximum',
+  'multipleOf',
+  'minLength',
+  'maxLength',
+  'minItems',
+  'maxItems',
+  'minContains',
+  'maxContains',
+  'minProperties',
+  'maxProperties',
+] as const;
+const TYPES = ['null', 'boolean', 'integer', 'number', 'string', 'array', 'object'] as const;
+
+export type Rules = { [Key in (typeof ONE)[number]]?: JsonSchema } & {
+  [Key in (typeof LISTS)[number]]?: readonly JsonSchema[];
+} & { [Key in (typeof BY_NAME)[number]]?: Named } & { [Key in (typeof NUMBERS)[number]]?: number } & {
+  type?: readonly (typeof TYPES)[number][];
+  enum?: readonly unknown[];
+  pattern?: string;
+  uniqueItems?: true;
+  required?: readonly string[];
+  dependentRequired?: Readonly<Record<string, readonly string[]>>;
+  hasDefault?: true;
+};
+
+type Source = Readonly<Record<string, unknown>>;
+
+/** Relative references need an address. Nothing is ever fetched. */
+const BASE = 'https://schema.invalid/';
+const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
+
+const isSource = (json: unknown): json is Source =>
+  typeof json === 'object' && json !== null && !Array.isArray(json);
+const isNames = (json: unknown): json is string[] =>
+  Array.isArray(json) && json.every(each => typeof each === 'string');
+const plain = (text: string): unknown => JSON.parse(printExact(parseExact(text)));
+
+/** @throws {Error} if the schema is invalid */
+export function jsonModel({ imports, text }: Pick<WholeSchema, 'imports' | 'text'>): JsonSchema {
+  const main = plain(text);
+  if (typeof main !== 'boolean' && !isSource(main)) throw new Error('it must be an object, true or false');
+  const lookup = dereference(main as Schema, Object.create(null), new URL('main', BASE));
+  const roots = new Map<string, string>();
+  for (const { name, text: other } of imports) {
+    const base = new URL(name, (main as Schema).__absolute_uri__ ?? BASE);
+    base.hash = '';
+    const document = plain(other) as Schema;
+    for (const [uri, part] of Object.entries(dereference(document, Object.create(null), base)))
+      lookup[uri] ??= part;
+    roots.set(name.replace(/#$/, ''), document.__absolute_uri__ ?? base.href);
+  }
+  const resolve = (source: Source, key: string): unknown => {
+    const ref = String(source[key]);
+    const [name = '', fragment] = ref.split('#');
+    const uri = new URL(ref, (source as Schema).__absolute_uri__ ?? BASE).href.replace(/#$/, '');
+    const byName = roots.has(name)
+      ? new URL(`#${fragment ?? ''}`, roots.get(name)).href.replace(/#$/, '')
+      : '';
+    const target = lookup[uri] ?? lookup[byName] ?? (META_SCHEMA.test(uri) ? true : undefined);
+    if (target !== undefined) return target;
+    if (name === '' && key === '$dynamicRef')
+      return Object.values(lookup).find(each => (each as Source)['$dynamicAnchor'] === fragment);
+    throw new Error(
+      `"${ref}" refers to nothing. Addresses are never fetched: register that schema, and name it as a reference`,
+    );
+  };
+  return new JsonReader(resolve).read(main, '#');
+}
+
+export function jsonForm(schema: WholeSchema): SchemaForm {
+  const model = jsonModel(schema);
+  const json = parseExact(schema.text);
+  const { title } = plain(schema.text) as Source;
+  return {
+    canonical: printExact(json),
+    normalized: printExact(withSortedKeys(json)),
+    isDescriptor: false,
+    recordNames: typeof title === 'string' ? [title] : [],
+    fieldNames: typeof model === 'boolean' ? [] : Object.keys(model.properties ?? {}),
+  };
+}
+
+/** @returns why the schema refuses the value */
+export function whyRefused(schema: JsonSchema, value: unknown): string | undefined {
+  const { errors, valid } = validate(value, schema as Schema, '2020-12', {});
+  if (valid) return undefined;
+  const { error, instanceLocation } = errors.findLast(({ keyword }) => keyword !== 'false') ?? errors[0]!;
+  return `at ${instanceLocation}: ${error}`;
+}
+
+class JsonReader {
+  readonly #resolve: (source: Source, key: string) => unknown;
+  readonly #read = new Map<Source, Rules>();
+
+  constructor(resolve: (source: Source, key: string) => unknown) {
+    this.#resolve = resolve;
+  }
+
+  read(json: unknown, path: string): JsonSchema {
+    if (typeof json === 'boolean') return json;
+    if (!isSource(json)) throw new Error(`${path} must be a schema: an object, true or false`);
+    const known = this.#read.get(json);
+    if (known !== undefined) return known;
+    const rules: Rules = {};
+    this.#read.set(json, rules);
+    const source = modern(json);
+    const take = <Value>(key: string, isRight: (value: unknown) => value is Value, what: string) => {
+      const value = source[key];
+      if (value === undefined || isRight(value)) return value;
+      throw new Error(`${path}/${key} must be ${what}`);
+    };
+    const entriesOf = (key: string) => Object.entries(take(key, isSource, 'an object') ?? {});
+    for (const key of ONE)
+      if (source[key] !== undefined) rules[key] = this.read(source[key], `${path}/${key}`);
+    for (const key of LISTS) {
+      const list = take(key, Array.isArray, 'a list of schemas');
+      if (list !== undefined) rules[key] = list.map((each, at) => this.read(each, `${path}/${key}/${at}`));
+    }
+    for (const key of BY_NAME) {
+      const entries = entriesOf(key).map(([name, each]) => [name, this.read(each, `${path}/${key}/${name}`)]);
+      if (entries.length > 0) rules[key] = Object.setPrototypeOf(Object.fromEntries(entries), null);
+    }
+    for (const key of ['definitions', '$defs'])
+      for (const [name, each] of entriesOf(key)) this.read(each, `${path}/${key}/${name}`);
+    for (const key of ['$ref', '$dynamicRef', '$recursiveRef']) {
+      if (json[key] === undefined) continue;
+      rules.allOf = [...(rules.allOf ?? []), this.read(this.#resolve(json, key), String(json[key]))];
+    }
+    const isTypes = (value: unknown): value is string | string[] =>
+      [value].flat().every(each => TYPES.includes(each as 'null'));
+    const isLists = (value: unknown): value is Source =>
+      isSource(value) && Object.values(value).every(isNames);
+    const values = take('enum', Array.isArray, 'a list');
+    const type = take('type', isTypes, `one of ${TYPES.join(', ')}, or a list of them`);
+    const simple = {
+      ...Object.fromEntries(
+        NUMBERS.map(key => [key, take(key, value => typeof value === 'number', 'a number')]),
+      ),
+      type: type && [type].flat().sort(),
+      enum: values ?? ('const' in source ? [source['const']] : undefined),
+      pattern: take('pattern', value => typeof value === 'string', 'a text'),
+      uniqueItems: take('uniqueItems', value => typeof value === 'boolean', 'true or false') || undefined,
+      required: take('required', isNames, 'a list of names'),
+      dependentRequired: take('dependentRequired', isLists, 'an object with lists of names'),
+      hasDefault: 'default' in source || undefined,
+    };
+    if (values !== undefined && 'const' in source)
+      rules.allOf = [...(rules.allOf ?? []), { enum: [source['const']] }];
+    return Object.assign(
+      rules,
+      Object.fromEntries(Object.entries(simple).filter(([, value]) => value !== undefined)),
+    );
+  }
+}
+
+/** Renames the keywords of older drafts. */
+function modern(json: Source): Source {
+  const source = { ...json };
+  if (Array.isArray(json['items']))
+    Object.assign(source, { prefixItems: json['items'], items: json['additionalItems'] });
+  for (const bound of ['Minimum', 'Maximum']) {
+    const isExclusive = json[`exclusive${bound}`];
+    if (typeof isExclusive === 'boolean')
+      source[`exclusive${bound}`] = isExclusive ? json[bound.toLowerCase()] : undefined;
+  }
+  const dependencies = Object.entries(isSource(json['dependencies']) ? json['dependencies'] : {});
+  for (const [key, isList] of [
+    ['dependentRequired', true],
+    ['dependentSchemas', false],
+  ] as const) {
+    const some = dependencies.filter(([, each]) => Array.isArray(each) === isList);
+    if (some.length > 0) source[key] = { ...(json[key] as Source), ...Object.fromEntries(some) };
+  }
+  // Before draft 4, a property said itself that it is required.
+  if (typeof json['required'] === 'boolean') source['required'] = undefined;
+  return source;
+}

@@ -1,0 +1,35 @@
+import { contextOf, DEFAULT_CONTEXT } from '../registry/subject_name.ts';
+import type { SchemaLookup } from './schema_lookup.ts';
+import { SchemaProblem } from './schema_problem.ts';
+import type { SchemaProcess } from './schema_process.ts';
+import { schemaSource } from './schema_task.ts';
+
+/** Turns JSON into the bytes that a registry's serializer would write. */
+export type SubjectEncoder = (json: string) => Promise<Buffer | SchemaProblem>;
+
+/** Encodes with the latest version of a subject. @param messageType of a Protobuf schema; by default its first one */
+export async function subjectEncoder(
+  { process, schemas }: { readonly schemas: SchemaLookup; readonly process: SchemaProcess },
+  subject: string,
+  messageType?: string,
+): Promise<SubjectEncoder | SchemaProblem> {
+  if (contextOf(subject) !== DEFAULT_CONTEXT)
+    return new SchemaProblem(
+      `${subject} is in another context, whose ids are its own: end schema.registry.url with /contexts/NAME instead`,
+      'invalid',
+    );
+  const id = await schemas.latestId(subject);
+  if (id instanceof SchemaProblem) return id;
+  const found = await schemas.get(`ids/${id}`);
+  if (found instanceof SchemaProblem) return found;
+  const { key: _, ...source } = found;
+  const schema = schemaSource({ ...source, messageType });
+  const prefix = Buffer.alloc(5);
+  prefix.writeInt32BE(id, 1);
+  return async json => {
+    const payload = await process.encode(schema, json);
+    if (!(payload instanceof SchemaProblem)) return Buffer.concat([prefix, payload]);
+    const verdict = payload.kind === 'mismatch' ? 'It does not match' : 'Cannot use';
+    return new SchemaProblem(`${verdict} the latest schema of ${subject}: ${payload.message}`, payload.kind);
+  };
+}

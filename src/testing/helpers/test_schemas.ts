@@ -1,0 +1,108 @@
+import type { ProducerRecord } from '../../client/producer/delivery.ts';
+import type { Registry } from '../../registry/registry.ts';
+import type { SchemaType } from '../../registry/schema_judge.ts';
+import { qualified } from '../../registry/subject_name.ts';
+import { quoteLargeNumbers } from '../../schema/json_text.ts';
+import { OwnSchemas } from '../../schema/own_schemas.ts';
+import { PartDecoder } from '../../schema/part_decoder.ts';
+import { SchemaProblem } from '../../schema/schema_problem.ts';
+import type { SchemaProcess } from '../../schema/schema_process.ts';
+import { subjectEncoder } from '../../schema/subject_encoder.ts';
+import type * as api from '../api.ts';
+import type { TestNode } from '../test_node.ts';
+import { warnOfUnknownKeys } from './options.ts';
+
+const PARTS = ['key', 'value'] as const;
+
+/** The cluster's schema registry, as the helpers use it: without HTTP, a login, or the faults of clients. */
+export class TestSchemas {
+  readonly #nodes: readonly TestNode[];
+  readonly #process: SchemaProcess;
+  readonly #schemas = new OwnSchemas(() => this.#registry);
+
+  constructor(nodes: readonly TestNode[], process: SchemaProcess) {
+    this.#nodes = nodes;
+    this.#process = process;
+  }
+
+  get #registry(): Registry {
+    const broker = this.#nodes.find(node => node.isAnswering)?.broker;
+    if (broker === undefined) throw new Error('The schema registry needs a running broker');
+    return broker.parts.registry;
+  }
+
+  async register(subject: string, schema: string | object, options: api.SchemaOptions): Promise<number> {
+    warnOfUnknownKeys('registerSchema', options, ['type', 'references']);
+    const { references = [], type = 'avro' } = options;
+    if (!['avro', 'protobuf', 'json'].includes(type))
+      throw new TypeError(`type is "${type}": use avro, protobuf or json`);
+    const { id } = await this.#registry.register({
+      subject: qualified(subject),
+      schema: typeof schema === 'string' ? schema : JSON.stringify(schema),
+      schemaType: type.toUpperCase() as SchemaType,
+      references: references.map(({ version = -1, ...names }) => ({ ...names, version })),
+    });
+    return id;
+  }
+
+  /** @param plain the records as they would be written without schemas */
+  async encode(
+    given: readonly unknown[],
+    plain: readonly ProducerRecord[],
+    options: api.ProduceOptions,
+  ): Promise<ProducerRecord[]> {
+    const records = plain.map(record => ({ ...record }));
+    for (const part of PARTS) {
+      const subject = options[`${part}Subject`];
+      if (subject === undefined) continue;
+      const tools = { schemas: this.#schemas, process: this.#process };
+      const encode = orThrow(
+        await subjectEncoder(tools, subject, part === 'value' ? options.message : undefined),
+      );
+      for (const [at, record] of records.entries()) {
+        if (record[part] == null) continue;
+        const own = given[at];
+        const value = typeof own === 'string' ? own : (own as api.NewRecord)[part];
+        const json = JSON.stringify(value, (_, each) => (typeof each === 'bigint' ? String(each) : each));
+        record[part] = orThrow(await encode(json), `Cannot produce the ${part} of record ${at}. `);
+      }
+    }
+    return records;
+  }
+
+  async decode(records: readonly api.StoredRecord[]): Promise<api.StoredRecord[]> {
+    const encoded = records.map(({ keyBytes, valueBytes, headerBytes }) => ({
+      key: keyBytes as Buffer | null,
+      value: valueBytes as Buffer | null,
+      headers: headerBytes as never,
+    }));
+    for (const part of PARTS) {
+      const decoder = new PartDecoder(part, { process: this.#process, schemas: this.#schemas });
+      for (const [at, record] of records.entries()) {
+        await decoder.decode(encoded, at);
+        const result = decoder.resultOf(encoded[at]!);
+        // Binary keys often begin with a zero byte, without being a schema's.
+        if (
+          result === undefined ||
+          (part === 'key' && result instanceof SchemaProblem && result.kind === 'unknown')
+        )
+          continue;
+        const { text } = orThrow(
+          result,
+          `Cannot decode the ${part} at offset ${record.offset} of partition ${record.partition}. `,
+        );
+        Object.assign(record, { [part]: text, [`${part}Data`]: JSON.parse(quoteLargeNumbers(text)) });
+      }
+    }
+    return [...records];
+  }
+
+  close(): void {
+    this.#process.close();
+  }
+}
+
+function orThrow<Value>(value: Value | SchemaProblem, prefix = ''): Value {
+  if (value instanceof SchemaProblem) throw new Error(prefix + value.message);
+  return value;
+}
