@@ -43,6 +43,10 @@ export class JournaledLogs {
     return new JournaledLogs(disk, directory, await readJournal(disk, directory.path));
   }
 
+  get hasHead(): boolean {
+    return this.#journal.head !== undefined;
+  }
+
   get problem(): string | undefined {
     return this.#journal.problem;
   }

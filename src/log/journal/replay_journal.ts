@@ -5,7 +5,7 @@ import { TaskSlots } from '../../model/tasks/task_slots.ts';
 import { CACHING_MARK } from '../recovery/caching_mark.ts';
 import { isOutOfSpace } from '../space/reserve_file.ts';
 import { removeJournalFiles } from './journal_files.ts';
-import { JOURNAL_HEAD_FILE, TICKET_FILE } from './journal_format.ts';
+import { JOURNAL_FILES, JOURNAL_HEAD_FILE, TICKET_FILE } from './journal_format.ts';
 import { type JournalDirectory, type JournaledLog, JournaledLogs } from './journaled_logs.ts';
 import { hasJournal, type Run } from './read_journal.ts';
 
@@ -57,11 +57,10 @@ export async function replayJournal(
       throw explained(result.reason, journal);
   if (isThere) await removeJournalFiles(disk, directory.path);
   if (replayed.logs === 0) return;
+  // A missing commit does not tell which of the two files had it.
+  const name = journal.hasHead ? JOURNAL_FILES.join(' or ') : JOURNAL_HEAD_FILE;
   if (journal.problem !== undefined)
-    directory.damagedFiles.add(
-      `${directory.path}/${JOURNAL_HEAD_FILE}`,
-      `the journal is not whole: ${journal.problem}`,
-    );
+    directory.damagedFiles.add(`${directory.path}/${name}`, `the journal is not whole: ${journal.problem}`);
   const fields = {
     directory: directory.path,
     ...replayed,
