@@ -1,4 +1,5 @@
 /* The clients of the suite: how each one's program is built and started, and which of the common cases it can't do. */
+
 import { join } from 'node:path';
 import type { Command } from '../harness/children.ts';
 import { buildRelease } from '../harness/last_release.ts';
@@ -9,6 +10,7 @@ import { cases as interopCases } from './interop/cases.ts';
 import { cases as javaToolCases, loginCases as javaToolLoginCases } from './java-tools/cases.ts';
 import { cases as commandCases, loginCases as commandLoginCases } from './odradek-cli/cases.ts';
 import { cases as prometheusCases } from './prometheus/cases.ts';
+import { cases as registryCases } from './registry/cases.ts';
 import {
   type ClientOptions,
   commandOptions,
@@ -242,6 +244,47 @@ const prometheus: Client = {
   },
 };
 
+/** The clients of schema registries, against three nodes that it starts itself. */
+const registry: Client = {
+  name: 'registry',
+  cases: Object.keys(registryCases),
+  async prepare(workshop) {
+    for (const tool of [TOOLS.npm, TOOLS.java, TOOLS.maven]) await requireTool(tool);
+    const [folder, avro] = [join(here, 'registry'), join(workshop.cache, 'avro')];
+    await build(workshop, {
+      what: 'installing the clients of schema registries with npm',
+      into: join(folder, 'node/node_modules'),
+      sources: [join(folder, 'node/package-lock.json')],
+      steps: [{ file: 'npm', args: ['ci', '--ignore-scripts'], cwd: join(folder, 'node') }],
+    });
+    const pom = join(folder, 'avro/pom.xml');
+    const maven = [
+      '--quiet',
+      '--batch-mode',
+      '--file',
+      pom,
+      `-DoutputDirectory=${avro}`,
+      'dependency:copy-dependencies',
+    ];
+    await build(workshop, {
+      what: 'fetching Apache Avro with Maven',
+      into: avro,
+      sources: [pom],
+      steps: [{ file: 'mvn', args: maven }],
+    });
+    const env = {
+      CONFORMANCE_AVRO: avro,
+      CONFORMANCE_GO: await buildGo(workshop, join(folder, 'franz-go-sr')),
+      CONFORMANCE_PYTHON: await buildPython(
+        workshop,
+        'registry-python',
+        join(folder, 'python/requirements.txt'),
+      ),
+    };
+    return { file: process.execPath, args: ['--import', 'tsx', join(folder, 'main.ts')], env };
+  },
+};
+
 export const CLIENTS: readonly Client[] = [
   javaTools,
   files,
@@ -272,4 +315,5 @@ export const CLIENTS: readonly Client[] = [
   odradekCli,
   interop,
   prometheus,
+  registry,
 ];

@@ -61,6 +61,10 @@ spread:
 # The pod's label that becomes broker.rack, if the pod has it.
 rackLabel: topology.kubernetes.io/zone
 
+# Serves Confluent's API for schemas on port 8081 of the Service.
+schemaRegistry:
+  enabled: false
+
 podDisruptionBudget:
   enabled: true
 

@@ -5,8 +5,8 @@ const HEAD = `# Commands
 
 This page lists all commands. \`npm run docs -- cli\` generates it from the help texts that \`odradek COMMAND --help\` prints.
 
-The commands use Kafka's protocol, so they also work with Apache Kafka. The exception is \`alert\`, which uses the HTTP API
-of the nodes.
+The commands use Kafka's protocol, so they also work with Apache Kafka. \`alert\` uses the HTTP API
+of the nodes instead, and \`schema\` that of a schema registry.
 
 ## Common options
 

@@ -283,7 +283,7 @@ export class Controller implements MetadataSubscriber {
   }
 
   countSchemaId(request: ReceivedRegistryCall<'toController'>): Answer<typeof RegistryResponse> {
-    return this.#decide(({ image }) => countSchemaId(image, request));
+    return this.#decide(context => countSchemaId(context, request));
   }
 
   changeTrash(request: ReceivedTrashCall<'toController'>): Answer<typeof TrashResponse> {

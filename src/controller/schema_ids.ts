@@ -13,16 +13,20 @@ import { Failure } from '../model/failure.ts';
 import { MAX_SCHEMA_CONTEXTS } from '../model/limits.ts';
 import { SCHEMAS_TOPIC } from '../model/topic_name.ts';
 import type { ReceivedRegistryCall } from '../peers/calls/registry_calls.ts';
+import { crc32c } from '../records/crc32c.ts';
 import { MAX_INT } from '../settings/setting.ts';
 import { STORAGE_KEYS, StoredSetting } from '../settings/storage.ts';
+import type { ControllerContext } from './controller_context.ts';
 import { atomically, type Decision } from './decision.ts';
 
-/** More schemas than a cluster gets between two backups. 31 bits have room for 21,000 such gaps. */
-const SCHEMA_ID_GAP = 100_000;
+/** More schemas than a cluster gets between two backups. */
+const MIN_GAP = 100_000;
+/** The lost ids may begin behind a gap themselves, so each gap has another size. 31 bits have room for 2,000 of the largest. */
+const MAX_GAP = 1_000_000;
 
 interface IdCount {
   readonly highestId: number;
-  /** The {@link originOf} the cluster when it gave the last id; `?` if it has only imported some. */
+  /** The {@link originOf} the cluster when it gave the last id. */
   readonly origin: string;
   readonly context: string;
 }
@@ -43,24 +47,25 @@ const ownerOf = (slot: number) => String(-(2 ** 30) - 1 - slot);
 export const hasSchemaIds = ({ configs }: MetadataImage): boolean =>
   ID_COUNT.read(configs, ownerOf(0)) !== undefined;
 
-/** Changes with each disaster recovery, and with each restore or mirror of `_schemas`. */
+/** The origin of a cluster whose records can have no ids but its own. */
+const OWN_ORIGIN = '0/0/';
+
+/**
+ * Changes with each disaster recovery, restore and mirror, and with each seal of `_schemas`. Records from another cluster have its
+ * ids, whether or not its schemas came too.
+ */
 function originOf({ configs, topics }: MetadataImage): string {
+  const owners = new Set<string>();
+  for (const { name } of topics.all()) owners.add(lastImportOf(configs, name)?.owner ?? '');
+  owners.delete('');
+  const imports = owners.size === 0 ? 0 : crc32c(Buffer.from([...owners].sort().join()));
   const status = lastImportOf(configs, SCHEMAS_TOPIC);
   const copy = status === undefined ? '' : `${topics.byName(SCHEMAS_TOPIC)?.id}:${status.epoch}`;
-  return `${DISASTER_RECOVERY_STATE.read(configs).formerIds.length}/${copy}`;
-}
-
-/** Records that came from another cluster have its ids, whether or not its schemas came too. */
-function hasForeignIds(image: MetadataImage): boolean {
-  const { configs, topics } = image;
-  return (
-    originOf(image) !== '0/' ||
-    [...topics.all()].some(({ name }) => lastImportOf(configs, name) !== undefined)
-  );
+  return `${DISASTER_RECOVERY_STATE.read(configs).formerIds.length}/${imports}/${copy}`;
 }
 
 export function countSchemaId(
-  image: MetadataImage,
+  { image, random }: Pick<ControllerContext, 'image' | 'random'>,
   { context, highestId: known, operation }: ReceivedRegistryCall<'toController'>,
 ): Decision<RegistryAnswer> | Failure {
   let slot = 0;
@@ -71,14 +76,14 @@ export function countSchemaId(
       Errors.POLICY_VIOLATION,
       `The registry has had the maximum of ${MAX_SCHEMA_CONTEXTS} contexts: use one of them`,
     );
-  const { highestId: counted = 0, origin: before = '?' } = countAt() ?? {};
+  const { highestId: counted = 0, origin: before = OWN_ORIGIN } = countAt() ?? {};
   const highestId = Math.max(counted, known);
   const store = (count: IdCount) => [storedRecord(ID_COUNT, count, ownerOf(slot))];
   if (operation === 'reserveId')
     return atomically({}, known > counted ? store({ highestId, origin: before, context }) : []);
   const origin = originOf(image);
-  const mayBeBehind = before === '?' ? hasForeignIds(image) : before !== origin;
-  const id = highestId + 1 + (mayBeBehind ? SCHEMA_ID_GAP : 0);
+  const gap = before === origin ? 0 : MIN_GAP + Math.floor(random.fraction() * (MAX_GAP - MIN_GAP));
+  const id = highestId + 1 + gap;
   if (id > MAX_INT)
     return new Failure(
       Errors.POLICY_VIOLATION,

@@ -85,7 +85,15 @@ export function reportsLogEnds(broker: CapableNode | undefined): boolean {
 
 /** The features that the cluster does without because of this node. */
 export function featuresHeldBack(node: CapableNode): string[] {
-  const needEveryNode = ['demotion', 'objections', 'trash', 'backup', 'imports', 'tiered.storage'] as const;
+  const needEveryNode = [
+    'demotion',
+    'objections',
+    'trash',
+    'backup',
+    'imports',
+    'tiered.storage',
+    'schema.registry',
+  ] as const;
   return needEveryNode.filter(capability => !hasCapability(node, capability)).map(titleOf);
 }
 

@@ -175,14 +175,19 @@ export const MAX_EXPORTS = 4;
 export const MAX_KEPT_SCHEMAS = 500;
 export const MAX_SCHEMA_BYTES = 1024 * 1024;
 export const MAX_SCHEMA_REFERENCES = 200;
-/** The versions and contexts of the cluster's own registry, the length of a subject, and the changes that may wait at a node. */
+/** The versions, size and contexts of the cluster's own registry, the length of a subject, and the changes that may wait at a node. */
 export const MAX_SCHEMA_VERSIONS = 200_000;
+export const MAX_REGISTRY_BYTES = 128 * 1024 * 1024;
 export const MAX_SCHEMA_CONTEXTS = 1_000;
 export const MAX_SUBJECT_CHARACTERS = 1_000;
 export const MAX_WAITING_SCHEMA_CHANGES = 1_000;
+/** A schema with all that it refers to; the metadata and rules of a version or a config; the depth of JSON around a schema. */
+export const MAX_WHOLE_SCHEMA_BYTES = 4 * MAX_SCHEMA_BYTES;
+export const MAX_CONTRACT_BYTES = 64 * 1024;
+export const MAX_REGISTRY_JSON_DEPTH = 32;
 /** The reasons that the refusal of an incompatible schema lists. */
 export const MAX_SHOWN_CONFLICTS = 20;
-/** The schemas in one batch that are new to its topic's leader. */
+/** The schemas of a batch that its leader verifies in one round. */
 export const MAX_BATCH_SCHEMAS = 1_000;
 /** Time and heap for parsing a user's schema and converting one record, and the tasks that may wait for that. */
 export const MAX_SCHEMA_TASK_MS = 3_000;

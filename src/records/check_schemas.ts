@@ -25,7 +25,10 @@ export class UnverifiedSchemasFailure extends Failure {
   readonly schemas: readonly Unverified[];
 
   constructor(schemas: readonly Unverified[]) {
-    super(Errors.INVALID_RECORD, 'The schemas of the batch are not verified yet');
+    super(
+      Errors.INVALID_RECORD,
+      'The schemas of the batch are not verified yet, so nothing was written: try again',
+    );
     this.schemas = schemas;
   }
 }
@@ -50,7 +53,7 @@ export class SchemaCheck {
     this.#parts = PARTS.filter(part => rules[part] !== undefined);
   }
 
-  /** Takes precedence over the errors of single records. */
+  /** Counts only if no record has an error. */
   get failure(): UnverifiedSchemasFailure | undefined {
     return this.#unverified.size === 0
       ? undefined
@@ -68,8 +71,7 @@ export class SchemaCheck {
         return `The ${part} has no schema id, but the topic has confluent.${part}.schema.validation: write it with the serializer of a schema registry`;
       if (this.#rules[part]!.has(schema)) continue;
       const key = `${part} ${schema}`;
-      if (refusals !== undefined)
-        return refusals.get(key) ?? `The batch has more than ${MAX_BATCH_SCHEMAS} different schemas`;
+      if (refusals?.has(key) === true) return refusals.get(key);
       if (this.#unverified.size < MAX_BATCH_SCHEMAS) this.#unverified.set(key, { part, schema });
     }
     return undefined;

@@ -243,8 +243,7 @@ function findErrors(
     refusedCount++;
     if (errors.length < MAX_RECORD_ERRORS) errors.push({ batchIndex: record.index, message });
   });
-  if (schemas?.failure !== undefined) return schemas.failure;
-  return refusedCount === 0 ? undefined : refuse(batch, { code, refusedCount, errors });
+  return refusedCount === 0 ? schemas?.failure : refuse(batch, { code, refusedCount, errors });
 }
 
 /** Refuses a batch because of a field in its header that applies to all records. */

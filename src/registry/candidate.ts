@@ -1,4 +1,4 @@
-import { MAX_SCHEMA_BYTES, MAX_SHOWN_CONFLICTS } from '../model/limits.ts';
+import { MAX_SCHEMA_BYTES, MAX_SCHEMA_REFERENCES, MAX_SHOWN_CONFLICTS } from '../model/limits.ts';
 import { wholeSchema } from './lookups.ts';
 import { Codes, RegistryError } from './registry_error.ts';
 import { type RegistryState, referredSubject, type Version } from './registry_state.ts';
@@ -9,6 +9,7 @@ import {
   mergedRules,
   type Reference,
   type RuleSet,
+  refuseLargeContract,
   type SchemaContent,
 } from './schema_content.ts';
 import { digestOf, type SchemaForms } from './schema_forms.ts';
@@ -28,6 +29,9 @@ export interface SchemaRequest {
   readonly id?: number | undefined;
   readonly version?: number | undefined;
   readonly normalizes?: boolean | undefined;
+  /** For an import: the GUID that records may have, and whether a schema that can't be parsed here is stored too. */
+  readonly guid?: string | undefined;
+  readonly isVerbatim?: boolean | undefined;
 }
 
 export interface Judging {
@@ -52,7 +56,7 @@ export async function candidateOf({ forms, state }: Judging, request: SchemaRequ
   const config = configOf(state, subject);
   const isImport = modeOf(state, subject) === 'IMPORT' && request.id !== undefined;
   const previous = isImport ? undefined : state.versionsOf(subject).at(-1);
-  const source = request.schema ? request : previous;
+  const source = request.schema ? request : (request.metadata ?? request.ruleSet) && previous;
   if (source?.schema === undefined)
     throw new RegistryError(Codes.invalidSchema, 'Invalid schema: it is empty');
   if (Buffer.byteLength(source.schema) > MAX_SCHEMA_BYTES)
@@ -60,11 +64,14 @@ export async function candidateOf({ forms, state }: Judging, request: SchemaRequ
       Codes.tooLarge,
       `The schema is larger than the maximum of ${MAX_SCHEMA_BYTES} bytes: move parts of it into references`,
     );
+  if (source.references.length > MAX_SCHEMA_REFERENCES)
+    throw new RegistryError(Codes.tooLarge, `The schema refers to more than ${MAX_SCHEMA_REFERENCES} others`);
   const normalizes = request.normalizes === true || (config.normalize === true && !isImport);
   const references = source.references.map(each => {
     const latest = each.version === -1 ? state.versionsOf(referredSubject(each, subject)).at(-1) : undefined;
     return { name: each.name, subject: each.subject, version: latest?.version ?? each.version };
   });
+  refuseLargeContract([request.metadata, request.ruleSet]);
   const inherited = isImport ? {} : config;
   const given: SchemaContent = {
     schemaType: source.schemaType,
@@ -72,7 +79,7 @@ export async function candidateOf({ forms, state }: Judging, request: SchemaRequ
     references: normalizes && source.schemaType !== 'AVRO' ? sorted(references) : references,
     metadata: mergedMetadata(
       inherited.defaultMetadata,
-      request.metadata ?? previous?.metadata,
+      request.metadata ?? inheritedMetadata(previous),
       inherited.overrideMetadata,
     ),
     ruleSet: mergedRules(
@@ -81,8 +88,12 @@ export async function candidateOf({ forms, state }: Judging, request: SchemaRequ
       inherited.overrideRuleSet,
     ),
   };
-  const whole = wholeSchema(state, { ...given, subject });
-  const form = await forms.ask('form', whole);
+  refuseLargeContract([given.metadata, given.ruleSet]);
+  const { form, whole } = await parsed(
+    { forms, state },
+    { ...given, subject },
+    isImport && request.isVerbatim === true,
+  );
   if (normalizes && form.flaw !== undefined)
     throw new RegistryError(Codes.invalidSchema, `Invalid schema: ${form.flaw}`);
   // An imported text stays as it is, because its GUID is made from it.
@@ -99,6 +110,30 @@ export async function candidateOf({ forms, state }: Judging, request: SchemaRequ
     config,
     isNormalized: normalizes || form.isDescriptor,
   };
+}
+
+/** The property with the number of a version would be wrong in the next one. */
+function inheritedMetadata(previous: Version | undefined): Metadata | undefined {
+  const { 'confluent:version': _, ...properties } = previous?.metadata?.properties ?? {};
+  return { ...previous?.metadata, properties };
+}
+
+async function parsed(
+  { forms, state }: Judging,
+  content: SchemaContent & { readonly subject: string },
+  takesAny: boolean,
+): Promise<Pick<Candidate, 'form' | 'whole'>> {
+  try {
+    const whole = wholeSchema(state, content);
+    return { whole, form: await forms.ask('form', whole) };
+  } catch (error) {
+    if (!takesAny || !(error instanceof RegistryError) || error.code === Codes.unavailable) throw error;
+    const { schema: text, schemaType: type } = content;
+    return {
+      whole: { type, text, imports: [] },
+      form: { canonical: text, normalized: text, isDescriptor: false, recordNames: [], fieldNames: [] },
+    };
+  }
 }
 
 const sorted = (references: readonly Reference[]) =>

@@ -1,4 +1,4 @@
-import { MAX_SCHEMA_REFERENCES } from '../model/limits.ts';
+import { MAX_SCHEMA_REFERENCES, MAX_WHOLE_SCHEMA_BYTES } from '../model/limits.ts';
 import { Codes, noSubject, noVersion, RegistryError } from './registry_error.ts';
 import { type RegistryState, referredSubject, type Version } from './registry_state.ts';
 import type { SchemaContent } from './schema_content.ts';
@@ -39,28 +39,39 @@ export function versionsWithId(state: RegistryState, id: number, subject: string
   );
 }
 
-/** A schema with those that it refers to. @throws {RegistryError} */
-export function wholeSchema(
-  state: RegistryState,
-  content: SchemaContent & { readonly subject: string },
-): WholeSchema {
-  const imports: { name: string; text: string }[] = [];
-  const seen = new Set<string>();
-  const follow = ({ references, subject }: typeof content): void => {
+type Referring = SchemaContent & { readonly subject: string };
+
+/** A schema with those that it refers to. Of several references with one name, the nearest counts. @throws {RegistryError} */
+export function wholeSchema(state: RegistryState, content: Referring): WholeSchema {
+  const targets = new Map<string, Version>();
+  const reached: Referring[] = [content];
+  for (const { references, subject } of reached) {
     for (const reference of references) {
-      const { name, version } = reference;
-      const target = state.version(referredSubject(reference, subject), version);
+      if (targets.has(reference.name)) continue;
+      const target = state.version(referredSubject(reference, subject), reference.version);
       if (target === undefined) {
-        const text = `Invalid schema: it refers to version ${version} of ${reference.subject}, which does not exist. Register that first`;
+        const text = `Invalid schema: it refers to version ${reference.version} of ${reference.subject}, which does not exist. Register that first`;
         throw new RegistryError(Codes.invalidSchema, text);
       }
-      const key = JSON.stringify([name, target.subject, version]);
-      if (seen.has(key)) continue;
-      if (seen.add(key).size > MAX_SCHEMA_REFERENCES)
+      if (targets.set(reference.name, target).size > MAX_SCHEMA_REFERENCES)
         throw new RegistryError(
           Codes.tooLarge,
           `The schema refers to more than ${MAX_SCHEMA_REFERENCES} others`,
         );
+      reached.push(target);
+    }
+  }
+  if (reached.reduce((sum, { schema }) => sum + schema.length, 0) > MAX_WHOLE_SCHEMA_BYTES)
+    throw new RegistryError(
+      Codes.tooLarge,
+      `The schema and its references are larger than the maximum of ${MAX_WHOLE_SCHEMA_BYTES} bytes`,
+    );
+  const imports: { name: string; text: string }[] = [];
+  const follow = ({ references }: Referring): void => {
+    for (const { name } of references) {
+      const target = targets.get(name);
+      if (target === undefined) continue;
+      targets.delete(name);
       follow(target);
       imports.push({ name, text: target.schema });
     }

@@ -1,4 +1,3 @@
-import { MAX_SCHEMA_VERSIONS } from '../model/limits.ts';
 import { MAX_INT } from '../settings/setting.ts';
 import {
   type Candidate,
@@ -13,7 +12,7 @@ import { contextRecord, removed, type VersionValue, versionRecord } from './regi
 import { type RegistryState, referredSubject, type Version } from './registry_state.ts';
 import { guidOf, isSameContent } from './schema_content.ts';
 import { ALL_CONTEXTS, checkSubject, contextOf, DEFAULT_CONTEXT, nameOf } from './subject_name.ts';
-import { type Change, modeOf, refuseReadOnly } from './subject_settings.ts';
+import { type Change, modeOf, refuseFull, refuseReadOnly } from './subject_settings.ts';
 
 /** The ids of one context, which the active controller counts. */
 export interface IdSource {
@@ -56,11 +55,7 @@ export async function register(
       : 'is not in import mode: leave the id out, or set the mode IMPORT';
     throw new RegistryError(Codes.notPermitted, `Subject ${subject} ${why}`);
   }
-  if (state.versionCount >= MAX_SCHEMA_VERSIONS)
-    throw new RegistryError(
-      Codes.notPermitted,
-      `The registry has the maximum of ${MAX_SCHEMA_VERSIONS} versions: delete some permanently`,
-    );
+  refuseFull(state);
   const candidate = await candidateOf(judging, request);
   const all = state.versionsOf(subject, true);
   const next = (all.at(-1)?.version ?? 0) + 1;
@@ -74,7 +69,11 @@ export async function register(
     ? await imported(judging, candidate, { id: request.id!, version }, ids)
     : await added(judging, candidate, ids);
   const value = { ...content, subject, version, id, deleted: false };
-  const guid = [...state.withId(contextOf(subject), id)][0]?.guid ?? guidOf(content);
+  const [holder] = state.withId(contextOf(subject), id);
+  const guid = (isImport ? request.guid : undefined) ?? holder?.guid ?? guidOf(content);
+  const [namesake] = guid === request.guid ? state.withGuid(guid) : [];
+  if (namesake !== undefined && namesake.schema !== content.schema)
+    throw new RegistryError(Codes.notPermitted, `The GUID ${guid} belongs to another schema`);
   const context = contextOf(subject);
   // A soft-deleted version returns under a new number.
   const superseded = all.filter(
@@ -137,6 +136,8 @@ async function imported(
 ): Promise<Identified> {
   const { state } = judging;
   const { content, subject } = candidate;
+  // Records may have the id, even if its schema is refused.
+  await ids.reserve(id);
   const [holder] = state.withId(contextOf(subject), id);
   if (holder !== undefined && (await findSame(judging, candidate, [holder])) === undefined)
     throw new RegistryError(
@@ -149,6 +150,5 @@ async function imported(
       Codes.notPermitted,
       `Version ${version} of ${subject} has the id ${before.id}, not ${id}: delete it permanently first`,
     );
-  await ids.reserve(id);
   return { id, content: holder === undefined ? content : contentOf(holder) };
 }

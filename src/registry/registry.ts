@@ -1,3 +1,4 @@
+import { findIncapableNode } from '../metadata/capabilities.ts';
 import { importOf } from '../metadata/topic_import.ts';
 import { Errors, errorText, isRetriable } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
@@ -35,7 +36,7 @@ export interface View extends Judging {
 
 interface RegistrationHooks {
   /** Throws if the client may not register under the subject, for which the requested one may be an alias. */
-  readonly admit?: (subject: string) => void;
+  readonly admit?: (subject: string, state: RegistryState) => void;
   /** Called if the schema is new to the subject. */
   readonly stored?: (version: Registered) => void;
 }
@@ -122,7 +123,7 @@ export class Registry {
   async register(given: SchemaRequest, { admit, stored }: RegistrationHooks = {}): Promise<Registered> {
     const requestIn = ({ state }: Judging) => {
       const subject = unaliased(state, given.subject);
-      admit?.(subject);
+      admit?.(subject, state);
       return { ...given, subject };
     };
     // Producers that start repeat their schemas, which needs neither a turn nor a quorum.
@@ -146,6 +147,8 @@ export class Registry {
   #idsOf(context: string): IdSource {
     let taken: number | undefined;
     const ask = async (operation: 'nextId' | 'reserveId', highestId: number) => {
+      const older = findIncapableNode(this.#parts.image().cluster, 'schema.registry', { voterIds: [] });
+      if (older !== undefined) throw new RegistryError(Codes.unavailable, older);
       const answer = this.#obstacle() ?? (await this.#parts.askController({ operation, context, highestId }));
       if (failed(answer)) throw errorOf(answer);
       return answer.id;
@@ -225,6 +228,8 @@ export class Registry {
     const { askBroker, clock, createTopic, nodeId, replica } = this.#parts;
     const { topic } = this.#reader;
     if (topic === undefined) {
+      const older = findIncapableNode(this.#parts.image().cluster, 'schema.registry', { voterIds: [] });
+      if (older !== undefined) return new Failure(Errors.POLICY_VIOLATION, older);
       const code = await createTopic();
       return code === undefined
         ? { differs: true }

@@ -1,3 +1,4 @@
+import { hasCapability } from '../metadata/capabilities.ts';
 import type { TopicImage } from '../metadata/image/topics_image.ts';
 import { importOf } from '../metadata/topic_import.ts';
 import { Errors } from '../model/error_codes.ts';
@@ -89,6 +90,11 @@ export class RegistryReader {
     const failure = await this.#follow(topic.id, async position => {
       const leader = this.topic?.partitions[0]?.leader;
       if (leader === undefined || leader < 0) return behind(`${SCHEMAS_TOPIC} has no leader`);
+      const broker = image().cluster.brokers.get(leader);
+      if (broker?.release !== undefined && !hasCapability(broker, 'schema.registry'))
+        return behind(
+          `broker ${leader} leads ${SCHEMAS_TOPIC}, and runs a release without a schema registry: upgrade it`,
+        );
       if (leader !== nodeId)
         return await askBroker(leader, { operation: 'read', topicId: topic.id, ...position });
       const own = replica(topic.id);

@@ -1,6 +1,13 @@
 /* The records of `_schemas`, in Confluent's format: keys and values are JSON. */
 
-import { isJson, isMetadata, isReferences, type Json, type SchemaContent } from './schema_content.ts';
+import {
+  isJson,
+  isMetadata,
+  isReferences,
+  isTooDeep,
+  type Json,
+  type SchemaContent,
+} from './schema_content.ts';
 import type { SchemaType } from './schema_judge.ts';
 import { qualified } from './subject_name.ts';
 
@@ -15,6 +22,7 @@ export interface Stored {
   readonly keys: readonly string[];
   /** With the fields that only other registries know. */
   readonly value: Json;
+  readonly sizeBytes: number;
 }
 
 export interface VersionValue extends SchemaContent {
@@ -44,7 +52,7 @@ export function entryOf(record: RegistryRecord): Entry | undefined {
   } catch {
     return undefined;
   }
-  if (!isJson(key) || (value !== null && !isJson(value))) return undefined;
+  if (!isJson(key) || (value !== null && !isJson(value)) || isTooDeep(value)) return undefined;
   const { context, keytype: type, version } = key;
   const subject = key['subject'] ?? '';
   if (typeof type !== 'string' || typeof subject !== 'string') return undefined;

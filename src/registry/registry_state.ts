@@ -6,7 +6,7 @@ import {
   type VersionValue,
   versionIn,
 } from './registry_records.ts';
-import { guidOf, isSameContent, type Reference } from './schema_content.ts';
+import { guidOf, isSameContent, type Json, type Reference } from './schema_content.ts';
 import { contextOf, DEFAULT_CONTEXT, nameOf, qualified } from './subject_name.ts';
 
 /** A version of a subject. */
@@ -53,6 +53,12 @@ export class RegistryState {
   /** By context. Deleted schemas count, until compaction has removed them. */
   readonly #highestIds = new Map<string, number>();
   #versionCount = 0;
+  #sizeBytes = 0;
+
+  /** About the size of all records that count. */
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
 
   get versionCount(): number {
     return this.#versionCount;
@@ -101,12 +107,14 @@ export class RegistryState {
     const entry = entryOf(record);
     if (entry === undefined) return 'it is not one of a schema registry';
     const { context = '', subject, type, value } = entry;
-    if (type === 'SCHEMA') return this.#applyVersion(entry, record.key);
-    if (type === 'CONFIG') store(this.configs, subject, entry, record);
-    if (type === 'MODE') store(this.modes, subject, entry, record);
-    if (type === 'CONTEXT') store(this.contexts, context, entry, record);
+    if (type === 'SCHEMA') return this.#applyVersion(entry, record);
+    if (type === 'CONFIG') this.#store(this.configs, subject, entry, record);
+    if (type === 'MODE') this.#store(this.modes, subject, entry, record);
+    if (type === 'CONTEXT') this.#store(this.contexts, context, entry, record);
     if (type === 'DELETE_SUBJECT' && value !== null) {
-      for (const each of this.versionsOf(subject)) each.deleted = each.version <= Number(value['version']);
+      const last = value['version'];
+      if (typeof last !== 'number') return 'it has no version';
+      for (const each of this.versionsOf(subject)) each.deleted = each.version <= last;
       this.removalCount++;
     }
     if (type === 'CLEAR_SUBJECT' && value !== null) {
@@ -120,7 +128,14 @@ export class RegistryState {
     return undefined;
   }
 
-  #applyVersion(entry: Entry, key: string): string | undefined {
+  #store(all: Map<string, Stored>, name: string, { value }: Entry, record: RegistryRecord): void {
+    const before = all.get(name);
+    if (value === null) all.delete(name);
+    else all.set(name, storedAs(record, value, before));
+    this.#sizeBytes += (all.get(name)?.sizeBytes ?? 0) - (before?.sizeBytes ?? 0);
+  }
+
+  #applyVersion(entry: Entry, record: RegistryRecord): string | undefined {
     const before = entry.version === undefined ? undefined : this.version(entry.subject, entry.version);
     if (entry.value === null) {
       if (before !== undefined) this.#remove(before);
@@ -140,8 +155,7 @@ export class RegistryState {
     const version: Version = Object.assign(value, {
       schema,
       guid: typeof guid === 'string' ? guid : guidOf(value),
-      keys: [...new Set([...(before?.keys ?? []), key])],
-      value: Object.assign(entry.value, { schema }),
+      ...storedAs(record, Object.assign(entry.value, { schema }), before),
     });
     const all = this.#subjects.get(subject) ?? [];
     all.splice(placeOf(all, version.version), 0, version);
@@ -149,6 +163,7 @@ export class RegistryState {
     for (const [index, each] of this.#keysOf(version)) index.add(each, version);
     this.#highestIds.set(context, Math.max(id, this.highestId(context)));
     this.#versionCount++;
+    this.#sizeBytes += version.sizeBytes;
     return undefined;
   }
 
@@ -158,6 +173,7 @@ export class RegistryState {
     if (all.length === 0) this.#subjects.delete(version.subject);
     for (const [index, each] of this.#keysOf(version)) index.delete(each, version);
     this.#versionCount--;
+    this.#sizeBytes -= version.sizeBytes;
     this.removalCount++;
   }
 
@@ -174,9 +190,12 @@ export class RegistryState {
   }
 }
 
-function store(all: Map<string, Stored>, name: string, { value }: Entry, { key }: RegistryRecord): void {
-  if (value === null) all.delete(name);
-  else all.set(name, { value, keys: [...new Set([...(all.get(name)?.keys ?? []), key])] });
+function storedAs(record: RegistryRecord, value: Json, before: Stored | undefined): Stored {
+  return {
+    value,
+    keys: [...new Set([...(before?.keys ?? []), record.key])],
+    sizeBytes: record.key.length + record.value!.length,
+  };
 }
 
 /** The index of the first version that is not below a number. */

@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { MAX_CONTRACT_BYTES, MAX_REGISTRY_JSON_DEPTH } from '../model/limits.ts';
+import { Codes, RegistryError } from './registry_error.ts';
 import type { SchemaType } from './schema_judge.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -29,6 +31,20 @@ export interface SchemaContent {
 
 export const isJson = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
+export function isTooDeep(value: unknown, depth = 0): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return depth >= MAX_REGISTRY_JSON_DEPTH || Object.values(value).some(each => isTooDeep(each, depth + 1));
+}
+
+/** @param contract metadata and rules. @throws {RegistryError} */
+export function refuseLargeContract(contract: object): void {
+  if (Buffer.byteLength(JSON.stringify(contract)) <= MAX_CONTRACT_BYTES) return;
+  throw new RegistryError(
+    Codes.tooLarge,
+    `Metadata and rules are larger than the maximum of ${MAX_CONTRACT_BYTES} bytes`,
+  );
+}
+
 const isTexts = (value: unknown) => Array.isArray(value) && value.every(each => typeof each === 'string');
 
 export function isReferences(value: unknown): value is Reference[] {
@@ -52,7 +68,14 @@ export function isMetadata(value: unknown): value is Metadata {
   );
 }
 
-/** JSON in one spelling: with sorted keys, and without what is null or empty. */
+export const isRuleSet = (value: unknown): value is RuleSet =>
+  isJson(value) &&
+  Object.entries(value).every(
+    ([key, rules]) =>
+      !key.endsWith('Rules') || rules === null || (Array.isArray(rules) && rules.every(isJson)),
+  );
+
+/** JSON in one spelling: with sorted keys, and without what is null or empty, or a rule's default. */
 export function tidied<Value>(value: Value): Value | undefined {
   if (Array.isArray(value))
     return value.length === 0 ? undefined : (value.map(each => tidied(each) ?? each) as Value);
@@ -60,7 +83,7 @@ export function tidied<Value>(value: Value): Value | undefined {
   const entries = Object.keys(value)
     .sort()
     .map(key => [key, tidied(value[key])])
-    .filter(([, each]) => each !== undefined);
+    .filter(([key, each]) => each !== undefined && !(key === 'disabled' && each === false));
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
@@ -108,12 +131,12 @@ export function mergedRules(...all: readonly (RuleSet | undefined)[]): RuleSet |
   const nameOf = (rule: unknown) => (isJson(rule) ? rule['name'] : undefined);
   for (const [key, value] of all.flatMap(each => Object.entries(tidied(each) ?? {}))) {
     const before = merged.get(key);
-    if (!Array.isArray(before) || !Array.isArray(value)) merged.set(key, value);
-    else
-      merged.set(key, [
-        ...before.filter(rule => !value.some(each => nameOf(each) === nameOf(rule))),
-        ...value,
-      ]);
+    const names = new Set(Array.isArray(value) ? value.map(nameOf) : []);
+    const kept =
+      Array.isArray(before) && Array.isArray(value)
+        ? before.filter(rule => !names.has(nameOf(rule)))
+        : undefined;
+    merged.set(key, kept?.concat(value) ?? value);
   }
   return tidied(Object.fromEntries(merged));
 }

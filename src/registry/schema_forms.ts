@@ -57,7 +57,7 @@ export class SchemaForms {
     }
   }
 
-  /** @throws {RegistryError} if the judge is not available */
+  /** @throws {RegistryError} if the judge has no answer */
   async outlineOf(state: RegistryState, version: Version): Promise<Outline> {
     let outline = this.#outlines.get(version);
     if (outline !== undefined) return outline;
@@ -65,7 +65,7 @@ export class SchemaForms {
       const { canonical, normalized, recordNames } = await this.ask('form', wholeSchema(state, version));
       outline = { canonical: digestOf(canonical), normalized: digestOf(normalized), recordNames };
     } catch (error) {
-      if (!(error instanceof RegistryError) || error.code === Codes.unavailable) throw error;
+      if (!(error instanceof RegistryError) || error.code !== Codes.invalidSchema) throw error;
       return { recordNames: [] };
     }
     this.#outlines.set(version, outline);

@@ -1,6 +1,9 @@
 export const SCHEMA_TYPES = ['JSON', 'PROTOBUF', 'AVRO'] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
 
+/** Python's and other clients register a .proto file as a FileDescriptorProto in base64. */
+export const isDescriptor = (text: string): boolean => /^[A-Za-z0-9+/]+={0,2}$/.test(text);
+
 /** A schema with all that it refers to. */
 export interface WholeSchema {
   readonly type: SchemaType;
@@ -31,7 +34,7 @@ export interface Comparison {
   readonly writer: WholeSchema;
   readonly readerName: string;
   readonly writerName: string;
-  /** Lets properties of a JSON Schema come and go, whether other properties are allowed or not. */
+  /** Lets properties of a JSON Schema come and go, whether other properties are allowed or not, and a `oneOf` overlap. */
   readonly isLenient: boolean;
 }
 

@@ -40,7 +40,8 @@ export function checkSubject(subject: string): void {
         ? 'it has a control character'
         : subject.startsWith(ANY_CONTEXT) ||
             /^(__GLOBAL|__EMPTY)$/.test(nameOf(subject)) ||
-            /^:\./.test(nameOf(subject))
+            /^:\./.test(nameOf(subject)) ||
+            qualified(subject) !== subject
           ? 'that name is reserved'
           : undefined;
   if (problem === undefined) return;

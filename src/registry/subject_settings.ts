@@ -1,9 +1,17 @@
 /* Configs and modes. A subject inherits them from its context, and that from the whole registry. */
 
+import { MAX_REGISTRY_BYTES, MAX_SCHEMA_VERSIONS } from '../model/limits.ts';
 import { Codes, noSubject, RegistryError } from './registry_error.ts';
 import { type RegistryRecord, removed, type Stored, settingRecords } from './registry_records.ts';
 import type { RegistryState } from './registry_state.ts';
-import { isJson, isMetadata, type Json, type Metadata, type RuleSet } from './schema_content.ts';
+import {
+  isJson,
+  isMetadata,
+  type Json,
+  type Metadata,
+  type RuleSet,
+  refuseLargeContract,
+} from './schema_content.ts';
 import { ALL_CONTEXTS, contextOf, nameOf, qualified } from './subject_name.ts';
 
 const LEVELS = [
@@ -114,6 +122,13 @@ export function refuseReadOnly(state: RegistryState, subject: string): void {
   );
 }
 
+/** Every node has the whole registry in its memory. @throws {RegistryError} */
+export function refuseFull({ sizeBytes, versionCount }: RegistryState): void {
+  if (versionCount < MAX_SCHEMA_VERSIONS && sizeBytes < MAX_REGISTRY_BYTES) return;
+  const text = `The registry has reached ${MAX_SCHEMA_VERSIONS} versions or ${MAX_REGISTRY_BYTES} bytes, the maximum: delete some permanently`;
+  throw new RegistryError(Codes.notPermitted, text);
+}
+
 /** Fields that the request lacks stay as they are. @throws {RegistryError} */
 export function changeConfig(state: RegistryState, subject: string, request: Json): Change<Json> {
   const upper = (value: unknown) => (isText(value) ? (value as string).toUpperCase() : value);
@@ -131,7 +146,9 @@ export function changeConfig(state: RegistryState, subject: string, request: Jso
     );
   if (wrong !== undefined)
     throw new RegistryError(Codes.invalidRequest, `The field ${wrong} of the config has an invalid value`);
+  refuseLargeContract({ ...state.configs.get(subject)?.value, ...config });
   refuseReadOnly(state, subject);
+  refuseFull(state);
   const { compatibilityLevel: compatibility, ...rest } = config;
   return {
     answer: { ...rest, compatibility },
@@ -153,9 +170,11 @@ export function changeMode(
   subject: string,
   { isForced, mode: given }: { readonly isForced: boolean; readonly mode: unknown },
 ): Change<Json> {
-  const mode = MODES.find(each => each === String(given).toUpperCase());
+  const mode = MODES.find(each => typeof given === 'string' && each === given.toUpperCase());
   if (mode === undefined)
     throw new RegistryError(Codes.invalidMode, `Invalid mode. Valid values are ${MODES.join(', ')}`);
+  // A full registry must be able to leave the read-only mode.
+  if (!state.modes.has(subject)) refuseFull(state);
   const isCovered = (each: string) =>
     subject === ALL_CONTEXTS ||
     (nameOf(subject) === '' ? contextOf(each) === contextOf(subject) : each === subject);

@@ -29,6 +29,9 @@ export interface ProduceOptions extends TransactionAppend {
   readonly schemas?: SchemaRules | undefined;
 }
 
+/** The gate forgets what it has verified when any schema is deleted, so one round may not be enough. */
+const SCHEMA_ROUNDS = 3;
+
 type Verified = TransactionGuard | 'open' | Failure;
 
 interface ProduceQueueOptions {
@@ -85,16 +88,21 @@ export class ProduceQueue {
   ): Appended | Failure | Promise<Appended | Failure> {
     const { requiredAcks, budget, gate, log, transaction } = options;
     if (gate === undefined) return this.#appendInTurn(batch, options);
-    const attempt = (schemas: SchemaRules) =>
-      this.#appendInTurn(batch, { requiredAcks, budget, log, transaction, schemas });
-    const verifyIfDue = (result: Appended | Failure) =>
-      result instanceof UnverifiedSchemasFailure
-        ? gate
-            .verify(result.schemas)
-            .then(rules => (failed(rules) ? this.#options.unverified(rules) : attempt(rules)))
-        : result;
-    const first = attempt(gate.rules());
-    return first instanceof Promise ? first.then(verifyIfDue) : verifyIfDue(first);
+    const attempt = (
+      schemas: SchemaRules,
+      roundsLeft: number,
+    ): Appended | Failure | Promise<Appended | Failure> => {
+      const verifyIfDue = (result: Appended | Failure) => {
+        if (!(result instanceof UnverifiedSchemasFailure)) return result;
+        if (roundsLeft === 0) return this.#options.unverified(result);
+        return gate
+          .verify(result.schemas)
+          .then(rules => (failed(rules) ? this.#options.unverified(rules) : attempt(rules, roundsLeft - 1)));
+      };
+      const result = this.#appendInTurn(batch, { requiredAcks, budget, log, transaction, schemas });
+      return result instanceof Promise ? result.then(verifyIfDue) : verifyIfDue(result);
+    };
+    return attempt(gate.rules(), SCHEMA_ROUNDS);
   }
 
   #appendInTurn(

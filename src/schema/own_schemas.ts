@@ -4,9 +4,9 @@ import { findVersion, wholeSchema } from '../registry/lookups.ts';
 import type { Registry } from '../registry/registry.ts';
 import { Codes, RegistryError } from '../registry/registry_error.ts';
 import type { RegistryState, Version } from '../registry/registry_state.ts';
-import { DEFAULT_CONTEXT } from '../registry/subject_name.ts';
+import { contextOf, DEFAULT_CONTEXT } from '../registry/subject_name.ts';
 import { unaliased } from '../registry/subject_settings.ts';
-import type { SchemaLookup } from './schema_lookup.ts';
+import { inOtherContext, type SchemaLookup } from './schema_lookup.ts';
 import { SchemaProblem } from './schema_problem.ts';
 import { type SchemaSource, schemaSource } from './schema_task.ts';
 
@@ -37,10 +37,13 @@ export class OwnSchemas implements SchemaLookup {
     return version && orProblem(() => this.#sourceOf(known, version));
   }
 
-  latestId(subject: string): Promise<number | SchemaProblem> {
-    return orProblem(() =>
-      this.#registry().read(({ state }) => findVersion(state, unaliased(state, subject), 'latest').id),
+  async latest(subject: string): Promise<Version | SchemaProblem> {
+    const found = await orProblem(() =>
+      this.#registry().read(({ state }) => findVersion(state, unaliased(state, subject), 'latest')),
     );
+    return found instanceof SchemaProblem || contextOf(found.subject) === DEFAULT_CONTEXT
+      ? found
+      : inOtherContext(found.subject);
   }
 
   #sourceOf(state: RegistryState, version: Version): SchemaSource {

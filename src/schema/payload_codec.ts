@@ -3,7 +3,7 @@ import { avroCodec } from './avro_codec.ts';
 import { parseAvro } from './avro_schema.ts';
 import { avroValue } from './avro_values.ts';
 import { JsonInput } from './json_input.ts';
-import { placeOfMessage, protobufCodecs } from './protobuf_codec.ts';
+import { findMessage, protobufCodecs } from './protobuf_codec.ts';
 import { type JsonSchema, jsonModel, whyRefused } from './rules/json_model.ts';
 import type { EncodedPayload, SchemaSource } from './schema_task.ts';
 
@@ -46,15 +46,18 @@ function registryCodec({ form, imports = [], messageType, text }: SchemaSource):
   }
   if (form === 'protobuf') {
     const codecs = protobufCodecs(text, imports);
-    let place: readonly number[] | undefined;
+    let message: ReturnType<typeof findMessage> | undefined;
     return {
       decode(payload) {
         const { indexes, rest } = messageIndexes(payload.indexes ?? payload.bytes);
         return codecs(indexes).decode(payload.indexes === undefined ? rest : payload.bytes);
       },
       encode(json) {
-        place ??= messageType === undefined ? [0] : placeOfMessage(text, messageType);
-        return Buffer.concat([indexBytes(place), codecs(messageType ?? place).encode(json)]);
+        if (messageType !== undefined) message ??= findMessage(text, messageType);
+        return Buffer.concat([
+          indexBytes(message?.indexes ?? [0]),
+          codecs(message?.name ?? [0]).encode(json),
+        ]);
       },
     };
   }

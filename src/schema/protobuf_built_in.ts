@@ -31,13 +31,18 @@ const enumeration = (name: string, values: string) =>
 const metaOption = (owner: string) =>
   `extend google.protobuf.${owner}Options { Meta ${owner.replace('mV', 'm_V').toLowerCase()}_meta = 1088; }`;
 
-/** The package of each file is its folder. */
+const DECIMAL = message('Decimal', 'bytes value, uint32 precision, int32 scale');
+
+/** The package of each file is its folder, in the singular. */
 const DECLARED = new Map(
   Object.entries({
     'confluent/meta.proto': `import "google/protobuf/descriptor.proto";
-    message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }
+    message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; repeated Rule rules = 4; }
+    ${message('Rule', 'string name, string doc, string expr, string sql')}
     ${['File', 'Message', 'Field', 'Enum', 'EnumValue'].map(metaOption).join(' ')}`,
-    'confluent/type/decimal.proto': message('Decimal', 'bytes value, uint32 precision, int32 scale'),
+    'confluent/type/decimal.proto': DECIMAL,
+    'confluent/types/decimal.proto': DECIMAL,
+    'confluent/type/variant.proto': message('Variant', 'bytes metadata, bytes value'),
     'google/type/calendar_period.proto': enumeration(
       'CalendarPeriod',
       'CALENDAR_PERIOD_UNSPECIFIED DAY WEEK FORTNIGHT MONTH QUARTER HALF YEAR',
@@ -106,7 +111,11 @@ export function addBuiltIn(root: protobuf.Root, files: readonly string[]): void 
     addShipped(root, file);
     const declared = DECLARED.get(file);
     if (declared === undefined) continue;
-    const name = file.split('/').slice(0, -1).join('.');
+    const name = file
+      .split('/')
+      .slice(0, -1)
+      .join('.')
+      .replace(/\.types$/, '.type');
     // Some serializers register these files themselves.
     if (root.lookup(`.${name}.${/\b(?:message|enum) (\w+)/.exec(declared)![1]}`) !== null) continue;
     const text = `syntax = "proto3"; package ${name}; ${declared}`;

@@ -1,5 +1,6 @@
 import protobuf from 'protobufjs';
 import descriptors, { type IFileDescriptorProto } from 'protobufjs/ext/descriptor.js';
+import { isDescriptor } from '../registry/schema_judge.ts';
 import { JsonInput } from './json_input.ts';
 import { addBuiltIn, isBuiltIn } from './protobuf_built_in.ts';
 import { protobufJson } from './protobuf_reader.ts';
@@ -7,8 +8,6 @@ import { protobufMessage } from './protobuf_values.ts';
 import type { ImportedSchema, SchemaCodec } from './schema_codec.ts';
 
 const PARSING = { keepCase: true };
-/** Python's and other clients register a file as a FileDescriptorProto in base64, and not every registry converts it. */
-const DESCRIPTOR = /^[A-Za-z0-9+/]+={0,2}$/;
 
 /** Chooses a message of a file: by its name with the package, or by its place, from the outermost to the innermost. */
 type MessageChoice = string | readonly number[];
@@ -32,8 +31,6 @@ export function protobufCodecs(
   };
 }
 
-export const isDescriptor = (text: string): boolean => DESCRIPTOR.test(text);
-
 /** The types of some files and of those that they import. @throws {Error} if a file is invalid */
 export function protobufRoot(texts: readonly string[], imports: readonly ImportedSchema[]): protobuf.Root {
   // Two versions of a file would declare its types twice.
@@ -41,10 +38,10 @@ export function protobufRoot(texts: readonly string[], imports: readonly Importe
     imports.filter(({ name }) => !isBuiltIn(name)).map(({ name, text }) => [name, text]),
   );
   const files = [...byName.values(), ...texts];
-  const described = files.filter(file => DESCRIPTOR.test(file)).map(descriptorOf);
+  const described = files.filter(file => isDescriptor(file)).map(descriptorOf);
   const imported = described.flatMap(({ dependency }) => (dependency ?? []) as string[]);
   const root = new protobuf.Root();
-  for (const file of files.filter(each => !DESCRIPTOR.test(each))) {
+  for (const file of files.filter(each => !isDescriptor(each))) {
     const { imports = [], weakImports = [] } = protobuf.parse(file, root, PARSING);
     imported.push(...imports, ...weakImports);
   }
@@ -80,7 +77,7 @@ interface Outline {
 }
 
 function outlineOf(file: string): Outline {
-  if (DESCRIPTOR.test(file)) {
+  if (isDescriptor(file)) {
     const { messageType = [], package: name } = descriptorOf(file);
     return { name: name ? `.${name}` : '', nestedType: messageType };
   }
@@ -109,20 +106,32 @@ function namesAt({ maps = 0, name = '', nestedType = [] }: Outline, indexes: rea
     .flatMap(nested => namesAt(nested, inner).map(each => `${name}.${each}`));
 }
 
-/** The indexes of a message in its file. The name may lack its package. @throws {Error} if there is no such message */
-export function placeOfMessage(text: string, wanted: string): number[] {
-  const search = ({ name = '', nestedType = [] }: Outline, outer: string): number[] | undefined => {
-    const fullName = outer + name;
-    for (const [at, nested] of nestedType.entries()) {
-      if (`${fullName}.${nested.name}`.endsWith(`.${wanted.replace(/^\./, '')}`)) return [at];
-      const inner = search(nested, `${fullName}.`);
-      if (inner !== undefined) return [at, ...inner];
-    }
-    return undefined;
-  };
-  const place = search(outlineOf(text), '');
-  if (place === undefined) throw new Error(`the file declares no message ${wanted}`);
-  return place;
+/** Finds a message by its full name, by its name in the package, or else by a unique end of that. @throws {Error} */
+export function findMessage(
+  text: string,
+  wanted: string,
+): { readonly name: string; readonly indexes: readonly number[] } {
+  const listOf = (
+    { nestedType = [] }: Outline,
+    outer: string,
+    above: readonly number[],
+  ): ReturnType<typeof findMessage>[] =>
+    nestedType.flatMap((nested, at) => {
+      const own = { name: `${outer}.${nested.name}`, indexes: [...above, at] };
+      return [own, ...listOf(nested, own.name, own.indexes)];
+    });
+  const outline = outlineOf(text);
+  const end = `.${wanted.replace(/^\./, '')}`;
+  const matches = listOf(outline, outline.name ?? '', []).filter(({ name }) => name.endsWith(end));
+  const exact =
+    matches.find(({ name }) => name === end) ?? matches.find(({ name }) => name === outline.name + end);
+  if (exact !== undefined || matches.length === 1) return exact ?? matches[0]!;
+  const names = matches.map(({ name }) => name.slice(1)).join(' or ');
+  throw new Error(
+    matches.length === 0
+      ? `the file declares no message ${wanted}`
+      : `${wanted} may be ${names}: give the full name`,
+  );
 }
 
 function codecOf(candidates: readonly protobuf.Type[]): SchemaCodec {

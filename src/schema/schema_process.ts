@@ -119,6 +119,9 @@ export class SchemaProcess implements SchemaJudge {
     const { clock, timeoutMs } = this.#options;
     this.#timer?.cancel();
     this.#current = this.#waiting.shift();
+    // An idle child must not keep a test's process alive after its node was killed.
+    for (const handle of [this.#child, this.#child?.channel])
+      handle?.[this.#current === undefined ? 'unref' : 'ref']();
     if (this.#current === undefined) {
       if (this.#child !== undefined) this.#timer = clock.startTimer(IDLE_MS, () => this.#kill());
       return;

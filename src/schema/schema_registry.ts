@@ -4,11 +4,13 @@ import { MAX_KEPT_SCHEMAS, MAX_SCHEMA_BYTES, MAX_SCHEMA_REFERENCES } from '../mo
 import type { Clock, Logger } from '../model/ports.ts';
 import type { TlsSettings } from '../model/security.ts';
 import { schemaIdOf } from '../records/schema_frame.ts';
+import type { RuleSet } from '../registry/schema_content.ts';
+import { contextOf, DEFAULT_CONTEXT } from '../registry/subject_name.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import { clientTls } from '../settings/tls_settings.ts';
 import { isJson } from './json_text.ts';
 import type { ImportedSchema } from './schema_codec.ts';
-import type { SchemaLookup } from './schema_lookup.ts';
+import { inOtherContext, type SchemaLookup } from './schema_lookup.ts';
 import { SchemaProblem } from './schema_problem.ts';
 import { type SchemaSource, schemaSource } from './schema_task.ts';
 
@@ -26,6 +28,8 @@ export interface SchemaRegistryOptions {
 /** An answer of the registry. Schemas of Avro have no type. */
 interface RegisteredSchema {
   readonly id?: number;
+  readonly subject?: string;
+  readonly ruleSet?: RuleSet;
   readonly schema: string;
   readonly schemaType?: string;
   readonly references?: readonly SchemaReference[] | null;
@@ -81,11 +85,17 @@ export class SchemaRegistry implements SchemaLookup {
     return this.#kept.get(schema)?.source;
   }
 
-  async latestId(subject: string): Promise<number | SchemaProblem> {
+  async latest(name: string): ReturnType<SchemaLookup['latest']> {
     try {
-      return (
-        await this.#get(`/subjects/${encodeURIComponent(subject)}/versions/latest`, `the subject ${subject}`)
-      ).id!;
+      const {
+        id,
+        ruleSet,
+        subject = name,
+      } = await this.#get(`/subjects/${encodeURIComponent(name)}/versions/latest`, `the subject ${name}`);
+      const own = `.${/\/contexts\/\.?([^/]*)$/.exec(this.#options.urls[0]!)?.[1] ?? ''}`;
+      return contextOf(subject) === own || contextOf(subject) === DEFAULT_CONTEXT
+        ? { id: id!, ruleSet }
+        : inOtherContext(subject);
     } catch (error) {
       if (error instanceof SchemaProblem) return error;
       throw error;

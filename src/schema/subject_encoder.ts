@@ -1,4 +1,4 @@
-import { contextOf, DEFAULT_CONTEXT } from '../registry/subject_name.ts';
+import { isJson } from '../registry/schema_content.ts';
 import type { SchemaLookup } from './schema_lookup.ts';
 import { SchemaProblem } from './schema_problem.ts';
 import type { SchemaProcess } from './schema_process.ts';
@@ -13,13 +13,19 @@ export async function subjectEncoder(
   subject: string,
   messageType?: string,
 ): Promise<SubjectEncoder | SchemaProblem> {
-  if (contextOf(subject) !== DEFAULT_CONTEXT)
+  const latest = await schemas.latest(subject);
+  if (latest instanceof SchemaProblem) return latest;
+  const { id, ruleSet } = latest;
+  // One may encrypt a field, which would be written in the clear.
+  const rule = Object.values(ruleSet ?? {})
+    .flat()
+    .filter(isJson)
+    .find(({ disabled, mode }) => disabled !== true && String(mode).startsWith('WRITE'));
+  if (rule !== undefined)
     return new SchemaProblem(
-      `${subject} is in another context, whose ids are its own: end schema.registry.url with /contexts/NAME instead`,
+      `${subject} has the rule ${JSON.stringify(rule['name'])} for writing, which only its serializers run: use one of them`,
       'invalid',
     );
-  const id = await schemas.latestId(subject);
-  if (id instanceof SchemaProblem) return id;
   const found = await schemas.get(`ids/${id}`);
   if (found instanceof SchemaProblem) return found;
   const { key: _, ...source } = found;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import { RegistryClient, recordOf, startRegistry } from './registry_client.ts';
 
 const [A, B, C] = [recordOf('a'), recordOf('a', 'b'), recordOf('c')];
@@ -146,7 +147,7 @@ test('modes keep ids on an import, and never give one another schema', async con
   assert.deepEqual(await api.register('t', '"int"', { id: 600, version: 2 }), [600, 2]);
   await api.refused(42205, 'POST /subjects/t/versions', { schema: C, id: 800, version: 5 });
   assert.deepEqual(await api.ok('DELETE /mode/t'), { mode: 'IMPORT' });
-  assert.deepEqual(await api.register('t', C), [701, 6]);
+  assert.deepEqual(await api.register('t', C), [801, 6]);
   await api.ok('PUT /mode', { mode: 'READONLY' });
   assert.deepEqual(await api.register('s', A), [1, 1]);
   await api.refused(42205, 'POST /subjects/s/versions', { schema: B });
@@ -313,4 +314,95 @@ test('the helpers encode and decode by subject, and a topic validates its record
     [record!.keyData, record!.valueData, Buffer.from(record!.valueBytes!).toString('hex')],
     ['k', { y: 'z' }, '000000000202020a017a'],
   );
+});
+
+test('the nearest of two references with one name is compared', async context => {
+  const { api } = await startRegistry(context);
+  const proto = (subject: string, text: string, ...references: [string, number][]) =>
+    [
+      `POST /subjects/${subject}/versions`,
+      {
+        schemaType: 'PROTOBUF',
+        schema: `syntax = "proto3"; ${references.map(([name]) => `import "${name}";`).join('')} ${text}`,
+        references: references.map(([name, version]) => ({ name, subject: name, version })),
+      },
+    ] as const;
+  await api.ok('PUT /config/c', { compatibility: 'NONE' });
+  for (const type of ['int32', 'string']) await api.ok(...proto('c', `message C { ${type} x = 1; }`));
+  await api.ok(...proto('m', 'message M { C c = 1; }', ['c', 1]));
+  await api.ok(...proto('t', 'message T { C c = 1; }', ['c', 1], ['m', 1]));
+  await api.refused(409, ...proto('t', 'message T { C c = 1; }', ['c', 2], ['m', 1]));
+});
+
+test('hostile records and requests are skipped or refused', async context => {
+  const { api, cluster } = await startRegistry(context);
+  await api.register('s', A);
+  const deep = `${'{"a":'.repeat(5_000)}1${'}'.repeat(5_000)}`;
+  const odd = ['{"toString":1}', deep, '[null]', '"x"', '-1', 'null'];
+  const fields = [
+    'version',
+    'id',
+    'metadata',
+    'ruleSet',
+    'references',
+    'schemaType',
+    'guid',
+    'mode',
+    'alias',
+  ];
+  const records = ['SCHEMA', 'DELETE_SUBJECT', 'CONFIG', 'MODE', 'CONTEXT'].flatMap(keytype =>
+    fields.flatMap(field =>
+      odd.map(value => ({
+        key: { keytype, subject: 'odd', version: 1 },
+        value: `{"id":50,"schema":"","${field}":${value}}`,
+      })),
+    ),
+  );
+  await cluster.produce('_schemas', records);
+  assert.equal((await api.ok('GET /subjects/s/versions/1')).schema, A);
+  await api.refused(422, 'POST /subjects/s/versions', `{"schema":"\\"int\\"","ruleSet":${deep}}`);
+  await api.refused(42209, 'POST /subjects/s/versions', {
+    schema: B,
+    metadata: { properties: { a: 'x'.repeat(70_000) } },
+  });
+  await api.refused(42208, 'POST /subjects/:.::.:s/versions', { schema: '"int"' });
+  await api.register('large', JSON.stringify({ type: 'int', note: 'x'.repeat(1_000_000) }));
+  const references = Array.from({ length: 200 }, (_, at) => ({
+    name: `n${at}`,
+    subject: 'large',
+    version: 1,
+  }));
+  await api.refused(42209, 'POST /compatibility/subjects/s/versions', { schema: A, references });
+});
+
+test('a deletion of the latest version that is answered late deletes one version', async context => {
+  const settings = { 'broker.session.timeout.ms': 30_000, 'controller.quorum.fetch.timeout.ms': 30_000 };
+  const { api, cluster } = await startRegistry(context, { brokers: 3, settings });
+  for (const schema of [A, B, C]) await api.register('s', schema);
+  await cluster.moveLeader('_schemas', 0, 1);
+  for (const id of [2, 3]) cluster.broker(id).pause();
+  const deleted = api.ok('DELETE /subjects/s/versions/latest');
+  await setTimeout(5_500);
+  cluster.heal();
+  assert.deepEqual([await deleted, await api.ok('GET /subjects/s/versions')], [3, [1, 2]]);
+});
+
+test('a deletion elsewhere does not make a valid batch invalid', async context => {
+  const settings = { 'confluent.key.schema.validation': true, 'confluent.value.schema.validation': true };
+  const { api, cluster } = await startRegistry(context, { topics: { t: { settings } } });
+  for (const [subject, schema] of [
+    ['t-key', '"int"'],
+    ['t-value', A],
+    ['t-value', B],
+    ['other', C],
+  ])
+    await api.register(subject!, schema!);
+  const send = (id: number) =>
+    cluster.produce('t', [{ key: Buffer.from([0, 0, 0, 0, 1, 0]), value: Buffer.from([0, 0, 0, 0, id, 0]) }]);
+  await send(2);
+  await cluster.produce('_schemas', [
+    { key: { keytype: 'DELETE_SUBJECT', subject: 'other' }, value: { version: 1 } },
+  ]);
+  await send(3);
+  await assert.rejects(send(4), /not registered under the subject t-value/);
 });

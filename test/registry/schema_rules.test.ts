@@ -264,3 +264,58 @@ test('JSON Schema allows what loosens a schema, and explains the open content mo
     [[], []],
   );
 });
+
+test('JSON Schemas as generators write them are understood', () => {
+  const number = { type: 'number' };
+  const properties = {
+    a: { $ref: '#/definitions/Record%3Cstring%2Cany%3E', example: { id: 'abc' } },
+    b: { $ref: '#/components/schemas/type', example: { id: 'abc' } },
+    c: { id: 'same', $ref: 'customer.json#/$defs/n' },
+    d: { id: 'same', $ref: '#n' },
+  };
+  const definitions = { 'Record<string,any>': number, anchored: { $anchor: 'n' } };
+  const schema = {
+    $id: 'urn:example:order',
+    properties,
+    definitions,
+    components: { schemas: { type: number } },
+  };
+  const imports = [{ name: 'customer.json', text: JSON.stringify({ $defs: { n: number } }) }];
+  assert.deepEqual(form('JSON', schema, imports).fieldNames, ['a', 'b', 'c', 'd']);
+  const pattern = '^[\\w-.]+\\-\\@x$';
+  check('JSON', [
+    [{ pattern, enum: ['a-b-@x'] }, { pattern, enum: ['a-b-@x', 'c-@x'] }, ''],
+    [{ enum: ['a b'] }, { pattern }, 'TYPE_CHANGED'],
+  ]);
+  const events = (...names: string[]) => ({
+    oneOf: names.map(name => ({ type: 'object', required: [name] })),
+  });
+  assert.deepEqual(
+    [true, false].map(isLenient => conflicts('JSON', events('a'), events('a', 'b'), isLenient).length),
+    [0, 1],
+  );
+});
+
+test('other spellings of a map and of an option are the same schema', () => {
+  const file = (fields: string) =>
+    `syntax = "proto3"; package p; import "confluent/meta.proto"; import "confluent/types/decimal.proto"; message A { ${fields} }`;
+  const entries = file(
+    'repeated .p.A.MEntry m = 1; message MEntry { option map_entry = true; string key = 1; confluent.type.Decimal value = 2; }',
+  );
+  const map = file('map<string, confluent.type.Decimal> m = 1;');
+  const tagged = file(
+    'string s = 1 [(confluent.field_meta).tags = "PII", (confluent.field_meta).rules = { name: "r" }];',
+  );
+  const described = answerOf('descriptor', whole('PROTOBUF', tagged));
+  for (const [one, other] of [
+    [entries, map],
+    [tagged, described],
+  ]) {
+    assert.equal(form('PROTOBUF', one).normalized, form('PROTOBUF', other).normalized);
+    check('PROTOBUF', [
+      [one, other, ''],
+      [other, one, ''],
+    ]);
+  }
+  assert.match(form('PROTOBUF', described).canonical, /tags: "PII", rules: \{ name: "r" \}/);
+});

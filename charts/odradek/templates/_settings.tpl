@@ -17,6 +17,9 @@
 {{- if ge (int .Values.replicas) 3 -}}
 {{- $_ := set $settings "min.insync.replicas" 2 -}}
 {{- end -}}
+{{- if (.Values.schemaRegistry).enabled -}}
+{{- $_ := set $settings "schema.registry.listeners" (printf "%s://:8081" (include "odradek.scheme" .)) -}}
+{{- end -}}
 {{- if .Values.tls.existingSecret -}}
 {{- $settings = merge $settings (dict
   "ssl.keystore.type" "PEM"

@@ -16,7 +16,7 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "odradek.selector" . | nindent 14 }}
-    - ports: [{ port: 9092 }]
+    - ports: [{ port: 9092 }{{ if (.Values.schemaRegistry).enabled }}, { port: 8081 }{{ end }}]
       {{- with .Values.networkPolicy.clientsFrom }}
       from: {{ toJson . }}
       {{- end }}

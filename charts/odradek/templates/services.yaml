@@ -11,6 +11,9 @@ spec:
   ports:
     - { name: clients, port: 9092, targetPort: clients }
     - { name: http, port: 9080, targetPort: http }
+    {{- if (.Values.schemaRegistry).enabled }}
+    - { name: registry, port: 8081, targetPort: registry }
+    {{- end }}
 ---
 apiVersion: v1
 kind: Service

@@ -101,6 +101,9 @@ spec:
             - { name: clients, containerPort: 9092 }
             - { name: controller, containerPort: 9093 }
             - { name: http, containerPort: 9080 }
+            {{- if (.Values.schemaRegistry).enabled }}
+            - { name: registry, containerPort: 8081 }
+            {{- end }}
             {{- if .Values.external.enabled }}
             - { name: external, containerPort: 9094 }
             {{- end }}

@@ -6,7 +6,7 @@ import { counted, listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
-import { isOfBrokers } from '../../model/topic_name.ts';
+import { isOfBrokers, SCHEMAS_TOPIC } from '../../model/topic_name.ts';
 import { TOPIC_SETTINGS } from '../../settings/tables.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { BackupStore } from '../format/backup_store.ts';
@@ -135,12 +135,21 @@ export async function planRestore(
     skipsDamaged,
     warnings: [
       ...lacks,
+      ...notesOnSchemas(point, topics),
       ...(await notesOnPartial(store, point, request)),
       ...warningsOn(client, point, topics),
       ...resumed.warnings,
       ...missing.warnings,
     ],
   };
+}
+
+function notesOnSchemas(point: RestorePoint, topics: readonly PlannedTopic[]): string[] {
+  const comes = topics.some(({ name, state }) => name === SCHEMAS_TOPIC && state !== 'exists');
+  if (comes || !point.topics.some(({ name }) => name === SCHEMAS_TOPIC)) return [];
+  return [
+    `The schemas in the backup's ${SCHEMAS_TOPIC} are not restored. In a cluster with another registry, the ids in the restored records mean other schemas, or none.`,
+  ];
 }
 
 async function mayHaveTrash(client: ClusterClient): Promise<boolean> {

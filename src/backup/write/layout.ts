@@ -7,6 +7,7 @@ import {
   isInternalTopic,
   isOfBrokers,
   REMOTE_METADATA_TOPIC,
+  SCHEMAS_TOPIC,
   SHARE_STATE_TOPIC,
   TRANSACTION_STATE_TOPIC,
 } from '../../model/topic_name.ts';
@@ -45,11 +46,13 @@ export function isBackedUp(topic: string, patterns: readonly string[]): boolean 
   return patterns.some(matches) || patterns.every(pattern => pattern.startsWith('!'));
 }
 
+const NO_SCHEMAS = `The backup leaves out ${SCHEMAS_TOPIC}, without which records with a schema can't be read. Add ${SCHEMAS_TOPIC} to backup.topics, or !${SCHEMAS_TOPIC} if they have none`;
+
 function isMatch(topic: string, pattern: string): boolean {
   return pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern;
 }
 
-/** Names the entries of `backup.topics` that choose nothing while topics are left out, as after a typo. */
+/** Names the entries of `backup.topics` that choose nothing while topics are left out, as after a typo. Says so if records lack their schemas. */
 export function findTopicsProblem(topics: readonly string[], patterns: readonly string[]): string {
   const own = topics.filter(name => !isOfBrokers(name));
   const leftOut = own.filter(name => !isBackedUp(name, patterns));
@@ -58,7 +61,8 @@ export function findTopicsProblem(topics: readonly string[], patterns: readonly 
     pattern => !pattern.startsWith('!') && !own.some(name => isMatch(name, pattern)),
   );
   const isEmpty = leftOut.length === own.length;
-  if (unused.length === 0 && !isEmpty) return '';
+  const lacksSchemas = leftOut.includes(SCHEMAS_TOPIC) && !patterns.includes(`!${SCHEMAS_TOPIC}`);
+  if (unused.length === 0 && !isEmpty) return lacksSchemas ? NO_SCHEMAS : '';
   const named = listed(
     unused.map(pattern => `"${pattern.slice(0, MAX_QUOTED)}"`),
     MAX_NAMED,

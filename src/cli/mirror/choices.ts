@@ -1,8 +1,10 @@
 import { exportCredentials } from '../../io/tls/credentials.ts';
 import type { MirrorRequest } from '../../messages/mirror/mirror_calls.ts';
+import { checkPattern, matcherOf } from '../../mirror/name_pattern.ts';
 import { SOURCE_SECURITY_KEYS } from '../../mirror/source/source_security.ts';
 import { failed } from '../../model/failure.ts';
 import { NetworkError } from '../../model/ports.ts';
+import { SCHEMAS_TOPIC } from '../../model/topic_name.ts';
 import { formatHostPort } from '../../settings/address.ts';
 import { parseServers } from '../client_settings.ts';
 import type { CommandContext } from '../command_context.ts';
@@ -39,6 +41,11 @@ export async function readChoices(
   if (failed(rate)) return rate;
   const security = fromConfig === undefined ? null : await readSecurity(context, fromConfig, from);
   if (failed(security)) return security;
+  if (leavesSchemasOut(topics, exclude)) {
+    context.note(
+      `The mirror leaves out ${SCHEMAS_TOPIC}. If the records have schemas, copy that topic too, or run "odradek schema import URL".`,
+    );
+  }
   return {
     servers: servers?.map(formatHostPort).join(',') ?? null,
     security,
@@ -48,6 +55,13 @@ export async function readChoices(
     copiesAcls: acls === undefined ? -1 : Number(acls),
     throttle: BigInt(rate),
   };
+}
+
+/** The brokers refuse an invalid expression. */
+function leavesSchemasOut(topics: string | undefined, exclude: string | undefined): boolean {
+  const matches = (pattern: string) =>
+    checkPattern(pattern, 'topics') === undefined && matcherOf(pattern)(SCHEMAS_TOPIC);
+  return (topics !== undefined && !matches(topics)) || (exclude !== undefined && matches(exclude));
 }
 
 /** Reads a client properties file. Its key store and trust store become PEM, since the brokers don't have the files. */

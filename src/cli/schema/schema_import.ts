@@ -21,7 +21,7 @@ type Copied = ApiVersion & { readonly isDeleted: boolean };
 
 interface Content {
   readonly subjects: readonly string[];
-  /** Each after those that it refers to. */
+  /** The highest ids first, so that an interrupted run has reserved all. Each comes after those that it refers to. */
   readonly versions: readonly Copied[];
   /** By their path. */
   readonly configs: ReadonlyMap<string, Json>;
@@ -44,13 +44,27 @@ export const schemaImport: Action<[url: string], RegistryOptions> = async (conte
     const why = content.message.replace(/Set basic\.auth.*/, 'Set ODRADEK_SOURCE_LOGIN to name:password');
     return new Failure(content.code, `Cannot read the source, so nothing was imported: ${why}`);
   }
-  const failure = await writeAll(context, target, content);
+  const before = await target.ask<Json>('GET', '/config');
+  if (failed(before)) return before;
+  const refusals: string[] = [];
+  const failure = await writeAll(context, target, content, refusals);
   context.progress.end();
+  for (const refusal of refusals) context.note(`odradek: ${printable(refusal)}`);
   if (failure !== undefined)
     return new Failure(
       failure.code,
-      `${failure.message}. What was imported stays, and the command can run again`,
+      `The import is incomplete: ${failure.message}. Run it again before clients use this registry`,
     );
+  if (refusals.length > 0)
+    return new ApiFailure(
+      422,
+      `The registry has refused ${counted(refusals.length, 'change')}, and has got all others`,
+    );
+  const [old, level] = [before, content.configs.get('/config') ?? before].map(
+    config => config['compatibilityLevel'],
+  );
+  if (old !== level)
+    context.note(`The default compatibility was ${old}, and is now ${level} as in the source.`);
   const mode = await source.ask<{ readonly mode: string }>('GET', '/mode');
   if (failed(mode) || !mode.mode.startsWith('READONLY'))
     context.note(
@@ -61,7 +75,7 @@ export const schemaImport: Action<[url: string], RegistryOptions> = async (conte
     versions: content.versions.length,
     configs: content.configs.size,
   };
-  const text = `Imported ${counted(counts.versions, 'version')} of ${counted(counts.subjects, 'subject')} with their ids, and ${counted(counts.configs, 'config')}.`;
+  const text = `Imported ${counted(counts.versions, 'version')} of ${counted(counts.subjects, 'subject')} with their ids, and ${counted(counts.configs, 'config')}. Modes, aliases and other configs of subjects without versions are not copied.`;
   await context.output.show(counts, prose(text));
   return undefined;
 };
@@ -90,7 +104,7 @@ async function readAll({ progress }: CommandContext, source: RegistryApi): Promi
     if (!failed(config)) configs.set(path, config);
     else if (!isMissing(config)) return config;
   }
-  return { subjects, versions: referredFirst(versions), configs };
+  return { subjects, versions: referredFirst(versions.sort((one, other) => other.id - one.id)), configs };
 }
 
 function referredFirst(versions: readonly Copied[]): Copied[] {
@@ -108,29 +122,45 @@ function referredFirst(versions: readonly Copied[]): Copied[] {
   return ordered;
 }
 
+/** Goes on after the refusal of one change, so that no id of the source stays free for another schema. */
 async function writeAll(
   { progress }: CommandContext,
   target: RegistryApi,
   { configs, versions }: Content,
+  refusals: string[],
 ): Promise<Failure | undefined> {
-  for (const [at, version] of versions.entries()) {
-    const failure = await importVersion(target, version);
-    if (failure !== undefined)
-      return new Failure(
-        failure.code,
-        `Cannot import version ${version.version} of ${printable(version.subject)}: ${failure.message}`,
-      );
-    progress.show(`${at + 1} of ${counted(versions.length, 'version')} imported`);
-  }
-  for (const { subject, version } of versions.filter(({ isDeleted }) => isDeleted).reverse()) {
-    const deleted = await target.ask('DELETE', `${pathOf(subject)}/versions/${version}`);
-    if (failed(deleted) && !isMissing(deleted)) return deleted;
-  }
-  for (const [path, { compatibilityLevel, ...config }] of configs) {
-    const stored = await target.ask('PUT', path, { ...config, compatibility: compatibilityLevel });
-    if (failed(stored)) return stored;
+  const titleOf = ({ subject, version }: Copied) => `version ${version} of ${subject}`;
+  const changes: (readonly [string, () => Promise<unknown>])[] = [
+    ...versions.map(each => [`import ${titleOf(each)}`, () => importVersion(target, each)] as const),
+    ...versions
+      .filter(({ isDeleted }) => isDeleted)
+      .reverse()
+      .map(each => [`soft-delete ${titleOf(each)}`, () => deleteVersion(target, each)] as const),
+    ...Array.from(
+      configs,
+      ([path, { compatibilityLevel, ...config }]) =>
+        [
+          `set ${path}`,
+          () => target.ask('PUT', path, { ...config, compatibility: compatibilityLevel }),
+        ] as const,
+    ),
+  ];
+  for (const [at, [what, change]] of changes.entries()) {
+    const result = await change();
+    if (result instanceof ApiFailure && result.status === 422)
+      refusals.push(`Cannot ${what}: ${result.message}`);
+    else if (failed(result)) return result;
+    progress.show(`${at + 1} of ${counted(changes.length, 'change')} made`);
   }
   return undefined;
+}
+
+/** Where the import was refused, the target has a version of its own, which must stay. */
+async function deleteVersion(target: RegistryApi, { id, subject, version }: Copied): Promise<unknown> {
+  const path = `${pathOf(subject)}/versions/${version}`;
+  const found = await target.ask<ApiVersion>('GET', path);
+  if (failed(found)) return isMissing(found) ? undefined : found;
+  return found.id === id ? await target.ask('DELETE', path) : undefined;
 }
 
 /** The subject is in the mode IMPORT only for a moment, so an interrupted run leaves at most one so. */
@@ -141,7 +171,7 @@ async function importVersion(target: RegistryApi, version: Copied): Promise<Fail
   if (failed(before) && !isMissing(before)) return before;
   const opened = await target.ask('PUT', `${modePath}?force=true`, { mode: 'IMPORT' });
   if (failed(opened)) return opened;
-  const stored = await target.ask('POST', `${pathOf(subject)}/versions`, body);
+  const stored = await target.ask('POST', `${pathOf(subject)}/versions?verbatim=true`, body);
   const closed =
     failed(before) || before.mode === 'IMPORT'
       ? await target.ask('DELETE', modePath)

@@ -55,6 +55,8 @@ export const schemaCheck: Action<Args, Options> = async (context, [subject, file
     : { is_compatible: true };
   if (failed(verdict)) return verdict;
   const { is_compatible: isCompatible, messages = [] } = verdict;
+  if (isCompatible && failed(known) && isMissing(await api.ask('GET', `${pathOf(subject)}/versions`)))
+    context.note(`${subject} has no versions yet, so there is nothing to compare with.`);
   const text = isCompatible
     ? [`${subject} accepts ${file}${failed(known) ? '' : `, which is its version ${known.version}`}.`]
     : [`${subject} refuses ${file}:`, ...messages.map(message => `- ${printable(message)}`)];

@@ -6,7 +6,14 @@ import type { Registered } from '../../registry/registration.ts';
 import type { Registry, View } from '../../registry/registry.ts';
 import { Codes, RegistryError } from '../../registry/registry_error.ts';
 import type { RegistryState } from '../../registry/registry_state.ts';
-import { isJson, isMetadata, isReferences, type Json } from '../../registry/schema_content.ts';
+import {
+  isJson,
+  isMetadata,
+  isReferences,
+  isRuleSet,
+  isTooDeep,
+  type Json,
+} from '../../registry/schema_content.ts';
 import { SCHEMA_TYPES } from '../../registry/schema_judge.ts';
 import { ANY_CONTEXT, checkSubject, DEFAULT_CONTEXT, qualified } from '../../registry/subject_name.ts';
 import { type Change, unaliased } from '../../registry/subject_settings.ts';
@@ -113,13 +120,24 @@ export class RegistryCall {
     let { subject } = this;
     this.requireChange(action, subject);
     checkSubject(subject);
-    const answer = await this.registry.change(({ state }) => {
+    const changing = this.registry.change(({ state }) => {
       subject = action === 'delete' ? unaliased(state, this.subject) : this.subject;
       this.requireChange(action, subject);
       return decide(state, subject);
     });
-    this.changed(action, subject, JSON.stringify(answer));
+    const answer = await this.auditedIfUncertain(action, changing);
+    this.changed(action, subject, JSON.stringify(answer).slice(0, 500));
     return answer;
+  }
+
+  async auditedIfUncertain<Answer>(action: SubjectAction, changing: Promise<Answer>): Promise<Answer> {
+    try {
+      return await changing;
+    } catch (error) {
+      if (error instanceof RegistryError && error.code === Codes.timeout)
+        this.changed(action, this.subject, error.message);
+      throw error;
+    }
   }
 
   async body(): Promise<Json> {
@@ -136,13 +154,18 @@ export class RegistryCall {
     } catch (error) {
       throw new RegistryError(Codes.badRequest, `The body is not JSON: ${(error as Error).message}`);
     }
+    if (isTooDeep(body)) throw invalid('The body is nested too deeply');
     if (isJson(body)) return body;
     throw invalid('The body must be a JSON object');
   }
 
   /** The schema in the body. Its references would show in the answer, so the visitor has to be allowed to read them. */
   async schemaRequest(): Promise<SchemaRequest> {
-    const body = await this.body();
+    const body = { ...(await this.body()) };
+    // Java's parser takes digits for a number.
+    for (const each of [body, ...[body['references']].flat().filter(isJson)] as Record<string, unknown>[])
+      for (const name of ['id', 'version'])
+        if (typeof each[name] === 'string' && /^-?\d+$/.test(each[name])) each[name] = Number(each[name]);
     const field = <Value>(
       name: string,
       isRight: (value: unknown) => value is Value,
@@ -176,10 +199,12 @@ export class RegistryCall {
       schemaType,
       references,
       metadata: field('metadata', isMetadata, 'an object with tags, properties and sensitive'),
-      ruleSet: field('ruleSet', isJson, 'an object'),
+      ruleSet: field('ruleSet', isRuleSet, 'an object with lists of rules'),
       id: id > 0 ? id : undefined,
       version: version > 0 ? version : undefined,
       normalizes: this.flag('normalize'),
+      guid: field('guid', isText, 'a text')?.toLowerCase() || undefined,
+      isVerbatim: this.flag('verbatim'),
     };
   }
 

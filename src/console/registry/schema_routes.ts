@@ -67,7 +67,8 @@ async function contentOf(call: RegistryCall, version: Version) {
 function usesIn(call: RegistryCall, state: RegistryState): ReadonlySet<Version> {
   const { guid, id } = call.context.req.param() as { readonly guid?: string; readonly id?: string };
   if (guid !== undefined) return state.withGuid(guid.toLowerCase());
-  return versionsWithId(state, /^\d+$/.test(id!) ? Number(id) : -1, call.subject);
+  if (!/^-?\d+$/.test(id!)) throw new RegistryError(Codes.noRoute, 'HTTP 404 Not Found');
+  return versionsWithId(state, Number(id), call.subject);
 }
 
 /** One of them that the visitor may read. @throws {RegistryError} */

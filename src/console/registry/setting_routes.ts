@@ -38,7 +38,8 @@ export const SETTING_ROUTES: Routes = {
   async 'PUT /mode/:subject?'(call) {
     const request = { mode: (await call.body())['mode'], isForced: call.flag('force') };
     // An imported id is one of the whole context.
-    if (String(request.mode).toUpperCase() === 'IMPORT') call.requireChange('changeSettings', '');
+    if (typeof request.mode === 'string' && request.mode.toUpperCase() === 'IMPORT')
+      call.requireChange('changeSettings', '');
     return await call.change('changeSettings', (state, subject) => changeMode(state, subject, request));
   },
 
@@ -50,6 +51,8 @@ export const SETTING_ROUTES: Routes = {
       return call.page(state.contextNames().filter(name => name.startsWith(prefix)));
     }),
 
-  'DELETE /contexts/:context': call =>
-    call.change('changeSettings', (state, subject) => deleteContext(state, contextOf(subject))),
+  'DELETE /contexts/:context'(call) {
+    call.requireChange('changeSettings', '');
+    return call.change('changeSettings', (state, subject) => deleteContext(state, contextOf(subject)));
+  },
 };

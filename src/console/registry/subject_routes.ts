@@ -4,7 +4,8 @@ import { findVersion, inAnyContext } from '../../registry/lookups.ts';
 import type { View } from '../../registry/registry.ts';
 import { Codes, noSubject, noVersion, RegistryError } from '../../registry/registry_error.ts';
 import type { Version } from '../../registry/registry_state.ts';
-import { hasPrefix } from '../../registry/subject_name.ts';
+import { isDescriptor } from '../../registry/schema_judge.ts';
+import { contextOf, DEFAULT_CONTEXT, hasPrefix, qualified } from '../../registry/subject_name.ts';
 import { RawText, type RegistryCall, type Routes } from './registry_call.ts';
 
 export const SUBJECT_ROUTES: Routes = {
@@ -66,21 +67,40 @@ export const SUBJECT_ROUTES: Routes = {
 
   async 'POST /subjects/:subject/versions'(call) {
     call.requireChange('register', call.subject);
-    const registered = await call.registry.register(await call.schemaRequest(), {
-      admit: subject => call.requireChange('register', subject),
+    const request = await call.schemaRequest();
+    const registering = call.registry.register(request, {
+      admit(subject, state) {
+        call.requireChange('register', subject);
+        // There is room for only so many contexts.
+        const context = contextOf(subject);
+        if (context !== DEFAULT_CONTEXT && !state.contexts.has(context) && state.highestId(context) === 0)
+          call.requireChange('changeSettings', qualified('', context));
+      },
       stored: ({ id, subject, version }) =>
         call.changed('register', subject, `version ${version} with the id ${id}`),
     });
-    return { ...(await call.shown(registered)), subject: undefined };
+    const registered = await call.auditedIfUncertain('register', registering);
+    // Python's client keeps this text, and later takes it for the descriptor that it has sent.
+    const isSerialized = registered.schemaType === 'PROTOBUF' && isDescriptor(request.schema ?? '');
+    return {
+      ...(await call.shown(registered)),
+      subject: undefined,
+      ...(isSerialized && { schema: request.schema }),
+    };
   },
 
   'DELETE /subjects/:subject': call =>
     call.change('delete', (state, subject) => deleteSubject(state, subject, call.flag('permanent'))),
 
-  'DELETE /subjects/:subject/versions/:version': call =>
-    call.change('delete', (state, subject) =>
-      deleteVersion(state, subject, call.version, call.flag('permanent')),
-    ),
+  'DELETE /subjects/:subject/versions/:version'(call) {
+    let { version } = call;
+    return call.change('delete', (state, subject) => {
+      const change = deleteVersion(state, subject, version, call.flag('permanent'));
+      // If this attempt takes effect without an answer, "latest" means another version in the next one.
+      version = change.answer;
+      return change;
+    });
+  },
 
   'POST /compatibility/subjects/:subject/versions': call =>
     compatibility(call, ({ state }, subject) => state.versionsOf(subject)),

@@ -27,6 +27,7 @@ import { IMPORT_STATUS_KEY } from '../../settings/import_status.ts';
 import type { Properties } from '../../settings/values.ts';
 import type { ControllerContext } from '../controller_context.ts';
 import { atomically, type Decision } from '../decision.ts';
+import { checkSchemaChange } from '../topics/schema_rules.ts';
 import { checkTierChange } from '../topics/tier_rules.ts';
 import { minIsrWasSet } from '../topics/topic_defaults.ts';
 import { MIN_ISR_CONFIG } from '../topics/topic_policies.ts';
@@ -160,8 +161,10 @@ function checkCluster(
   { type, name }: ConfigResource,
   changes: readonly ConfigChange[],
 ): Failure | undefined {
-  if (type === ConfigResourceType.TOPIC)
-    return checkTierChange(context, name, applyChanges(context.image.configs.of({ type, name }), changes));
+  if (type === ConfigResourceType.TOPIC) {
+    const after = applyChanges(context.image.configs.of({ type, name }), changes);
+    return checkTierChange(context, name, after) ?? checkSchemaChange(context, name, after);
+  }
   if (type !== ConfigResourceType.BROKER) return undefined;
   const refuse = (why: string) => new Failure(Errors.INVALID_CONFIG, why);
   for (const change of changes) {

@@ -29,6 +29,7 @@ import { checkReplicas } from './manual_assignment.ts';
 import type { ChargeMutations } from './mutation_charge.ts';
 import { newPartitions, placePartitions } from './new_partitions.ts';
 import { newOffsetsMinIsr } from './offsets_min_isr.ts';
+import { checkSchemaChange } from './schema_rules.ts';
 import { checkTierChange } from './tier_rules.ts';
 import { defaultMinIsr, defaultReplicationFactor } from './topic_defaults.ts';
 import { MIN_ISR_CONFIG } from './topic_policies.ts';
@@ -149,8 +150,8 @@ function createTopic(
   const { defaults, defaultsOfBrokers } = EffectiveSettings.in(context);
   const asked = newTopicConfigs(request.configs, { broker: context.node.resolved, defaultsOfBrokers });
   if (failed(asked)) return asked;
-  const untierable = checkTierChange(context, name, asked);
-  if (untierable !== undefined) return untierable;
+  const unsafe = checkTierChange(context, name, asked) ?? checkSchemaChange(context, name, asked);
+  if (unsafe !== undefined) return unsafe;
   const replicasOf = request.assignments.length > 0 ? assigned(context, request) : placed(context, request);
   if (failed(replicasOf)) return replicasOf;
   const isByDefault = request.assignments.length === 0 && request.replicationFactor === BY_DEFAULT;

@@ -49,6 +49,7 @@ export interface AvroModel {
   readonly imported: ReadonlySet<NamedType>;
 }
 
+const NAMED = ['record', 'error', 'enum', 'fixed'];
 const NAME = /^[\p{L}_][\p{L}\p{N}_]*$/u;
 const ORDER = /^(ascending|descending|ignore)$/i;
 
@@ -60,13 +61,32 @@ const shown = (json: ExactJson | undefined) =>
 /** @throws {Error} if a schema is invalid */
 export function avroModel({ imports, text }: WholeSchema): AvroModel {
   const parser = new AvroParser();
-  for (const other of new Set(imports.map(each => each.text))) parser.read(parseExact(other), '');
+  for (const other of new Set(imports.map(each => each.text))) parser.readAll(parseExact(other));
   const imported = new Set(parser.names.values());
-  return { type: parser.read(parseExact(text), ''), imported };
+  return { type: parser.readAll(parseExact(text)), imported };
 }
 
 class AvroParser {
   readonly names = new Map<string, NamedType>();
+  /** The definitions of the current text, with their enclosing namespaces. A name may be used before its definition. */
+  readonly #definitions = new Map<string, readonly [ExactObject, string]>();
+
+  readAll(json: ExactJson): AvroType {
+    this.#findDefinitions(json, '');
+    return this.read(json, '');
+  }
+
+  #findDefinitions(json: ExactJson | undefined, enclosing: string): void {
+    if (isList(json)) for (const each of json) this.#findDefinitions(each, enclosing);
+    if (!isObject(json)) return;
+    const named = NAMED.includes(json.get('type') as string) ? nameOf(json, enclosing) : undefined;
+    if (named !== undefined) this.#definitions.set(named.fullName, [json, enclosing]);
+    const fields = json.get('fields');
+    const inner = isList(fields)
+      ? fields.filter(isObject).map(field => field.get('type'))
+      : [json.get('items'), json.get('values')];
+    for (const each of inner) this.#findDefinitions(each, named?.namespace ?? enclosing);
+  }
 
   read(json: ExactJson | undefined, namespace: string): AvroType {
     if (isList(json)) return this.#union(json, namespace);
@@ -81,11 +101,14 @@ class AvroParser {
         if (!source.has(key)) throw new Error(`the ${kind} ${shown(source)} has no "${key}"`);
         return { kind, source, element: this.read(source.get(key), namespace) };
       }
-      if (['record', 'error', 'enum', 'fixed'].includes(kind)) return this.#named(kind, source, namespace);
+      if (NAMED.includes(kind)) return this.#named(kind, source, namespace);
     }
-    const known = this.names.get(qualified(kind, namespace)) ?? this.names.get(kind.replace(/^\./, ''));
-    if (known !== undefined) return known;
-    throw new Error(`the type "${kind}" is not defined before its use, nor in a reference`);
+    for (const name of [qualified(kind, namespace), kind.replace(/^\./, '')]) {
+      const later = this.#definitions.get(name);
+      const known = this.names.get(name) ?? (later && this.read(...later));
+      if (known !== undefined) return known;
+    }
+    throw new Error(`the type "${kind}" is not defined, nor in a reference`);
   }
 
   #union(list: readonly ExactJson[], namespace: string): AvroType {
@@ -98,7 +121,9 @@ class AvroParser {
   #named(kind: string, source: ExactObject, enclosing: string): NamedType {
     const named = nameOf(source, enclosing);
     const { fullName, namespace } = named;
-    if (this.names.has(fullName) || PRIMITIVES.includes(fullName as Primitive))
+    const known = this.names.get(fullName);
+    if (known?.source === source) return known;
+    if (known !== undefined || PRIMITIVES.includes(fullName as Primitive))
       throw new Error(`the type ${fullName} is defined twice`);
     const type = kind === 'enum' ? enumOf(named) : kind === 'fixed' ? fixedOf(named) : recordOf(named);
     this.names.set(fullName, type);

@@ -139,11 +139,11 @@ class Inclusion {
       this.conflicts(termsOf(branch), writer, path),
     );
     const isAccepted = tried.some(found => found.length === 0);
-    if (isAccepted && (anyOf !== undefined || possible.length <= 1)) return [];
+    if (isAccepted && (anyOf !== undefined || possible.length <= 1 || this.#policy === 'lenient')) return [];
     if (!isAccepted && possible.length === 1) return tried[0]!;
     const values = `values of ${writerName} for ${placeOf(path)}`;
     const text = isAccepted
-      ? `several branches of the "oneOf" in ${readerName} may accept ${values}, which are then refused: use "anyOf", or give each branch a required property with a "const"`
+      ? `several branches of the "oneOf" in ${readerName} may accept ${values}, which are then refused: use "anyOf", give each branch a required property with a "const", or set the compatibilityPolicy to LENIENT`
       : `no branch in ${readerName} accepts all ${kindsOf(writer)[0]} ${values}`;
     return [conflict(text, isAccepted ? 'COMBINED_TYPE_SUBSCHEMAS_CHANGED' : 'SUM_TYPE_NARROWED')];
   }

@@ -1,8 +1,9 @@
 /* A JSON Schema of any draft as a graph in the words of 2020-12, without references and annotations. */
 
-import { dereference, type Schema, validate } from '@cfworker/json-schema';
+import { type Schema, validate } from '@cfworker/json-schema';
 import type { SchemaForm, WholeSchema } from '../../registry/schema_judge.ts';
 import { parseExact, printExact, withSortedKeys } from './exact_json.ts';
+import { JsonReferences } from './json_references.ts';
 
 export type JsonSchema = boolean | Rules;
 type Named = Readonly<Record<string, JsonSchema>>;
@@ -52,10 +53,6 @@ export type Rules = { [Key in (typeof ONE)[number]]?: JsonSchema } & {
 
 type Source = Readonly<Record<string, unknown>>;
 
-/** Relative references need an address. Nothing is ever fetched. */
-const BASE = 'https://schema.invalid/';
-const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
-
 const isSource = (json: unknown): json is Source =>
   typeof json === 'object' && json !== null && !Array.isArray(json);
 const isNames = (json: unknown): json is string[] =>
@@ -66,32 +63,8 @@ const plain = (text: string): unknown => JSON.parse(printExact(parseExact(text))
 export function jsonModel({ imports, text }: Pick<WholeSchema, 'imports' | 'text'>): JsonSchema {
   const main = plain(text);
   if (typeof main !== 'boolean' && !isSource(main)) throw new Error('it must be an object, true or false');
-  const lookup = dereference(main as Schema, Object.create(null), new URL('main', BASE));
-  const roots = new Map<string, string>();
-  for (const { name, text: other } of imports) {
-    const base = new URL(name, (main as Schema).__absolute_uri__ ?? BASE);
-    base.hash = '';
-    const document = plain(other) as Schema;
-    for (const [uri, part] of Object.entries(dereference(document, Object.create(null), base)))
-      lookup[uri] ??= part;
-    roots.set(name.replace(/#$/, ''), document.__absolute_uri__ ?? base.href);
-  }
-  const resolve = (source: Source, key: string): unknown => {
-    const ref = String(source[key]);
-    const [name = '', fragment] = ref.split('#');
-    const uri = new URL(ref, (source as Schema).__absolute_uri__ ?? BASE).href.replace(/#$/, '');
-    const byName = roots.has(name)
-      ? new URL(`#${fragment ?? ''}`, roots.get(name)).href.replace(/#$/, '')
-      : '';
-    const target = lookup[uri] ?? lookup[byName] ?? (META_SCHEMA.test(uri) ? true : undefined);
-    if (target !== undefined) return target;
-    if (name === '' && key === '$dynamicRef')
-      return Object.values(lookup).find(each => (each as Source)['$dynamicAnchor'] === fragment);
-    throw new Error(
-      `"${ref}" refers to nothing. Addresses are never fetched: register that schema, and name it as a reference`,
-    );
-  };
-  return new JsonReader(resolve).read(main, '#');
+  const others = imports.map(each => ({ name: each.name, root: plain(each.text) }));
+  return new JsonReader(new JsonReferences(main, others)).read(main, '#');
 }
 
 export function jsonForm(schema: WholeSchema): SchemaForm {
@@ -116,11 +89,11 @@ export function whyRefused(schema: JsonSchema, value: unknown): string | undefin
 }
 
 class JsonReader {
-  readonly #resolve: (source: Source, key: string) => unknown;
+  readonly #references: JsonReferences;
   readonly #read = new Map<Source, Rules>();
 
-  constructor(resolve: (source: Source, key: string) => unknown) {
-    this.#resolve = resolve;
+  constructor(references: JsonReferences) {
+    this.#references = references;
   }
 
   read(json: unknown, path: string): JsonSchema {
@@ -151,7 +124,10 @@ class JsonReader {
       for (const [name, each] of entriesOf(key)) this.read(each, `${path}/${key}/${name}`);
     for (const key of ['$ref', '$dynamicRef', '$recursiveRef']) {
       if (json[key] === undefined) continue;
-      rules.allOf = [...(rules.allOf ?? []), this.read(this.#resolve(json, key), String(json[key]))];
+      rules.allOf = [
+        ...(rules.allOf ?? []),
+        this.read(this.#references.resolve(json, String(json[key])), String(json[key])),
+      ];
     }
     const isTypes = (value: unknown): value is string | string[] =>
       [value].flat().every(each => TYPES.includes(each as 'null'));
@@ -180,9 +156,24 @@ class JsonReader {
   }
 }
 
+/** The validator compiles patterns with the flag `u`, which refuses needless escapes and a hyphen beside a class. */
+function strictPattern(pattern: string): string {
+  const coded = (character: string) => `\\x${character.charCodeAt(0).toString(16)}`;
+  return pattern.replace(/\\[wdsWDS]-|-\\[wdsWDS]|\\[\s\S]/g, found => {
+    if (found.length === 3) return found.replace('-', coded);
+    return /[ -/:-@[-`{-~]/.test(found[1]!) ? coded(found[1]!) : found;
+  });
+}
+
 /** Renames the keywords of older drafts. */
 function modern(json: Source): Source {
   const source = { ...json };
+  const { pattern, patternProperties } = json;
+  if (typeof pattern === 'string') source['pattern'] = strictPattern(pattern);
+  if (isSource(patternProperties))
+    source['patternProperties'] = Object.fromEntries(
+      Object.entries(patternProperties).map(([key, each]) => [strictPattern(key), each]),
+    );
   if (Array.isArray(json['items']))
     Object.assign(source, { prefixItems: json['items'], items: json['additionalItems'] });
   for (const bound of ['Minimum', 'Maximum']) {

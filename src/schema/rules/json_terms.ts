@@ -96,21 +96,13 @@ export function valuesOf(terms: Terms): unknown[] | undefined {
   );
 }
 
-function matches(pattern: string, name: string): boolean {
-  try {
-    return new RegExp(pattern, 'u').test(name);
-  } catch {
-    return new RegExp(pattern).test(name);
-  }
-}
-
 /** The schemas that a term has for one property. */
 export function ofProperty(
   { additionalProperties, patternProperties, properties }: Term,
   name: string,
 ): JsonSchema[] {
   const found = Object.entries(patternProperties ?? {}).flatMap(([pattern, schema]) =>
-    matches(pattern, name) ? [schema] : [],
+    new RegExp(pattern, 'u').test(name) ? [schema] : [],
   );
   if (properties?.[name] !== undefined) found.push(properties[name]);
   return found.length > 0 ? found : [additionalProperties ?? true];

@@ -1,9 +1,10 @@
 import type protobuf from 'protobufjs';
-import type { SchemaForm, WholeSchema } from '../../registry/schema_judge.ts';
+import { isDescriptor, type SchemaForm, type WholeSchema } from '../../registry/schema_judge.ts';
 import { isBuiltIn } from '../protobuf_built_in.ts';
-import { isDescriptor, protobufRoot } from '../protobuf_codec.ts';
-import { encodeDescriptor, packageOf, typeNamed } from './proto_descriptor.ts';
-import { bytesOf } from './proto_options.ts';
+import { protobufRoot } from '../protobuf_codec.ts';
+import { encodeDescriptor, MAX_FIELD_NUMBER, packageOf, typeNamed } from './proto_descriptor.ts';
+import { withMaps } from './proto_maps.ts';
+import { bytesOf, printOptions, setOption } from './proto_options.ts';
 import { sourceOf } from './proto_source.ts';
 import {
   fieldParts,
@@ -18,6 +19,8 @@ import {
 
 /** A valid .proto file. */
 interface ProtoFile {
+  readonly written: readonly Statement[];
+  /** The same with all maps as `map<…>`. */
   readonly statements: readonly Statement[];
   /** The file's package, with all that it imports. */
   readonly scope: protobuf.NamespaceBase;
@@ -28,15 +31,19 @@ const WITH_OPTIONS = 'import "google/protobuf/descriptor.proto"; import "conflue
 /** @throws {Error} if the schema is invalid */
 export function protoFile(schema: WholeSchema, ...builtIn: readonly string[]): ProtoFile {
   const text = isDescriptor(schema.text) ? textOfDescriptor(schema) : schema.text.replace(/^\uFEFF/, '');
-  const statements = parseStatements(text);
+  const written = parseStatements(text);
+  const statements = withMaps(written);
   for (const { kind, words } of statements) {
     const name = kind === 'import' ? bytesOf(words.filter(isText)).toString() : undefined;
     if (name === undefined || isBuiltIn(name) || schema.imports.some(each => each.name === name)) continue;
     throw new Error(`it imports ${name}, but has no reference with that name`);
   }
-  const root = protobufRoot([...builtIn, text], schema.imports);
+  const root = protobufRoot(
+    [...builtIn, text.includes('map_entry') ? printStatements(statements) : text],
+    schema.imports,
+  );
   const name = packageOf(statements);
-  return { statements, scope: name === '' ? root : root.define(name) };
+  return { written, statements, scope: name === '' ? root : root.define(name) };
 }
 
 function textOfDescriptor({ imports, text }: WholeSchema): string {
@@ -51,10 +58,13 @@ export function protoDescriptor(schema: WholeSchema): string {
 }
 
 export function protoForm(schema: WholeSchema): SchemaForm {
-  const { scope, statements } = protoFile(schema);
+  const { scope, statements, written } = protoFile(schema);
   const messages = messagesOf(statements, scope);
+  const wrong = messages.flatMap(type => type.fieldsArray).find(({ id }) => id < 1 || id > MAX_FIELD_NUMBER);
+  if (wrong !== undefined)
+    throw new Error(`the number of the field ${wrong.name} is not from 1 to ${MAX_FIELD_NUMBER}`);
   return {
-    canonical: printStatements(statements),
+    canonical: printStatements(written),
     normalized: printStatements(normalizedFile(statements, scope)),
     isDescriptor: isDescriptor(schema.text),
     recordNames: messages.map(({ fullName }) => fullName.slice(1)),
@@ -76,7 +86,7 @@ function normalizedFile(statements: readonly Statement[], scope: protobuf.Namesp
   return normalized(
     [...(hasSyntax ? [] : parseStatements('syntax = "proto2";')), ...statements],
     scope,
-    false,
+    'File',
   );
 }
 
@@ -84,13 +94,18 @@ function normalizedFile(statements: readonly Statement[], scope: protobuf.Namesp
 function normalized(
   statements: readonly Statement[],
   scope: protobuf.NamespaceBase,
-  isEnum: boolean,
+  owner: string,
 ): Statement[] {
+  const isEnum = owner === 'Enum';
+  const ofBlock = statements.filter(({ kind }) => kind === 'option').map(({ words }) => words.slice(1));
+  const optionLines = spelled(ofBlock, scope, owner).map(
+    (words): Statement => ({ kind: 'option', words: ['option', ...words], options: [], body: undefined }),
+  );
   const order = (one: Statement, other: Statement): number => {
     if (one.kind === 'field') return isEnum ? 0 : fieldParts(one).number - fieldParts(other).number;
     return ['import', 'option', 'reserved'].includes(one.kind) ? byName(one.words, other.words) : 0;
   };
-  return statements
+  return [...optionLines, ...statements.filter(({ kind }) => kind !== 'option')]
     .flatMap(statement => (statement.kind === 'reserved' ? oneByOne(statement) : [statement]))
     .map(statement => {
       const { body, kind, options, words } = statement;
@@ -101,14 +116,47 @@ function normalized(
       return {
         kind,
         words: isEnum ? words : withFullNames(statement, scope),
-        options: options.filter(option => !isUsual(option)).sort(byName),
+        options: spelled(options, scope, isEnum ? 'EnumValue' : 'Field')
+          .filter(option => !isUsual(option))
+          .sort(byName),
         body:
           kind === 'rpc' && body?.length === 0
             ? undefined
-            : body && normalized(body, inner as protobuf.NamespaceBase, kind === 'enum'),
+            : body && normalized(body, inner as protobuf.NamespaceBase, OWNERS[kind] ?? 'Message'),
       };
     })
     .sort((one, other) => rankOf(one) - rankOf(other) || order(one, other));
+}
+
+const OWNERS: Partial<Record<Statement['kind'], string>> = {
+  enum: 'Enum',
+  oneof: 'Oneof',
+  service: 'Service',
+  rpc: 'Method',
+};
+
+/** Writes the custom options that some file declares as a descriptor has them. */
+function spelled(
+  options: Statement['options'],
+  scope: protobuf.NamespaceBase,
+  owner: string,
+): (readonly string[])[] {
+  const type =
+    options.length === 0
+      ? null
+      : (scope.root.lookup(`.google.protobuf.${owner}Options`) as protobuf.Type | null);
+  if (type === null) return [...options];
+  const isDeclared = (words: readonly string[]) => {
+    const probe = {};
+    if (words[0] === '(') setOption(probe, words, { scope, type });
+    return Object.keys(probe).length > 0;
+  };
+  const values = {};
+  for (const words of options.filter(isDeclared)) setOption(values, words, { scope, type });
+  const printed = printOptions(values, type).map(text =>
+    parseStatements(`option ${text};`)[0]!.words.slice(1),
+  );
+  return [...options.filter(words => !isDeclared(words)), ...printed];
 }
 
 /** Options of one name keep their order, since they are the items of a list. */

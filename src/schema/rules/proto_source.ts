@@ -122,7 +122,10 @@ class SourcePrinter {
       file.package ? `package ${file.package};` : '',
       ...file.dependency.map((name, at) => `import ${markOf(at)} ${literalOf(name)};`),
       ...this.#optionLines(file, 'FileOptions'),
-      ...this.#declarations(file, file.messageType, file.extension),
+      ...file.messageType
+        .filter(each => !file.extension.some(field => impliedBy(field, [each])))
+        .map(each => this.#message(`message ${each.name}`, each)),
+      ...this.#declarations(file, file.messageType),
       ...file.service.map(each =>
         block(`service ${each.name}`, this.#optionLines(each, 'ServiceOptions'), each.method.map(method)),
       ),
@@ -137,16 +140,10 @@ class SourcePrinter {
     return this.#options(part, type).map(option => `option ${option};`);
   }
 
-  /** Maps and groups are declared by their fields. */
-  #declarations(
-    { enumType, extension }: Declaring,
-    messages: readonly Message[],
-    fields: readonly Field[],
-  ): string[] {
-    const implied = new Set(fields.map(field => impliedBy(field, messages)));
+  /** The enums and extensions. @param messages may be groups of these */
+  #declarations({ enumType, extension }: Declaring, messages: readonly Message[]): string[] {
     const extendees = [...new Set(extension.map(({ extendee }) => extendee))];
     return [
-      ...messages.filter(each => !implied.has(each)).map(each => this.#message(`message ${each.name}`, each)),
       ...enumType.map(each => this.#enum(each)),
       ...extendees.map(name =>
         block(
@@ -159,22 +156,35 @@ class SourcePrinter {
 
   #message(head: string, message: Message): string {
     const { extension, extensionRange, field: fields, nestedType, oneofDecl } = message;
-    const fieldsIn = (oneof: number | undefined) =>
-      fields.filter(field => oneofOf(field) === oneof).map(field => this.#field(field, nestedType));
-    const oneofs = oneofDecl.flatMap((oneof, at) => {
-      const members = fieldsIn(at);
-      return members.length === 0
-        ? []
-        : block(`oneof ${oneof.name}`, this.#optionLines(oneof, 'OneofOptions'), members);
-    });
+    const implied = new Set([...fields, ...extension].map(field => impliedBy(field, nestedType)));
+    const members: string[] = [];
+    let printedCount = 0;
+    // Some serializers count the entries of maps among the nested messages, so all keep their order.
+    const printNested = (end: number) => {
+      for (const each of nestedType.slice(printedCount, Math.max(0, end)))
+        if (!implied.has(each)) members.push(this.#message(`message ${each.name}`, each));
+      printedCount = Math.max(printedCount, end);
+    };
+    for (const field of fields) {
+      printNested(nestedType.indexOf(impliedBy(field, nestedType)!));
+      const oneof = oneofDecl[oneofOf(field) ?? -1];
+      const group = oneof === undefined ? [field] : fields.filter(each => oneofOf(each) === oneofOf(field));
+      if (group[0] !== field) continue;
+      const lines = group.map(each => this.#field(each, nestedType));
+      members.push(
+        oneof === undefined
+          ? lines[0]!
+          : block(`oneof ${oneof.name}`, this.#optionLines(oneof, 'OneofOptions'), lines),
+      );
+    }
+    printNested(nestedType.length);
     return block(
       head,
       this.#optionLines(message, 'MessageOptions'),
       this.#reserved(message, 1),
-      fieldsIn(undefined),
-      oneofs,
+      members,
       extensionRange.map(range => `extensions ${rangeOf(range, 1)};`),
-      this.#declarations(message, nestedType, [...fields, ...extension]),
+      this.#declarations(message, nestedType),
     );
   }
 

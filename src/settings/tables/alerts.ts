@@ -236,7 +236,7 @@ export const ALERT_RULES = {
   'backup.lacks.topics': {
     severity: 'warning',
     forMs: 0,
-    when: 'an entry of backup.topics matches no topic',
+    when: 'an entry of backup.topics matches no topic, or _schemas is left out',
   },
   'backup.nearly.full': {
     severity: 'warning',

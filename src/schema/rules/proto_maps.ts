@@ -1,0 +1,23 @@
+import { fieldParts, parseStatements, type Statement } from './proto_syntax.ts';
+
+const isEntry = ({ body, kind }: Statement) =>
+  kind === 'message' && body!.some(({ words }) => words.join(' ') === 'option map_entry = true');
+
+/** Older Java clients write a map as a list of its entry message. Turns those into `map<…>`. */
+export function withMaps(statements: readonly Statement[]): Statement[] {
+  const entries = new Map(statements.filter(isEntry).map(entry => [entry.words[1], entry]));
+  return statements.flatMap((statement): Statement[] => {
+    const { body, kind } = statement;
+    if (kind === 'message') return isEntry(statement) ? [] : [{ ...statement, body: withMaps(body!) }];
+    if (kind !== 'field' || entries.size === 0) return [statement];
+    const { label, name, number, types } = fieldParts(statement);
+    const entry = label === 'repeated' ? entries.get(types[0]!.split('.').at(-1)) : undefined;
+    if (entry === undefined) return [statement];
+    const parts = entry
+      .body!.filter(each => each.kind === 'field')
+      .map(fieldParts)
+      .sort((one, other) => one.number - other.number);
+    const [map] = parseStatements(`map<${parts.map(part => part.types[0]).join()}> ${name} = ${number};`);
+    return [{ ...statement, words: map!.words }];
+  });
+}
