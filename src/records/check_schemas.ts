@@ -47,6 +47,8 @@ export class SchemaCheck {
   readonly #rules: SchemaRules;
   readonly #parts: readonly Part[];
   readonly #unverified = new Map<string, Unverified>();
+  /** The id in front of the last accepted part. Most records have that of the one before. */
+  readonly #accepted: Record<Part, Buffer | undefined> = { key: undefined, value: undefined };
 
   constructor(rules: SchemaRules) {
     this.#rules = rules;
@@ -64,12 +66,19 @@ export class SchemaCheck {
   errorOf(record: RecordView): string | undefined {
     const { refusals } = this.#rules;
     for (const part of this.#parts) {
+      const accepted = this.#accepted[part];
+      if (accepted !== undefined && record.beginsPlainly(part, accepted)) continue;
       const bytes = record[part];
       if (bytes === null) continue;
-      const schema = schemaFrame({ part, bytes, headers: record.headers })?.schema;
-      if (schema === undefined)
+      const frame = schemaFrame({ part, bytes, headers: record.headers });
+      if (frame === undefined)
         return `The ${part} has no schema id, but the topic has confluent.${part}.schema.validation: write it with the serializer of a schema registry`;
-      if (this.#rules[part]!.has(schema)) continue;
+      const { indexes, schema } = frame;
+      if (this.#rules[part]!.has(schema)) {
+        if (indexes === undefined)
+          this.#accepted[part] = bytes.subarray(0, bytes.length - frame.bytes.length);
+        continue;
+      }
       const key = `${part} ${schema}`;
       if (refusals?.has(key) === true) return refusals.get(key);
       if (this.#unverified.size < MAX_BATCH_SCHEMAS) this.#unverified.set(key, { part, schema });

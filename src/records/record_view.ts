@@ -212,6 +212,15 @@ export class RecordView implements Record {
     return this.#valueStart < 0 ? null : this.#bytes.subarray(this.#valueStart, this.#valueEnd);
   }
 
+  /** Whether a key or value begins with these bytes in a record without headers. Nothing is allocated. */
+  beginsPlainly(part: 'key' | 'value', prefix: Uint8Array): boolean {
+    const start = part === 'key' ? this.#keyStart : this.#valueStart;
+    const end = part === 'key' ? this.#keyEnd : this.#valueEnd;
+    if (this.#headerCount > 0 || start < 0 || end - start < prefix.length) return false;
+    for (let at = 0; at < prefix.length; at++) if (this.#bytes[start + at] !== prefix[at]) return false;
+    return true;
+  }
+
   get headers(): readonly RecordHeader[] {
     if (this.#headerCount === 0) return NO_HEADERS;
     const headers: RecordHeader[] = [];

@@ -14,23 +14,25 @@ export interface Version extends VersionValue, Stored {
   deleted: boolean;
   /** The one that the writer has stored, and else that of the content. */
   readonly guid: string;
+  readonly contentGuid: string;
 }
 
-/** Versions by some key. Most keys have one. */
+/** Versions by some key. Most keys have one, for which a set would take more memory than the version. */
 class Index {
-  readonly #versions = new Map<string, Set<Version>>();
+  readonly #versions = new Map<string, Version | Set<Version>>();
 
   of(key: string): ReadonlySet<Version> {
-    return this.#versions.get(key) ?? new Set();
+    const found = this.#versions.get(key);
+    return found instanceof Set ? found : new Set(found && [found]);
   }
 
   add(key: string, version: Version): void {
-    this.#versions.set(key, (this.#versions.get(key) ?? new Set<Version>()).add(version));
+    this.#versions.set(key, this.#versions.has(key) ? (this.of(key) as Set<Version>).add(version) : version);
   }
 
   delete(key: string, version: Version): void {
-    this.#versions.get(key)?.delete(version);
-    if (this.of(key).size === 0) this.#versions.delete(key);
+    const versions = this.of(key) as Set<Version>;
+    if (versions.delete(version) && versions.size === 0) this.#versions.delete(key);
   }
 }
 
@@ -152,9 +154,11 @@ export class RegistryState {
     if (before !== undefined) this.#remove(before);
     const schema = holder?.schema ?? value.schema;
     const { guid } = entry.value;
+    const contentGuid = holder?.contentGuid ?? guidOf(value);
     const version: Version = Object.assign(value, {
       schema,
-      guid: typeof guid === 'string' ? guid : guidOf(value),
+      guid: typeof guid === 'string' && guid !== contentGuid ? guid : contentGuid,
+      contentGuid,
       ...storedAs(record, Object.assign(entry.value, { schema }), before),
     });
     const all = this.#subjects.get(subject) ?? [];
@@ -178,11 +182,11 @@ export class RegistryState {
   }
 
   #keysOf(version: Version): (readonly [Index, string])[] {
-    const { guid, id, references, subject } = version;
+    const { contentGuid, guid, id, references, subject } = version;
     return [
       [this.#byId, `${id}${contextOf(subject)}`],
       [this.#byGuid, guid],
-      [this.#byGuid, guidOf(version)],
+      ...(guid === contentGuid ? [] : [[this.#byGuid, contentGuid] as const]),
       ...references.map(
         each => [this.#byReference, `${each.version} ${referredSubject(each, subject)}`] as const,
       ),

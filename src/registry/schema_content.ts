@@ -111,7 +111,7 @@ export function guidOf({ metadata, references, ruleSet, schema }: SchemaContent)
   const { properties = {}, sensitive = [], tags = {} } = tidied(metadata) ?? {};
   for (const text of [Object.entries(tags), Object.entries(properties), sensitive].flat(3))
     hash.update(String(text));
-  hash.update(JSON.stringify(tidied(ruleSet)) ?? '');
+  if (ruleSet !== undefined) hash.update(JSON.stringify(tidied(ruleSet)) ?? '');
   return hash.digest('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }
 
