@@ -1,3 +1,4 @@
+import type { Context } from 'hono';
 import type { BrokerParts } from '../broker/broker_parts.ts';
 import type { ClientPorts } from '../client/client_options.ts';
 import { ClusterClient } from '../client/cluster_client.ts';
@@ -12,6 +13,7 @@ import type { SchemaLookup } from '../schema/schema_lookup.ts';
 import { SchemaProcess } from '../schema/schema_process.ts';
 import type { HttpAddress } from '../settings/address.ts';
 import { Refusal } from './refusal.ts';
+import { may } from './registry/subject_rights.ts';
 
 interface ConsoleNodeOptions {
   readonly monitor: Monitor;
@@ -31,7 +33,6 @@ export class ConsoleNode {
   readonly ports: ClientPorts;
   readonly httpAddresses: () => readonly HttpAddress[];
   readonly #otherSchemas: SchemaLookup | undefined;
-  readonly #ownSchemas = new OwnSchemas(() => this.parts.registry);
   readonly schemaProcess: SchemaProcess;
   #client: ClusterClient | undefined;
   #isClosed = false;
@@ -44,10 +45,11 @@ export class ConsoleNode {
     this.schemaProcess = new SchemaProcess({ clock: ports.clock });
   }
 
-  /** The registry whose schemas the records name; undefined if there is none. */
-  get schemas(): SchemaLookup | undefined {
+  /** The registry whose schemas the records name, as far as a request may see it; undefined if there is none. */
+  schemasFor(context: Context): SchemaLookup | undefined {
     const hasOwn = this.monitor.parts?.metadata.image.topics.byName(SCHEMAS_TOPIC) !== undefined;
-    return this.#otherSchemas ?? (hasOwn ? this.#ownSchemas : undefined);
+    const mayRead = (subject: string) => may(context, 'read', subject);
+    return this.#otherSchemas ?? (hasOwn ? new OwnSchemas(() => this.parts.registry, mayRead) : undefined);
   }
 
   get isClosed(): boolean {

@@ -110,11 +110,13 @@ export class Registry {
     try {
       return await answer(view);
     } catch (error) {
-      if (view.doubt === undefined || !(error instanceof RegistryError)) throw error;
-      if (error.status !== 404 && error.code !== Codes.invalidSchema) throw error;
+      if (!(error instanceof RegistryError)) throw error;
+      const isAboutSchema = error.code >= Codes.noSubject && error.code <= Codes.noSchema;
+      const doubt = view.doubt ?? (isAboutSchema ? this.importNotice : undefined);
+      if (doubt === undefined || (error.status !== 404 && error.code !== Codes.invalidSchema)) throw error;
       throw new RegistryError(
         Codes.unavailable,
-        `${view.doubt}. Try again, or ask another node. Its copy says: ${error.message}`,
+        `${doubt.replace(/\.$/, '')}. Try again, or ask another node. Its copy says: ${error.message}`,
       );
     }
   }

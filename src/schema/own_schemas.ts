@@ -2,7 +2,7 @@ import { MAX_KEPT_SCHEMAS } from '../model/limits.ts';
 import { schemaIdOf } from '../records/schema_frame.ts';
 import { findVersion, wholeSchema } from '../registry/lookups.ts';
 import type { Registry } from '../registry/registry.ts';
-import { Codes, RegistryError } from '../registry/registry_error.ts';
+import { Codes, noSubject, RegistryError } from '../registry/registry_error.ts';
 import type { RegistryState, Version } from '../registry/registry_state.ts';
 import { contextOf, DEFAULT_CONTEXT } from '../registry/subject_name.ts';
 import { unaliased } from '../registry/subject_settings.ts';
@@ -13,19 +13,22 @@ import { type SchemaSource, schemaSource } from './schema_task.ts';
 /** The schemas in the default context of the cluster's own registry, for a part of a node. */
 export class OwnSchemas implements SchemaLookup {
   readonly #registry: () => Registry;
+  readonly #mayRead: (subject: string) => boolean;
   readonly #sources = new Map<Version, SchemaSource>();
 
-  constructor(registry: () => Registry) {
+  /** @param mayRead the other subjects don't seem to exist */
+  constructor(registry: () => Registry, mayRead: (subject: string) => boolean = () => true) {
     this.#registry = registry;
+    this.#mayRead = mayRead;
   }
 
   get(schema: string): Promise<SchemaSource | SchemaProblem> {
     const find = ({ state }: { readonly state: RegistryState }) => {
-      const version = versionOf(state, schema);
+      const version = this.#versionOf(state, schema);
       if (version !== undefined) return this.#sourceOf(state, version);
       throw new RegistryError(
         Codes.noSchema,
-        `The cluster's schema registry does not know the schema ${schemaIdOf(schema)}`,
+        `The cluster's schema registry has no schema ${schemaIdOf(schema)} that you may read`,
       );
     };
     return this.kept(schema) ?? orProblem(() => this.#registry().read(find));
@@ -33,17 +36,30 @@ export class OwnSchemas implements SchemaLookup {
 
   kept(schema: string): Promise<SchemaSource | SchemaProblem> | undefined {
     const { known } = this.#registry();
-    const version = known && versionOf(known, schema);
+    const version = known && this.#versionOf(known, schema);
     return version && orProblem(() => this.#sourceOf(known, version));
   }
 
   async latest(subject: string): Promise<Version | SchemaProblem> {
     const found = await orProblem(() =>
-      this.#registry().read(({ state }) => findVersion(state, unaliased(state, subject), 'latest')),
+      this.#registry().read(({ state }) => {
+        const target = unaliased(state, subject);
+        if (!this.#mayRead(subject) || !this.#mayRead(target)) throw noSubject(subject);
+        return findVersion(state, target, 'latest');
+      }),
     );
     return found instanceof SchemaProblem || contextOf(found.subject) === DEFAULT_CONTEXT
       ? found
       : inOtherContext(found.subject);
+  }
+
+  #versionOf(state: RegistryState, schema: string): Version | undefined {
+    const id = schemaIdOf(schema);
+    const versions = schema.startsWith('ids/')
+      ? state.withId(DEFAULT_CONTEXT, Number(id))
+      : state.withGuid(id);
+    for (const version of versions) if (this.#mayRead(version.subject)) return version;
+    return undefined;
   }
 
   #sourceOf(state: RegistryState, version: Version): SchemaSource {
@@ -60,14 +76,6 @@ export class OwnSchemas implements SchemaLookup {
     this.#sources.set(version, source);
     return source;
   }
-}
-
-function versionOf(state: RegistryState, schema: string): Version | undefined {
-  const id = schemaIdOf(schema);
-  const [version] = schema.startsWith('ids/')
-    ? state.withId(DEFAULT_CONTEXT, Number(id))
-    : state.withGuid(id);
-  return version;
 }
 
 async function orProblem<Value>(work: () => Value | Promise<Value>): Promise<Value | SchemaProblem> {

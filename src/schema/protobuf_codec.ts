@@ -5,6 +5,8 @@ import { JsonInput } from './json_input.ts';
 import { addBuiltIn, isBuiltIn } from './protobuf_built_in.ts';
 import { protobufJson } from './protobuf_reader.ts';
 import { protobufMessage } from './protobuf_values.ts';
+import { withMaps } from './rules/proto_maps.ts';
+import { parseStatements, printStatements } from './rules/proto_syntax.ts';
 import type { ImportedSchema, SchemaCodec } from './schema_codec.ts';
 
 const PARSING = { keepCase: true };
@@ -42,7 +44,11 @@ export function protobufRoot(texts: readonly string[], imports: readonly Importe
   const imported = described.flatMap(({ dependency }) => (dependency ?? []) as string[]);
   const root = new protobuf.Root();
   for (const file of files.filter(each => !isDescriptor(each))) {
-    const { imports = [], weakImports = [] } = protobuf.parse(file, root, PARSING);
+    const { imports = [], weakImports = [] } = protobuf.parse(
+      /\boption\s+map_entry\b/.test(file) ? printStatements(withMaps(parseStatements(file))) : file,
+      root,
+      PARSING,
+    );
     imported.push(...imports, ...weakImports);
   }
   // Custom options are declared as extensions of its messages.

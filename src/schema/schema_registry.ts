@@ -190,7 +190,10 @@ export class SchemaRegistry implements SchemaLookup {
       // 500 is about one schema: the registry may still have others.
       return answer.status > 500 ? `it has the status ${answer.status}${reasonIn(answer)}` : answer;
     } catch (error) {
-      return explainHttpError(url, error as Error);
+      return explainHttpError(url, error as Error).replaceAll(
+        'ssl.truststore.',
+        'schema.registry.ssl.truststore.',
+      );
     }
   }
 }

@@ -160,9 +160,12 @@ export class TestCluster implements api.Cluster {
     const { lifetime, reader, schemas } = this.#parts;
     return lifetime.run(async () => {
       const given = [records].flat();
-      const plain = given.map(each => producerRecord(topic, each));
       const hasSchemas = (options.keySubject ?? options.valueSubject) !== undefined;
-      await reader.produce(topic, hasSchemas ? await schemas.encode(given, plain, options) : plain);
+      const encoded = hasSchemas ? await schemas.encode(given, options) : given;
+      await reader.produce(
+        topic,
+        encoded.map(each => producerRecord(topic, each)),
+      );
     });
   }
 

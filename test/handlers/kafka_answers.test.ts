@@ -52,6 +52,7 @@ const OWN_FIELDS = new Set([
   'foundingId',
   'hasTier',
   'importAnswer',
+  'registryAnswer',
   'mirrorAnswer',
   'process',
   'remoteSize',

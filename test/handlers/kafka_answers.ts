@@ -31,6 +31,7 @@ const VARYING: ReadonlySet<string> = new Set([
   'trashAnswer',
   'backupAnswer',
   'importAnswer',
+  'registryAnswer',
   'mirrorAnswer',
   'healthReports',
   'healthReasons',

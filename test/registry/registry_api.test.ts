@@ -406,3 +406,25 @@ test('a deletion elsewhere does not make a valid batch invalid', async context =
   await send(3);
   await assert.rejects(send(4), /not registered under the subject t-value/);
 });
+
+test('the console shows no schema that the ACLs deny', async context => {
+  const acls = [{ user: 'carl', allow: ['read', 'write'], topic: 'mine' }] as const;
+  const { cluster } = await startRegistry(context, {
+    console: true,
+    users: { carl: 'c' },
+    acls,
+    topics: ['mine'],
+  });
+  await cluster.registerSchema('secret-value', recordOf('salary'));
+  await cluster.registerSchema('mine-value', { type: 'long' });
+  await cluster.produce('mine', [{ value: {} }], { valueSubject: 'secret-value' });
+  await cluster.produce('mine', [{ value: 2n ** 60n }], { valueSubject: 'mine-value' });
+  const carl = new RegistryClient(`${cluster.consoleUrl}/api/v1`, {
+    authorization: `Basic ${btoa('carl:c')}`,
+    'content-type': 'application/json',
+  });
+  const { text } = await carl.send('GET /topics/mine/messages');
+  assert.deepEqual([text.includes('salary'), text.includes(String(2n ** 60n))], [false, true]);
+  const value = { encoding: 'subject', subject: 'secret-value', text: '{}' };
+  assert.match((await carl.send('POST /topics/mine/messages/produce', { value })).text, /not found/);
+});

@@ -4,6 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { findTopicsProblem } from '../../src/backup/write/layout.ts';
+import { takenText } from '../../src/mirror/sync/sync_topics.ts';
 import { run } from '../support/command_line.ts';
 import { recordOf, startRegistry } from './registry_client.ts';
 
@@ -112,7 +113,10 @@ test('a mirror serves the schemas of its source, and its ids leave a gap after a
     await target.api.refused(42205, 'POST /subjects/s/versions', { schema: B }),
     /mirror m copies it/,
   );
-  await target.api.refused(50301, 'GET /schemas/ids/2');
+  for (const route of ['GET /schemas/ids/2', 'GET /subjects/new/versions/latest'])
+    await target.api.refused(50301, route);
+  await target.api.refused(50301, 'POST /compatibility/subjects/new/versions', { schema: A });
+  assert.doesNotMatch(takenText(['_schemas']), /Delete them/);
   await succeeds(mirror('failover', 'm', '--execute'));
   const [[id], [next]] = [await target.api.register('s', B), await target.api.register('t', '"int"')];
   assert.ok(id > 100_001 && id <= 1_000_002 && next === id + 1, `${id}, then ${next}`);

@@ -319,3 +319,43 @@ test('other spellings of a map and of an option are the same schema', () => {
   }
   assert.match(form('PROTOBUF', described).canonical, /tags: "PII", rules: \{ name: "r" \}/);
 });
+
+test('a reference of a JSON Schema never resolves to something that accepts more', () => {
+  const sides = { readerName: 'new', writerName: 'old', isLenient: false };
+  const nested = (type: string) => ({
+    properties: { p: { $id: 'inner', allOf: [{ $ref: '#/definitions/x' }] } },
+    definitions: { x: { type } },
+  });
+  for (const [name, part, imported] of [
+    ['c.json', { $id: 'c.json', $ref: 'c.json' }, (type: string) => ({ type })],
+    ['main', { $ref: 'main' }, (type: string) => ({ type })],
+    ['n.json', { $ref: 'n.json' }, nested],
+  ] as const) {
+    const [writer, reader] = ['string', 'integer'].map(type =>
+      whole('JSON', { properties: { a: part }, definitions: { x: {} } }, [
+        { name, text: JSON.stringify(imported(type)) },
+      ]),
+    );
+    assert.equal(answerOf('conflicts', { ...sides, reader: reader!, writer: writer! }).length, 1, name);
+  }
+  const draft7 = {
+    $schema: 'http://json-schema.org/draft-07/schema#',
+    definitions: { s: { type: 'string' } },
+  };
+  const beside = { ...draft7, $ref: '#/definitions/s', maxLength: 3 };
+  const foreign = (...names: string[]) => ({
+    additionalProperties: false,
+    properties: Object.fromEntries(names.map(each => [each, { pattern: '(?i)\\Aa' }])),
+  });
+  check('JSON', [
+    [{ type: 'string' }, { $ref: `${draft7.$schema}/definitions/nonNegativeInteger` }, 'TYPE_CHANGED'],
+    [beside, { ...draft7, type: 'string', maxLength: 3 }, 'MAX_LENGTH_ADDED'],
+    [beside, { ...beside, description: 'new' }, ''],
+    [foreign('a'), foreign('a', 'b'), ''],
+    [
+      { patternProperties: { '^{.*}$': false } },
+      { patternProperties: { '^{.*}$': false }, properties: { a: {} } },
+      '',
+    ],
+  ]);
+});

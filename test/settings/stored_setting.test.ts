@@ -18,6 +18,7 @@ test('the keys are those that earlier releases wrote, and all hidden settings of
     'mirror.topic',
     'recovery.state',
     'replication.throttled.before',
+    'schema.registry.ids',
     'security.history',
     'topic.defaults.by.size',
     'trash.entry',

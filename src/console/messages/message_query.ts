@@ -1,3 +1,4 @@
+import type { Context } from 'hono';
 import type { IsolationLevel } from '../../client/list_offsets.ts';
 import { type LogPosition, parseLogPosition } from '../../client/log_position.ts';
 import { partitionOfKey } from '../../client/producer/partitioner.ts';
@@ -51,15 +52,15 @@ const STEP_LIMITS: QueryLimits = { mostRecords: MAX_SCAN_MESSAGES, records: 50, 
 /** @throws {Refusal} 400 for an invalid query */
 export async function messageRequest(
   node: ConsoleNode,
-  topicName: string,
+  context: Context,
   fields: RequestFields,
   limits: QueryLimits = STEP_LIMITS,
 ): Promise<MessageRequest> {
-  const topic = await node.topic(topicName);
+  const topic = await node.topic(context.req.param('name')!);
   const keyText = fields.optionalText('key', MAX_KEY_CHARACTERS);
   const encoding = fields.word('keyEncoding', ENCODINGS, 'text');
   const key = keyText === undefined ? undefined : decodeText(keyText, encoding, 'key');
-  const forms = await messageForms(node, fields);
+  const forms = await messageForms(node, context, fields);
   const position = (name: string, text: string) => parsePosition(name, text, node.ports.clock.nowMs());
   const wanted = fields.optionalWholes('partitions', MAX_PARTITIONS);
   const ofKey = key === undefined ? undefined : [partitionOfKey(key, topic.partitions.length)];
@@ -80,9 +81,11 @@ export async function messageRequest(
 
 /** The formats that a request chooses for keys and values. */
 export async function messageForms(
-  { schemaProcess: process, schemas }: ConsoleNode,
+  node: ConsoleNode,
+  context: Context,
   fields: RequestFields,
 ): Promise<MessageForms> {
+  const [process, schemas] = [node.schemaProcess, node.schemasFor(context)];
   const form = async (part: 'key' | 'value') => {
     const choice = fields.word(`${part}Form`, FORMS, 'auto');
     const schema = schemaOf(fields, `${part}Schema`);

@@ -4,6 +4,7 @@ import { failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { MAX_SUBJECT_CHARACTERS } from '../../model/limits.ts';
 import { CompressionType } from '../../records/record_batch.ts';
+import type { SchemaLookup } from '../../schema/schema_lookup.ts';
 import { SchemaProblem } from '../../schema/schema_problem.ts';
 import { subjectEncoder } from '../../schema/subject_encoder.ts';
 import type { Produced } from '../api/messages.ts';
@@ -32,7 +33,8 @@ export class MessageWriter {
     this.#node = node;
   }
 
-  async produce(topicName: string, fields: RequestFields): Promise<Produced> {
+  async produce(topicName: string, fields: RequestFields, schemas?: SchemaLookup): Promise<Produced> {
+    const encoders = { schemaProcess: this.#node.schemaProcess, schemas };
     const topic = await this.#node.topic(topicName);
     const partition = fields.optionalWhole('partition', { least: 0, most: MAX_PARTITION });
     const timestamp = fields.optionalWhole('timestampMs', { least: 0, most: 8.64e15 });
@@ -40,9 +42,9 @@ export class MessageWriter {
     const record: ProducerRecord = {
       topic: topic.name,
       ...(partition !== undefined && (await this.#node.partition(topic, partition))),
-      key: await inputOf(this.#node, fields, 'key'),
-      value: await inputOf(this.#node, fields, 'value'),
-      headers: await headersOf(this.#node, fields),
+      key: await inputOf(encoders, fields, 'key'),
+      value: await inputOf(encoders, fields, 'value'),
+      headers: await headersOf(encoders, fields),
       ...(timestamp !== undefined && { timestamp: BigInt(timestamp) }),
     };
     const count = fields.optionalWhole('count', { least: 1, most: MAX_COPIES }) ?? 1;
@@ -91,8 +93,10 @@ export class MessageWriter {
   }
 }
 
+type Encoders = Pick<ConsoleNode, 'schemaProcess'> & { readonly schemas: SchemaLookup | undefined };
+
 async function inputOf(
-  { schemaProcess, schemas }: ConsoleNode,
+  { schemaProcess, schemas }: Encoders,
   fields: RequestFields,
   name: string,
 ): Promise<Buffer | null> {
@@ -123,13 +127,13 @@ async function inputOf(
 }
 
 async function headersOf(
-  node: ConsoleNode,
+  encoders: Encoders,
   fields: RequestFields,
 ): Promise<NonNullable<ProducerRecord['headers']>> {
   const headers = [];
   for (const [index, each] of (fields.optionalList('headers', MAX_HEADERS) ?? []).entries()) {
     const header = new RequestFields(each, `headers.${index}`);
-    headers.push({ key: header.text('name', { least: 0 }), value: await inputOf(node, header, 'value') });
+    headers.push({ key: header.text('name', { least: 0 }), value: await inputOf(encoders, header, 'value') });
   }
   return headers;
 }

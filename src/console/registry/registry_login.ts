@@ -21,7 +21,6 @@ export function registryLogin(
   { monitor, ports, settings }: HttpServices,
   parts: () => BrokerParts,
 ): MiddlewareHandler {
-  const needsLogin = isSecured(settings());
   const access = new Access({
     clock: ports.clock,
     users: settings().consoleAuth ?? [],
@@ -33,6 +32,7 @@ export function registryLogin(
   return async (context, next) => {
     if (context.req.header('origin') !== undefined && context.req.method !== 'GET')
       throw new RegistryError(Codes.forbidden, 'Web pages may not change the registry');
+    const needsLogin = isClosed(parts());
     context.set('needsLogin', needsLogin);
     if (context.req.header('user-agent')?.startsWith('Mozilla/') === true) {
       const host = new URL(context.req.url).hostname;
@@ -46,6 +46,19 @@ export function registryLogin(
     );
     await next();
   };
+}
+
+const PLAINTEXT = 0;
+
+/** Whether users of the registry have to log in. A node without the broker role can only tell by the brokers' registrations. */
+export function isClosed({ metadata: { image }, node: { current } }: BrokerParts): boolean {
+  if (isSecured(current) || current.roles.includes('broker')) return isSecured(current);
+  const listeners = [...image.cluster.brokers.values()].flatMap(broker => broker.listeners);
+  return (
+    image.acls.size > 0 ||
+    listeners.length === 0 ||
+    listeners.some(each => each.securityProtocol !== PLAINTEXT)
+  );
 }
 
 async function accountOf(context: Context, access: Access, parts: BrokerParts): Promise<Account> {

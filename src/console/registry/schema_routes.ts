@@ -79,9 +79,7 @@ function readable(call: RegistryCall, versions: ReadonlySet<Version>): Version {
     const text = `${call.context.get('visitor').user} needs the right READ or WRITE on a topic whose subject has the schema ${id}: an administrator can add an ACL`;
     throw new RegistryError(Codes.forbidden, text);
   }
-  const { importNotice } = call.registry;
-  if (importNotice === undefined) throw new RegistryError(Codes.noSchema, `Schema ${id} not found`);
-  throw new RegistryError(Codes.unavailable, `Schema ${id} may not have been copied yet. ${importNotice}`);
+  throw new RegistryError(Codes.noSchema, `Schema ${id} not found`);
 }
 
 /** An id never changes its schema, so the node's copy answers without a look at the leader if it can. */

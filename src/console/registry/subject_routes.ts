@@ -148,8 +148,9 @@ async function compatibility(
   const request = await call.schemaRequest();
   const messages = await call.read('read', (view, subject) => {
     // A pipeline that asks would go on with a schema that the registry then refuses.
-    if (view.doubt !== undefined)
-      throw new RegistryError(Codes.unavailable, `${view.doubt}. Try again, or ask another node`);
+    const doubt = view.doubt ?? call.registry.importNotice;
+    if (doubt !== undefined)
+      throw new RegistryError(Codes.unavailable, `The schema can't be checked here now. ${doubt}`);
     return messagesOf(
       view,
       { ...request, subject },

@@ -27,7 +27,7 @@ export function messageRoutes({ node }: ConsoleServices): Hono {
   const exports = new Places(MAX_EXPORTS, 'exports');
 
   const read = async (context: Context) => {
-    const request = await messageRequest(node, nameOf(context), await RequestFields.of(context));
+    const request = await messageRequest(node, context, await RequestFields.of(context));
     const end = scans.take();
     try {
       return context.json(await readMessages(node, request));
@@ -37,14 +37,14 @@ export function messageRoutes({ node }: ConsoleServices): Hono {
   };
 
   const tail = async (context: Context) => {
-    const request = await messageRequest(node, nameOf(context), await RequestFields.of(context));
+    const request = await messageRequest(node, context, await RequestFields.of(context));
     return tails.open(request, { signal: context.req.raw.signal, checkAccess: readCheck(context) });
   };
 
   const download = async (context: Context) => {
     const fields = await RequestFields.of(context);
     const format = RequestFields.ofQuery(context).word('format', ['jsonl', 'csv'], 'jsonl');
-    const request = await messageRequest(node, nameOf(context), fields, EXPORT_LIMITS);
+    const request = await messageRequest(node, context, fields, EXPORT_LIMITS);
     const end = exports.take();
     const type = format === 'csv' ? 'text/csv; charset=utf-8' : 'application/x-ndjson; charset=utf-8';
     const name = `${nameOf(context)}.${format}`;
@@ -76,7 +76,7 @@ export function messageRoutes({ node }: ConsoleServices): Hono {
     .on(['GET', 'POST'], '/api/v1/topics/:name/tail', needs('viewer', 'READ Topic'), tail)
     .on(['GET', 'POST'], '/api/v1/topics/:name/export', needs('viewer', 'READ Topic'), download)
     .on(['GET', 'POST'], RECORD, needs('viewer', 'READ Topic'), async context => {
-      const forms = await messageForms(node, await RequestFields.of(context));
+      const forms = await messageForms(node, context, await RequestFields.of(context));
       const timestampType = timestampTypeOf(node.image, nameOf(context));
       const found = await record(context);
       await decodeParts(forms, [found], 0);
@@ -85,7 +85,10 @@ export function messageRoutes({ node }: ConsoleServices): Hono {
     .get(`${RECORD}/key`, needs('viewer', 'READ Topic'), context => payload(context, 'key'))
     .get(`${RECORD}/value`, needs('viewer', 'READ Topic'), context => payload(context, 'value'))
     .post('/api/v1/topics/:name/messages/produce', needs('operator', 'WRITE Topic'), async context =>
-      context.json(await writer.produce(nameOf(context), await RequestFields.ofBody(context)), 201),
+      context.json(
+        await writer.produce(nameOf(context), await RequestFields.ofBody(context), node.schemasFor(context)),
+        201,
+      ),
     )
     .post('/api/v1/topics/:name/messages/reproduce', needs('operator', 'READ Topic'), async context => {
       const fields = await RequestFields.ofBody(context);

@@ -1,7 +1,7 @@
 import { type Context, Hono } from 'hono';
 import { findVersion } from '../../registry/lookups.ts';
 import type { View } from '../../registry/registry.ts';
-import { RegistryError } from '../../registry/registry_error.ts';
+import { noSubject, RegistryError } from '../../registry/registry_error.ts';
 import { type RegistryState, referredSubject } from '../../registry/registry_state.ts';
 import { tidied } from '../../registry/schema_content.ts';
 import { configOf, modeOf } from '../../registry/subject_settings.ts';
@@ -10,7 +10,8 @@ import type { ConsoleServices } from '../console_services.ts';
 import { needs } from '../needs.ts';
 import { listRequest, pageOf } from '../page_of.ts';
 import { Refusal } from '../refusal.ts';
-import { may, requireSubject } from '../registry/subject_rights.ts';
+import { isClosed } from '../registry/registry_login.ts';
+import { may } from '../registry/subject_rights.ts';
 import { RequestFields } from '../request_fields.ts';
 
 /** `/api/v1/schemas` */
@@ -18,7 +19,12 @@ export function schemaRoutes({ node }: ConsoleServices): Hono {
   const read = async (context: Context, answer: (view: View, subject: string) => object) => {
     const subject = context.req.param('subject');
     try {
-      if (subject !== undefined) requireSubject(context, 'read', subject);
+      if (!context.get('needsLogin') && isClosed(node.parts))
+        throw new Refusal(
+          403,
+          'Schemas need a login, which this controller does not ask for: use the console of a broker',
+        );
+      if (subject !== undefined && !may(context, 'read', subject)) throw noSubject(subject);
       return context.json(await node.parts.registry.read(view => answer(view, subject ?? '')));
     } catch (error) {
       throw error instanceof RegistryError ? new Refusal(error.status as 400, error.message) : error;

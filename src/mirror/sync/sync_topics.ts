@@ -6,6 +6,7 @@ import { isMirrored } from '../../metadata/mirror_rules.ts';
 import { listed } from '../../model/counted.ts';
 import { failed } from '../../model/failure.ts';
 import { mapLimited } from '../../model/tasks/in_chunks.ts';
+import { SCHEMAS_TOPIC } from '../../model/topic_name.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { basedOn, type MirrorParts } from '../mirror_parts.ts';
@@ -51,8 +52,15 @@ export function chooseTopics(
   return { followed, taken };
 }
 
-export const takenText = (topics: readonly string[]): string =>
-  `Not mirrored, because this cluster has other topics with these names: ${listed(topics, 10)}. Delete them here, or leave them out with --exclude.`;
+export function takenText(topics: readonly string[]): string {
+  const others = topics.filter(name => name !== SCHEMAS_TOPIC);
+  const ofOthers = `Not mirrored, because this cluster has other topics with these names: ${listed(others, 10)}. Delete them here, or leave them out with --exclude.`;
+  const ofSchemas = `${SCHEMAS_TOPIC} is not mirrored, because this cluster has schemas of its own, so the ids in mirrored records mean other schemas here. Don't delete it while records need them: mirror into another cluster, or keep the source's registry and add --exclude ${SCHEMAS_TOPIC}.`;
+  return [
+    ...(others.length > 0 ? [ofOthers] : []),
+    ...(others.length < topics.length ? [ofSchemas] : []),
+  ].join(' ');
+}
 
 export const unreadConfigsText = (topics: readonly string[]): string =>
   `The settings of ${listed(topics, 10)} are not copied: the source does not tell them, or its user needs DescribeConfigs on the topics. New copies are not compacted, and have no retention of their own.`;

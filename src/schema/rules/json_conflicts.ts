@@ -83,6 +83,10 @@ class Inclusion {
   #ofTerm(reader: Term, writer: Terms, path: string): Found {
     const { readerName, writerName } = this.#sides;
     const place = placeOf(path);
+    if (reader.opaque !== undefined) {
+      const text = `${place} has a rule in ${readerName} that can't be compared with ${writerName}: ${reader.opaque.slice(0, 200)}`;
+      return [conflict(text, 'TYPE_CHANGED')];
+    }
     const values = valuesOf(writer);
     if (values !== undefined) {
       const refused = values.filter(

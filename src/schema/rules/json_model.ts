@@ -49,9 +49,13 @@ export type Rules = { [Key in (typeof ONE)[number]]?: JsonSchema } & {
   required?: readonly string[];
   dependentRequired?: Readonly<Record<string, readonly string[]>>;
   hasDefault?: true;
+  /** A rule that is not understood, and equals only itself. */
+  opaque?: string;
 };
 
 type Source = Readonly<Record<string, unknown>>;
+
+const OPAQUE = 'odradek:opaque';
 
 const isSource = (json: unknown): json is Source =>
   typeof json === 'object' && json !== null && !Array.isArray(json);
@@ -122,13 +126,6 @@ class JsonReader {
     }
     for (const key of ['definitions', '$defs'])
       for (const [name, each] of entriesOf(key)) this.read(each, `${path}/${key}/${name}`);
-    for (const key of ['$ref', '$dynamicRef', '$recursiveRef']) {
-      if (json[key] === undefined) continue;
-      rules.allOf = [
-        ...(rules.allOf ?? []),
-        this.read(this.#references.resolve(json, String(json[key])), String(json[key])),
-      ];
-    }
     const isTypes = (value: unknown): value is string | string[] =>
       [value].flat().every(each => TYPES.includes(each as 'null'));
     const isLists = (value: unknown): value is Source =>
@@ -146,26 +143,55 @@ class JsonReader {
       required: take('required', isNames, 'a list of names'),
       dependentRequired: take('dependentRequired', isLists, 'an object with lists of names'),
       hasDefault: 'default' in source || undefined,
+      opaque: source[OPAQUE],
     };
     if (values !== undefined && 'const' in source)
       rules.allOf = [...(rules.allOf ?? []), { enum: [source['const']] }];
-    return Object.assign(
+    Object.assign(
       rules,
       Object.fromEntries(Object.entries(simple).filter(([, value]) => value !== undefined)),
     );
+    this.#follow(json, rules);
+    return rules;
+  }
+
+  #follow(json: Source, rules: Rules): void {
+    const keys = Object.keys(rules).filter(key => key !== 'hasDefault') as (keyof Rules)[];
+    if (json['$ref'] !== undefined && keys.length > 0 && this.#references.isOld(json)) {
+      // Some validators apply these keywords and others don't, so they neither prove anything nor are they safe to add.
+      const beside = { ...rules };
+      for (const key of keys) delete rules[key];
+      rules.anyOf = [beside, { opaque: 'keywords beside $ref' }];
+    }
+    for (const ref of [json['$ref'], json['$dynamicRef'], json['$recursiveRef']]) {
+      if (typeof ref !== 'string') continue;
+      const target = this.#references.resolve(json, ref);
+      rules.allOf = [...(rules.allOf ?? []), target === undefined ? { opaque: ref } : this.read(target, ref)];
+    }
   }
 }
 
-/** The validator compiles patterns with the flag `u`, which refuses needless escapes and a hyphen beside a class. */
+/** The validator compiles patterns with the flag `u`, which refuses needless escapes, lone braces and a hyphen beside a class. */
 function strictPattern(pattern: string): string {
   const coded = (character: string) => `\\x${character.charCodeAt(0).toString(16)}`;
-  return pattern.replace(/\\[wdsWDS]-|-\\[wdsWDS]|\\[\s\S]/g, found => {
+  if (compiles(pattern)) return pattern;
+  return pattern.replace(/\\[wdsWDS]-|-\\[wdsWDS]|\\p\{\w+\}|\\[\s\S]|\{\d+,?\d*\}|[{}]/g, found => {
+    if (found.length === 1) return coded(found);
+    if (/^(\{|\\p\{)/.test(found)) return found;
     if (found.length === 3) return found.replace('-', coded);
     return /[ -/:-@[-`{-~]/.test(found[1]!) ? coded(found[1]!) : found;
   });
 }
 
-/** Renames the keywords of older drafts. */
+function compiles(pattern: string): boolean {
+  try {
+    return Boolean(new RegExp(pattern, 'u'));
+  } catch {
+    return false;
+  }
+}
+
+/** Renames the keywords of older drafts, and sets patterns aside that only other languages have. */
 function modern(json: Source): Source {
   const source = { ...json };
   const { pattern, patternProperties } = json;
@@ -174,6 +200,15 @@ function modern(json: Source): Source {
     source['patternProperties'] = Object.fromEntries(
       Object.entries(patternProperties).map(([key, each]) => [strictPattern(key), each]),
     );
+  const patterns = [source['pattern'] ?? '', ...Object.keys(source['patternProperties'] ?? {})];
+  const foreign = patterns.some(each => typeof each === 'string' && !compiles(each));
+  const keys = foreign
+    ? ['pattern', ...(patternProperties ? ['patternProperties', 'additionalProperties'] : [])]
+    : [];
+  source[OPAQUE] = foreign
+    ? JSON.stringify(Object.fromEntries(keys.map(key => [key, json[key]])))
+    : undefined;
+  for (const key of keys) delete source[key];
   if (Array.isArray(json['items']))
     Object.assign(source, { prefixItems: json['items'], items: json['additionalItems'] });
   for (const bound of ['Minimum', 'Maximum']) {

@@ -3,7 +3,7 @@
 import { isJson, type Json } from '../../registry/schema_content.ts';
 
 /** Relative references need an address. Nothing is ever fetched. */
-const BASE = 'https://schema.invalid/main';
+const BASE = 'https://schema.invalid/the%20registered%20schema';
 const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 const WITH_NAMED_SCHEMAS =
   /^(properties|patternProperties|dependentSchemas|dependencies|definitions|\$defs)$/;
@@ -14,6 +14,8 @@ const WITH_SCHEMAS =
 interface Resource {
   readonly address: string;
   readonly root: unknown;
+  /** The top of its file. */
+  readonly file: unknown;
 }
 
 /** A URN has nothing relative to it. */
@@ -35,7 +37,7 @@ export class JsonReferences {
 
   #add(root: unknown, address: string): void {
     this.#name(address, root);
-    this.#index(root, { address, root });
+    this.#index(root, { address, root, file: root });
   }
 
   #name(address: string, part: unknown): void {
@@ -46,7 +48,8 @@ export class JsonReferences {
     if (!isJson(part) || this.#resources.has(part)) return;
     const id = part['$id'] ?? part['id'];
     const [name = '', anchor] = typeof id === 'string' ? id.split('#') : [];
-    const resource = name === '' ? outer : { address: addressOf(name, outer.address), root: part };
+    const resource =
+      name === '' ? outer : { address: addressOf(name, outer.address), root: part, file: outer.file };
     this.#resources.set(part, resource);
     this.#name(resource.address, resource.root);
     for (const each of [anchor, part['$anchor'], part['$dynamicAnchor']])
@@ -61,26 +64,32 @@ export class JsonReferences {
     }
   }
 
-  /** @throws {Error} if it refers to nothing */
+  /** Whether the part's file names a draft that ignores the keywords beside `$ref`. */
+  isOld(part: Json): boolean {
+    const { $schema: draft } = this.#resources.get(part)!.file as Json;
+    return typeof draft === 'string' && /draft-0\d/.test(draft);
+  }
+
+  /** @returns undefined for a part of a draft's own schema. @throws {Error} if it refers to nothing */
   resolve(from: Json, ref: string): unknown {
     const own = this.#resources.get(from)!;
     const [name = '', fragment = ''] = ref.split(/#(.*)/s);
     // Generators give parts an id, and still write pointers from the top of the file.
     const roots =
       name === ''
-        ? [own.root, this.#byAddress.get(BASE)]
-        : [this.#byAddress.get(addressOf(name, own.address)), this.#byName.get(name)];
+        ? [own.root, own.file]
+        : [this.#byName.get(name), this.#byAddress.get(addressOf(name, own.address))];
     for (const root of roots) {
       const resource = this.#resources.get(root) ?? own;
       const isAnchor = root !== undefined && /^[^/]/.test(fragment);
       const target = isAnchor
         ? this.#byAddress.get(`${resource.address}#${fragment}`)
         : atPointer(root, fragment);
-      if (target === undefined) continue;
+      if (target === undefined || target === from) continue;
       this.#index(target, resource);
       return target;
     }
-    if (META_SCHEMA.test(name)) return true;
+    if (META_SCHEMA.test(name)) return undefined;
     throw new Error(
       `"${ref}" refers to nothing. Addresses are never fetched: register that schema, and name it as a reference`,
     );

@@ -2,7 +2,7 @@
 
 import type { JsonSchema, Rules } from './json_model.ts';
 
-/** Has either one of `anyOf`, `oneOf` and `not`, or only keywords about the value and its members. */
+/** Has either one of `anyOf`, `oneOf`, `not` and `opaque`, or only keywords about the value and its members. */
 export type Term = Rules;
 export type Terms = readonly Term[];
 
@@ -49,8 +49,8 @@ function split(schema: Rules): Terms {
     hasDefault: _,
     ...rest
   } = schema;
-  const { unevaluatedItems, unevaluatedProperties, ...plain } = rest;
-  const terms: Term[] = [];
+  const { opaque, unevaluatedItems, unevaluatedProperties, ...plain } = rest;
+  const terms: Term[] = opaque === undefined ? [] : [{ opaque }];
   // The effect of these two keywords depends on the whole schema.
   if ((allOf ?? anyOf ?? oneOf ?? when ?? rest.dependentSchemas ?? rest.contains) === undefined) {
     if (unevaluatedItems !== undefined) plain.items ??= unevaluatedItems;

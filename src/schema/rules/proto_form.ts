@@ -38,10 +38,7 @@ export function protoFile(schema: WholeSchema, ...builtIn: readonly string[]): P
     if (name === undefined || isBuiltIn(name) || schema.imports.some(each => each.name === name)) continue;
     throw new Error(`it imports ${name}, but has no reference with that name`);
   }
-  const root = protobufRoot(
-    [...builtIn, text.includes('map_entry') ? printStatements(statements) : text],
-    schema.imports,
-  );
+  const root = protobufRoot([...builtIn, text], schema.imports);
   const name = packageOf(statements);
   return { written, statements, scope: name === '' ? root : root.define(name) };
 }

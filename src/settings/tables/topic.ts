@@ -25,16 +25,6 @@ const strategy = (part: string) =>
   });
 
 export const TOPIC_SETTINGS = table({
-  'confluent.key.schema.validation': validation('key'),
-  'confluent.value.schema.validation': validation('value'),
-  'confluent.key.subject.name.strategy': strategy('key'),
-  'confluent.value.subject.name.strategy': strategy('value'),
-  'confluent.schema.validation.context.name': string('default', {
-    importance: 'low',
-    ours: true,
-    hidden: true,
-    doc: 'The context of the schema registry in which records are validated.',
-  }),
   'write.caching': boolean(false, {
     importance: 'medium',
     ours: true,
@@ -241,5 +231,15 @@ export const TOPIC_SETTINGS = table({
   'errors.deadletterqueue.group.enable': boolean(false, {
     importance: 'medium',
     doc: 'Whether share groups may use this topic as their dead-letter queue.',
+  }),
+  'confluent.key.schema.validation': validation('key'),
+  'confluent.value.schema.validation': validation('value'),
+  'confluent.key.subject.name.strategy': strategy('key'),
+  'confluent.value.subject.name.strategy': strategy('value'),
+  'confluent.schema.validation.context.name': string('default', {
+    importance: 'low',
+    ours: true,
+    hidden: true,
+    doc: 'The context of the schema registry in which records are validated.',
   }),
 });

@@ -32,8 +32,8 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     name: 'stale-registry-denies',
     bug: 'a node that may be behind says that a schema does not exist',
     file: 'registry/registry.ts',
-    find: 'view.doubt === undefined || !(error instanceof RegistryError)',
-    replace: 'true',
+    find: 'doubt === undefined || (error.status !== 404',
+    replace: 'true || (error.status !== 404',
     profile,
   },
 ];

@@ -1,4 +1,3 @@
-import type { ProducerRecord } from '../../client/producer/delivery.ts';
 import type { Registry } from '../../registry/registry.ts';
 import type { SchemaType } from '../../registry/schema_judge.ts';
 import { qualified } from '../../registry/subject_name.ts';
@@ -45,13 +44,14 @@ export class TestSchemas {
     return id;
   }
 
-  /** @param plain the records as they would be written without schemas */
+  /** Replaces the keys and values that have a subject by their bytes. */
   async encode(
-    given: readonly unknown[],
-    plain: readonly ProducerRecord[],
+    given: readonly (api.NewRecord | string | Uint8Array)[],
     options: api.ProduceOptions,
-  ): Promise<ProducerRecord[]> {
-    const records = plain.map(record => ({ ...record }));
+  ): Promise<api.NewRecord[]> {
+    const records = given.map(each =>
+      typeof each === 'string' || ArrayBuffer.isView(each) ? { value: each } : { ...each },
+    );
     for (const part of PARTS) {
       const subject = options[`${part}Subject`];
       if (subject === undefined) continue;
@@ -59,11 +59,11 @@ export class TestSchemas {
       const encode = orThrow(
         await subjectEncoder(tools, subject, part === 'value' ? options.message : undefined),
       );
-      for (const [at, record] of records.entries()) {
+      for (const [at, record] of (records as { [Part in typeof part]?: unknown }[]).entries()) {
         if (record[part] == null) continue;
-        const own = given[at];
-        const value = typeof own === 'string' ? own : (own as api.NewRecord)[part];
-        const json = JSON.stringify(value, (_, each) => (typeof each === 'bigint' ? String(each) : each));
+        const json = JSON.stringify(record[part], (_, each) =>
+          typeof each === 'bigint' ? String(each) : each,
+        );
         record[part] = orThrow(await encode(json), `Cannot produce the ${part} of record ${at}. `);
       }
     }
