@@ -128,7 +128,7 @@ export async function bundle(folder: string): Promise<Metafile> {
 function writeTestingEntry(folder: string): void {
   fs.writeFileSync(
     `${folder}/testing.js`,
-    "import testing from './testing.cjs';\nexport const { startCluster } = testing;\n",
+    "import testing from './testing.cjs';\nexport const { startCluster, useCluster } = testing;\n",
   );
   for (const name of ['testing.d.ts', 'testing.d.cts']) fs.writeFileSync(`${folder}/${name}`, testingTypes());
 }

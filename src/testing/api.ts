@@ -47,6 +47,8 @@ export interface NewRecord {
 export interface WaitOptions extends RecordsOptions {
   /** The least number of records. Default: 1. */
   readonly count?: number;
+  /** Counts and returns only the records for which it is true. */
+  readonly where?: (record: StoredRecord) => boolean;
   /** Default: 30 s. */
   readonly timeout?: Duration;
 }
@@ -331,6 +333,25 @@ export interface CheckOptions {
   readonly topics?: readonly string[];
   /** Acceptable findings: `['repeated']` for at-least-once processing. */
   readonly allow?: readonly (keyof ChaosReport)[];
+  /** The check fails if fewer faults have taken effect, since it then shows nothing. Default: 1. */
+  readonly minFaults?: number;
+}
+
+export interface OutputCheckOptions extends Omit<CheckOptions, 'topics'> {
+  /** The topic that the application reads. */
+  readonly input: string;
+  /** Where it writes one record for each input, such as a topic of results and one of dead letters. */
+  readonly output: string | readonly string[];
+  /** The application's consumer group. The check first waits until it has caught up. */
+  readonly group: string;
+  /** What tells an input from all others, or undefined if it needs no output. Default: its key. */
+  readonly id?: (record: StoredRecord) => string | number | null | undefined;
+  /** The id of the input that an output belongs to, or undefined to ignore it. Default: as `id`. */
+  readonly outputId?: OutputCheckOptions['id'];
+  /** Decodes records that have a schema before their ids are taken. */
+  readonly decode?: boolean;
+  /** How long to wait for the group. Default: 30 s. */
+  readonly timeout?: Duration;
 }
 
 export interface Chaos {
@@ -342,6 +363,11 @@ export interface Chaos {
   stop(): Promise<void>;
   /** Stops, and compares processed with committed records. Rejects with an error that has the `report`. */
   check(options?: CheckOptions): Promise<ChaosReport>;
+  /**
+   * Stops, and compares an input topic with the application's output, so that `processed` is not needed. Findings name
+   * inputs, except that `unknown` names outputs without an input. Rejects like `check`.
+   */
+  checkOutput(options: OutputCheckOptions): Promise<ChaosReport>;
 }
 
 export interface Cluster extends AsyncDisposable {
@@ -408,3 +434,22 @@ export interface Cluster extends AsyncDisposable {
 
 /** Starts a cluster in this process. Resolves when it serves clients. */
 export declare function startCluster(options?: ClusterOptions): Promise<Cluster>;
+
+type Hook = (work: () => Promise<void>) => unknown;
+
+/** The module `node:test` or `vitest`, or these hooks of it. */
+export type TestHooks = { readonly beforeEach: Hook } & (
+  | { readonly after: Hook }
+  | { readonly afterAll: Hook }
+);
+
+export interface FixtureOptions extends Omit<ClusterOptions, 'data'> {
+  /** Runs once. Each test starts with the topics, records, schemas and offsets that it leaves. */
+  readonly prepare?: (cluster: Cluster) => unknown;
+}
+
+/**
+ * Starts a cluster for the tests of a file or a suite. Before each test it ends all faults and resets the data, and
+ * after the last one it stops.
+ */
+export declare function useCluster(hooks: TestHooks, options?: FixtureOptions): Promise<Cluster>;

@@ -14,8 +14,8 @@ import { findLogBounds } from '../client/log_bounds.ts';
 import type { ProducerRecord } from '../client/producer/delivery.ts';
 import { Producer } from '../client/producer/producer.ts';
 import { partitionKey, type TopicPartition } from '../client/topic_partition.ts';
-import { Errors } from '../model/error_codes.ts';
-import { type Failure, failed, orThrow } from '../model/failure.ts';
+import { Errors, isRetriable } from '../model/error_codes.ts';
+import { Failure, failed, orThrow } from '../model/failure.ts';
 import { asOffset, asPartitionIndex } from '../model/ids.ts';
 import type { Clock, Logger, Network, Random } from '../model/ports.ts';
 import { Deadline } from '../model/tasks/deadline.ts';
@@ -33,6 +33,7 @@ const PATIENCE_MS = 20_000;
 const REPLICATION_MS = 2_000;
 /** A poll that only passes markers returns at its timeout. */
 const READ_POLL_MS = 5;
+const RETRY_MS = 20;
 const MANY_RECORDS = 10_000;
 
 interface ClusterReaderOptions {
@@ -242,7 +243,8 @@ export class ClusterReader {
 
   async #partitionsOf(topic: string, partition: number | undefined): Promise<TopicPartition[]> {
     const failure =
-      (await this.#client.refreshAllTopics()) ?? (await this.#client.waitForTopic(topic, POLL_MS));
+      (await this.#throughRestarts(client => client.refreshAllTopics())) ??
+      (await this.#client.waitForTopic(topic, POLL_MS));
     if (failure !== undefined) throw new Error(`Cannot read the topic "${topic}": ${failure.message}`);
     const count = this.#client.metadata.topic(topic)!.partitions.length;
     if (partition !== undefined && !(partition >= 0 && partition < count)) {
@@ -260,8 +262,25 @@ export class ClusterReader {
     return indexes.map(index => ({ topic, partition: asPartitionIndex(index) }));
   }
 
+  /** Repeats a question that the client does not repeat by itself while brokers are down. */
+  async #throughRestarts<T>(ask: (client: ClusterClient) => Promise<T | Failure>): Promise<T | Failure> {
+    const client = this.#client;
+    const deadline = new Deadline(client.ports.clock, PATIENCE_MS);
+    for (;;) {
+      const answer = await ask(client);
+      if (!failed(answer) || client.isClosed) return answer;
+      if (!isRetriable(answer.code) && answer.code !== Errors.BROKER_NOT_AVAILABLE) return answer;
+      if (deadline.isOver)
+        return new Failure(
+          answer.code,
+          `The brokers did not answer within ${PATIENCE_MS} ms: start or heal them`,
+        );
+      await wait(client.ports.clock, RETRY_MS);
+    }
+  }
+
   async groups(): Promise<Group[]> {
-    const listed = orThrow(await listGroups(this.#client));
+    const listed = orThrow(await this.#throughRestarts(listGroups));
     const groups = await Promise.all(listed.map(({ groupId }) => this.group(groupId)));
     return groups.filter(group => group !== undefined);
   }

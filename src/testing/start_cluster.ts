@@ -31,7 +31,12 @@ const NOTICE_INTERVAL_MS = 5;
 const LINK = { latencyMs: 0, jitterMs: 0, bytesPerMs: Infinity, loss: 0 };
 
 /** Starts a cluster in this process. Resolves when it serves clients. */
-export async function startCluster(options: api.ClusterOptions = {}): Promise<api.Cluster> {
+export function startCluster(options: api.ClusterOptions = {}): Promise<api.Cluster> {
+  return startTestCluster(options);
+}
+
+/** As {@link startCluster}, with the methods that are not public. */
+export async function startTestCluster(options: api.ClusterOptions): Promise<TestCluster> {
   const { brokers = 1, port = 0, topics = {} } = options;
   if (!Number.isInteger(brokers) || brokers < 1 || brokers > MOST_BROKERS) {
     throw new RangeError(`brokers is ${brokers}: use a number from 1 to ${MOST_BROKERS}`);

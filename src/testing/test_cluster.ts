@@ -61,6 +61,8 @@ export class TestCluster implements api.Cluster {
   #lastRestore: Promise<void> = Promise.resolve();
   /** The latest chaos since the last restore. */
   #chaos: RunningChaos | undefined;
+  /** A restore does not end them. */
+  readonly #allChaos: RunningChaos[] = [];
   #stopped: Promise<void> | undefined;
 
   constructor(parts: ClusterParts) {
@@ -176,25 +178,30 @@ export class TestCluster implements api.Cluster {
   async waitForRecords(topic: string, options: api.WaitOptions = {}): Promise<api.StoredRecord[]> {
     if (typeof options !== 'object')
       throw new TypeError(`waitForRecords takes options: use { count: ${options} }`);
-    warnOfUnknownKeys('waitForRecords', options, ['count', 'decode', 'partition', 'timeout']);
-    const { count = 1, partition, timeout } = options;
+    warnOfUnknownKeys('waitForRecords', options, ['count', 'decode', 'partition', 'timeout', 'where']);
+    const { count = 1, partition, timeout, where } = options;
+    if (where !== undefined && typeof where !== 'function')
+      throw new TypeError('where is not a function: use one such as record => record.key === "a"');
     if (!Number.isInteger(count) || count < 0)
       throw new RangeError(`count is ${count}: use a whole number from 0`);
-    let found: api.StoredRecord[] | undefined;
+    let all: api.StoredRecord[] | undefined;
+    let found: api.StoredRecord[] = [];
     let hidden: string[] = [];
     const hasEnough = async () => {
-      found = await this.#parts.reader.records(topic, partition);
+      all = await this.#parts.reader.records(topic, partition);
+      found = where === undefined ? all : (await this.#decoded(all, options)).filter(each => where(each));
       if (found.length >= count) return true;
       hidden = await this.#parts.reader.hidden(topic, partition);
       return false;
     };
     await this.#wait(hasEnough, timeout, ms => {
-      if (found === undefined) return `The topic "${topic}" could not be read within ${ms} ms`;
-      const last = found.slice(-SHOWN_RECORDS).map(({ value }) => value?.slice(0, SHOWN_CHARACTERS));
-      const counts = `The topic "${topic}" has ${found.length} of ${count} records after ${ms} ms. The last values: ${JSON.stringify(last)}`;
+      if (all === undefined) return `The topic "${topic}" could not be read within ${ms} ms`;
+      const last = all.slice(-SHOWN_RECORDS).map(({ value }) => value?.slice(0, SHOWN_CHARACTERS));
+      const records = where === undefined ? 'records' : `matching records among ${all.length}`;
+      const counts = `The topic "${topic}" has ${found.length} of ${count} ${records} after ${ms} ms. The last values: ${JSON.stringify(last)}`;
       return [counts, ...hidden].join('\n');
     });
-    return await this.#parts.lifetime.run(() => this.#decoded(found!, options));
+    return where === undefined ? await this.#parts.lifetime.run(() => this.#decoded(found, options)) : found;
   }
 
   async #caughtUp(id: string, options: { readonly timeout?: api.Duration } = {}): Promise<void> {
@@ -313,10 +320,21 @@ export class TestCluster implements api.Cluster {
       [...(this.#image?.topics.all() ?? [])]
         .filter(({ name }) => !name.startsWith('__') && name !== SCHEMAS_TOPIC)
         .map(({ name, partitions }) => ({ name, leaders: partitions.map(({ leader }) => leader) }));
-    const { lifetime, reader } = this.#parts;
+    const { lifetime, reader, schemas } = this.#parts;
     const hidden = (topic: string) => lifetime.run(() => reader.hidden(topic));
-    this.#chaos = new RunningChaos({ cluster: this, lifetime, topics, hidden }, options);
+    const decode = (records: api.StoredRecord[]) => lifetime.run(() => schemas.decode(records));
+    this.#chaos = new RunningChaos({ cluster: this, lifetime, topics, hidden, decode }, options);
+    this.#allChaos.push(this.#chaos);
     return this.#chaos;
+  }
+
+  /** Ends the schedules that a test has left running. Their errors belong to that test. */
+  async endChaos(): Promise<void> {
+    const ended = this.#allChaos.splice(0).map(chaos => chaos.stop());
+    // A step of a schedule may wait for a broker that the test has paused or killed.
+    this.heal();
+    this.#parts.reader.reset();
+    await Promise.allSettled(ended);
   }
 
   fault(fault: api.Fault): api.ActiveFault {

@@ -114,7 +114,8 @@ test('chaos checks expired records, and names an open transaction', async t => {
   assert.deepEqual(await cluster.records('t'), []);
   await assert.rejects(chaos.check(), /1 missed/);
   chaos.processed({ topic: 't', partition: 0, offset: 0 });
-  await chaos.check();
+  await assert.rejects(chaos.check(), /0 faults took effect, but the check needs 1/);
+  await chaos.check({ minFaults: 0 });
   await producer.connect();
   await (await producer.transaction()).send({ topic: 't', messages: [{ value: 'open' }] });
   await assert.rejects(chaos.check(), /open transaction hides t-0 from offset 1/);

@@ -34,15 +34,15 @@ test('billing goes on when a broker dies, and sets bad orders aside', async () =
   const shop = kafka.producer();
   await shop.connect();
   const order = (key, value) => shop.send({ topic: 'orders', messages: [{ key, value }] });
-  const billed = async () => (await cluster.records('invoices')).map(({ key }) => key);
+  const billed = order => cluster.waitForRecords('invoices', { where: ({ key }) => key === order });
 
   await order('first', '10 €');
-  await cluster.until(async () => (await billed()).includes('first'));
+  await billed('first');
   await cluster.leader('invoices').kill();
   await order('second', '20 €');
   await order('third', 'free');
-  await cluster.until(async () => (await billed()).includes('second'));
-  await cluster.until(async () => (await cluster.records('orders.dead')).length === 1);
+  await billed('second');
+  await cluster.waitForRecords('orders.dead');
 
   await shop.disconnect();
   await stopBilling();

@@ -1,6 +1,6 @@
 import { Consumer, Producer, stringDeserializers, stringSerializers } from '@platformatic/kafka';
-import { startCluster } from 'odradek/testing';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { useCluster } from 'odradek/testing';
+import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 const DAY_MS = 86_400_000;
 
@@ -12,15 +12,9 @@ function remind(producer, cart) {
   return () => clearTimeout(timer);
 }
 
-let cluster;
-let producer;
-let empty;
-beforeAll(async () => {
-  cluster = await startCluster({ topics: { reminders: {} } });
-  empty = cluster.snapshot();
-});
-afterAll(() => cluster.stop());
+const cluster = await useCluster({ beforeEach, afterAll }, { topics: ['reminders'] });
 
+let producer;
 beforeEach(() => {
   producer = new Producer({
     clientId: 'carts',
@@ -31,7 +25,6 @@ beforeEach(() => {
 afterEach(async () => {
   vi.useRealTimers();
   await producer.close();
-  await cluster.restore(empty);
 });
 
 test('a cart that was left for a day is remembered', async () => {
@@ -40,8 +33,7 @@ test('a cart that was left for a day is remembered', async () => {
   remind(producer, 'cart-2')();
   vi.advanceTimersByTime(DAY_MS);
   // The cluster's own time is real, whatever the test does to the timers.
-  await cluster.until(async () => (await cluster.records('reminders')).length > 0);
-  expect(await cluster.records('reminders')).toMatchObject([{ key: 'cart-1' }]);
+  expect(await cluster.waitForRecords('reminders')).toMatchObject([{ key: 'cart-1' }]);
 });
 
 test('reminders are read until the end of the topic', async () => {

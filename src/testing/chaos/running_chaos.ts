@@ -6,16 +6,29 @@ import { milliseconds } from '../duration.ts';
 import type { Lifetime } from '../helpers/lifetime.ts';
 import { warnOfUnknownKeys } from '../helpers/options.ts';
 import { compare, type Processed, placeOf } from './compare.ts';
+import { compareOutput } from './compare_output.ts';
 
 const KINDS: readonly api.ChaosKind[] = ['kill-leader', 'drop-response', 'rebalance', 'fail-commit'];
 const MAX_FAULTS = 100_000;
 const MAX_PROCESSED = 5_000_000;
 const SHOWN_FINDINGS = 10;
+const OUTPUT_CHECK_KEYS = [
+  'input',
+  'output',
+  'group',
+  'id',
+  'outputId',
+  'decode',
+  'timeout',
+  'allow',
+  'minFaults',
+];
 
 interface ChaosHost {
   readonly cluster: api.Cluster;
   readonly lifetime: Lifetime;
   readonly hidden: (topic: string) => Promise<string[]>;
+  readonly decode: (records: api.StoredRecord[]) => Promise<api.StoredRecord[]>;
   /** The names of the user's topics, with their leaders. */
   readonly topics: () => readonly { readonly name: string; readonly leaders: readonly number[] }[];
 }
@@ -30,6 +43,10 @@ export class RunningChaos implements api.Chaos {
   readonly #kept = new Map<string, api.StoredRecord>();
   readonly #startMs = realTimers.monotonic();
   readonly #ended: Promise<void>;
+  /** The date of each fault, by the clock of the records' timestamps. */
+  readonly #datesMs: number[] = [];
+  /** The faults that were set, and that no request met. */
+  #idleFaults = 0;
   #isStopped = false;
   #wake: (() => void) | undefined;
 
@@ -68,8 +85,10 @@ export class RunningChaos implements api.Chaos {
 
   async #inflict(kind: api.ChaosKind, choice: number, forMs: number): Promise<void> {
     const { cluster, topics } = this.#host;
-    const note = (description: string) =>
+    const note = (description: string) => {
       this.faults.push({ kind, description, atMs: Math.round(realTimers.monotonic() - this.#startMs) });
+      this.#datesMs.push(cluster.clock.now().getTime());
+    };
     if (kind === 'kill-leader') {
       const leaders = new Set(topics().flatMap(each => each.leaders));
       const broker = pick(
@@ -110,6 +129,7 @@ export class RunningChaos implements api.Chaos {
       );
       await this.#pause(forMs);
       for (const fault of active) fault.remove();
+      if (active.every(({ count }) => count === 0)) this.#idleFaults++;
     }
   }
 
@@ -139,32 +159,83 @@ export class RunningChaos implements api.Chaos {
   }
 
   async check(options: api.CheckOptions = {}): Promise<api.ChaosReport> {
-    warnOfUnknownKeys('check', options, ['topics', 'allow']);
+    warnOfUnknownKeys('check', options, ['topics', 'allow', 'minFaults']);
     await this.stop();
-    const { allow = [], topics = this.#host.topics().map(({ name }) => name) } = options;
+    const { topics = this.#host.topics().map(({ name }) => name) } = options;
+    const report = compare(
+      await this.#stored(topics),
+      this.#processed.filter(({ topic }) => topics.includes(topic)),
+      this.faults.at(-1),
+    );
+    return this.#judged(report, 'The processed records differ from the stored ones', options);
+  }
+
+  async checkOutput(options: api.OutputCheckOptions): Promise<api.ChaosReport> {
+    const { decode, group, id = keyOf, input, output, outputId = id, timeout } = { ...options };
+    const outputs = [output].flat();
+    if (outputs.length === 0 || [input, group, ...outputs].some(name => typeof name !== 'string'))
+      throw new TypeError('checkOutput needs the names of { input, output, group }');
+    if (outputs.includes(input))
+      throw new TypeError(
+        `The topic "${input}" is both input and output: name the topics that the application writes`,
+      );
+    warnOfUnknownKeys('checkOutput', options, OUTPUT_CHECK_KEYS);
+    await this.stop();
+    await this.#host.cluster.group(group).caughtUp(timeout === undefined ? {} : { timeout });
+    const read = async (topics: readonly string[]) => {
+      const records = await this.#stored(topics);
+      return decode === true ? await this.#host.decode(records) : records;
+    };
+    const report = compareOutput({
+      inputs: await read([input]),
+      outputs: await read(outputs),
+      id,
+      outputId,
+      faultBefore: ({ timestamp }) => this.faults[this.#datesMs.findLastIndex(ms => ms <= timestamp)],
+      lastFault: this.faults.at(-1),
+    });
+    return this.#judged(
+      report,
+      `The records of ${outputs.join(', ')} differ from those of ${input}`,
+      options,
+    );
+  }
+
+  /** All committed records of the topics, also those that advances of the clock have removed. */
+  async #stored(topics: readonly string[]): Promise<api.StoredRecord[]> {
     const hidden = (await Promise.all(topics.map(topic => this.#host.hidden(topic)))).flat();
     if (hidden.length > 0) throw new Error(`Cannot check all acknowledged records\n${hidden.join('\n')}`);
     const stored = await Promise.all(topics.map(topic => this.#host.cluster.records(topic)));
     const all = new Map([...this.#kept].filter(([, { topic }]) => topics.includes(topic)));
     for (const record of stored.flat()) all.set(placeOf(record), record);
-    const report = compare(
-      [...all.values()].sort((one, other) => one.offset - other.offset),
-      this.#processed.filter(({ topic }) => topics.includes(topic)),
-      this.faults.at(-1),
-    );
+    return [...all.values()].sort((one, other) => one.offset - other.offset);
+  }
+
+  /** @throws if the report has findings that are not allowed, or too few faults took effect */
+  #judged(
+    report: api.ChaosReport,
+    heading: string,
+    { allow = [], minFaults = 1 }: api.CheckOptions,
+  ): api.ChaosReport {
+    if (!Number.isInteger(minFaults) || minFaults < 0)
+      throw new RangeError(`minFaults is ${minFaults}: use a whole number from 0`);
     const lines = (['missed', 'repeated', 'reordered', 'unknown'] as const)
       .filter(kind => !allow.includes(kind) && report[kind].length > 0)
       .flatMap(kind => [
         `${report[kind].length} ${kind}:`,
         ...report[kind].slice(0, SHOWN_FINDINGS).map(lineOf),
       ]);
-    if (lines.length === 0) return report;
-    throw Object.assign(
-      new Error(`The processed records differ from the stored ones (seed ${this.seed})\n${lines.join('\n')}`),
-      { report },
+    const rejection = (text: string) => Object.assign(new Error(text), { report });
+    if (lines.length > 0) throw rejection(`${heading} (seed ${this.seed})\n${lines.join('\n')}`);
+    const count = this.faults.length - this.#idleFaults;
+    if (count >= minFaults) return report;
+    throw rejection(
+      `${count} faults took effect, but the check needs ${minFaults} (seed ${this.seed}): keep the application working for longer, or shorten the interval`,
     );
   }
 }
+
+const keyOf = ({ key }: api.StoredRecord) => key;
 
 const pick = <T>(list: readonly T[], fraction: number): T | undefined =>
   list[Math.floor(fraction * list.length)];
