@@ -42,7 +42,11 @@ export function versionsWithId(state: RegistryState, id: number, subject: string
 type Referring = SchemaContent & { readonly subject: string };
 
 /** A schema with those that it refers to. Of several references with one name, the nearest counts. @throws {RegistryError} */
-export function wholeSchema(state: RegistryState, content: Referring): WholeSchema {
+export function wholeSchema(
+  state: RegistryState,
+  content: Referring,
+  mayRead: (subject: string) => boolean = () => true,
+): WholeSchema {
   const targets = new Map<string, Version>();
   const reached: Referring[] = [content];
   for (const { references, subject } of reached) {
@@ -53,6 +57,11 @@ export function wholeSchema(state: RegistryState, content: Referring): WholeSche
         const text = `Invalid schema: it refers to version ${reference.version} of ${reference.subject}, which does not exist. Register that first`;
         throw new RegistryError(Codes.invalidSchema, text);
       }
+      if (!mayRead(target.subject))
+        throw new RegistryError(
+          Codes.forbidden,
+          `The schema refers to ${reference.subject}, which you may not read`,
+        );
       if (targets.set(reference.name, target).size > MAX_SCHEMA_REFERENCES)
         throw new RegistryError(
           Codes.tooLarge,

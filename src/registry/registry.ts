@@ -115,7 +115,7 @@ export class Registry {
       const doubt = view.doubt ?? (isAboutSchema ? this.importNotice : undefined);
       if (doubt === undefined || (error.status !== 404 && error.code !== Codes.invalidSchema)) throw error;
       throw new RegistryError(
-        Codes.unavailable,
+        view.doubt === undefined ? Codes.notCopied : Codes.unavailable,
         `${doubt.replace(/\.$/, '')}. Try again, or ask another node. Its copy says: ${error.message}`,
       );
     }

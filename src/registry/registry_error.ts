@@ -29,6 +29,8 @@ export const Codes = {
   timeout: 50002,
   /** Clients try again after a 503, but not all do after a 500. */
   unavailable: 50301,
+  /** A mirror may still bring what was asked for. The registry answers for all else. */
+  notCopied: 50302,
 } as const;
 
 /** The refusal of a request. It travels as an exception from the registry to its routes. */

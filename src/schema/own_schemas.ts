@@ -65,7 +65,7 @@ export class OwnSchemas implements SchemaLookup {
   #sourceOf(state: RegistryState, version: Version): SchemaSource {
     const known = this.#sources.get(version);
     if (known !== undefined) return known;
-    const { imports, text, type } = wholeSchema(state, version);
+    const { imports, text, type } = wholeSchema(state, version, this.#mayRead);
     const source = schemaSource({
       form: type.toLowerCase() as SchemaSource['form'],
       text,
@@ -83,6 +83,9 @@ async function orProblem<Value>(work: () => Value | Promise<Value>): Promise<Val
     return await work();
   } catch (error) {
     if (!(error instanceof RegistryError)) throw error;
-    return new SchemaProblem(error.message, error.status === 404 ? 'unknown' : 'unavailable');
+    return new SchemaProblem(
+      error.message,
+      error.status === 404 || error.code === Codes.notCopied ? 'unknown' : 'unavailable',
+    );
   }
 }

@@ -27,7 +27,9 @@ export function protobufCodecs(
   // In `root`, other files may have added messages to the package.
   const own = outlineOf(text);
   return choice => {
-    const names = typeof choice === 'string' ? [choice] : namesAt(own, choice);
+    // An entry message of a map is in the outline, but not in the root.
+    const names =
+      typeof choice === 'string' ? [choice] : namesAt(own, choice).filter(name => root.lookup(name));
     if (names.length === 0) throw new Error('the file declares no such message');
     return codecOf(names.map(name => root.lookupType(name)));
   };

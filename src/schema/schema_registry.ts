@@ -4,6 +4,7 @@ import { MAX_KEPT_SCHEMAS, MAX_SCHEMA_BYTES, MAX_SCHEMA_REFERENCES } from '../mo
 import type { Clock, Logger } from '../model/ports.ts';
 import type { TlsSettings } from '../model/security.ts';
 import { schemaIdOf } from '../records/schema_frame.ts';
+import { Codes } from '../registry/registry_error.ts';
 import type { RuleSet } from '../registry/schema_content.ts';
 import { contextOf, DEFAULT_CONTEXT } from '../registry/subject_name.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
@@ -108,12 +109,21 @@ export class SchemaRegistry implements SchemaLookup {
     request: RegistryRequest,
   ): Promise<(Answer & { readonly url: string }) | SchemaProblem> {
     const problems: string[] = [];
+    let kind: SchemaProblem['kind'] = 'unavailable';
     for (const url of this.#options.urls) {
       const answer = await this.#ask(url, path, request);
-      if (typeof answer !== 'string') return { ...answer, url };
-      problems.push(`${url} does not answer: ${answer}`);
+      if (typeof answer === 'string') problems.push(`${url} does not answer: ${answer}`);
+      // 500 is about one schema: the registry may still have others.
+      else if (answer.status <= 500) return { ...answer, url };
+      else {
+        const { error_code: code, message } =
+          (isJson(answer.text) ? JSON.parse(answer.text) : undefined) ?? {};
+        const reason = typeof message === 'string' ? ` (${message.slice(0, 500)})` : '';
+        problems.push(`${url} does not answer: it has the status ${answer.status}${reason}`);
+        if (code === Codes.notCopied) kind = 'unknown';
+      }
     }
-    return new SchemaProblem(`The Schema Registry ${problems.join('; ')}`);
+    return new SchemaProblem(`The Schema Registry ${problems.join('; ')}`, kind);
   }
 
   #load(schema: string): Kept {
@@ -163,7 +173,7 @@ export class SchemaRegistry implements SchemaLookup {
     if (this.#away !== undefined && clock.monotonicMs() < this.#away.untilMs) throw this.#away.problem;
     const answer = await this.send(path, { timeoutMs: TIMEOUT_MS, maxBytes: MAX_SCHEMA_BYTES });
     this.#away =
-      answer instanceof SchemaProblem
+      answer instanceof SchemaProblem && answer.kind === 'unavailable'
         ? { problem: answer, untilMs: clock.monotonicMs() + RETRY_MS }
         : undefined;
     if (answer instanceof SchemaProblem) throw answer;
@@ -178,7 +188,7 @@ export class SchemaRegistry implements SchemaLookup {
       const connect =
         tls !== undefined && url.protocol === 'https:' ? await this.#credentials.connector(tls) : undefined;
       const authorization = userInfo && `Basic ${Buffer.from(userInfo).toString('base64')}`;
-      const answer = await httpRequest(url, {
+      return await httpRequest(url, {
         ...request,
         headers: {
           accept: ACCEPT,
@@ -187,8 +197,6 @@ export class SchemaRegistry implements SchemaLookup {
         },
         connect: connect && (place => connect({ ...place, keepAliveInitialDelay: 0 })),
       });
-      // 500 is about one schema: the registry may still have others.
-      return answer.status > 500 ? `it has the status ${answer.status}${reasonIn(answer)}` : answer;
     } catch (error) {
       return explainHttpError(url, error as Error).replaceAll(
         'ssl.truststore.',
@@ -267,11 +275,6 @@ function parsed(text: string): RegisteredSchema | undefined {
   } catch {
     return undefined;
   }
-}
-
-function reasonIn({ text }: Answer): string {
-  const { message } = (isJson(text) ? JSON.parse(text) : undefined) ?? {};
-  return typeof message === 'string' ? ` (${message.slice(0, 500)})` : '';
 }
 
 function nameOf(schema: string): string {

@@ -427,4 +427,12 @@ test('the console shows no schema that the ACLs deny', async context => {
   assert.deepEqual([text.includes('salary'), text.includes(String(2n ** 60n))], [false, true]);
   const value = { encoding: 'subject', subject: 'secret-value', text: '{}' };
   assert.match((await carl.send('POST /topics/mine/messages/produce', { value })).text, /not found/);
+  const references = [{ name: 'R', subject: 'secret-value' }];
+  await cluster.registerSchema('mine-key', { type: 'array', items: 'R' }, { references });
+  const key = { encoding: 'subject', subject: 'mine-key', text: '[{}]' };
+  const refused = await carl.send('POST /topics/mine/messages/produce', {
+    key,
+    value: { encoding: 'text', text: '' },
+  });
+  assert.match(refused.text, /refers to secret-value, which you may not read/);
 });

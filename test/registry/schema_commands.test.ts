@@ -5,6 +5,11 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { findTopicsProblem } from '../../src/backup/write/layout.ts';
 import { takenText } from '../../src/mirror/sync/sync_topics.ts';
+import { SchemaProblem } from '../../src/schema/schema_problem.ts';
+import { SchemaRegistry } from '../../src/schema/schema_registry.ts';
+import { SimulatedClock } from '../../src/simulation/simulated_clock.ts';
+import { SimulatedLogger } from '../../src/simulation/simulated_logger.ts';
+import { SimulatedTime } from '../../src/simulation/simulated_time.ts';
 import { run } from '../support/command_line.ts';
 import { recordOf, startRegistry } from './registry_client.ts';
 
@@ -114,8 +119,14 @@ test('a mirror serves the schemas of its source, and its ids leave a gap after a
     /mirror m copies it/,
   );
   for (const route of ['GET /schemas/ids/2', 'GET /subjects/new/versions/latest'])
-    await target.api.refused(50301, route);
+    await target.api.refused(50302, route);
   await target.api.refused(50301, 'POST /compatibility/subjects/new/versions', { schema: A });
+  // A binary key can look like an id, and must not make a reader give up on the registry.
+  const clock = new SimulatedClock(new SimulatedTime());
+  const urls = [target.cluster.schemaRegistryUrl!];
+  const reader = new SchemaRegistry({ clock, logger: new SimulatedLogger(clock), urls });
+  assert.equal(((await reader.get('ids/2')) as SchemaProblem).kind, 'unknown');
+  assert.equal((await reader.get('ids/1')) instanceof SchemaProblem, false);
   assert.doesNotMatch(takenText(['_schemas']), /Delete them/);
   await succeeds(mirror('failover', 'm', '--execute'));
   const [[id], [next]] = [await target.api.register('s', B), await target.api.register('t', '"int"')];

@@ -359,3 +359,32 @@ test('a reference of a JSON Schema never resolves to something that accepts more
     ],
   ]);
 });
+
+test('a rule of a JSON Schema that is not understood proves nothing', () => {
+  const foreign = { type: 'string', pattern: '(?i)^abc$' };
+  const part = { $ref: '#/definitions/e' };
+  const withPart = (type: string, rules: object) => ({ definitions: { e: { type } }, ...rules });
+  const byPattern = { patternProperties: { '(?i)^x-': part } };
+  const others = { patternProperties: { '(?i)^x-': true }, additionalProperties: part };
+  const closed = (properties: object) => ({ ...others, additionalProperties: false, properties });
+  const unevaluated = { patternProperties: others.patternProperties, unevaluatedProperties: false };
+  for (const [before, after, isCompatible] of [
+    [withPart('string', byPattern), withPart('integer', byPattern), false],
+    [withPart('string', byPattern), withPart('string', { ...byPattern, title: 'T' }), true],
+    [withPart('string', others), withPart('integer', others), false],
+    [closed({ a: {}, b: {} }), closed({ a: {} }), false],
+    [unevaluated, { additionalProperties: false }, false],
+    [{ enum: ['zzz'] }, { anyOf: [foreign, { type: 'null' }] }, false],
+    [{ enum: ['zzz', 'abc'], not: foreign }, { enum: ['q'] }, false],
+    [{ anyOf: [foreign, { type: 'null' }] }, { anyOf: [foreign, { type: ['null', 'integer'] }] }, true],
+    [withPart('string', { ...part, enum: ['a', 'b'] }), withPart('string', { ...part, enum: ['a'] }), false],
+    [withPart('string', { ...part, enum: ['a'] }), withPart('string', { ...part, enum: ['a', 'b'] }), true],
+    [withPart('string', { ...part, maxLength: 3 }), { type: 'string', maxLength: 3 }, false],
+  ] as const)
+    assert.equal(
+      conflicts('JSON', before, after).length === 0,
+      isCompatible,
+      JSON.stringify([before, after]),
+    );
+  assert.throws(() => form('JSON', byPattern), /refers to nothing/);
+});

@@ -173,6 +173,8 @@ test('a message index may or may not count the entry types of maps', () => {
   const printed = `repeated TagsEntry tags = 1;
     message TagsEntry { option map_entry = true; string key = 1; string value = 2; }`;
   assert.equal(registered(order(printed), '0400020805'), '{"paid":5}');
+  const mixed = `${printed} map<string, int32> counts = 9;`;
+  assert.equal(registered(order(mixed), '0400020805'), '{"paid":5}');
 });
 
 test('bytes of another message are refused, and fields of a newer schema are skipped', () => {

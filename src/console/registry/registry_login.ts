@@ -6,7 +6,8 @@ import { Codes, RegistryError } from '../../registry/registry_error.ts';
 import { plainExchange } from '../../security/sasl/plain_exchange.ts';
 import { SCRAM_MECHANISMS } from '../../security/scram_credential.ts';
 import { Access, type Account } from '../access.ts';
-import { type HttpServices, isSecured } from '../console_services.ts';
+import { isClosed, whyRightsAreUnknown } from '../broker_rights.ts';
+import type { HttpServices } from '../console_services.ts';
 import { addressOf, credentialsOf, refuseRebinding, visitorFor } from '../guard.ts';
 import { isScramPassword } from '../scram_password.ts';
 import type { Visitor } from '../visitor.ts';
@@ -44,21 +45,11 @@ export function registryLogin(
       'visitor',
       account ? visitorFor(context, account, { authorizer: () => parts().authorizer }) : ANYONE,
     );
+    const why = whyRightsAreUnknown(context, parts());
+    // With this status, a client goes on to its next address.
+    if (why !== undefined) throw new RegistryError(Codes.unavailable, why);
     await next();
   };
-}
-
-const PLAINTEXT = 0;
-
-/** Whether users of the registry have to log in. A node without the broker role can only tell by the brokers' registrations. */
-export function isClosed({ metadata: { image }, node: { current } }: BrokerParts): boolean {
-  if (isSecured(current) || current.roles.includes('broker')) return isSecured(current);
-  const listeners = [...image.cluster.brokers.values()].flatMap(broker => broker.listeners);
-  return (
-    image.acls.size > 0 ||
-    listeners.length === 0 ||
-    listeners.some(each => each.securityProtocol !== PLAINTEXT)
-  );
 }
 
 async function accountOf(context: Context, access: Access, parts: BrokerParts): Promise<Account> {

@@ -6,11 +6,11 @@ import { type RegistryState, referredSubject } from '../../registry/registry_sta
 import { tidied } from '../../registry/schema_content.ts';
 import { configOf, modeOf } from '../../registry/subject_settings.ts';
 import type { Subject, SubjectRow, SubjectVersion } from '../api/schemas.ts';
+import { refuseUnknownRights } from '../broker_rights.ts';
 import type { ConsoleServices } from '../console_services.ts';
 import { needs } from '../needs.ts';
 import { listRequest, pageOf } from '../page_of.ts';
 import { Refusal } from '../refusal.ts';
-import { isClosed } from '../registry/registry_login.ts';
 import { may } from '../registry/subject_rights.ts';
 import { RequestFields } from '../request_fields.ts';
 
@@ -19,11 +19,7 @@ export function schemaRoutes({ node }: ConsoleServices): Hono {
   const read = async (context: Context, answer: (view: View, subject: string) => object) => {
     const subject = context.req.param('subject');
     try {
-      if (!context.get('needsLogin') && isClosed(node.parts))
-        throw new Refusal(
-          403,
-          'Schemas need a login, which this controller does not ask for: use the console of a broker',
-        );
+      refuseUnknownRights(context, node.parts);
       if (subject !== undefined && !may(context, 'read', subject)) throw noSubject(subject);
       return context.json(await node.parts.registry.read(view => answer(view, subject ?? '')));
     } catch (error) {

@@ -6,7 +6,7 @@
 import type { Comparison } from '../../registry/schema_judge.ts';
 import { conflict, type Sides } from './conflict.ts';
 import { maxItemsOf, type Stricter, stricterLimits } from './json_limits.ts';
-import { type JsonSchema, jsonModel, whyRefused } from './json_model.ts';
+import { isUnderstood, type JsonSchema, jsonModel, whyRefused } from './json_model.ts';
 import {
   allowsKind,
   isSame,
@@ -35,6 +35,7 @@ export function jsonConflicts({ reader, writer, isLenient, ...sides }: Compariso
 const placeOf = (path: string) => (path === '' ? 'the value' : `the property ${path}`);
 const below = (path: string, name: string) => (path === '' ? name : `${path}.${name}`);
 const isEmpty = (terms: Terms) => kindsOf(terms).length === 0;
+const refuses = (term: Term, value: unknown) => isUnderstood(term) && whyRefused(term, value) !== undefined;
 const requiredOf = (terms: Terms) => terms.flatMap(term => term.required ?? []);
 const hasDefault = (schema: JsonSchema | undefined, depth = 0): boolean =>
   typeof schema === 'object' &&
@@ -88,11 +89,9 @@ class Inclusion {
       return [conflict(text, 'TYPE_CHANGED')];
     }
     const values = valuesOf(writer);
-    if (values !== undefined) {
+    if (values !== undefined && isUnderstood(reader)) {
       const refused = values.filter(
-        value =>
-          whyRefused(reader, value) !== undefined &&
-          writer.every(term => whyRefused(term, value) === undefined),
+        value => refuses(reader, value) && !writer.some(term => refuses(term, value)),
       );
       const text = `${place} can be ${JSON.stringify(refused[0])?.slice(0, 80)} in ${writerName}, which ${readerName} refuses`;
       return refused.length === 0
@@ -273,8 +272,7 @@ class Inclusion {
   #excludes(one: Terms, other: Terms, depth: number): boolean {
     const both = [...one, ...other];
     const values = valuesOf(both);
-    if (values !== undefined)
-      return values.every(value => both.some(term => whyRefused(term, value) !== undefined));
+    if (values !== undefined) return values.every(value => both.some(term => refuses(term, value)));
     if (depth >= MAX_DISJOINT_DEPTH) return false;
     const isIn = (terms: Terms, { not }: Term) =>
       not !== undefined && this.#exact.conflicts(termsOf(not), terms, '').length === 0;

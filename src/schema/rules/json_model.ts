@@ -51,6 +51,8 @@ export type Rules = { [Key in (typeof ONE)[number]]?: JsonSchema } & {
   hasDefault?: true;
   /** A rule that is not understood, and equals only itself. */
   opaque?: string;
+  /** The subschemas and names of properties that its effect depends on. */
+  opaqueParts?: readonly unknown[];
 };
 
 type Source = Readonly<Record<string, unknown>>;
@@ -90,6 +92,25 @@ export function whyRefused(schema: JsonSchema, value: unknown): string | undefin
   if (valid) return undefined;
   const { error, instanceLocation } = errors.findLast(({ keyword }) => keyword !== 'false') ?? errors[0]!;
   return `at ${instanceLocation}: ${error}`;
+}
+
+const understood = new WeakMap<Rules, boolean>();
+
+/** Whether no opaque rule can be reached. Only then is the verdict of {@link whyRefused} a proof. */
+export function isUnderstood(schema: Rules): boolean {
+  const reached = new Set<JsonSchema | undefined>([schema]);
+  for (const part of reached) {
+    if (typeof part !== 'object' || understood.get(part) === true) continue;
+    if (part.opaque !== undefined || understood.get(part) === false) {
+      understood.set(schema, false);
+      return false;
+    }
+    for (const key of ONE) reached.add(part[key]);
+    for (const key of [...LISTS, ...BY_NAME])
+      for (const each of Object.values(part[key] ?? {})) reached.add(each);
+  }
+  for (const part of reached) if (typeof part === 'object') understood.set(part, true);
+  return true;
 }
 
 class JsonReader {
@@ -151,8 +172,21 @@ class JsonReader {
       rules,
       Object.fromEntries(Object.entries(simple).filter(([, value]) => value !== undefined)),
     );
+    if (rules.opaque !== undefined && isSource(json['patternProperties']))
+      rules.opaqueParts = this.#partsBesidePatterns(json, path);
     this.#follow(json, rules);
     return rules;
+  }
+
+  #partsBesidePatterns(
+    { additionalProperties: rest, patternProperties, properties }: Source,
+    path: string,
+  ): unknown[] {
+    const parts = Object.entries(patternProperties as Source).map(([pattern, each]) =>
+      this.read(each, `${path}/patternProperties/${pattern}`),
+    );
+    if (rest === undefined) return parts;
+    return [...parts, this.read(rest, `${path}/additionalProperties`), Object.keys(properties ?? {}).sort()];
   }
 
   #follow(json: Source, rules: Rules): void {
@@ -206,7 +240,7 @@ function modern(json: Source): Source {
     ? ['pattern', ...(patternProperties ? ['patternProperties', 'additionalProperties'] : [])]
     : [];
   source[OPAQUE] = foreign
-    ? JSON.stringify(Object.fromEntries(keys.map(key => [key, json[key]])))
+    ? JSON.stringify({ pattern, patternProperties: patternProperties && Object.keys(patternProperties) })
     : undefined;
   for (const key of keys) delete source[key];
   if (Array.isArray(json['items']))

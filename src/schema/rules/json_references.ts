@@ -64,10 +64,10 @@ export class JsonReferences {
     }
   }
 
-  /** Whether the part's file names a draft that ignores the keywords beside `$ref`. */
+  /** Whether the part's file may be read by a draft that ignores the keywords beside `$ref`. */
   isOld(part: Json): boolean {
     const { $schema: draft } = this.#resources.get(part)!.file as Json;
-    return typeof draft === 'string' && /draft-0\d/.test(draft);
+    return typeof draft !== 'string' || /draft-0\d/.test(draft);
   }
 
   /** @returns undefined for a part of a draft's own schema. @throws {Error} if it refers to nothing */

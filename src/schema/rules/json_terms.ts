@@ -49,10 +49,10 @@ function split(schema: Rules): Terms {
     hasDefault: _,
     ...rest
   } = schema;
-  const { opaque, unevaluatedItems, unevaluatedProperties, ...plain } = rest;
-  const terms: Term[] = opaque === undefined ? [] : [{ opaque }];
+  const { opaque, opaqueParts = [], unevaluatedItems, unevaluatedProperties, ...plain } = rest;
+  const terms: Term[] = opaque === undefined ? [] : [{ opaque, opaqueParts }];
   // The effect of these two keywords depends on the whole schema.
-  if ((allOf ?? anyOf ?? oneOf ?? when ?? rest.dependentSchemas ?? rest.contains) === undefined) {
+  if ((allOf ?? anyOf ?? oneOf ?? when ?? rest.dependentSchemas ?? rest.contains ?? opaque) === undefined) {
     if (unevaluatedItems !== undefined) plain.items ??= unevaluatedItems;
     if (unevaluatedProperties !== undefined) plain.additionalProperties ??= unevaluatedProperties;
   } else if ((unevaluatedItems ?? true) !== true || (unevaluatedProperties ?? true) !== true)
