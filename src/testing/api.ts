@@ -344,13 +344,13 @@ export interface OutputCheckOptions extends Omit<CheckOptions, 'topics'> {
   readonly output: string | readonly string[];
   /** The application's consumer group. The check first waits until it has caught up. */
   readonly group: string;
-  /** What tells an input from all others, or undefined if it needs no output. Default: its key. */
+  /** The id that tells an input from all others, or undefined if it needs no output. Default: its key. */
   readonly id?: (record: StoredRecord) => string | number | null | undefined;
   /** The id of the input that an output belongs to, or undefined to ignore it. Default: as `id`. */
   readonly outputId?: OutputCheckOptions['id'];
   /** Decodes records that have a schema before their ids are taken. */
   readonly decode?: boolean;
-  /** How long to wait for the group. Default: 30 s. */
+  /** The time to wait for the group. Default: 30 s. */
   readonly timeout?: Duration;
 }
 
