@@ -61,8 +61,8 @@ export class TestCluster implements api.Cluster {
   #lastRestore: Promise<void> = Promise.resolve();
   /** The latest chaos since the last restore. */
   #chaos: RunningChaos | undefined;
-  /** A restore does not end them. */
-  readonly #allChaos: RunningChaos[] = [];
+  /** The schedules that may still run. A restore does not end them. */
+  #schedules: RunningChaos[] = [];
   #stopped: Promise<void> | undefined;
 
   constructor(parts: ClusterParts) {
@@ -324,13 +324,13 @@ export class TestCluster implements api.Cluster {
     const hidden = (topic: string) => lifetime.run(() => reader.hidden(topic));
     const decode = (records: api.StoredRecord[]) => lifetime.run(() => schemas.decode(records));
     this.#chaos = new RunningChaos({ cluster: this, lifetime, topics, hidden, decode }, options);
-    this.#allChaos.push(this.#chaos);
+    this.#schedules = [...this.#schedules.filter(each => !each.isStopped), this.#chaos];
     return this.#chaos;
   }
 
   /** Ends the schedules that a test has left running. Their errors belong to that test. */
   async endChaos(): Promise<void> {
-    const ended = this.#allChaos.splice(0).map(chaos => chaos.stop());
+    const ended = this.#schedules.splice(0).map(chaos => chaos.stop());
     // A step of a schedule may wait for a broker that the test has paused or killed.
     this.heal();
     this.#parts.reader.reset();

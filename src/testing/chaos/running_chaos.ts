@@ -133,6 +133,10 @@ export class RunningChaos implements api.Chaos {
     }
   }
 
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
   stop(): Promise<void> {
     this.#isStopped = true;
     this.#wake?.();
