@@ -5,6 +5,7 @@ import { planRestore } from '../../backup/restore/plan_restore.ts';
 import { RestoreRun } from '../../backup/restore/run_restore.ts';
 import { failed, orThrow } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
+import { SCHEMAS_TOPIC } from '../../model/topic_name.ts';
 import { wait } from '../../model/wait.ts';
 import { batchesBelow, drawPosition, fileAt } from '../faults/bit_flips.ts';
 import type { Scenario, ScenarioContext } from '../scenarios/scenario.ts';
@@ -16,7 +17,7 @@ import { BACKUP_URL, copyOfBackup } from './stored_copy.ts';
 const INTERVAL_MS = 250;
 const PROPERTIES = [
   `backup.url=${BACKUP_URL}`,
-  `backup.topics=${LEDGER},${ACCOUNTS}`,
+  `backup.topics=${LEDGER},${ACCOUNTS},!${SCHEMAS_TOPIC}`,
   `backup.interval.ms=${INTERVAL_MS}`,
   'backup.rehearsal.bytes.per.second=1000000000',
   'offsets.topic.num.partitions=1',

@@ -12,6 +12,7 @@ import { importOf } from '../../metadata/topic_import.ts';
 import { Errors, isRetriable } from '../../model/error_codes.ts';
 import { Failure, failed, orThrow } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
+import { SCHEMAS_TOPIC } from '../../model/topic_name.ts';
 import { wait } from '../../model/wait.ts';
 import type { Record } from '../../records/record.ts';
 import { Bookkeeping } from '../backup/bookkeeping.ts';
@@ -40,7 +41,11 @@ const NEW = 'new';
  * repeated, its store fails, and a client writes too early. Each restore must yield exactly its restore point.
  */
 export const RESTORE: Scenario = {
-  properties: [`backup.url=${BACKUP_URL}`, `backup.topics=${TOPICS}`, 'backup.interval.ms=1000'],
+  properties: [
+    `backup.url=${BACKUP_URL}`,
+    `backup.topics=${TOPICS},!${SCHEMAS_TOPIC}`,
+    'backup.interval.ms=1000',
+  ],
   run(context) {
     const operator = new RestoreOperator(context);
     const working = Promise.all([operator.books.run(), operator.run(), operator.restoreEverything()]);
