@@ -79,8 +79,8 @@ export class RegistryReader {
 
   async #readFromLeader(): Promise<Failure | undefined> {
     const { askBroker, caughtUp, clock, image, nodeId, replica } = this.#parts;
-    if (this.topic === undefined && !(await caughtUp()))
-      return behind('it does not reach the active controller');
+    // Only the controller can tell whether the topic exists and who leads it. A leader may be replaced before it feels isolated.
+    if (!(await caughtUp())) return behind('it does not reach the active controller');
     const { topic } = this;
     if (topic === undefined) {
       if (this.#loaded?.topicId !== undefined || this.#loaded === undefined)
