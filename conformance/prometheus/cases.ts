@@ -149,9 +149,13 @@ async function takenAlerts(cluster: WatchedCluster): Promise<readonly TakenAlert
 }
 
 async function killedNode(cluster: WatchedCluster): Promise<void> {
-  const { controllerId } = (await (await fetch(`${cluster.httpUrl(0)}/api/v1/health`)).json()) as {
-    readonly controllerId: number;
-  };
+  let controllerId = -1;
+  // A busy machine can cause an election, during which there is none.
+  await until('an active controller', async () => {
+    const health = await fetch(`${cluster.httpUrl(0)}/api/v1/health`);
+    ({ controllerId } = (await health.json()) as { readonly controllerId: number });
+    return controllerId > 0;
+  });
   // The controller with it: the next one tells of the dead broker.
   const index = controllerId - 1;
   await cluster.nodes[index]!.end('SIGKILL');
