@@ -35,9 +35,27 @@ function outside(user: string, ...args: string[]): Promise<string> {
   );
 }
 
+/** Asks the schema registry of a pod from another pod. With a schema, registers it. @returns status and body */
+function askRegistry(
+  origin: string,
+  { login, schema }: { readonly login?: string; readonly schema?: string } = {},
+): Promise<string> {
+  const request = {
+    ...(schema === undefined ? {} : { method: 'POST', body: JSON.stringify({ schema }) }),
+    headers: {
+      'content-type': 'application/json',
+      ...(login === undefined ? {} : { authorization: `Basic ${btoa(login)}` }),
+    },
+  };
+  const url = `${origin}.${DOMAIN}:8081/subjects/notes-value/versions`;
+  const program = `fetch('${url}', ${JSON.stringify(request)}).then(async r => console.log(r.status, await r.text()))`;
+  const trust = `echo '${tls.ca}' > /tmp/ca && NODE_EXTRA_CA_CERTS=/tmp/ca exec node -e "$0"`;
+  return podman('run', '--rm', `--network=${NETWORK}`, IMAGE, 'sh', '-c', trust, program);
+}
+
 /** Installs or upgrades without the pause between pods, so that only the probe protects writes. */
 async function deploy(...values: string[]): Promise<void> {
-  await helm('upgrade --install', 'minReadySeconds=0', ...values);
+  await helm('upgrade --install', 'minReadySeconds=0', 'schemaRegistry.enabled=true', ...values);
   await eventually(async () => {
     type StatefulSet = Record<'metadata' | 'spec' | 'status', Record<string, unknown>>;
     const { metadata, spec, status } = await api<StatefulSet>(
@@ -151,9 +169,10 @@ test('a fourth broker joins without a restart, and unsafe upgrades are refused',
   await assert.rejects(helm('upgrade', 'replicas=4', ...SECURED), /running nodes use PLAINTEXT/);
 });
 
-test('a new installation on the kept volumes has the records, with TLS, users and outside access', async () => {
+test('a new installation on the kept volumes has records and schemas, with TLS, users and outside access', async () => {
   await inside('topic', 'create', 'notes');
   await inside('produce', 'notes', '--value', 'kept');
+  assert.match(await askRegistry('http://odradek-1', { schema: '"string"' }), /^200 /);
   await exec('helm', 'uninstall', 'odradek');
   await eventually(async () => assert.deepEqual((await api<{ items: [] }>('GET', `${CORE}/pods`)).items, []));
   const secrets = {
@@ -174,6 +193,8 @@ test('a new installation on the kept volumes has the records, with TLS, users an
     await api('POST', `${CORE}/secrets`, { metadata: { name }, stringData });
   await deploy('replicas=4', ...SECURED);
   assert.match(await outside('bob', 'consume', 'notes', '--from-beginning', '--max-messages', '1'), /kept/);
+  assert.equal(await askRegistry('https://odradek-2', { login: 'bob:of-bob' }), '200 [1]');
+  assert.match(await askRegistry('https://odradek-2'), /^401 /);
   await assert.rejects(outside('nobody', 'topic', 'list'));
   await outside('admin', 'acl', 'remove', '--principal', '*', '--execute');
   await assert.rejects(outside('bob', 'topic', 'create', 'other'));

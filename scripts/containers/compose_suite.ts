@@ -47,7 +47,11 @@ const login = (mechanism: string, password = 'of-ann') =>
 const odradek = (...args: string[]) => exec('bin/odradek', ...args, '-b', 'localhost:9092');
 
 /** Writes a record, replaces all containers, and reads it. @returns the log of the new containers */
-async function keepsRecords(file: string, client: readonly string[] = []): Promise<string> {
+async function keepsRecords(
+  file: string,
+  client: readonly string[] = [],
+  writeMore?: () => Promise<unknown>,
+): Promise<string> {
   const compose = (...args: string[]) => exec('docker-compose', '--file', file, ...args);
   const up = async () => {
     await compose('up', '--detach', '--no-build', '--pull=never');
@@ -58,6 +62,7 @@ async function keepsRecords(file: string, client: readonly string[] = []): Promi
   const containers = await up();
   await odradek('topic', 'create', 'orders', ...client);
   await odradek('produce', 'orders', '--value', 'kept', ...client);
+  await writeMore?.();
   // This is Docker's default. Podman's API would kill at once.
   await compose('stop', '--timeout=10');
   for (const container of containers) assert.equal(await podman('wait', container), '0');
@@ -87,8 +92,16 @@ for (const { style, mechanisms, ignored } of [
   });
 }
 
-test('compose.yaml runs three nodes with the console', async () => {
-  await keepsRecords('compose.yaml');
+test('compose.yaml runs three nodes with the console and the schema registry', async () => {
+  const file = `${writeFolder('schemas', { 'note.avsc': '"string"' })}/note.avsc`;
+  await keepsRecords('compose.yaml', [], () =>
+    exec('bin/odradek', 'schema', 'register', 'notes-value', file),
+  );
+  for (const port of [8081, 8082, 8083])
+    assert.match(
+      await exec('bin/odradek', 'schema', 'list', `--registry=http://127.0.0.1:${port}`),
+      /notes-value/,
+    );
   assert.equal((await odradek('broker', 'list')).match(/localhost/g)?.length, 3);
   assert.match(await (await fetch('http://127.0.0.1:9080/')).text(), /<title>Odradek/);
   assert.match(await (await fetch('http://127.0.0.1:9081/api/v1/topics')).text(), /orders/);

@@ -30,6 +30,8 @@ export interface ApiVersion {
   readonly ruleSet?: Json;
 }
 
+export type ListedVersion = ApiVersion & { readonly isDeleted: boolean };
+
 const DEFAULT_URL = 'http://127.0.0.1:8081';
 const LIMITS = { timeoutMs: 30_000, maxBytes: 64 * 1024 * 1024 };
 
@@ -90,10 +92,7 @@ export class RegistryApi {
   }
 
   /** The versions of a subject, in order. */
-  async versionsOf(
-    subject: string,
-    withDeleted: boolean,
-  ): Promise<(ApiVersion & { readonly isDeleted: boolean })[] | Failure> {
+  async versionsOf(subject: string, withDeleted: boolean): Promise<ListedVersion[] | Failure> {
     const path = `${pathOf(subject)}/versions`;
     const live = await this.ask<number[]>('GET', path);
     if (failed(live) && !(withDeleted && isMissing(live))) return live;

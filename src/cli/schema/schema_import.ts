@@ -11,18 +11,17 @@ import {
   ApiFailure,
   type ApiVersion,
   isMissing,
+  type ListedVersion,
   pathOf,
   printable,
   RegistryApi,
   type RegistryOptions,
 } from './registry_api.ts';
 
-type Copied = ApiVersion & { readonly isDeleted: boolean };
-
 interface Content {
   readonly subjects: readonly string[];
   /** The highest ids first, so that an interrupted run has reserved all. Each comes after those that it refers to. */
-  readonly versions: readonly Copied[];
+  readonly versions: readonly ListedVersion[];
   /** By their path. */
   readonly configs: ReadonlyMap<string, Json>;
 }
@@ -87,7 +86,7 @@ async function readAll({ progress }: CommandContext, source: RegistryApi): Promi
   const everywhere = await source.ask<string[]>('GET', '/subjects?deleted=true&subjectPrefix=:*:');
   if (everywhere instanceof ApiFailure && everywhere.status >= 500) return everywhere;
   const subjects = [...new Set([...plain, ...(failed(everywhere) ? [] : everywhere)])].sort();
-  const versions: Copied[] = [];
+  const versions: ListedVersion[] = [];
   for (const subject of subjects) {
     const found = await source.versionsOf(subject, true);
     if (failed(found)) return found;
@@ -107,9 +106,9 @@ async function readAll({ progress }: CommandContext, source: RegistryApi): Promi
   return { subjects, versions: referredFirst(versions.sort((one, other) => other.id - one.id)), configs };
 }
 
-function referredFirst(versions: readonly Copied[]): Copied[] {
+function referredFirst(versions: readonly ListedVersion[]): ListedVersion[] {
   const waiting = new Map(versions.map(each => [`${each.version} ${each.subject}`, each]));
-  const ordered: Copied[] = [];
+  const ordered: ListedVersion[] = [];
   const take = (key: string): void => {
     const version = waiting.get(key);
     if (version === undefined) return;
@@ -129,7 +128,7 @@ async function writeAll(
   { configs, versions }: Content,
   refusals: string[],
 ): Promise<Failure | undefined> {
-  const titleOf = ({ subject, version }: Copied) => `version ${version} of ${subject}`;
+  const titleOf = ({ subject, version }: ListedVersion) => `version ${version} of ${subject}`;
   const changes: (readonly [string, () => Promise<unknown>])[] = [
     ...versions.map(each => [`import ${titleOf(each)}`, () => importVersion(target, each)] as const),
     ...versions
@@ -156,7 +155,7 @@ async function writeAll(
 }
 
 /** Where the import was refused, the target has a version of its own, which must stay. */
-async function deleteVersion(target: RegistryApi, { id, subject, version }: Copied): Promise<unknown> {
+async function deleteVersion(target: RegistryApi, { id, subject, version }: ListedVersion): Promise<unknown> {
   const path = `${pathOf(subject)}/versions/${version}`;
   const found = await target.ask<ApiVersion>('GET', path);
   if (failed(found)) return isMissing(found) ? undefined : found;
@@ -164,7 +163,7 @@ async function deleteVersion(target: RegistryApi, { id, subject, version }: Copi
 }
 
 /** The subject is in the mode IMPORT only for a moment, so an interrupted run leaves at most one so. */
-async function importVersion(target: RegistryApi, version: Copied): Promise<Failure | undefined> {
+async function importVersion(target: RegistryApi, version: ListedVersion): Promise<Failure | undefined> {
   const { isDeleted: _, subject, ...body } = version;
   const modePath = pathOf(subject, 'mode');
   const before = await target.ask<{ readonly mode: string }>('GET', modePath);

@@ -6,13 +6,12 @@ import type { Action } from '../run_action.ts';
 import {
   type ApiVersion,
   isMissing,
+  type ListedVersion,
   pathOf,
   printable,
   RegistryApi,
   type RegistryOptions,
 } from './registry_api.ts';
-
-type Listed = ApiVersion & { readonly isDeleted: boolean };
 
 export const schemaList: Action<
   [subject: string | undefined],
@@ -51,7 +50,7 @@ export const schemaList: Action<
   return undefined;
 };
 
-async function latestVersions(api: RegistryApi, withDeleted: boolean): Promise<Listed[] | Failure> {
+async function latestVersions(api: RegistryApi, withDeleted: boolean): Promise<ListedVersion[] | Failure> {
   const subjects = await api.ask<string[]>('GET', `/subjects?deleted=${withDeleted}`);
   if (failed(subjects)) return subjects;
   const found = await mapLimited(subjects.toSorted(), async subject => {
@@ -63,7 +62,7 @@ async function latestVersions(api: RegistryApi, withDeleted: boolean): Promise<L
   });
   // A subject may have been deleted meanwhile.
   const present = found.filter(each => !isMissing(each));
-  return present.find(failed) ?? (present as Listed[]);
+  return present.find(failed) ?? (present as ListedVersion[]);
 }
 
 export const schemaGet: Action<
