@@ -22,6 +22,8 @@ const QUIET_TICK_MS = HOLD_MS;
 const QUIET_FRACTION = 0.75;
 /** The least time between two warnings. All blocks are counted. */
 const WARNING_PAUSE_MS = 1_000;
+/** A loop whose tick is this late has stood still. Its backlog of events may take as long again. */
+const STANDSTILL_MS = 1_000;
 /** A warning about a timer contains this number of characters of its source code. */
 const TIMER_CHARACTERS = 100;
 
@@ -42,6 +44,8 @@ export class LoopWatch {
   #tickIdleMs: number;
   #timer: Timer | undefined;
   #warnedMs = -WARNING_PAUSE_MS;
+  /** The time of the last tick that followed a standstill. */
+  #resumedMs = Number.NEGATIVE_INFINITY;
   /** Number of blocks since the start. */
   holds = 0;
   /** Their total time. */
@@ -73,6 +77,7 @@ export class LoopWatch {
     const isQuiet = idleMs - this.#tickIdleMs >= QUIET_FRACTION * passedMs;
     this.begun(nowMs);
     this.#lastBusyMs = busyMs();
+    if (passedMs > STANDSTILL_MS) this.#resumedMs = nowMs;
     this.#tickMs = nowMs;
     this.#tickIdleMs = idleMs;
     ticked?.(Math.max(0, passedMs - delayMs));
@@ -81,6 +86,13 @@ export class LoopWatch {
 
   #idleMs(): number {
     return this.#options.idleMs?.() ?? 0;
+  }
+
+  /** Whether the present event may have happened while the loop was blocked, or the process paused. */
+  get hasJustStood(): boolean {
+    if (this.#timer === undefined) return false;
+    const nowMs = this.#options.clock.monotonicMs();
+    return nowMs - this.#tickMs > STANDSTILL_MS || nowMs - this.#resumedMs < STANDSTILL_MS;
   }
 
   stop(): void {

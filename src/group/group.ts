@@ -36,6 +36,8 @@ export interface Group {
   readonly state: string;
   readonly isEmpty: boolean;
   readonly memberCount: number;
+  /** `group.instance.id` of a member; null if it is not static, and undefined if the group does not have it. */
+  instanceIdOf(memberId: string): string | null | undefined;
   /** Whether a member subscribes to the topic; true if the subscriptions are unknown. */
   isSubscribedTo(topic: string): boolean;
   /** @returns the error if the client may not commit these offsets */

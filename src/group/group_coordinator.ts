@@ -36,6 +36,7 @@ import type { ConsumerClient, GroupClient } from './group_client.ts';
 import type { CoordinatorSettings, GroupContext, GroupResult } from './group_context.ts';
 import { type GroupDeletion, type GroupDescription, type GroupListing, GroupShard } from './group_shard.ts';
 import { GroupStatistics } from './group_statistics.ts';
+import type { MemberName } from './member_connections.ts';
 import type { FetchedGroup, GroupFetch } from './offsets/offset_operations.ts';
 import { OCCUPIED, type OffsetChange } from './offsets/offset_operations.ts';
 import { ShareGroups, type ShareGroupsOptions } from './share/share_groups.ts';
@@ -172,6 +173,18 @@ export class GroupCoordinator {
   /** For metrics. */
   get shards(): readonly GroupShard[] {
     return this.#runtime.shards;
+  }
+
+  /** Called when a request of a member has begun. @returns whether this broker coordinates its group */
+  connectionUsed(member: MemberName, connectionId: string): boolean {
+    const partition = this.#partitionOf(member.groupId);
+    const shard = failed(partition) ? undefined : this.#runtime.peek(partition);
+    shard?.connections.used(member, connectionId);
+    return shard !== undefined;
+  }
+
+  connectionClosed(connectionId: string, isByClient: boolean): void {
+    for (const shard of this.shards) shard.connections.closed(connectionId, isByClient);
   }
 
   join(request: JoinGroupRequest, client: GroupClient): Promise<JoinResponse> {

@@ -27,6 +27,7 @@ import { classicGroup, type GroupContext, type GroupResult, NO_RECORDS } from '.
 import { groupNotFound, nonEmpty, otherType } from './group_failures.ts';
 import { type OffsetKey, readGroupRecord } from './group_records.ts';
 import { GroupStatistics } from './group_statistics.ts';
+import { MemberConnections, type MemberName } from './member_connections.ts';
 import { MemberSessions } from './member_sessions.ts';
 import { ClassicMembers } from './migration/classic_members.ts';
 import { OffsetOperations } from './offsets/offset_operations.ts';
@@ -78,6 +79,7 @@ export class GroupShard implements CoordinatorShard {
   readonly streams: StreamsShard;
   readonly offsets: OffsetOperations;
   readonly shares: ShareShard;
+  readonly connections: MemberConnections;
   readonly #consumerMembers: ConsumerMembers;
   readonly #topicSweeps: SweepRunner;
   readonly #expirySweeps: SweepRunner;
@@ -95,6 +97,7 @@ export class GroupShard implements CoordinatorShard {
     this.streams = new StreamsShard(this.#context);
     this.offsets = new OffsetOperations(this.#context, this.#store, this.#rebalance);
     this.shares = new ShareShard(this.#context);
+    this.connections = new MemberConnections(this.#context, member => this.#expire(member));
     this.#topicSweeps = new SweepRunner(options.timers, 'topic sweep', () => ({
       sweep: this.newSweep({ expires: false }),
       succeeded: this.offsets.trashed.sweepBegins(),
@@ -245,6 +248,13 @@ export class GroupShard implements CoordinatorShard {
     for (const group of this.groups) {
       if (group instanceof ClassicGroup) group.failAll(Errors.NOT_COORDINATOR);
     }
+  }
+
+  #expire({ groupId, memberId }: MemberName): GroupResult {
+    const classic = classicGroup(this.#context, groupId);
+    if (classic !== undefined) return this.#rebalance.expire(classic, memberId);
+    this.#context.sessions.expire(groupId, memberId);
+    return NO_RECORDS;
   }
 
   #scheduleExpiry(): void {

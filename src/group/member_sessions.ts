@@ -3,7 +3,8 @@ import type { CoordinatorResult, CoordinatorTimers } from '../coordinator/coordi
 /** The sessions of the members of consumer, share and streams groups: a member without heartbeats is removed. */
 export class MemberSessions {
   readonly #timers: CoordinatorTimers;
-  readonly #running = new Set<string>();
+  /** The operation that ends each session. */
+  readonly #running = new Map<string, () => CoordinatorResult<void>>();
 
   constructor(timers: CoordinatorTimers) {
     this.#timers = timers;
@@ -17,11 +18,17 @@ export class MemberSessions {
   /** Starts the session of a member again. `ended` removes the member if no heartbeat arrives in time. */
   restart(group: string, member: string, timeoutMs: number, ended: () => CoordinatorResult<void>): void {
     const key = sessionKey(group, member);
-    this.#running.add(key);
+    this.#running.set(key, ended);
     this.#timers.schedule(key, timeoutMs, () => {
       this.#running.delete(key);
       return ended();
     });
+  }
+
+  /** Lets the session of a member time out now. */
+  expire(group: string, member: string): void {
+    const ended = this.#running.get(sessionKey(group, member));
+    if (ended !== undefined) this.restart(group, member, 0, ended);
   }
 
   /** Forgets a member that has left. */

@@ -48,6 +48,12 @@ export interface ClientInfo {
   /** The software name that the client sent in ApiVersions (KIP-511); `unknown` before. */
   softwareName: string;
   softwareVersion: string;
+  /** Set when the client has fetched records as a consumer. */
+  isConsumer?: true;
+  /** Whether this broker was the group's coordinator at the last request of a member. */
+  hasCoordinatorHere?: boolean;
+  /** Set when the client has run two fetches at once in one session. It gets no more sessions. */
+  sharesSessions?: true;
   /** Whether responses may have parts of files ({@link Connection.sendsFiles}). */
   readonly sendsFiles?: boolean;
 }

@@ -23,6 +23,7 @@ const CONDITION_TAG = 10_120;
 const DAMAGED_LOGS_TAG = 10_160;
 
 const DISPUTES_TAG = 10_300;
+const LINGERS_TAG = 10_420;
 
 export const MAX_REPORTED_DAMAGED_LOGS = 1_000;
 
@@ -104,6 +105,8 @@ export const BrokerHeartbeatRequest = message(
       },
       { tag: CONDITION_TAG },
     ),
+    /** Odradek's own field: whether a broker that shuts down wants to stay unfenced, because clients still need it. */
+    lingers: bool('0+', { default: false, tag: LINGERS_TAG }),
   },
 );
 export type BrokerHeartbeatRequest = MessageOf<typeof BrokerHeartbeatRequest>;

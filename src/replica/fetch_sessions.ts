@@ -39,6 +39,8 @@ export interface FetchSessionRequest {
   readonly usesTopicIds: boolean;
   /** Whether a follower sent the request. Its session may replace a consumer's. */
   readonly isFollower: boolean;
+  /** The state of the request's connection. */
+  readonly client: { sharesSessions?: true };
 }
 
 interface Session {
@@ -125,6 +127,10 @@ export class FetchSessions {
       );
     }
     if (session.nextEpoch !== sessionEpoch) {
+      if (isOfSecondReader(request, session)) {
+        request.client.sharesSessions = true;
+        this.#remove(sessionId);
+      }
       return new Failure(
         Errors.INVALID_FETCH_SESSION_EPOCH,
         `Fetch session ${sessionId} expects epoch ${session.nextEpoch}, not ${sessionEpoch}`,
@@ -167,7 +173,8 @@ export class FetchSessions {
 
   #create(request: FetchSessionRequest, nowMs: number): Session | undefined {
     const { partitions, usesTopicIds, isFollower } = request;
-    if (partitions.length === 0 || !this.#makeRoom(request, nowMs)) return undefined;
+    if (partitions.length === 0 || request.client.sharesSessions === true || !this.#makeRoom(request, nowMs))
+      return undefined;
     const session: Session = {
       id: this.#newId(),
       usesTopicIds,
@@ -219,6 +226,17 @@ export class FetchSessions {
     while (this.#sessions.has(id)) id = 1 + (id % HIGHEST_SESSION_ID);
     return id;
   }
+}
+
+/**
+ * Whether a consumer uses the last epoch again, for other partitions. @platformatic/kafka does so when a partition has moved
+ * to a broker from which it fetches already. Each of its retries would collide with the other fetch, until it gives up.
+ */
+function isOfSecondReader(
+  { forgotten, isFollower, sessionEpoch }: FetchSessionRequest,
+  session: Session,
+): boolean {
+  return !isFollower && sessionEpoch === session.nextEpoch - 1 && forgotten.length > 0;
 }
 
 function isWorthLess(left: Session, right: Session): boolean {

@@ -43,6 +43,7 @@ export const TOPIC_DEFAULTS = {
 
 /** By group setting: the broker setting with its default. */
 export const GROUP_DEFAULTS = {
+  'disconnect.timeout.ms': 'group.disconnect.timeout.ms',
   'consumer.session.timeout.ms': 'group.consumer.session.timeout.ms',
   'consumer.heartbeat.interval.ms': 'group.consumer.heartbeat.interval.ms',
   'consumer.assignment.interval.ms': 'group.consumer.assignment.interval.ms',

@@ -135,3 +135,14 @@ test('the waits of a quiet node do not count as a block, and do not hide one', a
     { heldMs: 220, busyMs: 220, underWay: [] },
   ]);
 });
+
+test('events count as delayed from a standstill until a second after it', async () => {
+  await time.advance(1_000);
+  assert.equal(watch.hasJustStood, false);
+  take(1_500, 0);
+  assert.equal(watch.hasJustStood, true);
+  await time.advance(900);
+  assert.equal(watch.hasJustStood, true);
+  await time.advance(400);
+  assert.equal(watch.hasJustStood, false);
+});

@@ -22,6 +22,7 @@ import { type BrokerOptions, directoryOf, Harness, incarnationOf, request } from
 const facts = (overrides: Partial<Record<keyof HeartbeatFacts, boolean>>): HeartbeatFacts => ({
   wantsFence: overrides.wantsFence ?? false,
   wantsShutDown: overrides.wantsShutDown ?? false,
+  lingers: overrides.lingers ?? false,
   hasReadRegistration: overrides.hasReadRegistration ?? true,
   leadsPartitions: () => overrides.leadsPartitions ?? false,
   newLeadersKnown: () => overrides.newLeadersKnown ?? true,
@@ -39,6 +40,7 @@ const TRANSITIONS: readonly (readonly [BrokerState, Parameters<typeof facts>[0],
   ['unfenced', { wantsShutDown: true, leadsPartitions: true }, 'shutting down'],
   ['shutting down', { wantsShutDown: true, leadsPartitions: true }, 'shutting down'],
   ['shutting down', { wantsShutDown: true, newLeadersKnown: false }, 'shutting down'],
+  ['shutting down', { wantsShutDown: true, lingers: true }, 'shutting down'],
   ['shutting down', { wantsShutDown: true }, 'shutdown now'],
 ];
 

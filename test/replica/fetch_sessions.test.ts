@@ -50,6 +50,7 @@ function request(
     forgotten: [],
     usesTopicIds: false,
     isFollower: false,
+    client: {},
     ...more,
   };
 }
@@ -248,3 +249,22 @@ for (const fraction of [0, 1 - 2 ** -53]) {
     for (const id of ids) assert.ok(id > 0 && id < 2 ** 31, `${id} is not a positive int32`);
   });
 }
+
+test('a connection on which two fetches share a session goes on without sessions', () => {
+  const sessions = make();
+  const client = {};
+  const codeOf = (asked: FetchSessionRequest) => {
+    const context = sessions.open({ ...asked, client }, 0);
+    return failed(context) ? context.code : Errors.NONE;
+  };
+  const id = opened(sessions.open(request(0, 0, [want('a')], { client }), 0)).sessionId;
+  assert.equal(codeOf(request(id, 1)), Errors.NONE);
+  assert.equal(codeOf(request(id, 1)), Errors.INVALID_FETCH_SESSION_EPOCH);
+  assert.equal(codeOf(request(id, 2)), Errors.NONE, 'a plain repeat leaves the session');
+  const second = request(id, 2, [want('b')], { forgotten: [want('a')] });
+  assert.equal(codeOf(second), Errors.INVALID_FETCH_SESSION_EPOCH);
+  assert.equal(codeOf(request(id, 3)), Errors.FETCH_SESSION_ID_NOT_FOUND);
+  const full = opened(sessions.open(request(0, 0, [want('b')], { client }), 0));
+  assert.deepEqual([full.sessionId, answered(full)], [0, ['b']]);
+  assert.notEqual(opened(sessions.open(request(0, 0, [want('b')]), 0)).sessionId, 0);
+});

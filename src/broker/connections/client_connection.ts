@@ -69,7 +69,7 @@ interface ClientConnectionOptions {
   readonly held?: ((bytes: number) => void) | undefined;
   /** Called before the connection is closed because of its client. */
   readonly rejected: (reason: string) => void;
-  readonly onClosed: () => void;
+  readonly onClosed: (isByClient: boolean) => void;
 }
 
 /** A request that has started and is not answered yet. Times are monotonic milliseconds. */
@@ -189,7 +189,7 @@ export class ClientConnection implements ConnectionHandler {
     this.#options.logger.debug('Connection ended', { error: error?.message });
     // The client needs to know why its handshake fails, and its own log often does not tell.
     if (error instanceof NetworkError && error.code === 'ETLS') this.#options.rejected(error.message);
-    this.#finish();
+    this.#finish({ isByClient: true });
   }
 
   /** Changes the limits of frames that have not begun yet. */
@@ -431,7 +431,7 @@ export class ClientConnection implements ConnectionHandler {
     this.#connection.close();
   }
 
-  #finish(): void {
+  #finish({ isByClient = false } = {}): void {
     this.#isClosed = true;
     this.#idleTimer?.cancel();
     this.#muteTimer?.cancel();
@@ -442,7 +442,7 @@ export class ClientConnection implements ConnectionHandler {
     this.#next = undefined;
     this.#tellUnsent(false);
     for (const { outcome } of this.#inFlight) tellSent(outcome);
-    this.#options.onClosed();
+    this.#options.onClosed(isByClient);
   }
 
   #startIdleTimer(delayMs: number): Timer {

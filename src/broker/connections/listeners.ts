@@ -44,7 +44,7 @@ interface ListenersOptions {
   /** Whether the cluster has a broker or controller with this id. */
   readonly isKnownNode: (nodeId: number) => boolean;
   /** Called when a connection has ended. */
-  readonly closed: (connectionId: string) => void;
+  readonly closed: (connectionId: string, isByClient: boolean) => void;
 }
 
 interface ListenerPlace {
@@ -124,6 +124,11 @@ export class Listeners {
   /** The clients of all admitted connections. */
   *clients(): Iterable<ClientInfo> {
     for (const { handler, isAdmitted } of this.#connections) if (isAdmitted) yield handler.client;
+  }
+
+  /** The clients that are no nodes. */
+  *applications(): Iterable<ClientInfo> {
+    for (const served of this.#connections) if (!this.#limits.isOfNode(served)) yield served.handler.client;
   }
 
   /** Applies changed connection limits. */
@@ -228,12 +233,13 @@ export class Listeners {
       },
       held: gate && (bytes => gate.held(bytes)),
       rejected,
-      onClosed: () => {
+      onClosed: isByClient => {
         if (served.isAdmitted) traffic.closed++;
         gate?.closed();
         this.#connections.delete(served);
         this.#limits.left(served);
-        this.#options.closed(client.connectionId);
+        // Clients give up a node that stands still, and its watchdog ends their connections as if they had.
+        this.#options.closed(client.connectionId, isByClient && !this.#options.loop.hasJustStood);
       },
     });
     const served: ServedConnection = {

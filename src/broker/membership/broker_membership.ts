@@ -27,6 +27,8 @@ import type { logEndsOf, TopicPartitions } from './log_ends.ts';
 import type { Registered, RivalWatch } from './rival_watch.ts';
 
 interface BrokerMembershipOptions {
+  /** Whether clients still need the broker, which is shutting down. */
+  readonly lingers: () => boolean;
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly release: NodeRelease;
@@ -86,6 +88,7 @@ const REQUEST_TIMEOUT_MS = 4_500;
 const REGISTER_RETRY_MS = 100;
 /** The heartbeat interval while the broker waits to be unfenced or to shut down. */
 const HURRIED_HEARTBEAT_MS = 20;
+const LINGERING_HEARTBEAT_MS = 100;
 
 /**
  * Keeps a broker registered with the active controller, and sends its heartbeats.
@@ -169,7 +172,7 @@ export class BrokerMembership {
     return new Promise(resolve => this.#whenRunning.push(resolve));
   }
 
-  /** Asks the controller to elect other leaders. Resolves when it has, or after `timeoutMs`. */
+  /** Asks the controller to elect other leaders. Resolves when it has and clients have moved on, or after `timeoutMs`. */
   async drain(timeoutMs: number): Promise<void> {
     if (this.#state !== 'running' && this.#state !== 'fenced') return;
     this.#state = 'draining';
@@ -279,6 +282,7 @@ export class BrokerMembership {
     const cordoned = this.#options.cordonedDirectories();
     this.#hasCordoned ||= cordoned.length > 0;
     this.#heardMs ??= sentMs;
+    const lingers = this.#state === 'draining' && this.#options.lingers();
     const response = await controller.send(
       BrokerHeartbeat,
       {
@@ -287,6 +291,7 @@ export class BrokerMembership {
         currentMetadataOffset: metadataOffset(),
         wantFence: !this.#isReady,
         wantShutDown: this.#state === 'draining',
+        lingers,
         offlineLogDirs: offlineDirectories(),
         cordonedLogDirs: this.#hasCordoned ? cordoned : null,
         lastChanges: lastChanges(),
@@ -305,7 +310,7 @@ export class BrokerMembership {
     if (failed(response)) this.#schedule(HURRIED_HEARTBEAT_MS);
     else {
       if (this.#heardMs !== undefined) this.#heardMs = sentMs;
-      this.#answered(response);
+      this.#answered(response, lingers);
       this.#options.disputed(response.disputed);
       const isAsked = response.wantedLogEnds.length > 0 && this.#wantedLogEnds.length === 0;
       this.#wantedLogEnds = response.wantedLogEnds;
@@ -314,7 +319,10 @@ export class BrokerMembership {
     }
   }
 
-  #answered(response: { errorCode: number; isFenced: boolean; shouldShutDown: boolean }): void {
+  #answered(
+    response: { errorCode: number; isFenced: boolean; shouldShutDown: boolean },
+    lingers: boolean,
+  ): void {
     const { logger, heartbeatIntervalMs } = this.#options;
     if (
       response.errorCode === Errors.STALE_BROKER_EPOCH ||
@@ -329,8 +337,9 @@ export class BrokerMembership {
       return;
     }
     if (this.#state === 'draining') {
-      if (response.shouldShutDown) this.#whenDrained?.();
-      this.#schedule(HURRIED_HEARTBEAT_MS);
+      // Older controllers and Kafka's do not wait for a broker that lingers.
+      if (response.shouldShutDown && !lingers) this.#whenDrained?.();
+      this.#schedule(lingers ? LINGERING_HEARTBEAT_MS : HURRIED_HEARTBEAT_MS);
       return;
     }
     const next = response.isFenced ? 'fenced' : 'running';

@@ -6,6 +6,7 @@ import { failed } from '../../model/failure.ts';
 import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
 import { asPartitionIndex, asUuid } from '../../model/ids.ts';
 import { BrokerMembership } from '../membership/broker_membership.ts';
+import { Linger } from '../membership/linger.ts';
 import { logEndsOf } from '../membership/log_ends.ts';
 import { LostData, mayLead } from '../membership/lost_data.ts';
 import { conditionOf } from './condition.ts';
@@ -27,6 +28,7 @@ export function makeMembership(
     channel,
     directories,
     diskWatch,
+    listeners,
     metadata,
     neighbours,
     replicas,
@@ -49,7 +51,14 @@ export function makeMembership(
     clock,
     logger,
   });
+  const linger = new Linger({
+    nodeId,
+    limitMs: () => node.current.controlledShutdownLingerMs,
+    topics: () => metadata.image.topics,
+    clients: () => listeners.applications(),
+  });
   const membership = new BrokerMembership({
+    lingers: () => linger.isNeeded(clock.monotonicMs()),
     nodeId,
     clusterId: directories.identity.clusterId ?? '',
     incarnationId,

@@ -69,9 +69,10 @@ export function makeNetwork(context: StartContext): NodeNetwork {
     // The ports are opened before the metadata is read: no client has a quota until then.
     connected: host => late.opened.ifSet?.services.quotas.connected(host) ?? 0,
     isKnownNode: id => late.opened.ifSet?.services.metadata.image.cluster.isNode(asNodeId(id)) ?? false,
-    closed: connectionId => {
+    closed: (connectionId, isByClient) => {
       late.controller.ifSet?.watch.connectionClosed(connectionId);
-      for (const feature of late.opened.ifSet?.features ?? []) feature.connectionClosed?.(connectionId);
+      for (const feature of late.opened.ifSet?.features ?? [])
+        feature.connectionClosed?.(connectionId, isByClient);
     },
   });
   node.subscribe(CONNECTION_LIMITS, () => listeners.limitsChanged());

@@ -26,7 +26,8 @@ import { releaseProblem } from './older_brokers.ts';
  *     unfenced       → fenced          the broker asks to be fenced, or its release is too old
  *                    → shutting down   the broker asks to shut down and leads partitions
  *                    → shutdown now    the broker asks to shut down and leads none
- *     shutting down  → shutdown now    the broker leads none, and all active brokers have read who the new leaders are
+ *     shutting down  → shutdown now    the broker leads none, and all active brokers have read who the new leaders are,
+ *                                      unless it lingers for its clients
  *
  * A broker in the state `shutdown now` is fenced.
  */
@@ -35,6 +36,7 @@ export type BrokerState = 'fenced' | 'unfenced' | 'shutting down' | 'shutdown no
 export interface HeartbeatFacts {
   readonly wantsFence: boolean;
   readonly wantsShutDown: boolean;
+  readonly lingers: boolean;
   readonly hasReadRegistration: boolean;
   readonly leadsPartitions: () => boolean;
   /** Whether all active brokers have read the records that name the new leaders. */
@@ -51,6 +53,7 @@ export function nextBrokerState(state: BrokerState, facts: HeartbeatFacts): Brok
       if (!facts.wantsShutDown) return 'unfenced';
       return facts.leadsPartitions() ? 'shutting down' : 'shutdown now';
     case 'shutting down':
+      if (facts.lingers) return state;
       return !facts.leadsPartitions() && facts.newLeadersKnown() ? 'shutdown now' : 'shutting down';
     case 'shutdown now':
       return state;
@@ -74,6 +77,7 @@ export function heartbeat(
   const after = nextBrokerState(before, {
     wantsFence: request.wantFence || (before === 'unfenced' && tooOld !== undefined),
     wantsShutDown: request.wantShutDown,
+    lingers: request.lingers,
     hasReadRegistration,
     leadsPartitions: () => context.image.topics.hasLeader(broker.id),
     newLeadersKnown: () => areNewLeadersKnown(context, broker),

@@ -147,6 +147,10 @@ export class ClassicGroup implements Group {
     return this.#members.get(id);
   }
 
+  instanceIdOf(id: string): string | null | undefined {
+    return this.#members.get(id)?.instanceId;
+  }
+
   staticMemberId(instanceId: string): string | undefined {
     return this.#staticMembers.get(instanceId);
   }

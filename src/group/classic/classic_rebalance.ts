@@ -209,8 +209,17 @@ export class ClassicRebalance {
     }
     const member = group.member(memberId);
     if (member === undefined || group.satisfiesHeartbeat(member)) return NO_RECORDS;
-    logger.info('Removed a member whose session timed out', { group: group.id, member: memberId });
+    return this.expire(group, memberId);
+  }
+
+  /** Ends the session of a member, also if a request of it waits. */
+  expire(group: ClassicGroup, memberId: string): GroupResult {
+    this.#context.logger.info('Removed a member whose session timed out', {
+      group: group.id,
+      member: memberId,
+    });
     group.remove(memberId);
+    this.forget(group, memberId);
     if (group.state !== 'PreparingRebalance')
       return this.prepare(group, `the session of ${memberId} timed out`);
     return this.#completeIfAllJoined(group);

@@ -146,6 +146,10 @@ export class ConsumerGroup implements Group {
     return this.#members.get(id);
   }
 
+  instanceIdOf(id: string): string | null | undefined {
+    return this.#members.get(id)?.facts.instanceId;
+  }
+
   staticMember(instanceId: string): ConsumerMember | undefined {
     const id = this.#staticMembers.get(instanceId);
     return id === undefined ? undefined : this.#members.get(id);

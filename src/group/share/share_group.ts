@@ -90,6 +90,10 @@ export class ShareGroup implements Group {
     return this.#members.get(id);
   }
 
+  instanceIdOf(id: string): null | undefined {
+    return this.#members.has(id) ? null : undefined;
+  }
+
   /** Whether the target assignment has any partitions. */
   get hasAssigned(): boolean {
     for (const target of this.#targets.values()) if (target.size > 0) return true;

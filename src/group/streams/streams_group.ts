@@ -131,6 +131,10 @@ export class StreamsGroup implements Group {
     return this.#members.get(id);
   }
 
+  instanceIdOf(id: string): string | null | undefined {
+    return this.#members.get(id)?.facts.instanceId;
+  }
+
   staticMember(instanceId: string): StreamsMember | undefined {
     const id = this.#staticMembers.get(instanceId);
     return id === undefined ? undefined : this.#members.get(id);

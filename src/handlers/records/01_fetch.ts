@@ -72,6 +72,7 @@ export async function handleFetch(
     return quorum.handleFetch(request, quorumContext(context));
   }
   const follower = followerIn(request, context, services);
+  if (follower === undefined) context.client.isConsumer = true;
   const session = openSession(request, context, { services, isFollower: follower !== undefined });
   if (failed(session)) return { errorCode: session.code, sessionId: NO_SESSION, responses: [] };
   const { rackId } = request;
@@ -210,7 +211,7 @@ interface SessionOptions {
 
 function openSession(
   request: FetchRequest,
-  { apiVersion }: RequestContext,
+  { apiVersion, client }: RequestContext,
   { services: { fetchSessions, clock }, isFollower }: SessionOptions,
 ): FetchContext | Failure {
   const partitions: FetchPartition[] = [];
@@ -242,6 +243,7 @@ function openSession(
       forgotten,
       usesTopicIds: apiVersion >= FIRST_VERSION_BY_ID,
       isFollower,
+      client,
     },
     clock.monotonicMs(),
   );

@@ -15,6 +15,7 @@ import { handleDeleteGroups } from '../../handlers/groups/42_delete_groups.ts';
 import { handleOffsetDelete } from '../../handlers/groups/47_offset_delete.ts';
 import { handleConsumerGroupHeartbeat } from '../../handlers/groups/68_consumer_group_heartbeat.ts';
 import { handleConsumerGroupDescribe } from '../../handlers/groups/69_consumer_group_describe.ts';
+import { ofMember } from '../../handlers/groups/of_member.ts';
 import { handleShareGroupHeartbeat } from '../../handlers/share/76_share_group_heartbeat.ts';
 import { handleShareGroupDescribe } from '../../handlers/share/77_share_group_describe.ts';
 import { handleDescribeShareGroupOffsets } from '../../handlers/share/90_describe_share_group_offsets.ts';
@@ -64,21 +65,22 @@ export const GROUPS: Feature<'groups' | 'streamsTopics', 'shareStates'> = {
       metrics: () => groupMetrics(groups, clock),
       topicsChanged: () => groups.topicsChanged(),
       topicsDeleted: topics => groups.topicsDeleted(topics),
+      connectionClosed: (connectionId, isByClient) => groups.connectionClosed(connectionId, isByClient),
       runDatedTasks: () => groups.expireOffsets(),
     };
   },
   apis: [
-    serve(OffsetCommit, '2-10', handleOffsetCommit, {
+    serve(OffsetCommit, '2-10', ofMember(handleOffsetCommit), {
       rights: [{ right: 'READ Group' }, { right: 'READ Topic', each: true }],
       refuse: refuseOffsetCommit,
     }),
     serve(OffsetFetch, '1-10', handleOffsetFetch, {
       rights: [{ right: 'DESCRIBE Group', each: true }, ...DESCRIBE_TOPICS],
     }),
-    serve(JoinGroup, '0-9', handleJoinGroup, { rights: READ_GROUP, refuse: refuseJoin }),
-    serve(Heartbeat, '0-4', handleHeartbeat, { rights: READ_GROUP }),
+    serve(JoinGroup, '0-9', ofMember(handleJoinGroup), { rights: READ_GROUP, refuse: refuseJoin }),
+    serve(Heartbeat, '0-4', ofMember(handleHeartbeat), { rights: READ_GROUP }),
     serve(LeaveGroup, '0-5', handleLeaveGroup, { rights: READ_GROUP }),
-    serve(SyncGroup, '0-5', handleSyncGroup, { rights: READ_GROUP }),
+    serve(SyncGroup, '0-5', ofMember(handleSyncGroup), { rights: READ_GROUP }),
     serve(DescribeGroups, '0-6', handleDescribeGroups, { rights: [{ right: 'DESCRIBE Group', each: true }] }),
     serve(ListGroups, '0-5', handleListGroups, {
       rights: [{ right: 'DESCRIBE Group', or: 'DESCRIBE Cluster', each: true, denied: 'left out' }],
@@ -87,7 +89,7 @@ export const GROUPS: Feature<'groups' | 'streamsTopics', 'shareStates'> = {
     serve(OffsetDelete, '0', handleOffsetDelete, {
       rights: [{ right: 'DELETE Group' }, { right: 'READ Topic', each: true }],
     }),
-    serve(ConsumerGroupHeartbeat, '0-1', handleConsumerGroupHeartbeat, {
+    serve(ConsumerGroupHeartbeat, '0-1', ofMember(handleConsumerGroupHeartbeat), {
       rights: [{ right: 'READ Group' }, { right: 'DESCRIBE Topic', each: true }],
     }),
     serve(ConsumerGroupDescribe, '0-1', handleConsumerGroupDescribe, {
@@ -96,7 +98,7 @@ export const GROUPS: Feature<'groups' | 'streamsTopics', 'shareStates'> = {
         { right: 'DESCRIBE Topic', for: 'the topics of a group', each: true },
       ],
     }),
-    serve(ShareGroupHeartbeat, '1', handleShareGroupHeartbeat, {
+    serve(ShareGroupHeartbeat, '1', ofMember(handleShareGroupHeartbeat), {
       rights: [{ right: 'READ Group' }, { right: 'DESCRIBE Topic', each: true }],
     }),
     serve(ShareGroupDescribe, '1', handleShareGroupDescribe, {
@@ -105,7 +107,7 @@ export const GROUPS: Feature<'groups' | 'streamsTopics', 'shareStates'> = {
         { right: 'DESCRIBE Topic', for: 'the topics of a group', each: true },
       ],
     }),
-    serve(StreamsGroupHeartbeat, '0-1', handleStreamsGroupHeartbeat, {
+    serve(StreamsGroupHeartbeat, '0-1', ofMember(handleStreamsGroupHeartbeat), {
       rights: [
         { right: 'READ Group' },
         { right: 'DESCRIBE Topic', for: 'the topics of a joining member', each: true },

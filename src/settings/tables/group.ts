@@ -5,6 +5,12 @@ import { boolean, custom, int, list, long, oneOf, string, table } from '../setti
 import { NO_OFFLOAD, NO_WARMUPS, ONE_STREAMS_ASSIGNOR } from './unused.ts';
 
 export const GROUP_SETTINGS = table({
+  'disconnect.timeout.ms': int(-1, {
+    atLeast: -1,
+    importance: 'medium',
+    ours: true,
+    doc: 'Time after which a member that has closed its connections to the coordinator is removed, unless it returns or is static; -1 waits for the end of its session.',
+  }),
   'consumer.session.timeout.ms': int(45_000, {
     atLeast: 1,
     importance: 'medium',

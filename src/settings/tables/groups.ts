@@ -105,6 +105,13 @@ export const GROUP_COORDINATOR_SETTINGS = table({
     importance: 'medium',
     doc: 'Time that a new classic group waits for more members before its first rebalance.',
   }),
+  'group.disconnect.timeout.ms': int(-1, {
+    atLeast: -1,
+    importance: 'medium',
+    update: 'cluster-wide',
+    ours: true,
+    doc: 'Time after which a member that has closed its connections to the coordinator is removed from its group, unless it returns or is static; -1 waits for the end of its session.',
+  }),
   'group.max.size': int(MAX_INT, {
     atLeast: 1,
     importance: 'medium',

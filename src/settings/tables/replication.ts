@@ -175,6 +175,14 @@ export const REPLICATION_SETTINGS = table({
     importance: 'medium',
     doc: 'Whether a broker hands its partitions over to other leaders before it stops.',
   }),
+  'controlled.shutdown.linger.ms': int(6000, {
+    atLeast: 0,
+    atMost: 8000,
+    importance: 'low',
+    update: 'cluster-wide',
+    ours: true,
+    doc: 'Maximum time for which a broker that shuts down goes on answering, so that connected consumers learn their new leaders and coordinators from it.',
+  }),
   'follower.fetch.last.tiered.offset.enable': boolean(false, {
     importance: 'medium',
     update: 'cluster-wide',

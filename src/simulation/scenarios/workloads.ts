@@ -4,6 +4,7 @@ import { CONSUMER_SESSION_MS } from '../workload/groups/group_witness.ts';
 import { GroupWorkload } from '../workload/groups/group_workload.ts';
 import { SHARE_DELIVERY_LIMIT, ShareWorkload } from '../workload/groups/share_workload.ts';
 import { StreamsWorkload } from '../workload/groups/streams_workload.ts';
+import { TakeoverWorkload } from '../workload/groups/takeover_workload.ts';
 import {
   PASSING_TOPIC,
   PassingProducers,
@@ -94,8 +95,13 @@ export const GROUPS: Scenario = {
     const options = optionsOf(context);
     const groups = new GroupWorkload({ ...options, recorder: workload.recorderOf(options.topic) });
     groups.start();
+    const takeovers = (['classic', 'consumer'] as const).map(
+      protocol => new TakeoverWorkload({ ...options, random: options.random.fork() }, protocol),
+    );
     return {
-      endReading: () => groups.end(),
+      async endReading() {
+        await Promise.all([groups.end(), ...takeovers.map(each => each.end())]);
+      },
       async readBack() {
         for (const [group, seen] of groups.seen) await workload.checkGroup(options.topic, group, seen);
       },

@@ -36,7 +36,7 @@ interface WitnessedMember {
 /** `group.consumer.session.timeout.ms` in simulated clusters. */
 export const CONSUMER_SESSION_MS = 6_000;
 /** The time for which a coordinator that is cut off may answer after its successor has begun. */
-const OVERLAP_MS = 1_000;
+export const OVERLAP_MS = 1_000;
 const LEAVING_EPOCH = -1;
 
 /**

@@ -1,0 +1,43 @@
+import type { ClientInfo } from '../../handlers/request_context.ts';
+import type { TopicsImage } from '../../metadata/image/topics_image.ts';
+import { NO_NODE, type NodeId } from '../../model/ids.ts';
+
+/** @platformatic/kafka repeats a refused fetch at the same broker a second later, and gives up if that one is gone. */
+const FOR_FETCHES_MS = 2_000;
+
+interface LingerOptions {
+  readonly nodeId: NodeId;
+  /** `controlled.shutdown.linger.ms`. */
+  readonly limitMs: () => number;
+  readonly topics: () => Pick<TopicsImage, 'hasLeader'>;
+  /** The open connections, without those of other nodes. */
+  readonly clients: () => Iterable<Pick<ClientInfo, 'hasCoordinatorHere' | 'isConsumer'>>;
+}
+
+/**
+ * Keeps a broker that shuts down in service after it has handed its partitions over, until its consumers have been
+ * sent to the successors. kafkajs looks for another coordinator only when the old one tells it to.
+ */
+export class Linger {
+  readonly #options: LingerOptions;
+  #startedMs: number | undefined;
+  /** The last time at which the broker was seen to lead. */
+  #ledMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: LingerOptions) {
+    this.#options = options;
+  }
+
+  /** To be asked repeatedly from the start of the shutdown. `nowMs` is monotonic. */
+  isNeeded(nowMs: number): boolean {
+    const { clients, limitMs, nodeId, topics } = this.#options;
+    this.#startedMs ??= nowMs;
+    // A partition without a leader may be waiting for this broker's next start.
+    if (nowMs - this.#startedMs >= limitMs() || topics().hasLeader(NO_NODE)) return false;
+    if (topics().hasLeader(nodeId)) this.#ledMs = nowMs;
+    const hasJustLed = nowMs - this.#ledMs < FOR_FETCHES_MS;
+    for (const { hasCoordinatorHere, isConsumer } of clients())
+      if (hasCoordinatorHere === true || (hasJustLed && isConsumer === true)) return true;
+    return false;
+  }
+}
