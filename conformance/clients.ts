@@ -170,6 +170,19 @@ const franzGo: Client = {
 };
 
 /** It wants a Node of at least 22.22 or 24.6, which the npm package `node` brings along. */
+export async function installPlatformatic(workshop: Workshop): Promise<{ folder: string; node: string }> {
+  await requireTool(TOOLS.npm);
+  const folder = join(here, 'platformatic');
+  const into = join(folder, 'node_modules');
+  await build(workshop, {
+    what: 'installing @platformatic/kafka and Node 24 with npm',
+    into,
+    sources: [join(folder, 'package.json'), join(folder, 'package-lock.json')],
+    steps: [{ file: 'npm', args: ['ci', '--no-audit', '--no-fund'], cwd: folder }],
+  });
+  return { folder, node: join(into, '.bin/node') };
+}
+
 const platformatic: Client = {
   name: 'platformatic',
   cases: without({
@@ -179,16 +192,8 @@ const platformatic: Client = {
   }),
   secured: { cases: LOGIN_CASES, optionsOf: nodeOptions('tls', 'SCRAM-SHA-512') },
   async prepare(workshop) {
-    await requireTool(TOOLS.npm);
-    const folder = join(here, 'platformatic');
-    const into = join(folder, 'node_modules');
-    await build(workshop, {
-      what: 'installing @platformatic/kafka and Node 24 with npm',
-      into,
-      sources: [join(folder, 'package.json'), join(folder, 'package-lock.json')],
-      steps: [{ file: 'npm', args: ['ci', '--no-audit', '--no-fund'], cwd: folder }],
-    });
-    return { file: join(into, '.bin/node'), args: [join(folder, 'main.ts')] };
+    const { folder, node } = await installPlatformatic(workshop);
+    return { file: node, args: [join(folder, 'main.ts')] };
   },
 };
 

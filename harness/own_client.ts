@@ -1,12 +1,15 @@
 /* The few requests that benchmarks and suites send themselves, over the real network. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientPorts } from '../src/client/client_options.ts';
 import { NodeClock } from '../src/io/node_clock.ts';
 import { NodeNetwork } from '../src/io/node_network.ts';
 import { NodeRandom } from '../src/io/node_random.ts';
 import { Metadata } from '../src/messages/03_metadata.ts';
+import { FindCoordinator } from '../src/messages/10_find_coordinator.ts';
 import { CreateTopics } from '../src/messages/19_create_topics.ts';
 import { DeleteTopics } from '../src/messages/20_delete_topics.ts';
+import { ElectLeaders } from '../src/messages/43_elect_leaders.ts';
 import { IncrementalAlterConfigs } from '../src/messages/44_incremental_alter_configs.ts';
 import { DescribeQuorum } from '../src/messages/55_describe_quorum.ts';
 import { Errors } from '../src/model/error_codes.ts';
@@ -159,6 +162,26 @@ export async function activeController(client: PeerClient, bootstrap: Endpoint):
   const response = await client.send(bootstrap, DescribeQuorum, request, { timeoutMs: TIMEOUT_MS });
   if (failed(response)) throw new Error(response.message);
   return response.topics[0]?.partitions[0]?.leaderId ?? -1;
+}
+
+/** The id of a group's coordinator; -1 while it has none. */
+export async function coordinatorOf(client: PeerClient, bootstrap: Endpoint, group: string): Promise<number> {
+  const request = { key: '', keyType: 0, coordinatorKeys: [group] };
+  const response = await client.send(bootstrap, FindCoordinator, request, { timeoutMs: TIMEOUT_MS });
+  if (failed(response)) throw new Error(response.message);
+  return response.coordinators[0]?.nodeId ?? -1;
+}
+
+/** Asks for the preferred leaders. @returns whether all partitions had them already, and all their replicas in sync */
+export async function electPreferred(client: PeerClient, bootstrap: Endpoint): Promise<boolean> {
+  const options = { timeoutMs: TIMEOUT_MS };
+  const response = await client.send(bootstrap, Metadata, { ...metadataRequest([]), topics: null }, options);
+  if (failed(response)) return false;
+  const partitions = response.topics.flatMap(topic => topic.partitions);
+  if (partitions.some(each => each.isrNodes.length < each.replicaNodes.length)) return false;
+  if (partitions.every(each => each.leaderId === each.replicaNodes[0])) return true;
+  await client.send(bootstrap, ElectLeaders, { electionType: 0, topicPartitions: null, ...options }, options);
+  return false;
 }
 
 interface PartitionLeader {

@@ -94,6 +94,7 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
       failover: benchmark('failover', 'the pause when a leader is killed, stopped or hung'),
       io: benchmark('io', 'sockets, files, simulated time and the start'),
       registry: benchmark('registry', 'the schema registry, and validation at the broker'),
+      services: benchmark('services', 'how long services with six clients stop in each fault'),
       latency: benchmark('latency', 'the table and the plot of docs/performance.md'),
       log: { ...benchmark('log', 'appends, recovery and reads of a log'), nodeOptions: ['--expose-gc'] },
       mirror: benchmark('mirror', 'a mirror beside MirrorMaker 2'),

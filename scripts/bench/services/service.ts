@@ -1,0 +1,177 @@
+import path from 'node:path';
+import type { Command } from '../../../harness/children.ts';
+import type { Client, Role } from './clients.ts';
+import { Program } from './program.ts';
+
+export const PARTITIONS = 12;
+/** Each partition gets a record this long after its last one was acknowledged. */
+export const SEND_PAUSE_MS = 1_000;
+const RESEND_MS = 200;
+
+export interface ServiceOptions {
+  readonly client: Client;
+  readonly command: Command;
+  readonly isTuned: boolean;
+  readonly bootstrap: string;
+  readonly topic: string;
+  readonly group: string;
+  /** Where the programs' logs go. */
+  readonly folder: string;
+}
+
+/** What a service has felt. */
+export interface Feeling {
+  /** The longest time from a record's first send to its processing, or until now. */
+  longestMs: number;
+  /** The longest time from a record's first send to its acknowledgement. */
+  longestSendMs: number;
+  /** Why a client gave up, or a program ended. */
+  readonly crashes: string[];
+  /** Why sends failed, which the service then repeated. */
+  readonly failures: string[];
+}
+
+const nothingFelt = (): Feeling => ({ longestMs: 0, longestSendMs: 0, crashes: [], failures: [] });
+
+/** A value is `PARTITION-NUMBER`. */
+const partitionOf = (value: string): number => Number(value.split('-')[0]);
+const numberOf = (value: string): number => Number(value.split('-')[1]);
+
+/** A producer and a group of two consumers. All times are taken here, on one clock. */
+export class Service {
+  readonly options: ServiceOptions;
+  readonly consumers: readonly Program[];
+  readonly #producer: Program;
+  /** The time of the first send, by value. The oldest record comes first. */
+  readonly #unprocessed = new Map<string, number>();
+  readonly #unacknowledged = new Map<string, number>();
+  /** The time at which each consumer last processed a record. */
+  readonly #workedMs = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
+  /** By partition. */
+  readonly #highestProcessed: number[] = [];
+  #feeling = nothingFelt();
+  #count = 0;
+  #isSending = true;
+
+  constructor(options: ServiceOptions) {
+    this.options = options;
+    this.#producer = this.#program('producer', 0, (event, text) => this.#heardProducer(event, text));
+    this.consumers = [0, 1].map(at =>
+      this.#program('consumer', at, (event, text) => this.#heardConsumer(at, event, text)),
+    );
+  }
+
+  get title(): string {
+    return `${this.options.client.title}, ${this.options.isTuned ? 'tested settings' : 'defaults'}`;
+  }
+
+  start(): void {
+    for (const program of [this.#producer, ...this.consumers]) program.start();
+    for (let partition = 0; partition < PARTITIONS; partition++)
+      setTimeout(() => this.#sendNext(partition), (SEND_PAUSE_MS * partition) / PARTITIONS);
+  }
+
+  /** The age of the oldest record that is not processed, or not acknowledged. */
+  get behindMs(): number {
+    const nowMs = performance.now();
+    const [[unprocessedMs = nowMs], [unacknowledgedMs = nowMs]] = [
+      this.#unprocessed.values(),
+      this.#unacknowledged.values(),
+    ];
+    return nowMs - Math.min(unprocessedMs, unacknowledgedMs);
+  }
+
+  /** The number of consumers that have processed a record in the last `withinMs`. */
+  working(withinMs: number): number {
+    return this.#workedMs.filter(atMs => performance.now() - atMs < withinMs).length;
+  }
+
+  /** What it has felt since the last call. */
+  takeFeeling(): Feeling {
+    const feeling = this.#feeling;
+    this.#feeling = nothingFelt();
+    return { ...feeling, longestMs: Math.max(feeling.longestMs, this.behindMs) };
+  }
+
+  /** Stops waiting for the records behind which a later one of their partition was processed. @returns their values */
+  takePassedOver(): string[] {
+    const missing = [...this.#unprocessed.keys()].filter(
+      value => numberOf(value) < (this.#highestProcessed[partitionOf(value)] ?? 0),
+    );
+    for (const value of missing) this.#unprocessed.delete(value);
+    return missing;
+  }
+
+  restart(): void {
+    for (const program of [this.#producer, ...this.consumers]) {
+      program.kill();
+      program.start();
+    }
+    for (const value of this.#unacknowledged.keys()) this.#send(value);
+  }
+
+  stop(): void {
+    this.#isSending = false;
+    for (const program of [this.#producer, ...this.consumers]) program.kill();
+  }
+
+  #program(role: Role, number: number, heard: (event: string, text: string) => void): Program {
+    const { bootstrap, client, command, folder, group, isTuned, topic } = this.options;
+    const args = [
+      ...command.args,
+      role,
+      bootstrap,
+      topic,
+      group,
+      ...(isTuned ? [client.settingsFile(role)] : []),
+    ];
+    return new Program(
+      { ...command, args },
+      path.join(folder, `${topic}-${role}-${number}.log`),
+      (event, text) => {
+        if (event === 'crashed' || event === 'exited') this.#feeling.crashes.push(`${role}: ${text}`);
+        heard(event, text);
+      },
+    );
+  }
+
+  #sendNext(partition: number): void {
+    const value = `${partition}-${this.#count++}`;
+    this.#unprocessed.set(value, performance.now());
+    this.#unacknowledged.set(value, performance.now());
+    this.#send(value);
+  }
+
+  #send(value: string): void {
+    if (!this.#isSending || this.#producer.tell(`${partitionOf(value)} ${value}`)) return;
+    setTimeout(() => this.#send(value), RESEND_MS);
+  }
+
+  #heardProducer(event: string, text: string): void {
+    if (event === 'exited') for (const value of this.#unacknowledged.keys()) this.#send(value);
+    const [value = '', ...reason] = text.split(' ');
+    const sentMs = this.#unacknowledged.get(value);
+    if (sentMs === undefined) return;
+    if (event === 'failed') {
+      this.#feeling.failures.push(reason.join(' '));
+      setTimeout(() => this.#send(value), RESEND_MS);
+    } else if (event === 'acknowledged') {
+      this.#unacknowledged.delete(value);
+      this.#feeling.longestSendMs = Math.max(this.#feeling.longestSendMs, performance.now() - sentMs);
+      setTimeout(() => this.#sendNext(partitionOf(value)), SEND_PAUSE_MS);
+    }
+  }
+
+  #heardConsumer(at: number, event: string, value: string): void {
+    if (event !== 'processed') return;
+    const nowMs = performance.now();
+    this.#workedMs[at] = nowMs;
+    const partition = partitionOf(value);
+    this.#highestProcessed[partition] = Math.max(this.#highestProcessed[partition] ?? 0, numberOf(value));
+    this.#feeling.longestMs = Math.max(
+      this.#feeling.longestMs,
+      nowMs - (this.#unprocessed.get(value) ?? nowMs),
+    );
+    this.#unprocessed.delete(value);
+  }
+}
