@@ -13,8 +13,9 @@ import {
   paddedSize,
   TICKET_FILE,
 } from '../log/journal/journal_format.ts';
+import { decodeHead } from '../log/journal/journal_head.ts';
 import { CACHING_MARK } from '../log/recovery/caching_mark.ts';
-import { JournalHead, Ticket } from '../messages/storage/journal.ts';
+import { Ticket } from '../messages/storage/journal.ts';
 import { asOffset } from '../model/ids.ts';
 import { decodeChecked } from '../records/checked_message.ts';
 import type { SimulatedDisk } from './simulated_disk.ts';
@@ -92,7 +93,7 @@ export function isRestInJournal(disk: SimulatedDisk, folder: string, name: strin
   const headFile = journal.get(JOURNAL_HEAD_FILE);
   const head =
     headFile instanceof SimulatedFile
-      ? decodeChecked(JournalHead, headFile.read(0, headFile.sizeBytes).toString())
+      ? decodeHead(headFile.read(0, headFile.sizeBytes).toString('latin1'))
       : undefined;
   if (!isSafe(name) || !isSafe(CACHING_MARK) || head?.incarnationId !== ticket.incarnationId) return false;
   const segment = entries.get(name) as SimulatedFile;

@@ -1,7 +1,7 @@
-import { JournalHead } from '../../messages/storage/journal.ts';
+import type { JournalHead } from '../../messages/storage/journal.ts';
 import type { Disk, DiskFile } from '../../model/ports.ts';
-import { encodeChecked } from '../../records/checked_message.ts';
 import { JOURNAL_FILES, JOURNAL_HEAD_FILE } from './journal_format.ts';
+import { encodeHead } from './journal_head.ts';
 
 /** A file is left for the other one only from this size on, since a change of files has to wait for the head. */
 const MIN_USED_BYTES = 1024 * 1024;
@@ -67,9 +67,9 @@ export class JournalFiles {
     return this.#current;
   }
 
-  /** The head is smaller than a sector, so a power failure leaves the old one or the new one. @throws {DiskError} */
+  /** @throws {DiskError} */
   async storeHead(head: JournalHead): Promise<void> {
-    this.#head.write(0, [Buffer.from(encodeChecked(JournalHead, head))]);
+    this.#head.write(0, [encodeHead(head)]);
     await this.#head.sync();
     this.#firstSequence = Number(head.firstSequence);
   }

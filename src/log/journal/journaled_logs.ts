@@ -31,29 +31,33 @@ export class JournaledLogs {
   readonly #directory: JournalDirectory;
   readonly #journal: FoundJournal;
   readonly #frames = new FramesByTicket();
+  /** Set when a ticket and its frames are of another process than the head. */
+  #isHeadOld = false;
 
   private constructor(disk: Disk, directory: JournalDirectory, journal: FoundJournal) {
     this.#disk = disk;
     this.#directory = directory;
     this.#journal = journal;
-    for (const commit of journal.commits) this.#frames.add(commit);
+    for (const commit of [...journal.commits, ...journal.otherCommits]) this.#frames.add(commit);
   }
 
   static async read(disk: Disk, directory: JournalDirectory): Promise<JournaledLogs> {
     return new JournaledLogs(disk, directory, await readJournal(disk, directory.path));
   }
 
+  /** Like {@link problem}, it counts the logs that were read so far. */
   get hasHead(): boolean {
-    return this.#journal.head !== undefined;
+    return this.#journal.head !== undefined && !this.#isHeadOld;
   }
 
   get problem(): string | undefined {
-    return this.#journal.problem;
+    return this.#isHeadOld ? 'its head is from an earlier start' : this.#journal.problem;
   }
 
   /** No replay needs more room than this. */
   get sizeBytes(): number {
-    return this.#journal.commits.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    const { commits, otherCommits } = this.#journal;
+    return [...commits, ...otherCommits].reduce((sum, { bytes }) => sum + bytes.length, 0);
   }
 
   /** @returns undefined unless the log in this folder has a ticket of this directory */
@@ -61,9 +65,10 @@ export class JournaledLogs {
     const ticket = readTicket(this.#disk, folder);
     // A crash may tear a ticket, but only before the log has the mark.
     if (ticket === 'damaged') return this.#disk.exists(`${folder}/${CACHING_MARK}`) ? ticket : undefined;
-    const { head, problem } = this.#journal;
+    const { head, otherCommits, problem } = this.#journal;
     if (ticket === undefined || ticket.directoryId !== (head?.directoryId ?? this.#directory.id))
       return undefined;
+    this.#isHeadOld ||= otherCommits.some(({ incarnationId }) => incarnationId === ticket.incarnationId);
     const path = segmentPathOf(folder, ticket);
     const runs = await runsFor(this.#disk, path, this.#frames.of(ticket));
     const isWhole =

@@ -1,6 +1,6 @@
 /* Reads the journal that a process has left. Nothing here changes a file. All functions throw DiskError. */
 
-import { JournalHead, Ticket } from '../../messages/storage/journal.ts';
+import { type JournalHead, Ticket } from '../../messages/storage/journal.ts';
 import { failed } from '../../model/failure.ts';
 import { asOffset } from '../../model/ids.ts';
 import type { Disk, DiskFile } from '../../model/ports.ts';
@@ -20,6 +20,7 @@ import {
   paddedSize,
   TICKET_FILE,
 } from './journal_format.ts';
+import { decodeHead } from './journal_head.ts';
 
 const READ_BYTES = 8 * MAX_COMMIT_BYTES;
 
@@ -29,6 +30,8 @@ export interface FoundJournal {
   readonly head: JournalHead | undefined;
   /** In the order in which they were written. Without a head, all intact ones of any process. */
   readonly commits: readonly Commit[];
+  /** Those of another process than the head's. Then a file is an older copy. */
+  readonly otherCommits: readonly Commit[];
   /** The reason why acknowledged records may be missing. A torn last commit is none. */
   readonly problem: string | undefined;
 }
@@ -56,17 +59,19 @@ export const hasJournal = (disk: Disk, directory: string): boolean =>
   [JOURNAL_HEAD_FILE, ...JOURNAL_FILES].some(name => disk.exists(`${directory}/${name}`));
 
 export async function readJournal(disk: Disk, directory: string): Promise<FoundJournal> {
-  const head = decodeChecked(JournalHead, readText(disk, `${directory}/${JOURNAL_HEAD_FILE}`) ?? '');
-  const isNeeded = ({ incarnationId, sequence }: Commit) =>
-    head === undefined || (incarnationId === head.incarnationId && sequence >= head.firstSequence);
-  const commits: Commit[] = [];
+  const head = decodeHead(readText(disk, `${directory}/${JOURNAL_HEAD_FILE}`) ?? '');
+  const found: Commit[] = [];
+  const isOther = ({ incarnationId }: Commit) => head !== undefined && incarnationId !== head.incarnationId;
+  const isNeeded = (commit: Commit) => isOther(commit) || commit.sequence >= (head?.firstSequence ?? 0);
   for (const name of JOURNAL_FILES)
     for await (const commit of commitsIn(disk, `${directory}/${name}`))
-      if (isNeeded(commit)) commits.push(commit);
-  commits.sort((one, other) => one.sequence - other.sequence);
+      if (isNeeded(commit)) found.push(commit);
+  found.sort((one, other) => one.sequence - other.sequence);
+  const commits = found.filter(commit => !isOther(commit));
   return {
     head,
     commits,
+    otherCommits: found.filter(isOther),
     problem: head === undefined ? 'its head is missing or damaged' : gapIn(commits, head),
   };
 }

@@ -37,7 +37,7 @@ export async function writeRound(cluster: SampleCluster, writer: SampleWriter): 
 }
 
 export async function prepareDisks(layout: Layout): Promise<PreparedDisks> {
-  const cluster = new SampleCluster(layout);
+  const cluster = new SampleCluster(layout, 1);
   const { admin, topics, victim, world } = cluster;
   const promises: Promises = {
     logs: new Map(topics.map(({ name }) => [name, { records: [], startOffset: 0n, unanswered: new Set() }])),

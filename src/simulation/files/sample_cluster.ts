@@ -47,9 +47,10 @@ export class SampleCluster {
   /** Called when the victim ends by itself. @returns whether it may */
   victimEnded: (failure: Failure) => boolean = () => false;
 
-  constructor(layout: Layout) {
+  /** @param life counts the clusters that have had these disks. Their processes must draw different ids */
+  constructor(layout: Layout, life: number) {
     this.world = new World(
-      { seed: 1, properties: SAMPLE_PROPERTIES, ...LAYOUTS[layout], ...SPEED },
+      { seed: life, properties: SAMPLE_PROPERTIES, ...LAYOUTS[layout], ...SPEED },
       {
         processOpened: () => {},
         processEnded: (node, failure) => {

@@ -30,7 +30,7 @@ export class TrialScene {
 
   constructor(setting: Setting, prepared: PreparedDisks) {
     this.setting = setting;
-    this.cluster = new SampleCluster(prepared.layout);
+    this.cluster = new SampleCluster(prepared.layout, 2);
     this.#prepared = prepared;
     this.#promises = structuredClone(prepared.promises);
     this.#reader = new SampleReader(this.cluster, this.#promises);

@@ -168,7 +168,7 @@ const DAMAGES: Readonly<Record<string, (world: JournalWorld) => void>> = {
     device.flipBit(JOURNAL[0]!, disk.fileSizeBytes(JOURNAL[0]!) - 4096 + 60, 1),
   'a short file': ({ disk }) => disk.open(JOURNAL[0]!, 'write').truncate(4096),
   'a missing file': ({ disk }) => disk.remove(JOURNAL[0]!),
-  'a damaged head': ({ device }) => device.flipBit('/data/.journal-head', 9, 0),
+  'a damaged head': ({ device }) => [9, 512 + 9].map(at => device.flipBit('/data/.journal-head', at, 0)),
   'empty tickets': ({ disk }) =>
     [0, 1, 2].map(index => disk.open(`/data/events-${index}/${TICKET_FILE}`, 'write').truncate(0)),
   'no journal': ({ disk }) => [...JOURNAL, '/data/.journal-head'].map(path => disk.remove(path)),
@@ -190,6 +190,38 @@ for (const [name, damage] of Object.entries(DAMAGES)) {
     }
   });
 }
+
+test('logs are whole after a write of the head that failed halfway', async () => {
+  const world = await JournalWorld.start(3);
+  for (let round = 0; round < 4; round++) await world.writeAll();
+  await world.time.advance(600);
+  world.crash();
+  const head = world.disk.open('/data/.journal-head', 'write');
+  head.write(0, [Buffer.from('torn')]);
+  await world.startWith();
+  assert.deepEqual([world.wholeCount, world.directories.damagedFiles.length], [3, 0]);
+});
+
+test('a head from an earlier start is named, and the records are replayed without it', async () => {
+  const path = '/data/.journal-head';
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  await world.time.advance(600);
+  const earlier = Buffer.from(world.disk.open(path, 'read').readNow(0, 4096));
+  world.crash();
+  await world.startWith();
+  await world.register();
+  for (let round = 0; round < 4; round++) {
+    await world.writeAll();
+    await world.time.advance(100);
+  }
+  const { endOffset } = world.opened[0]!;
+  world.crash();
+  world.disk.open(path, 'write').write(0, [earlier]);
+  await world.startWith();
+  assert.deepEqual([world.wholeCount, world.opened[0]!.endOffset], [0, endOffset]);
+  assert.equal(world.directories.damagedFiles[0]?.path, path);
+});
 
 test('damage is told from a torn end by the commit after it, before the head knows either', async () => {
   for (const [damaged, wholeCount] of [
