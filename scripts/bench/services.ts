@@ -53,6 +53,9 @@ const folder = makeFolder();
 interface Outcome extends Feeling {
   /** Acknowledged records that no consumer has processed, while it processed later ones. */
   readonly lost: readonly string[];
+  /** Whether it did not recover while the fault lasted. */
+  readonly isLate: boolean;
+  /** Whether it did not recover afterwards either, and had to be restarted. */
   readonly isStopped: boolean;
 }
 
@@ -100,27 +103,23 @@ async function suffer(stage: Stage, fault: Fault): Promise<Outcome[]> {
     );
   for (const service of stage.services) service.takeFeeling();
   progress(`${new Date().toISOString()} ${stage.cluster.engine.name}: ${fault.title}`);
-  await fault.run(stage, nodes);
+  const late = await fault.run(stage, nodes);
   await stage.balance();
-  const late = await stage.recovery(2);
+  const stopped = await stage.recovery(2);
   return stage.services.map(service => {
-    const [feeling, isLate] = [service.takeFeeling(), late.includes(service)];
-    const lost = isLate ? service.takePassedOver() : [];
-    const outcome = {
-      ...feeling,
-      lost,
-      isStopped: isLate && feeling.longestMs > PATIENCE_MS && lost.length === 0,
-    };
+    const [isLate, isStopped] = [late.includes(service), stopped.includes(service)];
+    const outcome = { ...service.takeFeeling(), lost: service.takePassedOver(), isLate, isStopped };
     progress(`  ${service.title}: ${cellOf(outcome)}; ${detailsOf(outcome)}`);
-    if (isLate) service.restart();
+    if (isStopped) service.restart();
     return outcome;
   });
 }
 
 const seconds = (ms: number): string => (ms / 1_000).toFixed(ms < 9_950 ? 1 : 0);
 
-function cellOf({ crashes, isStopped, longestMs, lost }: Outcome): string {
-  const figure = lost.length > 0 ? `${lost.length} lost` : isStopped ? 'stops' : seconds(longestMs);
+function cellOf({ crashes, isLate, isStopped, longestMs, lost }: Outcome): string {
+  const time = isStopped ? 'stops' : isLate ? `> ${seconds(PATIENCE_MS)}` : seconds(longestMs);
+  const figure = lost.length > 0 ? `${lost.length} lost` : time;
   return crashes.length > 0 ? `${figure}†` : figure;
 }
 

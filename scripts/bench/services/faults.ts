@@ -1,13 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeProcess } from '../../../harness/node_process.ts';
+import type { Service } from './service.ts';
 import type { NodeRole, Stage } from './stage.ts';
 
 export interface Fault {
   readonly title: string;
   /** Whether it is everyday work, in which no client may give up. */
   readonly isPlanned?: true;
-  /** Inflicts the fault, and undoes it when the services have recovered. */
-  run(stage: Stage, nodes: Record<NodeRole, NodeProcess>): Promise<void>;
+  /** Inflicts the fault, and undoes it when the services have recovered. @returns those that have not in time */
+  run(stage: Stage, nodes: Record<NodeRole, NodeProcess>): Promise<Service[]>;
 }
 
 /** A client may notice the loss of its coordinator only when its session ends, after up to a minute. */
@@ -22,10 +23,10 @@ function lose(role: NodeRole, signal: 'SIGKILL' | 'SIGSTOP'): Fault {
     async run(stage, nodes) {
       const node = nodes[role];
       node.signal(signal);
-      await sleep(role === 'coordinator' ? COORDINATOR_AWAY_MS : AWAY_MS);
-      await stage.recovery(1);
+      const late = await stage.recovery(1, role === 'coordinator' ? COORDINATOR_AWAY_MS : AWAY_MS);
       node.signal('SIGCONT');
       await stage.cluster.serve([node]);
+      return late;
     },
   };
 }
@@ -41,25 +42,28 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     title: 'consumer killed',
     async run(stage) {
       for (const { consumers } of stage.services) consumers[0]!.kill();
-      await stage.recovery(1);
+      const late = await stage.recovery(1);
       for (const { consumers } of stage.services) {
         consumers[0]!.start();
         // Programs that start all at once would take the cores from those that work.
         await sleep(1_000);
       }
+      return late;
     },
   },
   'rolling-restart': {
     title: 'rolling restart',
     isPlanned: true,
     async run(stage) {
+      const late: Service[] = [];
       for (const node of stage.cluster.nodes) {
         await node.end('SIGTERM');
         await sleep(REBOOT_MS);
         await stage.cluster.serve([node]);
         await stage.balance();
-        await stage.recovery(1);
+        late.push(...(await stage.recovery(1)));
       }
+      return late;
     },
   },
 };

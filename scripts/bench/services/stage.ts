@@ -10,7 +10,7 @@ import type { BenchCluster } from '../clusters/bench_cluster.ts';
 import { SEND_PAUSE_MS, type Service } from './service.ts';
 
 /** A service that has not recovered after this time counts as stopped. */
-export const PATIENCE_MS = 150_000;
+export const PATIENCE_MS = 120_000;
 /** Services have recovered when no record was older than `CALM_MS` for this time. */
 const STEADY_MS = 6_000;
 const CALM_MS = 2 * SEND_PAUSE_MS;
@@ -30,9 +30,10 @@ export class Stage {
   }
 
   /** Waits until each service keeps up, with this many consumers. @returns those that do not in time */
-  async recovery(consumers: number): Promise<Service[]> {
+  async recovery(consumers: number, atLeastMs = 0): Promise<Service[]> {
     const startedMs = performance.now();
-    for (let steadySinceMs = startedMs; ; await sleep(POLL_MS)) {
+    await sleep(atLeastMs);
+    for (let steadySinceMs = performance.now(); ; await sleep(POLL_MS)) {
       const late = this.services.filter(each => each.behindMs > CALM_MS || each.working(CALM_MS) < consumers);
       const nowMs = performance.now();
       if (late.length > 0) steadySinceMs = nowMs;
