@@ -11,7 +11,7 @@ import {
 } from '../model/ids.ts';
 import { compress } from './compression/compression.ts';
 import { crc32c } from './crc32c.ts';
-import { NO_TIMESTAMP } from './record.ts';
+import { NO_TIMESTAMP, type RecordHeader } from './record.ts';
 import {
   BATCH_OVERHEAD_BYTES,
   COMPRESSION_MASK,
@@ -28,13 +28,17 @@ import {
 } from './record_batch.ts';
 import { varintSize, varlongSize, writeVarint, writeVarlong } from './varint.ts';
 
+export interface HeaderInput extends Omit<RecordHeader, 'value'> {
+  readonly value: Uint8Array | null;
+}
+
 /** A record to be written. */
 export interface RecordInput {
   /** Milliseconds since 1970; -1 if there is none. */
   readonly timestamp: bigint;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
-  readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | null }[];
+  readonly headers?: readonly HeaderInput[];
   /**
    * Must be above that of the previous record. By default the offsets are consecutive, from the batch's base offset on.
    */
@@ -174,7 +178,7 @@ function bodySize(record: RecordInput, offsetDelta: number, timestampDelta: bigi
   let size = 1 + varlongSize(timestampDelta) + varintSize(offsetDelta) + bytesSize(key) + bytesSize(value);
   size += varintSize(headers.length);
   for (const header of headers) {
-    const nameLength = Buffer.byteLength(header.key);
+    const nameLength = header.keyBytes?.length ?? Buffer.byteLength(header.key);
     size += varintSize(nameLength) + nameLength + bytesSize(header.value);
   }
   return size;
@@ -201,8 +205,12 @@ function writeRecords(
     at = writeBytes(buffer, at, value);
     at = writeVarint(buffer, at, headers.length);
     for (const header of headers) {
-      at = writeVarint(buffer, at, Buffer.byteLength(header.key));
-      at += buffer.write(header.key, at);
+      if (header.keyBytes === undefined) {
+        at = writeVarint(buffer, at, Buffer.byteLength(header.key));
+        at += buffer.write(header.key, at);
+      } else {
+        at = writeBytes(buffer, at, header.keyBytes);
+      }
       at = writeBytes(buffer, at, header.value);
     }
   });

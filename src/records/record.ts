@@ -6,6 +6,8 @@ export const NO_TIMESTAMP = -1n;
 /** A header of a record. Several headers may have the same key. */
 export interface RecordHeader {
   readonly key: string;
+  /** The key as it is stored, only if that is not valid UTF-8. It is written instead of `key`. */
+  readonly keyBytes?: Buffer;
   readonly value: Buffer | null;
 }
 

@@ -17,6 +17,9 @@ const MIN_RECORD_BYTES = 7;
 /** Size of the smallest header, which has only two lengths. */
 const MIN_HEADER_BYTES = 2;
 
+/** Stands for bytes that are not UTF-8 in a decoded text. */
+const REPLACEMENT = '\ufffd';
+
 const NO_HEADERS: readonly RecordHeader[] = [];
 
 /**
@@ -229,11 +232,15 @@ export class RecordView implements Record {
     for (let header = 0; header < this.#headerCount; header++) {
       const keyLength = this.#varint(next);
       const keyStart = this.#position;
-      const key = this.#bytes.toString('utf8', keyStart, this.#skip(keyLength, next));
+      const keyEnd = this.#skip(keyLength, next);
+      const key = this.#bytes.toString('utf8', keyStart, keyEnd);
       const valueLength = this.#varint(next);
       const valueStart = this.#position;
       const valueEnd = this.#skip(valueLength, next);
-      headers.push({ key, value: valueLength < 0 ? null : this.#bytes.subarray(valueStart, valueEnd) });
+      const value = valueLength < 0 ? null : this.#bytes.subarray(valueStart, valueEnd);
+      const keyBytes = key.includes(REPLACEMENT) ? this.#bytes.subarray(keyStart, keyEnd) : undefined;
+      const isText = keyBytes === undefined || keyBytes.equals(Buffer.from(key));
+      headers.push(isText ? { key, value } : { key, keyBytes, value });
     }
     this.#position = next;
     return headers;

@@ -5,7 +5,7 @@ import { asOffset, asProducerId } from '../../src/model/ids.ts';
 import { type BatchOptions, buildBatch, type RecordInput } from '../../src/records/build_batch.ts';
 import { readRecords } from '../../src/records/read_records.ts';
 import type { Record } from '../../src/records/record.ts';
-import { addSequence, CompressionType, type RecordBatch } from '../../src/records/record_batch.ts';
+import { addSequence, CompressionType, RecordBatch } from '../../src/records/record_batch.ts';
 import fc from '../support/properties.ts';
 import { arbitraryOptions, arbitraryRecords } from './arbitrary_records.ts';
 
@@ -119,3 +119,10 @@ function checkReadsBack(records: readonly RecordInput[], options: BatchOptions):
     })),
   );
 }
+
+test('a header key that is not UTF-8 keeps its bytes when its record is written again', () => {
+  const bytes = buildBatch([{ ...plain(1n), headers: [{ key: 'name', value: null }] }]).buffer;
+  bytes[bytes.lastIndexOf('name')] = 0xff;
+  const { payload } = buildBatch(read(new RecordBatch(bytes)));
+  assert.deepEqual(payload, new RecordBatch(bytes).payload);
+});

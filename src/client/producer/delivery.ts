@@ -1,6 +1,7 @@
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import type { Offset, PartitionIndex } from '../../model/ids.ts';
+import type { HeaderInput } from '../../records/build_batch.ts';
 
 /** A record to send. Key, value and headers must not be changed until it is delivered. */
 export interface ProducerRecord {
@@ -9,7 +10,7 @@ export interface ProducerRecord {
   readonly partition?: PartitionIndex;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
-  readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | null }[];
+  readonly headers?: readonly HeaderInput[];
   /** Milliseconds since 1970; by default the current time. */
   readonly timestamp?: bigint;
 }
