@@ -78,6 +78,7 @@ test('every command that deletes or moves something can show it, and do it witho
     'topic trim nosuch --before end',
     'group delete nosuch',
     'group seek nosuch --to end',
+    'group skip nosuch -t nosuch:0 --offset 0',
     'transaction abort nosuch',
     'acl remove --principal nosuch',
     'user remove nosuch',

@@ -42,6 +42,23 @@ export function declareGroup(program: Command, session: Session): void {
   );
   runs(
     session,
+    withConsent(withConnection(group.command('skip <name>')))
+      .description('copy a record that blocks a group to a dead-letter topic, and move the group past it')
+      .requiredOption('-t, --topic <topic:partition>', 'the partition, such as events:0')
+      .option(
+        '--offset <offset[-last]>',
+        "the record, such as 42, or several, such as 40-42; without it, the group's next record is only shown",
+      )
+      .option(
+        '--dead-letter-topic <name>',
+        'the topic for the copies; created if missing (default: dlq.TOPIC)',
+      )
+      .option('--wait <time>', 'wait this long for all members to leave the group, such as 30s or 5m'),
+    async () =>
+      asksFirst((await import('../actions/group_skip.ts')).groupSkip, { question: 'Copy and skip this?' }),
+  );
+  runs(
+    session,
     withConsent(withConnection(group.command('delete <name...>')))
       .description('delete groups without members, or some offsets of a group')
       .option(

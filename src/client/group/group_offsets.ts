@@ -11,7 +11,7 @@ import {
   type Offset,
 } from '../../model/ids.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
-import type { ClusterClient } from '../cluster_client.ts';
+import type { ClusterClient, RequestOptions } from '../cluster_client.ts';
 import { groupByTopic, partitionKey, type TopicPartition } from '../topic_partition.ts';
 
 /** A committed offset of a group: the offset of the next record to read. */
@@ -47,7 +47,7 @@ export async function commitOffsets(
   client: ClusterClient,
   { generation = -1, groupId, groupInstanceId = null, memberId = '' }: Committer,
   offsets: readonly GroupOffset[],
-  { timeoutMs }: { readonly timeoutMs?: number } = {},
+  options: Pick<RequestOptions<typeof OffsetCommit>, 'isWanted' | 'timeoutMs'> = {},
 ): Promise<Map<string, Failure> | Failure> {
   const topics = groupByTopic(offsets);
   const ids = topicIds(client, topics.keys());
@@ -71,7 +71,7 @@ export async function commitOffsets(
       })),
     }),
     {
-      ...(timeoutMs !== undefined && { timeoutMs }),
+      ...options,
       ...(ids.size < topics.size && { maxVersion: FIRST_COMMIT_BY_ID - 1 }),
       errorOf: answer => {
         const codes = answer.topics.flatMap(topic => topic.partitions.map(({ errorCode }) => errorCode));

@@ -4,8 +4,10 @@ import { asOffset } from '../../model/ids.ts';
 import { MAX_RECORD_BYTES } from '../../model/limits.ts';
 import type { RecordInput } from '../../records/build_batch.ts';
 import { eachRecord } from '../../records/read_records.ts';
+import type { RecordHeader } from '../../records/record.ts';
 import { RecordBatch } from '../../records/record_batch.ts';
 import type { Partition } from '../../replica/partition.ts';
+import { originHeaders } from './origin_headers.ts';
 
 /** Consecutive records that a share group has given up. */
 export interface GivenUp {
@@ -100,17 +102,13 @@ async function readOriginals({ partition, last }: GivenUp, first: bigint): Promi
 function headersOf(
   { deliveryCount, groupId, isRejected, partition }: GivenUp,
   offset: bigint,
-): { readonly key: string; readonly value: Buffer }[] {
-  const facts = {
+): RecordHeader[] {
+  return originHeaders({
     topic: partition.topic,
     partition: partition.index,
     offset,
     group: groupId,
     'delivery.count': deliveryCount,
     message: isRejected ? 'Offset rejected by client.' : 'Offset delivery count exceeded the threshold.',
-  };
-  return Object.entries(facts).map(([name, value]) => ({
-    key: `__dlq.errors.${name}`,
-    value: Buffer.from(String(value)),
-  }));
+  });
 }
