@@ -14,6 +14,7 @@ import {
 import type { Finding } from './alert.ts';
 import { type BackedUpTopics, restoreAdvice } from './backup_rules.ts';
 import type { PartitionVerdict } from './burrow.ts';
+import { skipCommand } from './group_commands.ts';
 import type { GroupStates, RebalancingGroup } from './group_states.ts';
 import type { Found, Rule } from './rule.ts';
 import { shellWord } from './shell_word.ts';
@@ -24,6 +25,8 @@ export interface JudgedPartition {
   readonly topic: string;
   readonly partition: number;
   readonly lag: bigint;
+  /** The offset of the record that the group gets next. */
+  readonly offset: bigint;
 }
 
 type Problem = Exclude<PartitionVerdict, 'ok'>;
@@ -321,12 +324,20 @@ function groupsThat(verdict: Problem) {
   return ({ groups }: ClusterAlertView): Found | undefined => {
     if (groups === undefined) return undefined;
     const { first, more } = groups[verdict];
-    const findings = first.map(({ group, topic, partition, lag }) => ({
-      labels: { consumergroup: group, topic, partition: String(partition) },
-      value: Number(lag),
-      summary: `Group ${group} ${GROUP_PROBLEMS[verdict]} in ${topic}-${partition}, and is ${counted(lag, 'record')} behind.`,
-      command: `odradek group describe ${shellWord(group)}`,
-    }));
+    const isStuck = verdict === 'stop' || verdict === 'stall';
+    const findings = first.map(({ group, topic, partition, lag, offset }) => {
+      const problem = `Group ${group} ${GROUP_PROBLEMS[verdict]} in ${topic}-${partition}, and is ${counted(lag, 'record')} behind.`;
+      return {
+        labels: { consumergroup: group, topic, partition: String(partition) },
+        value: Number(lag),
+        summary: isStuck
+          ? `${problem} Its next record is at offset ${offset}. Check that its consumers run, and skip the record only if they fail on it.`
+          : problem,
+        command: isStuck
+          ? skipCommand({ group, topic, partition, offset })
+          : `odradek group describe ${shellWord(group)}`,
+      };
+    });
     return { first: findings, more };
   };
 }

@@ -78,7 +78,10 @@ export class CommitWindows {
       const verdict = next >= end ? 'ok' : verdictOf(commits, limits);
       if (verdict === 'ok') continue;
       if (verdict === 'stop') read.add(group);
-      judged[verdict].add({ group, topic, partition, lag });
+      // The last commit of a window may belong to an aborted transaction.
+      const committed = offsets.groups.get(group)?.offsets.get(topic)?.get(partition) ?? last;
+      const offset = this.#nextRecord(topic, partition, committed);
+      judged[verdict].add({ group, topic, partition, lag, offset });
     }
     const states = await findGroupStates(offsets, {
       isRead: group => read.has(group),

@@ -42,7 +42,7 @@ interface Case {
 }
 
 const judged = (group: string) => ({
-  first: [{ group, topic: 'orders', partition: 3, lag: 42n }],
+  first: [{ group, topic: 'orders', partition: 3, lag: 42n, offset: 7n }],
   more: 0,
 });
 const verdicts = view(three, {
@@ -213,24 +213,26 @@ const TABLE: readonly Case[] = [
       [
         'ConsumerGroupStopped',
         'a',
-        /^Group a has stopped committing offsets in orders-3, and is 42 records behind\.$/,
+        /^Group a has stopped committing offsets in orders-3, and is 42 records behind\. Its next record is at offset 7\. Check that its consumers run, and skip the record only if they fail on it\.$/,
+        'skip a -t orders:3 --offset 7 --wait 5m',
       ],
-      ['ConsumerGroupStalled', 'b', /^Group b keeps committing the same offset/],
-      ['ConsumerGroupRewound', 'c', /^Group c went back to an earlier offset/],
-      ['ConsumerGroupLagging', 'd', /^Group d falls further behind/],
+      [
+        'ConsumerGroupStalled',
+        'b',
+        /^Group b keeps committing the same offset/,
+        'skip b -t orders:3 --offset 7 --wait 5m',
+      ],
+      ['ConsumerGroupRewound', 'c', /^Group c went back to an earlier offset/, 'describe c'],
+      ['ConsumerGroupLagging', 'd', /^Group d falls further behind/, 'describe d'],
     ] as const
   ).map(
-    ([rule, group, summary]): Case => ({
+    ([rule, group, summary, command]): Case => ({
       rule,
       what: 'the group, the partition and the lag',
       view: verdicts,
       threshold: 0,
       findings: [
-        [
-          { consumergroup: group, topic: 'orders', partition: '3' },
-          summary,
-          `odradek group describe ${group}`,
-        ],
+        [{ consumergroup: group, topic: 'orders', partition: '3' }, summary, `odradek group ${command}`],
       ],
     }),
   ),

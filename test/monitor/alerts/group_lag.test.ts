@@ -86,6 +86,20 @@ test('only records that a consumer can get raise an alert', async () => {
   assert.deepEqual(await alerts(), [], 'deleted records');
 });
 
+test('the alert names the next record, behind markers and aborted records and offsets', async () => {
+  const { alerts, commit, monitor, producer, world, write } = await started();
+  await write('commit');
+  await write('abort', 2);
+  await write('commit', 3);
+  await commit(1n);
+  await world.time.run(producer.begin());
+  await world.time.run(producer.sendOffsets({ groupId: 'billing' }, [{ ...ORDERS, offset: asOffset(7n) }]));
+  await world.time.run(producer.abort());
+  assert.deepEqual(await alerts(), ['ConsumerGroupStopped']);
+  const { annotations } = monitor.alerting!.alerts.find(({ labels }) => labels['topic'] === 'orders')!;
+  assert.equal(annotations['command'], 'odradek group skip billing -t orders:0 --offset 5 --wait 5m');
+});
+
 test('the lag is unknown while its broker is silent, and the alert stays', async () => {
   const { alerts, commit, monitor, world, write } = await started();
   const lags = () =>
