@@ -435,6 +435,20 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
     await page.getByRole('img', { name: /^Lag in records: total / }).waitFor();
   });
 
+  test('a stuck group shows its next record and the command that skips it, if the user may read it', async () => {
+    await open('#/groups/reports');
+    const card = page.getByRole('region', { name: /^No progress in \S+-5$/ });
+    await card.getByRole('group', { name: 'Value' }).waitFor();
+    await card
+      .getByText(/^odradek group skip reports -t \S+:5 --offset 9007199254740993 --wait 5m$/)
+      .waitFor();
+    const json = { error: 'alice needs the right READ on the topic' };
+    await page.route(/\/messages\?/, route => route.fulfill({ status: 403, json }));
+    await page.reload();
+    await card.getByText(json.error).waitFor();
+    assert.equal(await card.getByRole('group', { name: 'Value' }).count(), 0);
+  });
+
   test('groups show what members wait for, tasks, or start offsets, each as its kind has them', async () => {
     const headings = async (table: string) =>
       await page.getByRole('table', { name: table }).getByRole('columnheader').allInnerTexts();

@@ -381,7 +381,7 @@ export class FixtureData {
         startOffset: '9007199254740993',
         endOffset: String(9_007_199_254_741_000n + BigInt(partition * 101)),
         lag: String(partition * 100),
-        status: partition === 5 ? 'warn' : 'ok',
+        status: partition === 5 ? (group.status === 'stall' ? 'stall' : 'warn') : 'ok',
         isUnread: !isShared && members.length === 0 && partition > 0,
         memberId: isShared ? null : (members[Math.floor(partition / 2)]?.memberId ?? null),
         metadata: null,

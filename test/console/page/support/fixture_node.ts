@@ -206,6 +206,7 @@ export class FixtureNode {
         data.isMoving = false;
         return context.json({ outcomes: [{ name: 'orders-0', error: null }] });
       })
+      .get('/topics/:name/messages', context => context.json(this.#messages(false)))
       .post('/topics/:name/messages', async context => {
         const { cursor } = (await context.req.json()) as MessageQuery;
         return context.json(this.#messages(cursor !== undefined));

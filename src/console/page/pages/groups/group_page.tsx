@@ -13,6 +13,7 @@ import { type GroupAction, GroupActionDialog } from './group_actions.tsx';
 import { lagText, StateBadge } from './group_columns.tsx';
 import { MembersTable } from './members_table.tsx';
 import { OffsetsTable } from './offsets_table.tsx';
+import { StuckRecords } from './stuck_records.tsx';
 import { TopologyTable } from './topology_table.tsx';
 
 /** The number of colours for lines. */
@@ -112,6 +113,7 @@ function GroupView({ group, onAction }: { group: GroupDetails; onAction(action: 
           <LagChart id={group.id} />
         </Card>
       </div>
+      <StuckRecords group={group} />
       <Card title={counted(group.partitions.length, 'partition')} isFlush>
         {group.partitions.length === 0 ? (
           <Empty title="No committed offsets">

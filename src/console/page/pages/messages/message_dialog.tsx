@@ -50,7 +50,7 @@ export function MessageDialog(props: MessageDialogProps) {
   const [view, setView] = useState<View>('auto');
   const [isCopying, setCopying] = useState(false);
   const { partition, offset } = message;
-  const path = `topics/${encodeURIComponent(topic)}/messages/${partition}/${offset}`;
+  const path = pathOf(topic, message);
   const { keyForm = 'auto', valueForm = 'auto', valueSchema } = query;
   const forms = view === 'auto' ? { keyForm, valueForm } : { keyForm: view, valueForm: view };
   // The record in the table may be truncated.
@@ -114,18 +114,7 @@ export function MessageDialog(props: MessageDialogProps) {
         </dl>
         <Segments label="Show as" value={view} choices={VIEWS} onChoose={chosen => setView(chosen)} />
         <Loaded of={shown} what="the record">
-          {record => (
-            <>
-              <Part name="Key" payload={record.key} download={apiUrl(`${path}/key`)} none="none" />
-              <Part
-                name="Value"
-                payload={record.value}
-                download={apiUrl(`${path}/value`)}
-                none="null: a tombstone, which makes compaction delete earlier records with this key"
-              />
-              <Headers message={record} />
-            </>
-          )}
+          {record => <MessageParts topic={topic} message={record} />}
         </Loaded>
       </Dialog>
       {isCopying && <CopyDialog topic={topic} message={message} onClose={() => setCopying(false)} />}
@@ -153,6 +142,27 @@ function useStepKeys(steps: MessageSteps | undefined): void {
 
 function scrollsSideways(target: EventTarget | null): boolean {
   return target instanceof HTMLElement && target.scrollWidth > target.clientWidth;
+}
+
+function pathOf(topic: string, { partition, offset }: Message): string {
+  return `topics/${encodeURIComponent(topic)}/messages/${partition}/${offset}`;
+}
+
+/** The key, value and headers of a record. */
+export function MessageParts({ topic, message }: { topic: string; message: Message }) {
+  const path = pathOf(topic, message);
+  return (
+    <>
+      <Part name="Key" payload={message.key} download={apiUrl(`${path}/key`)} none="none" />
+      <Part
+        name="Value"
+        payload={message.value}
+        download={apiUrl(`${path}/value`)}
+        none="null: a tombstone, which makes compaction delete earlier records with this key"
+      />
+      <Headers message={message} />
+    </>
+  );
 }
 
 interface PartProps {
