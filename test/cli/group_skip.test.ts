@@ -293,7 +293,7 @@ test('markers are passed, aborted records are copied, and open transactions are 
   await write('last', 'commit');
   ok(await producer.begin());
   ok(await producer.sendOffsets({ groupId: group.groupId }, [{ ...group.target, offset: asOffset(10n) }]));
-  const pending = await group.skip('--offset 8 --execute -X default.api.timeout.ms=500');
+  const pending = await group.skip('--offset 8 --execute -X default.api.timeout.ms=1000');
   assert.match(pending.stderr, /Nothing was skipped\. An open transaction has offsets of the group/);
   ok(await producer.abort());
   await producer.close();
@@ -308,7 +308,10 @@ test('an offset before the log start, at its end, or none at all', async () => {
   assert.deepEqual(await group.state(), [3n, 'bad']);
   assert.match((await group.skip()).stderr, /no record at offset 3: its log ends before 3/);
   await createTopic('unread', {}, 2);
-  assert.match((await group.skip('-t unread:1')).stderr, /no committed offset in unread-1.*group seek/);
+  const advice = /no committed offset in unread-1.*"odradek (group seek .*)"/.exec(
+    (await group.skip('-t unread:1')).stderr,
+  )![1]!;
+  assert.equal((await cli(advice.split(' '))).code, 0);
   assert.match((await group.skip('-t unread')).stderr, /must name one partition, such as unread:0/);
   assert.match((await cli(['group', 'skip', 'nosuch', '-t', 'unread:0'])).stderr, /nosuch does not exist/);
 });

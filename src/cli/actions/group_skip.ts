@@ -46,16 +46,17 @@ export const groupSkip: Action<[name: string], Options> = async (context, [group
   if (failed(plan)) return plan;
   const name = options.deadLetterTopic ?? `dlq.${target.topic}`;
   const report = { plan, name, committed, skipped: plan.records, copies: new Map(), isDone: false };
-  if (plan.records.length === 0) return await show(context, report, []);
+  if (plan.records.length === 0) return await show(context, report, summaryOf(report));
   const topic = await prepareDeadLetterTopic(client, plan, { name, validateOnly: true });
   if (options.execute === true) {
     if (failed(topic)) return topic;
     const outcome = await execute(context, client, { plan, name, waitMs });
     if (failed(outcome)) return outcome;
-    return await show(context, { ...report, ...outcome, isDone: outcome.skipped.length > 0 }, []);
+    const result = { ...report, ...outcome, isDone: outcome.skipped.length > 0 };
+    return await show(context, result, summaryOf(result));
   }
   if (failed(topic)) {
-    await show(context, report, []);
+    await show(context, report, ['Nothing was skipped.']);
     return topic;
   }
   const notes = topic.isNew ? [`The topic "${name}" would be created.`] : [];
@@ -68,7 +69,7 @@ export const groupSkip: Action<[name: string], Options> = async (context, [group
   }
   if (blocker !== undefined)
     context.note(`${blocker.message}. ${waitMs > 0 ? 'The command' : '--wait 5m'} waits for that.`);
-  return await show(context, report, notes);
+  return await show(context, report, [...summaryOf(report), ...notes]);
 };
 
 function parseRange({ execute, offset }: Options): OffsetRange | Misuse | undefined {
@@ -122,7 +123,7 @@ interface Report extends SkipOutcome {
   readonly isDone: boolean;
 }
 
-async function show(context: CommandContext, report: Report, notes: readonly string[]): Promise<undefined> {
+async function show(context: CommandContext, report: Report, lines: readonly string[]): Promise<undefined> {
   const { committed, copies, isDone, name, plan, skipped } = report;
   const data = {
     groupId: plan.groupId,
@@ -137,7 +138,7 @@ async function show(context: CommandContext, report: Report, notes: readonly str
       copy: copies.get(record.offset) ?? null,
     })),
   };
-  const sentences = text([...summaryOf(report), ...notes].join('\n'));
+  const sentences = text(lines.join('\n'));
   await context.output.show(data, ...(skipped.length === 0 ? [] : [recordTable(report)]), sentences);
 }
 

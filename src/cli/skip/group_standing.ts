@@ -6,7 +6,7 @@ import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
-import { groupCommand } from '../../monitor/alerts/group_commands.ts';
+import { lastArgument } from '../../monitor/alerts/group_commands.ts';
 import { shellWord } from '../../monitor/alerts/shell_word.ts';
 import { printable } from '../output/printable.ts';
 import type { SkipPlan } from './skip_plan.ts';
@@ -72,7 +72,7 @@ function shareGroup(groupId: string): Failure {
 }
 
 function noOffset({ groupId, target }: Subject): Failure {
-  const seek = groupCommand('seek', groupId, `-t ${target.topic}:${target.partition} --to start`);
+  const seek = `odradek group seek -t ${target.topic}:${target.partition} --to start ${lastArgument(groupId)}`;
   return new Failure(
     Errors.INVALID_REQUEST,
     `The group "${groupId}" has no committed offset in ${partitionKey(target)}, so only its consumers know where it starts (auto.offset.reset). Give it an offset first, such as with "${seek}"`,

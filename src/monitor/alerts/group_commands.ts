@@ -10,11 +10,10 @@ interface StuckGroup {
 
 /** The command that shows the record at which a group is stuck, and asks whether to skip it. */
 export function skipCommand({ group, offset, partition, topic }: StuckGroup): string {
-  return groupCommand('skip', group, `-t ${topic}:${partition} --offset ${offset} --wait 5m`);
+  return `odradek group skip -t ${topic}:${partition} --offset ${offset} --wait 5m ${lastArgument(group)}`;
 }
 
-/** A command for a group. A name that looks like an option comes last, after `--`. */
-export function groupCommand(verb: string, group: string, options: string): string {
-  const name = shellWord(group);
-  return `odradek group ${verb} ${group.startsWith('-') ? `${options} -- ${name}` : `${name} ${options}`}`;
+/** Quotes the name that ends a command. One that looks like an option follows `--`. */
+export function lastArgument(name: string): string {
+  return `${name.startsWith('-') ? '-- ' : ''}${shellWord(name)}`;
 }

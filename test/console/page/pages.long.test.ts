@@ -440,7 +440,7 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
     const card = page.getByRole('region', { name: /^No progress in \S+-5$/ });
     await card.getByRole('group', { name: 'Value' }).waitFor();
     await card
-      .getByText(/^odradek group skip reports -t \S+:5 --offset 9007199254740993 --wait 5m$/)
+      .getByText(/^odradek group skip -t \S+:5 --offset 9007199254740993 --wait 5m reports$/)
       .waitFor();
     const json = { error: 'alice needs the right READ on the topic' };
     await page.route(/\/messages\?/, route => route.fulfill({ status: 403, json }));

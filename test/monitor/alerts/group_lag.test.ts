@@ -97,7 +97,7 @@ test('the alert names the next record, behind markers and aborted records and of
   await world.time.run(producer.abort());
   assert.deepEqual(await alerts(), ['ConsumerGroupStopped']);
   const { annotations } = monitor.alerting!.alerts.find(({ labels }) => labels['topic'] === 'orders')!;
-  assert.equal(annotations['command'], 'odradek group skip billing -t orders:0 --offset 5 --wait 5m');
+  assert.equal(annotations['command'], 'odradek group skip -t orders:0 --offset 5 --wait 5m billing');
 });
 
 test('the lag is unknown while its broker is silent, and the alert stays', async () => {
