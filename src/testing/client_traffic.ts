@@ -16,7 +16,7 @@ import { shiftRecords } from './helpers/shift_batch.ts';
 import { isConsuming, StaleConsumers } from './helpers/stale_consumers.ts';
 import { UnsettledWrites } from './helpers/unsettled_writes.ts';
 import { CLIENT_LISTENER, NODE_LISTENER } from './node_settings.ts';
-import { refusal } from './refusal.ts';
+import { refusal, withErrorCodes } from './refusal.ts';
 import type { TestNode } from './test_node.ts';
 
 /** Number of requests to keep. */
@@ -158,7 +158,7 @@ export class ClientTraffic {
       const fault = this.#faultFor(seen);
       return fault === undefined
         ? handle(request, context, services)
-        : fault.apply(clock, { api, handle: () => handle(request, context, services), request });
+        : fault.apply(clock, { api, apiVersion, handle: () => handle(request, context, services), request });
     };
   }
 
@@ -246,6 +246,7 @@ type Answer = Awaited<ReturnType<Handle<Api>>>;
 
 interface Handling {
   readonly api: Api;
+  readonly apiVersion: number;
   readonly request: unknown;
   readonly handle: () => Answer | Promise<Answer>;
 }
@@ -292,27 +293,14 @@ class RunningFault implements ActiveFault {
     return answer;
   }
 
-  async #answer({ api, handle, request }: Handling): Promise<Answer> {
+  async #answer({ api, apiVersion, handle, request }: Handling): Promise<Answer> {
     if (this.fault.drop === true) {
       await handle();
       return new NoResponse({ closeReason: 'a fault of the test drops the answer' });
     }
     if (this.#code === undefined) return await handle();
-    if (!READING.test(api.name)) {
-      return refusal(api, request as Readonly<Record<string, unknown>>, this.#code) as Answer;
-    }
-    return withCodes(await handle(), this.#code) as Answer;
+    const how = { code: this.#code, version: apiVersion };
+    if (READING.test(api.name)) return withErrorCodes(api, await handle(), how) as Answer;
+    return refusal(api, request as Readonly<Record<string, unknown>>, how) as Answer;
   }
-}
-
-/** Replaces all error codes in an answer. */
-function withCodes(value: unknown, code: number): unknown {
-  if (Array.isArray(value)) return value.map(each => withCodes(each, code));
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([name, inner]) => [
-      name,
-      name === 'errorCode' ? code : withCodes(inner, code),
-    ]),
-  );
 }
