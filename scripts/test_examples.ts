@@ -1,7 +1,8 @@
 /*
- * npm run suite -- examples [NODE [NAME…]]: installs the packed package into copies of examples/testing/, and runs their
- * tests there with the executable of Node that is named, or with its own. Names leave out the other examples. Closes
- * with `N passed, N failed`. `confluent` runs only when it is named: its client downloads a library from GitHub.
+ * npm run suite -- examples [NODE [NAME…]]: installs the packed package into copies of examples/service/ and of the
+ * folders in examples/testing/, and runs their tests there with the executable of Node that is named, or with its own.
+ * Names leave out the other examples. Closes with `N passed, N failed`. `confluent` runs only when it is named: its
+ * client downloads a library from GitHub.
  */
 
 import fs from 'node:fs';
@@ -11,14 +12,18 @@ import { librdkafkaPython } from '../conformance/clients.ts';
 import { workshopIn } from '../harness/toolchain.ts';
 import { pack, run } from './packed.ts';
 
-const EXAMPLES = 'examples/testing';
+/** The folder of each example. The service takes longest, so it starts first. */
+const FOLDERS = new Map([
+  ['service', 'examples/service'],
+  ...fs.readdirSync('examples/testing').map(name => [name, path.join('examples/testing', name)] as const),
+]);
 const AT_ONCE = 2;
 
 const [node = process.execPath, ...names] = process.argv.slice(2);
 const ONLY_IF_NAMED = 'confluent';
-const examples = fs
-  .readdirSync(EXAMPLES)
-  .filter(name => (names.length === 0 ? name !== ONLY_IF_NAMED : names.includes(name)));
+const examples = [...FOLDERS.keys()].filter(name =>
+  names.length === 0 ? name !== ONLY_IF_NAMED : names.includes(name),
+);
 const work = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-examples-'));
 const counts = { passed: 0, failed: 0 };
 
@@ -32,7 +37,7 @@ async function tryExample(example: string, packed: string): Promise<void> {
   const cwd = path.join(work, example);
   // Without what somebody has installed there.
   const filter = (file: string) => path.basename(file) !== 'node_modules';
-  fs.cpSync(path.join(EXAMPLES, example), cwd, { recursive: true, filter });
+  fs.cpSync(FOLDERS.get(example)!, cwd, { recursive: true, filter });
   const file = path.join(cwd, 'package.json');
   const manifest = JSON.parse(fs.readFileSync(file, 'utf8'));
   manifest.devDependencies.odradek = `file:${packed}`;

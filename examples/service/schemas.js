@@ -1,0 +1,31 @@
+import { readFileSync } from 'node:fs';
+import { SchemaRegistry, SchemaType } from '@kafkajs/confluent-schema-registry';
+import { BadRecord } from './dead-letters.js';
+
+export const ORDER = JSON.parse(readFileSync(new URL('order.avsc', import.meta.url), 'utf8'));
+
+/** Encodes orders with the schema of this release, and decodes those of any compatible one. */
+export function createOrderCodec(registryUrl) {
+  const registry = new SchemaRegistry({ host: registryUrl });
+  let schemaId;
+
+  async function encode(order) {
+    schemaId ??= await registry.getRegistryIdBySchema('orders-value', ORDER);
+    return registry.encode(schemaId, order);
+  }
+
+  async function decode(value) {
+    if (value === null || value.length < 5 || value[0] !== 0)
+      throw new BadRecord('The value has no schema id');
+    const id = value.readInt32BE(1);
+    // An outage of the registry does not make the record bad. After this call, the schema is cached.
+    await registry.getSchema(id).catch(error => {
+      throw error.status === 404 ? new BadRecord(`The schema ${id} is unknown`) : error;
+    });
+    return registry.decode(value, { [SchemaType.AVRO]: { readerSchema: ORDER } }).catch(error => {
+      throw new BadRecord(`The value is not an order: ${error.message}`);
+    });
+  }
+
+  return { encode, decode };
+}
