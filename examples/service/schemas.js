@@ -15,8 +15,8 @@ export function createOrderCodec(registryUrl) {
   }
 
   async function decode(value) {
-    if (value === null || value.length < 5 || value[0] !== 0)
-      throw new BadRecord('The value has no schema id');
+    const hasId = value !== null && value.length >= 5 && value[0] === 0;
+    if (!hasId) throw new BadRecord('The value has no schema id');
     const id = value.readInt32BE(1);
     // An outage of the registry does not make the record bad. After this call, the schema is cached.
     await registry.getSchema(id).catch(error => {

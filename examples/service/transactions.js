@@ -23,13 +23,12 @@ export function exactlyOnce(clients, groupId, handle) {
   async function transact(writer, record) {
     if (BigInt(record.offset) < writer.nextOffset) return;
     const nextOffset = BigInt(record.offset) + 1n;
+    const partitions = [{ partition: record.partition, offset: `${nextOffset}` }];
     const transaction = await writer.producer.transaction();
     await handle(record, (topic, message) => transaction.send({ topic, messages: [message] }));
     await transaction.sendOffsets({
       consumerGroupId: groupId,
-      topics: [
-        { topic: record.topic, partitions: [{ partition: record.partition, offset: `${nextOffset}` }] },
-      ],
+      topics: [{ topic: record.topic, partitions }],
     });
     await transaction.commit();
     writer.nextOffset = nextOffset;

@@ -33,18 +33,22 @@ test('producing: each acknowledged record is stored once, and in order', async (
       () => {},
     );
 
-  const faults = ['kill-leader', 'drop-response'];
-  await underChaos(cluster.chaos({ seed: 3, faults }), faults, step => {
+  function sendThree(step) {
     if (step % 4 === 0) cluster.fault({ api: 'Produce', drop: true, times: 1 });
     return Promise.all([send(`${step}a`), send(`${step}b`), send(`${step}c`)]);
-  });
+  }
+
+  await send('first');
+  await sendThree(0);
+  const faults = ['kill-leader', 'drop-response'];
+  await underChaos(cluster.chaos({ seed: 3, faults }), faults, step => sendThree(step + 1));
 
   const stored = await valuesOf('orders');
-  assert.ok(acknowledged.length >= 3);
   assert.deepEqual(
     stored.filter(value => acknowledged.includes(value)),
     acknowledged,
   );
+  assert.ok(acknowledged.length >= 4);
 });
 
 test('consuming: a group handles each record, in order', async () => {

@@ -1,5 +1,7 @@
 // What the tests share: the cluster, and ways to run the service in it.
+import assert from 'node:assert/strict';
 import { after, afterEach, beforeEach } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { logLevel } from 'kafkajs';
 import { useCluster } from 'odradek/testing';
 import { openBalances } from '../balances.js';
@@ -7,6 +9,8 @@ import { createClients } from '../clients.js';
 import { consume } from '../consumer.js';
 import { ORDER } from '../schemas.js';
 import { runService } from '../service.js';
+
+const MAX_FAULTS = 200;
 
 export const FIRST_ORDER = { ...ORDER, fields: ORDER.fields.filter(({ name }) => name !== 'currency') };
 
@@ -99,14 +103,11 @@ export async function caughtUp(group) {
 export async function underChaos(chaos, kinds, step) {
   const isDone = () => kinds.every(kind => chaos.faults.some(fault => fault.kind === kind));
   let steps = 0;
-  await cluster.until(
-    async () => {
-      const wasDone = isDone();
-      await step(steps++);
-      return wasDone;
-    },
-    { what: `faults of the kinds ${kinds}`, timeout: '90s' },
-  );
+  for (let wasDone = false; !wasDone; await sleep(20)) {
+    assert.ok(chaos.faults.length < MAX_FAULTS, `The chaos has not caused each of ${kinds}`);
+    wasDone = isDone();
+    await step(steps++);
+  }
   await chaos.stop();
   return steps;
 }
