@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { globSync } from '../../scripts/files.ts';
 
-const FOLDERS = ['.', 'chaos', 'conformance', 'harness'];
+const FOLDERS = ['.', 'chaos', 'conformance', 'examples/service', 'harness'];
 
 const documents = FOLDERS.flatMap(folder =>
   fs
