@@ -19,9 +19,10 @@ export function createOrderCodec(registryUrl) {
     if (!hasId) throw new BadRecord('The value has no schema id');
     const id = value.readInt32BE(1);
     // An outage of the registry does not make the record bad. After this call, the schema is cached.
-    await registry.getSchema(id).catch(error => {
+    const schema = await registry.getSchema(id).catch(error => {
       throw error.status === 404 ? new BadRecord(`The schema ${id} is unknown`) : error;
     });
+    if (schema.name !== 'shop.Order') throw new BadRecord(`The schema ${id} is not that of an order`);
     return registry.decode(value, { [SchemaType.AVRO]: { readerSchema: ORDER } }).catch(error => {
       throw new BadRecord(`The value is not an order: ${error.message}`);
     });

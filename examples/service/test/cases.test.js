@@ -164,11 +164,14 @@ test('shutting down: on SIGTERM the program leaves its groups, and exits with 0'
   balances.database.close();
 });
 
-test('schemas: a damaged value is a bad record, and an outage of the registry is not', async t => {
+test('schemas: a damaged or foreign value is a bad record, and an outage of the registry is not', async t => {
   await writeOrders(0);
   const [{ valueBytes }] = await cluster.records('orders');
   const value = Buffer.from(valueBytes);
   await assert.rejects(createOrderCodec(cluster.schemaRegistryUrl).decode(value.subarray(0, 8)), BadRecord);
+  const foreign = Buffer.from('\0....{}');
+  foreign.writeInt32BE(await cluster.registerSchema('other', { type: 'object' }, { type: 'json' }), 1);
+  await assert.rejects(createOrderCodec(cluster.schemaRegistryUrl).decode(foreign), BadRecord);
 
   const down = createServer((_, response) => response.writeHead(503).end()).listen(0, '127.0.0.1');
   t.after(() => down.close());
