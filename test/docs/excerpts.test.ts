@@ -16,7 +16,7 @@ function isExcerpt(code: string, source: string): boolean {
   );
 }
 
-/** What is wrong with the code of a page. A block names its file: ```js from consumer.js */
+/** The problems in the code of a page. A block names its file: ```js from consumer.js */
 function problemsOf(page: string, read: (file: string) => string): string[] {
   const problems: string[] = [];
   const prose = page.replaceAll(/^```(.*)\n([\s\S]*?)^```$/gm, (_, info: string, code: string) => {
