@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Context } from 'hono';
 import type { BrokerParts } from '../../src/broker/broker_parts.ts';
 import { isClosed, whyRightsAreUnknown } from '../../src/console/broker_rights.ts';
+import { askForLogin } from '../../src/console/registry/registry_login.ts';
 
 function controllerBeside(protocols: readonly number[], aclCount = 0): BrokerParts {
   const current = {
@@ -28,6 +29,11 @@ test('a controller asks for a login unless it knows that the brokers do not', ()
     controllerBeside([0], 1),
   ];
   assert.deepEqual(worlds.map(isClosed), [false, true, true, true]);
+});
+
+test('a controller that knows no broker yet has clients try again', () => {
+  assert.match(askForLogin(controllerBeside([])).message, /try again/);
+  assert.match(askForLogin(controllerBeside([2])).message, /Log in first/);
 });
 
 test('a controller without an authorizer leaves records and schemas of a closed cluster to the brokers', () => {

@@ -7,7 +7,7 @@ import { plainExchange } from '../../security/sasl/plain_exchange.ts';
 import { SCRAM_MECHANISMS } from '../../security/scram_credential.ts';
 import { Access, type Account } from '../access.ts';
 import { isClosed, whyRightsAreUnknown } from '../broker_rights.ts';
-import type { HttpServices } from '../console_services.ts';
+import { type HttpServices, isSecured } from '../console_services.ts';
 import { addressOf, credentialsOf, refuseRebinding, visitorFor } from '../guard.ts';
 import { isScramPassword } from '../scram_password.ts';
 import type { Visitor } from '../visitor.ts';
@@ -54,11 +54,7 @@ export function registryLogin(
 
 async function accountOf(context: Context, access: Access, parts: BrokerParts): Promise<Account> {
   const [basic, bearer] = [credentialsOf(context, 'basic'), credentialsOf(context, 'bearer')];
-  if (basic === undefined && bearer === undefined)
-    throw new RegistryError(
-      Codes.noLogin,
-      'Log in first: send the name and password of a user of the cluster, or a bearer token',
-    );
+  if (basic === undefined && bearer === undefined) throw askForLogin(parts);
   const from = addressOf(context);
   const account =
     basic === undefined ? await holderOf(parts, bearer!, from) : await access.basic(basic, from);
@@ -67,6 +63,16 @@ async function accountOf(context: Context, access: Access, parts: BrokerParts): 
     Codes.noLogin,
     basic === undefined ? 'The token is not valid' : 'Wrong user name or password',
   );
+}
+
+/** Clients take a missing login for final, and try again after the other answer. */
+export function askForLogin({ metadata, node }: BrokerParts): RegistryError {
+  if (!isSecured(node.current) && metadata.image.cluster.brokers.size === 0) {
+    const text = 'This controller knows no broker yet, and so not whether clients have to log in: try again';
+    return new RegistryError(Codes.unavailable, text);
+  }
+  const text = 'Log in first: send the name and password of a user of the cluster, or a bearer token';
+  return new RegistryError(Codes.noLogin, text);
 }
 
 const clientListeners = ({ node: { current } }: BrokerParts) =>
