@@ -2,13 +2,14 @@
  * npm run suite -- examples [NODE [NAME…]]: installs the packed package into copies of examples/service/ and of the
  * folders in examples/testing/, and runs their tests there with the executable of Node that is named, or with its own.
  * Names leave out the other examples. Closes with `N passed, N failed`. `confluent` runs only when it is named: its
- * client downloads a library from GitHub.
+ * client downloads a library from GitHub, or is compiled if the machine has micromamba.
  */
 
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { librdkafkaPython } from '../conformance/clients.ts';
+import { confluentBuildVariables } from '../harness/confluent_client.ts';
 import { workshopIn } from '../harness/toolchain.ts';
 import { pack, run } from './packed.ts';
 
@@ -43,6 +44,14 @@ async function tryExample(example: string, packed: string): Promise<void> {
   manifest.devDependencies.odradek = `file:${packed}`;
   fs.writeFileSync(file, JSON.stringify(manifest));
   const place = { cwd, node, programs: await programsOf(example) };
+  if (example === 'confluent')
+    Object.assign(
+      process.env,
+      await confluentBuildVariables(
+        workshopIn(work, () => {}),
+        node,
+      ),
+    );
   await run('npm', ['install', '--no-audit', '--no-fund'], place);
   await run('npm', ['test'], place);
 }

@@ -1,7 +1,8 @@
 /*
  * The longest time from a send to its processing that a service sees in each fault. A service is a producer and a group
  * of two consumers, with the defaults of its client or with the settings of examples/client-settings. All services run
- * at once on three nodes. Fails if Odradek loses a record, or a client gives up in a rolling restart.
+ * at once on three nodes. Fails if, with Odradek, a record is lost, a service stops, or a client gives up in a rolling
+ * restart.
  */
 import { cpSync } from 'node:fs';
 import path from 'node:path';
@@ -51,8 +52,6 @@ const faults = options.faults.map(name => FAULTS[name]!);
 const folder = makeFolder();
 
 interface Outcome extends Feeling {
-  /** Acknowledged records that no consumer has processed, while it processed later ones. */
-  readonly lost: readonly string[];
   /** Whether it did not recover while the fault lasted. */
   readonly isLate: boolean;
   /** Whether it did not recover afterwards either, and had to be restarted. */
@@ -99,7 +98,7 @@ async function suffer(stage: Stage, fault: Fault): Promise<Outcome[]> {
   const unready = await stage.recovery(2);
   if (unready.length > 0)
     throw new Error(
-      `These services don't keep up before the fault: ${unready.map(each => each.title).join('; ')}`,
+      `These services don't keep up before the fault: ${unready.map(each => `${each.title} (${each.backlog})`).join(', ')}`,
     );
   for (const service of stage.services) service.takeFeeling();
   progress(`${new Date().toISOString()} ${stage.cluster.engine.name}: ${fault.title}`);
@@ -108,7 +107,7 @@ async function suffer(stage: Stage, fault: Fault): Promise<Outcome[]> {
   const stopped = await stage.recovery(2);
   return stage.services.map(service => {
     const [isLate, isStopped] = [late.includes(service), stopped.includes(service)];
-    const outcome = { ...service.takeFeeling(), lost: service.takePassedOver(), isLate, isStopped };
+    const outcome = { ...service.takeFeeling(), isLate, isStopped };
     progress(`  ${service.title}: ${cellOf(outcome)}; ${detailsOf(outcome)}`);
     if (isStopped) service.restart();
     return outcome;
@@ -119,8 +118,7 @@ const seconds = (ms: number): string => (ms / 1_000).toFixed(ms < 9_950 ? 1 : 0)
 
 function cellOf({ crashes, isLate, isStopped, longestMs, lost }: Outcome): string {
   const time = isStopped ? 'stops' : isLate ? `> ${seconds(PATIENCE_MS)}` : seconds(longestMs);
-  const figure = lost.length > 0 ? `${lost.length} lost` : time;
-  return crashes.length > 0 ? `${figure}†` : figure;
+  return `${time}${crashes.length > 0 ? '†' : ''}${lost.length > 0 ? `, ${lost.length} lost` : ''}`;
 }
 
 function detailsOf({ crashes, failures, longestSendMs, lost }: Outcome): string {
@@ -130,6 +128,16 @@ function detailsOf({ crashes, failures, longestSendMs, lost }: Outcome): string 
     ...lost.map(each => `lost ${each}`),
   ];
   return [`longest send ${seconds(longestSendMs)} s`, ...[...new Set(troubles)].slice(0, 4)].join('; ');
+}
+
+function isAcceptable(
+  { crashes, isLate, isStopped, lost }: Outcome,
+  fault: Fault,
+  service: Service,
+): boolean {
+  const { client, isTuned } = service.options;
+  if (isStopped || (isLate && isTuned) || (fault.isPlanned === true && crashes.length > 0)) return false;
+  return lost.length === 0 || (!isTuned && client.losesByDefault === true);
 }
 
 /** @returns whether the engine kept its promises */
@@ -147,13 +155,10 @@ async function measure(engine: Engine, commands: ReadonlyMap<string, Command>): 
   console.log(tableRow(['---', ...faults.map(() => '--:')]));
   for (const [row, { title }] of stage.services.entries())
     console.log(tableRow([title, ...columns.map(column => cellOf(column[row]!))]));
-  const isBroken = ({ crashes, isStopped, lost }: Outcome, { isPlanned }: Fault) =>
-    lost.length > 0 || isStopped || (isPlanned === true && crashes.length > 0);
   for (const surprise of stage.cluster.surprises) progress(surprise);
-  return (
-    stage.cluster.surprises.length === 0 &&
-    !columns.some((column, at) => column.some(outcome => isBroken(outcome, faults[at]!)))
-  );
+  const isKept = (column: readonly Outcome[], at: number) =>
+    column.every((outcome, row) => isAcceptable(outcome, faults[at]!, stage.services[row]!));
+  return stage.cluster.surprises.length === 0 && columns.every(isKept);
 }
 
 await inFolder(folder, async () => {

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { globSync } from '../../scripts/files.ts';
 
 const SERVICE = 'examples/service';
+const SETTINGS = 'examples/client-settings';
 
 /** Whether `code` is a run of whole lines of `source`, all moved left by the same amount. */
 function isExcerpt(code: string, source: string): boolean {
@@ -38,6 +39,14 @@ test('the code of the pages for applications is in the example service', () => {
     pages.flatMap(page => problemsOf(fs.readFileSync(page, 'utf8'), read).map(text => `${page}: ${text}`)),
     [],
   );
+});
+
+test('the settings that the manual shows are those that the benchmark uses', () => {
+  const read = (file: string) => fs.readFileSync(path.join(SETTINGS, file), 'utf8');
+  const page = fs.readFileSync('docs/getting-started/clients.md', 'utf8');
+  assert.deepEqual(problemsOf(page, read), []);
+  for (const file of fs.readdirSync(SETTINGS)) assert.ok(page.includes(` from ${file}\n`), file);
+  assert.equal(fs.readFileSync(path.join(SERVICE, 'client-settings.json'), 'utf8'), read('kafkajs.json'));
 });
 
 test('code that differs from its file, or names none, is found', () => {

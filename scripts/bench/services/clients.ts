@@ -11,6 +11,8 @@ export type Role = 'producer' | 'consumer';
 
 export interface Client {
   readonly title: string;
+  /** Whether its defaults allow a loss: acks=1, or commits before the processing. */
+  readonly losesByDefault?: true;
   settingsFile(role: Role): string;
   prepare(workshop: Workshop): Promise<Command>;
 }
@@ -31,6 +33,7 @@ export const CLIENTS: Readonly<Record<string, Client>> = {
   },
   platformatic: {
     title: '@platformatic/kafka',
+    losesByDefault: true,
     settingsFile: () => settings('platformatic.json'),
     async prepare(workshop) {
       const { folder, node } = await installPlatformatic(workshop);

@@ -29,9 +29,11 @@ export interface Feeling {
   readonly crashes: string[];
   /** Why sends failed, which the service then repeated. */
   readonly failures: string[];
+  /** Acknowledged records that no consumer has processed before later ones. */
+  readonly lost: string[];
 }
 
-const nothingFelt = (): Feeling => ({ longestMs: 0, longestSendMs: 0, crashes: [], failures: [] });
+const nothingFelt = (): Feeling => ({ longestMs: 0, longestSendMs: 0, crashes: [], failures: [], lost: [] });
 
 /** A value is `PARTITION-NUMBER`. */
 const partitionOf = (value: string): number => Number(value.split('-')[0]);
@@ -47,8 +49,6 @@ export class Service {
   readonly #unacknowledged = new Map<string, number>();
   /** The time at which each consumer last processed a record. */
   readonly #workedMs = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
-  /** By partition. */
-  readonly #highestProcessed: number[] = [];
   #feeling = nothingFelt();
   #count = 0;
   #isSending = true;
@@ -86,20 +86,17 @@ export class Service {
     return this.#workedMs.filter(atMs => performance.now() - atMs < withinMs).length;
   }
 
+  /** The oldest records that it waits for, in words. */
+  get backlog(): string {
+    const some = (values: Map<string, number>) => [...values.keys()].slice(0, 5).join(' ');
+    return `unprocessed: ${some(this.#unprocessed)}; unacknowledged: ${some(this.#unacknowledged)}; last sent: ${this.#count - 1}`;
+  }
+
   /** What it has felt since the last call. */
   takeFeeling(): Feeling {
     const feeling = this.#feeling;
     this.#feeling = nothingFelt();
     return { ...feeling, longestMs: Math.max(feeling.longestMs, this.behindMs) };
-  }
-
-  /** Stops waiting for the records behind which a later one of their partition was processed. @returns their values */
-  takePassedOver(): string[] {
-    const missing = [...this.#unprocessed.keys()].filter(
-      value => numberOf(value) < (this.#highestProcessed[partitionOf(value)] ?? 0),
-    );
-    for (const value of missing) this.#unprocessed.delete(value);
-    return missing;
   }
 
   restart(): void {
@@ -166,12 +163,17 @@ export class Service {
     if (event !== 'processed') return;
     const nowMs = performance.now();
     this.#workedMs[at] = nowMs;
-    const partition = partitionOf(value);
-    this.#highestProcessed[partition] = Math.max(this.#highestProcessed[partition] ?? 0, numberOf(value));
     this.#feeling.longestMs = Math.max(
       this.#feeling.longestMs,
       nowMs - (this.#unprocessed.get(value) ?? nowMs),
     );
     this.#unprocessed.delete(value);
+    // A record is sent only when the one before it in its partition is acknowledged.
+    for (const earlier of this.#unprocessed.keys()) {
+      if (numberOf(earlier) > numberOf(value)) break;
+      if (partitionOf(earlier) !== partitionOf(value)) continue;
+      this.#unprocessed.delete(earlier);
+      this.#feeling.lost.push(earlier);
+    }
   }
 }
