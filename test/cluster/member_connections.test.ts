@@ -1,4 +1,4 @@
-/* What a coordinator makes of its members' connections: when they close, and when it shuts down. */
+/* The connections of members to their coordinator: when they close, and when it shuts down. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Fetch } from '../../src/messages/01_fetch.ts';

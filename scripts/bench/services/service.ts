@@ -8,7 +8,7 @@ export const PARTITIONS = 12;
 export const SEND_PAUSE_MS = 1_000;
 const RESEND_MS = 200;
 
-export interface ServiceOptions {
+interface ServiceOptions {
   readonly client: Client;
   readonly command: Command;
   readonly isTuned: boolean;
@@ -19,7 +19,7 @@ export interface ServiceOptions {
   readonly folder: string;
 }
 
-/** What a service has felt. */
+/** The delays and errors of a service. */
 export interface Feeling {
   /** The longest time from a record's first send to its processing, or until now. */
   longestMs: number;
@@ -92,7 +92,7 @@ export class Service {
     return `unprocessed: ${some(this.#unprocessed)}; unacknowledged: ${some(this.#unacknowledged)}; last sent: ${this.#count - 1}`;
   }
 
-  /** What it has felt since the last call. */
+  /** The delays and errors since the last call. */
   takeFeeling(): Feeling {
     const feeling = this.#feeling;
     this.#feeling = nothingFelt();

@@ -3,10 +3,18 @@ import { bootstrap, group, load, role, say, sendEachLine, settingsText, topic } 
 const { Kafka, Partitioners, logLevel } = load('kafkajs');
 const settings = JSON.parse(settingsText() ?? '{}');
 const logCreator = () => entry => console.error(JSON.stringify(entry.log));
-const kafka = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.INFO, logCreator, ...settings.client });
+const kafka = new Kafka({
+  brokers: bootstrap.split(','),
+  logLevel: logLevel.INFO,
+  logCreator,
+  ...settings.client,
+});
 
 if (role === 'producer') {
-  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner, ...settings.producer });
+  const producer = kafka.producer({
+    createPartitioner: Partitioners.DefaultPartitioner,
+    ...settings.producer,
+  });
   await producer.connect();
   await sendEachLine((partition, value) => producer.send({ topic, messages: [{ partition, value }] }));
 } else {

@@ -7,7 +7,8 @@ export const [role, bootstrap, topic, group, settingsFile] = process.argv.slice(
 
 /** Loads a client from the folder in which it is installed. */
 export const load = name => createRequire(`${process.env.CLIENT_FOLDER}/`)(name);
-export const settingsText = () => (settingsFile === undefined ? undefined : readFileSync(settingsFile, 'utf8'));
+export const settingsText = () =>
+  settingsFile === undefined ? undefined : readFileSync(settingsFile, 'utf8');
 export const say = (event, text) => console.log(event, String(text).replaceAll('\n', ' '));
 
 export async function sendEachLine(send) {
