@@ -141,7 +141,10 @@ export class Alerting {
       offsets,
     };
     this.#search = new RecordSearch(brokers);
-    this.#windows = new CommitWindows(this.#search.nextRecord);
+    this.#windows = new CommitWindows(
+      this.#search.nextRecord,
+      () => this.#settings.alertConsumerGroupStoppedThreshold * 60_000,
+    );
     this.#tail = new CommitTail({ ...brokers, windows: this.#windows });
     this.#sinks = new Sinks({
       settings: this.#settings,

@@ -331,7 +331,7 @@ function groupsThat(verdict: Problem) {
         labels: { consumergroup: group, topic, partition: String(partition) },
         value: Number(lag),
         summary: isStuck
-          ? `${problem} Its next record is at offset ${offset}. Check that its consumers run, and skip the record only if they fail on it.`
+          ? `${problem} Its next record is at offset ${offset}. Check that its consumers run, and skip the record only if their log names it: they may fail on a later one, or in another partition.`
           : problem,
         command: isStuck
           ? skipCommand({ group, topic, partition, offset })

@@ -7,14 +7,12 @@ import { type Commit, judgePartition, type PartitionVerdict, WINDOW_COMMITS } fr
 import type { JudgedGroups, JudgedPartition } from './cluster_rules.ts';
 import { findGroupStates } from './group_states.ts';
 import type { NextRecord } from './record_search.ts';
+import { type GroupPartition, keyOf, Standstills } from './standstills.ts';
 
 /** A group that has committed within this time is read. */
 const LATELY_MS = 600_000;
 
-interface Window {
-  readonly group: string;
-  readonly topic: string;
-  readonly partition: number;
+interface Window extends GroupPartition {
   /** The last commits, the oldest first. */
   readonly commits: Commit[];
 }
@@ -22,9 +20,13 @@ interface Window {
 /** The last commits of every group in each partition. */
 export class CommitWindows {
   readonly #windows = new Map<string, Window>();
+  readonly #standstills = new Standstills();
   readonly #nextRecord: NextRecord;
+  readonly #standstillMs: () => number;
 
-  constructor(nextRecord: NextRecord) {
+  /** @param standstillMs the time for which an offset may stand still while a record waits */
+  constructor(nextRecord: NextRecord, standstillMs: () => number = () => Number.POSITIVE_INFINITY) {
+    this.#standstillMs = standstillMs;
     this.#nextRecord = nextRecord;
   }
 
@@ -32,7 +34,7 @@ export class CommitWindows {
     return this.#windows.size;
   }
 
-  add(of: Omit<Window, 'commits'>, commit: Commit): void {
+  add(of: GroupPartition, commit: Commit): void {
     const key = keyOf(of);
     let window = this.#windows.get(key);
     if (window === undefined) {
@@ -45,12 +47,13 @@ export class CommitWindows {
   }
 
   /** For an offset that was deleted or has expired. */
-  remove(of: Omit<Window, 'commits'>): void {
+  remove(of: GroupPartition): void {
     this.#windows.delete(keyOf(of));
   }
 
   clear(): void {
     this.#windows.clear();
+    this.#standstills.clear();
   }
 
   /**
@@ -64,6 +67,7 @@ export class CommitWindows {
     const nowMs = clock.nowMs();
     /** Groups that commit without members, as programs do which choose their partitions themselves; and stopped ones. */
     const read = new Set<string>();
+    const stuck = new Set<string>();
     for (const { group, topic, partition, commits } of this.#windows.values()) {
       if (pacer.step()) await pacer.rest();
       if (commits.at(-1)!.atMs > nowMs - LATELY_MS) read.add(group);
@@ -78,10 +82,26 @@ export class CommitWindows {
       const verdict = next >= end ? 'ok' : verdictOf(commits, limits);
       if (verdict === 'ok') continue;
       if (verdict === 'stop') read.add(group);
+      if (verdict === 'stop' || verdict === 'stall') stuck.add(keyOf({ group, topic, partition }));
       // The last commit of a window may belong to an aborted transaction.
       const committed = offsets.groups.get(group)?.offsets.get(topic)?.get(partition) ?? last;
       const offset = this.#nextRecord(topic, partition, committed);
       judged[verdict].add({ group, topic, partition, lag, offset });
+    }
+    const standstills = await this.#standstills.find(offsets, {
+      nowMs: clock.monotonicMs(),
+      limitMs: this.#standstillMs(),
+      hasCommits: of => this.#windows.has(keyOf(of)),
+      pacer,
+    });
+    for (const { group, lag, offset: committed, partition, topic } of standstills) {
+      if (pacer.step()) await pacer.rest();
+      const key = keyOf({ group, topic, partition });
+      if (stuck.has(key) || isAlwaysBehind(this.#windows.get(key)?.commits ?? [])) continue;
+      const offset = this.#nextRecord(topic, partition, committed);
+      if (offset >= committed + lag) continue;
+      read.add(group);
+      judged.stop.add({ group, topic, partition, lag, offset });
     }
     const states = await findGroupStates(offsets, {
       isRead: group => read.has(group),
@@ -111,6 +131,7 @@ function clearEmptyLags(commits: Commit[], nextRecord: bigint): void {
   }
 }
 
-function keyOf({ group, topic, partition }: Omit<Window, 'commits'>): string {
-  return `${group}\0${topic}\0${partition}`;
+/** Whether the commits show a consumer that is always behind, as one that writes in large batches is. */
+function isAlwaysBehind(commits: readonly Commit[]): boolean {
+  return commits.length === WINDOW_COMMITS && commits.every(({ lag }) => lag !== 0n);
 }

@@ -306,6 +306,9 @@ export const ALERT_RULES = {
     severity: 'warning',
     forMs: MINUTE_MS,
     when: 'a group has stopped committing although it has records to read',
+    threshold: 5,
+    thresholdDoc:
+      'Minutes for which the offset of a group with members may stand still while a record waits.',
   },
   'consumer.group.stalled': {
     severity: 'warning',

@@ -213,7 +213,7 @@ const TABLE: readonly Case[] = [
       [
         'ConsumerGroupStopped',
         'a',
-        /^Group a has stopped committing offsets in orders-3, and is 42 records behind\. Its next record is at offset 7\. Check that its consumers run, and skip the record only if they fail on it\.$/,
+        /^Group a has stopped committing offsets in orders-3, and is 42 records behind\. Its next record is at offset 7\. Check that its consumers run, and skip the record only if their log names it: they may fail on a later one, or in another partition\.$/,
         'skip -t orders:3 --offset 7 --wait 5m a',
       ],
       [

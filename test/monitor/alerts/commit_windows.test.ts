@@ -154,3 +154,47 @@ test('a group that was only a marker behind at its last commit does not lag', as
   };
   assert.deepEqual([await lagging(0n), await lagging(1n)], [1, 0]);
 });
+
+/** A group that is behind at offset 5, and its stopped partitions after some minutes. */
+function standing() {
+  const time = new SimulatedTime();
+  const clock = new SimulatedClock(time);
+  const windows = new CommitWindows(
+    (_topic, _partition, offset) => offset,
+    () => 300_000,
+  );
+  const stoppedAfter = async (minutes: number, { offset = 5n, members = 1 } = {}) => {
+    await time.advance(minutes * 60_000);
+    const offsets = offsetsEndingAt(9n);
+    const view = { id: 'g', type: 'classic', state: 'Stable', members, slowMembers: [] };
+    offsets.setGroups(new Map([['g', { ...view, offsets: new Map([['t', new Map([[0, offset]])]]) }]]));
+    return (await windows.judge(offsets, 0n, clock)).stop.first.map(each => each.offset);
+  };
+  return { clock, windows, stoppedAfter };
+}
+
+test('a group with one commit is stopped when its offset has stood still while a record waits', async () => {
+  const { clock, stoppedAfter, windows } = standing();
+  windows.add(of, { offset: 5n, atMs: clock.nowMs(), lag: 0n });
+  assert.deepEqual([await stoppedAfter(0), await stoppedAfter(4), await stoppedAfter(1)], [[], [], [5n]]);
+  assert.deepEqual(await stoppedAfter(1, { members: 0 }), [5n], 'its consumer restarts');
+  assert.deepEqual(await stoppedAfter(2, { members: 0 }), [], 'its consumer is gone');
+  assert.deepEqual(await stoppedAfter(1, { offset: 6n }), []);
+});
+
+test('a new controller that finds no commit of a group behind takes it for stopped at once', async () => {
+  const { stoppedAfter } = standing();
+  assert.deepEqual(await stoppedAfter(0), [5n]);
+  assert.deepEqual(await stoppedAfter(0, { offset: 6n }), []);
+});
+
+test('a group that is behind at each of its hourly commits is not stopped in between', async () => {
+  const { clock, stoppedAfter, windows } = standing();
+  for (let hours = 9; hours >= 0; hours--)
+    windows.add(of, {
+      offset: 5n - BigInt(hours),
+      atMs: clock.nowMs() - hours * 3_600_000,
+      lag: 2n + BigInt(hours),
+    });
+  assert.deepEqual([await stoppedAfter(0), await stoppedAfter(50)], [[], []]);
+});
