@@ -11,7 +11,7 @@ export function createClients({ brokers, settings }) {
         idempotent: true,
         maxInFlightRequests: 1,
         allowAutoTopicCreation: false,
-        createPartitioner: Partitioners.DefaultPartitioner,
+        createPartitioner: steadyPartitioner,
         transactionalId,
       }),
     consumer: groupId =>
@@ -24,4 +24,21 @@ export function createClients({ brokers, settings }) {
       }),
     admin: () => kafka().admin(),
   };
+}
+
+/** Keeps the partition of a record through its retries, also if the topic gets more partitions. */
+function steadyPartitioner() {
+  const choose = Partitioners.DefaultPartitioner();
+  const chosen = new WeakMap();
+  return args => {
+    if (!chosen.has(args.message)) chosen.set(args.message, choose(args));
+    return chosen.get(args.message);
+  };
+}
+
+/** Sends one record with a producer or a transaction. kafkajs drops one for an unknown partition without an error. */
+export async function sendOne(sender, topic, message) {
+  const stored = await sender.send({ topic, messages: [{ ...message }] });
+  if (stored.length === 0)
+    throw new Error(`Cannot send to ${topic}: it lacks the partition ${message.partition}`);
 }

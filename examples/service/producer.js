@@ -1,3 +1,5 @@
+import { sendOne } from './clients.js';
+
 const MAX_WAITING_SENDS = 1_000;
 
 /** A producer whose `send` resolves only if the record is stored. After a rejection, it may be stored or not. */
@@ -12,7 +14,7 @@ export function createProducer(clients) {
         producer = clients.producer();
         await producer.connect();
       }
-      await producer.send({ topic, messages: [message] });
+      await sendOne(producer, topic, message);
     } catch (error) {
       // This producer would give the next record the sequence number of the failed one.
       await disconnect();
@@ -21,9 +23,6 @@ export function createProducer(clients) {
   }
 
   async function send(topic, message) {
-    if (message.key == null && message.partition == null) {
-      throw new TypeError('Cannot send a record that has neither a key nor a partition');
-    }
     if (waitingSends >= MAX_WAITING_SENDS) throw new Error('Cannot send: too many records are waiting');
     waitingSends++;
     const sent = lastSend.then(() => sendNow(topic, message));

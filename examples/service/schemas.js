@@ -19,8 +19,11 @@ export function createOrderCodec(registryUrl) {
     if (!hasId) throw new BadRecord('The value has no schema id');
     const id = value.readInt32BE(1);
     // An outage of the registry does not make the record bad. After this call, the schema is cached.
-    const schema = await registry.getSchema(id).catch(error => {
-      throw error.status === 404 ? new BadRecord(`The schema ${id} is unknown`) : error;
+    const schema = await registry.getSchema(id).catch(async error => {
+      if (error.status !== 404) throw error;
+      // A wrong address answers 404 too, but also to this.
+      await registry.getLatestSchemaId('orders-value');
+      throw new BadRecord(`The schema ${id} is unknown`);
     });
     if (schema.name !== 'shop.Order') throw new BadRecord(`The schema ${id} is not that of an order`);
     return registry.decode(value, { [SchemaType.AVRO]: { readerSchema: ORDER } }).catch(error => {

@@ -1,3 +1,5 @@
+import { sendOne } from './clients.js';
+
 /**
  * Wraps a handler, so that what it sends and the offset of its record are committed together.
  * The consumer must have `commits: false`.
@@ -25,7 +27,7 @@ export function exactlyOnce(clients, groupId, handle) {
     const nextOffset = BigInt(record.offset) + 1n;
     const partitions = [{ partition: record.partition, offset: `${nextOffset}` }];
     const transaction = await writer.producer.transaction();
-    await handle(record, (topic, message) => transaction.send({ topic, messages: [message] }));
+    await handle(record, (topic, message) => sendOne(transaction, topic, message));
     await transaction.sendOffsets({
       consumerGroupId: groupId,
       topics: [{ topic: record.topic, partitions }],

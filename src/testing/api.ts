@@ -48,7 +48,7 @@ export interface WaitOptions extends RecordsOptions {
   /** The least number of records. Default: 1. */
   readonly count?: number;
   /** Counts and returns only the records for which it is true. */
-  readonly where?: (record: StoredRecord) => boolean;
+  readonly where?: (record: StoredRecord) => boolean | Promise<boolean>;
   /** Default: 30 s. */
   readonly timeout?: Duration;
 }

@@ -189,7 +189,7 @@ export class TestCluster implements api.Cluster {
     let hidden: string[] = [];
     const hasEnough = async () => {
       all = await this.#parts.reader.records(topic, partition);
-      found = where === undefined ? all : (await this.#decoded(all, options)).filter(each => where(each));
+      found = where === undefined ? all : await matching(await this.#decoded(all, options), where);
       if (found.length >= count) return true;
       hidden = await this.#parts.reader.hidden(topic, partition);
       return false;
@@ -298,6 +298,7 @@ export class TestCluster implements api.Cluster {
   }
 
   async #moveLeader(topic: string, partition: number, to: number): Promise<void> {
+    await this.until(() => this.#image !== undefined, { what: 'A broker serves' });
     const replicas = this.#image?.topics.byName(topic)?.partitions[partition]?.replicas;
     if (replicas === undefined) throw new Error(`There is no partition ${partition} of the topic "${topic}"`);
     const others = replicas.filter(replica => replica !== to);
@@ -437,4 +438,12 @@ export function newestImage(nodes: readonly TestNode[]): MetadataImage | undefin
     if (image !== undefined && (newest === undefined || image.lastOffset > newest.lastOffset)) newest = image;
   }
   return newest;
+}
+
+async function matching(
+  records: readonly api.StoredRecord[],
+  where: (record: api.StoredRecord) => boolean | Promise<boolean>,
+): Promise<api.StoredRecord[]> {
+  const verdicts = await Promise.all(records.map(each => where(each)));
+  return records.filter((_, at) => verdicts[at]);
 }

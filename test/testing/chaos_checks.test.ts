@@ -39,7 +39,7 @@ for (const [seed, brokers] of [
 test('waitForRecords counts and returns the records that match', async t => {
   const cluster = await startCluster({ topics: ['t'] });
   t.after(() => cluster.stop());
-  const where = ({ value }: StoredRecord) => value!.startsWith('b');
+  const where = async ({ value }: StoredRecord) => value!.startsWith('b');
   await cluster.produce('t', ['a', 'b1', 'c']);
   await assert.rejects(
     cluster.waitForRecords('t', { where, count: 2, timeout: 500 }),

@@ -37,7 +37,18 @@ test('producing: the record after a failed send is stored', async () => {
   await producer.send('orders', { key: 'ada', value: 'next' });
 
   assert.deepEqual(await valuesOf('orders'), ['rejected, but stored', 'next']);
-  await assert.rejects(producer.send('orders', { value: 'no key' }), /neither a key nor a partition/);
+  await assert.rejects(producer.send('orders', { partition: 99, value: 'nowhere' }), /lacks the partition/);
+});
+
+test('producing: the retry of a record without a key goes to the same partition', async () => {
+  await cluster.createTopic('notes', { partitions: 4 });
+  const producer = createProducer(clients);
+  atEnd(producer.close);
+  cluster.fault({ api: 'Produce', drop: true, times: 1 });
+  const values = ['a', 'b', 'c', 'd', 'e'];
+  for (const value of values) await producer.send('notes', { value });
+
+  assert.deepEqual((await valuesOf('notes')).sort(), values);
 });
 
 test('consuming: the consumer returns after a crash from which kafkajs does not restart', async () => {
