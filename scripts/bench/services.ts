@@ -22,7 +22,7 @@ import { BESIDE_KAFKA, benchmark, KAFKA_LIBS, PROGRAM } from './runner/options.t
 import { tableRow } from './runner/table.ts';
 import { CLIENTS, type Client } from './services/clients.ts';
 import { FAULTS, type Fault } from './services/faults.ts';
-import { type Feeling, PARTITIONS, Service } from './services/service.ts';
+import { type Feeling, PARTITIONS, QUIET_TOPIC, Service } from './services/service.ts';
 import { PATIENCE_MS, Stage } from './services/stage.ts';
 
 const OFFSETS_PARTITIONS = 50;
@@ -70,6 +70,7 @@ async function setStage(engine: Engine, commands: ReadonlyMap<string, Command>):
     `offsets.topic.num.partitions=${OFFSETS_PARTITIONS}`,
   ];
   const cluster = await BenchCluster.start(engine, 3, { folder: path.join(folder, engine.name), settings });
+  await createTopic(cluster.bootstrap, QUIET_TOPIC, { partitions: PARTITIONS, replicationFactor: 3 });
   const services: Service[] = [];
   for (const [name, command] of commands) {
     for (const kind of options.settings) {
@@ -83,7 +84,13 @@ async function setStage(engine: Engine, commands: ReadonlyMap<string, Command>):
           GROUP_SETTINGS,
         );
       const client: Client = CLIENTS[name]!;
-      const place = { bootstrap: cluster.address, folder: cluster.folder, topic, group };
+      const place = {
+        bootstrap: cluster.address,
+        folder: cluster.folder,
+        topic,
+        group,
+        idleGroup: groupFor(`${topic}-idle`),
+      };
       services.push(new Service({ client, command, isTuned, ...place }));
       services.at(-1)!.start();
       await sleep(1_000);
@@ -100,14 +107,17 @@ async function suffer(stage: Stage, fault: Fault): Promise<Outcome[]> {
     throw new Error(
       `These services don't keep up before the fault: ${unready.map(each => `${each.title} (${each.backlog})`).join(', ')}`,
     );
-  for (const service of stage.services) service.takeFeeling();
+  // Losses since the last fault count for this one, so that none goes unreported.
+  const lostBefore = stage.services.map(service => service.takeFeeling().lost);
   progress(`${new Date().toISOString()} ${stage.cluster.engine.name}: ${fault.title}`);
   const late = await fault.run(stage, nodes);
   await stage.balance();
   const stopped = await stage.recovery(2);
-  return stage.services.map(service => {
+  return stage.services.map((service, at) => {
     const [isLate, isStopped] = [late.includes(service), stopped.includes(service)];
     const outcome = { ...service.takeFeeling(), isLate, isStopped };
+    outcome.lost.push(...lostBefore[at]!);
+    if (fault.isPlanned) outcome.crashes.push(...outcome.idleCrashes);
     progress(`  ${service.title}: ${cellOf(outcome)}; ${detailsOf(outcome)}`);
     if (isStopped) service.restart();
     return outcome;
@@ -121,13 +131,16 @@ function cellOf({ crashes, isLate, isStopped, longestMs, lost }: Outcome): strin
   return `${time}${crashes.length > 0 ? '†' : ''}${lost.length > 0 ? `, ${lost.length} lost` : ''}`;
 }
 
-function detailsOf({ crashes, failures, longestSendMs, lost }: Outcome): string {
+function detailsOf({ crashes, failures, longestSendMs, lost, repeats }: Outcome): string {
   const troubles = [
     ...crashes,
     ...failures.map(each => `send: ${each}`),
     ...lost.map(each => `lost ${each}`),
   ];
-  return [`longest send ${seconds(longestSendMs)} s`, ...[...new Set(troubles)].slice(0, 4)].join('; ');
+  return [
+    `longest send ${seconds(longestSendMs)} s, ${repeats} repeated`,
+    ...[...new Set(troubles)].slice(0, 4),
+  ].join('; ');
 }
 
 function isAcceptable(

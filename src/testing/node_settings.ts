@@ -73,6 +73,8 @@ export function nodeSettings(
     'controller.quorum.election.timeout.ms=150',
     'controller.quorum.election.backoff.max.ms=100',
     'controller.quorum.fetch.timeout.ms=600',
+    // A test that restarts a broker would wait for the heartbeats of its consumers.
+    'controlled.shutdown.linger.ms=0',
     // The disks may be in memory.
     `trash.max.bytes=${TRASH_BYTES}`,
     // Tests cause faults on purpose.

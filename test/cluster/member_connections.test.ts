@@ -70,6 +70,7 @@ test('a member stays if the broker closes its idle connection', async () => {
 
 test('a coordinator that shuts down answers until its member has been sent on', async () => {
   const { coordinator, heartbeat, stop, world } = await start();
+  await world.createTopic(1, 'unreplicated', { partitions: 3, replicas: 1 });
   const stopped = stop();
   await world.time.advance(3_000);
   const { brokers, topics } = await world.metadata(coordinator.id, 'events');
@@ -98,8 +99,8 @@ test('a consumer can repeat a fetch at a broker that has just handed its partiti
   const { partitionIndex } = topics[0]!.partitions.find(({ leaderId }) => leaderId === coordinator.id)!;
   const partitions = [{ partition: partitionIndex, fetchOffset: 0n, partitionMaxBytes: 1_000 }];
   const request = {
-    maxWaitMs: 0,
-    minBytes: 0,
+    maxWaitMs: 5_000,
+    minBytes: 1,
     forgottenTopicsData: [],
     topics: [{ topic: 'events', partitions }],
   };
@@ -114,7 +115,7 @@ test('a consumer can repeat a fetch at a broker that has just handed its partiti
   assert.ok(tookMs < 3_000, `${tookMs} ms`);
 });
 
-test('a broker does not linger if its partitions have no other leader', async () => {
+test('a broker does not linger if it is the only one', async () => {
   const { stop, world } = await start([], 1);
   const tookMs = await world.time.run(stop());
   assert.ok(tookMs < 1_000, `${tookMs} ms`);

@@ -55,7 +55,10 @@ test('each record of many gets its own result', async context => {
 });
 
 test('a record that takes too long is given up', async context => {
-  const [text] = await start(context, { timeoutMs: 50 }).read(avro(['null', tree(60, 'left')]), [2]);
+  const [text] = await start(context, { timeoutMs: 50, heapMb: 2048 }).read(
+    avro(['null', tree(60, 'left')]),
+    [2],
+  );
   assert.match(text!, /more than the limit of 50 ms/);
 });
 

@@ -11,7 +11,7 @@ import {
   describeTopic,
 } from '../../src/settings/describe_configs.ts';
 import { DynamicSettings } from '../../src/settings/dynamic_settings.ts';
-import { BROKER_SETTINGS, TOPIC_SETTINGS } from '../../src/settings/tables.ts';
+import { BROKER_SETTINGS, GROUP_SETTINGS, TOPIC_SETTINGS } from '../../src/settings/tables.ts';
 
 type Texts = Readonly<Record<string, string>>;
 const SOURCES = [
@@ -106,7 +106,7 @@ const EXTRA: Record<string, string[]> = {
 };
 
 const isOurs = (name: string) =>
-  Object.values({ ...BROKER_SETTINGS, ...TOPIC_SETTINGS }).some(
+  Object.values({ ...BROKER_SETTINGS, ...TOPIC_SETTINGS, ...GROUP_SETTINGS }).some(
     setting => setting.name === name && setting.ours,
   );
 

@@ -6,7 +6,11 @@ import { partitionOf } from '../../src/coordinator/partition_of.ts';
 import { startCluster } from '../../src/testing/index.ts';
 
 test('kafkajs with its defaults follows a coordinator that shuts down and leads none of its partitions', async () => {
-  const cluster = await startCluster({ brokers: 3, topics: { orders: { partitions: 1 } } });
+  const cluster = await startCluster({
+    brokers: 3,
+    settings: { 'controlled.shutdown.linger.ms': 6_000 },
+    topics: { orders: { partitions: 1 } },
+  });
   const kafka = new kafkajs.Kafka({ brokers: cluster.bootstrap, logLevel: kafkajs.logLevel.NOTHING });
   const admin = kafka.admin();
   await admin.describeGroups(['any']);

@@ -6,6 +6,8 @@ import { Program } from './program.ts';
 export const PARTITIONS = 12;
 /** Each partition gets a record this long after its last one was acknowledged. */
 export const SEND_PAUSE_MS = 1_000;
+/** A topic without records. Clients fail in other ways when their fetches wait. */
+export const QUIET_TOPIC = 'quiet';
 const RESEND_MS = 200;
 
 interface ServiceOptions {
@@ -15,6 +17,8 @@ interface ServiceOptions {
   readonly bootstrap: string;
   readonly topic: string;
   readonly group: string;
+  /** The group of a further consumer, which reads all of {@link QUIET_TOPIC}. */
+  readonly idleGroup: string;
   /** Where the programs' logs go. */
   readonly folder: string;
 }
@@ -27,23 +31,38 @@ export interface Feeling {
   longestSendMs: number;
   /** Why a client gave up, or a program ended. */
   readonly crashes: string[];
+  /** The same of the idle consumer. */
+  readonly idleCrashes: string[];
+  /** The number of records that were processed again. */
+  repeats: number;
   /** Why sends failed, which the service then repeated. */
   readonly failures: string[];
   /** Acknowledged records that no consumer has processed before later ones. */
   readonly lost: string[];
 }
 
-const nothingFelt = (): Feeling => ({ longestMs: 0, longestSendMs: 0, crashes: [], failures: [], lost: [] });
+const nothingFelt = (): Feeling => ({
+  longestMs: 0,
+  longestSendMs: 0,
+  crashes: [],
+  idleCrashes: [],
+  repeats: 0,
+  failures: [],
+  lost: [],
+});
+
+const isCrash = (event: string): boolean => event === 'crashed' || event === 'exited';
 
 /** A value is `PARTITION-NUMBER`. */
 const partitionOf = (value: string): number => Number(value.split('-')[0]);
 const numberOf = (value: string): number => Number(value.split('-')[1]);
 
-/** A producer and a group of two consumers. All times are taken here, on one clock. */
+/** A producer and a group of two consumers; with the defaults, also an idle consumer. All times are taken here, on one clock. */
 export class Service {
   readonly options: ServiceOptions;
   readonly consumers: readonly Program[];
   readonly #producer: Program;
+  readonly #idle: Program[];
   /** The time of the first send, by value. The oldest record comes first. */
   readonly #unprocessed = new Map<string, number>();
   readonly #unacknowledged = new Map<string, number>();
@@ -56,6 +75,12 @@ export class Service {
   constructor(options: ServiceOptions) {
     this.options = options;
     this.#producer = this.#program('producer', 0, (event, text) => this.#heardProducer(event, text));
+    const { bootstrap, command, folder, idleGroup, isTuned, topic } = options;
+    const idle = { ...command, args: [...command.args, 'consumer', bootstrap, QUIET_TOPIC, idleGroup] };
+    const crashed = (event: string, text: string) => {
+      if (isCrash(event)) this.#feeling.idleCrashes.push(`idle consumer: ${text}`);
+    };
+    this.#idle = isTuned ? [] : [new Program(idle, path.join(folder, `${topic}-idle.log`), crashed)];
     this.consumers = [0, 1].map(at =>
       this.#program('consumer', at, (event, text) => this.#heardConsumer(at, event, text)),
     );
@@ -66,7 +91,7 @@ export class Service {
   }
 
   start(): void {
-    for (const program of [this.#producer, ...this.consumers]) program.start();
+    for (const program of [this.#producer, ...this.consumers, ...this.#idle]) program.start();
     for (let partition = 0; partition < PARTITIONS; partition++)
       setTimeout(() => this.#sendNext(partition), (SEND_PAUSE_MS * partition) / PARTITIONS);
   }
@@ -100,7 +125,7 @@ export class Service {
   }
 
   restart(): void {
-    for (const program of [this.#producer, ...this.consumers]) {
+    for (const program of [this.#producer, ...this.consumers, ...this.#idle]) {
       program.kill();
       program.start();
     }
@@ -109,7 +134,7 @@ export class Service {
 
   stop(): void {
     this.#isSending = false;
-    for (const program of [this.#producer, ...this.consumers]) program.kill();
+    for (const program of [this.#producer, ...this.consumers, ...this.#idle]) program.kill();
   }
 
   #program(role: Role, number: number, heard: (event: string, text: string) => void): Program {
@@ -126,7 +151,7 @@ export class Service {
       { ...command, args },
       path.join(folder, `${topic}-${role}-${number}.log`),
       (event, text) => {
-        if (event === 'crashed' || event === 'exited') this.#feeling.crashes.push(`${role}: ${text}`);
+        if (isCrash(event)) this.#feeling.crashes.push(`${role}: ${text}`);
         heard(event, text);
       },
     );
@@ -167,7 +192,7 @@ export class Service {
       this.#feeling.longestMs,
       nowMs - (this.#unprocessed.get(value) ?? nowMs),
     );
-    this.#unprocessed.delete(value);
+    if (!this.#unprocessed.delete(value)) this.#feeling.repeats++;
     // A record is sent only when the one before it in its partition is acknowledged.
     for (const earlier of this.#unprocessed.keys()) {
       if (numberOf(earlier) > numberOf(value)) break;

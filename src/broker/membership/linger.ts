@@ -1,6 +1,6 @@
 import type { ClientInfo } from '../../handlers/request_context.ts';
 import type { TopicsImage } from '../../metadata/image/topics_image.ts';
-import { NO_NODE, type NodeId } from '../../model/ids.ts';
+import type { NodeId } from '../../model/ids.ts';
 
 /** @platformatic/kafka repeats a refused fetch at the same broker a second later, and gives up if that one is gone. */
 const FOR_FETCHES_MS = 2_000;
@@ -10,6 +10,8 @@ interface LingerOptions {
   /** `controlled.shutdown.linger.ms`. */
   readonly limitMs: () => number;
   readonly topics: () => Pick<TopicsImage, 'hasLeader'>;
+  /** Whether another broker serves, and is not shutting down. */
+  readonly hasSuccessor: () => boolean;
   /** The open connections, without those of other nodes. */
   readonly clients: () => Iterable<Pick<ClientInfo, 'hasCoordinatorHere' | 'isConsumer'>>;
 }
@@ -30,10 +32,9 @@ export class Linger {
 
   /** To be asked repeatedly from the start of the shutdown. `nowMs` is monotonic. */
   isNeeded(nowMs: number): boolean {
-    const { clients, limitMs, nodeId, topics } = this.#options;
+    const { clients, hasSuccessor, limitMs, nodeId, topics } = this.#options;
     this.#startedMs ??= nowMs;
-    // A partition without a leader may be waiting for this broker's next start.
-    if (nowMs - this.#startedMs >= limitMs() || topics().hasLeader(NO_NODE)) return false;
+    if (nowMs - this.#startedMs >= limitMs() || !hasSuccessor()) return false;
     if (topics().hasLeader(nodeId)) this.#ledMs = nowMs;
     const hasJustLed = nowMs - this.#ledMs < FOR_FETCHES_MS;
     for (const { hasCoordinatorHere, isConsumer } of clients())

@@ -1,5 +1,6 @@
 import type { PartitionHealth } from '../../log/directories/stray_logs.ts';
 import { brokerRelease } from '../../metadata/capabilities.ts';
+import { isActive } from '../../metadata/image/broker_registration.ts';
 import type { MetadataImage } from '../../metadata/image/metadata_image.ts';
 import type { TopicsImage } from '../../metadata/image/topics_image.ts';
 import { failed } from '../../model/failure.ts';
@@ -55,6 +56,8 @@ export function makeMembership(
     nodeId,
     limitMs: () => node.current.controlledShutdownLingerMs,
     topics: () => metadata.image.topics,
+    hasSuccessor: () =>
+      [...metadata.image.cluster.brokers.values()].some(each => each.id !== nodeId && isActive(each)),
     clients: () => listeners.applications(),
   });
   const membership = new BrokerMembership({

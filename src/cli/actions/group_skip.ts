@@ -2,6 +2,7 @@ import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { shellWord } from '../../monitor/alerts/shell_word.ts';
 import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
 import { partitionsOf } from '../find_topics.ts';
@@ -111,6 +112,12 @@ function execute(
     onWait(reason) {
       if (told.has(reason) || told.size === MAX_WAIT_NOTES) return;
       context.note(`${told.size === 0 ? `Waiting up to ${waitMs / 1000} s` : 'Still waiting'}. ${reason}.`);
+      if (told.size === 0) {
+        const set = `odradek config set ${shellWord(`group/${plan.groupId}`)} disconnect.timeout.ms=1000`;
+        context.note(
+          `A consumer that exits stays a member until its session ends. Odradek removes it sooner after "${printable(set)}".`,
+        );
+      }
       told.add(reason);
     },
   });

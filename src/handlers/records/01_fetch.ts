@@ -54,6 +54,8 @@ const FIRST_VERSION_WITH_RACKS = 11;
 const FIRST_VERSION_WITH_REPLICA_STATE = 15;
 const READ_COMMITTED = 1;
 const NO_PREFERENCE = -1;
+/** A broker that shuts down answers consumers soon. A fetch that waited until its end would fail. */
+const LEAVING_WAIT_MS = 200;
 
 /**
  * Reads record batches for consumers and followers, and waits for new ones as long as the request allows. A
@@ -89,10 +91,13 @@ export async function handleFetch(
   // Followers refuse a batch with a wrong checksum, and would ask for it for ever. They also read up to the end of the log,
   // where records may be truncated before they are sent from a file.
   const isTrusting = follower === undefined && settings.logVerifyReads === 'first';
+  const isLeaving =
+    follower === undefined &&
+    services.metadata.image.cluster.brokers.get(services.nodeId)?.inControlledShutdown === true;
   const bounds = {
     minBytes: Math.min(request.minBytes, maxBytes),
     maxBytes,
-    maxWaitMs: request.maxWaitMs,
+    maxWaitMs: isLeaving ? Math.min(request.maxWaitMs, LEAVING_WAIT_MS) : request.maxWaitMs,
     isReadCommitted: follower === undefined && request.isolationLevel === READ_COMMITTED,
     follower,
     isAdopting: request.isAdopting && access.allows('CLUSTER_ACTION Cluster'),
