@@ -15,7 +15,8 @@ const USAGE_ERROR = 2;
 const VALUES: readonly (readonly [before: RegExp, value: string])[] = [
   [/(topic describe|-t) $/, 'orders'],
   [/topic\/$|--partition $/, 'orders'],
-  [/(group (describe|delete)) $/, 'readers'],
+  [/(group (describe|delete)|--wait 5m) $/, 'readers'],
+  [/--offset $/, '0'],
   [/(transaction (describe|abort)|mirror (status|recopy)) $/, 'none'],
   [/:$/, '0'],
   [/$/, '2'],
@@ -75,7 +76,7 @@ async function clusterOf(brokers: number) {
 
 test('every command that an alert or a reason of health advises runs', async () => {
   const { command } = await clusterOf(3);
-  await command('produce orders');
+  await command('produce orders --partition 0');
   await command('group reset readers -t orders --to earliest --execute');
   const commands = advisedCommands();
   assert.ok(commands.length > 20, commands.join());

@@ -83,7 +83,12 @@ test('dead letters: bad records get there, and those that failed for another rea
   const bad = [null, 'text', '\0\x7f\0\0\0 has an unknown schema'];
   await cluster.produce(
     'orders',
-    bad.map((value, index) => ({ key: `bad-${index}`, value, headers: { trace: 't1' }, partition: 0 })),
+    bad.map((value, index) => ({
+      key: `bad-${index}`,
+      value,
+      headers: { trace: 't1', none: null },
+      partition: 0,
+    })),
   );
   const count = await underChaos(chaos, ALL_FAULTS, async step => {
     await writeOrders(step);
@@ -103,6 +108,7 @@ test('dead letters: bad records get there, and those that failed for another rea
   assert.equal(letter.value, 'text');
   assert.deepEqual(letter.headers, {
     trace: 't1',
+    none: '',
     'dead.source': 'orders-0@1',
     'dead.reason': 'The value has no schema id',
   });

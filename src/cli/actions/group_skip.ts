@@ -1,6 +1,7 @@
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { counted } from '../../model/counted.ts';
+import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { shellWord } from '../../monitor/alerts/shell_word.ts';
 import type { CommandContext } from '../command_context.ts';
@@ -109,18 +110,18 @@ function execute(
       if (!failed(copies)) context.note(`Copied ${counted(copies.size, 'record')} to "${name}".`);
       return copies;
     },
-    onWait(reason) {
+    onWait({ code, message: reason }) {
       if (told.has(reason) || told.size === MAX_WAIT_NOTES) return;
       context.note(`${told.size === 0 ? `Waiting up to ${waitMs / 1000} s` : 'Still waiting'}. ${reason}.`);
-      if (told.size === 0) {
-        const set = `odradek config set ${shellWord(`group/${plan.groupId}`)} disconnect.timeout.ms=1000`;
-        context.note(
-          `A consumer that exits stays a member until its session ends. Odradek removes it sooner after "${printable(set)}".`,
-        );
-      }
+      if (told.size === 0 && code === Errors.NON_EMPTY_GROUP) context.note(aboutExits(plan.groupId));
       told.add(reason);
     },
   });
+}
+
+function aboutExits(groupId: string): string {
+  const group = printable(shellWord(`group/${groupId}`));
+  return `A consumer that exits stays a member until its session ends. "odradek config set ${group} disconnect.timeout.ms=1000" shortens that. Undo it after the skip: "odradek config unset ${group} disconnect.timeout.ms".`;
 }
 
 interface Report extends SkipOutcome {

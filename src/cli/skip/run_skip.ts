@@ -28,7 +28,7 @@ interface SkipSteps {
   readonly waitMs: number;
   /** Resolves when the copies are acknowledged. */
   copy(records: readonly SkippedRecord[]): Promise<ReadonlyMap<Offset, Copy> | Failure>;
-  onWait(reason: string): void;
+  onWait(reason: Failure): void;
 }
 
 export interface SkipOutcome {
@@ -65,7 +65,7 @@ export async function runSkip(
     if (blocker === undefined) return { committed, skipped, copies };
     if (blocker !== standing.blocker && blocker.code !== Errors.NON_EMPTY_GROUP) return blocker;
     if (deadline.isOver) return gaveUp(blocker, waitMs);
-    onWait(blocker.message);
+    onWait(blocker);
     await wait(clock, POLL_MS);
   }
 }

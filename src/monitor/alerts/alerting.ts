@@ -40,6 +40,7 @@ import { parseSilence, type Silence } from './silences.ts';
 import type { SinkStatus } from './sink.ts';
 import { Sinks } from './sinks.ts';
 import { SpaceHistory } from './space_history.ts';
+import { stoppedPartitions } from './standstills.ts';
 import { type AlertMemory, joinMemories } from './stored_state.ts';
 import { UserAlerts } from './user_alerts.ts';
 import type { UserRule } from './user_rules.ts';
@@ -141,10 +142,10 @@ export class Alerting {
       offsets,
     };
     this.#search = new RecordSearch(brokers);
-    this.#windows = new CommitWindows(
-      this.#search.nextRecord,
-      () => this.#settings.alertConsumerGroupStoppedThreshold * 60_000,
-    );
+    this.#windows = new CommitWindows(this.#search.nextRecord, {
+      limitMs: () => this.#settings.alertConsumerGroupStoppedThreshold * 60_000,
+      raised: () => stoppedPartitions((this.#cluster?.memory ?? this.#store.memory())?.alerts ?? []),
+    });
     this.#tail = new CommitTail({ ...brokers, windows: this.#windows });
     this.#sinks = new Sinks({
       settings: this.#settings,

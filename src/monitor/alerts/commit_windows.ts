@@ -7,7 +7,7 @@ import { type Commit, judgePartition, type PartitionVerdict, WINDOW_COMMITS } fr
 import type { JudgedGroups, JudgedPartition } from './cluster_rules.ts';
 import { findGroupStates } from './group_states.ts';
 import type { NextRecord } from './record_search.ts';
-import { type GroupPartition, keyOf, Standstills } from './standstills.ts';
+import { type GroupPartition, keyOf, type StandstillOptions, Standstills } from './standstills.ts';
 
 /** A group that has committed within this time is read. */
 const LATELY_MS = 600_000;
@@ -22,11 +22,13 @@ export class CommitWindows {
   readonly #windows = new Map<string, Window>();
   readonly #standstills = new Standstills();
   readonly #nextRecord: NextRecord;
-  readonly #standstillMs: () => number;
+  readonly #options: StandstillOptions;
 
-  /** @param standstillMs the time for which an offset may stand still while a record waits */
-  constructor(nextRecord: NextRecord, standstillMs: () => number = () => Number.POSITIVE_INFINITY) {
-    this.#standstillMs = standstillMs;
+  constructor(
+    nextRecord: NextRecord,
+    options: StandstillOptions = { limitMs: () => Infinity, raised: () => [] },
+  ) {
+    this.#options = options;
     this.#nextRecord = nextRecord;
   }
 
@@ -89,9 +91,9 @@ export class CommitWindows {
       judged[verdict].add({ group, topic, partition, lag, offset });
     }
     const standstills = await this.#standstills.find(offsets, {
+      ...this.#options,
       nowMs: clock.monotonicMs(),
-      limitMs: this.#standstillMs(),
-      hasCommits: of => this.#windows.has(keyOf(of)),
+      nextRecord: this.#nextRecord,
       pacer,
     });
     for (const { group, lag, offset: committed, partition, topic } of standstills) {

@@ -1,6 +1,8 @@
 import { MAX_WATCHED_GROUP_PARTITIONS } from '../../model/limits.ts';
 import type { Pacer } from '../../model/pacer.ts';
 import type { ClusterOffsets } from '../cluster_offsets.ts';
+import type { Alert } from './alert.ts';
+import type { NextRecord } from './record_search.ts';
 
 export interface GroupPartition {
   readonly group: string;
@@ -15,7 +17,7 @@ export const keyOf = ({ group, topic, partition }: GroupPartition): string =>
 interface Standstill extends GroupPartition {
   readonly offset: bigint;
   readonly lag: bigint;
-  /** The time since which the group has been behind at this offset. */
+  /** The time since which a record has waited at this offset. */
   readonly sinceMs: number;
   /** The last time at which it had members. */
   readonly attendedMs: number;
@@ -23,31 +25,34 @@ interface Standstill extends GroupPartition {
 
 /** Consumers that crash and restart leave their group empty for a while. */
 const ABSENCE_MS = 120_000;
-/** A new controller has learned the offsets of all groups and partitions within this time. */
-const TAKEOVER_MS = 60_000;
 
-interface Round {
+export interface StandstillOptions {
+  /** The time for which an offset may stand still while a record waits. */
+  readonly limitMs: () => number;
+  /** The partitions whose alert is raised already, perhaps by an earlier controller. */
+  readonly raised: () => readonly GroupPartition[];
+}
+
+interface Round extends StandstillOptions {
   readonly nowMs: number;
-  readonly limitMs: number;
-  /** Whether the group has committed in the partition in the time of which this controller has read the commits. */
-  readonly hasCommits: (of: GroupPartition) => boolean;
+  readonly nextRecord: NextRecord;
   readonly pacer: Pacer;
 }
 
 /** Finds groups with members whose offset does not move although they are behind. This needs no history of commits. */
 export class Standstills {
   #known: ReadonlyMap<string, Standstill> = new Map();
-  #firstRoundMs: number | undefined;
 
   clear(): void {
     this.#known = new Map();
-    this.#firstRoundMs = undefined;
   }
 
-  async find(offsets: ClusterOffsets, { hasCommits, limitMs, nowMs, pacer }: Round): Promise<Standstill[]> {
+  async find(
+    offsets: ClusterOffsets,
+    { limitMs, nextRecord, nowMs, pacer, raised }: Round,
+  ): Promise<Standstill[]> {
     const known = this.#known;
-    this.#firstRoundMs ??= nowMs;
-    const isNew = nowMs - this.#firstRoundMs < TAKEOVER_MS;
+    const inherited = new Set(raised().map(keyOf));
     const next = new Map<string, Standstill>();
     for (const view of offsets.groups.values()) {
       if (view.type === 'share') continue;
@@ -56,16 +61,29 @@ export class Standstills {
         if (lag === 0n || next.size === MAX_WATCHED_GROUP_PARTITIONS) continue;
         const of = { group: view.id, topic, partition };
         const before = known.get(keyOf(of));
-        // A new controller must not resolve the alert of its predecessor.
-        const startMs = isNew && before === undefined && !hasCommits(of) ? Number.NEGATIVE_INFINITY : nowMs;
-        const sinceMs = before?.offset === offset ? before.sinceMs : startMs;
-        const attendedMs = view.members > 0 ? nowMs : (before?.attendedMs ?? Number.NEGATIVE_INFINITY);
+        // A lag may consist of transaction markers.
+        const stands = before?.offset === offset && nextRecord(topic, partition, offset) < offset + lag;
+        const isInherited = before === undefined && inherited.has(keyOf(of));
+        const sinceMs = stands ? before.sinceMs : isInherited ? Number.NEGATIVE_INFINITY : nowMs;
+        const attendedMs =
+          view.members > 0 || isInherited ? nowMs : (before?.attendedMs ?? Number.NEGATIVE_INFINITY);
         next.set(keyOf(of), { group: view.id, topic, partition, offset, lag, sinceMs, attendedMs });
       }
     }
     if (this.#known === known) this.#known = next;
     return [...next.values()].filter(
-      ({ attendedMs, sinceMs }) => nowMs - sinceMs >= limitMs && nowMs - attendedMs < ABSENCE_MS,
+      ({ attendedMs, sinceMs }) => nowMs - sinceMs >= limitMs() && nowMs - attendedMs < ABSENCE_MS,
     );
   }
+}
+
+/** The partitions that alerts about stopped groups name. */
+export function stoppedPartitions(alerts: readonly Alert[]): GroupPartition[] {
+  return alerts
+    .filter(({ labels }) => labels['alertname'] === 'ConsumerGroupStopped')
+    .map(({ labels }) => ({
+      group: labels['consumergroup']!,
+      topic: labels['topic']!,
+      partition: Number(labels['partition']),
+    }));
 }

@@ -156,13 +156,14 @@ test('a group that was only a marker behind at its last commit does not lag', as
 });
 
 /** A group that is behind at offset 5, and its stopped partitions after some minutes. */
-function standing() {
+function standing(raised: (typeof of)[] = []) {
   const time = new SimulatedTime();
   const clock = new SimulatedClock(time);
-  const windows = new CommitWindows(
-    (_topic, _partition, offset) => offset,
-    () => 300_000,
-  );
+  const log = { markers: 0n };
+  const windows = new CommitWindows((_topic, _partition, offset) => offset + log.markers, {
+    limitMs: () => 300_000,
+    raised: () => raised,
+  });
   const stoppedAfter = async (minutes: number, { offset = 5n, members = 1 } = {}) => {
     await time.advance(minutes * 60_000);
     const offsets = offsetsEndingAt(9n);
@@ -170,7 +171,7 @@ function standing() {
     offsets.setGroups(new Map([['g', { ...view, offsets: new Map([['t', new Map([[0, offset]])]]) }]]));
     return (await windows.judge(offsets, 0n, clock)).stop.first.map(each => each.offset);
   };
-  return { clock, windows, stoppedAfter };
+  return { clock, log, windows, stoppedAfter };
 }
 
 test('a group with one commit is stopped when its offset has stood still while a record waits', async () => {
@@ -182,10 +183,19 @@ test('a group with one commit is stopped when its offset has stood still while a
   assert.deepEqual(await stoppedAfter(1, { offset: 6n }), []);
 });
 
-test('a new controller that finds no commit of a group behind takes it for stopped at once', async () => {
-  const { stoppedAfter } = standing();
-  assert.deepEqual(await stoppedAfter(0), [5n]);
+test('a new controller keeps the alert of its predecessor until the offset moves, and invents none', async () => {
+  const { stoppedAfter } = standing([of]);
+  assert.deepEqual([await stoppedAfter(0), await stoppedAfter(1)], [[5n], [5n]]);
   assert.deepEqual(await stoppedAfter(0, { offset: 6n }), []);
+  assert.deepEqual(await standing().stoppedAfter(0), []);
+});
+
+test('the time of a standstill begins with a record, not with a transaction marker', async () => {
+  const { log, stoppedAfter } = standing();
+  log.markers = 4n;
+  assert.deepEqual([await stoppedAfter(0), await stoppedAfter(60)], [[], []]);
+  log.markers = 1n;
+  assert.deepEqual([await stoppedAfter(4), await stoppedAfter(1)], [[], [6n]]);
 });
 
 test('a group that is behind at each of its hourly commits is not stopped in between', async () => {
