@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { SchemaRegistry, SchemaType } from '@kafkajs/confluent-schema-registry';
+import { ConfluentSchemaRegistryArgumentError } from '@kafkajs/confluent-schema-registry/dist/errors.js';
 import { BadRecord } from './dead-letters.js';
 
 export const ORDER = JSON.parse(readFileSync(new URL('order.avsc', import.meta.url), 'utf8'));
@@ -20,6 +21,7 @@ export function createOrderCodec(registryUrl) {
     const id = value.readInt32BE(1);
     // An outage of the registry does not make the record bad. After this call, the schema is cached.
     const schema = await registry.getSchema(id).catch(async error => {
+      if (error instanceof ConfluentSchemaRegistryArgumentError) throw new BadRecord(error.message);
       if (error.status !== 404) throw error;
       // A wrong address answers 404 too, but also to this.
       await registry.getLatestSchemaId('orders-value');

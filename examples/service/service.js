@@ -1,6 +1,6 @@
 import { createClients } from './clients.js';
 import { consume } from './consumer.js';
-import { withDeadLetters } from './dead-letters.js';
+import { BadRecord, MAX_RECORD_BYTES, withDeadLetters } from './dead-letters.js';
 import { createProducer } from './producer.js';
 import { createOrderCodec } from './schemas.js';
 import { exactlyOnce } from './transactions.js';
@@ -17,7 +17,9 @@ export async function runService({ brokers, settings, registryUrl, balances, sig
 
   const writeInvoice = withDeadLetters('invoices.dead', async (record, send) => {
     const { id, customer, cents, currency } = await codec.decode(record.value);
-    await send('invoices', { key: id, value: JSON.stringify({ customer, cents, currency }) });
+    const value = JSON.stringify({ customer, cents, currency });
+    if (Buffer.byteLength(id + value) > MAX_RECORD_BYTES) throw new BadRecord('The invoice is too large');
+    await send('invoices', { key: id, value });
   });
   const invoices = exactlyOnce(clients, 'invoices', writeInvoice);
 

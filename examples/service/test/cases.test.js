@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { openBalances } from '../balances.js';
-import { BadRecord } from '../dead-letters.js';
+import { BadRecord, withDeadLetters } from '../dead-letters.js';
 import { createProducer } from '../producer.js';
 import { createOrderCodec } from '../schemas.js';
 import { exactlyOnce } from '../transactions.js';
@@ -49,6 +49,34 @@ test('producing: the retry of a record without a key goes to the same partition'
   for (const value of values) await producer.send('notes', { value });
 
   assert.deepEqual((await valuesOf('notes')).sort(), values);
+});
+
+test('retries: a bad record gets a dead letter whatever its headers, size and schema are', async () => {
+  await cluster.createTopic('dead');
+  const producer = createProducer(clients);
+  atEnd(producer.close);
+  const codec = createOrderCodec(cluster.schemaRegistryUrl);
+  const handle = withDeadLetters('dead', ({ value }) => codec.decode(value));
+  const answer = await fetch(`${cluster.schemaRegistryUrl}/subjects/other/versions`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ schemaType: 'JSON', schema: '{"type":"string","format":"date-time"}' }),
+  });
+  const foreign = Buffer.alloc(6);
+  foreign.writeInt32BE((await answer.json()).id, 1);
+  const records = [
+    { value: Buffer.from('text'), headers: { constructor: [Object, Buffer.from('kept')] } },
+    { value: Buffer.alloc(2_000_000, 'x') },
+    { value: foreign },
+  ];
+  for (const record of records)
+    await handle({ topic: 'orders', partition: 0, offset: '0', ...record }, producer.send);
+
+  const letters = await cluster.records('dead');
+  assert.deepEqual(
+    letters.map(({ headers }) => Object.keys(headers).find(name => !/source|reason/.test(name))),
+    ['constructor', 'dead.omitted', undefined],
+  );
 });
 
 test('consuming: the consumer returns after a crash from which kafkajs does not restart', async () => {

@@ -96,10 +96,12 @@ export class CommitWindows {
       nextRecord: this.#nextRecord,
       pacer,
     });
-    for (const { group, lag, offset: committed, partition, topic } of standstills) {
+    for (const { group, lag, offset: committed, partition, sinceMs, topic } of standstills) {
       if (pacer.step()) await pacer.rest();
       const key = keyOf({ group, topic, partition });
-      if (stuck.has(key) || isAlwaysBehind(this.#windows.get(key)?.commits ?? [])) continue;
+      // A new controller compares old commits with the present end, so all of them look behind.
+      const isInherited = sinceMs === Number.NEGATIVE_INFINITY;
+      if (stuck.has(key) || (!isInherited && isAlwaysBehind(this.#windows.get(key)?.commits ?? []))) continue;
       const offset = this.#nextRecord(topic, partition, committed);
       if (offset >= committed + lag) continue;
       read.add(group);

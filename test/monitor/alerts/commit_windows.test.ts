@@ -184,7 +184,9 @@ test('a group with one commit is stopped when its offset has stood still while a
 });
 
 test('a new controller keeps the alert of its predecessor until the offset moves, and invents none', async () => {
-  const { stoppedAfter } = standing([of]);
+  const { clock, stoppedAfter, windows } = standing([of]);
+  for (let ago = 9; ago >= 0; ago--)
+    windows.add(of, { offset: 5n - BigInt(ago), atMs: clock.nowMs() - ago * 60_000, lag: 4n + BigInt(ago) });
   assert.deepEqual([await stoppedAfter(0), await stoppedAfter(1)], [[5n], [5n]]);
   assert.deepEqual(await stoppedAfter(0, { offset: 6n }), []);
   assert.deepEqual(await standing().stoppedAfter(0), []);
