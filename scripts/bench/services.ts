@@ -18,7 +18,7 @@ import { ConfigResourceType } from '../../src/settings/config_resource.ts';
 import { BenchCluster } from './clusters/bench_cluster.ts';
 import { inFolder, makeFolder, progress } from './runner/in_folder.ts';
 import { describeMachine } from './runner/machine.ts';
-import { BESIDE_KAFKA, benchmark, KAFKA_LIBS, PROGRAM } from './runner/options.ts';
+import { benchmark, KAFKA_LIBS, PROGRAM } from './runner/options.ts';
 import { tableRow } from './runner/table.ts';
 import { CLIENTS, type Client } from './services/clients.ts';
 import { FAULTS, type Fault } from './services/faults.ts';
@@ -36,13 +36,14 @@ const options = benchmark('services')
   .addOption(choice('--settings <kinds...>', "the clients' settings", ['defaults', 'tested']))
   .addOption(choice('--faults <names...>', 'the faults', Object.keys(FAULTS)))
   .option('--logs <dir>', 'keeps the logs of nodes and clients there')
-  .addOption(BESIDE_KAFKA)
+  .addOption(
+    choice('--engines <names...>', 'the brokers', ['odradek', 'kafka']).default(['odradek'], 'odradek'),
+  )
   .addOption(KAFKA_LIBS)
   .addOption(PROGRAM)
   .parse()
   .opts<
-    Record<'clients' | 'settings' | 'faults', string[]> & {
-      besideKafka?: true;
+    Record<'clients' | 'engines' | 'settings' | 'faults', string[]> & {
       kafkaLibs?: string;
       program?: string;
       logs?: string;
@@ -178,8 +179,9 @@ await inFolder(folder, async () => {
   const workshop = workshopIn(folder, progress);
   const commands = new Map<string, Command>();
   for (const name of options.clients) commands.set(name, await CLIENTS[name]!.prepare(workshop));
-  const isKept = await measure(odradekEngine(options.program), commands);
-  if (options.besideKafka) {
+  const isKept =
+    !options.engines.includes('odradek') || (await measure(odradekEngine(options.program), commands));
+  if (options.engines.includes('kafka')) {
     const classPath = await kafkaClassPath(workshop, options.kafkaLibs);
     await measure(kafkaEngine(classPath, writeKafkaLogging(folder, 'warn')), commands);
   }

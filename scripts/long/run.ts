@@ -25,7 +25,7 @@ const STEPS: readonly Step[] = [
   { name: 'ci', command: ['.ci/run', '--long'] },
   npm('tier', 'suite -- tier'),
   npm('migration', 'suite -- migration'),
-  npm('services', 'bench -- services --beside-kafka'),
+  npm('services', 'bench -- services'),
   npm('mirror-benchmark', 'bench -- mirror'),
   npm('containers', 'suite -- containers'),
 ];
