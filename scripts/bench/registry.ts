@@ -19,7 +19,8 @@ const { schemas } = benchmark('registry')
   .opts<{ schemas: number }>();
 
 const TIMED = 300;
-const ROUNDS = 6;
+const ROUNDS = 40;
+const WARM_UP_ROUNDS = 10;
 const folder = makeFolder();
 const places = await freePlaces(3, 'registry');
 const cluster = new Cluster({
@@ -104,11 +105,12 @@ async function validationCost(producer: kafkajs.Producer, valueBytes: number): P
   value.writeInt32BE(1, 1);
   const messages = Array.from({ length: 64_000 / valueBytes }, () => ({ value }));
   const ticks = { plain: 0, checked: 0 };
-  // The first two rounds warm up.
-  for (let round = -2; round < ROUNDS; round++) {
-    for (const topic of ['plain', 'checked'] as const) {
+  const topics: (keyof typeof ticks)[] = ['plain', 'checked'];
+  for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
+    // A topic pays for the background work that the one before it has left.
+    for (const topic of topics.reverse()) {
       const before = cpuTicks();
-      for (let batch = 0; batch < 300; batch++) await producer.send({ topic, messages });
+      for (let batch = 0; batch < 100; batch++) await producer.send({ topic, messages });
       if (round >= 0) ticks[topic] += cpuTicks() - before;
     }
   }
@@ -143,7 +145,14 @@ await inFolder(folder, async () => {
       ask(`/subjects/new-${at >> 2}/versions`, { schema: schemaOf(schemas + 1 + at) });
     console.log(`registration: ${await timed(TIMED, register)}`);
     const configEntries = [{ name: 'confluent.value.schema.validation', value: 'true' }];
-    await admin.createTopics({ topics: [{ topic: 'plain' }, { topic: 'checked', configEntries }] });
+    // Both topics have the same leader, since a node that was restarted is slower.
+    const replicaAssignment = [{ partition: 0, replicas: [1, 2, 3] }];
+    await admin.createTopics({
+      topics: [
+        { topic: 'plain', replicaAssignment },
+        { topic: 'checked', replicaAssignment, configEntries },
+      ],
+    });
     for (const bytes of [1_000, 100])
       console.log(
         `validation, batches of 64 KB with values of ${bytes} bytes: ${await validationCost(producer, bytes)}`,
