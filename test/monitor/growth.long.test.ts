@@ -25,6 +25,8 @@ import { clusterView, WITHOUT_EVENTS } from '../support/cluster_view.ts';
 import { ImageBuilder } from '../support/image_builder.ts';
 import { steps } from '../support/steps.ts';
 
+const NO_STANDSTILLS = { limitMs: () => Infinity, raised: () => [] };
+
 const TOPICS = 20;
 const COMMITS = 10;
 
@@ -34,7 +36,7 @@ function world(size: number) {
   const clock = new SimulatedClock(time);
   const builder = new ImageBuilder().broker(1).broker(2).broker(3, { fenced: true });
   const offsets = new ClusterOffsets();
-  const windows = new CommitWindows((_topic, _partition, offset) => offset);
+  const windows = new CommitWindows((_topic, _partition, offset) => offset, NO_STANDSTILLS);
   const groups = new Map<string, GroupView>();
   for (let index = 0; index < TOPICS * size; index++) {
     const [topic, group] = [`t${index}`, `g${index}`];

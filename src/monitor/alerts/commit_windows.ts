@@ -24,10 +24,7 @@ export class CommitWindows {
   readonly #nextRecord: NextRecord;
   readonly #options: StandstillOptions;
 
-  constructor(
-    nextRecord: NextRecord,
-    options: StandstillOptions = { limitMs: () => Infinity, raised: () => [] },
-  ) {
+  constructor(nextRecord: NextRecord, options: StandstillOptions) {
     this.#options = options;
     this.#nextRecord = nextRecord;
   }
@@ -96,11 +93,10 @@ export class CommitWindows {
       nextRecord: this.#nextRecord,
       pacer,
     });
-    for (const { group, lag, offset: committed, partition, sinceMs, topic } of standstills) {
+    for (const { group, isInherited, lag, offset: committed, partition, topic } of standstills) {
       if (pacer.step()) await pacer.rest();
       const key = keyOf({ group, topic, partition });
       // A new controller compares old commits with the present end, so all of them look behind.
-      const isInherited = sinceMs === Number.NEGATIVE_INFINITY;
       if (stuck.has(key) || (!isInherited && isAlwaysBehind(this.#windows.get(key)?.commits ?? []))) continue;
       const offset = this.#nextRecord(topic, partition, committed);
       if (offset >= committed + lag) continue;

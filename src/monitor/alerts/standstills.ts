@@ -19,6 +19,8 @@ interface Standstill extends GroupPartition {
   readonly lag: bigint;
   /** The time since which a record has waited at this offset. */
   readonly sinceMs: number;
+  /** Whether an earlier controller has raised its alert, which then needs no further wait. */
+  readonly isInherited: boolean;
   /** The last time at which it had members. */
   readonly attendedMs: number;
 }
@@ -63,16 +65,26 @@ export class Standstills {
         const before = known.get(keyOf(of));
         // A lag may consist of transaction markers.
         const stands = before?.offset === offset && nextRecord(topic, partition, offset) < offset + lag;
-        const isInherited = before === undefined && inherited.has(keyOf(of));
-        const sinceMs = stands ? before.sinceMs : isInherited ? Number.NEGATIVE_INFINITY : nowMs;
+        const isTakenOver = before === undefined && inherited.has(keyOf(of));
+        const { isInherited, sinceMs } = stands ? before : { isInherited: isTakenOver, sinceMs: nowMs };
         const attendedMs =
-          view.members > 0 || isInherited ? nowMs : (before?.attendedMs ?? Number.NEGATIVE_INFINITY);
-        next.set(keyOf(of), { group: view.id, topic, partition, offset, lag, sinceMs, attendedMs });
+          view.members > 0 || isTakenOver ? nowMs : (before?.attendedMs ?? Number.NEGATIVE_INFINITY);
+        next.set(keyOf(of), {
+          group: view.id,
+          topic,
+          partition,
+          offset,
+          lag,
+          sinceMs,
+          isInherited,
+          attendedMs,
+        });
       }
     }
     if (this.#known === known) this.#known = next;
     return [...next.values()].filter(
-      ({ attendedMs, sinceMs }) => nowMs - sinceMs >= limitMs() && nowMs - attendedMs < ABSENCE_MS,
+      ({ attendedMs, isInherited, sinceMs }) =>
+        (isInherited || nowMs - sinceMs >= limitMs()) && nowMs - attendedMs < ABSENCE_MS,
     );
   }
 }

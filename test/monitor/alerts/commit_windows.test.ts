@@ -5,6 +5,8 @@ import { ClusterOffsets, type GroupView } from '../../../src/monitor/cluster_off
 import { SimulatedClock } from '../../../src/simulation/simulated_clock.ts';
 import { SimulatedTime } from '../../../src/simulation/simulated_time.ts';
 
+const NO_STANDSTILLS = { limitMs: () => Infinity, raised: () => [] };
+
 const of = { group: 'g', topic: 't', partition: 0 };
 
 function offsetsEndingAt(end: bigint): ClusterOffsets {
@@ -22,7 +24,7 @@ const clockAt = async (ms: number) => {
 
 test('the last ten commits of a partition are judged by its current end', async () => {
   const { clock, fromStart } = await clockAt(14_000);
-  const windows = new CommitWindows((_topic, _partition, offset) => offset);
+  const windows = new CommitWindows((_topic, _partition, offset) => offset, NO_STANDSTILLS);
   for (let index = 0; index < 15; index++)
     windows.add(of, { offset: 5n, atMs: fromStart + index * 1000, lag: 3n });
   const judge = async (end: bigint, at = clock) => {
@@ -41,7 +43,7 @@ test('the last ten commits of a partition are judged by its current end', async 
 
 test('a lag that never falls is reported only above the allowed lag', async () => {
   const { clock, fromStart } = await clockAt(9_000);
-  const windows = new CommitWindows((_topic, _partition, offset) => offset);
+  const windows = new CommitWindows((_topic, _partition, offset) => offset, NO_STANDSTILLS);
   for (let index = 0; index < 10; index++)
     windows.add(of, { offset: BigInt(index), atMs: fromStart + index * 1000, lag: BigInt(50 + index) });
   const lagging = async (allowedLag: bigint) =>
@@ -51,7 +53,7 @@ test('a lag that never falls is reported only above the allowed lag', async () =
 
 test('partitions without a known end are not judged, and deleted offsets are dropped', async () => {
   const { clock } = await clockAt(0);
-  const windows = new CommitWindows((_topic, _partition, offset) => offset);
+  const windows = new CommitWindows((_topic, _partition, offset) => offset, NO_STANDSTILLS);
   windows.add(of, { offset: 5n, atMs: 0, lag: undefined });
   const judged = await windows.judge(new ClusterOffsets(), 0n, clock);
   assert.ok(Object.values(judged).every(({ first }) => first.length === 0));
@@ -85,7 +87,7 @@ test('the lag of a group is undefined where the end of the partition is unknown'
 
 test('a group with lag is unread unless it has members, commits, or has stopped', async () => {
   const { clock, fromStart } = await clockAt(3_600_000);
-  const windows = new CommitWindows((_topic, _partition, offset) => offset);
+  const windows = new CommitWindows((_topic, _partition, offset) => offset, NO_STANDSTILLS);
   const offsets = offsetsEndingAt(10n);
   const view = (id: string, members = 0, offset = 4n): GroupView => ({
     id,
@@ -133,11 +135,10 @@ test('a group that does not settle is reported with the member that holds most',
     view('new', 'PreparingRebalance'),
   ];
   offsets.setGroups(new Map(views.map(each => [each.id, each])));
-  const { rebalancing } = await new CommitWindows((_topic, _partition, offset) => offset).judge(
-    offsets,
-    0n,
-    clock,
-  );
+  const { rebalancing } = await new CommitWindows(
+    (_topic, _partition, offset) => offset,
+    NO_STANDSTILLS,
+  ).judge(offsets, 0n, clock);
   assert.deepEqual(rebalancing.first, [
     { group: 'slow', state: 'Reconciling', slowMember: slow[1] },
     { group: 'new', state: 'PreparingRebalance', slowMember: undefined },
@@ -147,7 +148,7 @@ test('a group that does not settle is reported with the member that holds most',
 test('a group that was only a marker behind at its last commit does not lag', async () => {
   const { clock, fromStart } = await clockAt(9_000);
   const lagging = async (markers: bigint) => {
-    const windows = new CommitWindows((_topic, _partition, offset) => offset + markers);
+    const windows = new CommitWindows((_topic, _partition, offset) => offset + markers, NO_STANDSTILLS);
     for (let index = 0; index < 10; index++)
       windows.add(of, { offset: BigInt(2 * index + 1), atMs: fromStart + index * 1000, lag: 1n });
     return (await windows.judge(offsetsEndingAt(22n), 0n, clock)).warn.first.length;
