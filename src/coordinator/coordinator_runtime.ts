@@ -78,6 +78,16 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     });
   }
 
+  /** Resolves when the partition's load ends, or after `maxMs`. Undefined unless it is being loaded. */
+  loading(partition: PartitionIndex, maxMs: number): Promise<void> | undefined {
+    return this.#hosts.get(partition)?.loading(maxMs);
+  }
+
+  /** Undefined unless this broker leads the partition. */
+  epochOf(partition: PartitionIndex): LeaderEpoch | undefined {
+    return this.#hosts.get(partition)?.epoch;
+  }
+
   /** The partitions that this broker leads, including those that are still loading. */
   get partitions(): PartitionIndex[] {
     return [...this.#hosts.keys()];

@@ -80,6 +80,8 @@ export class ShardHost<Shard extends CoordinatorShard> {
   #openCommits = 0;
   /** The time since which commits are open and none has ended. */
   #waitingSinceMs = 0;
+  /** The functions that end the waits of {@link ShardHost.loading}. */
+  readonly #loadWaits = new Set<() => void>();
 
   constructor(options: ShardHostOptions<Shard>) {
     this.#options = options;
@@ -97,6 +99,20 @@ export class ShardHost<Shard extends CoordinatorShard> {
 
   get activeShard(): Shard | undefined {
     return this.#state === 'active' ? this.#shard : undefined;
+  }
+
+  /** Resolves when the shard is loaded or stopped, or after `maxMs`. Undefined unless it is loading. */
+  loading(maxMs: number): Promise<void> | undefined {
+    if (this.#state !== 'loading') return undefined;
+    return new Promise(resolve => {
+      const end = () => {
+        timer.cancel();
+        this.#loadWaits.delete(end);
+        resolve();
+      };
+      const timer = this.#options.clock.startTimer(maxMs, end);
+      this.#loadWaits.add(end);
+    });
   }
 
   async load(): Promise<void> {
@@ -121,6 +137,7 @@ export class ShardHost<Shard extends CoordinatorShard> {
     this.#endOffset = end;
     this.#state = 'active';
     this.#shard.activated();
+    for (const endWait of this.#loadWaits) endWait();
     const tookMs = clock.monotonicMs() - startedMs;
     this.#options.loaded(tookMs);
     const facts = { partition, epoch: this.epoch, endOffset: end, tookMs: Math.round(tookMs) };
@@ -294,6 +311,7 @@ export class ShardHost<Shard extends CoordinatorShard> {
     const wasActive = this.#state === 'active';
     this.#state = 'stopped';
     this.#stopReason = reason;
+    for (const endWait of this.#loadWaits) endWait();
     this.#clearTimers();
     if (wasActive) this.#shard.dismiss();
   }

@@ -37,6 +37,7 @@ import type { CoordinatorSettings, GroupContext, GroupResult } from './group_con
 import { type GroupDeletion, type GroupDescription, type GroupListing, GroupShard } from './group_shard.ts';
 import { GroupStatistics } from './group_statistics.ts';
 import type { MemberName } from './member_connections.ts';
+import { LATE_COMMIT, LateCommits, type Term } from './offsets/late_commits.ts';
 import type { FetchedGroup, GroupFetch } from './offsets/offset_operations.ts';
 import { OCCUPIED, type OffsetChange } from './offsets/offset_operations.ts';
 import { ShareGroups, type ShareGroupsOptions } from './share/share_groups.ts';
@@ -48,6 +49,8 @@ import { undescribed } from './undescribed.ts';
 const DELETED_AT_ONCE = 10_000;
 /** The deletion of a group costs about as much as that of so many offsets. */
 const GROUP_COST = 20;
+/** The longest time for which a member's request waits for its group to be loaded. It is below clients' request timeouts. */
+const LOAD_WAIT_MS = 500;
 
 export interface GroupCoordinatorOptions
   extends Pick<GroupContext, 'deletedTopics' | 'settingsOf' | 'topics'>,
@@ -66,6 +69,7 @@ export interface GroupCoordinatorOptions
 export class GroupCoordinator {
   readonly #options: GroupCoordinatorOptions;
   readonly #runtime: CoordinatorRuntime<GroupShard>;
+  readonly #lateCommits = new LateCommits();
   readonly statistics = new GroupStatistics();
   readonly shares: ShareGroups;
   /** See `GroupContext.topicsLayout`. */
@@ -175,15 +179,24 @@ export class GroupCoordinator {
     return this.#runtime.shards;
   }
 
+  /** Resolves when the group is loaded, or after a moment. Undefined unless it is being loaded. */
+  loading(groupId: string): Promise<void> | undefined {
+    const partition = this.#partitionOf(groupId);
+    return failed(partition) ? undefined : this.#runtime.loading(partition, LOAD_WAIT_MS);
+  }
+
   /** Called when a request of a member has begun. @returns whether this broker coordinates its group */
   connectionUsed(member: MemberName, connectionId: string): boolean {
-    const partition = this.#partitionOf(member.groupId);
-    const shard = failed(partition) ? undefined : this.#runtime.peek(partition);
+    const term = this.#termOf(member.groupId);
+    if (term === undefined) return false;
+    this.#lateCommits.used(connectionId, term);
+    const shard = this.#runtime.peek(term.partition);
     shard?.connections.used(member, connectionId);
     return shard !== undefined;
   }
 
   connectionClosed(connectionId: string, isByClient: boolean): void {
+    this.#lateCommits.closed(connectionId);
     for (const shard of this.shards) shard.connections.closed(connectionId, isByClient);
   }
 
@@ -256,8 +269,14 @@ export class GroupCoordinator {
   commitOffsets(
     request: OffsetCommitRequest,
     apiVersion: number,
+    connectionId = '',
   ): Promise<MessageInput<typeof OffsetCommitResponse> | Failure> {
-    return this.#changeOffsets(request, shard => shard.offsets.commit(request, apiVersion));
+    const term = request.memberId === '' ? undefined : this.#termOf(request.groupId);
+    return this.#changeOffsets(request, ({ offsets }) =>
+      term !== undefined && this.#lateCommits.isLate(connectionId, term, () => offsets.lowersOffset(request))
+        ? LATE_COMMIT
+        : offsets.commit(request, apiVersion),
+    );
   }
 
   /** Commits offsets that take effect when a producer's transaction is committed. Topics are by name. */
@@ -397,6 +416,13 @@ export class GroupCoordinator {
   ): Promise<Response | Failure> {
     const partition = this.#partitionOf(groupId);
     return failed(partition) ? Promise.resolve(partition) : this.#runtime.read(partition, operation);
+  }
+
+  #termOf(groupId: string): Term | undefined {
+    const partition = this.#partitionOf(groupId);
+    if (failed(partition)) return undefined;
+    const epoch = this.#runtime.epochOf(partition);
+    return epoch === undefined ? undefined : { partition, epoch };
   }
 
   #partitionOf(groupId: string): PartitionIndex | Failure {

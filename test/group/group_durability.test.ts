@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ofMember } from '../../src/handlers/groups/of_member.ts';
+import type { RequestContext } from '../../src/handlers/request_context.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { errorOf, GROUP, GroupWorld, REBALANCE_MS, SESSION_MS } from './group_world.ts';
@@ -179,6 +181,51 @@ test('heartbeats succeed while groups are loaded, and other requests are refused
   open();
   await world.settle();
   assert.equal(await world.commit({ member: one! }), 'NONE');
+});
+
+test("a member's request waits for its group to be loaded, but only for a moment", async () => {
+  const world = await GroupWorld.start();
+  const [one] = await world.stable({});
+  let open = () => {};
+  world.log.readGate = new Promise(resolve => {
+    open = resolve;
+  });
+  await world.restart();
+  const answers: string[] = [];
+  const ask = async () => {
+    const groups = world.coordinator;
+    const request = { groupId: GROUP, memberId: one!.memberId };
+    const describe = ofMember(() => groups.describe([GROUP], false));
+    const [group] = await describe(request, { client: { connectionId: 'a' } } as RequestContext, { groups });
+    answers.push(errorOf(group!)!);
+  };
+  void ask();
+  await world.time.advance(400);
+  void ask();
+  assert.deepEqual(answers, []);
+  await world.time.advance(200);
+  assert.deepEqual(answers, ['COORDINATOR_LOAD_IN_PROGRESS']);
+  open();
+  await world.settle();
+  assert.deepEqual(answers, ['COORDINATOR_LOAD_IN_PROGRESS', 'NONE']);
+});
+
+test('a commit from before a change of the coordinator does not set the group back', async () => {
+  const world = await GroupWorld.start();
+  const [member] = await world.stable({});
+  const commit = (connection: string, offset: bigint) => {
+    world.coordinator.connectionUsed({ groupId: GROUP, memberId: member!.memberId }, connection);
+    return world.commit({ member: member!, connection, offset });
+  };
+  assert.deepEqual([await commit('given up', 5n), await commit('kept', 1n)], ['NONE', 'NONE']);
+  await world.lead();
+  assert.equal(await commit('new', 42n), 'NONE');
+  for (const offset of [6n, 7n]) assert.equal(await commit('given up', offset), 'NOT_COORDINATOR');
+  assert.equal(await world.committed(), 42);
+  // A member may go back on purpose.
+  assert.equal(await commit('new', 30n), 'NONE');
+  assert.deepEqual([await commit('kept', 30n), await commit('kept', 20n)], ['NONE', 'NONE']);
+  assert.equal(await world.committed(), 20);
 });
 
 test('records of unknown types and invalid records are skipped', async () => {

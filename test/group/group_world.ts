@@ -273,12 +273,17 @@ export class GroupWorld {
           name: topic,
           topicId: this.topics.get(topic) ?? TOPIC_ID,
           partitions: [
-            { partitionIndex: 0, committedOffset: 42n, committedLeaderEpoch: -1, committedMetadata: '' },
+            {
+              partitionIndex: 0,
+              committedOffset: options.offset ?? 42n,
+              committedLeaderEpoch: -1,
+              committedMetadata: '',
+            },
           ],
         },
       ],
     };
-    const result = await this.time.run(this.coordinator.commitOffsets(request, version));
+    const result = await this.time.run(this.coordinator.commitOffsets(request, version, options.connection));
     return failed(result) ? ERROR_NAMES.get(result.code) : errorOf(result.topics[0]!.partitions[0]!);
   }
 
@@ -332,6 +337,8 @@ interface SyncOptions {
 }
 
 interface CommitOptions {
+  readonly offset?: bigint;
+  readonly connection?: string;
   readonly group?: string;
   readonly topic?: string;
   readonly member?: JoinResponse;
