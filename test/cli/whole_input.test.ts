@@ -1,20 +1,53 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { arrayElements, csvRows } from '../../src/cli/records/whole_input.ts';
+import { csvRows } from '../../src/cli/records/csv_rows.ts';
+import { arrayElements } from '../../src/cli/records/whole_input.ts';
 import { failed } from '../../src/model/failure.ts';
 
 test('CSV gives the same rows however it was saved', async () => {
   for (const text of ['id,n\n07,"1,5"', 'id;n\r\n\r\n07;1,5\r\n;\r\n', 'sep=;\n"id";n;\n07;1,5;']) {
-    assert.deepEqual(await csvRows(text, 'id'), [{ key: '07', value: '{"id":"07","n":"1,5"}' }]);
+    assert.deepEqual(await csvRows(text, assert.fail, 'id'), [{ key: '07', value: '{"id":"07","n":"1,5"}' }]);
   }
   for (const text of ['Title\na;b\n1;2', 'a,a\n1,2', 'a,b\n1', 'a,b\n"1,2'])
-    assert.ok(failed(await csvRows(text)), text);
+    assert.ok(failed(await csvRows(text, assert.fail)), text);
 });
 
 test('commas in the header of a file with semicolons are text', async () => {
-  assert.deepEqual(await csvRows('Name, first;Sum, EUR\nDoe, J;1,5'), [
+  assert.deepEqual(await csvRows('Name, first;Sum, EUR\nDoe, J;1,5', assert.fail), [
     { key: undefined, value: '{"Name, first":"Doe, J","Sum, EUR":"1,5"}' },
   ]);
+});
+
+test('quotes that quote nothing are text, and a doubt is told', async () => {
+  const tables: readonly [text: string, rows: object[], warning?: RegExp][] = [
+    [
+      'a\tb\n1\t"x\n2\t3"\n',
+      [
+        { a: '1', b: '"x' },
+        { a: '2', b: '3"' },
+      ],
+      /sent as text/,
+    ],
+    ['a\tb\n1\t"x\n', [{ a: '1', b: '"x' }], /sent as text/],
+    ['a\tb\n1\t"x\ny"\n', [{ a: '1', b: 'x\ny' }]],
+    ['a,b\n1,"x\n2,3"\n', [{ a: '1', b: 'x\n2,3' }], /line 3 .* one record/],
+    [
+      'a,b\n1,24" wide\n2,"x,y"\n',
+      [
+        { a: '1', b: '24" wide' },
+        { a: '2', b: 'x,y' },
+      ],
+    ],
+    ['"a", "b"\n1, "x, y"\n', [{ a: '1', b: 'x, y' }]],
+    ['a,b\n1, x\n', [{ a: '1', b: ' x' }]],
+    [',b\n0,x\n', [{ index: '0', b: 'x' }], /"index"/],
+  ];
+  for (const [text, expected, warning = /^$/] of tables) {
+    const warnings: string[] = [];
+    const rows = await csvRows(text, each => warnings.push(each));
+    assert.deepEqual(failed(rows) ? rows : rows.map(({ value }) => JSON.parse(value)), expected, text);
+    assert.match(warnings.join(), warning, text);
+  }
 });
 
 test('elements of an array keep their digits and texts', () => {

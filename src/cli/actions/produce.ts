@@ -9,12 +9,13 @@ import { hintFor } from '../error_hints.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { formatCount } from '../output/units.ts';
 import { parseCount, parsePairs, parseTime } from '../parse.ts';
+import { csvRows } from '../records/csv_rows.ts';
 import { splitLines, withoutByteOrderMark } from '../records/input_lines.ts';
 import { jsonToRecord } from '../records/json_record.ts';
 import type { EncodingOptions, RecordEncoder } from '../records/record_encoder.ts';
 import { parseDelimiter } from '../records/record_format.ts';
 import { type InputOptions, pieceToRecord, splitStream } from '../records/record_input.ts';
-import { arrayElements, csvRows, wholeText } from '../records/whole_input.ts';
+import { arrayElements, wholeText } from '../records/whole_input.ts';
 import type { Action } from '../run_action.ts';
 
 interface Options extends EncodingOptions {
@@ -216,7 +217,8 @@ async function wholeInput(
 ): Promise<ProducerRecord[] | Misuse> {
   const text = await wholeText(withoutByteOrderMark(untilInterrupted(context)));
   if (failed(text)) return text;
-  const rows = csv === true ? await csvRows(text, keyColumn) : arrayElements(text);
+  const rows =
+    csv === true ? await csvRows(text, note => context.note(note), keyColumn) : arrayElements(text);
   if (failed(rows)) return rows;
   const records: ProducerRecord[] = [];
   for (const row of rows) {

@@ -13,12 +13,15 @@ type Fields = Readonly<Record<string, unknown>>;
 /** The names of fields in `kcat -J`, with the names used here. */
 const OTHER_NAMES: Readonly<Record<string, string>> = { payload: 'value', ts: 'timestamp' };
 
-/** The fields of `consume -o json` and `kcat -J`. Some, such as the offset, are accepted and ignored. */
+/** The fields of `consume -o json`, the console's export and `kcat -J`. Some, such as the offset, are accepted and ignored. */
 const KNOWN: ReadonlySet<string> = new Set([
   ...['key', 'keyEncoding', 'value', 'valueEncoding', 'keyStored', 'valueStored', 'headers', 'timestamp'],
-  ...['topic', 'partition', 'offset', 'tstype', 'broker'],
+  ...['keyForm', 'valueForm', 'topic', 'partition', 'offset', 'tstype', 'broker'],
 ]);
 
+/** The console's export has such timestamps. */
+const ISO_TIME = /^\+?\d{4,6}-\d\d-\d\dT[\d:.]+Z$/;
+const HEX = /^(?:[\da-f]{2})*$/i;
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}(?:==)?|[A-Za-z0-9+/]{3}=?)?$/;
 
 /**
@@ -83,6 +86,9 @@ function readFields(text: string): Fields | Misuse {
     fields[ownName] = (isJson ? preciseJson(text, [name]) : undefined) ?? value;
   }
   if (!('value' in fields)) return new Misuse('it has no "value" (use null for a tombstone)');
+  const { timestamp } = fields;
+  const ms = typeof timestamp === 'string' && ISO_TIME.test(timestamp) ? Date.parse(timestamp) : Number.NaN;
+  if (!Number.isNaN(ms)) fields['timestamp'] = ms;
   return fields;
 }
 
@@ -102,6 +108,12 @@ function partOf(
   { encodedParts = [] }: InputOptions,
 ): Buffer | null | Misuse {
   const stored = fields[`${name}Stored`];
+  const form = fields[`${name}Form`];
+  if (form === 'avro' || form === 'protobuf') {
+    if (encodedParts.includes(name)) return bytesOf({ [name]: fields[name] }, name);
+    if (stored === undefined)
+      return new Misuse(`"${name}" is decoded ${form} without its bytes: encode it with --${name}-subject`);
+  }
   if (stored === undefined || encodedParts.includes(name)) return bytesOf(fields, name);
   return typeof stored === 'string' && BASE64.test(stored)
     ? Buffer.from(stored, 'base64')
@@ -116,7 +128,14 @@ function bytesOf(fields: Fields, name: 'key' | 'value'): Buffer | null | Misuse 
     return new Misuse(`"${name}Encoding" is ${JSON.stringify(encoding)}, but must be "base64"`);
   }
   if (value === null) return null;
-  if (encoding === 'base64') {
+  const form = fields[`${name}Form`];
+  if (form === 'hex') {
+    const digits = typeof value === 'string' ? value.replace(/\s/g, '') : '-';
+    return HEX.test(digits) ? Buffer.from(digits, 'hex') : new Misuse(`"${name}" is not valid hex`);
+  }
+  if (form !== undefined && form !== 'base64')
+    return new Misuse(`"${name}Form" is ${JSON.stringify(form)}, but must be "hex" or "base64"`);
+  if ((encoding ?? form) === 'base64') {
     if (typeof value !== 'string' || !BASE64.test(value)) return new Misuse(`"${name}" is not valid base64`);
     return Buffer.from(value, 'base64');
   }
@@ -141,8 +160,11 @@ function headersOf(list: unknown, line: string): { key: string; value: Buffer | 
   const headers: { key: string; value: Buffer | null }[] = [];
   for (const [at, pair] of pairs.entries()) {
     if (typeof pair !== 'object' || pair === null) return problem;
-    const fields = pair as Fields;
-    const isKnown = Object.keys(fields).every(name => ['key', 'value', 'valueEncoding'].includes(name));
+    const { name: key, ...rest } = pair as Fields;
+    const fields: Fields = { key, ...rest };
+    const isKnown =
+      (key === undefined || !('key' in rest)) &&
+      Object.keys(fields).every(name => ['key', 'value', 'valueEncoding', 'valueForm'].includes(name));
     if (!isKnown || typeof fields['key'] !== 'string' || !('value' in fields)) return problem;
     const value = headerValue(fields, line, isFlat ? [String(2 * at + 1)] : [String(at), 'value']);
     if (failed(value)) return new Misuse(`in the header "${fields['key']}", ${value.message}`);

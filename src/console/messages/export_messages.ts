@@ -1,7 +1,8 @@
+import type { ConsumedRecord } from '../../client/consumer/consumer.ts';
 import type { Message } from '../api/messages.ts';
 import type { ConsoleNode } from '../console_node.ts';
 import type { MessageRequest } from './message_query.ts';
-import { messageView, timestampTypeOf } from './message_view.ts';
+import { HEADERS, messageView, timestampTypeOf } from './message_view.ts';
 import { RecordScan } from './record_scan.ts';
 
 type ExportFormat = 'jsonl' | 'csv';
@@ -32,7 +33,10 @@ export async function* exportMessages(
       if (record === undefined) break;
       if (request.filter !== undefined && !request.filter(record)) continue;
       found++;
-      text += line(messageView(record, shown));
+      text += line(
+        { ...messageView({ ...record, headers: [] }, shown), headers: wholeHeaders(record) },
+        record,
+      );
       if (text.length < PIECE_CHARACTERS) continue;
       yield text;
       text = '';
@@ -46,11 +50,22 @@ export async function* exportMessages(
   }
 }
 
+/** A message shows only so many headers, and only their start. */
+const wholeHeaders = ({ headers }: ConsumedRecord): Message['headers'] =>
+  headers.map(({ key, value }) => ({ name: key, value: HEADERS.view(value, Infinity) }));
+
 /**
  * Keys and values are strings, even if they are JSON, so that parsers keep all digits. `keyForm` and `valueForm` name
- * other formats.
+ * other formats. A part that a schema has decoded has its bytes in `…Stored`, so that `produce --json` writes them again.
  */
-function jsonLine({ headers, key, offset, partition, timestampMs, value }: Message): string {
+function jsonLine(
+  { headers, key, offset, partition, timestampMs, value }: Message,
+  record: ConsumedRecord,
+): string {
+  const stored = (name: 'key' | 'value', payload: Message['key']) =>
+    payload?.schema !== undefined || payload?.form === 'avro' || payload?.form === 'protobuf'
+      ? { [`${name}Stored`]: record[name]!.toString('base64') }
+      : {};
   const form = (name: string, payload: Message['key']) =>
     payload === null || payload.form === 'text' || payload.form === 'json'
       ? {}
@@ -61,9 +76,15 @@ function jsonLine({ headers, key, offset, partition, timestampMs, value }: Messa
     timestamp: new Date(timestampMs).toISOString(),
     key: key?.text ?? null,
     ...form('key', key),
+    ...stored('key', key),
     value: value?.text ?? null,
     ...form('value', value),
-    headers: headers.map(header => ({ name: header.name, value: header.value?.text ?? null })),
+    ...stored('value', value),
+    headers: headers.map(header => ({
+      name: header.name,
+      value: header.value?.text ?? null,
+      ...form('value', header.value),
+    })),
   };
   return `${JSON.stringify(line)}\n`;
 }

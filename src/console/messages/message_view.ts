@@ -6,7 +6,7 @@ import type { MessageForms } from './part_form.ts';
 import { PayloadForm } from './payload_forms.ts';
 import { sizeOf } from './record_scan.ts';
 
-const HEADERS = new PayloadForm('auto');
+export const HEADERS = new PayloadForm('auto');
 /** Maximum number of headers that are shown. */
 const MAX_HEADERS = 100;
 const MAX_HEADER_CHARACTERS = 4_096;
