@@ -1,6 +1,7 @@
 import type { Case, LoginCase } from '../support/program.ts';
 import { aclCases } from './acls.ts';
 import { clusterCases } from './cluster.ts';
+import { comparedCases } from './compared.ts';
 import { configCases } from './configs.ts';
 import { consoleCases } from './consoles.ts';
 import { groupCases } from './groups.ts';
@@ -23,6 +24,7 @@ const all: Readonly<Record<string, Case>> = {
   ...shareGroupCases,
   ...transactionCases,
   ...loadCases,
+  ...comparedCases,
 };
 
 const withTools =

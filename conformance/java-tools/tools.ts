@@ -38,7 +38,7 @@ const TOOLS = {
   'verifiable-producer': `${PACKAGE}.VerifiableProducer`,
 } as const;
 
-type Tool = keyof typeof TOOLS;
+export type Tool = keyof typeof TOOLS;
 
 interface Result {
   readonly code: number;

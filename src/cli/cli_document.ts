@@ -33,7 +33,8 @@ of the nodes instead, and \`schema\` that of a schema registry.
   show it, and the others act.
 - **Habits**: The names and options of Kafka's tools, kcat and rpk are understood where they have the same meaning:
   \`topics --list\`, \`topic ls\`, \`consume --topic orders --from-beginning\`, \`-C -t orders -o beginning\`. Options that all
-  commands share can also precede the command. \`--json\` is short for \`-o json\`, except for \`produce\`.
+  commands share can also precede the command. \`--json\` is short for \`-o json\`, except for \`produce\`. Under Kafka's
+  own names, such as \`odradek kafka-topics.sh\`, [its rules apply](../deployment/docker.md#kafkas-tools).
 - **Exit codes**: ${ExitCode.ok} success, ${ExitCode.failed} failure, ${ExitCode.misused} usage error, ${ExitCode.unhealthy} the cluster is not healthy.
 - **Completion**: \`eval "$(odradek completion bash)"\` completes commands, topics and groups in bash; \`zsh\` works in the
   same way. \`odradek completion fish\` prints a file for fish.

@@ -18,6 +18,8 @@ type Writable<T> = { -readonly [Key in keyof T]?: T[Key] };
 export interface ClientSettings {
   bootstrapServers: readonly Endpoint[];
   clientId: string;
+  /** Only kafka-console-consumer uses it. */
+  groupId?: string;
   /** `security.protocol`, `sasl.*` and `ssl.*`, under Java's names once they are all read. */
   securityTexts: Map<string, string>;
   /** The result of {@link securityTexts}. */
@@ -168,6 +170,9 @@ const KEYS: Readonly<Record<string, Take>> = {
   }),
   'schema.registry.ssl.truststore.password': word(({ registry }, text) => {
     registry.schemaRegistrySslTruststorePassword = text;
+  }),
+  'group.id': word((settings, text) => {
+    settings.groupId = text;
   }),
   'group.protocol': oneOf(GROUP_PROTOCOLS, ({ group }, value) => {
     group.protocol = value;

@@ -1,5 +1,5 @@
 import readline from 'node:readline';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { ExitCode, Misuse } from './exit_codes.ts';
 import type { Action } from './run_action.ts';
 import type { Terminal } from './terminal.ts';
@@ -12,6 +12,7 @@ import type { Terminal } from './terminal.ts';
 interface ConsentOptions {
   readonly execute?: boolean;
   readonly dryRun?: boolean;
+  readonly needsAnswer?: boolean;
 }
 
 interface Consent {
@@ -27,7 +28,8 @@ interface Consent {
 export function withConsent(command: Command): Command {
   return command
     .option('--execute', 'make the changes without a question')
-    .option('--dry-run', 'only show what would change');
+    .option('--dry-run', 'only show what would change')
+    .addOption(new Option('--needs-answer', 'fail where nobody can answer, as kafka-acls does').hideHelp());
 }
 
 /**
@@ -44,6 +46,8 @@ export function asksFirst<Args extends readonly unknown[], Options extends { rea
     const run = (isMeant: boolean) => action(context, args, { ...options, execute: isMeant });
     if (execute || dryRun) return await run(execute);
     const isHarmless = onlyWith !== undefined && !(onlyWith in options);
+    if (options.needsAnswer === true && !canAnswer(context.terminal))
+      return new Misuse('Nobody can answer the question, so nothing was changed: add --force');
     if (isHarmless || !canAnswer(context.terminal)) return await run(actsUnasked);
     const { hasProposal, result } = await context.preview(() => run(false));
     if (!hasProposal) return result;

@@ -6,6 +6,7 @@ import { ExitCode, Misuse } from './exit_codes.ts';
 import { OUTPUT_FORMATS } from './output/output.ts';
 import { asCalled } from './program_name.ts';
 import type { Terminal } from './terminal.ts';
+import type { TerminalOptions } from './terminal_context.ts';
 
 /** The work of a command. @returns a failure, or an exit code if it is not 0 */
 export type Action<Args extends readonly unknown[], Options> = (
@@ -15,6 +16,12 @@ export type Action<Args extends readonly unknown[], Options> = (
 ) => Promise<number | Failure | undefined>;
 
 export const collect = (value: string, before: readonly string[]): string[] => [...before, value];
+
+/** The option with which one of Kafka's console tools is told the format of records. */
+export const kafkaProperties = (name: string): Option =>
+  new Option(`${name} <key=value>`)
+    .argParser((value, before: string[] = []) => collect(value, before))
+    .hideHelp();
 
 /** Adds the options of all commands that print a result. */
 export function withOutput(command: Command): Command {
@@ -56,16 +63,24 @@ export function runs<Args extends readonly unknown[], Options>(
   command.action(async (...given: unknown[]) => {
     const options = given.at(-2) as Options;
     const args = given.slice(0, -2) as unknown as Args;
-    const { TerminalContext } = await import('./terminal_context.ts');
-    const context = new TerminalContext(session.terminal, { X: [], output: 'table', ...options });
-    try {
-      const action = await load();
-      const result = await action(context, args, options);
-      session.exitCode = failed(result) ? complain(session, result) : (result ?? ExitCode.ok);
-    } finally {
-      context.close();
-    }
+    await runAction(session, options as object, async context => (await load())(context, args, options));
   });
+}
+
+/** Does the work of a command with a context of its own, and sets the session's exit code. */
+export async function runAction(
+  session: Session,
+  options: Partial<TerminalOptions>,
+  work: (context: CommandContext) => Promise<number | Failure | undefined>,
+): Promise<void> {
+  const { TerminalContext } = await import('./terminal_context.ts');
+  const context = new TerminalContext(session.terminal, { X: [], output: 'table', ...options });
+  try {
+    const result = await work(context);
+    session.exitCode = failed(result) ? complain(session, result) : (result ?? ExitCode.ok);
+  } finally {
+    context.close();
+  }
 }
 
 /** Prints an error, and what the user can try. */

@@ -11,6 +11,8 @@ type BuildProgram = (session: Session) => Command;
 export interface RunOptions {
   /** Rewrites the command line into one that the program understands. */
   readonly translate?: (program: Command, args: readonly string[]) => readonly string[] | Misuse;
+  /** Runs a line that the program does not parse. @returns false for any other line */
+  readonly runOther?: (session: Session, args: readonly string[]) => Promise<boolean>;
   /** Called when the command runs a node, and V8 has compiled the code of its start. */
   readonly keepCode?: (() => void) | undefined;
 }
@@ -36,7 +38,7 @@ export async function runProcess(
   process.exit(code);
 }
 
-interface LineOptions extends Pick<RunOptions, 'translate'> {
+interface LineOptions extends Pick<RunOptions, 'runOther' | 'translate'> {
   readonly session: Session;
   readonly build: BuildProgram;
 }
@@ -44,9 +46,10 @@ interface LineOptions extends Pick<RunOptions, 'translate'> {
 /** Runs one command line. @returns its exit code */
 export async function runArguments(
   args: readonly string[],
-  { build, session, translate = (_program, line) => line }: LineOptions,
+  { build, runOther, session, translate = (_program, line) => line }: LineOptions,
 ): Promise<number> {
   try {
+    if ((await runOther?.(session, args)) === true) return session.exitCode;
     const program = build(session);
     const line = translate(program, args);
     if (failed(line)) {

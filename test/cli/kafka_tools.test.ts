@@ -52,3 +52,66 @@ test('commands without credentials take them from KafkaClient in the JAAS file',
   assert.match(login(), /"username":"ann"/);
   assert.match(login({ 'sasl.jaas.config': entry('bob') }), /"username":"bob"/);
 });
+
+/** Runs a line of one of Kafka's tools. The conformance suite compares more lines with the real tools. */
+const tool = (line: string, input = '') =>
+  run([...`kafka-${line}`.split(' '), '--bootstrap-server', broker.address], { input });
+
+async function printed(line: string, input?: string): Promise<string> {
+  const { code, stderr, stdout } = await tool(line, input);
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
+
+test('the console consumer begins at the end, and waits for records', async () => {
+  await printed('console-producer --topic waits', 'early\n');
+  assert.equal(await printed('console-consumer --topic waits --timeout-ms 200'), '');
+  const waiting = printed(
+    'console-consumer --topic waits --partition 0 --offset 1 --max-messages 1 --timeout-ms 60000',
+  );
+  await printed('console-producer --topic waits --property null.marker=-', '-\n');
+  assert.equal(await waiting, 'null\n');
+});
+
+test('a pattern deletes neither the offsets of groups nor, if it is a name, other topics', async () => {
+  for (const topic of ['a.b', 'a-b']) await printed(`console-producer --topic ${topic}`, 'x\n');
+  await printed('consumer-groups --reset-offsets --group g --topic a-b --to-latest --execute');
+  await printed('topics --delete --topic a.b');
+  assert.equal(await printed('topics --list --topic a.*'), 'a-b\n');
+  await printed('topics --delete --topic .*');
+  assert.equal(await printed('topics --list'), '__consumer_offsets\n');
+  await printed('consumer-groups --delete --all-groups');
+  assert.equal(await printed('consumer-groups --list'), '');
+});
+
+test('what the tools cannot do is refused', async () => {
+  const file = path.join(broker.folder, 'offsets.json');
+  fs.writeFileSync(file, '{"partitions":[{"topic":"t","partition":0}]}');
+  const lines: readonly [string, RegExp][] = [
+    ['topics --list --zookeeper h:1', /does not support --zookeeper/],
+    ['topics --list --delete', /exactly one of/],
+    ['topics --alter --topic t --replication-factor 3', /cannot be combined/],
+    ['console-consumer --topic t --formatter my.Formatter', /needs Java/],
+    ['console-consumer --topic t --value-deserializer my.LongDeserializer', /needs Java/],
+    ['console-producer --topic t --property null.marker=,', /must differ/],
+    ['consumer-groups --delete --group g --topic t', /--delete-offsets/],
+    ['consumer-groups --reset-offsets --group g --to-earliest', /--topic, --all-topics/],
+    ['consumer-groups --reset-offsets --group g --all-topics --by-duration 1h', /PT1H30M/],
+    ['acls --remove --topic t', /add --force/],
+    [`delete-records --offset-json-file ${file}`, /no "offset" for t-0/],
+  ];
+  for (const [line, reason] of lines) {
+    const { code, stderr } = await tool(line);
+    assert.match(stderr, reason, line);
+    assert.equal(code, 2, line);
+  }
+});
+
+test("kafka-configs shows one user's quotas and credentials", async () => {
+  for (const user of ['ann', 'bob'])
+    await printed(`configs --alter --user ${user} --add-config producer_byte_rate=9000`);
+  await printed('configs --alter --user ann --add-config SCRAM-SHA-256=[password=a-long-secret]');
+  const text = await printed('configs --describe --user ann');
+  assert.match(text, /user ann are producer_byte_rate=9000\s+SCRAM .*'ann' are SCRAM-SHA-256=iterations=\d+/);
+  assert.doesNotMatch(text, /bob/);
+});

@@ -226,11 +226,12 @@ async function showMoves({ output }: CommandContext, client: ClusterClient): Pro
 async function cancel(
   context: CommandContext,
   client: ClusterClient,
-  { execute = false, topic }: Options,
+  { execute = false, plan, topic }: Options,
 ): Promise<ExitCode | Failure> {
   const moves = await listReassignments(client);
   if (failed(moves)) return moves;
-  const chosen = topic.length === 0 ? undefined : await partitionsOf(client, topic);
+  const named = topic.length === 0 ? undefined : await partitionsOf(client, topic);
+  const chosen = plan === undefined || named !== undefined ? named : await readPlan(client, plan);
   if (failed(chosen)) return chosen;
   const wanted = chosen === undefined ? undefined : new Set(chosen.map(partitionKey));
   const ours: TopicPartition[] = moves.filter(move => wanted === undefined || wanted.has(partitionKey(move)));

@@ -12,6 +12,7 @@ import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
 import { choosePartitions, findTopics } from '../find_topics.ts';
 import { parseCount, parsePosition } from '../parse.ts';
+import { messageFormatter } from '../records/message_formatter.ts';
 import type { RecordDecoder } from '../records/record_decoder.ts';
 import { parseFilter } from '../records/record_filter.ts';
 import { parseRecordFormat, type RecordFormat } from '../records/record_format.ts';
@@ -32,6 +33,9 @@ interface Options {
   readonly groupProtocol?: GroupProtocol;
   readonly commit: boolean;
   readonly readCommitted?: boolean;
+  readonly timeoutMs?: string;
+  /** The properties of Kafka's console consumer. */
+  readonly formatterProperty?: readonly string[];
 }
 
 /** The parsed options. */
@@ -39,6 +43,8 @@ interface ConsumeRequest {
   readonly from: LogPosition;
   readonly to: LogPosition | undefined;
   readonly maxRecords: number;
+  /** The longest wait for a record. */
+  readonly timeoutMs: number;
   readonly format: RecordFormat;
   readonly isWanted: (record: ConsumedRecord) => boolean;
   readonly options: Options;
@@ -51,13 +57,25 @@ const WIDE_FORMAT = '%t\\t%p\\t%o\\t%d{iso}\\t%k\\t%v\\n';
 const POLL_MS = 1_000;
 const MAX_POLL_RECORDS = 1_000;
 
-export const consume: Action<[topics: string[]], Options> = async (context, [named], options) => {
+export const consume: Action<[topics: string[]], Options> = async (context, [topics], options) => {
+  const printed = await printRecords(context, topics, options);
+  return failed(printed) ? printed : undefined;
+};
+
+/** @returns their number */
+export async function printRecords(
+  context: CommandContext,
+  named: readonly string[],
+  options: Options,
+): Promise<number | Failure> {
   const topics = [...new Set(named)];
   const request = parseOptions(context, topics, options);
   if (failed(request)) return request;
   const settings = await context.settings();
   if (failed(settings)) return settings;
   if (options.readCommitted === true) settings.consumer.isolationLevel = 'read_committed';
+  if (settings.groupId !== undefined && options.group === undefined)
+    context.note('odradek: group.id has no effect here. To read as a member of the group, add -g');
   const client = await context.connect();
   if (failed(client)) return client;
   const decoder = await openDecoder(context, client, settings);
@@ -72,10 +90,10 @@ export const consume: Action<[topics: string[]], Options> = async (context, [nam
   if (failed(source)) return source;
   context.handleInterrupts();
   void context.interrupted.then(() => source.interrupt());
-  const failure = await readAll(context, source, { ...request, decoder }).finally(() => decoder?.close());
+  const printed = await readAll(context, source, { ...request, decoder }).finally(() => decoder?.close());
   const closed = await source.close();
-  return failure ?? (failed(closed) ? closed : undefined);
-};
+  return failed(closed) && !failed(printed) ? closed : printed;
+}
 
 async function openDecoder(
   context: CommandContext,
@@ -121,15 +139,24 @@ function parseOptions(
   if (failed(end)) return end;
   const maxRecords = count === undefined ? Infinity : parseCount(count, '-n');
   if (failed(maxRecords)) return maxRecords;
+  const timeoutMs =
+    options.timeoutMs === undefined ? Infinity : parseCount(options.timeoutMs, '--timeout-ms', 0);
+  if (failed(timeoutMs)) return timeoutMs;
   const defaultFormat = context.output.format === 'wide' ? WIDE_FORMAT : DEFAULT_FORMAT;
-  const format = parseRecordFormat(options.format ?? defaultFormat);
+  const { formatterProperty } = options;
+  if (formatterProperty !== undefined && options.format !== undefined)
+    return new Misuse('--formatter-property cannot be combined with -f');
+  const format =
+    formatterProperty === undefined
+      ? parseRecordFormat(options.format ?? defaultFormat)
+      : messageFormatter(formatterProperty);
   if (failed(format)) return format;
   const filters = options.filter.map(parseFilter);
   const wrong = filters.find(filter => filter instanceof Misuse);
   if (wrong instanceof Misuse) return wrong;
   const isWanted = (record: ConsumedRecord) =>
     (filters as ((each: ConsumedRecord) => boolean)[]).every(filter => filter(record));
-  return { from, to: end, maxRecords, format, isWanted, options };
+  return { from, to: end, maxRecords, timeoutMs, format, isWanted, options };
 }
 
 /** Reads the records for the command, with or without a group. */
@@ -270,13 +297,15 @@ async function readAll(
   context: CommandContext,
   source: Source,
   request: ConsumeRequest,
-): Promise<Failure | undefined> {
+): Promise<number | Failure> {
   let shown = 0;
+  let endMs = performance.now() + request.timeoutMs;
   while (shown < request.maxRecords && !source.isAtEnd()) {
     // With a filter, more records may have to be read than shown. Without one, a group must not commit records that are
     // not shown.
     const left = request.options.filter.length > 0 ? MAX_POLL_RECORDS : request.maxRecords - shown;
-    const records = await source.poll({ timeoutMs: POLL_MS, maxRecords: Math.min(MAX_POLL_RECORDS, left) });
+    const timeoutMs = Math.max(0, Math.min(POLL_MS, Math.ceil(endMs - performance.now())));
+    const records = await source.poll({ timeoutMs, maxRecords: Math.min(MAX_POLL_RECORDS, left) });
     if (failed(records)) return records;
     const readable = (await request.decoder?.decode(records)) ?? records;
     const wanted = readable
@@ -284,8 +313,10 @@ async function readAll(
       .slice(0, request.maxRecords - shown);
     await show(context, wanted, { request, before: shown });
     shown += wanted.length;
+    if (records.length > 0) endMs = performance.now() + request.timeoutMs;
+    else if (performance.now() >= endMs) break;
   }
-  return undefined;
+  return shown;
 }
 
 async function show(
@@ -295,7 +326,7 @@ async function show(
 ): Promise<void> {
   let number = before;
   // --format takes precedence over --output.
-  if (request.options.format !== undefined || !output.isForPrograms) {
+  if ((request.options.format ?? request.options.formatterProperty) !== undefined || !output.isForPrograms) {
     if (records.length === 0) return;
     await output.raw(Buffer.concat(records.map(record => request.format.format(record, ++number))));
     return;

@@ -7,6 +7,7 @@ import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
+import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { inOrder, partitionsOf } from '../find_topics.ts';
 import { table, text } from '../output/blocks.ts';
@@ -29,6 +30,22 @@ export const groupSeek: Action<[name: string], Options> = async (context, [group
   if (failed(find)) return find;
   const client = await context.connect();
   if (failed(client)) return client;
+  return await seekGroup(context, client, { ...options, groupId, find });
+};
+
+export interface Seek extends Pick<Options, 'execute' | 'toGroup' | 'topic'> {
+  readonly groupId: string;
+  readonly find: Goal;
+  /** Prints the new offsets instead of the table. */
+  readonly print?: (moves: readonly GroupOffset[]) => Promise<void>;
+}
+
+export async function seekGroup(
+  context: CommandContext,
+  client: ClusterClient,
+  options: Seek,
+): Promise<ExitCode | Failure | undefined> {
+  const { find, groupId, print } = options;
   const found = await findPositions(client, groupId);
   if (failed(found)) return found;
   const { group, positions: before } = found;
@@ -47,6 +64,10 @@ export const groupSeek: Action<[name: string], Options> = async (context, [group
       ? await execute(client, group ?? { groupId, type: 'classic', members: [] }, moves)
       : new Map<string, Failure>();
   if (failed(failures)) return failures;
+  if (print !== undefined) {
+    await print(moves.filter(move => !failures.has(partitionKey(move))));
+    return failures.values().next().value;
+  }
   const rows = moves.map(move => ({
     topic: move.topic,
     partition: move.partition,
@@ -83,15 +104,15 @@ export const groupSeek: Action<[name: string], Options> = async (context, [group
       : [];
   await context.output.show({ groupId, isDone, partitions: rows }, block, ...notes);
   return rows.some(({ error }) => error !== null) ? ExitCode.failed : undefined;
-};
+}
 
-type Goal = (
+export type Goal = (
   client: ClusterClient,
   known: { readonly bounds: readonly PartitionBounds[]; readonly before: Offsets },
 ) => Promise<(Offset | undefined)[] | Failure>;
 
 /** Reads the options into a function that finds the new offset of each partition, or undefined to keep the old one. */
-function parseGoal({ by, to, toGroup }: Options): Goal | Misuse {
+export function parseGoal({ by, to, toGroup }: Pick<Options, 'by' | 'to' | 'toGroup'>): Goal | Misuse {
   if ([by, to, toGroup].filter(each => each !== undefined).length !== 1) {
     return new Misuse('Choose the new position with one of --to, --by and --to-group');
   }
@@ -128,7 +149,7 @@ function clamp(offset: bigint, least: bigint, most: bigint): bigint {
 async function choose(
   client: ClusterClient,
   groupId: string,
-  { before, options }: { readonly before: Offsets; readonly options: Options },
+  { before, options }: { readonly before: Offsets; readonly options: Seek },
 ): Promise<TopicPartition[] | Failure> {
   if (options.topic.length > 0) return await partitionsOf(client, options.topic);
   if (options.toGroup !== undefined) {

@@ -12,6 +12,7 @@ import { parseCount, parsePairs, parseTime } from '../parse.ts';
 import { csvRows } from '../records/csv_rows.ts';
 import { splitLines, withoutByteOrderMark } from '../records/input_lines.ts';
 import { jsonToRecord } from '../records/json_record.ts';
+import { lineReader } from '../records/line_reader.ts';
 import type { EncodingOptions, RecordEncoder } from '../records/record_encoder.ts';
 import { parseDelimiter } from '../records/record_format.ts';
 import { type InputOptions, pieceToRecord, splitStream } from '../records/record_input.ts';
@@ -35,6 +36,8 @@ interface Options extends EncodingOptions {
   readonly tombstone?: boolean;
   readonly compression?: string;
   readonly acks?: string;
+  /** The properties of Kafka's console producer. */
+  readonly readerProperty?: readonly string[];
 }
 
 /** Reading the input pauses while this many records are not acknowledged. */
@@ -103,6 +106,11 @@ function parseInput(topic: string, options: Options): Input | Misuse {
   if (tombstone && key === undefined) return new Misuse('--tombstone needs a key (-k)');
   if (tombstone && options.value.length > 0) return new Misuse('--tombstone cannot be combined with --value');
   if (json && options.keyDelimiter !== undefined) return new Misuse('--json cannot be combined with -K');
+  const { readerProperty } = options;
+  if (readerProperty !== undefined && (json || csv || array || options.keyDelimiter !== undefined))
+    return new Misuse('--reader-property cannot be combined with --json, --csv, --array or -K');
+  const readLine = readerProperty && lineReader(readerProperty);
+  if (failed(readLine)) return readLine;
   const headers = parsePairs(options.header, '-H');
   if (failed(headers)) return headers;
   const partition = options.partition === undefined ? undefined : parseCount(options.partition, '-p', 0);
@@ -119,6 +127,7 @@ function parseInput(topic: string, options: Options): Input | Misuse {
     topic,
     key: key === undefined ? null : Buffer.from(key),
     keyDelimiter,
+    readLine,
     delimiter,
     partition,
     headers: Object.entries(headers).map(([name, value]) => ({ key: name, value: Buffer.from(value) })),

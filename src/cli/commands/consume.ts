@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { collect, runs, type Session, withConnection } from '../run_action.ts';
+import { collect, kafkaProperties, runs, type Session, withConnection } from '../run_action.ts';
 
 export function declareConsume(program: Command, session: Session): void {
   const command = withConnection(program.command('consume <topic...>'))
@@ -28,6 +28,8 @@ export function declareConsume(program: Command, session: Session): void {
     )
     .option('--share <group>', 'read as a member of this share group, and accept the printed records')
     .option('--no-commit', 'do not commit offsets')
-    .option('--read-committed', 'skip records of open and aborted transactions');
+    .option('--read-committed', 'skip records of open and aborted transactions')
+    .addOption(new Option('--timeout-ms <ms>', 'exit when no record has come for this time').hideHelp())
+    .addOption(kafkaProperties('--formatter-property'));
   runs(session, command, async () => (await import('../actions/consume.ts')).consume);
 }

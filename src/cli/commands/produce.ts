@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { collect, runs, type Session, withConnection } from '../run_action.ts';
+import { collect, kafkaProperties, runs, type Session, withConnection } from '../run_action.ts';
 
 export function declareProduce(program: Command, session: Session): void {
   const command = withConnection(program.command('produce <topic>'))
@@ -37,6 +37,7 @@ export function declareProduce(program: Command, session: Session): void {
     .option(
       '--acks <acks>',
       'who acknowledges a record: all in-sync replicas (all), the leader (1) or nobody (0)',
-    );
+    )
+    .addOption(kafkaProperties('--reader-property'));
   runs(session, command, async () => (await import('../actions/produce.ts')).produce);
 }

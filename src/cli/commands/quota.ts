@@ -21,6 +21,14 @@ export function declareQuota(program: Command, session: Session): void {
     withClients(withConnection(quota.command('unset <key...>'))).description('remove quotas of clients'),
     async () => (await import('../actions/quota_change.ts')).quotaUnset,
   );
+  // Lines of kafka-configs become this command.
+  runs(
+    session,
+    withConnection(quota.command('of <entity...>', { hidden: true })).description(
+      'show the quotas and credentials of some clients',
+    ),
+    async () => (await import('../actions/client_configs.ts')).clientConfigs,
+  );
 }
 
 function withClients(command: Command): Command {

@@ -18,7 +18,8 @@ export function entityLine(words: readonly string[]): readonly string[] | Misuse
   const types: string[] = [];
   const names: (string | undefined)[] = [];
   const rest: string[] = [];
-  const line = [...words];
+  const line =
+    words.includes('--describe') || words.includes('--alter') ? words.flatMap(withLongNames) : [...words];
   for (let word = line.shift(); word !== undefined; word = line.shift()) {
     const [option = '', value] = word.split(/=(.*)/s);
     const takeValue = () => value ?? line.shift() ?? '';
@@ -39,10 +40,26 @@ export function entityLine(words: readonly string[]): readonly string[] | Misuse
     const changes = [...given].filter(([option]) => WITH_VALUE.has(option)).flat();
     return ['user', 'credentials', name, ...changes, ...rest];
   }
+  if (types.join() === 'topics' && name === undefined && given.has('--describe'))
+    return ['topic', 'describe', ...rest];
+  if (types.join() === 'topics' && name !== undefined && added !== undefined && deleted !== undefined) {
+    const changes = [
+      ...splitPairs(added).map(pair => `--config=${pair}`),
+      ...deleted.split(',').map(key => `--unset=${key}`),
+    ];
+    return ['topic', 'alter', name, ...changes, ...rest];
+  }
   if (added !== undefined && deleted !== undefined)
     return new Misuse('--add-config and --delete-config do not work together here: run two commands');
   if (isOfClients) {
-    if (added === undefined && deleted === undefined) return ['quota', 'list', ...rest];
+    if (added === undefined && deleted === undefined) {
+      const entities = types.map(
+        (each, at) => QUOTA_OPTIONS[each]!.slice(2) + (at < names.length ? `=${names[at] ?? '*'}` : ''),
+      );
+      return ['quota', 'of', ...entities, ...rest];
+    }
+    if (names.length < types.length)
+      return new Misuse('Each --entity-type needs --entity-name or --entity-default');
     const change = added === undefined ? ['unset', ...deleted!.split(',')] : ['set', ...splitPairs(added)];
     return [
       'quota',
@@ -52,6 +69,7 @@ export function entityLine(words: readonly string[]): readonly string[] | Misuse
     ];
   }
   if (types.length > 1) return new Misuse('Only users and clients can be combined: give one --entity-type');
+  if (names.length === 0) return new Misuse('--entity-type needs --entity-name or --entity-default');
   const entity = [
     type === 'client-metrics' ? type : type.replace(/s$/, ''),
     ...(name === undefined ? [] : [name]),
@@ -59,6 +77,17 @@ export function entityLine(words: readonly string[]): readonly string[] | Misuse
   if (added !== undefined) return ['config', 'set', entity, ...splitPairs(added), ...rest];
   if (deleted !== undefined) return ['config', 'unset', entity, ...deleted.split(','), ...rest];
   return ['config', 'get', entity, ...(given.has('--all') ? [] : ['--set-only']), ...rest];
+}
+
+/** `--topic orders` is short for `--entity-type topics --entity-name orders`. */
+function withLongNames(word: string): string[] {
+  const [, type, ending] = /^--(topic|broker|user|client|ip|group)(-defaults|=.*)?$/s.exec(word) ?? [];
+  if (type === undefined) return [word];
+  return [
+    '--entity-type',
+    `${type}s`,
+    ending === '-defaults' ? '--entity-default' : `--entity-name${ending ?? ''}`,
+  ];
 }
 
 /** In Kafka, quotas are settings of clients. */

@@ -3,8 +3,8 @@ import { parseLogPosition } from '../../client/log_position.ts';
 import { failed } from '../../model/failure.ts';
 import { nearestName } from '../../settings/known_keys.ts';
 import { Misuse } from '../exit_codes.ts';
+import { toolNameOf } from '../kafka_tools/tool_line.ts';
 import { entityLine } from './entity_line.ts';
-import { formatOptions } from './record_properties.ts';
 import { CHOICES, COMMAND_NAMES, FLAGS, MODES, NEEDLESS, OPTIONS, REDIRECTS, VERBS } from './words.ts';
 
 /*
@@ -21,7 +21,18 @@ export function translate(program: Command, args: readonly string[]): readonly s
   if (line !== undefined) return failed(line) ? line : translate(program, line);
   const found = findCommand(program, args);
   if (found === undefined || found instanceof Misuse) return found ?? args;
-  return [...found.path, ...translateOptions(found)];
+  const words = translateOptions(found);
+  return [...found.path, ...(toolNameOf(args[0]) === undefined ? [] : consentOf(found, words)), ...words];
+}
+
+/** Kafka's tools make their changes without `--execute`, except those that have that option or `--force` themselves. */
+function consentOf({ path }: FoundCommand, words: readonly string[]): string[] {
+  const whole = path.join(' ');
+  const isChosen = words.includes('--execute') || words.includes('--dry-run');
+  if (isChosen) return [];
+  if (whole === 'acl remove') return ['--needs-answer'];
+  if (whole === 'cluster reassign') return words.includes('--cancel') ? ['--execute'] : [];
+  return whole === 'group delete' ? ['--execute'] : [];
 }
 
 interface FoundCommand {
@@ -114,7 +125,6 @@ function unknownCommand(program: Command, path: readonly string[], word: string)
 function translateOptions({ command, path, rest }: FoundCommand): string[] {
   const line = [...rest];
   const words: string[] = [];
-  const properties: string[] = [];
   const whole = path.join(' ');
   const choices = Object.hasOwn(CHOICES, whole) ? CHOICES[whole]! : {};
   for (let word = line.shift(); word !== undefined; word = line.shift()) {
@@ -130,8 +140,6 @@ function translateOptions({ command, path, rest }: FoundCommand): string[] {
     if (known !== undefined && !isPosition(command, known, value ?? line[0])) {
       words.push(word);
       if (known.required && value === undefined && line.length > 0) words.push(line.shift()!);
-    } else if (isProperty(command, name)) {
-      properties.push(takeValue());
     } else if (Object.hasOwn(choices, name)) {
       words.push(...choices[name]!(takeValue()));
     } else if (subjectNames(path, command.registeredArguments[0]).includes(name)) {
@@ -144,7 +152,7 @@ function translateOptions({ command, path, rest }: FoundCommand): string[] {
       else words.push(...(isFlag ? flag : [word]));
     }
   }
-  return [...words, ...formatOptions(path[0]!, properties)];
+  return words;
 }
 
 function splitOption(word: string): { readonly name: string; readonly value: string | undefined } {
@@ -169,10 +177,6 @@ function isPosition(command: Command, { long }: Option, value: string | undefine
     parseLogPosition(positionText(value ?? ''), 0) !== undefined
   );
 }
-
-const isProperty = (command: Command, name: string): boolean =>
-  ['consume', 'produce'].includes(command.name()) &&
-  ['--property', '--formatter-property', '--reader-property'].includes(name);
 
 /** The options with which other tools name the subject of a command, which is an argument here. */
 function subjectNames(path: readonly string[], argument: Argument | undefined): readonly string[] {

@@ -41,6 +41,9 @@ export const COMMAND_NAMES: Readonly<Record<string, readonly string[]>> = {
   status: ['cluster', 'health'],
   'topic consume': ['consume'],
   'topic produce': ['produce'],
+  'topic undelete': ['topic', 'restore'],
+  'topic undo': ['topic', 'restore'],
+  'topic recover': ['topic', 'restore'],
   'topic consumers': ['group', 'list'],
   'cluster list': ['broker', 'list'],
   'cluster logdirs': ['logdirs'],
@@ -107,6 +110,11 @@ export const OPTIONS: readonly (readonly [names: readonly string[], ours: string
   [['--to-offset'], '--to'],
   [['--time'], '--at'],
   [['--compression-codec'], '--compression'],
+  [['--property'], '--formatter-property'],
+  [['--property'], '--reader-property'],
+  [['--replica-assignment'], '--assignment'],
+  [['--owner-principal'], '--owner'],
+  [['--renewer-principal'], '--renewer'],
 ];
 
 /** Options whose value is part of the meaning, by command, with the words that replace both. */
@@ -114,7 +122,6 @@ export const CHOICES: Readonly<
   Record<string, Readonly<Record<string, (value: string) => readonly string[]>>>
 > = {
   consume: {
-    '--timeout-ms': () => ['--exit-at-end'],
     '--isolation-level': value => (value === 'read_committed' ? ['--read-committed'] : []),
   },
   // The first and the end offset are always shown.
@@ -122,6 +129,11 @@ export const CHOICES: Readonly<
     '--time': value => (['-1', '-2', 'latest', 'earliest'].includes(value) ? [] : ['--at', value]),
   },
   'cluster elect': { '--election-type': value => (/^unclean$/i.test(value) ? ['--unclean'] : []) },
+  'dump-log': { '--files': value => value.split(',') },
+  'token create': {
+    '--max-life-time-period': value =>
+      value === '-1' ? [] : ['--max-life', `${Math.ceil(Number(value) / 1000)}s`],
+  },
   logdirs: {
     '--topic-list': value => value.split(',').flatMap(topic => ['--topic', topic]),
     '--broker-list': value => ['--broker', value],
@@ -135,6 +147,7 @@ export const NEEDLESS: Readonly<Record<string, readonly string[]>> = {
   'cluster health': REDIRECTS.flatMap(({ options }) => options),
   'cluster elect': ['--all-topic-partitions'],
   'topic describe': ['-a', '-c', '-p', '-s', '--print-all', '--print-configs', '--print-partitions'],
+  'cluster reassign': ['--additional'],
   logdirs: ['--describe'],
 };
 
@@ -148,6 +161,11 @@ export const FLAGS: Readonly<Record<string, readonly string[]>> = {
   '--yes': ['--execute'],
   '-y': ['--execute'],
   '--force': ['--execute'],
+  '--deep-iteration': ['--records'],
+  '--print-data-log': ['--records', '--values'],
+  '--cluster-metadata-decoder': ['--records', '--values', '--decode', 'cluster-metadata'],
+  '--offsets-decoder': ['--records', '--values', '--decode', 'offsets'],
+  '--transaction-log-decoder': ['--records', '--values', '--decode', 'transaction-log'],
   '--verify': ['--list'],
   '--no-confirm': ['--execute'],
   '-q': [],

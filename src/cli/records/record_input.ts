@@ -1,6 +1,8 @@
 import type { ProducerRecord } from '../../client/producer/delivery.ts';
+import { failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { Misuse } from '../exit_codes.ts';
+import type { LineReader } from './line_reader.ts';
 
 /** The limit for the text between two delimiters, which is much larger than any record that a broker accepts. */
 const MAX_PIECE_BYTES = 256 * 1024 * 1024;
@@ -42,6 +44,7 @@ export interface InputOptions {
   readonly topic: string;
   readonly key: Buffer | null;
   readonly keyDelimiter: Buffer | undefined;
+  readonly readLine?: LineReader | undefined;
   readonly partition: number | undefined;
   /** Whether a record in JSON goes to the partition that it names. */
   readonly keepsPartitions?: boolean;
@@ -67,12 +70,14 @@ export function pieceToRecord(piece: Buffer, options: InputOptions): ProducerRec
     key = piece.subarray(0, at);
     value = piece.subarray(at + keyDelimiter.length);
   }
-  if (areEmptyNull && value.length === 0) value = null;
+  const read = options.readLine?.(piece) ?? { value };
+  if (failed(read)) return read;
   return {
     topic,
     key,
-    value,
     headers,
+    ...read,
+    ...(areEmptyNull && read.value?.length === 0 && { value: null }),
     ...(partition !== undefined && { partition: asPartitionIndex(partition) }),
     ...(timestamp !== undefined && { timestamp }),
   };

@@ -28,6 +28,8 @@ import { FetchedRecords } from './fetched_records.ts';
 export interface ConsumedRecord extends Record, TopicPartition {
   /** The epoch of the leader that wrote the record. */
   readonly leaderEpoch: LeaderEpoch;
+  /** Set if the timestamp is the broker's. */
+  readonly isLogAppendTime?: true;
 }
 
 interface Assignment extends TopicPartition {
@@ -215,7 +217,12 @@ export class Consumer {
         state.finishRecords();
         return undefined;
       }
-      consumed.push({ ...target, ...record, leaderEpoch: records.epoch });
+      consumed.push({
+        ...target,
+        ...record,
+        leaderEpoch: records.epoch,
+        ...(records.isLogAppendTime && { isLogAppendTime: true }),
+      });
     }
     return undefined;
   }

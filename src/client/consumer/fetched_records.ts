@@ -35,6 +35,8 @@ export class FetchedRecords {
   #position: Offset;
   /** The leader epoch of the batch before the position. */
   #epoch: LeaderEpoch = asLeaderEpoch(-1);
+  /** Whether the broker has set the timestamps of that batch. */
+  isLogAppendTime = false;
 
   constructor(fetched: FetchedPartition) {
     this.#fetched = fetched;
@@ -86,6 +88,7 @@ export class FetchedRecords {
       );
     }
     this.#epoch = batch.partitionLeaderEpoch;
+    this.isLogAppendTime = batch.isLogAppendTime;
     if (this.#aborted.isAborted(batch) || batch.isControl || batch.lastOffset < this.#position)
       return undefined;
     const records = readRecords(batch, MAX_RECORD_BYTES);

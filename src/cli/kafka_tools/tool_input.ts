@@ -1,0 +1,87 @@
+/* The patterns and files with which Kafka's tools are told their topics and partitions. */
+import fs from 'node:fs';
+import type { ClusterClient } from '../../client/cluster_client.ts';
+import type { TopicMetadata } from '../../client/cluster_metadata.ts';
+import type { TopicPartition } from '../../client/topic_partition.ts';
+import { checkPattern, matcherOf } from '../../mirror/name_pattern.ts';
+import { type Failure, failed } from '../../model/failure.ts';
+import { fileText } from '../../model/file_text.ts';
+import { asPartitionIndex } from '../../model/ids.ts';
+import { findField } from '../../schema/json_text.ts';
+import { Misuse } from '../exit_codes.ts';
+import { allTopics } from '../find_topics.ts';
+
+/** The test for names of topics. In Kafka's patterns, commas are alternatives, and spaces and outer quotes do not count. */
+export function topicMatcher(text: string): ((name: string) => boolean) | Misuse {
+  const pattern = text.replaceAll(',', '|').replace(/ |^\s*["']+|["']+\s*$/g, '');
+  const problem = checkPattern(pattern, 'topics');
+  return problem === undefined ? matcherOf(pattern) : new Misuse(problem.message);
+}
+
+export async function matchingTopics(
+  client: ClusterClient,
+  pattern = '.*',
+): Promise<TopicMetadata[] | Failure> {
+  const matches = topicMatcher(pattern);
+  if (failed(matches)) return matches;
+  const topics = await allTopics(client);
+  return failed(topics) ? topics : topics.filter(({ name }) => matches(name));
+}
+
+export function readText(file: string): string | Misuse {
+  try {
+    return fileText(fs.readFileSync(file));
+  } catch (error) {
+    return new Misuse(`Cannot read ${file}: ${(error as Error).message}`);
+  }
+}
+
+export interface ListedPartition extends TopicPartition {
+  readonly offset: bigint | undefined;
+}
+
+/** Reads a file such as `{"partitions": [{"topic": "orders", "partition": 0, "offset": 5}]}`. */
+export function readPartitionFile(file: string): ListedPartition[] | Misuse {
+  const text = readText(file);
+  if (failed(text)) return text;
+  let list: unknown;
+  try {
+    list = (JSON.parse(text) as { partitions?: unknown } | null)?.partitions;
+  } catch (error) {
+    return new Misuse(`${file} is not valid JSON: ${(error as Error).message}`);
+  }
+  if (!Array.isArray(list)) return new Misuse(`${file} lacks the list "partitions"`);
+  const listed = new Map<string, ListedPartition>();
+  for (const [at, item] of list.entries()) {
+    const { offset, partition, topic } = (item ?? {}) as Record<string, unknown>;
+    const place = `Item ${at + 1} of "partitions" in ${file}`;
+    if (typeof topic !== 'string' || !Number.isInteger(partition) || (partition as number) < 0)
+      return new Misuse(`${place} needs a "topic" and the number of a "partition"`);
+    // A double lacks the last digits of a large offset.
+    const digits = Number.isSafeInteger(offset)
+      ? String(offset)
+      : findField(text, ['partitions', String(at), 'offset'], { isCompact: true })?.text;
+    if (digits !== undefined && !/^(-1|\d{1,18})$/.test(digits))
+      return new Misuse(`${place} has the "offset" ${digits}, which is not a whole number from -1 on`);
+    const key = `${topic}-${partition}`;
+    if (listed.has(key)) return new Misuse(`${file} has ${key} twice: remove one`);
+    listed.set(key, {
+      topic,
+      partition: asPartitionIndex(partition as number),
+      offset: digits === undefined ? undefined : BigInt(digits),
+    });
+  }
+  return [...listed.values()];
+}
+
+/** Partitions as the option `-t` of our commands has them: `orders:0,2`. */
+export function topicOptions(
+  partitions: readonly { readonly topic: string; readonly partition: number }[],
+): string[] {
+  const numbers = new Map<string, number[]>();
+  for (const { partition, topic } of partitions) {
+    if (!numbers.has(topic)) numbers.set(topic, []);
+    numbers.get(topic)!.push(partition);
+  }
+  return Array.from(numbers, ([topic, all]) => `${topic}:${all.join(',')}`);
+}
