@@ -33,10 +33,7 @@ export async function* exportMessages(
       if (record === undefined) break;
       if (request.filter !== undefined && !request.filter(record)) continue;
       found++;
-      text += line(
-        { ...messageView({ ...record, headers: [] }, shown), headers: wholeHeaders(record) },
-        record,
-      );
+      text += line({ ...messageView(record, shown), headers: wholeHeaders(record) }, record);
       if (text.length < PIECE_CHARACTERS) continue;
       yield text;
       text = '';
