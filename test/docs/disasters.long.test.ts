@@ -17,7 +17,7 @@ import { freePort } from '../support/cluster_port.ts';
 import { run } from '../support/command_line.ts';
 import { Workplace } from '../support/node_process.ts';
 import { until } from '../support/until.ts';
-import { PlayMachine } from './play_machine.ts';
+import { followOn, PlayMachine } from './play_machine.ts';
 import { readSteps } from './steps_of_document.ts';
 
 const DOCUMENT = 'docs/operations/disaster-recovery.md';
@@ -146,14 +146,7 @@ test(`the procedures of ${DOCUMENT}`, {
   const steps = readSteps(fs.readFileSync(DOCUMENT, 'utf8'));
   const follow = async (heading: string) => {
     assert.equal(steps[0]?.heading, heading);
-    while (steps[0]?.heading === heading) {
-      const step = steps.shift()!;
-      await Promise.all(
-        machines
-          .filter(({ name }) => step.block.info.includes(name))
-          .map(machine => machine.follow(step, DOCUMENT)),
-      );
-    }
+    while (steps[0]?.heading === heading) await followOn(machines, steps.shift()!, DOCUMENT);
   };
   const isWhole = async () =>
     /3 of 3 serve.*Under-replicated +0/s.test((await admin('cluster', 'health')).stdout);
@@ -179,7 +172,7 @@ test(`the procedures of ${DOCUMENT}`, {
   await Promise.all(machines.slice(1).map(machine => machine.stop('SIGKILL')));
   for (const machine of machines.slice(1)) await machine.run('rm -rf /srv/disk1/odradek /var/lib/odradek');
 
-  assert.equal(steps[0]!.block.text.split('\n').length, 3);
+  assert.equal(steps[0]!.block.text.match(/^[^#]/gm)?.length, 3);
   await follow('The majority is lost');
   await load.progress();
   await load.end();

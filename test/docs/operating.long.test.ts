@@ -1,10 +1,10 @@
 /*
  * Runs the procedures of the manual, page after page, on emulated machines (play_machine.ts).
  *
- *   ```sh on log1, log2          commands that end with success, on each of the machines
- *   ```sh on log1 again          commands that a reader repeats until they succeed and show what is below them
- *   ```properties FILE on log1   a file of the machine
- *   ```text                      what the block before it prints
+ *   ```sh           commands that end with success, on each machine of the first line: # On log1 and log2
+ *   ```sh again     commands that a reader repeats until they succeed and show what is below them
+ *   ```properties   the file of the first line: # /etc/FILE on log1
+ *   ```text         what the block before it prints
  */
 
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ import { after, before, describe, test } from 'node:test';
 import { CONTROLLERS_ABOVE, HTTP_BELOW } from '../../src/cluster/local_layout.ts';
 import { clusterPort } from '../support/cluster_port.ts';
 import { Workplace } from '../support/node_process.ts';
-import { PlayMachine } from './play_machine.ts';
+import { followOn, PlayMachine } from './play_machine.ts';
 import { readSteps } from './steps_of_document.ts';
 
 const PAGES = [
@@ -64,13 +64,10 @@ describe('the procedures of the manual', {
 
   for (const { page, step } of steps) {
     const { block } = step;
-    test(`${page}, line ${block.line}: ${block.text.split('\n')[0]}`, async context => {
+    test(`${page}, line ${block.line}: ${block.text.split('\n')[1]}`, async context => {
       if (hasFailed) return context.skip('a step before it failed');
       hasFailed = true;
-      const [, kind, , names] = /^(sh|properties (\S+)) on (log\d(?:, log\d)*)(?: again)?$/.exec(block.info)!;
-      const chosen = names!.split(', ').map(name => machines.get(name)!);
-      if (kind === 'sh') await Promise.all(chosen.map(machine => machine.follow(step, page)));
-      else for (const machine of chosen) machine.writeFile(kind!.split(' ')[1]!, block.text);
+      await followOn([...machines.values()], step, page);
       hasFailed = false;
     });
   }

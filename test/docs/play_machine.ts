@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { until } from '../support/until.ts';
-import { patternOf, type Step } from './steps_of_document.ts';
+import { patternOf, placeOf, type Step } from './steps_of_document.ts';
 
 /** The folders that each machine of docs/deployment/systemd.md has of its own: everything else is this machine's. */
 const OWN_FOLDERS = /(?<![\w./-])\/(etc|opt|srv|usr\/local|var)\//g;
@@ -173,6 +173,17 @@ export class PlayMachine {
       .map(disk => path.join(disks, disk, 'odradek'))
       .filter(folder => fs.existsSync(folder));
   }
+}
+
+/** Does a step on the machines that its first line names. */
+export async function followOn(machines: readonly PlayMachine[], step: Step, document: string): Promise<void> {
+  const { line, text } = step.block;
+  const place = placeOf(step.block);
+  assert.ok(place !== undefined, `Line ${line} of ${document} names no machine`);
+  const chosen = machines.filter(({ name }) => place.machines.includes(name));
+  assert.equal(chosen.length, place.machines.length, `Line ${line} of ${document} names an unknown machine`);
+  if (place.file === undefined) await Promise.all(chosen.map(machine => machine.follow(step, document)));
+  else for (const machine of chosen) machine.writeFile(place.file, text);
 }
 
 interface PlayMachineOptions {

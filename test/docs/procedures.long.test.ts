@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { CONTROLLERS_ABOVE, HTTP_BELOW } from '../../src/cluster/local_layout.ts';
 import { freePort } from '../support/cluster_port.ts';
 import { Workplace } from '../support/node_process.ts';
-import { PlayMachine } from './play_machine.ts';
+import { followOn, PlayMachine } from './play_machine.ts';
 import { readSteps } from './steps_of_document.ts';
 
 const ON_LINUX = { skip: process.platform !== 'linux' && 'the procedures are for Linux' };
@@ -41,13 +41,7 @@ async function install(context: TestContext, folder: string): Promise<Machines> 
 }
 
 async function follow(machines: Machines, page: string): Promise<void> {
-  for (const step of stepsOf(page)) {
-    const { info, text } = step.block;
-    const chosen = Object.values(machines).filter(({ name }) => info.includes(name));
-    assert.ok(chosen.length > 0, info);
-    if (info.startsWith('sh')) await Promise.all(chosen.map(machine => machine.follow(step, page)));
-    else chosen[0]!.writeFile(info.split(' ')[1]!, text);
-  }
+  for (const step of stepsOf(page)) await followOn(Object.values(machines), step, page);
 }
 
 /** Repeats the commands until they print the text. */

@@ -10,8 +10,23 @@ export interface Block {
 /** Something that a reader does, with what the document says it prints. */
 export interface Step {
   readonly block: Block;
-  readonly heading: string;
-  readonly expected: readonly Block[];
+  readonly heading: string;  readonly expected: readonly Block[];
+}
+
+/** Where a block belongs. */
+export interface Place {
+  readonly machines: readonly string[];
+  /** The file that the block is the content of; undefined for commands. */
+  readonly file: string | undefined;
+}
+
+const MACHINE = '(?:log\\d|the workstation)';
+const PLACE = new RegExp(`^# (?:On|(/\\S+) on) (${MACHINE}(?:(?:, | and )${MACHINE})*)\\n`);
+
+/** The place in a block's first line, which rendered Markdown shows: `# On log1 and log2`, or `# /etc/FILE on log1`. */
+export function placeOf({ text }: Block): Place | undefined {
+  const [, file, names] = PLACE.exec(text) ?? [];
+  return names === undefined ? undefined : { machines: names.replace('the ', '').split(/, | and /), file };
 }
 
 /** The steps of a document in their order: each block is one, and the blocks of `text` after it are what it prints. */
