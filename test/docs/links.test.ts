@@ -56,6 +56,13 @@ test('the pages that 0.1.0 names forward to their successors', () => {
   }
 });
 
+test('only the page about 0.1.0 names commits', () => {
+  const naming = ['README.md', ...globSync('docs', '.md')].filter(page =>
+    /\b(?=\d*[a-f])(?=[a-f]*\d)[\da-f]{7,40}\b/.test(fs.readFileSync(page, 'utf8')),
+  );
+  assert.deepEqual(naming.map(path.normalize), [path.normalize('docs/operations/release-0.1.md')]);
+});
+
 test('every page of the manual is in an index', () => {
   const listed = new Set([
     ...OLD_PAGES,

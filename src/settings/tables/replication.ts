@@ -42,7 +42,7 @@ export const REPLICATION_SETTINGS = table({
   'default.replication.factor': int(1, {
     atLeast: 1,
     importance: 'medium',
-    doc: 'Replication factor of a new topic, if the request does not name one. If this is not set, a topic gets as many replicas as there are machines with brokers, at most 3; topics with 3 replicas get min.insync.replicas=2. In clusters that the early build 932f649 created, it gets 1.',
+    doc: 'Replication factor of a new topic, if the request does not name one. If this is not set, a topic gets as many replicas as there are machines with brokers, at most 3; topics with 3 replicas get min.insync.replicas=2. In clusters that Kafka created, it gets 1.',
   }),
   'topic.defaults.by.size': list('', {
     importance: 'low',
