@@ -176,7 +176,7 @@ export class BackupCoordinator {
   async #copyCut(writer: ManifestWriter, round: Round, cutMs: number): Promise<Failure | undefined> {
     const parts = this.#parts;
     if (currentLayout(parts).digest !== round.layout.digest)
-      return obstacle('Topics or leaders changed during the cut');
+      return obstacle('Topics or leaders changed while a restore point was being made');
     const failure = await this.#copy(writer, round, {
       brokerIds: round.layout.brokerIds,
       isConsistent: true,

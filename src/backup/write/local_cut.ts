@@ -124,7 +124,7 @@ export class LocalCut {
   release(digest: number): Failure | undefined {
     const hold = this.#hold;
     if (hold?.release() !== true)
-      return obstacle('the cut took longer than commits may wait: a broker or the network is slow');
+      return obstacle('the restore point took longer than commits may wait: a broker or the network is slow');
     const { shards } = this.#parts.transactions;
     const isSame =
       hold.running.shards.every(shard => shards.includes(shard)) &&

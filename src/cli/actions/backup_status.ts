@@ -13,8 +13,8 @@ import { type Column, facts, table, titled } from '../output/blocks.ts';
 import { formatCount, formatSize, formatTime } from '../output/units.ts';
 import type { Action } from '../run_action.ts';
 
-/** A round fails now and then, as when a leader changes. The backup is stuck if that has lasted for this long. */
-const STUCK_MS = 60_000;
+/** A round fails now and then, as when a leader changes. The backup is stalled if that has lasted for this long. */
+const STALLED_MS = 60_000;
 
 const GAP_COLUMNS: readonly Column<Gap>[] = [
   { header: 'PARTITION', value: gap => `${gap.topic}-${gap.partition}` },
@@ -58,7 +58,7 @@ export const backupStatus: Action<[url: string | undefined], object> = async (co
       : [titled('Deleted before their backup', table(GAP_COLUMNS, gaps, { empty: '' }))]),
   );
   const isEmpty = newest === undefined || (newest.topicCount === 0 && status.topicsProblem !== '');
-  return isEmpty || (problem !== '' && ageMs > STUCK_MS) ? ExitCode.failed : undefined;
+  return isEmpty || (problem !== '' && ageMs > STALLED_MS) ? ExitCode.failed : undefined;
 };
 
 async function askCluster(context: CommandContext): Promise<BackupStatus | Failure> {
@@ -81,7 +81,7 @@ async function readStore(store: BackupStore): Promise<BackupStatus | Failure> {
   if (failed(oldest)) return oldest;
   const { sequence, sizeBytes, timeMs, topicCount } = newest ?? head;
   const ageMs = store.clock.nowMs() - timeMs;
-  if (newest !== undefined && ageMs < -STUCK_MS)
+  if (newest !== undefined && ageMs < -STALLED_MS)
     return new Failure(
       Errors.INVALID_TIMESTAMP,
       `The newest restore point at ${store.url} is dated ${formatTime(timeMs)}, in the future, so its age is unknown: check the clocks`,

@@ -8,7 +8,7 @@ export function declareBackup(program: Command, session: Session): void {
   runs(
     session,
     withConnection(backup.command('status [url]')).description(
-      'show the restore points of the cluster, or with a URL those in a store; fails if there are none, or the backup is stuck',
+      'show the restore points of the cluster, or with a URL those in a store; fails if there are none, or the backup is stalled',
     ),
     async () => (await import('../actions/backup_status.ts')).backupStatus,
   );

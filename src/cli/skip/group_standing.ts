@@ -67,7 +67,7 @@ function checkMembers(
 function shareGroup(groupId: string): Failure {
   return new Failure(
     Errors.INVALID_REQUEST,
-    `"${groupId}" is a share group, which no record can block: it gives a record up after share.delivery.count.limit deliveries. To keep such records, set a dead letter queue: "odradek config set ${shellWord(`group/${groupId}`)} errors.deadletterqueue.topic.name=dlq.NAME"`,
+    `"${groupId}" is a share group, which no record can block: it gives a record up after share.delivery.count.limit deliveries. To keep such records, set a dead-letter topic: "odradek config set ${shellWord(`group/${groupId}`)} errors.deadletterqueue.topic.name=dlq.NAME"`,
   );
 }
 

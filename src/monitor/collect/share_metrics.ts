@@ -139,9 +139,9 @@ function labelsOf({ groupId: group, partition: { index, topic } }: SharePartitio
 
 function* deadLetterMetrics({ deadLetterCounts }: SharePartitions): Iterable<MetricFamily> {
   const families = [
-    ['records', 'recordcount', 'Records that were written to the dead letter queue of the group.'],
-    ['requests', 'totalproducerequests', 'Attempts to write to the dead letter queue of the group.'],
-    ['failures', 'failedproducerequests', 'Writes to the dead letter queue that failed for good.'],
+    ['records', 'recordcount', 'Records that were written to the dead-letter topic of the group.'],
+    ['requests', 'totalproducerequests', 'Attempts to write to the dead-letter topic of the group.'],
+    ['failures', 'failedproducerequests', 'Writes to the dead-letter topic that failed for good.'],
   ] as const;
   for (const [counter, name, help] of families) {
     yield counters(

@@ -82,11 +82,11 @@ export const GROUP_SETTINGS = table({
   }),
   'errors.deadletterqueue.topic.name': string('', {
     importance: 'medium',
-    doc: 'Dead letter queue: the topic for records that the group could not process; empty for none. It needs level 2 of the feature share.version.',
+    doc: 'Dead-letter topic for records that the group could not process; empty for none. It needs level 2 of the feature share.version.',
   }),
   'errors.deadletterqueue.copy.record.enable': boolean(false, {
     importance: 'medium',
-    doc: 'Whether records are copied to the dead-letter queue whole, or only described there.',
+    doc: 'Whether records are copied to the dead-letter topic whole, or only described there.',
   }),
   'streams.session.timeout.ms': int(45_000, {
     atLeast: 1,

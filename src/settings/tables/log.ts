@@ -103,7 +103,7 @@ export const LOG_SETTINGS = table({
     ours: true,
     importance: 'high',
     update: 'cluster-wide',
-    doc: 'How long deleted topics, and records cut by DeleteRecords or a lowered retention, can be restored with `odradek topic restore NAME`. 0 erases them at once, and empties the trash. The value of the active controller counts.',
+    doc: 'How long deleted topics, and records trimmed by DeleteRecords or a lowered retention, can be restored with `odradek topic restore NAME`. 0 erases them at once, and empties the trash. The value of the active controller counts.',
   }),
   'trash.max.bytes': long(-1, {
     atLeast: -1,

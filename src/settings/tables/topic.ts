@@ -230,7 +230,7 @@ export const TOPIC_SETTINGS = table({
   }),
   'errors.deadletterqueue.group.enable': boolean(false, {
     importance: 'medium',
-    doc: 'Whether share groups may use this topic as their dead-letter queue.',
+    doc: 'Whether share groups may use this as their dead-letter topic.',
   }),
   'confluent.key.schema.validation': validation('key'),
   'confluent.value.schema.validation': validation('value'),

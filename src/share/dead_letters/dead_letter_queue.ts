@@ -94,7 +94,7 @@ export class DeadLetterQueue {
         continue;
       }
       counts.failures++;
-      logger.error('Records that a share group has given up are not in its dead letter queue', {
+      logger.error('Records that a share group has given up are not in its dead-letter topic', {
         group: given.groupId,
         partition: given.partition.name,
         firstOffset: given.first,
@@ -163,13 +163,13 @@ export class DeadLetterQueue {
     const { cluster, rules } = this.#options;
     const { mayCreate, prefix } = rules();
     if (!name.startsWith(prefix) || name.startsWith('__')) {
-      const text = `The name of a dead letter queue must begin with ${prefix}, which ${name} does not: see errors.deadletterqueue.topic.name.prefix`;
+      const text = `The name of a dead-letter topic must begin with ${prefix}, which ${name} does not: see errors.deadletterqueue.topic.name.prefix`;
       return new Failure(Errors.INVALID_TOPIC_EXCEPTION, text);
     }
     const topic = cluster.topic(name);
     if (topic?.isAllowed === true) return topic;
     if (topic !== undefined) {
-      const text = `${name} is not a dead letter queue: set errors.deadletterqueue.group.enable=true for the topic`;
+      const text = `${name} is not a dead-letter topic: set errors.deadletterqueue.group.enable=true for the topic`;
       return new Failure(Errors.INVALID_CONFIG, text);
     }
     const failure = mayCreate ? await cluster.create(name) : undefined;
