@@ -5,8 +5,14 @@ const HEAD = `# Commands
 
 This page lists all commands. \`npm run docs -- cli\` generates it from the help texts that \`odradek COMMAND --help\` prints.
 
-The commands use Kafka's protocol, so they also work with Apache Kafka. \`alert\` uses the HTTP API
-of the nodes instead, and \`schema\` that of a schema registry.
+Most commands use only Kafka's protocol, so they also work with Apache Kafka. These don't:
+
+| commands | need |
+|---|---|
+| \`topic trash\`, \`topic restore\`, \`backup restore\`, \`backup status\` without a URL, \`mirror\`, \`cluster accept-loss\` | Odradek's [own calls](apis.md#odradeks-own-calls). The source of a mirror may be Kafka |
+| \`alert\` | the HTTP API of Odradek's nodes |
+| \`schema\` | a schema registry with Confluent's API |
+| \`cluster recover\` | the files of stopped nodes |
 
 ## Common options
 

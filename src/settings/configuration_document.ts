@@ -42,8 +42,13 @@ const HEAD = `# Settings
 This page is generated from \`src/settings/tables/\` by \`npm run docs -- configuration\`.
 
 Settings have Kafka's names, types, defaults and ranges. **Odradek** marks settings that Kafka does not have. A few defaults differ:
-\`process.roles\`, \`node.id\`, \`listeners\`, \`controller.listener.names\` and \`log.dir\`, so that a single node starts without any
-configuration, and \`broker.heartbeat.interval.ms\` and \`broker.session.timeout.ms\`, so that a dead broker is noticed sooner.
+
+- \`process.roles\`, \`node.id\`, \`listeners\`, \`controller.listener.names\` and \`log.dir\`, so that a single node starts without any
+  configuration;
+- \`broker.heartbeat.interval.ms\`, \`broker.session.timeout.ms\` and \`controller.quorum.fetch.timeout.ms\`, so that a dead node is
+  noticed sooner;
+- \`max.connections\`, \`max.connections.per.ip\` and \`max.connection.creation.rate\`, which Kafka leaves unlimited;
+- \`default.replication.factor\` and \`min.insync.replicas\`, which [follow the size of the cluster](../concepts/replication.md) unless they are set.
 
 A setting can be set in several places. The last of these has precedence:
 

@@ -176,7 +176,11 @@ export class PlayMachine {
 }
 
 /** Does a step on the machines that its first line names. */
-export async function followOn(machines: readonly PlayMachine[], step: Step, document: string): Promise<void> {
+export async function followOn(
+  machines: readonly PlayMachine[],
+  step: Step,
+  document: string,
+): Promise<void> {
   const { line, text } = step.block;
   const place = placeOf(step.block);
   assert.ok(place !== undefined, `Line ${line} of ${document} names no machine`);

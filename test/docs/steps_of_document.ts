@@ -10,7 +10,8 @@ export interface Block {
 /** Something that a reader does, with what the document says it prints. */
 export interface Step {
   readonly block: Block;
-  readonly heading: string;  readonly expected: readonly Block[];
+  readonly heading: string;
+  readonly expected: readonly Block[];
 }
 
 /** Where a block belongs. */

@@ -65,7 +65,9 @@ export class LogCopier {
       const { index, topicId } = order.state;
       const cut = this.#cut.partitions.get(chainKey({ topicId, index }));
       if (cut === undefined)
-        copies.push(unchangedCopy(order.state, `partition ${index} of topic ${topicId} is not in this restore point`));
+        copies.push(
+          unchangedCopy(order.state, `partition ${index} of topic ${topicId} is not in this restore point`),
+        );
       else if (!this.#isCurrent(order, cut)) {
         const { cleanupPolicy, retentionMs } = cut.log.config;
         tasks.push({

@@ -25,7 +25,7 @@ export const REPLICATION_SETTINGS = table({
     importance: 'low',
     ours: true,
     hidden: true,
-    doc: 'Written by the controller: the times at which the topics of a mirror were last level with their source.',
+    doc: 'Written by the controller: the times at which the topics of a mirror had last caught up with their source.',
   }),
   'mirror.topic': string('', {
     importance: 'low',
