@@ -2,6 +2,7 @@ import { asNodeId, type NodeId } from '../model/ids.ts';
 import { formatHostPort, type HostPort, type QuorumVoter } from './address.ts';
 import { checkBrokerRules } from './broker_rules.ts';
 import { type ResolvedListeners, resolveListeners } from './listeners.ts';
+import { ownControllerSecurity } from './own_controller_security.ts';
 import { checkRoles, isQuorumConfigured } from './role_rules.ts';
 import { TLS_SETTINGS } from './tables/tls.ts';
 import { BROKER_SETTINGS, type BrokerSettingName, camelCase, type Typed, type Values } from './tables.ts';
@@ -160,8 +161,11 @@ export function withOwnController(properties: Properties): Properties {
   const { values } = readValues(QUORUM_SETTINGS, properties);
   const [own, ...others] = values['controller.listener.names'];
   if (others.length > 0 || listeners.some(({ name }) => name === own!.toUpperCase())) return properties;
-  const port = values['num.brokers'] === 1 ? 0 : Math.max(...listeners.map(each => each.port)) + 1;
-  return new Map([...properties, ['listeners', `${text},${own}://127.0.0.1:${port}`]]);
+  const isAlone = values['num.brokers'] === 1;
+  const port = isAlone ? 0 : Math.max(...listeners.map(each => each.port)) + 1;
+  // Further brokers read the user's settings, and would not know derived ones.
+  const security = isAlone ? ownControllerSecurity(properties, own!) : [];
+  return new Map([...properties, ...security, ['listeners', `${text},${own}://127.0.0.1:${port}`]]);
 }
 
 /**

@@ -40,3 +40,37 @@ test('the file may be gone after the first start', () => {
   const gone = path.join(folder, 'gone');
   assert.match(String(firstAdmin({ KAFKA_FIRST_ADMIN_FILE: gone })), /there is no file .*gone/);
 });
+
+test("the JAAS file that Bitnami's image writes stands for a mounted one, or for the variables", {
+  skip: process.platform !== 'linux' && 'the image runs on Linux',
+}, () => {
+  const users = (jaasFile: string, more: NodeJS.ProcessEnv = {}) => {
+    const read = readConfiguration(
+      { override: [] },
+      {
+        ODRADEK_IMAGE: '1',
+        KAFKA_LOG_DIRS: folder,
+        KAFKA_MOUNTED_CONF_DIR: folder,
+        KAFKA_CFG_LISTENERS: 'SASL_PLAINTEXT://:9092,PLAINTEXT://127.0.0.1:9094',
+        KAFKA_CFG_SASL_ENABLED_MECHANISMS: 'PLAIN',
+        KAFKA_CLIENT_USERS: 'ann',
+        KAFKA_CLIENT_PASSWORDS: 'of-ann',
+        KAFKA_OPTS: `-Djava.security.auth.login.config=${jaasFile}`,
+        ...more,
+      },
+    );
+    if (!('settings' in read)) return read.map(({ message }) => message).join();
+    return [...read.settings.listeners[0]!.sasl!.plainUsers.keys()].join();
+  };
+  const generated = '/opt/bitnami/kafka/config/kafka_jaas.conf';
+  assert.equal(users(generated), 'ann');
+  assert.equal(users('/opt/bitnami/kafka/conf/kafka_jaas.conf'), 'ann');
+  assert.match(users(generated, { KAFKA_CLIENT_USERS: '', KAFKA_CLIENT_PASSWORDS: '' }), /has no users/);
+  assert.match(users(generated, { ODRADEK_IMAGE: '' }), /Cannot read the JAAS file/);
+  assert.match(users(path.join(folder, 'forgotten.conf')), /Cannot read the JAAS file/);
+  fs.writeFileSync(
+    path.join(folder, 'kafka_jaas.conf'),
+    'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_bob="of-bob"; };',
+  );
+  assert.equal(users(generated), 'bob');
+});

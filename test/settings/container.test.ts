@@ -121,3 +121,70 @@ test('variables without an effect are named, without their values', () => {
   ]);
   assert.match(imageOnlyWarnings(variables).join(), /image: KAFKA_CLIENT_PASSWORDS$/);
 });
+
+const WITH_ZOOKEEPER = {
+  KAFKA_BROKER_ID: '1',
+  KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181',
+  KAFKA_ADVERTISED_LISTENERS: 'INSIDE://kafka:29092,OUTSIDE://localhost:9092',
+  KAFKA_INTER_BROKER_LISTENER_NAME: 'INSIDE',
+};
+const withProtocols = (inside: string, more: Texts = {}) =>
+  inImage({
+    ...WITH_ZOOKEEPER,
+    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: `INSIDE:${inside},OUTSIDE:PLAINTEXT`,
+    ...more,
+  }).settings.listeners;
+
+test('a file for ZooKeeper gets a controller listener on loopback', () => {
+  assert.deepEqual(
+    withProtocols('PLAINTEXT').map(({ host, name, securityProtocol }) => [name, host, securityProtocol]),
+    [
+      ['INSIDE', '', 'PLAINTEXT'],
+      ['OUTSIDE', '', 'PLAINTEXT'],
+      ['CONTROLLER', '127.0.0.1', 'PLAINTEXT'],
+    ],
+  );
+  const withoutMap = inImage({ KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka:9092,SSL://kafka:9093' });
+  assert.equal(withoutMap.settings.listeners[2]!.securityProtocol, 'PLAINTEXT');
+});
+
+test('that listener asks for the certificates and passwords of the inter-broker listener', () => {
+  const [inside, , controller] = withProtocols('SASL_SSL', {
+    KAFKA_LISTENER_NAME_INSIDE_SSL_CLIENT_AUTH: 'required',
+    KAFKA_LISTENER_NAME_INSIDE_SSL_KEYSTORE_LOCATION: '/inside.p12',
+    KAFKA_INTER_BROKER_PASSWORD: 'of-brokers',
+  });
+  assert.equal(controller!.securityProtocol, 'SASL_SSL');
+  assert.equal(controller!.tls?.clientAuth, 'required');
+  assert.deepEqual([...controller!.sasl!.plainUsers], [['user', 'of-brokers']]);
+  assert.deepEqual([controller!.tls, controller!.sasl], [inside!.tls, inside!.sasl]);
+});
+
+test('a controller listener that the file names gets no protocol by default', () => {
+  const listeners = 'INSIDE://:29092,OUTSIDE://:9092,CONTROLLER://:9093';
+  assert.throws(
+    () => withProtocols('SSL', { KAFKA_LISTENERS: listeners }),
+    /CONTROLLER, which has no security protocol/,
+  );
+});
+
+test("the host names and ports of wurstmeister's image are the listener's", () => {
+  const addresses = (variables: Texts) => {
+    const { properties } = inImage({ KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181', ...variables });
+    return `${properties.get('listeners')!.split(',')[0]} ${properties.get('advertised.listeners')}`;
+  };
+  const named = { KAFKA_ADVERTISED_HOST_NAME: 'kafka' };
+  for (const [variables, expected] of [
+    [named, 'PLAINTEXT://:9092 PLAINTEXT://kafka:9092'],
+    [{ ...named, KAFKA_ADVERTISED_PORT: '32181' }, 'PLAINTEXT://:9092 PLAINTEXT://kafka:32181'],
+    [{ ...named, KAFKA_PORT: '9094' }, 'PLAINTEXT://:9094 PLAINTEXT://kafka:9094'],
+    [{ ...named, KAFKA_PORT: 'tcp://10.0.0.1:9094' }, 'PLAINTEXT://:9092 PLAINTEXT://kafka:9092'],
+    [{ ...named, KAFKA_LISTENERS: 'PLAINTEXT://0.0.0.0:1' }, 'PLAINTEXT://0.0.0.0:1 PLAINTEXT://kafka:1'],
+    [{ ...named, KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://own:1' }, 'PLAINTEXT://:1 PLAINTEXT://own:1'],
+    [{ KAFKA_HOST_NAME: '127.0.0.1' }, 'PLAINTEXT://127.0.0.1:9092 PLAINTEXT://127.0.0.1:9092'],
+  ] as const) {
+    assert.equal(addresses(variables), expected);
+  }
+  assert.throws(() => addresses({ ...named, KAFKA_ADVERTISED_PORT: 'high' }), /KAFKA_ADVERTISED_PORT/);
+  assert.throws(() => addresses({ ...named, KAFKA_SECURITY_INTER_BROKER_PROTOCOL: 'SSL' }), /not advertised/);
+});

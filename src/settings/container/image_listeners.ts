@@ -5,6 +5,7 @@ import { splitList } from '../setting.ts';
 import type { ImageContext } from './image_context.ts';
 
 const VOTERS = 'controller.quorum.voters';
+const CLIENT_PORT = 9092;
 const CONTROLLER_PORT = 9093;
 
 const nodeIdOf = (context: ImageContext) =>
@@ -26,6 +27,36 @@ export function addInitialControllers(context: ImageContext): void {
   }
 }
 
+/** The host names and ports that Kafka had before `listeners`, as in the files for wurstmeister's image. */
+export function addOldAddresses(context: ImageContext): void {
+  if (context.setting('advertised.listeners') !== undefined) return;
+  // With other listeners, these variables would not say which one they mean.
+  const listeners = context.list('listeners').map(parseListenerAddress);
+  if (listeners.some(listener => listener?.name !== 'PLAINTEXT')) return;
+  const [own] = listeners;
+  // Kubernetes sets KAFKA_PORT=tcp://… for a service named kafka.
+  const portIn = (variable: string) => {
+    const text = context.variable(variable);
+    return text?.startsWith('tcp://') ? undefined : text;
+  };
+  const address = (host: string, port: string) =>
+    `PLAINTEXT://${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const host = own === undefined ? context.variable('KAFKA_HOST_NAME') : own.host;
+  const port = own === undefined ? portIn('KAFKA_PORT') : String(own.port);
+  const advertisedHost = context.variable('KAFKA_ADVERTISED_HOST_NAME');
+  const advertisedPort = portIn('KAFKA_ADVERTISED_PORT');
+  const isBound = own === undefined && (host ?? port) !== undefined;
+  if (!isBound && (advertisedHost ?? advertisedPort) === undefined) return;
+  const ownPort = port ?? String(CLIENT_PORT);
+  context.setDefault('listeners', address(host ?? '', ownPort), 'KAFKA_HOST_NAME and KAFKA_PORT');
+  const reachable = host === undefined || ['', '0.0.0.0', '::'].includes(host) ? 'localhost' : host;
+  context.setDefault(
+    'advertised.listeners',
+    address(advertisedHost ?? reachable, advertisedPort ?? ownPort),
+    'KAFKA_ADVERTISED_HOST_NAME and KAFKA_ADVERTISED_PORT',
+  );
+}
+
 /** Listens on all interfaces, at the advertised ports. @param isAlone whether the node is its own quorum */
 export function addListeners(context: ImageContext, isAlone: boolean): void {
   context.setDefault('http.listeners', 'http://:9080');
@@ -35,7 +66,7 @@ export function addListeners(context: ImageContext, isAlone: boolean): void {
   const roles = context.list('process.roles', 'broker,controller');
   const advertised = context.list('advertised.listeners').flatMap(text => parseListenerAddress(text) ?? []);
   const ports = new Map(advertised.map(({ name, port }) => [name, port]));
-  if (ports.size === 0 && roles.includes('broker')) ports.set('PLAINTEXT', 9092);
+  if (ports.size === 0 && roles.includes('broker')) ports.set('PLAINTEXT', CLIENT_PORT);
   const [controller = 'CONTROLLER'] = context.controllerListeners;
   if (!isAlone && roles.includes('controller') && !ports.has(controller)) {
     const voters = context.list(VOTERS).map(parseQuorumVoter);

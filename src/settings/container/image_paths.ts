@@ -8,6 +8,8 @@ const DATA_DIRECTORIES = [
   { path: '/bitnami/kafka/data', mounts: ['/bitnami', '/bitnami/kafka', '/bitnami/kafka/data'] },
   ...['/tmp/kraft-combined-logs', '/tmp/kafka-logs', DEFAULT_DATA].map(path => ({ path, mounts: [path] })),
 ];
+/** The JAAS file that Bitnami's image copies from a mounted one, or else writes from its variables. */
+export const GENERATED_JAAS_FILE = /^\/opt\/bitnami\/kafka\/(config|conf)\/kafka_jaas\.conf$/;
 export const CONFIG_FOLDER_VARIABLE = 'KAFKA_MOUNTED_CONF_DIR';
 
 export function configFolders(environment: Environment): readonly string[] {

@@ -8,7 +8,7 @@ import { isQuorumConfigured } from '../role_rules.ts';
 import type { Properties } from '../values.ts';
 import { CLUSTER_ID_VARIABLES, clusterId } from './cluster_id.ts';
 import { type Environment, ImageContext, type ImageFiles } from './image_context.ts';
-import { addInitialControllers, addListeners } from './image_listeners.ts';
+import { addInitialControllers, addListeners, addOldAddresses } from './image_listeners.ts';
 import { addDataDirectory, CONFIG_FOLDER_VARIABLE, configFolders } from './image_paths.ts';
 import { addTls } from './image_tls.ts';
 import { addUsers } from './image_users.ts';
@@ -48,6 +48,7 @@ export function imageSettings(
       'This node is a cluster of its own, because it does not use ZooKeeper: set KAFKA_CONTROLLER_QUORUM_VOTERS to join other nodes',
     );
   }
+  if (isAlone) addOldAddresses(context);
   addListeners(context, isAlone);
   addTls(context, configFolders(environment));
   if (hasJaasFile) context.used.add('KAFKA_OPTS');
