@@ -14,6 +14,15 @@ import { Misuse } from './exit_codes.ts';
 
 type Writable<T> = { -readonly [Key in keyof T]?: T[Key] };
 
+/** The nodes' HTTP API, with the texts as the user gave them. */
+export interface HttpSettings {
+  readonly url?: string;
+  /** `name:password`. */
+  readonly userInfo?: string;
+  readonly truststoreLocation?: string;
+  readonly truststorePassword?: string;
+}
+
 /** The client settings of the user, by the part of the client that they belong to. */
 export interface ClientSettings {
   bootstrapServers: readonly Endpoint[];
@@ -27,6 +36,7 @@ export interface ClientSettings {
   readonly consumer: Writable<ConsumerOptions>;
   /** The Schema Registry with whose schemas records are decoded. */
   readonly registry: Writable<RegistrySettings>;
+  readonly http: Writable<HttpSettings>;
   readonly group: Writable<Omit<GroupOptions, 'groupId' | 'topics' | 'assignors' | 'consumer'>>;
 }
 
@@ -169,6 +179,18 @@ const KEYS: Readonly<Record<string, Take>> = {
   'schema.registry.ssl.truststore.password': word(({ registry }, text) => {
     registry.schemaRegistrySslTruststorePassword = text;
   }),
+  'http.url': word(({ http }, text) => {
+    http.url = text;
+  }),
+  'http.basic.auth.user.info': word(({ http }, text) => {
+    http.userInfo = text;
+  }),
+  'http.ssl.truststore.location': word(({ http }, text) => {
+    http.truststoreLocation = text;
+  }),
+  'http.ssl.truststore.password': word(({ http }, text) => {
+    http.truststorePassword = text;
+  }),
   'group.protocol': oneOf(GROUP_PROTOCOLS, ({ group }, value) => {
     group.protocol = value;
   }),
@@ -222,6 +244,7 @@ export function defaultClientSettings(): ClientSettings {
     producer: {},
     consumer: {},
     registry: {},
+    http: {},
     group: {},
   };
 }

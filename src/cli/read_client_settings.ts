@@ -43,7 +43,7 @@ const SECRET_KEY = /\.(?:password|passphrase|secret|jaas\.config|user\.info|key|
 const STRAY_TEXT = /["';+/]|^[A-Za-z0-9]{24,}$/;
 const DEFAULT_PROFILE = 'default';
 const IN_ENVIRONMENT =
-  /^ODRADEK_(BOOTSTRAP_SERVERS|SECURITY_PROTOCOL|SASL_\w+|SSL_\w+|SCHEMA_REGISTRY_\w+|CONFIG_PROVIDERS\w*)$/;
+  /^ODRADEK_(BOOTSTRAP_SERVERS|SECURITY_PROTOCOL|SASL_\w+|SSL_\w+|SCHEMA_REGISTRY_\w+|HTTP_(URL|BASIC_\w+|SSL_\w+)|CONFIG_PROVIDERS\w*)$/;
 
 /**
  * Reads the client settings. They come from `-B`, `-X`, the environment, the profile and the defaults, and the first of
@@ -120,6 +120,8 @@ async function readProfile(
 }
 
 function* readEnvironment(environment: NodeJS.ProcessEnv): Generator<Given> {
+  const http = environment['ODRADEK_HTTP'];
+  if (http) yield { key: 'http.url', value: http, origin: 'ODRADEK_HTTP' };
   for (const [name, value = ''] of Object.entries(environment)) {
     if (value === '' || !IN_ENVIRONMENT.test(name)) continue;
     yield { key: name.slice('ODRADEK_'.length).toLowerCase().replaceAll('_', '.'), value, origin: name };

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
+import os from 'node:os';
+import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { run } from '../support/command_line.ts';
 
@@ -43,6 +46,9 @@ let url: string;
 let deadUrl: string;
 /** The received requests, as `METHOD path body`. */
 let asked: string[] = [];
+/** The `name:password` of the last request. */
+let login: string | undefined;
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-'));
 
 function answer(line: string): [number, unknown] {
   if (line.startsWith('GET /api/v1/alerts/rules')) {
@@ -67,6 +73,7 @@ function answer(line: string): [number, unknown] {
   }
   if (line.startsWith('GET /api/v1/silences')) return [200, { silences: [SILENCE] }];
   if (line.startsWith('POST /api/v1/silences')) return [201, SILENCE];
+  if (line.startsWith('DELETE /api/v1/silences/guarded')) return [401, { error: 'Wrong password' }];
   if (line.startsWith('DELETE /api/v1/silences/s1')) return [204, undefined];
   return [404, { error: 'There is no such silence' }];
 }
@@ -80,6 +87,7 @@ before(async () => {
     request.on('end', () => {
       const line = `${request.method} ${request.url} ${body}`;
       asked.push(line);
+      login = request.headers.authorization && atob(request.headers.authorization.replace('Basic ', ''));
       const [status, content] = answer(line);
       response.writeHead(status, { 'content-type': 'application/json' });
       response.end(content === undefined ? undefined : JSON.stringify(content));
@@ -95,6 +103,7 @@ before(async () => {
 after(() => {
   server.closeAllConnections();
   server.close();
+  fs.rmSync(folder, { recursive: true });
 });
 
 async function alert(...args: string[]) {
@@ -191,4 +200,52 @@ test('invalid options and unreachable nodes', async () => {
   assert.equal(one.code, 0);
   assert.match(one.stderr, /Cannot reach/);
   assert.equal((await run(['alert', 'list', '--http', 'http://:x'])).code, 2);
+});
+
+function withProfile(name: string, lines: readonly string[]): NodeJS.ProcessEnv {
+  fs.mkdirSync(path.join(folder, 'odradek'), { recursive: true });
+  fs.writeFileSync(path.join(folder, 'odradek', `${name}.properties`), lines.join('\n'));
+  return { XDG_CONFIG_HOME: folder };
+}
+
+test('a profile names the addresses and the login, and options and variables take precedence', async () => {
+  const environment = withProfile('prod', [
+    `http.url=${deadUrl},${url}`,
+    'http.basic.auth.user.info=ann:a:%b',
+  ]);
+  const withProd = (args: readonly string[], more: NodeJS.ProcessEnv = {}) =>
+    run(['alert', ...args, '--profile', 'prod'], { environment: { ...environment, ...more } });
+  for (const verb of ['list', 'rules', 'silence']) {
+    const { code, stderr } = await withProd([verb]);
+    assert.deepEqual([code, login, stderr.includes(deadUrl)], [0, 'ann:a:%b', true]);
+  }
+  assert.equal((await withProd(['test', '--http', url.replace('//', '//bob:c%40%d@')])).stderr, '');
+  assert.equal(login, 'bob:c@%d');
+  const variables = { ODRADEK_HTTP: url, ODRADEK_HTTP_BASIC_AUTH_USER_INFO: 'eve:e', ODRADEK_HTTP_PORT: '1' };
+  assert.deepEqual([(await withProd(['list'], variables)).stderr, login], ['', 'eve:e']);
+  assert.equal((await withProd(['list', '-X', `http.url=${deadUrl}`], variables)).code, 1);
+});
+
+test('wrong settings are refused without their passwords, unless the command does not need them', async () => {
+  const environment = withProfile('default', ['security.protocol=SASL_PLAINTEXT']);
+  for (const [args, expected] of [
+    [['--profile', 'missing', '--http', url], /Cannot read the profile "missing"/],
+    [[], /sasl\.mechanism/],
+  ] as const) {
+    const { code, stderr } = await run(['alert', 'list', ...args], { environment });
+    assert.equal(code, 2);
+    assert.match(stderr, expected);
+  }
+  const named = await run(['alert', 'list', '--http', url], { environment });
+  assert.equal(named.code, 0);
+  assert.match(named.stderr, /the client settings are not used/);
+  const { stderr } = await run(['alert', 'list', '-X', 'http.url=http://ann:secret@:x']);
+  assert.match(stderr, /Address 1 of http\.url/);
+  assert.doesNotMatch(stderr, /secret/);
+});
+
+test('a missing login names its setting, and a wrong one gets the answer of the node', async () => {
+  const remove = ['silence', '--remove', 'guarded'];
+  assert.match((await alert(...remove)).stderr, /needs a login\. Set http\.basic\.auth\.user\.info/);
+  assert.match((await alert(...remove, '-X', 'http.basic.auth.user.info=a:b')).stderr, /Wrong password/);
 });

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import net from 'node:net';
+import os from 'node:os';
+import path from 'node:path';
 import { afterEach, test } from 'node:test';
 import tls from 'node:tls';
 import { Hono } from 'hono';
@@ -112,7 +115,7 @@ test('a node that has not started is alive, is not ready and shows its process',
   assert.match(((await nothing.json()) as { error: string }).error, /There is nothing at \/nothing/);
 });
 
-test('an https:// address serves TLS to clients and commands that trust its certificate', async () => {
+test('an https:// address serves TLS to clients and commands that trust its certificate', async context => {
   const server = await serve('https://127.0.0.1:0', true, serverSettings(inline(identity('console'))));
   assert.ok(!failed(server));
   const { port } = server.addresses[0]!;
@@ -136,6 +139,13 @@ test('an https:// address serves TLS to clients and commands that trust its cert
   };
   assert.match((await run(command, { environment })).stderr, /The node is starting: there are no alerts yet/);
   assert.match((await run(command)).stderr, /Cannot reach https:.*: its certificate is signed by no trusted/);
+
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-'));
+  context.after(() => fs.rmSync(folder, { recursive: true }));
+  const trusting = [...command, '-X', `http.ssl.truststore.location=${path.join(folder, 'ca.pem')}`];
+  assert.match((await run(trusting)).stderr, /Cannot use the certificates for https:.*ca\.pem/);
+  fs.writeFileSync(path.join(folder, 'ca.pem'), ca);
+  assert.match((await run(trusting)).stderr, /The node is starting/);
 });
 
 test('an https:// address without a certificate stops the start', async () => {

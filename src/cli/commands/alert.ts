@@ -4,10 +4,18 @@ import { noun } from './noun.ts';
 
 /** Kafka's protocol has no alerts, so these commands use the HTTP API of the nodes. */
 function withHttp(command: Command): Command {
-  return withOutput(command).option(
-    '--http <url,…>',
-    'addresses of nodes (http.listeners), with name:password@ if the console has users; default: ODRADEK_HTTP or http://127.0.0.1:9080',
-  );
+  return withOutput(command)
+    .option(
+      '--http <url,…>',
+      'addresses of nodes (http.listeners), with name:password@ if the console has users; default: ODRADEK_HTTP, http.url or http://127.0.0.1:9080',
+    )
+    .option(
+      '-X <key=value>',
+      'a client setting, such as http.basic.auth.user.info=name:password; may be repeated',
+      collect,
+      [],
+    )
+    .option('--profile <name>', 'a file with client settings: a path, or a name in ~/.config/odradek');
 }
 
 export function declareAlert(program: Command, session: Session): void {
