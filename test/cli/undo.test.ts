@@ -47,6 +47,18 @@ test('a purge names what it erases', async () => {
   assert.deepEqual(await trash(), ['b']);
 });
 
+test('a purge shows its progress on a terminal, and only there', async () => {
+  await odradek('topic trash --purge --all');
+  await odradek('topic create d e f');
+  await odradek('topic delete d e f');
+  assert.doesNotMatch((await odradek('topic trash --purge --all --dry-run', true)).stderr, /Purging/);
+  assert.equal((await odradek('topic trash f --purge')).stderr, '');
+  const { stderr } = await odradek('topic trash --purge --all', true);
+  assert.match(stderr, /Purging 1 of 2: [de]/);
+  assert.ok(stderr.endsWith('\r\u001b[K'), 'the line is removed');
+  assert.deepEqual(await trash(), []);
+});
+
 test('changes of settings say what they delete, and ask nothing', async () => {
   await odradek('produce kept --value a --value b');
   assert.match(

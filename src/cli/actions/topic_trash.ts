@@ -41,8 +41,12 @@ export const topicTrash: Action<[names: string[]], Options> = async (context, [n
     name,
     failure: new Failure(Errors.RESOURCE_NOT_FOUND, `"${name}" is not in the trash`),
   }));
-  for (const item of items)
+  for (const [at, item] of items.entries()) {
+    if (execute)
+      context.progress.show(`Purging ${formatCount(at + 1)} of ${formatCount(items.length)}: ${item.topic}`);
     outcomes.push({ name: item.topic, failure: execute ? await purgeItem(client, item) : undefined });
+  }
+  context.progress.end();
   if (execute) return await reportOutcomes(context, outcomes, { noun: 'topic', done: 'purged' });
   return await reportProposal(context, outcomes, {
     noun: 'topic',
