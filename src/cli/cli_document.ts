@@ -20,10 +20,14 @@ of the nodes instead, and \`schema\` that of a schema registry.
   \`sasl.password\` can replace \`sasl.jaas.config\`. The environment can have all of them: \`ODRADEK_SASL_PASSWORD\`.
 - **Schema Registry**: with \`schema.registry.url\`, \`consume\` decodes records that were written with the schemas of a
   registry: Avro, Protobuf and JSON. \`schema.registry.basic.auth.user.info\` is its \`name:password\`.
+- **Alerts**: \`alert\` asks the nodes over HTTP. Its client settings are \`http.url\` (addresses, separated by commas),
+  \`http.basic.auth.user.info\` (\`name:password\`), and \`http.ssl.truststore.location\` with \`.password\`. Without
+  the last two, it uses \`ssl.*\`.
 - **Output**: \`-o table\` is for people, and \`-o wide\` adds columns. \`-o json\` and \`-o yaml\` are for scripts; \`consume\`,
   \`produce\` and \`dump-log\` print one line of JSON or one YAML document per record. Offsets and timestamps are exact whole
   numbers. Results go to stdout, and everything else to stderr. Colours and progress appear only on a terminal, and
-  \`NO_COLOR=1\` turns colours off.
+  \`NO_COLOR=1\` turns colours off. Control characters in names are printed as codes such as \`\\u001b\`, which bash and
+  zsh read in \`$'…'\`. Only the records of \`consume\` keep their bytes.
 - **Input**: Each line that \`produce\` reads is a record. A byte-order mark, UTF-16 and the line ends of Windows are no
   part of it; all other bytes stay as they are. \`-D\` sets another text between records. Files with settings, plans and
   passwords can be in UTF-8, UTF-16 or Windows-1252.

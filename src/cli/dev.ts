@@ -14,6 +14,7 @@ import {
 import { findRunning, takeFolder } from '../cluster/running_cluster.ts';
 import { counted } from '../model/counted.ts';
 import type { DirectoryLock } from '../model/ports.ts';
+import { printableLines } from '../model/printable.ts';
 import { ExitCode } from './exit_codes.ts';
 import { asCalled } from './program_name.ts';
 import { readSecuredFolder } from './secure/secured_folder.ts';
@@ -155,7 +156,7 @@ class LocalCluster {
     const outcome = await Promise.race([failed, all]);
     const isFailure = typeof outcome === 'string' && !this.#isStopping;
     if (isFailure) {
-      process.stderr.write(`odradek: ${outcome}\n`);
+      process.stderr.write(`odradek: ${printableLines(outcome)}\n`);
       this.#stop();
     } else if (typeof outcome !== 'string' && !this.#isStopping) {
       this.#tell(outcome.map(started => ('http' in started ? started.http : '')));
@@ -270,7 +271,7 @@ function wholeNumber(text: string, least: number, most: number): number | undefi
 }
 
 function say(text: string): void {
-  process.stdout.write(`${text}\n`);
+  process.stdout.write(`${printableLines(text)}\n`);
 }
 
 function complain(text: string, code: ExitCode): ExitCode {

@@ -2,6 +2,7 @@ import process from 'node:process';
 import { type Command, CommanderError } from 'commander';
 import { failed } from '../model/failure.ts';
 import { ExitCode, type Misuse } from './exit_codes.ts';
+import { guardedTerminal } from './output/guarded_terminal.ts';
 import { asCalled } from './program_name.ts';
 import type { Session } from './run_action.ts';
 import { processTerminal } from './terminal.ts';
@@ -44,8 +45,9 @@ interface LineOptions extends Pick<RunOptions, 'translate'> {
 /** Runs one command line. @returns its exit code */
 export async function runArguments(
   args: readonly string[],
-  { build, session, translate = (_program, line) => line }: LineOptions,
+  { build, session: given, translate = (_program, line) => line }: LineOptions,
 ): Promise<number> {
+  const session = { ...given, terminal: guardedTerminal(given.terminal) };
   try {
     const program = build(session);
     const line = translate(program, args);

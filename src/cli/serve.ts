@@ -8,6 +8,7 @@ import { startWatchdog } from '../io/watchdog/watchdog.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { Loggers } from '../model/loggers.ts';
 import type { LogFields, Logger } from '../model/ports.ts';
+import { printableLines } from '../model/printable.ts';
 import { VERSION } from '../model/version.ts';
 import { wait } from '../model/wait.ts';
 import { LastingNode } from '../node/lasting_node.ts';
@@ -182,7 +183,8 @@ const isLogLevel = (text: string): text is LogLevel => (LOG_LEVELS as readonly s
 /** Reports why the node does not start: as text on a terminal, and otherwise as a line of the log. */
 async function complain(text: string, fields?: LogFields): Promise<void> {
   const message = asCalled(text, processTerminal().program);
-  if (process.stderr.isTTY && fields === undefined) process.stderr.write(`odradek: ${message}\n`);
+  if (process.stderr.isTTY && fields === undefined)
+    process.stderr.write(`odradek: ${printableLines(message)}\n`);
   else (await createNodeLogger({ level: 'error' })).error(message, fields);
 }
 

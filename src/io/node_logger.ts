@@ -1,4 +1,5 @@
 import type { LogFields, Logger } from '../model/ports.ts';
+import { printableLines } from '../model/printable.ts';
 import { logLine } from './log_line.ts';
 import { StderrSink } from './stderr_sink.ts';
 
@@ -41,7 +42,9 @@ async function prettySink(sink: LineSink, colors: boolean): Promise<LineSink> {
     translateTime: 'SYS:HH:MM:ss.l',
     singleLine: true,
   });
-  return { write: line => sink.write(format(line)) };
+  // The formatter prints strings as they are, and adds escape sequences of its own.
+  const safe = (_key: string, value: unknown) => (typeof value === 'string' ? printableLines(value) : value);
+  return { write: line => sink.write(format(JSON.parse(line, safe))) };
 }
 
 class NodeLogger implements Logger {

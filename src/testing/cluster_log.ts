@@ -1,4 +1,5 @@
 import type { LogFields, Logger } from '../model/ports.ts';
+import { printableLines } from '../model/printable.ts';
 import type { LogLevel, LogLine } from './api.ts';
 
 /** Number of lines to keep. */
@@ -67,7 +68,7 @@ class NodeLog implements Logger {
 
 function textOf({ broker, fields, level, message }: LogLine): string {
   const details = Object.entries(fields).map(([name, value]) => `${name}=${shown(value)}`);
-  return [`broker ${broker} ${level}:`, message, ...details].join(' ');
+  return printableLines([`broker ${broker} ${level}:`, message, ...details].join(' '));
 }
 
 function shown(value: unknown): string {

@@ -193,7 +193,7 @@ test('a kafkajs consumer that crashes on a record goes on behind it', async () =
 test('the record is shown first, and a repeated command skips no second one', async () => {
   const group = await stuck(['bad \u001b[2J\u202e', 'good']);
   const shown = await group.skip('', { ...TYPED, input: 'y\n' });
-  assert.match(shown.stdout, /^ +0 .* null +bad \\u\{1b\}\[2J\\u\{202e\}$/m);
+  assert.match(shown.stdout, /^ +0 .* null +bad \\u001b\[2J\\u202e$/m);
   assert.match(shown.stdout, /would move from offset 0 to 1 .*\n.* would be created\.\n.*add --offset 0\./);
   assert.match((await group.skip('--offset 0')).stdout, /Nothing was skipped yet: --execute does it/);
   assert.equal((await group.skip('--offset 0', { ...TYPED, input: 'n\n' })).code, 1);

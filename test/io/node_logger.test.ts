@@ -106,6 +106,18 @@ test('a line for people is text, and has colours only if they are enabled', asyn
   assert.ok(colored.lines[0]!.includes('\u001b['));
 });
 
+test("no line has the escape sequences of a client's name", async () => {
+  const name = 'app\u001b[2J\u009b\u202e';
+  const forPrograms = await createLogger({});
+  const forPeople = await createLogger({ pretty: true });
+  for (const { lines, logger } of [forPrograms, forPeople]) {
+    logger.warn(`${name} has left`, { group: name, error: new Error(name) });
+    assert.match(lines.join(''), /^[ -~\n]+$/);
+    assert.ok(lines[0]!.includes('app\\u001b[2J\\u009b\\u202e has left'));
+  }
+  assert.equal(forPrograms.parsed()[0].group, name);
+});
+
 /** Runs `code` with the logger's module as `io`, and `stderr` as its stderr. */
 function run(code: string, stderr: 'pipe' | number): Promise<{ status: number | null; text: string }> {
   const url = pathToFileURL(path.resolve('src/io/node_logger.ts')).href;

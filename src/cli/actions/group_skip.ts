@@ -3,12 +3,12 @@ import { partitionKey, type TopicPartition } from '../../client/topic_partition.
 import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { printable } from '../../model/printable.ts';
 import { shellWord } from '../../monitor/alerts/shell_word.ts';
 import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
 import { partitionsOf } from '../find_topics.ts';
 import { type Block, table, text } from '../output/blocks.ts';
-import { printable } from '../output/printable.ts';
 import { formatTime } from '../output/units.ts';
 import { parseLength } from '../parse.ts';
 import { asText, recordData } from '../records/record_text.ts';

@@ -1,5 +1,5 @@
 import { asCalled } from '../program_name.ts';
-import type { Painter } from './painter.ts';
+import { type Painter, printablePainted } from './painter.ts';
 import { paddingOf, shortenToWidth, widthOf } from './text_width.ts';
 
 /** How to print a block. */
@@ -141,9 +141,9 @@ function shortenedWidths(
 
 function cellText(cell: Cell): string {
   if (cell === null || cell === undefined || cell === '') return EMPTY;
-  if (typeof cell === 'object') return cell.length === 0 ? EMPTY : cell.join(',');
+  if (typeof cell === 'object') return cellText(cell.join(','));
   // Names and values can contain line breaks, which would break the table.
-  return typeof cell === 'string' ? cell.replaceAll(/[\r\n\t]/g, ' ') : String(cell);
+  return typeof cell === 'string' ? printablePainted(cell.replaceAll(/[\r\n\t]/g, ' ')) : String(cell);
 }
 
 /** Makes a list of names with values, one per line. */
@@ -170,7 +170,7 @@ export function titled(title: string, block: Block): Block {
 export function text(content: string): Block {
   return {
     render: ({ columns, program }) =>
-      asCalled(content, program)
+      printablePainted(asCalled(content, program))
         .split('\n')
         .map(line => wrapped(line, '', columns))
         .join('\n'),

@@ -75,7 +75,7 @@ export class Output {
     }
   }
 
-  /** Prints text or bytes unchanged. */
+  /** Prints text without a layout, or bytes. Only bytes keep their control characters. */
   async raw(content: string | Uint8Array): Promise<void> {
     await this.#write(content);
   }

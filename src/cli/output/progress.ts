@@ -1,5 +1,6 @@
+import { printable } from '../../model/printable.ts';
 import type { TextStream } from '../terminal.ts';
-import type { Painter } from './painter.ts';
+import { forTerminal, type Painter } from './painter.ts';
 import { shortenToWidth } from './text_width.ts';
 
 /** The shortest time between two updates. */
@@ -23,7 +24,7 @@ export class Progress {
     this.#lastMs = nowMs;
     this.#isShown = true;
     const width = Math.max(10, (this.#stream.columns ?? 80) - 1);
-    this.#stream.write(`\r\u001b[K${this.#paint.dim(shortenToWidth(text, width))}`);
+    this.#replaceLine(this.#paint.dim(shortenToWidth(printable(text), width)));
   }
 
   /** Removes the line. */
@@ -31,6 +32,11 @@ export class Progress {
     if (!this.#isShown) return;
     this.#isShown = false;
     this.#lastMs = -Infinity;
-    this.#stream.write('\r\u001b[K');
+    this.#replaceLine('');
+  }
+
+  #replaceLine(text: string): void {
+    // Only bytes can move the cursor.
+    this.#stream.write(Buffer.from(`\r\u001b[K${forTerminal(text)}`));
   }
 }

@@ -49,9 +49,6 @@ export const isMissing = (answer: unknown): boolean => answer instanceof ApiFail
 export const pathOf = (subject: string, root = 'subjects'): string =>
   `/${root}/${encodeURIComponent(subject)}`;
 
-/** Texts of a registry are those of its users, and may have escape sequences. */
-export const printable = (text: string): string => text.replace(/[^\P{Cc}\n\t]/gu, '\uFFFD');
-
 export class RegistryApi {
   readonly schemas: SchemaRegistry;
 
@@ -81,14 +78,14 @@ export class RegistryApi {
       method,
       ...(body && { body: JSON.stringify(body) }),
     });
-    if (answer instanceof SchemaProblem) return new ApiFailure(503, printable(answer.message));
+    if (answer instanceof SchemaProblem) return new ApiFailure(503, answer.message);
     const { status, text, url } = answer;
     const json = isJson(text) || /^\d+$/.test(text) ? JSON.parse(text) : undefined;
     if (status === 200 && json !== undefined) return json as Answer;
     const login = status === 401 ? '. Set basic.auth.user.info=name:password with -X or in the profile' : '';
     const message =
       json?.message ?? `${url} answers ${method} ${path} with the status ${status}. Is it a schema registry?`;
-    return new ApiFailure(status, printable(`${message}${login}`));
+    return new ApiFailure(status, `${message}${login}`);
   }
 
   /** The versions of a subject, in order. */

@@ -13,7 +13,6 @@ import {
   isMissing,
   type ListedVersion,
   pathOf,
-  printable,
   RegistryApi,
   type RegistryOptions,
 } from './registry_api.ts';
@@ -48,7 +47,7 @@ export const schemaImport: Action<[url: string], RegistryOptions> = async (conte
   const refusals: string[] = [];
   const failure = await writeAll(context, target, content, refusals);
   context.progress.end();
-  for (const refusal of refusals) context.note(`odradek: ${printable(refusal)}`);
+  for (const refusal of refusals) context.note(`odradek: ${refusal}`);
   if (failure !== undefined)
     return new Failure(
       failure.code,

@@ -8,7 +8,6 @@ import {
   isMissing,
   type ListedVersion,
   pathOf,
-  printable,
   RegistryApi,
   type RegistryOptions,
 } from './registry_api.ts';
@@ -32,13 +31,13 @@ export const schemaList: Action<
   }));
   const shown = table<(typeof rows)[number]>(
     [
-      { header: 'SUBJECT', value: row => printable(row.subject) },
+      { header: 'SUBJECT', value: row => row.subject },
       { header: 'VERSION', value: row => row.version, isRight: true },
       { header: 'ID', value: row => row.id, isRight: true },
-      { header: 'TYPE', value: row => printable(row.type) },
+      { header: 'TYPE', value: row => row.type },
       {
         header: 'REFERENCES',
-        value: row => printable(row.references.map(each => `${each.subject}:${each.version}`).join(' ')),
+        value: row => row.references.map(each => `${each.subject}:${each.version}`).join(' '),
         isOptional: true,
       },
       { header: 'STATE', value: row => (row.isDeleted ? 'soft-deleted' : ''), isOptional: true },
@@ -80,7 +79,6 @@ export const schemaGet: Action<
   const found = await api.ask<ApiVersion>('GET', path);
   if (failed(found)) return found;
   if (context.output.isForPrograms) await context.output.show(found);
-  else
-    await context.output.raw(Buffer.from(`${printable(found.schema.replaceAll('\r\n', '\n')).trimEnd()}\n`));
+  else await context.output.raw(`${found.schema.replaceAll('\r\n', '\n').trimEnd()}\n`);
   return undefined;
 };

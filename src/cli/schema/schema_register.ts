@@ -7,14 +7,7 @@ import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { text as prose } from '../output/blocks.ts';
 import type { Action } from '../run_action.ts';
-import {
-  type ApiVersion,
-  isMissing,
-  pathOf,
-  printable,
-  RegistryApi,
-  type RegistryOptions,
-} from './registry_api.ts';
+import { type ApiVersion, isMissing, pathOf, RegistryApi, type RegistryOptions } from './registry_api.ts';
 
 interface Options extends RegistryOptions {
   readonly type?: string;
@@ -59,7 +52,7 @@ export const schemaCheck: Action<Args, Options> = async (context, [subject, file
     context.note(`${subject} has no versions yet, so there is nothing to compare with.`);
   const text = isCompatible
     ? [`${subject} accepts ${file}${failed(known) ? '' : `, which is its version ${known.version}`}.`]
-    : [`${subject} refuses ${file}:`, ...messages.map(message => `- ${printable(message)}`)];
+    : [`${subject} refuses ${file}:`, ...messages.map(message => `- ${message}`)];
   await context.output.show({ subject, isCompatible, messages }, prose(text.join('\n')));
   return isCompatible ? ExitCode.ok : ExitCode.failed;
 };

@@ -6,9 +6,9 @@ import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { Offset } from '../../model/ids.ts';
+import { printable } from '../../model/printable.ts';
 import { lastArgument } from '../../monitor/alerts/group_commands.ts';
 import { shellWord } from '../../monitor/alerts/shell_word.ts';
-import { printable } from '../output/printable.ts';
 import type { SkipPlan } from './skip_plan.ts';
 
 const MAX_NAMED_MEMBERS = 3;
