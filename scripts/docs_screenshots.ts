@@ -87,6 +87,9 @@ const PICTURES: readonly Picture[] = [
   { name: 'transactions', place: '#/transactions' },
   { name: 'transaction', place: '#/transactions/billing-1' },
   { name: 'quorum', place: '#/quorum' },
+  { name: 'backup', place: '#/backup' },
+  { name: 'mirrors', place: '#/mirrors' },
+  { name: 'access', place: '#/access' },
   { name: 'alerts', place: '#/alerts', data: withoutBroker2 },
   {
     name: 'alert-silence',

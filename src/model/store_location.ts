@@ -21,6 +21,17 @@ export function describeLocation(location: StoreLocation): string {
   return `file://${/^[a-z]:/i.test(location.path) ? '/' : ''}${location.path}`;
 }
 
+/** The URL with the options that another program needs to open the location. It has no secrets. */
+export function formatStoreUrl(location: StoreLocation): string {
+  const place = describeLocation(location).replace(/[%?\s]/g, encodeURIComponent);
+  if (location.kind !== 's3') return place;
+  const { endpoint, isPathStyle, provider, region } = location;
+  const options = Object.entries({ endpoint, region, 'path-style': isPathStyle, provider })
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}=${String(value).replace(/[%&+\s]/g, encodeURIComponent)}`);
+  return options.length === 0 ? place : `${place}?${options.join('&')}`;
+}
+
 /** The provider of a location that names none. */
 export function providerAt(endpoint = ''): S3Provider {
   return URL.canParse(endpoint) && new URL(endpoint).hostname.endsWith('.googleapis.com') ? 'gcs' : 's3';

@@ -20,6 +20,23 @@ export interface Backup {
     readonly startOffset: string;
     readonly endOffset: string;
   }[];
+  /** Null without a backup, and if the node is no broker with this `backup.url` or the user may not see its settings. */
+  readonly setup: BackupSetup | null;
+}
+
+/** The settings of the backup, and the topics that they choose among those that the user may describe. */
+export interface BackupSetup {
+  /** The URL with its options, such as the endpoint, as a restore needs it. */
+  readonly url: string;
+  readonly intervalMs: number;
+  readonly retentionMs: number;
+  /** 0 if the rehearsal is off. */
+  readonly rehearsalBytesPerSecond: number;
+  readonly topicPatterns: readonly string[];
+  readonly includedCount: number;
+  readonly leftOutCount: number;
+  /** The first names of the topics that are left out. */
+  readonly leftOut: readonly string[];
 }
 
 export interface RestorePoint {

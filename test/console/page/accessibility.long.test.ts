@@ -59,6 +59,13 @@ const SIGHTS: readonly Sight[] = [
   { what: 'transactions', place: '#/transactions', has: 'billing-2' },
   { what: 'a transaction', place: '#/transactions/billing-1', has: 'orders-1' },
   { what: 'the quorum', place: '#/quorum', has: 'High watermark' },
+  { what: 'the backup', place: '#/backup', has: 'odradek backup restore' },
+  {
+    what: 'a wrong field of a restore',
+    place: '#/backup',
+    has: 'Correct the fields',
+    act: page => page.getByLabel('Point in time').fill('yesterday'),
+  },
   { what: 'mirrors', place: '#/mirrors', has: 'Age of group offsets' },
   { what: 'alerts', place: '#/alerts', has: 'Severity' },
   { what: 'the rules', place: '#/alerts?tab=rules', has: 'OrdersLag' },

@@ -54,6 +54,7 @@ describe('the console without a mouse', { skip: withoutBrowser }, () => {
       ['t', 'Topics'],
       ['g', 'Groups'],
       ['q', 'Quorum'],
+      ['b', 'Backup'],
       ['a', 'Alerts'],
       ['s', 'Settings'],
       ['o', 'Overview'],
@@ -64,6 +65,16 @@ describe('the console without a mouse', { skip: withoutBrowser }, () => {
         async () => (await focused(page).count()) === 1 && (await focused(page).innerText()) === name,
       );
     }
+  });
+
+  test('Enter on a restore point puts its time into the command', async () => {
+    await open('#/backup');
+    await page.getByRole('button', { name: 'Copy the command' }).focus();
+    await press('Tab', 'ArrowDown');
+    await until(async () => (await focused(page).getAttribute('data-row')) === '1');
+    await press('Enter');
+    const time = new Date(node.data.backup.restorePoints[1]!.timeMs).toISOString();
+    await page.getByText(`--at ${time} -B`).waitFor();
   });
 
   test('the shortcuts are listed in a dialog, which keeps the focus and gives it back', async () => {

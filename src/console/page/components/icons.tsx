@@ -7,6 +7,7 @@ const PATHS = {
   schemas: 'M9 4H7v6l-3 2 3 2v6h2M15 4h2v6l3 2-3 2v6h-2',
   transactions: 'M4 8h13M13 4l4 4-4 4M20 16H7M11 12l-4 4 4 4',
   quorum: 'M12 3v18M4.2 7.5l15.6 9M19.8 7.5l-15.6 9',
+  backup: 'M3 4h18v5H3zM5 9v11h14V9M10 13h4',
   alerts: 'M6 16V11a6 6 0 1 1 12 0v5l1.5 2h-15zM10 21h4',
   access: 'M8 15a4 4 0 1 0 0-8 4 4 0 0 0 0 8zM12 11h9M18 11v4M15 11v3',
   settings: 'M4 7h9M17 7h3M4 17h3M11 17h9M15 4.5v5M9 14.5v5',

@@ -25,6 +25,7 @@ export const PLACES: readonly Place[] = [
   { key: 'transactions', title: 'Transactions', icon: 'transactions', shortcut: 'x' },
   { key: 'schemas', title: 'Schemas', icon: 'schemas', shortcut: 'h' },
   { key: 'quorum', title: 'Quorum', icon: 'quorum', shortcut: 'q' },
+  { key: 'backup', title: 'Backup', icon: 'backup', shortcut: 'b' },
   { key: 'mirrors', title: 'Mirrors', icon: 'copy', shortcut: 'm' },
   { key: 'alerts', title: 'Alerts', icon: 'alerts', shortcut: 'a' },
   { key: 'access', title: 'Access', icon: 'access', shortcut: 'c' },

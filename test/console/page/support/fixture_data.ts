@@ -17,6 +17,7 @@ import type { Me } from '../../../../src/console/api/session.ts';
 import type { SettingsTable } from '../../../../src/console/api/settings.ts';
 import type { Topic, TopicDetails } from '../../../../src/console/api/topics.ts';
 import type { Transaction, TransactionDetails } from '../../../../src/console/api/transactions.ts';
+import { backupAt } from './fixture_backup.ts';
 
 /** Noon of the first day that these data are of. */
 export const NOON_MS = Date.parse('2026-11-30T12:00:00Z');
@@ -65,7 +66,7 @@ export class FixtureData {
     hasAcls: false,
     readOnly: false,
     why: null,
-    node: { id: 1, clusterId: 'gm5AckYCSwuoi0-M8WiXjQ', version: '0.2.0', commit: '3f9c2a71be' },
+    node: { id: 1, clusterId: 'gm5AckYCSwuoi0-M8WiXjQ', version: '0.3.0', commit: '3f9c2a71be' },
   };
   recent: RecentEvent[] = [];
   readonly users: readonly ClusterUser[] = [
@@ -79,6 +80,7 @@ export class FixtureData {
     aclFor(LONG_NAME, { operation: 'DESCRIBE_CONFIGS', resource: '<b>bold</b>', permission: 'DENY' }),
   ];
   alerts: readonly Alert[] = [];
+  backup = backupAt(Date.now(), short => this.name(short));
 
   constructor(size: FixtureSize = { topics: 12, partitionsPerTopic: 6, groups: 8 }) {
     this.size = size;
@@ -107,7 +109,7 @@ export class FixtureData {
       listeners: [{ name: 'PLAINTEXT', host: '127.0.0.1', port: 9091 + id }],
       isFenced: id === 2 && this.isBroker2Gone,
       isInControlledShutdown: false,
-      version: '0.2.0',
+      version: '0.3.0',
       roles: ['broker', 'controller'],
       isController: id === 1,
       leaders: rows.filter(({ leader }) => leader === id).length,
@@ -138,7 +140,7 @@ export class FixtureData {
     return {
       clusterId: 'gm5AckYCSwuoi0-M8WiXjQ',
       nodeId: 1,
-      version: '0.2.0',
+      version: '0.3.0',
       controller: { id: 1, epoch: 7 },
       health: {
         status: gone ? 'yellow' : 'green',

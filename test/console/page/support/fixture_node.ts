@@ -139,6 +139,7 @@ export class FixtureNode {
         return context.body(null, 204);
       })
       .get('/cluster', context => context.json(data.cluster()))
+      .get('/backup', context => context.json(data.backup))
       .get('/mirrors', context => context.json(MIRRORS))
       .get('/quorum', context => context.json(data.quorum()))
       .get('/replica-map', context => context.json(data.replicaMap()))
@@ -190,7 +191,6 @@ export class FixtureNode {
         return context.json({ topics: [planned] } satisfies DeletionPreview);
       })
       .get('/trash', context => context.json({ items: this.trash, retentionMs: 86_400_000 }))
-      .get('/backup', context => context.json({ url: null }))
       .post('/trash/:name/:id/restore', context => context.json({ topic: 'orders', partitions: [] }, 201))
       .post('/topics/:name/partitions', context => context.body(null, 204))
       .post('/topics/:name/trim', context =>
