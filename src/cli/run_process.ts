@@ -2,6 +2,7 @@ import process from 'node:process';
 import { type Command, CommanderError } from 'commander';
 import { failed } from '../model/failure.ts';
 import { ExitCode, type Misuse } from './exit_codes.ts';
+import { guardedTerminal } from './output/guarded_terminal.ts';
 import { asCalled } from './program_name.ts';
 import type { Session } from './run_action.ts';
 import { processTerminal } from './terminal.ts';
@@ -46,8 +47,9 @@ interface LineOptions extends Pick<RunOptions, 'runOther' | 'translate'> {
 /** Runs one command line. @returns its exit code */
 export async function runArguments(
   args: readonly string[],
-  { build, runOther, session, translate = (_program, line) => line }: LineOptions,
+  { build, runOther, session: given, translate = (_program, line) => line }: LineOptions,
 ): Promise<number> {
+  const session = { ...given, terminal: guardedTerminal(given.terminal) };
   try {
     if ((await runOther?.(session, args)) === true) return session.exitCode;
     const program = build(session);

@@ -1,5 +1,5 @@
+import { printable } from '../../model/printable.ts';
 import type { CommandContext } from '../command_context.ts';
-import { printable } from '../output/printable.ts';
 
 /** Prints lines that scripts read, with tabs between their fields. */
 export async function printLines(
