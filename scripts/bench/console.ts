@@ -92,7 +92,7 @@ async function framesOfScroll(
 async function timeUntilDeathIsDrawn(browser: Browser, node: FixtureNode): Promise<number> {
   const page = await openAt(browser, node.url);
   await page.getByRole('application', { name: /^Replicas of broker 2: leads [1-9]/ }).waitFor();
-  await page.getByText('Healthy').first().waitFor();
+  await page.getByText('Health: green').first().waitFor();
   const started = performance.now();
   node.loseBroker2();
   await page.getByRole('application', { name: /^Replicas of broker 2: leads 0 / }).waitFor();

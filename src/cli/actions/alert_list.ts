@@ -39,7 +39,7 @@ export const alertList: Action<[], HttpOptions> = async (context, _args, options
   );
   const shownSinks = table(
     [
-      { header: 'SINK', value: row => row.name },
+      { header: 'RECEIVER', value: row => row.name },
       { header: 'SENT', value: row => row.sent, isRight: true },
       { header: 'FAILED', value: row => row.failed, isRight: true },
       { header: 'WAITING', value: row => row.waiting, isRight: true },
@@ -52,7 +52,7 @@ export const alertList: Action<[], HttpOptions> = async (context, _args, options
     sinks,
     { empty: 'Alerts are not sent anywhere: no receiver is configured (alerts.webhook.urls and others).' },
   );
-  await context.output.show({ alerts, sinks }, shownAlerts, titled('Sinks', shownSinks));
+  await context.output.show({ alerts, sinks }, shownAlerts, titled('Receivers', shownSinks));
   return undefined;
 };
 

@@ -39,7 +39,7 @@ export const alertTest: Action<[], HttpOptions> = async (context, _args, options
   }));
   const block = table(
     [
-      { header: 'SINK', value: row => row.sink },
+      { header: 'RECEIVER', value: row => row.sink },
       {
         header: 'RESULT',
         value: (row, paint) => (row.result === 'sent' ? paint.good(row.result) : paint.bad(row.result)),

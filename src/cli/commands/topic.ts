@@ -50,7 +50,7 @@ export function declareTopic(program: Command, session: Session): void {
     session,
     withConnection(topic.command('restore <name>'))
       .description(
-        "bring a deleted topic back with its settings and its groups' offsets, or records that were cut from a topic",
+        "bring a deleted topic back with its settings and its groups' offsets, or records that were trimmed from a topic",
       )
       .option('--as <name>', 'the name of the restored topic; needed if the old name is in use')
       .option('--id <id>', 'the item of the trash (default: the newest of this topic that has records)')

@@ -181,7 +181,7 @@ describe('the console of a real cluster in a browser', { skip }, () => {
   });
 
   test('the page reports the death of its own node and continues at another', async () => {
-    await until(async () => (await page.getByText('Degraded').count()) > 0);
+    await until(async () => (await page.getByText('Health: yellow').count()) > 0);
     process.kill(nodes[1]!.pid, 'SIGKILL');
     const banner = page.getByRole('alert').filter({ hasText: 'Node 2 does not answer' });
     await banner.waitFor();

@@ -30,7 +30,7 @@ describe('the console without a mouse', { skip: withoutBrowser }, () => {
   const open = async (place = '', data?: FixtureData) => {
     node = await FixtureNode.start(folder, data);
     page = await browser.open(`${node.url}${place}`);
-    await page.getByText('Healthy').last().waitFor();
+    await page.getByText('Health: green').last().waitFor();
   };
   const focused = (of: Page) => of.locator(':focus');
   const press = async (...keys: string[]) => {

@@ -65,7 +65,7 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
   test('other pages show a message when a broker crashes', async () => {
     await open('#/topics');
     await page.getByRole('grid', { name: 'Topics' }).waitFor();
-    await until(() => page.getByText('Healthy').isVisible());
+    await until(() => page.getByText('Health: green').isVisible());
     node.loseBroker2();
     await toast('Broker 2 is gone.').waitFor();
   });
@@ -574,7 +574,7 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
 
   test('after a crash of its node, the page links to other nodes and reconnects', async () => {
     await open('#/topics');
-    await page.getByText('Healthy').waitFor();
+    await page.getByText('Health: green').waitFor();
     await node.close();
     const banner = page.getByRole('alert').filter({ hasText: 'Node 1 does not answer' });
     await banner.waitFor();

@@ -20,10 +20,9 @@ export function Badge({ tone, isPlain, title, children }: BadgeProps) {
 }
 
 const HEALTH_TONES = { green: 'good', yellow: 'warn', red: 'bad' } as const;
-const HEALTH_WORDS = { green: 'Healthy', yellow: 'Degraded', red: 'Failing' } as const;
 
 export function HealthBadge({ status }: { status: Health['status'] }) {
-  return <Badge tone={HEALTH_TONES[status]}>{HEALTH_WORDS[status]}</Badge>;
+  return <Badge tone={HEALTH_TONES[status]}>{`Health: ${status}`}</Badge>;
 }
 
 const SEVERITY_TONES = { critical: 'bad', warning: 'warn', info: 'info' } as const;
@@ -44,7 +43,7 @@ const STATUSES: Readonly<
   },
   stall: {
     tone: 'bad',
-    word: 'stuck',
+    word: 'stalled',
     title: 'The group commits the same offset again and again, although there are new records.',
   },
   rewind: { tone: 'bad', word: 'went back', title: 'The group went back to an earlier offset.' },
