@@ -30,7 +30,7 @@ const NAMES = ['log1', 'log2', 'log3', 'log4'];
 /** The cluster starts in the previous release's folder, to which the upgrade page rolls back. */
 function textOf(page: string): string {
   const text = fs.readFileSync(page, 'utf8');
-  return page === PAGES[0] ? text.replaceAll('0.2.0', '0.1.0') : text;
+  return page === PAGES[0] ? text.replaceAll('0.3.0', '0.2.0') : text;
 }
 
 const steps = PAGES.flatMap(page => readSteps(textOf(page)).map(step => ({ page, step })));
