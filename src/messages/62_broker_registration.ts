@@ -66,8 +66,8 @@ export const BrokerRegistrationRequest = message(
      */
     lastChanges: array('0+', { directory: uuid('0+'), offset: int64('0+') }, { tag: LAST_CHANGES_TAG }),
     /**
-     * Odradek's own field: whether the broker writes the markers that end transactions. Only controllers that don't
-     * know `release` read it.
+     * Odradek's own field: whether the broker writes the markers that end transactions. Its absence also tells Kafka
+     * from the second release.
      */
     knowsTransactions: bool('0+', { default: false, tag: KNOWS_TRANSACTIONS_TAG }),
     /** Odradek's own field: the machine that the broker shares with others; null if it names none. */

@@ -104,9 +104,30 @@ export function hasCapability(node: CapableNode, capability: Capability): boolea
 /** The highest metadata.version of Odradek's first release: 4.4-IV2. */
 const FIRST_RELEASE_METADATA_VERSION = 33;
 
-/** Only Kafka has so low a metadata.version. */
+/** The version in a {@link kafkaRelease}. */
+const KAFKA = 'Kafka';
+
+/**
+ * Only Kafka before 4.4 has so low a metadata.version. A later one counts as the second release, which has the same feature
+ * levels, unless the controller has given it a {@link kafkaRelease}.
+ */
 export function isKafka(node: CapableNode): boolean {
-  return highestLevel(node, METADATA_VERSION_FEATURE) < FIRST_RELEASE_METADATA_VERSION;
+  return (
+    node.release?.version === KAFKA ||
+    highestLevel(node, METADATA_VERSION_FEATURE) < FIRST_RELEASE_METADATA_VERSION
+  );
+}
+
+/**
+ * The release that stands for a broker whose requests have none of Odradek's fields.
+ * @returns null if its feature levels tell what it runs
+ */
+export function kafkaRelease({ features }: Pick<CapableNode, 'features'>): NodeRelease | null {
+  const unnamed = { features, release: null };
+  if (isKafka(unnamed) || isFirstRelease(unnamed)) return null;
+  const named = { features, release: { version: KAFKA, capabilities: [] } };
+  const capabilities = Object.entries(IMPLIED).flatMap(([name, has]) => (has(named) ? [name] : []));
+  return { version: KAFKA, capabilities };
 }
 
 /**

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ControllerRegistrationRequest } from '../../src/messages/70_controller_registration.ts';
-import { findIncapableNode, hasCapability, OWN_RELEASE } from '../../src/metadata/capabilities.ts';
+import {
+  findIncapableNode,
+  hasCapability,
+  OWN_RELEASE,
+  reportsLogEnds,
+} from '../../src/metadata/capabilities.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { Failure } from '../../src/model/failure.ts';
 import { asNodeId } from '../../src/model/ids.ts';
@@ -42,6 +47,28 @@ test('Kafka without share.version has transactions, but no share groups', () => 
   const node = { features: new Map([['metadata.version', { lowest: 7, highest: 25 }]]), release: null };
   assert.deepEqual([hasCapability(node, 'transactions'), hasCapability(node, 'share.groups')], [true, false]);
 });
+
+for (const [name, expected] of [
+  ['Kafka 4.3', { hasTier: true, reportsEnds: false }],
+  ['Kafka 4.4', { hasTier: true, reportsEnds: false }],
+  ['the first release', { hasTier: false, reportsEnds: false }],
+  ['the second release', { hasTier: false, reportsEnds: true }],
+] as const) {
+  test(`a broker of ${name} is recognized, also if another controller has registered it`, async () => {
+    const { knowsTransactions = true, levels }: BrokerOptions = RELEASES[name];
+    const harness = await new Harness().lead();
+    const factsOf = (id: number) => ({
+      hasTier: hasCapability(harness.broker(id), 'tiered.storage'),
+      reportsEnds: reportsLogEnds(harness.broker(id)),
+    });
+    await harness.register(1, RELEASES[name]);
+    assert.deepEqual(factsOf(1), expected);
+    // This registration has only the features, as one by Kafka's controller has.
+    await harness.register(2, { levels: levels! });
+    await harness.heartbeat(2, { knowsTransactions });
+    assert.deepEqual(factsOf(2), expected);
+  });
+}
 
 test('a registered list decides, and keeps the names of later releases', async () => {
   const harness = await new Harness().lead();

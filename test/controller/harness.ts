@@ -54,6 +54,8 @@ export const incarnationOf = (broker: number, run = 0): string =>
 export interface BrokerOptions {
   readonly rack?: string;
   readonly machine?: string;
+  /** False for Kafka and the first release, whose requests lack the field. */
+  readonly knowsTransactions?: boolean;
   readonly run?: number;
   readonly directories?: number;
   /** The index of its first log directory. Another index means another disk. */
@@ -187,6 +189,7 @@ export class Harness {
         offset,
       })),
       release: options.release,
+      knowsTransactions: options.knowsTransactions ?? true,
       machine: options.machine ?? null,
     };
   }
@@ -212,6 +215,7 @@ export class Harness {
       currentMetadataOffset: this.image.lastOffset,
       wantFence: false,
       wantShutDown: false,
+      knowsTransactions: true,
       ...rest,
     });
     const answer = await this.controller.heartbeat(heartbeat);

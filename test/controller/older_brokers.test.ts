@@ -24,7 +24,7 @@ const warnings = (harness: Harness): number =>
   harness.logger.lines.filter(({ message }) => /^Broker 3 runs an older release/.test(message)).length;
 
 /** Broker 3 asks to be unfenced. @returns the error code of the response */
-async function askToUnfence(harness: Harness, { release }: BrokerOptions) {
+async function askToUnfence(harness: Harness, { knowsTransactions = true, release }: BrokerOptions) {
   const beat = {
     brokerId: 3,
     brokerEpoch: harness.broker(3).epoch,
@@ -32,6 +32,7 @@ async function askToUnfence(harness: Harness, { release }: BrokerOptions) {
     wantFence: false,
     wantShutDown: false,
     release,
+    knowsTransactions,
   };
   const answer = await harness.controller.heartbeat(request(BrokerHeartbeatRequest, beat));
   return answer instanceof Failure ? answer.code : answer.errorCode;

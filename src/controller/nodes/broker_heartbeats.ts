@@ -4,7 +4,6 @@ import {
   changesFromRecord,
   isActive,
 } from '../../metadata/image/broker_registration.ts';
-import { releaseFromRecord } from '../../metadata/image/node_release.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { hasCordonedDirectories, hasDirectories } from '../../metadata/metadata_version.ts';
 import { Errors } from '../../model/error_codes.ts';
@@ -15,7 +14,7 @@ import { type ControllerContext, registeredBroker } from '../controller_context.
 import { type Decision, separately } from '../decision.ts';
 import { PartitionChanger } from '../partitions/partition_changer.ts';
 import { loseDirectories, registrationChange } from './broker_transitions.ts';
-import { checkRelease, learnRelease } from './node_releases.ts';
+import { checkRelease, learnRelease, shownRelease } from './node_releases.ts';
 import { releaseProblem } from './older_brokers.ts';
 
 /*
@@ -72,7 +71,7 @@ export function heartbeat(
   const hasReadRegistration = metadataOffset >= broker.registeredAt;
   const before = brokerState(context, broker);
   // An older controller may have dropped the release from the registration, or unfenced a broker that is too old.
-  const release = releaseFromRecord(request.release) ?? broker.release;
+  const release = shownRelease(request, broker) ?? broker.release;
   const tooOld = releaseProblem(context.image, { ...broker, release });
   const after = nextBrokerState(before, {
     wantsFence: request.wantFence || (before === 'unfenced' && tooOld !== undefined),
@@ -93,7 +92,7 @@ export function heartbeat(
     ...(before === after ? directoryChanges(context, broker, request) : firstStep(context, broker, after)),
     ...newDirectoryChanges(broker, request),
     ...newMachine(broker, request),
-    ...learnRelease(broker, request.release),
+    ...learnRelease(broker, release),
   ];
   // Two changes of one partition in a decision would conflict.
   if (before === after && records.every(({ type }) => type !== 'PartitionChangeRecord'))

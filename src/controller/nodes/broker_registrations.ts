@@ -19,7 +19,6 @@ import {
   changesFromRecord,
   featuresFromRecord,
 } from '../../metadata/image/broker_registration.ts';
-import { releaseFromRecord } from '../../metadata/image/node_release.ts';
 import { metadataRecord } from '../../metadata/metadata_record.ts';
 import { hasDirectories } from '../../metadata/metadata_version.ts';
 import { findMissingCopies } from '../../metadata/missing_copies.ts';
@@ -33,7 +32,7 @@ import type { ControllerContext } from '../controller_context.ts';
 import { type Decision, separately } from '../decision.ts';
 import { isInSyncOrEligible, PartitionChanger } from '../partitions/partition_changer.ts';
 import { checkListeners } from './node_listeners.ts';
-import { checkRelease, repeatReleases } from './node_releases.ts';
+import { checkRelease, repeatReleases, shownRelease } from './node_releases.ts';
 import { releaseProblem } from './older_brokers.ts';
 import { NO_REPLACEMENT, replaceProcess } from './process_replacement.ts';
 
@@ -59,7 +58,7 @@ export function registerBroker(
     checkFeatures(context, request);
   if (refused !== undefined) return refused;
   const features = featuresFromRecord(request.features);
-  const release = releaseFromRecord(request.release);
+  const release = shownRelease(request, { features });
   const lacksTransactions = !hasCapability({ features, release }, 'transactions');
   const tooOld = releaseProblem(image, { features, release });
   const staysFenced = tooOld !== undefined;

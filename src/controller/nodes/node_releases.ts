@@ -1,3 +1,4 @@
+import { kafkaRelease } from '../../metadata/capabilities.ts';
 import type { BrokerRegistration } from '../../metadata/image/broker_registration.ts';
 import type { ClusterImage } from '../../metadata/image/cluster_image.ts';
 import {
@@ -40,9 +41,16 @@ export function checkRelease(
   );
 }
 
+/** The release that a broker's registration or heartbeat shows. All but Kafka and the first release send `knowsTransactions`. */
+export function shownRelease(
+  { knowsTransactions, release }: { readonly knowsTransactions: boolean; readonly release: NodeRelease },
+  broker: Pick<BrokerRegistration, 'features'>,
+): NodeRelease | null {
+  return releaseFromRecord(release) ?? (knowsTransactions ? null : kafkaRelease(broker));
+}
+
 /** The record that adds the release of a heartbeat to a registration without it. */
-export function learnRelease(broker: BrokerRegistration, reported: NodeRelease): MetadataRecord[] {
-  const release = releaseFromRecord(reported);
+export function learnRelease(broker: BrokerRegistration, release: NodeRelease | null): MetadataRecord[] {
   if (release === null || isSameRelease(release, broker.release)) return [];
   return [registrationChange(broker, { release })];
 }
