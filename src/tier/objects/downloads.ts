@@ -115,6 +115,11 @@ export class Downloads {
     counts.fetchRequests++;
     if (failed(bytes)) counts.fetchErrors++;
     else counts.fetchBytes += bytes.length;
-    return failed(bytes) ? unavailable(bytes.message) : bytes;
+    return failed(bytes) ? unavailable(bytes.message) : unshared(bytes);
   }
+}
+
+/** Bytes in memory of their own. A small buffer is a view of a pool, all of which an entry of the cache would keep alive. */
+export function unshared(bytes: Buffer): Buffer {
+  return bytes.length === bytes.buffer.byteLength ? bytes : Buffer.from(new Uint8Array(bytes).buffer);
 }

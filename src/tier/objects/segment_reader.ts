@@ -13,7 +13,7 @@ import { countWhile } from '../catalog/extents.ts';
 import type { RemoteSegment } from '../catalog/remote_segments.ts';
 import { need, type Steps } from '../steps.ts';
 import { type TierParts, unavailable } from '../tier_parts.ts';
-import type { Downloads } from './downloads.ts';
+import { type Downloads, unshared } from './downloads.ts';
 import {
   BLOCK_BYTES,
   decodeManifest,
@@ -125,7 +125,7 @@ export class SegmentReader {
         (checksums !== undefined && checksums.blocks[at] !== crc32c(value))
       )
         return this.invalid('log', `the bytes from ${position} to ${end} are missing or damaged`);
-      return { value, sizeBytes: length };
+      return { value: unshared(value), sizeBytes: length };
     });
   }
 
