@@ -39,6 +39,11 @@ export class ClientQuotas {
     this.#options = options;
   }
 
+  /** The number of rates that are kept. */
+  get rateCount(): number {
+    return this.#rates.size;
+  }
+
   /** Whether the client has this quota. Some use is measured only if it has. */
   has(key: QuotaKey, client: QuotaClient): boolean {
     return this.#quotaOf(key, client) !== undefined;
@@ -145,7 +150,19 @@ export class ClientQuotas {
   }
 
   #rateOf(key: QuotaKey, { sharedBy }: BoundQuota): SampledRate {
-    return remembered(this.#rates, `${key} ${sharedBy}`, () => new SampledRate(this.#window()));
+    return remembered(this.#rates, `${key} ${sharedBy}`, () => {
+      this.#forgetIdleRates();
+      return new SampledRate(this.#window());
+    });
+  }
+
+  /** An idle rate is the same as a new one. Without this, clients with random ids would fill the map to its limit. */
+  #forgetIdleRates(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const [name, rate] of this.#rates) {
+      if (!rate.isIdle(nowMs)) return;
+      this.#rates.delete(name);
+    }
   }
 
   #window(): RateWindow {

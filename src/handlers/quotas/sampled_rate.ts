@@ -31,6 +31,12 @@ export class SampledRate {
     this.#forgetOld(nowMs);
   }
 
+  /** Whether the window has moved past all use. */
+  isIdle(nowMs: number): boolean {
+    this.#forgetOld(nowMs);
+    return this.#samples.length === 0;
+  }
+
   /** Takes back what was recorded last. */
   unrecord(amount: number): void {
     const last = this.#samples.at(-1);

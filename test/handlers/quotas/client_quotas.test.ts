@@ -145,6 +145,18 @@ test('no more clients are kept than the limit', () => {
   assert.equal(quotas.produced(1, client('first')), 0);
 });
 
+test('clients that have gone are forgotten after a window, and a throttled one is not', async () => {
+  set({ 'client-id': null }, 'producer_byte_rate', 1000);
+  for (let at = 0; at < 100; at++) quotas.produced(1, client(`c${at}`));
+  await time.advance(10_000);
+  quotas.produced(1e6, client('greedy'));
+  assert.equal(quotas.rateCount, 101);
+  await time.advance(1_000);
+  quotas.produced(1, client('new'));
+  assert.equal(quotas.rateCount, 2);
+  assert.ok(quotas.produced(1, client('greedy')) > 0);
+});
+
 test('the parts of an entity can be in any order', () => {
   set({ user: 'ann', 'client-id': 'app' }, 'producer_byte_rate', 1);
   const turned: QuotaEntity = new Map([
