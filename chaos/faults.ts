@@ -6,24 +6,31 @@ import type { SeededRandom } from '../src/simulation/seeded_random.ts';
 import { type ChaosCluster, hostOf } from './chaos_cluster.ts';
 import { until } from './until.ts';
 
-export interface FaultWorld {
-  readonly cluster: ChaosCluster;
+type Machine = Pick<NodeProcess, 'id' | 'start' | 'end' | 'signal'>;
+
+/** The needs of faults of one machine, which work without a network lab. */
+export interface MachineWorld {
+  readonly cluster: Pick<ChaosCluster, 'sicken'> & { readonly nodes: readonly Machine[] };
   readonly random: SeededRandom;
-  readonly topic: string;
-  /** Whether all replicas are in sync, as a client saw it a moment ago. */
-  readonly isInSync: () => boolean;
   /** A node that should have come back did not. */
   readonly problem: (text: string) => void;
 }
 
-interface Fault {
+export interface FaultWorld extends MachineWorld {
+  readonly cluster: ChaosCluster;
+  readonly topic: string;
+  /** Whether all replicas are in sync, as a client saw it a moment ago. */
+  readonly isInSync: () => boolean;
+}
+
+interface Fault<World = FaultWorld> {
   readonly name: string;
   /** How often it is chosen beside the others. */
   readonly weight: number;
   /** Number of processes that it kills with SIGKILL. */
   readonly kills: number;
   /** Lets it happen; resolves when it is mended. @returns what happened, in words; undefined when it could not */
-  run(world: FaultWorld): Promise<string | undefined>;
+  readonly run: (world: World) => Promise<string | undefined>;
 }
 
 const below = (random: SeededRandom, limit: number): number => Math.floor(random.fraction() * limit);
@@ -38,15 +45,20 @@ function chosen<T>(random: SeededRandom, list: readonly T[], count: number): T[]
   );
 }
 
-const names = (nodes: readonly NodeProcess[]) => nodes.map(({ id }) => `node ${id}`).join(' and ');
+const names = (nodes: readonly Machine[]) => nodes.map(({ id }) => `node ${id}`).join(' and ');
 
 /** Starts nodes again. One that can't come back while others are away may come back later. */
-function startAgain(nodes: readonly NodeProcess[], { problem }: FaultWorld): void {
+function startAgain(nodes: readonly Machine[], { problem }: MachineWorld): void {
   for (const node of nodes) node.start().catch((error: Error) => problem(error.message));
 }
 
 /** Ends nodes in a row and starts them again after a while. */
-function killing(name: string, weight: number, count: (world: FaultWorld) => number, kills: number): Fault {
+function killing(
+  name: string,
+  weight: number,
+  count: (world: MachineWorld) => number,
+  kills: number,
+): Fault<MachineWorld> {
   return {
     name,
     weight,
@@ -63,7 +75,7 @@ function killing(name: string, weight: number, count: (world: FaultWorld) => num
   };
 }
 
-const stopping: Fault = {
+const stopping: Fault<MachineWorld> = {
   name: 'stop',
   weight: 2,
   kills: 0,
@@ -75,7 +87,7 @@ const stopping: Fault = {
   },
 };
 
-const hanging: Fault = {
+const hanging: Fault<MachineWorld> = {
   name: 'hang',
   weight: 2,
   kills: 0,
@@ -196,7 +208,7 @@ const flippedBit: Fault = {
 };
 
 /** Makes one machine sick, often for long enough to be demoted. */
-function sickness(name: string, what: string, symptoms: Symptoms): Fault {
+function sickness(name: string, what: string, symptoms: Symptoms): Fault<MachineWorld> {
   return {
     name,
     weight: 0.5,
@@ -212,8 +224,18 @@ function sickness(name: string, what: string, symptoms: Symptoms): Fault {
   };
 }
 
+const killingOne = killing('kill', 7, () => 1, 1);
+const SICK_DISKS = [
+  sickness('hung-fsync', 'fsyncs that hang', { fsyncMs: FOREVER_MS }),
+  sickness('slow-fsync', 'fsyncs of 0.8 s', { fsyncMs: 800 }),
+  sickness('frozen', 'a frozen file system', { isFrozen: true }),
+];
+
+/** The faults of one process or its disk. */
+export const MACHINE_FAULTS: readonly Fault<MachineWorld>[] = [killingOne, stopping, hanging, ...SICK_DISKS];
+
 export const FAULTS: readonly Fault[] = [
-  killing('kill', 7, () => 1, 1),
+  killingOne,
   killing('kill-two', 2, () => 2, 2),
   killing('kill-all', 1, ({ cluster }) => cluster.nodes.length, 3),
   stopping,
@@ -226,14 +248,12 @@ export const FAULTS: readonly Fault[] = [
   fullDisk,
   tornTail,
   flippedBit,
-  sickness('hung-fsync', 'fsyncs that hang', { fsyncMs: FOREVER_MS }),
-  sickness('slow-fsync', 'fsyncs of 0.8 s', { fsyncMs: 800 }),
-  sickness('frozen', 'a frozen file system', { isFrozen: true }),
+  ...SICK_DISKS,
   sickness('clock', 'a clock that was a year ahead', { clockAheadSeconds: YEAR_SECONDS }),
 ];
 
 /** One of the faults, by their weights. */
-export function chooseFault(random: SeededRandom, faults: readonly Fault[] = FAULTS): Fault {
+export function chooseFault<World>(random: SeededRandom, faults: readonly Fault<World>[]): Fault<World> {
   let at = random.fraction() * faults.reduce((sum, { weight }) => sum + weight, 0);
   for (const fault of faults) {
     at -= fault.weight;

@@ -51,6 +51,11 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
       },
       rollback: { file: 'chaos/early_rollback.ts', summary: 'a rollback to 0.1.0 with tier and mirror' },
       security: { file: 'chaos/rolling_security.ts', summary: 'a plain cluster gets TLS and logins' },
+      soak: {
+        file: 'chaos/soak/run.ts',
+        summary: 'hours of churn, in which nothing may grow',
+        hasHelp: true,
+      },
       upgrade: { file: 'chaos/rolling_upgrade.ts', summary: 'a rolling upgrade from a release, and back' },
     },
   },

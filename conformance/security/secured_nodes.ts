@@ -36,6 +36,8 @@ export const SECURITY_MODES = Object.keys(USUAL_LOGINS) as readonly SecurityMode
 
 export class SecuredNodes implements Security {
   readonly admin = ADMIN;
+  /** The super user's login with its password. */
+  readonly adminLogin: Login;
   /** The folder of everybody's files. */
   readonly folder: string;
   readonly #authority: Identity;
@@ -52,8 +54,9 @@ export class SecuredNodes implements Security {
     this.#authorityFile = this.#write('ca.pem', certificatePemOf(this.#authority.certificate));
     this.#node = this.#certificateOf('node');
     const login = (name: string, by: Login['by']): Login => ({ name, authority: this.#authorityFile, by });
+    this.adminLogin = login('admin', ADMIN);
     this.#logins = [
-      login('admin', ADMIN),
+      this.adminLogin,
       login('wrong-password', { ...ADMIN, password: 'guessed' }),
       login('certificate', { certificate: this.#certificateOf('admin') }),
       login('guest', { certificate: this.#certificateOf('guest') }),

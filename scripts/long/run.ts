@@ -12,6 +12,7 @@ const STEPS: readonly Step[] = [
   npm('chaos', 'chaos -- --minutes 30 --require-all'),
   npm('exactly-once', 'chaos -- --exactly-once --minutes 10 --require-all'),
   npm('load', 'chaos -- load --minutes 10'),
+  npm('soak', 'chaos -- soak --minutes 120'),
   npm('bad-days', 'chaos -- bad-days'),
   npm('power-cut', 'chaos -- power-cut'),
   npm('upgrade-first', 'chaos -- upgrade --from first --require-all'),
