@@ -5,7 +5,7 @@ import type { Command } from '../harness/children.ts';
 import { buildRelease } from '../harness/last_release.ts';
 import { build, buildGo, buildPython, requireTool, TOOLS, type Workshop } from '../harness/toolchain.ts';
 import { COMMON_CASES, type CommonCase, LOGIN_CASES, SHARE_CASES, STREAMS_CASE } from './cases.ts';
-import { cases as fileCases, secondReleaseCases } from './files/cases.ts';
+import { cases as fileCases, kafkaCases, secondReleaseCases } from './files/cases.ts';
 import { cases as interopCases } from './interop/cases.ts';
 import { cases as javaToolCases, loginCases as javaToolLoginCases } from './java-tools/cases.ts';
 import { cases as commandCases, loginCases as commandLoginCases } from './odradek-cli/cases.ts';
@@ -75,11 +75,18 @@ const kafkajs: Client = {
   },
 };
 
-/** Builds the suite's Java programs and fetches Kafka's clients, tools and broker. */
-export async function javaClassPath(workshop: Workshop): Promise<string> {
+/** The version of Kafka before that of java/pom.xml. Users still replace its brokers, and bring its files. */
+const PREVIOUS_KAFKA = '4.3.1';
+
+/**
+ * Builds the suite's Java programs and fetches Kafka's clients, tools and broker.
+ * @param version of Kafka; by default that of java/pom.xml
+ */
+export async function javaClassPath(workshop: Workshop, version?: string): Promise<string> {
   for (const tool of [TOOLS.java, TOOLS.javac, TOOLS.maven]) await requireTool(tool);
-  const into = join(workshop.cache, 'java');
+  const into = join(workshop.cache, version === undefined ? 'java' : `java-${version}`);
   const maven = ['--quiet', '--batch-mode', '--file', join(here, 'java/pom.xml'), `-Dinto=${into}`];
+  if (version !== undefined) maven.push(`-Dkafka.version=${version}`);
   await build(workshop, {
     what: "fetching Kafka's clients and tools with Maven, compiling the suite's programs",
     into,
@@ -239,6 +246,19 @@ const interop: Client = {
   },
 };
 
+/** Cases of `files` or `interop` with the previous Kafka. They are left to `npm run test:long`. */
+const withPreviousKafka = (client: Client, cases = client.cases): Client => ({
+  ...client,
+  name: `${client.name}-previous-kafka`,
+  cases,
+  isOptional: true,
+  async prepare(workshop) {
+    const command = await client.prepare(workshop);
+    const env = { ...command.env, CONFORMANCE_CLASS_PATH: await javaClassPath(workshop, PREVIOUS_KAFKA) };
+    return { ...command, env };
+  },
+});
+
 /** Not a client either: Prometheus and Alertmanager, watching three nodes that it starts itself. */
 const prometheus: Client = {
   name: 'prometheus',
@@ -294,6 +314,7 @@ export const CLIENTS: readonly Client[] = [
   javaTools,
   files,
   filesSecond,
+  withPreviousKafka(files, Object.keys(kafkaCases)),
   java,
   python('librdkafka', 'librdkafka', {
     cases: [
@@ -319,6 +340,7 @@ export const CLIENTS: readonly Client[] = [
   platformatic,
   odradekCli,
   interop,
+  withPreviousKafka(interop),
   prometheus,
   registry,
 ];

@@ -121,7 +121,8 @@ const releaseCases = (name: string, release: () => Engine): Readonly<Record<stri
 
 export const secondReleaseCases = releaseCases('second', secondRelease);
 
-export const cases: Readonly<Record<string, Case>> = {
+/** The cases that need Kafka's broker or tools. */
+export const kafkaCases: Readonly<Record<string, Case>> = {
   'kafka-opens-trash-and-recovery': afterMishaps(kafkaAsItIs),
 
   'dump-every-file': inPlace(async place => {
@@ -166,7 +167,10 @@ export const cases: Readonly<Record<string, Case>> = {
     await place.live(odradekEngine(), node => node.stop('SIGKILL'));
     await place.live(kafkaAsItIs());
   }),
+};
 
+export const cases: Readonly<Record<string, Case>> = {
+  ...kafkaCases,
   ...releaseCases('last', lastRelease),
 
   'open-what-the-first-release-left': inPlace(async place => {

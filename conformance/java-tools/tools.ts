@@ -14,7 +14,7 @@ const TOOLS = {
   acls: `${PACKAGE}.AclCommand`,
   'broker-api-versions': `${PACKAGE}.BrokerApiVersionsCommand`,
   cluster: `${PACKAGE}.ClusterTool`,
-  configs: 'kafka.admin.ConfigCommand',
+  configs: `${PACKAGE}.ConfigCommand`,
   'console-consumer': `${PACKAGE}.consumer.ConsoleConsumer`,
   'console-producer': `${PACKAGE}.ConsoleProducer`,
   'console-share-consumer': `${PACKAGE}.consumer.ConsoleShareConsumer`,

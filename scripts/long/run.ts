@@ -20,6 +20,10 @@ const STEPS: readonly Step[] = [
   npm('upgrade-last', 'chaos -- upgrade --rounds 2 --require-all'),
   npm('rollback', 'chaos -- rollback'),
   npm('files-second', 'conformance -- --require-all --only files-second'),
+  npm(
+    'previous-kafka',
+    'conformance -- --require-all --jobs 1 --only files-previous-kafka,interop-previous-kafka',
+  ),
   npm('simulation', 'sim -- --hours 24 --every-branch'),
   npm('mutants', 'sim -- --mutants'),
   npm('file-sweep', 'sim -- --files --jobs 2'),

@@ -4,13 +4,14 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
+import java.util.function.Consumer;
 import java.util.stream.StreamSupport;
-import org.apache.kafka.common.utils.Exit;
 
 /**
  * Runs Kafka's command line tools one after the other in this JVM, each by its own main method, so that not each of
@@ -30,12 +31,12 @@ public final class ToolHost {
     private static final List<Runnable> hooks = new ArrayList<>();
 
     public static void main(String[] args) throws Exception {
-        Exit.setExitProcedure((code, message) -> {
-            if (exitCode == null) exitCode = code;
+        replaceInExit("setExitProcedure", "Procedure", codeAndMessage -> {
+            if (exitCode == null) exitCode = (Integer) codeAndMessage[0];
             throw new Exited();
         });
         // They are run at the end of the tool instead of the JVM's: the console producer sends what is left in its hook.
-        Exit.setShutdownHookAdder((name, hook) -> hooks.add(hook));
+        replaceInExit("setShutdownHookAdder", "ShutdownHookAdder", nameAndHook -> hooks.add((Runnable) nameAndHook[1]));
         var json = new ObjectMapper();
         var answers = System.out;
         var orders = new Scanner(System.in);
@@ -47,6 +48,22 @@ public final class ToolHost {
             answers.println(json.writeValueAsString(Map.of("code", code, "stdout", text(out), "stderr", text(err))));
             answers.flush();
         }
+    }
+
+    /** A call of a setter of Kafka's class Exit. It uses reflection, because Kafka 4.4 moved the class. */
+    private static void replaceInExit(String setter, String type, Consumer<Object[]> action) throws Exception {
+        Class<?> exit;
+        try {
+            exit = Class.forName("org.apache.kafka.common.utils.internals.Exit");
+        } catch (ClassNotFoundException older) {
+            exit = Class.forName("org.apache.kafka.common.utils.Exit");
+        }
+        var parameter = Class.forName(exit.getName() + "$" + type);
+        var replacement = Proxy.newProxyInstance(exit.getClassLoader(), new Class<?>[] {parameter}, (proxy, method, arguments) -> {
+            action.accept(arguments);
+            return null;
+        });
+        exit.getMethod(setter, parameter).invoke(null, replacement);
     }
 
     private static String text(ByteArrayOutputStream bytes) {
