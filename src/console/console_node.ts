@@ -27,6 +27,9 @@ interface ConsoleNodeOptions {
 /** Short timeouts, because people wait for the answers. */
 const TIMEOUTS = { apiTimeoutMs: 15_000, requestTimeoutMs: 10_000, connectTimeoutMs: 3_000 };
 
+/** The client forgets deleted topics whenever the number of its topics has doubled, from this number on. */
+const FIRST_SWEEP_AT = 32;
+
 /** The parts of a node that routes use: its metadata and monitor, and a client for requests to other brokers. */
 export class ConsoleNode {
   readonly monitor: Monitor;
@@ -35,6 +38,7 @@ export class ConsoleNode {
   readonly #otherSchemas: SchemaLookup | undefined;
   readonly schemaProcess: SchemaProcess;
   #client: ClusterClient | undefined;
+  #sweepAt = FIRST_SWEEP_AT;
   #isClosed = false;
 
   constructor({ httpAddresses, monitor, ports, schemas }: ConsoleNodeOptions) {
@@ -95,7 +99,16 @@ export class ConsoleNode {
         timeouts: TIMEOUTS,
       });
     }
+    if (this.#client.metadata.topics.size >= this.#sweepAt) this.#forgetDeletedTopics(this.#client);
     return this.#client;
+  }
+
+  /** The client lives as long as the node, and would ask for the metadata of each topic that it has ever used. */
+  #forgetDeletedTopics(client: ClusterClient): void {
+    const { topics } = client.metadata;
+    for (const name of topics.keys())
+      if (this.image.topics.byName(name) === undefined) client.forgetTopic(name);
+    this.#sweepAt = Math.max(FIRST_SWEEP_AT, 2 * topics.size);
   }
 
   /**

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConsoleNode } from '../../src/console/console_node.ts';
 import { Refusal } from '../../src/console/refusal.ts';
+import type { MetadataResponse } from '../../src/messages/03_metadata.ts';
 import type { Monitor } from '../../src/monitor/monitor.ts';
 import { ImageBuilder } from '../support/image_builder.ts';
 
@@ -9,7 +10,8 @@ import { ImageBuilder } from '../support/image_builder.ts';
 function behind(later: (image: ImageBuilder) => unknown) {
   const builder = new ImageBuilder().broker(1).partition('orders', 0, { replicas: [1] });
   const channel = { caughtUp: async () => void later(builder) };
-  const monitor = { parts: { metadata: { image: builder.image }, channel } } as unknown as Monitor;
+  const node = { current: { interBrokerListenerName: 'PLAINTEXT' } };
+  const monitor = { parts: { metadata: { image: builder.image }, channel, node } } as unknown as Monitor;
   return new ConsoleNode({ monitor, ports: {} as never, httpAddresses: () => [] });
 }
 
@@ -39,4 +41,15 @@ test('what the controller has not decided is refused', async () => {
     async () => node.partition(await node.topic('orders'), 7),
     /has no partition 7: the last one is 0/,
   );
+});
+
+test('the client forgets topics that others have deleted, and keeps the rest', () => {
+  const node = behind(() => {});
+  for (const name of ['orders', ...Array.from({ length: 1_000 }, (_, index) => `deleted-${index}`)]) {
+    const topics = [{ name, topicId: name, errorCode: 0, partitions: [] }];
+    node.client.metadata.apply({ brokers: [], controllerId: 1, topics } as unknown as MetadataResponse);
+  }
+  const { topics } = node.client.metadata;
+  assert.ok(topics.size < 100, `it has ${topics.size} topics`);
+  assert.ok(topics.has('orders'));
 });
