@@ -4,6 +4,8 @@ import type { Operator } from './operator.ts';
 import type { PythonClients } from './python_clients.ts';
 
 const CLIENTS_TIMEOUT_MS = 90_000;
+/** Undeletes are rare, because the metadata keeps a notice of each for a day, which no setting shortens. */
+const VISITS_PER_UNDELETE = 60;
 const PAGES = [
   'cluster',
   'topics',
@@ -51,7 +53,7 @@ export async function visit(number: number, operator: Operator, python: PythonCl
 
   for (const page of [`topics/${name}`, `topics/${name}/messages`, PAGES[number % PAGES.length]])
     await operator.request('httpPort', `/api/v1/${page}`);
-  if (hasFinished && number % 3 === 1) await checkUndelete(name, operator);
+  if (hasFinished && number % VISITS_PER_UNDELETE === 1) await checkUndelete(name, operator);
   if (number % 3 === 2) await operator.command(`topic trim ${name} --before end --execute`);
 
   await operator.command(`topic delete ${name} --if-exists --execute`);
