@@ -6,7 +6,7 @@ export interface Allowance {
   readonly share: number;
 }
 
-export interface Levelling {
+interface Levelling {
   /** The medians of the second and the last third of the samples. */
   readonly earlier: number;
   readonly later: number;

@@ -13,7 +13,7 @@ const REQUEST_TIMEOUT_MS = 15_000;
 const DONE_BEFORE = /already|not exist|not found|there is no|was soft deleted/i;
 
 /** Repeats an attempt until it does not throw. */
-export async function persist<T>(what: string, attempt: (isRepeated: boolean) => Promise<T>): Promise<T> {
+async function persist<T>(what: string, attempt: (isRepeated: boolean) => Promise<T>): Promise<T> {
   const deadlineMs = performance.now() + PATIENCE_MS;
   for (let isRepeated = false; ; isRepeated = true) {
     try {

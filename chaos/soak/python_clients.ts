@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { signalGroup, start } from '../../harness/children.ts';
 import type { SoakCluster } from './soak_cluster.ts';
 
-export interface RunningClients {
+interface RunningClients {
   /** Resolves to the output. Rejects if the program has found something wrong. */
   readonly ended: Promise<string>;
   /** Closes the program's input, and waits for its end. @returns false if it was late, and was killed */
