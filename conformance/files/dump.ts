@@ -13,12 +13,10 @@ interface Dumped {
 
 const COMPLAINTS = /mismatch|invalid bytes|could not|corrupt|non-?secutive|exception|error/i;
 
-/** Each marker, and each state of the coordinator from Empty to CompleteAbort. */
-const ENDS = [
-  ...[0, 1, 2, 3, 4, 5].map(state => `"transactionStatus":${state}`),
-  'endTxnMarker: ABORT',
-  'endTxnMarker: COMMIT',
-];
+/** The states of the coordinator, by their numbers. The tool prints names from Kafka 4.4 on, and numbers before. */
+const STATES = ['Empty', 'Ongoing', 'PrepareCommit', 'PrepareAbort', 'CompleteCommit', 'CompleteAbort'];
+/** Each marker, and each of those states. */
+const ENDS = ['ABORT', 'COMMIT', ...STATES].sort();
 
 /** Has every file read; what the tool complains of is a failure. */
 export async function dumpEverything(data: string): Promise<Dumped> {
@@ -34,7 +32,8 @@ export async function dumpEverything(data: string): Promise<Dumped> {
   for (const name of logs.filter(each => filesOf(each, '.log').some(isNotEmpty))) {
     const text = await dump(filesOf(name, '.log'), '--deep-iteration', decoderOf(name));
     nextOffsets.set(name, nextOffsetIn(name, text));
-    for (const [end] of text.matchAll(/endTxnMarker: \w+|"transactionStatus":\d/g)) ends.add(end);
+    for (const [, end] of text.matchAll(/(?:endTxnMarker: |"transactionStatus":"?)(\w+)/g))
+      ends.add(STATES[Number(end)] ?? end!);
   }
   assert.deepEqual([...ends].sort(), ENDS, 'the markers and the states of transactions');
   await dump(all('.index'), '--index-sanity-check');
