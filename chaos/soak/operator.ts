@@ -44,16 +44,30 @@ export class Operator {
     this.#profile = commandOptions(this.login)['command-config'] as string;
   }
 
-  /** Runs `odradek LINE` in this process, which is much cheaper than a new one. @returns its output */
-  command(line: string, input = ''): Promise<string> {
+  /** Runs `odradek LINE`, which changes something. */
+  async command(line: string, input = ''): Promise<void> {
+    await this.#run(line, { input, isChange: true });
+  }
+
+  /** Runs `odradek LINE`, which only reads, and must end with 0. @returns its output */
+  query(line: string): Promise<string> {
+    return this.#run(line, { input: '', isChange: false });
+  }
+
+  /** Runs a command in this process, which is much cheaper than a new one. */
+  #run(
+    line: string,
+    { input, isChange }: { readonly input: string; readonly isChange: boolean },
+  ): Promise<string> {
     const args = [...line.split(' '), '--profile', this.#profile, '-B', this.#cluster.address];
     return persist(`odradek ${line}`, async isRepeated => {
       const [stdout, stderr] = [new Text(), new Text()];
       const stdin = Readable.from([Buffer.from(input)]);
       const terminal = { stdin, stdout, stderr, environment: {}, program: 'odradek', onInterrupt() {} };
       const code = await runCommandLine(args, terminal);
-      if (code === 0 || (isRepeated && DONE_BEFORE.test(stderr.text))) return stdout.text;
-      throw new Error(`${stdout.text}${stderr.text}`);
+      const said = `${stdout.text}${stderr.text}`;
+      if (code === 0 || (isChange && isRepeated && DONE_BEFORE.test(said))) return stdout.text;
+      throw new Error(said);
     });
   }
 
@@ -78,7 +92,7 @@ export class Operator {
 
   /** The id of the active controller. */
   async controller(): Promise<number> {
-    return (JSON.parse(await this.command('cluster quorum -o json')) as { leaderId: number }).leaderId;
+    return (JSON.parse(await this.query('cluster quorum -o json')) as { leaderId: number }).leaderId;
   }
 
   /** Waits until every node has caught up, as a rolling restart does. */

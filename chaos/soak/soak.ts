@@ -136,7 +136,7 @@ export class Soak {
     residents.ended.catch(this.#fail);
     await Promise.all([this.#churn(), this.#makeFaults(), this.#measure()]);
     const hasFinished = await residents.finish(RESIDENTS_TIMEOUT_MS);
-    await operator.command(`backup verify ${cluster.backupUrl} --compare`);
+    await operator.query(`backup verify ${cluster.backupUrl} --compare`);
     // A snapshot blocks the node and raises its resident memory for good, so it comes last.
     await cluster.memoryOf(lasting.id, join(cluster.folder, 'end.heapsnapshot'));
     await Promise.all([cluster.stop(), source.stop()]);

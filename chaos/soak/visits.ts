@@ -69,7 +69,7 @@ export async function visit(number: number, operator: Operator, python: PythonCl
 
 async function checkUndelete(topic: string, operator: Operator): Promise<void> {
   const read = async () =>
-    (await operator.command(`consume ${topic} -e --read-committed -f %p:%o:%v{hex}\\n`))
+    (await operator.query(`consume ${topic} -e --read-committed -f %p:%o:%v{hex}\\n`))
       .split('\n')
       .sort()
       .join();
