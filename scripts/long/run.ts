@@ -12,6 +12,7 @@ const STEPS: readonly Step[] = [
   npm('chaos', 'chaos -- --minutes 30 --require-all'),
   npm('exactly-once', 'chaos -- --exactly-once --minutes 10 --require-all'),
   npm('load', 'chaos -- load --minutes 10'),
+  npm('soak', 'chaos -- soak --minutes 120'),
   npm('bad-days', 'chaos -- bad-days'),
   npm('power-cut', 'chaos -- power-cut'),
   npm('upgrade-first', 'chaos -- upgrade --from first --require-all'),
@@ -19,6 +20,10 @@ const STEPS: readonly Step[] = [
   npm('upgrade-last', 'chaos -- upgrade --rounds 2 --require-all'),
   npm('rollback', 'chaos -- rollback'),
   npm('files-second', 'conformance -- --require-all --only files-second'),
+  npm(
+    'previous-kafka',
+    'conformance -- --require-all --jobs 1 --only files-previous-kafka,interop-previous-kafka',
+  ),
   npm('simulation', 'sim -- --hours 24 --every-branch'),
   npm('mutants', 'sim -- --mutants'),
   npm('file-sweep', 'sim -- --files --jobs 2'),
