@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { Bank } from '../../src/cli/drill/bank.ts';
 import { describeBackup } from '../../src/client/admin/backup.ts';
+import { callCluster } from '../../src/client/admin/private_call.ts';
 import { createTopics } from '../../src/client/admin/topics.ts';
 import { ClusterClient } from '../../src/client/cluster_client.ts';
 import { readCommitted } from '../../src/client/consumer/read_committed.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
-import { asPartitionIndex } from '../../src/model/ids.ts';
+import { asNodeId, asPartitionIndex } from '../../src/model/ids.ts';
+import { BACKUP_CALLS } from '../../src/peers/calls/backup_calls.ts';
 import { realPorts } from '../support/real_broker.ts';
 import { until } from '../support/until.ts';
 import { ok } from '../trash/trash_world.ts';
@@ -36,8 +38,13 @@ async function backedUp(client: ClusterClient): Promise<void> {
   const writtenMs = performance.now();
   await until(async () => {
     const sinceMs = performance.now() - writtenMs;
-    const { ageMs } = ok(await describeBackup(client))!;
-    return ageMs >= 0 && ageMs + 200 < sinceMs;
+    const { coordinatorId } = ok(await describeBackup(client))!;
+    // The age at other brokers lacks the time that the coordinator's report has travelled.
+    const target = { node: asNodeId(coordinatorId) };
+    const { status } = ok(
+      await callCluster(client, { operation: 'status' }, { family: BACKUP_CALLS, target }),
+    );
+    return status[0]!.ageMs >= 0 && status[0]!.ageMs < sinceMs;
   });
 }
 
