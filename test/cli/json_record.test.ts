@@ -86,7 +86,7 @@ const REFUSED: readonly (readonly [line: string | Buffer, text: RegExp])[] = [
   ['{"value":"v","partition":-1}', /"partition" is -1, but must be a whole number/],
   ['{"value":"v","headers":{"a":"1"}}', /"headers" must be a list/],
   ['{"value":"v","headers":["a"]}', /"headers" must be a list/],
-  ['{"value":"v","headers":[{"name":"a","value":"1"}]}', /"headers" must be a list/],
+  ['{"value":"v","headers":[{"name":"a","key":"b","value":"1"}]}', /"headers" must be a list/],
   ['{"value":"v","headers":[{"key":"a"}]}', /"headers" must be a list/],
 ];
 

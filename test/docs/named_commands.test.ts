@@ -4,8 +4,10 @@ import { test } from 'node:test';
 import { type Command, CommanderError } from 'commander';
 import { parseSync } from 'oxc-parser';
 import { globSync } from '../../scripts/files.ts';
+import { parseToolLine } from '../../src/cli/kafka_tools/tool_line.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 import { processTerminal } from '../../src/cli/terminal.ts';
+import { failed } from '../../src/model/failure.ts';
 
 /** A text of the product or its documents that may name commands. */
 interface Text {
@@ -69,6 +71,8 @@ function wordsOf(line: string): string[] {
 
 /** The reason why the program refuses the line; undefined if it accepts it. */
 function refusal(line: string): string | undefined {
+  const ofTool = parseToolLine(wordsOf(line));
+  if (ofTool !== undefined) return failed(ofTool) ? ofTool.message : undefined;
   try {
     program.parse(wordsOf(line), { from: 'user' });
     return undefined;

@@ -15,7 +15,7 @@ export interface Step {
 }
 
 /** Where a block belongs. */
-export interface Place {
+interface Place {
   readonly machines: readonly string[];
   /** The file that the block is the content of; undefined for commands. */
   readonly file: string | undefined;

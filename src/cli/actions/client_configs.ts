@@ -6,7 +6,7 @@ import type { Action } from '../run_action.ts';
 import { clientsText } from './quota_list.ts';
 
 /**
- * What `kafka-configs --describe` shows for clients: their quotas, and the SCRAM credentials of users. An entity is a type
+ * The quotas of clients and the SCRAM credentials of users, for `kafka-configs --describe`. An entity is a type
  * such as `user`, for all of its names, or `user=ann`; the name `*` stands for the default.
  */
 export const clientConfigs: Action<[entities: string[]], object> = async (context, [entities]) => {

@@ -1,6 +1,6 @@
 import { failed } from '../../model/failure.ts';
+import type { ToolAction } from './given.ts';
 import { printLines } from './print_lines.ts';
-import type { ToolAction } from './tool_line.ts';
 
 /** kafka-cluster cluster-id. */
 export const clusterId: ToolAction = async (context, _args, given) => {

@@ -7,8 +7,8 @@ import { produce } from '../actions/produce.ts';
 import type { ClientSettings } from '../client_settings.ts';
 import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
+import type { Given, ToolAction } from './given.ts';
 import { matchingTopics, readText } from './tool_input.ts';
-import type { Given, ToolAction } from './tool_line.ts';
 
 export const consoleProducer: ToolAction = async (context, _args, given) => {
   const topic = given.required('--topic');

@@ -6,9 +6,9 @@ import { groupDescribe } from '../actions/group_describe.ts';
 import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
 import { table } from '../output/blocks.ts';
+import type { Given, ToolAction } from './given.ts';
 import { printLines } from './print_lines.ts';
 import { RESET_OPTIONS, resetOffsets } from './reset_offsets.ts';
-import type { Given, ToolAction } from './tool_line.ts';
 
 type Kind = 'consumer' | 'share';
 type Listing = Exclude<Awaited<ReturnType<typeof listGroups>>, Failure>[number];

@@ -17,9 +17,9 @@ import { noteUndo } from '../deletion_notes.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { allTopics } from '../find_topics.ts';
 import { offsetsAt } from '../resolve_positions.ts';
+import type { Given, ToolAction } from './given.ts';
 import { printLines } from './print_lines.ts';
 import { readPartitionFile, topicMatcher, topicOptions } from './tool_input.ts';
-import type { Given, ToolAction } from './tool_line.ts';
 
 const TIMES: ReadonlyMap<string, bigint> = new Map([
   ['latest', LATEST_TIMESTAMP],

@@ -6,9 +6,9 @@ import { Failure, failed } from '../../model/failure.ts';
 import { type Goal, parseGoal, type Seek, seekGroup } from '../actions/group_seek.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
+import type { Given, ToolAction } from './given.ts';
 import { printLines } from './print_lines.ts';
 import { readText, topicOptions } from './tool_input.ts';
-import type { Given, ToolAction } from './tool_line.ts';
 
 const GOALS = [
   '--to-earliest',

@@ -36,7 +36,7 @@ export function readText(file: string): string | Misuse {
   }
 }
 
-export interface ListedPartition extends TopicPartition {
+interface ListedPartition extends TopicPartition {
   readonly offset: bigint | undefined;
 }
 

@@ -13,9 +13,9 @@ import { topicCreate } from '../actions/topic_create.ts';
 import { topicDelete } from '../actions/topic_delete.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
+import type { Given, ToolAction } from './given.ts';
 import { printLines } from './print_lines.ts';
 import { matchingTopics } from './tool_input.ts';
-import type { Given, ToolAction } from './tool_line.ts';
 
 /** The options that choose partitions. `wanted` is the number of replicas without those that a reassignment adds. */
 const FILTERS: Readonly<
