@@ -1,8 +1,9 @@
 /* `--reset-offsets` of kafka-consumer-groups. */
 import { within } from '../../client/log_bounds.ts';
-import { partitionKey } from '../../client/topic_partition.ts';
+import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { asPartitionIndex } from '../../model/ids.ts';
 import { type Goal, parseGoal, type Seek, seekGroup } from '../actions/group_seek.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
@@ -120,7 +121,7 @@ function goalOf(option: Exclude<(typeof GOALS)[number], '--from-file'>, text: st
 function planInFile(file: string, names: readonly string[]): Plan | Misuse {
   const text = readText(file);
   if (failed(text)) return text;
-  const rows: { group: string; topic: string; partition: number; offset: bigint }[] = [];
+  const rows: (TopicPartition & { group: string; offset: bigint })[] = [];
   for (const [at, line] of text.split(/\r\n|[\r\n]/).entries()) {
     if (line.trim() === '') continue;
     const [, cell, topic, partition, offset] =
@@ -130,13 +131,13 @@ function planInFile(file: string, names: readonly string[]): Plan | Misuse {
         `Line ${at + 1} of ${file} is not ${names.length > 1 ? 'GROUP,' : ''}TOPIC,PARTITION,OFFSET`,
       );
     const group = cell?.replace(/^"(.*)"$/, (_, inner: string) => inner.replaceAll('""', '"')) ?? names[0]!;
-    rows.push({ group, topic, partition: Number(partition), offset: BigInt(offset!) });
+    rows.push({ group, topic, partition: asPartitionIndex(Number(partition)), offset: BigInt(offset!) });
   }
   if (!rows.some(({ group }) => names.includes(group)))
     return new Misuse(`${file} has no offsets of these groups`);
   return groupId => {
     const own = rows.filter(({ group }) => group === groupId);
-    const offsets = new Map(own.map(({ offset, partition, topic }) => [`${topic}-${partition}`, offset]));
+    const offsets = new Map(own.map(row => [partitionKey(row), row.offset]));
     const find: Goal = async (_, { bounds }) =>
       bounds.map(each => within(offsets.get(partitionKey(each))!, each));
     return own.length === 0 ? undefined : { find, topic: topicOptions(own) };

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { TopicMetadata } from '../../client/cluster_metadata.ts';
-import type { TopicPartition } from '../../client/topic_partition.ts';
+import { groupByTopic, partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { checkPattern, matcherOf } from '../../mirror/name_pattern.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { fileText } from '../../model/file_text.ts';
@@ -63,25 +63,18 @@ export function readPartitionFile(file: string): ListedPartition[] | Misuse {
       : findField(text, ['partitions', String(at), 'offset'], { isCompact: true })?.text;
     if (digits !== undefined && !/^(-1|\d{1,18})$/.test(digits))
       return new Misuse(`${place} has the "offset" ${digits}, which is not a whole number from -1 on`);
-    const key = `${topic}-${partition}`;
+    const target = { topic, partition: asPartitionIndex(partition as number) };
+    const key = partitionKey(target);
     if (listed.has(key)) return new Misuse(`${file} has ${key} twice: remove one`);
-    listed.set(key, {
-      topic,
-      partition: asPartitionIndex(partition as number),
-      offset: digits === undefined ? undefined : BigInt(digits),
-    });
+    listed.set(key, { ...target, offset: digits === undefined ? undefined : BigInt(digits) });
   }
   return [...listed.values()];
 }
 
 /** Partitions as the option `-t` of our commands has them: `orders:0,2`. */
-export function topicOptions(
-  partitions: readonly { readonly topic: string; readonly partition: number }[],
-): string[] {
-  const numbers = new Map<string, number[]>();
-  for (const { partition, topic } of partitions) {
-    if (!numbers.has(topic)) numbers.set(topic, []);
-    numbers.get(topic)!.push(partition);
-  }
-  return Array.from(numbers, ([topic, all]) => `${topic}:${all.join(',')}`);
+export function topicOptions(partitions: readonly TopicPartition[]): string[] {
+  return Array.from(
+    groupByTopic(partitions),
+    ([topic, all]) => `${topic}:${all.map(({ partition }) => partition).join(',')}`,
+  );
 }
