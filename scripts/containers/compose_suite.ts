@@ -106,3 +106,14 @@ test('compose.yaml runs three nodes with the console and the schema registry', a
   assert.match(await (await fetch('http://127.0.0.1:9080/')).text(), /<title>Odradek/);
   assert.match(await (await fetch('http://127.0.0.1:9081/api/v1/topics')).text(), /orders/);
 });
+
+test('the last node of compose.yaml stops in time when the names of the others are gone', async () => {
+  const compose = (...args: string[]) => exec('docker-compose', '--file', 'compose.yaml', ...args);
+  await compose('up', '--detach', '--no-build', '--pull=never');
+  const containers = (await podman('ps', '--all', '--quiet')).split('\n');
+  for (const container of containers) await healthy(container);
+  const [last, ...others] = containers;
+  await podman('kill', ...others);
+  await podman('stop', '--time=10', last!);
+  assert.equal(await podman('wait', last!), '0');
+});

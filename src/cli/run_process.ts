@@ -1,5 +1,6 @@
 import process from 'node:process';
 import { type Command, CommanderError } from 'commander';
+import { exitProcess } from '../io/exit_process.ts';
 import { failed } from '../model/failure.ts';
 import { ExitCode, type Misuse } from './exit_codes.ts';
 import { guardedTerminal } from './output/guarded_terminal.ts';
@@ -36,7 +37,7 @@ export async function runProcess(
       stream.write('', () => resolve());
     });
   }
-  process.exit(code);
+  exitProcess(code);
 }
 
 interface LineOptions extends Pick<RunOptions, 'runOther' | 'translate'> {

@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import process from 'node:process';
 import { nodeFolderProblem } from '../cluster/local_layout.ts';
+import { exitProcess } from '../io/exit_process.ts';
 import { FileSink } from '../io/file_sink.ts';
 import { createNodeLogger, LOG_LEVELS, type LogLevel } from '../io/node_logger.ts';
 import { reserveResources } from '../io/process_resources.ts';
@@ -219,7 +220,7 @@ class Ending {
       process.once(signal, () => {
         this.end(OK);
         // A second signal ends the process at once.
-        process.once(signal, () => process.exit(FAILED));
+        process.once(signal, () => exitProcess(FAILED));
       });
     }
   }
@@ -234,7 +235,7 @@ function crashOnSurprise(logger: Logger): void {
   for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
     process.on(event, (error: unknown) => {
       logger.error('Unexpected error: this node ends', { error });
-      process.exit(FAILED);
+      exitProcess(FAILED);
     });
   }
 }
