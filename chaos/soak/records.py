@@ -55,6 +55,10 @@ def write(producer, topic, records):
 
 
 def records_of(messages):
+    messages = list(messages)
+    for each in messages:
+        if each.error() is not None:
+            print(time.time(), each.error(), file=sys.stderr, flush=True)
     return [each for each in messages if each.error() is None]
 
 

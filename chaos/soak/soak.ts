@@ -31,7 +31,6 @@ const MAX_VISITS_AT_ONCE = 6;
 const RESIDENTS_TIMEOUT_MS = 300_000;
 /** The retention of the lasting topics. Their records are read back long before. */
 const RETENTION_MS = 120_000;
-const MAX_UNFINISHED_SHARE = 0.02;
 const MIN_CONTROLLER_SHARE = 0.75;
 
 export interface Outcome {
@@ -144,7 +143,7 @@ export class Soak {
     return [
       { isGood: hasFinished, text: `lasting clients: ${hasFinished ? await residents.ended : 'they hang'}` },
       {
-        isGood: unfinished <= MAX_UNFINISHED_SHARE * visits,
+        isGood: unfinished === 0,
         text: `${visits} visits, ${unfinished} of them with a client that hung`,
       },
       {
@@ -185,7 +184,7 @@ export class Soak {
         running.delete(ended);
         if (hasFinished) return;
         this.#counts.unfinished++;
-        progress(`the clients of visit ${number} hung`);
+        progress(`the clients of visit ${number} hung: see visit-${number}.log`);
       }, this.#fail);
       running.add(ended);
     }

@@ -19,7 +19,8 @@ numbers = itertools.count()
 
 
 def settings(role, **more):
-    return {**SECURED, "client.id": f"{NAME}-{role}", **more}
+    """The details in the log tell why a client hangs."""
+    return {**SECURED, "client.id": f"{NAME}-{role}", "log_level": 7, "debug": "cgrp,eos,topic,broker", **more}
 
 
 def new_records():

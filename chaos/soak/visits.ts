@@ -21,7 +21,7 @@ const PAGES = [
 
 /**
  * One tenant's whole stay. Whatever does not expire by itself is deleted at its end.
- * @returns whether its clients got to their end: librdkafka's consumer sometimes falls out of its group for good
+ * @returns whether its clients got to their end
  * @throws if a record is missing or wrong, or a change is refused for long
  */
 export async function visit(number: number, operator: Operator, python: PythonClients): Promise<boolean> {
