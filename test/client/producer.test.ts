@@ -212,6 +212,19 @@ test('a record may be written if the response is lost, but not if it was never s
   assert.deepEqual(await readAll(node, client), ['first', 'second', 'fourth']);
 });
 
+test('a record that was never sent fails with the reason', async () => {
+  const { node } = await start();
+  const client = node.openClient({ timeouts: { requestTimeoutMs: 1_000, connectTimeoutMs: 500 } });
+  const options = { deliveryTimeoutMs: 120_000 };
+  const working = new Producer(client, options);
+  delivered(await node.time.run(working.send(record('first'))));
+  node.cutOff('everything');
+  const withoutId = undelivered(await node.time.run(new Producer(client, options).send(record('second'))));
+  assert.match(withoutId.message, /delivery\.timeout\.ms\)\. Cannot connect/);
+  const unsent = undelivered(await node.time.run(working.send(record('third'))));
+  assert.match(unsent.message, /connect/i);
+});
+
 test('records wait for memory, and fail after max.block.ms', async () => {
   const { client, node } = await start();
   const producer = new Producer(client, { bufferMemoryBytes: 5_000, maxBlockMs: 2_000 });

@@ -1,3 +1,4 @@
+import type { Failure } from '../../model/failure.ts';
 import { addSequence } from '../../records/record_batch.ts';
 import type { TopicPartition } from '../topic_partition.ts';
 import { type PendingRecord, ProducerBatch } from './producer_batch.ts';
@@ -16,6 +17,8 @@ export class PartitionQueue {
   #nextOrdinal = 0;
   /** The next sequence number. */
   nextSequence = 0;
+  /** The result of the last attempt, if it failed. */
+  lastFailure: Failure | undefined;
 
   constructor(target: TopicPartition) {
     this.target = target;

@@ -74,6 +74,8 @@ export class Producer {
   #isAbandoned = false;
   /** Set by {@link discard}: nothing is sent until {@link resume}. */
   #discarded: Failure | undefined;
+  /** The result of the last request for a producer id, if it failed. */
+  #identityFailure: Failure | undefined;
 
   /** @param identity by default, an idempotent producer requests a producer id */
   constructor(client: ClusterClient, options: Partial<ProducerOptions> = {}, identity?: IdentitySource) {
@@ -456,6 +458,7 @@ export class Producer {
 
   #deliver({ batch, queue }: Sent, answer: { baseOffset: bigint; logAppendTimeMs: bigint }): void {
     queue.landed(batch);
+    queue.lastFailure = undefined;
     this.#forgetBatch(queue, batch);
     batch.deliver(queue.target.partition, answer.baseOffset, answer.logAppendTimeMs);
   }
@@ -464,6 +467,7 @@ export class Producer {
   #settleFailure(sent: Sent, failure: Failure, mayBeWritten: boolean, isLeaderKnown = false): void {
     const { batch, queue } = sent;
     queue.landed(batch);
+    queue.lastFailure = failure;
     if (mayBeWritten) batch.mayBeWritten = true;
     const { code } = failure;
     const isSequenceError = batch.identity !== undefined && SEQUENCE_ERRORS.has(code);
@@ -522,6 +526,7 @@ export class Producer {
   }
 
   #gotIdentity(failure: Failure | undefined): void {
+    this.#identityFailure = failure;
     // A retriable failure was already retried until the timeout.
     if (failure !== undefined && (this.#client.isClosed || !isRetriable(failure.code)))
       this.#expire(Infinity, failure);
@@ -532,10 +537,19 @@ export class Producer {
   #expire(createdBeforeMs: number, reason: Failure | undefined): void {
     for (const queue of [...this.#active]) {
       for (const batch of queue.takeExpired(createdBeforeMs)) {
-        const text = `The record for ${partitionKey(queue.target)} was not acknowledged within ${this.#options.deliveryTimeoutMs} ms (delivery.timeout.ms). Failed attempts: ${batch.failures}`;
+        const text = `The record for ${partitionKey(queue.target)} was not acknowledged within ${this.#options.deliveryTimeoutMs} ms (delivery.timeout.ms). ${this.#obstacleOf(queue)}`;
         this.#fail({ batch, queue }, reason ?? new Failure(Errors.REQUEST_TIMED_OUT, text));
       }
     }
+  }
+
+  /** The reason why the records of a queue wait. */
+  #obstacleOf({ lastFailure, target }: PartitionQueue): string {
+    if (this.#identity !== undefined && this.#identity.usable === undefined && this.#identityFailure)
+      return this.#identityFailure.message;
+    if (this.#client.metadata.partition(target)?.leader === NO_NODE) return 'The partition has no leader';
+    if (lastFailure !== undefined) return `The last attempt: ${lastFailure.message}`;
+    return 'No attempt has ended yet: see whether the cluster is healthy';
   }
 
   #refreshMetadata(): void {
