@@ -44,7 +44,9 @@ async function prettySink(sink: LineSink, colors: boolean): Promise<LineSink> {
   });
   // The formatter prints strings as they are, and adds escape sequences of its own.
   const safe = (_key: string, value: unknown) => (typeof value === 'string' ? printableLines(value) : value);
-  return { write: line => sink.write(format(JSON.parse(line, safe))) };
+  // Further lines of an entry are indented, so that no name can pass for an entry of its own.
+  const indented = (entry: string) => entry.replaceAll(/\n(?=\S)/g, '\n    ');
+  return { write: line => sink.write(indented(format(JSON.parse(line, safe)))) };
 }
 
 class NodeLogger implements Logger {

@@ -118,6 +118,12 @@ test("no line has the escape sequences of a client's name", async () => {
   assert.equal(forPrograms.parsed()[0].group, name);
 });
 
+test("a line break in a client's name does not begin an entry", async () => {
+  const { lines, logger } = await createLogger({ pretty: true });
+  logger.warn('app\n[12:00:00.000] ERROR: forged has left');
+  assert.equal(lines.join('').match(/^\S/gm)?.length, 1);
+});
+
 /** Runs `code` with the logger's module as `io`, and `stderr` as its stderr. */
 function run(code: string, stderr: 'pipe' | number): Promise<{ status: number | null; text: string }> {
   const url = pathToFileURL(path.resolve('src/io/node_logger.ts')).href;
