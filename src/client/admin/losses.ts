@@ -18,16 +18,17 @@ export async function listLosses(client: ClusterClient): Promise<ListedLoss[] | 
   const unknown = await client.refreshMetadata();
   if (unknown !== undefined) return unknown;
   const losses: ListedLoss[] = [];
-  for (const broker of client.metadata.brokers.keys()) {
+  const brokers = [...client.metadata.brokers.keys()];
+  let unawareCount = 0;
+  for (const broker of brokers) {
     const answer = await ask(client, { operation: 'losses' }, `Cannot ask broker ${broker} for its losses`, {
       node: broker,
     });
     // An older broker does not know the call, and has to be told by removing its files.
-    if (
+    const isUnaware =
       failed(answer) &&
-      (answer.code === Errors.INVALID_REQUEST || answer.code === Errors.UNSUPPORTED_VERSION)
-    )
-      continue;
+      (answer.code === Errors.INVALID_REQUEST || answer.code === Errors.UNSUPPORTED_VERSION);
+    if (isUnaware && ++unawareCount < brokers.length) continue;
     if (failed(answer)) return answer;
     for (const { index, offsets, topic } of answer.losses)
       losses.push({ topic, partition: asPartitionIndex(index), broker, offsets });
