@@ -1,4 +1,3 @@
-import fs from 'node:fs';
 import { liftLimit, moveLimit } from '../../admin/move_limit.ts';
 import { planReassignment } from '../../admin/plan_reassignment.ts';
 import { alterReassignments, listReassignments, type Move } from '../../client/admin/reassignments.ts';
@@ -7,12 +6,11 @@ import { partitionKey, type TopicPartition } from '../../client/topic_partition.
 import type { PlannedMove } from '../../controller/healing/plan_moves.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { fileText } from '../../model/file_text.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
-import { typographicQuotesIn } from '../../model/typographic_quotes.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { findTopics, partitionsOf } from '../find_topics.ts';
+import { readPartitionList } from '../input_files.ts';
 import { limitText, underLimit } from '../limited_moves.ts';
 import { warnOfRefusals } from '../min_in_sync.ts';
 import { table, text } from '../output/blocks.ts';
@@ -114,20 +112,10 @@ async function makePlan(client: ClusterClient, options: Options): Promise<Planne
 
 /** Reads a plan in the JSON format of kafka-reassign-partitions. */
 async function readPlan(client: ClusterClient, file: string): Promise<PlannedMove[] | Failure> {
-  let json: unknown;
-  let content = '';
-  try {
-    content = fileText(fs.readFileSync(file));
-    json = JSON.parse(content);
-  } catch (error) {
-    const quotes = typographicQuotesIn(content);
-    const why = quotes === undefined ? (error as Error).message : `it ${quotes}`;
-    return new Misuse(`Cannot read the plan ${file}: ${why}`);
-  }
-  const { partitions } = (json ?? {}) as { partitions?: unknown };
-  if (!Array.isArray(partitions)) return new Misuse(`The plan ${file} lacks the list "partitions"`);
+  const read = readPartitionList(file);
+  if (failed(read)) return read;
   const moves: PlannedMove[] = [];
-  for (const each of partitions as unknown[]) {
+  for (const each of read.list) {
     const { partition, replicas, topic } = (each ?? {}) as {
       topic?: unknown;
       partition?: unknown;

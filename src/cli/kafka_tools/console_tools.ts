@@ -1,4 +1,5 @@
 /* kafka-console-consumer and kafka-console-producer. */
+
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { parsePropertiesFile } from '../../settings/properties_file.ts';
@@ -7,8 +8,9 @@ import { produce } from '../actions/produce.ts';
 import type { ClientSettings } from '../client_settings.ts';
 import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
+import { readText } from '../input_files.ts';
 import type { Given, ToolAction } from './given.ts';
-import { matchingTopics, readText } from './tool_input.ts';
+import { matchingTopics } from './tool_input.ts';
 
 export const consoleProducer: ToolAction = async (context, _args, given) => {
   const topic = given.required('--topic');

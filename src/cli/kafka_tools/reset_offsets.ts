@@ -1,15 +1,18 @@
 /* `--reset-offsets` of kafka-consumer-groups. */
+
 import { within } from '../../client/log_bounds.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
+import { csvCell } from '../../model/csv_cell.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { type Goal, parseGoal, type Seek, seekGroup } from '../actions/group_seek.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
+import { readText } from '../input_files.ts';
 import type { Given, ToolAction } from './given.ts';
 import { printLines } from './print_lines.ts';
-import { readText, topicOptions } from './tool_input.ts';
+import { topicOptions } from './tool_input.ts';
 
 const GOALS = [
   '--to-earliest',
@@ -65,8 +68,6 @@ export async function resetOffsets(
   }
   return code;
 }
-
-const csvCell = (text: string): string => (/[",]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
 
 function readPlan(given: Given, names: readonly string[]): Plan | Misuse {
   const option = given.choice(...GOALS);

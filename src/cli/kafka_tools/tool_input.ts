@@ -1,15 +1,15 @@
 /* The patterns and files with which Kafka's tools are told their topics and partitions. */
-import fs from 'node:fs';
+
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { TopicMetadata } from '../../client/cluster_metadata.ts';
 import { groupByTopic, partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { checkPattern, matcherOf } from '../../mirror/name_pattern.ts';
 import { type Failure, failed } from '../../model/failure.ts';
-import { fileText } from '../../model/file_text.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import { findField } from '../../schema/json_text.ts';
 import { Misuse } from '../exit_codes.ts';
 import { allTopics } from '../find_topics.ts';
+import { readPartitionList } from '../input_files.ts';
 
 /** The test for names of topics. In Kafka's patterns, commas are alternatives, and spaces and outer quotes do not count. */
 export function topicMatcher(text: string): ((name: string) => boolean) | Misuse {
@@ -28,29 +28,15 @@ export async function matchingTopics(
   return failed(topics) ? topics : topics.filter(({ name }) => matches(name));
 }
 
-export function readText(file: string): string | Misuse {
-  try {
-    return fileText(fs.readFileSync(file));
-  } catch (error) {
-    return new Misuse(`Cannot read ${file}: ${(error as Error).message}`);
-  }
-}
-
 interface ListedPartition extends TopicPartition {
   readonly offset: bigint | undefined;
 }
 
 /** Reads a file such as `{"partitions": [{"topic": "orders", "partition": 0, "offset": 5}]}`. */
 export function readPartitionFile(file: string): ListedPartition[] | Misuse {
-  const text = readText(file);
-  if (failed(text)) return text;
-  let list: unknown;
-  try {
-    list = (JSON.parse(text) as { partitions?: unknown } | null)?.partitions;
-  } catch (error) {
-    return new Misuse(`${file} is not valid JSON: ${(error as Error).message}`);
-  }
-  if (!Array.isArray(list)) return new Misuse(`${file} lacks the list "partitions"`);
+  const read = readPartitionList(file);
+  if (failed(read)) return read;
+  const { list, text } = read;
   const listed = new Map<string, ListedPartition>();
   for (const [at, item] of list.entries()) {
     const { offset, partition, topic } = (item ?? {}) as Record<string, unknown>;

@@ -1,4 +1,5 @@
 import type { ConsumedRecord } from '../../client/consumer/consumer.ts';
+import { csvCell } from '../../model/csv_cell.ts';
 import type { Message } from '../api/messages.ts';
 import type { ConsoleNode } from '../console_node.ts';
 import type { MessageRequest } from './message_query.ts';
@@ -96,7 +97,7 @@ function csvLine({ headers, key, offset, partition, timestampMs, value }: Messag
     plainCell(value?.text ?? ''),
     headers.length === 0 ? '' : JSON.stringify(shownHeaders),
   ];
-  return `${cells.map(cell => (/[",\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell)).join(',')}\r\n`;
+  return `${cells.map(csvCell).join(',')}\r\n`;
 }
 
 /** Spreadsheets would run text like `=HYPERLINK(…)` as a formula. An apostrophe makes it text; numbers stay. */
