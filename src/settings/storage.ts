@@ -99,6 +99,11 @@ export function storedMarkers<Marker extends string>(key: StorageKey): StoredSet
   });
 }
 
+/** Whether a setting holds state of this cluster, which means nothing in another. */
+export function isClusterState(name: string): boolean {
+  return isStorage(name) || Object.values<string>(TOPIC_STORAGE_KEYS).includes(name);
+}
+
 /**
  * Whether nodes use a broker setting as storage, such as the state of alerts. Such settings are long and nobody's
  * choice, so they are described only to clients that ask for them by name.

@@ -45,6 +45,24 @@ test('a larger cluster gets the log start, the settings and the offsets, and ope
   assert.deepEqual([config.retentionMs, config.retentionBytes], [-1, 123456789]);
 });
 
+test('a restored topic validates its records as before, and a copy under another name gets a warning', async () => {
+  const source = await withOrders();
+  const change = { key: 'confluent.value.schema.validation', operation: 'set', value: 'true' } as const;
+  ok(await source.use(client => alterConfigs(client, { type: 'topic', name: 'orders' }, [change])));
+  await source.saved();
+  await source.saved();
+  const target = copyBackup(source, await BackupWorld.start(1, NO_BACKUP));
+  const topics = new Map([['orders', 'copy']]);
+  const { warnings } = ok(await target.use(client => planRestore(client, target.backup, { topics })));
+  assert.match(warnings.join(), /validate new records of copy/);
+  ok(await restore(target));
+  assert.deepEqual(await target.read('orders'), numbered(0, 10));
+  const [entries] = ok(
+    await target.use(client => describeConfigs(client, [{ type: 'topic', name: 'orders' }])),
+  );
+  assert.equal(ok(entries!).find(({ name }) => name === change.key)?.value, 'true');
+});
+
 test('a damaged backup leaves the topic read-only, and the next run continues with the same restore point', async () => {
   const source = await withOrders();
   const target = copyBackup(source, await BackupWorld.start(1, NO_BACKUP));

@@ -32,6 +32,7 @@ const MAX_NAMED = 5;
 const NOTABLE_AGE = 0.01;
 /** Settings that name the brokers of the source. */
 const LOCAL_SETTINGS = /\.replication\.throttled\.replicas$/;
+const VALIDATIONS = ['confluent.key.schema.validation', 'confluent.value.schema.validation'] as const;
 
 interface PlannedOffset extends GroupOffset {
   readonly group: string;
@@ -316,6 +317,13 @@ function* warningsOn(
       partial.map(({ source }) => source.name),
       MAX_NAMED,
     )}. Records, offsets and parts of transactions may be missing.`;
+  const validated = copied.filter(({ configs }) =>
+    VALIDATIONS.some(key => TOPIC_SETTINGS[key].parse(configs.get(key) ?? '') === true),
+  );
+  const hasSchemas = topics.some(({ name }) => name === SCHEMAS_TOPIC);
+  const unsure = validated.filter(({ name, source }) => !hasSchemas || name !== source.name);
+  if (unsure.length > 0)
+    yield `The brokers validate new records of ${namesOf(unsure)}, and refuse them unless this cluster's registry has their schemas under the subject of that name.`;
   const brokers = client.metadata.brokers.size;
   const thinner = copied.filter(({ replicationFactor }) => replicationFactor > brokers);
   if (thinner.length > 0)

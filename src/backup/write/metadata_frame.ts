@@ -6,7 +6,7 @@ import { SHARE_STATE_TOPIC } from '../../model/topic_name.ts';
 import { ANY } from '../../security/acl/acl.ts';
 import { ConfigResourceType } from '../../settings/config_resource.ts';
 import { entryOf, type Table } from '../../settings/setting.ts';
-import { WHOLE_CLUSTER } from '../../settings/storage.ts';
+import { isClusterState, WHOLE_CLUSTER } from '../../settings/storage.ts';
 import { BROKER_SETTINGS, GROUP_SETTINGS, TOPIC_SETTINGS } from '../../settings/tables.ts';
 import { encodeFrame } from '../format/frames.ts';
 import type { BackupParts } from './backup_parts.ts';
@@ -29,7 +29,8 @@ export function metadataFrame({ image, node }: BackupParts, topics: readonly Top
     [...configs.of({ type, name: resource })].flatMap(([name, value]) => {
       // An unknown name may be that of a secret.
       const setting = entryOf(table, name);
-      return setting === undefined || setting.hidden || setting.type === 'password' ? [] : { name, value };
+      const isLeftOut = setting === undefined || setting.type === 'password' || isClusterState(name);
+      return isLeftOut ? [] : { name, value };
     });
   return encodeFrame(BackupMetadata, {
     shareState: topics

@@ -111,14 +111,14 @@ export const BackupMetadata = message(
       name: string('0+'),
       partitionCount: int32('0+'),
       replicationFactor: int32('0+'),
-      /** The topic's own settings, without hidden ones. */
+      /** The topic's own settings, without those that hold the cluster's state. */
       settings: SETTINGS,
       /** Whether a restore or a mirror was copying into the topic. */
       isImporting: bool('0+', { tag: 0 }),
     }),
     /** The settings that topics inherited from the brokers, where they differ from the built-in defaults. */
     topicDefaults: SETTINGS,
-    /** The dynamic settings of all brokers, without passwords and hidden ones. */
+    /** The dynamic settings of all brokers, without passwords and those that hold the cluster's state. */
     clusterSettings: SETTINGS,
     groupSettings: array('0+', { group: string('0+'), settings: SETTINGS }),
     users: array('0+', {
