@@ -204,3 +204,15 @@ test('offsets follow in both directions, but a group that has moved here keeps i
   );
   assert.equal(await both.copiedOffset('moves'), 9n);
 });
+
+test('a validation that is unset at the source ends at the copy', async () => {
+  const both = await TwoClusters.start();
+  const key = 'confluent.value.schema.validation';
+  const orders = { type: 'topic', name: 'orders' } as const;
+  ok(await both.run(alterConfigs(both.source, orders, [{ key, operation: 'set', value: 'true' }])));
+  await both.mirror();
+  assert.equal(both.replica('orders').config.confluentValueSchemaValidation, true);
+  ok(await both.run(alterConfigs(both.source, orders, [{ key, operation: 'unset', value: null }])));
+  await both.sync();
+  assert.equal(both.replica('orders').config.confluentValueSchemaValidation, false);
+});

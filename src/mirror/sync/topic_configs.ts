@@ -54,6 +54,23 @@ function translated(entries: readonly ConfigEntry[]): ConfigEntry[] {
   return [...entries.filter(each => each !== old && !TIMESTAMP_LIMITS.includes(each.name)), ...limits];
 }
 
+/** The defaults of the settings that a source describes only while they are set. */
+function unsetIn(entries: readonly ConfigEntry[], keys: readonly string[] | undefined): ConfigEntry[] {
+  return Object.values<Setting>(TOPIC_SETTINGS)
+    .filter(({ hidden, name }) => hidden && !LOCAL_SETTING.test(name) && (keys?.includes(name) ?? true))
+    .filter(({ name }) => !entries.some(entry => entry.name === name))
+    .map(({ defaultText, name, type }) => ({
+      name,
+      type,
+      value: defaultText,
+      source: 'default',
+      isReadOnly: false,
+      isSensitive: false,
+      documentation: null,
+      synonyms: [],
+    }));
+}
+
 export async function readTopicConfigs(
   source: ClusterClient,
   topics: readonly string[],
@@ -69,7 +86,8 @@ export async function readTopicConfigs(
     if (failed(described) && !isWithheld(described)) return described;
     for (const [index, name] of names.entries()) {
       const entries = failed(described) ? described : described[index]!;
-      configs.set(name, failed(entries) ? entries : translated(entries));
+      if (failed(entries)) configs.set(name, entries);
+      else configs.set(name, [...translated(entries), ...unsetIn(entries, keys)]);
     }
   }
   return configs;
