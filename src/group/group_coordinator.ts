@@ -189,7 +189,7 @@ export class GroupCoordinator {
   connectionUsed(member: MemberName, connectionId: string): boolean {
     const term = this.#termOf(member.groupId);
     if (term === undefined) return false;
-    this.#lateCommits.used(connectionId, term);
+    this.#lateCommits.used(connectionId, term, this.#options.clock.monotonicMs());
     const shard = this.#runtime.peek(term.partition);
     shard?.connections.used(member, connectionId);
     return shard !== undefined;

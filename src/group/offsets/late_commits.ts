@@ -14,29 +14,50 @@ export interface Term {
   readonly epoch: LeaderEpoch;
 }
 
+/** The requests of a connection that was given up arrive together, and the first response resets it. */
+const PROOF_OF_LIFE_MS = 3_000;
+
+/** What is known of one connection to the coordinator of one partition. */
+interface Use {
+  /** The last epoch in which the connection was certainly in use. */
+  readonly epoch: LeaderEpoch;
+  /** Its first request in the latest epoch, if another broker may have coordinated between the two. */
+  readonly resumed?: { readonly epoch: LeaderEpoch; readonly atMs: number };
+}
+
 /**
  * Connections that may still deliver old commits. When a network fails, a member gives its connection up and goes on at
  * another coordinator. TCP delivers its last requests up to minutes later, when the first broker may coordinate again.
+ * The doubt must be short: kafkajs commits each `seek`, and forgets one whose commit is refused.
  */
 export class LateCommits {
-  /** By connection and partition: the epoch of a member's first request, or of its last commit that was not late. */
-  readonly #epochs = new Map<string, Map<PartitionIndex, LeaderEpoch>>();
+  /** By connection and partition. */
+  readonly #uses = new Map<string, Map<PartitionIndex, Use>>();
 
   /** Called when a request of a member has arrived. */
-  used(connectionId: string, { epoch, partition }: Term): void {
-    const epochs = this.#epochs.get(connectionId) ?? new Map<PartitionIndex, LeaderEpoch>();
-    if (!epochs.has(partition)) this.#epochs.set(connectionId, epochs.set(partition, epoch));
+  used(connectionId: string, { epoch, partition }: Term, nowMs: number): void {
+    const uses = this.#uses.get(connectionId) ?? new Map<PartitionIndex, Use>();
+    const use = uses.get(partition);
+    if (use?.epoch === epoch) return;
+    const atMs = use?.resumed?.epoch === epoch ? use.resumed.atMs : nowMs;
+    const isCertain = use === undefined || isUnbroken(use, epoch) || nowMs - atMs >= PROOF_OF_LIFE_MS;
+    uses.set(partition, isCertain ? { epoch } : { epoch: use.epoch, resumed: { epoch, atMs } });
+    this.#uses.set(connectionId, uses);
   }
 
   isLate(connectionId: string, { epoch, partition }: Term, lowersOffset: () => boolean): boolean {
-    const epochs = this.#epochs.get(connectionId);
-    if ((epochs?.get(partition) ?? epoch) === epoch) return false;
+    const uses = this.#uses.get(connectionId);
+    const use = uses?.get(partition);
+    if (use === undefined || isUnbroken(use, epoch)) return false;
     if (lowersOffset()) return true;
-    epochs!.set(partition, epoch);
+    uses!.set(partition, { epoch });
     return false;
   }
 
   closed(connectionId: string): void {
-    this.#epochs.delete(connectionId);
+    this.#uses.delete(connectionId);
   }
 }
+
+/** Whether no epoch lies between, in which another broker could have been the coordinator. */
+const isUnbroken = (use: Use, epoch: LeaderEpoch): boolean => epoch - use.epoch <= 1;
