@@ -34,8 +34,16 @@ const LINES: readonly (readonly [line: string, meaning: string])[] = [
   ['produce --broker-list h:1 --topic t', 'produce --bootstrap-server h:1 t'],
   ['produce t --property parse.key=true', 'produce t --reader-property parse.key=true'],
   ['kafka-consumer-groups --delete --group g -o json', 'group delete --execute g -o json'],
-  ['kafka-acls.sh --remove --topic t', 'acl remove --needs-answer --topic t'],
-  ['kafka-acls.sh --remove --topic t --force', 'acl remove --topic t --execute'],
+  ['kafka-acls.sh --remove --topic t', 'acl remove --needs-answer --resource-pattern-type literal --topic t'],
+  [
+    'kafka-acls.sh --remove --topic t --force',
+    'acl remove --resource-pattern-type literal --topic t --execute',
+  ],
+  [
+    'kafka-acls --list --topic t --resource-pattern-type=match',
+    'acl list --topic t --resource-pattern-type=match',
+  ],
+  ['kafka-acls --list --principal User:a', 'acl list --principal User:a'],
   [
     'kafka-reassign-partitions --cancel --reassignment-json-file f',
     'cluster reassign --execute --cancel --plan f',

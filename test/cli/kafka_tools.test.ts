@@ -98,6 +98,11 @@ test('what the tools cannot do is refused', async () => {
     ['consumer-groups --reset-offsets --group g --to-earliest', /--topic, --all-topics/],
     ['consumer-groups --reset-offsets --group g --all-topics --by-duration 1h', /PT1H30M/],
     ['acls --remove --topic t', /add --force/],
+    ['configs --describe --topic t --add-config retention.ms=1', /need --alter/],
+    ['configs --alter --topic t --add-config a=1 --add-config b=2', /given twice/],
+    ['configs --alter --user * --add-config producer_byte_rate=1', /--entity-default/],
+    ['leader-election --election-type unclean --topic t', /needs --partition/],
+    ['console-consumer --topic t --topic u', /given twice/],
     [`delete-records --offset-json-file ${file}`, /no "offset" for t-0/],
   ];
   for (const [line, reason] of lines) {
@@ -114,4 +119,29 @@ test("kafka-configs shows one user's quotas and credentials", async () => {
   const text = await printed('configs --describe --user ann');
   assert.match(text, /user ann are producer_byte_rate=9000\s+SCRAM .*'ann' are SCRAM-SHA-256=iterations=\d+/);
   assert.doesNotMatch(text, /bob/);
+});
+
+test('the tools for groups keep to their kind of group', async () => {
+  await printed('console-producer --topic kinds', 'x\n');
+  for (const kind of ['share', 'consumer'])
+    await printed(`${kind}-groups --reset-offsets --group of-${kind} --topic kinds --to-earliest --execute`);
+  const { code, stderr } = await tool('share-groups --delete --group of-consumer');
+  assert.match(stderr, /is a classic group: use kafka-consumer-groups/);
+  assert.equal(code, 1);
+  assert.equal(await printed('share-groups --list'), 'of-share\n');
+  assert.equal(await printed('consumer-groups --list'), 'of-consumer\n');
+});
+
+test('kafka-reassign-partitions --verify compares the plan with the replicas', async () => {
+  await printed('topics --create --topic planned');
+  const file = path.join(broker.folder, 'plan.json');
+  const verify = (more: object) => {
+    fs.writeFileSync(file, JSON.stringify({ partitions: [{ topic: 'planned', partition: 0, ...more }] }));
+    return tool(`reassign-partitions --verify --reassignment-json-file ${file}`);
+  };
+  assert.equal((await verify({ replicas: [1], log_dirs: ['any'] })).code, 0);
+  const { code, stderr } = await verify({ replicas: [7] });
+  assert.match(stderr, /planned-0 \(1 instead of 7\)/);
+  assert.equal(code, 1);
+  assert.match((await verify({ replicas: [1], log_dirs: ['/data'] })).stderr, /remove "log_dirs"/);
 });

@@ -31,6 +31,7 @@ test('quotes that quote nothing are text, and a doubt is told', async () => {
     ['a\tb\n1\t"x\n', [{ a: '1', b: '"x' }], /sent as text/],
     ['a\tb\n1\t"x\ny"\n', [{ a: '1', b: 'x\ny' }]],
     ['a,b\n1,"x\n2,3"\n', [{ a: '1', b: 'x\n2,3' }], /line 3 .* one record/],
+    ['a,b\n1,"x\n# note\n2,3"\n', [{ a: '1', b: 'x\n# note\n2,3' }], /line 4 .* one record/],
     [
       'a,b\n1,24" wide\n2,"x,y"\n',
       [

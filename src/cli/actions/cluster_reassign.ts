@@ -4,8 +4,9 @@ import { alterReassignments, listReassignments, type Move } from '../../client/a
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import type { PlannedMove } from '../../controller/healing/plan_moves.ts';
+import { listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
-import { type Failure, failed } from '../../model/failure.ts';
+import { Failure, failed } from '../../model/failure.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
@@ -35,6 +36,7 @@ interface Options {
 
 /** The rate that lifts a limit. */
 const NO_LIMIT = 'none';
+const MAX_NAMED = 5;
 
 export const clusterReassign: Action<[], Options> = async (context, _args, options) => {
   const misuse = checkOptions(options);
@@ -46,7 +48,7 @@ export const clusterReassign: Action<[], Options> = async (context, _args, optio
   const client = await context.connect();
   if (failed(client)) return client;
   if (throttle === NO_LIMIT) return await endLimit(context, client, options.dryRun === true);
-  if (options.list === true) return await showMoves(context, client);
+  if (options.list === true) return await showMoves(context, client, options.plan);
   if (options.cancel === true) return await cancel(context, client, options);
   const plan =
     options.plan === undefined ? await makePlan(client, options) : await readPlan(client, options.plan);
@@ -116,7 +118,8 @@ async function readPlan(client: ClusterClient, file: string): Promise<PlannedMov
   if (failed(read)) return read;
   const moves: PlannedMove[] = [];
   for (const each of read.list) {
-    const { partition, replicas, topic } = (each ?? {}) as {
+    const { log_dirs, partition, replicas, topic } = (each ?? {}) as {
+      log_dirs?: unknown;
       topic?: unknown;
       partition?: unknown;
       replicas?: unknown;
@@ -128,6 +131,10 @@ async function readPlan(client: ClusterClient, file: string): Promise<PlannedMov
         `The plan ${file} has the entry ${JSON.stringify(each)}: an entry needs topic, partition and replicas`,
       );
     }
+    if (Array.isArray(log_dirs) && log_dirs.some(directory => directory !== 'any'))
+      return new Misuse(
+        `The plan ${file} names log directories for ${topic}-${partition}, but moves only between brokers: remove "log_dirs"`,
+      );
     moves.push({
       topic,
       partition: asPartitionIndex(partition as number),
@@ -192,9 +199,17 @@ async function endLimit(
   return undefined;
 }
 
-async function showMoves({ output }: CommandContext, client: ClusterClient): Promise<Failure | undefined> {
+/** With a plan, fails unless each of its partitions has its replicas or is on its way to them. */
+async function showMoves(
+  context: CommandContext,
+  client: ClusterClient,
+  file: string | undefined,
+): Promise<Failure | undefined> {
   const moves = await listReassignments(client);
   if (failed(moves)) return moves;
+  // The replicas are read later than the moves, so a move that has just ended is in one of the two.
+  const plan = file === undefined ? [] : await readPlan(client, file);
+  if (failed(plan)) return plan;
   const block = table<Move>(
     [
       { header: 'PARTITION', value: row => partitionKey(row) },
@@ -207,8 +222,26 @@ async function showMoves({ output }: CommandContext, client: ClusterClient): Pro
   );
   const rate = await moveLimit(client);
   const isLimited = !failed(rate) && rate !== undefined;
-  await output.show(moves, block, ...(isLimited ? [text(limitText(rate, moves.length > 0))] : []));
-  return undefined;
+  await context.output.show(moves, block, ...(isLimited ? [text(limitText(rate, moves.length > 0))] : []));
+  return checkFollowed(plan, moves);
+}
+
+function checkFollowed(plan: readonly PlannedMove[], moves: readonly Move[]): Failure | undefined {
+  const goals = new Map(
+    moves.map(move => [partitionKey(move), move.replicas.filter(id => !move.removing.includes(id))]),
+  );
+  const others = plan.flatMap(planned => {
+    const key = partitionKey(planned);
+    const actual = goals.get(key) ?? planned.before;
+    return actual.join() === planned.replicas.join()
+      ? []
+      : `${key} (${actual.join()} instead of ${planned.replicas.join()})`;
+  });
+  if (others.length === 0) return undefined;
+  return new Failure(
+    Errors.INVALID_REPLICA_ASSIGNMENT,
+    `The plan has not been carried out for ${listed(others, MAX_NAMED)}: start it with --execute`,
+  );
 }
 
 async function cancel(

@@ -36,6 +36,8 @@ export const groupSeek: Action<[name: string], Options> = async (context, [group
 export interface Seek extends Pick<Options, 'execute' | 'toGroup' | 'topic'> {
   readonly groupId: string;
   readonly find: Goal;
+  /** Whether a group that does not exist yet becomes a share group. */
+  readonly isShare?: boolean;
   /** Prints the new offsets instead of the table. */
   readonly print?: (moves: readonly GroupOffset[]) => Promise<void>;
 }
@@ -61,7 +63,11 @@ export async function seekGroup(
   });
   const failures =
     options.execute === true
-      ? await execute(client, group ?? { groupId, type: 'classic', members: [] }, moves)
+      ? await execute(
+          client,
+          group ?? { groupId, type: options.isShare === true ? 'share' : 'classic', members: [] },
+          moves,
+        )
       : new Map<string, Failure>();
   if (failed(failures)) return failures;
   if (print !== undefined) {

@@ -89,7 +89,7 @@ export function declareCluster(program: Command, session: Session): void {
       .option('--brokers <ids>', 'the new brokers, such as 1,2,3')
       .option('-r, --replicas <count>', 'the new number of replicas of each partition (default: unchanged)')
       .option('--plan <file>', "a plan in the JSON format of Kafka's kafka-reassign-partitions instead")
-      .option('--list', 'show the reassignments in progress')
+      .option('--list', 'show the reassignments in progress; with --plan, fail unless they follow it')
       .option('--cancel', 'cancel the reassignments of these partitions, or of all')
       .option('--wait', 'wait until the reassignments are complete')
       .option(

@@ -26,6 +26,8 @@ export function entityLine(words: readonly string[]): readonly string[] | Misuse
     if (option === '--entity-type') types.push(takeValue());
     else if (option === '--entity-name') names.push(takeValue());
     else if (word === '--entity-default') names.push(undefined);
+    else if (WITH_VALUE.has(option) && given.has(option))
+      return new Misuse(`${option} is given twice: give it once, with commas between the settings`);
     else if (WITH_VALUE.has(option)) given.set(option, takeValue());
     else if (ALONE.has(word)) given.set(word, '');
     else rest.push(word);
@@ -34,6 +36,10 @@ export function entityLine(words: readonly string[]): readonly string[] | Misuse
   if (type === undefined) return undefined;
   const [added, deleted] = [given.get('--add-config'), given.get('--delete-config')];
   const isOfClients = types.every(each => Object.hasOwn(QUOTA_OPTIONS, each));
+  if (given.has('--describe') && (added ?? deleted) !== undefined)
+    return new Misuse('--describe changes nothing: --add-config and --delete-config need --alter');
+  if (isOfClients && names.includes('*'))
+    return new Misuse('--entity-name "*" is not supported. For all users or clients, use --entity-default');
   if (isOfClients && /SCRAM-/i.test(`${added} ${deleted}`)) {
     if (types.join() !== 'users' || name === undefined)
       return new Misuse('SCRAM credentials need --entity-type users and --entity-name');

@@ -22,7 +22,11 @@ export function translate(program: Command, args: readonly string[]): readonly s
   const found = findCommand(program, args);
   if (found === undefined || found instanceof Misuse) return found ?? args;
   const words = translateOptions(found);
-  return [...found.path, ...(toolNameOf(args[0]) === undefined ? [] : consentOf(found, words)), ...words];
+  return [
+    ...found.path,
+    ...(toolNameOf(args[0]) === undefined ? [] : [...consentOf(found, words), ...patternOf(found, words)]),
+    ...words,
+  ];
 }
 
 /** Kafka's tools make their changes without `--execute`, except those that have that option or `--force` themselves. */
@@ -34,6 +38,17 @@ function consentOf({ path }: FoundCommand, words: readonly string[]): string[] {
   if (whole === 'cluster reassign') return words.includes('--cancel') ? ['--execute'] : [];
   return whole === 'group delete' ? ['--execute'] : [];
 }
+
+/** With a resource, kafka-acls selects only its literal ACLs. These commands also select those of a prefix. */
+function patternOf({ path }: FoundCommand, words: readonly string[]): string[] {
+  if (!['acl list', 'acl remove'].includes(path.join(' '))) return [];
+  const options = words.map(word => splitOption(word).name);
+  const isOpen = !options.includes(PATTERN_OPTION) && options.some(name => ACL_RESOURCES.includes(name));
+  return isOpen ? [PATTERN_OPTION, 'literal'] : [];
+}
+
+const PATTERN_OPTION = '--resource-pattern-type';
+const ACL_RESOURCES = ['--topic', '--group', '--transactional-id', '--delegation-token', '--user-principal'];
 
 interface FoundCommand {
   readonly command: Command;

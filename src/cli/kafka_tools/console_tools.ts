@@ -97,6 +97,8 @@ function startOf(given: Given, { consumer }: ClientSettings, group: string | und
 async function topicsOf(context: CommandContext, given: Given): Promise<string[] | Failure> {
   const option = given.choice('--topic', '--include');
   if (failed(option)) return option;
+  if (given.all(option).length > 1)
+    return new Misuse(`${option} is given twice. For several topics, use --include 'one|other'`);
   const text = given.last(option)!;
   const client = await context.connect({ allowAutoTopicCreation: true });
   if (failed(client)) return client;

@@ -1,6 +1,9 @@
 /* kafka-consumer-groups and kafka-share-groups. */
+
+import { describeGroup } from '../../client/admin/describe_group.ts';
 import { listGroups } from '../../client/admin/groups.ts';
-import { type Failure, failed } from '../../model/failure.ts';
+import { Errors } from '../../model/error_codes.ts';
+import { Failure, failed } from '../../model/failure.ts';
 import { groupDelete } from '../actions/group_delete.ts';
 import { groupDescribe } from '../actions/group_describe.ts';
 import type { CommandContext } from '../command_context.ts';
@@ -30,7 +33,8 @@ export const groupsTool =
     const names = await namesOf(context, kind, given);
     if (failed(names) || names.length === 0) return failed(names) ? names : undefined;
     if (action === '--describe') return await groupDescribe(context, [names], {});
-    if (action === '--reset-offsets') return await resetOffsets(context, names, given);
+    if (action === '--reset-offsets')
+      return await resetOffsets(context, names, { given, isShare: kind === 'share' });
     return await groupDelete(context, [names], { topic, execute: !given.has('--dry-run') });
   };
 
@@ -46,9 +50,27 @@ async function groupsOf(context: CommandContext, kind: Kind): Promise<Listing[] 
 async function namesOf(context: CommandContext, kind: Kind, given: Given): Promise<string[] | Failure> {
   const option = given.choice('--group', '--all-groups');
   if (failed(option)) return option;
-  if (option === '--group') return [...given.all(option)];
+  if (option === '--group')
+    return (await checkKind(context, kind, given.all(option))) ?? [...given.all(option)];
   const groups = await groupsOf(context, kind);
   return failed(groups) ? groups : groups.map(({ groupId }) => groupId);
+}
+
+async function checkKind(
+  context: CommandContext,
+  kind: Kind,
+  names: readonly string[],
+): Promise<Failure | undefined> {
+  const client = await context.connect();
+  if (failed(client)) return client;
+  for (const name of names) {
+    // The action reports a group that can't be described.
+    const group = await describeGroup(client, name);
+    if (failed(group) || (group.type === 'share') === (kind === 'share')) continue;
+    const tool = kind === 'share' ? 'kafka-consumer-groups' : 'kafka-share-groups';
+    return new Failure(Errors.GROUP_ID_NOT_FOUND, `"${name}" is a ${group.type} group: use ${tool}`);
+  }
+  return undefined;
 }
 
 async function list(context: CommandContext, kind: Kind, given: Given): ReturnType<ToolAction> {

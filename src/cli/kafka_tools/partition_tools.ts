@@ -114,6 +114,8 @@ export const leaderElection: ToolAction = async (context, _args, given) => {
   const type = given.last('--election-type')?.toLowerCase();
   if (type !== 'preferred' && type !== 'unclean')
     return new Misuse('--election-type must be preferred or unclean');
+  if (type === 'unclean' && given.has('--topic') && !given.has('--partition'))
+    return new Misuse('An unclean election with --topic needs --partition');
   const topic = electedPartitions(given);
   if (failed(topic)) return topic;
   return await clusterElect(context, [], { topic, unclean: type === 'unclean', execute: true });

@@ -37,7 +37,7 @@ type Plan = (groupId: string) => Pick<Seek, 'find' | 'topic'> | undefined;
 export async function resetOffsets(
   context: CommandContext,
   names: readonly string[],
-  given: Given,
+  { given, isShare }: { readonly given: Given; readonly isShare: boolean },
 ): ReturnType<ToolAction> {
   const execute = given.has('--execute');
   if (execute && given.has('--dry-run')) return new Misuse('Use either --execute or --dry-run');
@@ -48,7 +48,10 @@ export async function resetOffsets(
   let code: ExitCode = ExitCode.ok;
   for (const groupId of names) {
     const planned = plan(groupId);
-    if (planned === undefined) continue;
+    if (planned === undefined) {
+      context.note(`The file has no offsets of the group "${groupId}", which stays where it is.`);
+      continue;
+    }
     const prefix = given.all('--group').length === 1 ? '' : `${csvCell(groupId)},`;
     const print: Seek['print'] = moves =>
       printLines(
@@ -59,6 +62,7 @@ export async function resetOffsets(
     const result = await seekGroup(context, client, {
       groupId,
       execute,
+      isShare,
       ...planned,
       ...(given.has('--export') && { print }),
     });

@@ -91,7 +91,7 @@ async function readTable(whole: string, warn: Warn): Promise<Row[] | Misuse> {
   return rows;
 }
 
-/** A row of several lines, each of which could be a row: a stray quote may have joined them. */
+/** A row with several lines that could each be a row: a stray quote may have joined them. */
 function mergedRow(rows: readonly Row[], delimiter: string): Row | undefined {
   const width = rows[0]?.cells.length ?? 0;
   if (width < 2) return undefined;
@@ -101,7 +101,7 @@ function mergedRow(rows: readonly Row[], delimiter: string): Row | undefined {
       cells
         .join(delimiter)
         .split(LINE_END)
-        .every(line => line === '' || line.split(delimiter).length >= width),
+        .filter(line => line.split(delimiter).length >= width).length > 1,
   );
 }
 
