@@ -200,3 +200,23 @@ test("a mirror waits at the gap of its source's damaged records until their loss
     ok(await both.run(acceptLoss(both.source, loss)));
   await both.world.until(() => copiedEnd() === 30n);
 });
+
+test('a promotion waits while the copy has a hole, until its loss is accepted', async () => {
+  const both = await TwoClusters.start();
+  await both.createTopic('damaged', { 'segment.ms': '1000' });
+  await both.mirror();
+  for (let count = 0; count < 3; count++) {
+    ok(await both.write('damaged', 1));
+    await both.world.time.advance(2_000);
+  }
+  const target = both.world.machine(TARGET);
+  await both.run(target.stop());
+  target.disk.mount(new SimulatedClock(both.world.time)).remove(`/data/damaged-0/${'0'.repeat(20)}.log`);
+  await both.run(target.start());
+  await both.world.time.advance(20_000);
+  assert.equal((await both.states())['damaged'], 'interrupted');
+  assert.match(ok(await both.call('promote')).waitsFor.join(), /damaged-0: the copy .* has lost offset 0/);
+  for (const loss of ok(await both.run(listLosses(both.target))))
+    ok(await both.run(acceptLoss(both.target, loss)));
+  ok(await both.switch('promote'));
+});

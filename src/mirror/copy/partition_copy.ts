@@ -385,7 +385,17 @@ export class PartitionCopy {
       highestProducerId: this.#highestProducerId,
       hasCaughtUp: this.#hasCaughtUp,
       stopReason,
-      problem: stopReason === '' ? this.#problem : stopText(stopReason),
+      problem: stopReason === '' ? this.#problem || this.#damageText : stopText(stopReason),
     };
+  }
+
+  /** Names copied records that are damaged or lost here. A lost end is fetched again, and counts as lag. */
+  get #damageText(): string {
+    const { damage } = this.#log;
+    const lacking =
+      damage.places.find(({ state }) => state !== 'skipped')?.hole ??
+      damage.losses.find(loss => !damage.endLosses.has(loss));
+    if (lacking === undefined) return '';
+    return `the copy in this cluster has lost ${offsetsText(lacking)}. Unless another replica repairs it, delete the topic here, so that it is copied again, or run "odradek cluster accept-loss"`;
   }
 }
