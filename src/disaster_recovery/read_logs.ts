@@ -1,3 +1,4 @@
+import { DAMAGED_MARK, lossesIn } from '../log/damage/damage_files.ts';
 import { readSyncedMark } from '../log/damage/synced_mark.ts';
 import { METADATA_LOG } from '../log/directories/log_directory.ts';
 import { OFFSET_FORMAT, OffsetFile } from '../log/directories/offset_checkpoint.ts';
@@ -6,6 +7,8 @@ import { type CheckpointFormat, readCheckpoint } from '../log/files/checkpoint_f
 import { FileState, FileSuffix, LEADER_EPOCH_FILE, parseSegmentFileName } from '../log/files/file_names.ts';
 import { LogFile, OpenFiles } from '../log/files/open_files.ts';
 import { storedTopicId } from '../log/files/partition_metadata.ts';
+import { InventoryFile } from '../log/inventory/inventory_file.ts';
+import { segmentSizes } from '../log/inventory/recreate_segments.ts';
 import { JOURNAL_FILES } from '../log/journal/journal_format.ts';
 import { asReplayed } from '../log/journal/replayed_disk.ts';
 import { LEADER_EPOCH_FORMAT } from '../log/leader_epochs.ts';
@@ -16,6 +19,7 @@ import { INCOMPLETE_MARK } from '../log/recovery/incomplete_mark.ts';
 import { type ScanResult, scanBatches } from '../log/segments/batch_scan.ts';
 import { TIERED_MARK } from '../log/tiering/remote_part.ts';
 import { readManifest } from '../log/trash/trash_folder.ts';
+import type { ListedLog } from '../messages/storage/inventory.ts';
 import { failed } from '../model/failure.ts';
 import { asOffset, minOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
 import type { Disk } from '../model/ports.ts';
@@ -83,6 +87,8 @@ export async function readLogs(stored: Disk, directory: SurvivingDirectory): Pro
   const disk = await asReplayed(stored, directory, folders);
   const highWatermarks = new Map(entriesOf(disk, `${path}/${OffsetFile.highWatermarks}`, OFFSET_FORMAT));
   const recoveryPoints = new Map(entriesOf(disk, `${path}/${OffsetFile.recoveryPoints}`, OFFSET_FORMAT));
+  const inventory = await new InventoryFile(disk, path).read();
+  const listed = typeof inventory === 'object' ? inventory.logs : undefined;
   const logs: SurvivingLog[] = [];
   if (!wasCleanShutdown) await syncTails(stored, path, recoveryPoints);
   for (const name of disk.list(path)) {
@@ -119,10 +125,23 @@ export async function readLogs(stored: Disk, directory: SurvivingDirectory): Pro
       modifiedMs: segments.length === 0 ? 0 : disk.modifiedMs(segments.at(-1)!.path),
       wasCaching: disk.exists(`${folder}/${CACHING_MARK}`),
       isTiered,
-      isIncomplete: isShort || disk.exists(`${folder}/${INCOMPLETE_MARK}`),
+      isIncomplete: isShort || showsDamage(disk, folder, listed?.get(name)),
     });
   }
   return logs;
+}
+
+/** Whether a node has noted damage in the folder, or a segment that the inventory lists is missing or short. */
+function showsDamage(disk: Disk, folder: string, listed: ListedLog | undefined): boolean {
+  const names = disk.list(folder);
+  if (names.includes(INCOMPLETE_MARK) || names.includes(DAMAGED_MARK) || lossesIn(names).length > 0)
+    return true;
+  const sizes = segmentSizes({ disk, directory: folder }, names);
+  return (
+    listed !== undefined &&
+    (listed.lostEnd > 0n ||
+      listed.segments.some(each => (sizes.get(asOffset(each.baseOffset)) ?? 0) < each.sizeBytes))
+  );
 }
 
 export function readTrashedLogs(disk: Disk, directory: string): TrashedLog[] {

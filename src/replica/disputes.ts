@@ -29,7 +29,7 @@ interface DisputesOptions {
  * - A replica whose leader's log is disputed does so for the rest of the leader epoch. The controller compares the logs,
  *   and begins a new epoch (`controller/partitions/log_disputes.ts`).
  * - A replica that has lost its whole log does not lead until somebody accepts that: by the command, or by an unclean
- *   election.
+ *   election. It first takes over what the tier has.
  */
 export class Disputes {
   readonly #options: DisputesOptions;
@@ -46,7 +46,9 @@ export class Disputes {
   standsAside(partition: Partition, state: PartitionState): boolean {
     const { cluster, nodeId } = this.#options;
     if (this.#disputed.get(partition)?.epoch === state.leaderEpoch) return true;
-    if (!this.#isLost(partition, state) || state.leader !== nodeId) return false;
+    const isLost = this.#isLost(partition, state);
+    if (state.leader !== nodeId) return false;
+    if (!isLost) return awaitsTier(partition);
     if (state.replicas.length > 1 && cluster.hearsObjections()) this.#begin(partition, { objects: false });
     return true;
   }
@@ -128,6 +130,15 @@ export class Disputes {
     }
     return reports;
   }
+}
+
+/** Whether a lost log that may lead has yet to learn where its remote segments end. The repair finds that out. */
+function awaitsTier({ config, log }: Partition): boolean {
+  const damage = log?.damage;
+  if (damage?.isLost !== true || damage.tierEnd === 'taken') return false;
+  if (!config.remoteStorageEnable || config.importStatus !== undefined) return false;
+  damage.tierEnd = 'wanted';
+  return true;
 }
 
 /** A log, as the controller compares it. */

@@ -219,7 +219,9 @@ export class Partition {
     if (before !== undefined && state.partitionEpoch < before.partitionEpoch) return;
     if (before !== undefined) assertSuccession(this, before, state);
     this.#state = state;
-    if (!this.#takeRole()) this.#leader.update(state);
+    if (this.#takeRole()) return;
+    skipLostEnd(this, 'changed');
+    this.#leader.update(state);
   }
 
   /** To be called when the replica has begun or ended to stand aside (`disputes.ts`, `earlier_copies.ts`), and after a truncation. */

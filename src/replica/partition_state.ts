@@ -10,6 +10,8 @@ export interface PartitionState {
   readonly partitionEpoch: number;
   /** The first one is the preferred leader. */
   readonly replicas: readonly NodeId[];
+  /** Those that a reassignment adds. */
+  readonly addingReplicas?: readonly NodeId[];
   /** The log directory of each replica. */
   readonly directories?: readonly Uuid[];
   /** In-sync replicas. */

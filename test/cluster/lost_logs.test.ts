@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { acceptLoss, listLosses } from '../../src/client/admin/losses.ts';
+import { alterReassignments } from '../../src/client/admin/reassignments.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { asPartitionIndex } from '../../src/model/ids.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
@@ -252,6 +253,106 @@ test('the only replica does not give out the offsets of its lost last records ag
   await start(world, 1);
   assert.deepEqual(await world.read('orders'), [...numbered(0, 5), ...numbered(10, 12)]);
   assert.deepEqual(await lossesIn(world), ['1: offsets 5 to 9']);
+});
+
+/** Ten records on broker 2 alone, of which it has lost the last five, or its whole folder. */
+async function withLostEnd(isWhole: boolean): Promise<TrashWorld> {
+  const world = await TrashWorld.start(3);
+  await world.create('orders');
+  await moveTo(world, [2]);
+  await world.until(() => stateOf(world).replicas.length === 1);
+  await world.write('orders', 0, 10);
+  await stop(world, 2);
+  if (isWhole) diskOf(world, 2).removeDirectory(FOLDER);
+  else
+    diskOf(world, 2)
+      .open(firstSegment(FOLDER), 'write')
+      .truncate(5 * 69);
+  await start(world, 2);
+  return world;
+}
+
+async function moveTo(world: TrashWorld, replicas: number[]): Promise<void> {
+  const move = { topic: 'orders', partition: asPartitionIndex(0), replicas };
+  const [outcome] = ok(await world.use(client => alterReassignments(client, [move])));
+  assert.equal(outcome!.failure, undefined);
+}
+
+for (const replicas of [[3], [4, 3, 2]]) {
+  for (const isWhole of [false, true]) {
+    test(`the offsets of a lost ${isWhole ? 'log' : 'end'} are not given out again after a move to ${replicas}`, async () => {
+      const world = await withLostEnd(isWhole);
+      await moveTo(world, replicas);
+      await world.time.advance(10_000);
+      if (isWhole) await acceptAll(world);
+      await world.until(() => stateOf(world).addingReplicas.length === 0);
+      await world.write('orders', 10, 12);
+      assert.deepEqual(await world.read('orders'), [...numbered(0, isWhole ? 0 : 5), ...numbered(10, 12)]);
+    });
+  }
+}
+
+test('a partition whose replicas have all lost their ends goes on after the lost offsets', async () => {
+  const world = await TrashWorld.start(3);
+  await world.create('orders');
+  await world.write('orders', 0, 10);
+  await stop(world, 4, 3, 2);
+  for (const id of [2, 3, 4])
+    diskOf(world, id)
+      .open(firstSegment(FOLDER), 'write')
+      .truncate(5 * 69);
+  await start(world, 2, 3, 4);
+  await world.time.advance(10_000);
+  await acceptAll(world);
+  await world.write('orders', 10, 12);
+  assert.deepEqual(await world.read('orders'), [...numbered(0, 5), ...numbered(10, 12)]);
+});
+
+for (const kept of [0, 5]) {
+  test(`a lost log stays reported when its folder is replaced by one with ${kept} of its records`, async () => {
+    const world = await TrashWorld.start(1);
+    await world.create('orders');
+    await world.write('orders', 0, 10);
+    await stop(world, 1);
+    const disk = diskOf(world, 1);
+    disk.rename(FOLDER, '/older');
+    for (const name of disk.list('/older'))
+      if (!name.endsWith('.log') && name !== 'partition.metadata') disk.remove(`/older/${name}`);
+    disk.open(firstSegment('/older'), 'write').truncate(kept * 69);
+    await start(world, 1);
+    await stop(world, 1);
+    diskOf(world, 1).removeDirectory(FOLDER);
+    if (kept > 0) diskOf(world, 1).rename('/older', FOLDER);
+    await start(world, 1);
+    assert.deepEqual(await lossesIn(world), [`1: offsets ${kept} to 9`]);
+    await acceptAll(world);
+    await world.write('orders', 10, 12);
+    await stop(world, 1);
+    await start(world, 1);
+    const records = [...numbered(0, kept), ...numbered(10, 12)];
+    assert.deepEqual([await world.read('orders'), await lossesIn(world)], [records, []]);
+  });
+}
+
+test('a compacted log that gives up a branch gets back the values that the branch had displaced', async () => {
+  const world = await TrashWorld.start(3);
+  const compact = { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0.01' };
+  await world.create('orders', compact);
+  const key = Buffer.from('key');
+  await world.write('orders', 0, 1, key);
+  await stop(world, 4, 3);
+  await world.write('orders', 1, 30, key);
+  await world.time.advance(60_000);
+  assert.ok(!(await world.read('orders')).includes('0=0'));
+  await stop(world, 2);
+  await start(world, 3, 4);
+  await world.set({ type: 'topic', name: 'orders' }, 'unclean.leader.election.enable', 'true');
+  await world.until(() => stateOf(world).hasLeader);
+  await start(world, 2);
+  await world.until(() => stateOf(world).isr.length === 3);
+  await stop(world, 4, 3);
+  assert.deepEqual(await world.read('orders'), ['0=0']);
+  assert.equal((await world.items()).length, 1);
 });
 
 test('the only replica does not commit aborted records whose marker it has lost', async () => {

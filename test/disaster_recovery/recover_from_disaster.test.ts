@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deleteTopics } from '../../src/client/admin/topics.ts';
 import { undeleteTopic } from '../../src/client/admin/trash.ts';
+import { lossPath } from '../../src/log/damage/damage_files.ts';
 import { writeFileDurably } from '../../src/log/files/durable_file.ts';
-import { asPartitionIndex } from '../../src/model/ids.ts';
+import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
 import type { Disk } from '../../src/model/ports.ts';
 import { readBytes } from '../../src/raft/repair/install_copy.ts';
 import { seedCount } from '../support/sweep.ts';
@@ -248,6 +249,26 @@ test('a single node with damaged metadata names the command, which brings its re
     false,
     'its ACLs may be lost',
   );
+});
+
+test('the report names a log without one of its segments, and one that has reported a loss', async () => {
+  const ruins = new Ruins();
+  await ruins.start(1, 2, 3);
+  for (const name of ['whole', 'holed', 'reported']) {
+    await ruins.create(name, [1, 2, 3], { 'internal.segment.bytes': '1024' });
+    for (let count = 0; count < 3; count++) await ruins.write(name, 'x'.repeat(800));
+  }
+  await ruins.world.time.advance(10_000);
+  ruins.kill(1, 2, 3);
+  await ruins.onDisk(1, disk => {
+    disk.remove(`/data/holed-0/${SEGMENT}`);
+    return writeFileDurably(
+      disk,
+      lossPath('/data/reported-0', { offset: asOffset(1n), endOffset: asOffset(2n) }),
+      '',
+    );
+  });
+  assert.deepEqual(risks(await ruins.recover()), { holed: 'incomplete-log', reported: 'incomplete-log' });
 });
 
 test('a topic in the trash stays deleted, and can be undeleted from the survivor', async () => {

@@ -9,9 +9,9 @@ import { TIERED, TierWorld } from './tier_world.ts';
 const FOLDER = '/data/kept-0';
 
 /** A stopped node whose topic has 40 local records. The tier has the first 28 too. */
-async function stopped(): Promise<TierWorld> {
+async function stopped(configs: Record<string, string> = {}): Promise<TierWorld> {
   const world = await TierWorld.tiered(1);
-  await world.create('kept', { 'remote.storage.enable': 'true' });
+  await world.create('kept', { 'remote.storage.enable': 'true', ...configs });
   await world.write('kept', 0, 40);
   await world.until(() => world.replica(1, 'kept').log!.tiering.remote?.files.length === 2);
   await world.time.run(world.machine(1).stop());
@@ -33,6 +33,14 @@ test('the accepted loss of the only folder keeps the records that the tier has',
   for (const loss of ok(await world.use(listLosses))) ok(await world.use(client => acceptLoss(client, loss)));
   await world.write('kept', 40, 42);
   await world.cutPower();
+  assert.deepEqual(await world.read('kept'), [...numbered(0, 28), ...numbered(40, 42)]);
+});
+
+test('a lost folder keeps the records that the tier has, also with unclean elections', async () => {
+  const world = await stopped({ 'unclean.leader.election.enable': 'true' });
+  world.files(1).removeDirectory(FOLDER);
+  await world.start();
+  await world.write('kept', 40, 42);
   assert.deepEqual(await world.read('kept'), [...numbered(0, 28), ...numbered(40, 42)]);
 });
 

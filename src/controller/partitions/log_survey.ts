@@ -179,7 +179,12 @@ export class LogSurvey {
   /** The active replicas whose log ends are known, the best log first. */
   rank({ image }: MetadataView, place: PartitionPlace): NodeId[] {
     const ends = this.#known(place)?.ends;
-    const known = place.partition.replicas.flatMap(id => {
+    const { addingReplicas, replicas } = place.partition;
+    // Among equal logs a new replica comes last: only the others know which offsets were given out.
+    const oldFirst = replicas.toSorted(
+      (one, other) => Number(addingReplicas.includes(one)) - Number(addingReplicas.includes(other)),
+    );
+    const known = oldFirst.flatMap(id => {
       const broker = image.cluster.brokers.get(id);
       const end = ends?.get(id);
       return isActive(broker) && end?.brokerEpoch === broker.epoch ? [{ id, end }] : [];

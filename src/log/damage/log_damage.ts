@@ -35,6 +35,7 @@ interface WatchedLog {
   readonly isTruncating: boolean;
   readonly failure: Failure | undefined;
   readonly fileWatch: { recognize(segment: Segment): Promise<void> };
+  readonly listing: { changed(): void };
   exclusively(task: () => Promise<void>): Promise<unknown>;
 }
 
@@ -65,6 +66,8 @@ export interface DamagedPlace {
  * are checked when they are read.
  */
 export class LogDamage {
+  /** Whether a lost log is about to lead and needs the end of its remote segments, or has got it. */
+  tierEnd: 'wanted' | 'taken' | undefined;
   readonly #core: WatchedLog;
   #places: readonly DamagedPlace[] = [];
   /** The records below were written by an earlier process, and not checked at the start. */
@@ -205,7 +208,9 @@ export class LogDamage {
 
   /** Forgets the losses and forks whose files are gone. */
   forgetLosses(isGone: (loss: Loss) => boolean): void {
-    this.#losses = this.#losses.filter(loss => !isGone(loss));
+    const kept = this.#losses.filter(loss => !isGone(loss));
+    if (kept.length < this.#losses.length) this.#core.listing.changed();
+    this.#losses = kept;
     this.#forks = this.#forks.filter(fork => !isGone(fork));
   }
 

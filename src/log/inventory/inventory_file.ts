@@ -182,6 +182,7 @@ const NO_LOG: Omit<ListedLog, 'name'> = {
   isTruncated: false,
   epochs: [],
   segments: [],
+  lostEnd: 0n,
 };
 
 function lineOf(log: ListedLog): string {

@@ -1,6 +1,6 @@
 import type { ListedLog, ListedSegment } from '../../messages/storage/inventory.ts';
 import type { Offset, Uuid } from '../../model/ids.ts';
-import { maxOffset, minOffset } from '../../model/ids.ts';
+import { asOffset, maxOffset, minOffset } from '../../model/ids.ts';
 import type { LeaderEpochs } from '../leader_epochs.ts';
 import type { LogOwner } from '../log_types.ts';
 import type { Segment } from '../segments/segment.ts';
@@ -14,6 +14,7 @@ interface ListedParts {
   readonly epochs: LeaderEpochs;
   readonly durability: { readonly syncedOffset: Offset };
   readonly persistence: { readonly recoveryPoint: Offset };
+  readonly damage: { readonly losses: readonly { readonly endOffset: Offset }[] };
   readonly logStartOffset: Offset;
   readonly localLogStartOffset: Offset;
   readonly endOffset: Offset;
@@ -51,7 +52,9 @@ export class LogListing {
     const syncedOffset = limited(durability.syncedOffset);
     const isTruncated = this.#limit !== undefined || syncedOffset <= (this.#truncatedEnd ?? -1n);
     this.#awaitsSync = true;
-    if (topicId === undefined || endOffset === 0n) return undefined;
+    const lostEnds = this.#log.damage.losses.map(loss => loss.endOffset).filter(end => end > endOffset);
+    const lostEnd = lostEnds.reduce(maxOffset, asOffset(0n));
+    if (topicId === undefined || (endOffset === 0n && lostEnd === 0n)) return undefined;
     const listed: ListedSegment[] = [];
     const withdrawn = new Set(this.#withdrawn);
     for (const segment of segments.all) {
@@ -77,6 +80,7 @@ export class LogListing {
       isTruncated,
       epochs: epochs.entries.filter(entry => entry.startOffset < knownEnd),
       segments: listed,
+      lostEnd,
     };
   }
 

@@ -170,6 +170,16 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     loss.endOffset > logStartOffset &&
     loss.endOffset <= endOffset;
   for (const loss of lossesIn(files.names).filter(isPutBack)) disk.remove(lossPath(directory, loss));
+  const losses = lossesIn(files.names).filter(loss => !isPutBack(loss));
+  const listedLoss = { offset: endOffset, endOffset: asOffset(listed?.lostEnd ?? 0n) };
+  const knownEnds = [
+    endOffset,
+    ...[...losses, recovery.report.loss].map(loss => (loss?.isFork ? 0n : (loss?.endOffset ?? 0n))),
+  ];
+  if (knownEnds.every(end => end < listedLoss.endOffset)) {
+    if (recovery.report.loss !== undefined) losses.push(recovery.report.loss);
+    await recovery.reportLoss(listedLoss);
+  }
   for (const { file } of segments) if (file.isIdle) file.close();
   return {
     segments,
@@ -185,7 +195,7 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     isMarkedTiered: files.names.has(TIERED_MARK),
     markedStart,
     wasCaching,
-    losses: lossesIn(files.names).filter(loss => !isPutBack(loss)),
+    losses,
     markedSegments,
     report: recovery.report,
   };

@@ -1,9 +1,9 @@
 import { assert } from '../../model/assert.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
-import { keepLostBytes, type Loss } from '../damage/damage_files.ts';
+import { keepLostBytes, type Loss, lossPath } from '../damage/damage_files.ts';
 import type { SyncedPart } from '../damage/synced_part.ts';
-import { writeFile } from '../files/durable_file.ts';
+import { writeFile, writeFileDurably } from '../files/durable_file.ts';
 import { FileState } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import { SegmentIndexes } from '../indexes/segment_indexes.ts';
@@ -238,6 +238,14 @@ export class Recovery {
       path: segment.file.path,
       ...loss,
     });
+  }
+
+  /** Reports a lost end that only the inventory knows of: the folder that had its file was replaced. @throws {DiskError} */
+  async reportLoss(loss: Loss): Promise<void> {
+    const { directory, disk, logger } = this.#environment;
+    await writeFileDurably(disk, lossPath(directory, loss), '');
+    this.report.loss = loss;
+    logger.error('a log ends before records that were on the disk', { path: directory, ...loss });
   }
 
   #logDamage(segment: Segment, endPosition: number, problem: string): void {

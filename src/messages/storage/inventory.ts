@@ -31,6 +31,8 @@ export const ListedLog = message(
       /** The checksum of the first batch; -1 if it is unknown. */
       firstChecksum: int64('0+', { default: -1n, tag: 0 }),
     }),
+    /** The end of a loss that reaches past the log's end; 0 for none. Its file would go with a folder that is replaced. */
+    lostEnd: int64('0+', { tag: 0 }),
   },
 );
 export type ListedLog = MessageOf<typeof ListedLog>;

@@ -14,21 +14,29 @@ export async function acceptLostLog(
   log: PartitionLog,
   { areAllRunning }: { readonly areAllRunning: boolean },
 ): Promise<Failure | undefined> {
-  const { config, role } = partition;
   const { isLost, lostEnd } = log.damage;
-  if (isLost && config.importStatus === undefined && role.kind === 'following' && role.leader === NO_NODE) {
-    const start = await lastRemoteStart(log);
-    const state = start === undefined || failed(start) ? start : await start.load();
-    if (failed(state)) return state;
-    const failure =
-      state &&
-      (await partition.asFollower.truncate(role, () => log.tiering.startAfter(state, log.logStartOffset)));
+  if (lostEnd > 0n && partition.config.importStatus === undefined && isAside(partition)) {
+    const failure = isLost ? await continueAfterTier(partition, log) : undefined;
     if (failure !== undefined) return failure;
     if (areAllRunning) log.damage.acceptEnd({ offset: log.endOffset, endOffset: lostEnd });
   }
-  if (partition.replicas.length > 1) return undefined;
+  if (partition.replicas.length > 1 && !partition.isLeader) return undefined;
   skipLostEnd(partition, 'accepted');
   return await log.awaitDurable(log.endOffset);
+}
+
+export const isAside = ({ role }: Partition): boolean => role.kind === 'following' && role.leader === NO_NODE;
+
+/** Lets a lost log go on after the records that the tier has. Its replica neither leads nor follows. */
+export async function continueAfterTier(
+  partition: Partition,
+  log: PartitionLog,
+): Promise<Failure | undefined> {
+  const { role } = partition;
+  const start = await lastRemoteStart(log);
+  const state = start === undefined || failed(start) ? start : await start.load();
+  if (state === undefined || failed(state)) return state;
+  return await partition.asFollower.truncate(role, () => log.tiering.startAfter(state, log.logStartOffset));
 }
 
 /** The end of the remote segments that continue the log. */

@@ -1,6 +1,7 @@
 /*
  * A leader does not give out the offsets of lost records again, since a group that has read them would miss the new ones.
- * It may skip them only if no other replica can have the records. The copy of a mirror gets them again instead.
+ * It skips them as late as it can, since the operator or a returning replica may still bring the records. The copy of a
+ * mirror gets them again instead.
  */
 
 import type { PartitionLog } from '../../log/partition_log.ts';
@@ -8,6 +9,7 @@ import type { LeaderEpoch, NodeId } from '../../model/ids.ts';
 import { maxOffset } from '../../model/ids.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import type { TopicSettings } from '../../settings/topic_settings.ts';
+import type { PartitionState } from '../partition_state.ts';
 
 /** The parts of a `Partition` that are needed here. */
 interface Replica {
@@ -17,20 +19,28 @@ interface Replica {
   readonly config: TopicSettings;
   readonly leaderEpoch: LeaderEpoch;
   readonly replicas: readonly NodeId[];
+  readonly state: PartitionState | undefined;
 }
 
-/**
- * An only replica skips them as late as it can, since the operator may still put its files back. A coordinator's topic can't
- * wait, because it is loaded first. A disk error fails the log.
- */
-export function skipLostEnd(replica: Replica, when: 'elected' | 'written' | 'accepted'): void {
+/** `changed` is a new state in the same leader epoch. */
+type Occasion = 'elected' | 'changed' | 'written' | 'accepted';
+
+/** A disk error fails the log. */
+export function skipLostEnd(replica: Replica, when: Occasion): void {
   const { log } = replica;
   if (log === undefined || (log.damage.losses.length === 0 && log.damage.acceptedEnd === undefined)) return;
-  const { config, isLeader, leaderEpoch, replicas, topic } = replica;
-  if (config.importStatus !== undefined || (when === 'written' && !isLeader)) return;
+  if (replica.config.importStatus !== undefined) return;
   const { acceptedEnd, losses } = log.damage;
-  const isDue = replicas.length === 1 && (when !== 'elected' || isInternalTopic(topic));
-  const ends = isDue ? losses.map(({ endOffset }) => endOffset) : [];
+  const ends = isDue(replica, when) ? losses.map(({ endOffset }) => endOffset) : [];
   if (acceptedEnd?.offset === log.endOffset && when === 'elected') ends.push(acceptedEnd.endOffset);
-  log.skipLostOffsets(ends.reduce(maxOffset, log.endOffset), leaderEpoch);
+  log.skipLostOffsets(ends.reduce(maxOffset, log.endOffset), replica.leaderEpoch);
+}
+
+function isDue({ isLeader, replicas, state, topic }: Replica, when: Occasion): boolean {
+  const isOnly = replicas.length === 1;
+  // A coordinator's topic can't wait, because it is loaded first.
+  if (isInternalTopic(topic)) return isOnly && (isLeader || when === 'accepted');
+  if (when === 'accepted') return isOnly || isLeader;
+  // A new replica knows nothing of the loss, and may lead before the next write.
+  return isLeader && (when === 'written' || (state?.addingReplicas?.length ?? 0) > 0);
 }

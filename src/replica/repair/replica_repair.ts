@@ -15,7 +15,7 @@ import type { RecordBatch } from '../../records/record_batch.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
 import type { Partition } from '../partition.ts';
 import type { ReplicaCluster } from '../replica_cluster.ts';
-import { acceptLostLog } from './accept_lost_log.ts';
+import { acceptLostLog, continueAfterTier, isAside } from './accept_lost_log.ts';
 import { adoptCompaction } from './adopt_compaction.ts';
 import {
   type BatchFetcher,
@@ -175,6 +175,8 @@ export class ReplicaRepair {
   async #repairLog(partition: Partition, log: PartitionLog): Promise<void> {
     const { damage, repair } = log;
     if (repair.isLostEndAccepted && failed(await this.#acceptLostLog(partition, log))) return;
+    const asksTier = damage.tierEnd === 'wanted' && isAside(partition) && log.tiering.remote !== undefined;
+    if (asksTier && !failed(await continueAfterTier(partition, log))) damage.tierEnd = 'taken';
     await repair.updateFiles();
     const { leader } = partition;
     const asksLeader = this.#options.cluster.isAlive(leader) && leader !== this.#options.nodeId;
