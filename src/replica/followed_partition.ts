@@ -160,7 +160,10 @@ export class FollowedPartition {
     const verdict = disputes.judge(partition, offset);
     if (verdict === 'objects') return undefined;
     const offsets = { offset: maxOffset(offset, log.logStartOffset), endOffset: log.highWatermark };
-    const branch = await logs.takeBranch(log, offsets.offset);
+    // A compaction may have removed older values in favour of the records that are given up, so the rest is worthless too.
+    const mayLackValues = log.config.cleanupPolicy.compact && log.segments.at(-1)!.baseOffset > offset;
+    const newEnd = mayLackValues ? minOffset(offset, log.logStartOffset) : offset;
+    const branch = await logs.takeBranch(log, maxOffset(newEnd, log.logStartOffset));
     if (failed(branch)) return branch;
     if (verdict === 'forked') await log.repair.report({ ...offsets, isFork: true });
     logger.warn('A follower gives up committed records, because its leader has others or none', {
@@ -168,7 +171,7 @@ export class FollowedPartition {
       offsets: offsetsText(offsets),
       isInTrash: branch !== undefined,
     });
-    const failure = await partition.asFollower.truncateTo(role, offset, branch);
+    const failure = await partition.asFollower.truncateTo(role, newEnd, branch);
     await branch?.finish();
     return failure;
   }
