@@ -17,7 +17,7 @@ export interface Term {
 /** The requests of a connection that was given up arrive together, and the first response resets it. */
 const PROOF_OF_LIFE_MS = 3_000;
 
-/** What is known of one connection to the coordinator of one partition. */
+/** The use of one connection for the groups of one partition. */
 interface Use {
   /** The last epoch in which the connection was certainly in use. */
   readonly epoch: LeaderEpoch;
