@@ -20,6 +20,8 @@ export const NO_SESSION = 0;
 const HIGHEST_SESSION_ID = 0x7ffffffe;
 const FINAL_EPOCH = -1;
 const INITIAL_EPOCH = 0;
+/** A client that is killed leaves its session behind. After this time without use it goes, also if there is room. */
+const ABANDONED_MS = 600_000;
 
 /** The parts of a partition's result that a session compares. */
 export interface FetchAnswer {
@@ -189,17 +191,15 @@ export class FetchSessions {
     return session;
   }
 
-  /** Makes room for a new session, if necessary by removing a less valuable one. @returns whether there is room */
+  /** Makes room for a new session, by removing unused ones or a less valuable one. @returns whether there is room */
   #makeRoom(request: FetchSessionRequest, nowMs: number): boolean {
-    if (this.#partitionCount + request.partitions.length > this.#maxPartitions) return false;
-    if (this.#sessions.size < this.#options.maxSessions) return true;
-    let oldest: Session | undefined;
-    for (const session of this.#sessions.values()) {
-      if (oldest === undefined || session.lastUsedMs < oldest.lastUsedMs) oldest = session;
-    }
-    if (oldest === undefined) return false;
-    const isStale = nowMs - oldest.lastUsedMs > this.#options.evictionMs;
-    const evicted = isStale ? oldest : this.#lessValuable(request, nowMs);
+    const fits = () => this.#partitionCount + request.partitions.length <= this.#maxPartitions;
+    const hasSlot = () => this.#sessions.size < this.#options.maxSessions;
+    const staleMs = fits() && hasSlot() ? ABANDONED_MS : this.#options.evictionMs;
+    for (const { id, lastUsedMs } of this.#sessions.values())
+      if (nowMs - lastUsedMs > staleMs) this.#remove(id);
+    if (!fits() || hasSlot()) return fits();
+    const evicted = this.#lessValuable(request, nowMs);
     if (evicted === undefined) return false;
     this.#remove(evicted.id);
     return true;

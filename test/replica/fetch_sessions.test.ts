@@ -268,3 +268,18 @@ test('a connection on which two fetches share a session goes on without sessions
   assert.deepEqual([full.sessionId, answered(full)], [0, ['b']]);
   assert.notEqual(opened(sessions.open(request(0, 0, [want('b')]), 0)).sessionId, 0);
 });
+
+test('the sessions of clients that are gone give up their partitions', () => {
+  const options = { random: new SeededRandom(1), maxSessions: 10, maxPartitions: 4, evictionMs: EVICTION_MS };
+  const sessions = new FetchSessions(options);
+  const getsSession = (count: number, nowMs: number) => {
+    const partitions = Array.from({ length: count }, (_, index) => want('a', index));
+    const context = sessions.open(request(0, 0, partitions), nowMs);
+    return !failed(context) && context.sessionId !== 0;
+  };
+  assert.deepEqual([getsSession(3, 0), getsSession(2, EVICTION_MS)], [true, false]);
+  assert.deepEqual([getsSession(2, EVICTION_MS + 1), sessions.partitionCount], [true, 2]);
+  // While there is room, a pause may be longer.
+  assert.deepEqual([getsSession(1, 3 * EVICTION_MS), sessions.partitionCount], [true, 3]);
+  assert.deepEqual([getsSession(1, 10 * EVICTION_MS), sessions.partitionCount], [true, 1]);
+});
