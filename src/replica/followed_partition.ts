@@ -39,7 +39,8 @@ type FollowedStatus = 'ready' | 'busy' | 'delayed' | 'throttled';
 /** The parts of a broker that keep a follower from losing committed records. */
 export interface RecordGuardians {
   readonly disputes: Pick<Disputes, 'judge'>;
-  readonly logs: Pick<LogStore, 'takeBranch'>;
+  readonly logs: Pick<LogStore, 'cleanedOffsetOf' | 'takeBranch'>;
+  readonly nodeId: NodeId;
   readonly logger: Logger;
 }
 
@@ -137,14 +138,16 @@ export class FollowedPartition {
    * can't tell if the last records here were never committed. They might hide the marker of a transaction.
    * @returns false if the log has to start over
    */
-  confirmEnd(leaderStart: Offset, nodeId: NodeId): boolean {
+  confirmEnd(leaderStart: Offset): boolean {
     if (this.#isEndConfirmed) return true;
     const { endOffset, highWatermark, latestLeaderEpoch } = this.log;
-    const { isr, leaderEpoch, state } = this.partition;
+    const { leaderEpoch } = this.partition;
     // A replica that may lead has the committed records, and only those are ever deleted.
-    const mayLead = isr.includes(nodeId) || state?.elr?.includes(nodeId) === true;
     this.#isEndConfirmed =
-      leaderStart < endOffset || highWatermark === endOffset || latestLeaderEpoch === leaderEpoch || mayLead;
+      leaderStart < endOffset ||
+      highWatermark === endOffset ||
+      latestLeaderEpoch === leaderEpoch ||
+      this.#mayLead;
     return this.#isEndConfirmed;
   }
 
@@ -153,16 +156,16 @@ export class FollowedPartition {
     const { log, partition, role } = this;
     const { disputes, logger, logs } = this.#guardians;
     const isCommitted = offset < log.highWatermark && (await hasCommittedFrom(log, offset));
-    if (isCommitted !== true)
-      return failed(isCommitted) ? isCommitted : await partition.asFollower.truncateTo(role, offset);
+    if (failed(isCommitted)) return isCommitted;
+    const lacksValues = this.#isCompactedBeyond(offset, { isCommitted });
+    if (!isCommitted && !lacksValues) return await partition.asFollower.truncateTo(role, offset);
     const current = partition.asFollower.followedLog(role);
     if (failed(current)) return current;
-    const verdict = disputes.judge(partition, offset);
+    const verdict = isCommitted ? disputes.judge(partition, offset) : 'yields';
     if (verdict === 'objects') return undefined;
-    const offsets = { offset: maxOffset(offset, log.logStartOffset), endOffset: log.highWatermark };
-    // A compaction may have removed older values in favour of the records that are given up, so the rest is worthless too.
-    const mayLackValues = log.config.cleanupPolicy.compact && log.segments.at(-1)!.baseOffset > offset;
-    const newEnd = mayLackValues ? minOffset(offset, log.logStartOffset) : offset;
+    const endOffset = isCommitted ? log.highWatermark : log.endOffset;
+    const offsets = { offset: maxOffset(offset, log.logStartOffset), endOffset };
+    const newEnd = lacksValues ? minOffset(offset, log.logStartOffset) : offset;
     const branch = await logs.takeBranch(log, maxOffset(newEnd, log.logStartOffset));
     if (failed(branch)) return branch;
     if (verdict === 'forked') await log.repair.report({ ...offsets, isFork: true });
@@ -174,6 +177,24 @@ export class FollowedPartition {
     const failure = await partition.asFollower.truncateTo(role, newEnd, branch);
     await branch?.finish();
     return failure;
+  }
+
+  /**
+   * Whether compaction may have removed older values in favour of the records from `offset` on. The rest of the log is no
+   * copy of the leader's then. After a crash the high watermark may be below these records.
+   */
+  #isCompactedBeyond(offset: Offset, { isCommitted }: { readonly isCommitted: boolean }): boolean {
+    const { log } = this;
+    const { logs } = this.#guardians;
+    if (offset >= log.endOffset || (!isCommitted && this.#mayLead)) return false;
+    const isUnderWay = isCommitted && log.damage.isCompacting && log.segments.at(-1)!.baseOffset > offset;
+    return isUnderWay || logs.cleanedOffsetOf(log) > offset;
+  }
+
+  get #mayLead(): boolean {
+    const { nodeId } = this.#guardians;
+    const { isr, state } = this.partition;
+    return isr.includes(nodeId) || state?.elr?.includes(nodeId) === true;
   }
 
   /** Deletes all records and continues at the start of the leader's log, which has only later ones. */

@@ -499,7 +499,7 @@ export class ReplicaFetcher {
       return;
     }
     const logStartOffset = this.#knowsStart(partition) ? asOffset(data.logStartOffset) : log.logStartOffset;
-    if (!followed.confirmEnd(logStartOffset, this.#options.nodeId)) {
+    if (!followed.confirmEnd(logStartOffset)) {
       this.#options.logger.info(
         'A follower deletes its records, because its leader has deleted all that it could compare them with',
         { partition: partition.name, endOffset: log.endOffset, highWatermark: log.highWatermark },

@@ -292,9 +292,10 @@ for (const replicas of [[3], [4, 3, 2]]) {
   }
 }
 
-test('a partition whose replicas have all lost their ends goes on after the lost offsets', async () => {
+/** Ten records, of which each replica has lost the last five. */
+async function withShortLogs(configs: Record<string, string> = {}): Promise<TrashWorld> {
   const world = await TrashWorld.start(3);
-  await world.create('orders');
+  await world.create('orders', configs);
   await world.write('orders', 0, 10);
   await stop(world, 4, 3, 2);
   for (const id of [2, 3, 4])
@@ -303,6 +304,11 @@ test('a partition whose replicas have all lost their ends goes on after the lost
       .truncate(5 * 69);
   await start(world, 2, 3, 4);
   await world.time.advance(10_000);
+  return world;
+}
+
+test('a partition whose replicas have all lost their ends goes on after the lost offsets', async () => {
+  const world = await withShortLogs();
   await acceptAll(world);
   await world.write('orders', 10, 12);
   assert.deepEqual(await world.read('orders'), [...numbered(0, 5), ...numbered(10, 12)]);
@@ -334,25 +340,54 @@ for (const kept of [0, 5]) {
   });
 }
 
-test('a compacted log that gives up a branch gets back the values that the branch had displaced', async () => {
+/** Broker 2 has 29 more values of a key than the others, which are elected uncleanly. It has not returned yet. */
+async function withGivenUpValues(configs: Record<string, string>): Promise<TrashWorld> {
   const world = await TrashWorld.start(3);
-  const compact = { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0.01' };
-  await world.create('orders', compact);
+  await world.create('orders', {
+    'cleanup.policy': 'compact',
+    'min.cleanable.dirty.ratio': '0.01',
+    ...configs,
+  });
   const key = Buffer.from('key');
   await world.write('orders', 0, 1, key);
   await stop(world, 4, 3);
   await world.write('orders', 1, 30, key);
   await world.time.advance(60_000);
-  assert.ok(!(await world.read('orders')).includes('0=0'));
   await stop(world, 2);
   await start(world, 3, 4);
   await world.set({ type: 'topic', name: 'orders' }, 'unclean.leader.election.enable', 'true');
   await world.until(() => stateOf(world).hasLeader);
+  return world;
+}
+
+for (const knowsCommits of [true, false]) {
+  test(`a compacted log that gives up a branch gets its older values back${knowsCommits ? '' : ', also with an old high watermark'}`, async () => {
+    const world = await withGivenUpValues({});
+    if (!knowsCommits) diskOf(world, 2).remove('/data/replication-offset-checkpoint');
+    await start(world, 2);
+    await world.until(() => stateOf(world).isr.length === 3);
+    await stop(world, 4, 3);
+    assert.deepEqual(await world.read('orders'), ['0=0']);
+    assert.equal((await world.items()).length, 1);
+  });
+}
+
+test('a log that has not compacted its branch keeps the records before it', async () => {
+  const world = await withGivenUpValues({ 'min.compaction.lag.ms': '86400000' });
   await start(world, 2);
   await world.until(() => stateOf(world).isr.length === 3);
-  await stop(world, 4, 3);
-  assert.deepEqual(await world.read('orders'), ['0=0']);
-  assert.equal((await world.items()).length, 1);
+  assert.deepEqual(
+    (await world.items()).map(({ offsets }) => offsets),
+    [29],
+  );
+});
+
+test('the offsets of a lost end are skipped before a follower of an unclean leader can lead', async () => {
+  const world = await withShortLogs({ 'unclean.leader.election.enable': 'true' });
+  await world.until(() => stateOf(world).isr.length === 3);
+  await stop(world, stateOf(world).leader);
+  await world.write('orders', 10, 12);
+  assert.deepEqual(await world.read('orders'), [...numbered(0, 5), ...numbered(10, 12)]);
 });
 
 test('the only replica does not commit aborted records whose marker it has lost', async () => {

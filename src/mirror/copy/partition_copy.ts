@@ -391,10 +391,10 @@ export class PartitionCopy {
 
   /** Names copied records that are damaged or lost here. A lost end is fetched again, and counts as lag. */
   get #damageText(): string {
-    const { damage } = this.#log;
+    const { damage, logStartOffset } = this.#log;
     const lacking =
       damage.places.find(({ state }) => state !== 'skipped')?.hole ??
-      damage.losses.find(loss => !damage.endLosses.has(loss));
+      damage.losses.find(loss => loss.endOffset > logStartOffset && !damage.endLosses.has(loss));
     if (lacking === undefined) return '';
     return `the copy in this cluster has lost ${offsetsText(lacking)}. Unless another replica repairs it, delete the topic here, so that it is copied again, or run "odradek cluster accept-loss"`;
   }

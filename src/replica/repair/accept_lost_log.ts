@@ -16,7 +16,8 @@ export async function acceptLostLog(
 ): Promise<Failure | undefined> {
   const { isLost, lostEnd } = log.damage;
   if (lostEnd > 0n && partition.config.importStatus === undefined && isAside(partition)) {
-    const failure = isLost ? await continueAfterTier(partition, log) : undefined;
+    const failure =
+      isLost && partition.config.remoteStorageEnable ? await continueAfterTier(partition, log) : undefined;
     if (failure !== undefined) return failure;
     if (areAllRunning) log.damage.acceptEnd({ offset: log.endOffset, endOffset: lostEnd });
   }

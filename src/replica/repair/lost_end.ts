@@ -41,6 +41,8 @@ function isDue({ isLeader, replicas, state, topic }: Replica, when: Occasion): b
   // A coordinator's topic can't wait, because it is loaded first.
   if (isInternalTopic(topic)) return isOnly && (isLeader || when === 'accepted');
   if (when === 'accepted') return isOnly || isLeader;
-  // A new replica knows nothing of the loss, and may lead before the next write.
-  return isLeader && (when === 'written' || (state?.addingReplicas?.length ?? 0) > 0);
+  // Another replica may lead before the next write. A new one knows nothing of the loss, and after an unclean election the
+  // others forget it.
+  const isUnclean = !isOnly && state?.cleanSinceEpoch === state?.leaderEpoch;
+  return isLeader && (when === 'written' || isUnclean || (state?.addingReplicas?.length ?? 0) > 0);
 }

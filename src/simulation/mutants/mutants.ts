@@ -105,8 +105,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'skip-truncation',
     bug: 'a follower does not truncate what its leader does not have',
     file: 'replica/followed_partition.ts',
-    find: 'isCommitted : await partition.asFollower.truncateTo(role, offset);',
-    replace: 'isCommitted : undefined;',
+    find: '!lacksValues) return await partition.asFollower.truncateTo(role, offset);',
+    replace: '!lacksValues) return undefined;',
   },
   {
     name: 'epoch-ignored',
