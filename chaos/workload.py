@@ -12,6 +12,7 @@ Prints one JSON object a line, each event when it happens:
 Reads from stdin: `finish` ends the producers and the group, reads everything back with a fresh consumer, and ends.
 """
 
+import faulthandler
 import itertools
 import json
 import random
@@ -325,6 +326,8 @@ def main():
         if line.strip() == "finish":
             break
     stopping.set()
+    # The stacks in the log tell which client hangs.
+    faulthandler.dump_traceback_later(GIVEN_UP_S)
     for thread in [*producers, *readers]:
         thread.join()
     ends = end_offsets()
