@@ -1,9 +1,11 @@
 import type { Outcome } from '../../client/admin/answers.ts';
 import { electLeaders } from '../../client/admin/cluster.ts';
+import { listLosses } from '../../client/admin/losses.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { NO_NODE } from '../../model/ids.ts';
+import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
 import { allTopics, partitionsOf } from '../find_topics.ts';
 import type { Action } from '../run_action.ts';
@@ -34,11 +36,27 @@ export const clusterElect: Action<[], Options> = async (context, _args, options)
   }
   const outcomes = await electLeaders(client, partitions, { isUnclean: unclean });
   if (failed(outcomes)) return outcomes;
+  if (unclean) await noteLosses(context, client, partitions!);
   return await reportOutcomes(context, outcomes, {
     noun: 'partition',
     done: unclean ? 'has a leader' : 'led by its preferred replica',
   });
 };
+
+/** An only replica without its log counts as the leader, but serves nobody, and no election changes that. */
+async function noteLosses(
+  context: CommandContext,
+  client: ClusterClient,
+  partitions: readonly TopicPartition[],
+): Promise<void> {
+  const alone = partitions.filter(each => client.metadata.partition(each)?.replicas.length === 1);
+  const losses = alone.length === 0 ? [] : await listLosses(client);
+  const lacking = new Set(failed(losses) ? [] : losses.map(partitionKey));
+  for (const target of alone.filter(each => lacking.has(partitionKey(each))))
+    context.note(
+      `The only replica of ${partitionKey(target)} has lost records. If clients still wait, run "odradek cluster accept-loss -t ${target.topic}:${target.partition}".`,
+    );
+}
 
 /** The partitions whose leader an election would change. */
 async function findDue(
