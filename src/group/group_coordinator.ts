@@ -211,8 +211,10 @@ export class GroupCoordinator {
     return this.#parked(groupId, (shard, respond) => shard.join.join(request, client, respond), refuse);
   }
 
-  sync(request: SyncGroupRequest): Promise<SyncResponse> {
+  sync(request: SyncGroupRequest, connectionId = ''): Promise<SyncResponse> {
     const { groupId } = request;
+    const term = this.#termOf(groupId);
+    if (term !== undefined) this.#lateCommits.synced(connectionId, term);
     if (groupId === '') return Promise.resolve(syncRefused(Errors.INVALID_GROUP_ID));
     return this.#parked(groupId, (shard, respond) => shard.membership.sync(request, respond), syncRefused);
   }

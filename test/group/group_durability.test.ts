@@ -249,6 +249,18 @@ test('a member can go back on a connection that has outlasted a change of the ep
   await world.lead();
   use();
   await world.time.advance(3_000);
+  assert.equal(await commit(2n), 'NONE');
+  await world.lead();
+  await world.lead();
+  const sync = {
+    ...member!,
+    groupId: GROUP,
+    groupInstanceId: null,
+    protocolType: null,
+    protocolName: null,
+    assignments: [],
+  };
+  await world.time.run(world.coordinator.sync(sync, 'kept'));
   assert.equal(await commit(0n), 'NONE');
 });
 

@@ -45,6 +45,11 @@ export class LateCommits {
     this.#uses.set(connectionId, uses);
   }
 
+  /** Called with a SyncGroup request. A member sends its next commit only when it has the response. */
+  synced(connectionId: string, { epoch, partition }: Term): void {
+    this.#uses.get(connectionId)?.set(partition, { epoch });
+  }
+
   isLate(connectionId: string, { epoch, partition }: Term, lowersOffset: () => boolean): boolean {
     const uses = this.#uses.get(connectionId);
     const use = uses?.get(partition);
