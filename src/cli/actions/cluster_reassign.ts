@@ -235,7 +235,7 @@ function checkFollowed(plan: readonly PlannedMove[], moves: readonly Move[]): Fa
     const actual = goals.get(key) ?? planned.before;
     return actual.join() === planned.replicas.join()
       ? []
-      : `${key} (${actual.join()} instead of ${planned.replicas.join()})`;
+      : `${key} (${actual.join() || 'no replicas'} instead of ${planned.replicas.join()})`;
   });
   if (others.length === 0) return undefined;
   return new Failure(

@@ -42,7 +42,7 @@ export interface BackedUpTopics {
 /** The sentence for records that no replica may have; empty without a backup of the topic. */
 export function restoreAdvice({ isBackedUp: isSaved }: BackedUpTopics, topic: string): string {
   if (isSaved?.(topic) !== true) return '';
-  return ` If the records are gone for good, try "odradek backup restore URL" with --topic ${topic} --as OTHER before you give them up.`;
+  return ` If the records are gone for good, try "odradek backup restore URL" with --topic ${topic} --as OTHER before you give them up. Add --at with a time before the loss, since later restore points may lack them too.`;
 }
 
 const finding = (nodeId: number, value: number, summary: string): Finding[] => [
