@@ -1,7 +1,7 @@
 import { assert } from '../model/assert.ts';
 import { Errors } from '../model/error_codes.ts';
 import { Failure } from '../model/failure.ts';
-import { maxOffset, minOffset, type Offset } from '../model/ids.ts';
+import { asOffset, maxOffset, minOffset, type Offset } from '../model/ids.ts';
 import { DiskError } from '../model/ports.ts';
 import type { TaskSlots } from '../model/tasks/task_slots.ts';
 import { DeletionExpiry } from './compaction/deletion_expiry.ts';
@@ -111,6 +111,7 @@ export class LogCore {
     this.deletion = new SegmentDeletion(services.clock, error => this.fail(error));
     this.cachingMark = new CachingMark(this, { exists: loaded.wasCaching });
     this.damage = new LogDamage(this, loaded);
+    this.listing.raiseDisplacingEnd(asOffset(options.listed?.displacingEnd ?? 0n));
     this.#drawJitter();
     this.setHighWatermark(options.highWatermark);
     this.#joinProducerBudget();

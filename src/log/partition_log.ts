@@ -450,6 +450,11 @@ export class PartitionLog {
     return this.#core.damage;
   }
 
+  /** See `LogListing.displacingEnd`. It is 0 if the inventory was rebuilt since the last compaction. */
+  get displacingEnd(): Offset {
+    return this.#core.listing.displacingEnd;
+  }
+
   /** The records below are on the disk, in the segments or the journal, also with `write.caching`. */
   get safeOffset(): Offset {
     return this.#core.durability.safeOffset;

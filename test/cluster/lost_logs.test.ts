@@ -360,10 +360,11 @@ async function withGivenUpValues(configs: Record<string, string>): Promise<Trash
   return world;
 }
 
-for (const knowsCommits of [true, false]) {
-  test(`a compacted log that gives up a branch gets its older values back${knowsCommits ? '' : ', also with an old high watermark'}`, async () => {
+// A crash leaves an old high watermark, and an interrupted compaction no offset of the cleaner.
+for (const lacking of [[], ['replication'], ['cleaner'], ['replication', 'cleaner']]) {
+  test(`a compacted log that gives up a branch gets its older values back, without the checkpoints [${lacking}]`, async () => {
     const world = await withGivenUpValues({});
-    if (!knowsCommits) diskOf(world, 2).remove('/data/replication-offset-checkpoint');
+    for (const name of lacking) diskOf(world, 2).remove(`/data/${name}-offset-checkpoint`);
     await start(world, 2);
     await world.until(() => stateOf(world).isr.length === 3);
     await stop(world, 4, 3);

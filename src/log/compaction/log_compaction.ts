@@ -183,7 +183,7 @@ export class LogCompaction {
       deleteRetentionMs: this.#log.config.deleteRetentionMs,
     });
     for (const group of groupsOf(segments, this.#log.config.segmentBytes)) {
-      const failure = await this.#cleanGroup(group, cleaning);
+      const failure = await this.#cleanGroup(group, cleaning, latest.end);
       if (failure !== undefined) return failure;
     }
     return undefined;
@@ -198,7 +198,11 @@ export class LogCompaction {
   }
 
   /** Writes one segment that replaces the group. */
-  async #cleanGroup(group: readonly Segment[], cleaning: BatchCleaning): Promise<Failure | undefined> {
+  async #cleanGroup(
+    group: readonly Segment[],
+    cleaning: BatchCleaning,
+    end: Offset,
+  ): Promise<Failure | undefined> {
     const output = new SegmentWriter(
       this.#log.replacement.createSegment(group[0]!.baseOffset),
       this.#options.bufferBytes,
@@ -214,6 +218,7 @@ export class LogCompaction {
       return await this.#log.replacement.replace(group, [output.segment], {
         truncations: this.#truncationCount,
         expiredEnd: cleaning.takeExpiredEnd(),
+        displacingEnd: this.#removedRecords > 0 ? end : undefined,
       });
     } finally {
       if (!isReplacing) output.segment.remove();

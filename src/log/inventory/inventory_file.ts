@@ -183,6 +183,7 @@ const NO_LOG: Omit<ListedLog, 'name'> = {
   epochs: [],
   segments: [],
   lostEnd: 0n,
+  displacingEnd: 0n,
 };
 
 function lineOf(log: ListedLog): string {

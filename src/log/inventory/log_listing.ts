@@ -36,9 +36,23 @@ export class LogListing {
   #truncatedEnd: Offset | undefined;
   /** Whether the next sync may add to the entry. */
   #awaitsSync = true;
+  /**
+   * Compaction has removed records in favour of others below this offset. Unlike the cleaner's checkpoint, it is stored
+   * before the first of them goes, so it also tells of a compaction that was interrupted.
+   */
+  #displacingEnd = asOffset(0n);
 
   constructor(log: ListedParts) {
     this.#log = log;
+  }
+
+  get displacingEnd(): Offset {
+    return this.#displacingEnd;
+  }
+
+  /** The next entry has it. */
+  raiseDisplacingEnd(offset: Offset): void {
+    this.#displacingEnd = maxOffset(this.#displacingEnd, minOffset(offset, this.#log.endOffset));
   }
 
   /** Undefined if the log never had a record. */
@@ -81,6 +95,7 @@ export class LogListing {
       epochs: epochs.entries.filter(entry => entry.startOffset < knownEnd),
       segments: listed,
       lostEnd,
+      displacingEnd: this.#displacingEnd,
     };
   }
 
@@ -121,6 +136,7 @@ export class LogListing {
   truncated(): void {
     this.#limit = undefined;
     this.#truncatedEnd = this.#log.endOffset;
+    this.#displacingEnd = minOffset(this.#displacingEnd, this.#truncatedEnd);
     this.changed();
   }
 }

@@ -30,6 +30,8 @@ export interface ReplacementOptions {
   readonly truncations: number;
   /** The end of the last batch that has lost an expired tombstone or marker. */
   readonly expiredEnd?: Offset | undefined;
+  /** The end of the records in whose favour others were removed. */
+  readonly displacingEnd?: Offset | undefined;
 }
 
 /**
@@ -77,7 +79,7 @@ export class SegmentReplacement {
   async replace(
     old: readonly Segment[],
     cleaned: readonly Segment[],
-    { truncations, expiredEnd }: ReplacementOptions,
+    { truncations, displacingEnd, expiredEnd }: ReplacementOptions,
   ): Promise<Failure | undefined> {
     const core = this.#core;
     assert(cleaned[0]?.baseOffset === old[0]?.baseOffset, 'a compaction must begin where its segments do');
@@ -98,6 +100,7 @@ export class SegmentReplacement {
       assert(!old.includes(core.segments.active), 'the active segment is compacted');
       const leaderEpoch = core.epochs.latest?.leaderEpoch ?? UNKNOWN_LEADER_EPOCH;
       if (expiredEnd !== undefined) await core.expiry.raise({ endOffset: expiredEnd, leaderEpoch });
+      if (displacingEnd !== undefined) core.listing.raiseDisplacingEnd(displacingEnd);
       const isDone = await core.listing.without(old, () =>
         this.#swap(old, cleaned, { hasExpired: expiredEnd !== undefined }),
       );

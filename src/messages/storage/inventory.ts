@@ -33,6 +33,8 @@ export const ListedLog = message(
     }),
     /** The end of a loss that reaches past the log's end; 0 for none. Its file would go with a folder that is replaced. */
     lostEnd: int64('0+', { tag: 0 }),
+    /** Compaction has removed records in favour of others below this offset. */
+    displacingEnd: int64('0+', { tag: 1 }),
   },
 );
 export type ListedLog = MessageOf<typeof ListedLog>;
