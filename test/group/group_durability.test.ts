@@ -253,7 +253,8 @@ test('a member can go back on a connection that has outlasted a change of the ep
   await world.lead();
   await world.lead();
   const sync = {
-    ...member!,
+    memberId: member!.memberId,
+    generationId: member!.generationId!,
     groupId: GROUP,
     groupInstanceId: null,
     protocolType: null,
