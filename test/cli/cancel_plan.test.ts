@@ -18,16 +18,19 @@ test('a cancelled plan leaves the reassignments of other plans alone', async con
     assert.equal(code, 0, stderr);
     return stdout;
   };
-  const plan = (topic: string) => {
+  const plan = (topic: string, more = {}) => {
     const file = path.join(folder, topic);
-    fs.writeFileSync(file, JSON.stringify({ partitions: [{ topic, partition: 0, replicas: [1, 3] }] }));
+    fs.writeFileSync(
+      file,
+      JSON.stringify({ partitions: [{ topic, partition: 0, replicas: [1, 3], ...more }] }),
+    );
     return `kafka-reassign-partitions --reassignment-json-file ${file}`;
   };
   await cli('topic create orders payments --assignment 1:2');
   // The new replicas can't catch up.
   await cluster.broker(3).stop();
   for (const topic of ['orders', 'payments']) await cli(`${plan(topic)} --execute`);
-  await cli(`${plan('orders')} --cancel`);
+  await cli(`${plan('orders', { log_dirs: ['any', '/data'] })} --cancel`);
   const moves = await cli('cluster reassign --list');
   assert.match(moves, /payments/);
   assert.doesNotMatch(moves, /orders/);

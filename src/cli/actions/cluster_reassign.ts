@@ -113,7 +113,11 @@ async function makePlan(client: ClusterClient, options: Options): Promise<Planne
 }
 
 /** Reads a plan in the JSON format of kafka-reassign-partitions. */
-async function readPlan(client: ClusterClient, file: string): Promise<PlannedMove[] | Failure> {
+async function readPlan(
+  client: ClusterClient,
+  file: string,
+  { isCancelled = false } = {},
+): Promise<PlannedMove[] | Failure> {
   const read = readPartitionList(file);
   if (failed(read)) return read;
   const moves: PlannedMove[] = [];
@@ -131,7 +135,7 @@ async function readPlan(client: ClusterClient, file: string): Promise<PlannedMov
         `The plan ${file} has the entry ${JSON.stringify(each)}: an entry needs topic, partition and replicas`,
       );
     }
-    if (Array.isArray(log_dirs) && log_dirs.some(directory => directory !== 'any'))
+    if (!isCancelled && Array.isArray(log_dirs) && log_dirs.some(directory => directory !== 'any'))
       return new Misuse(
         `The plan ${file} names log directories for ${topic}-${partition}, but moves only between brokers: remove "log_dirs"`,
       );
@@ -252,7 +256,8 @@ async function cancel(
   const moves = await listReassignments(client);
   if (failed(moves)) return moves;
   const named = topic.length === 0 ? undefined : await partitionsOf(client, topic);
-  const chosen = plan === undefined || named !== undefined ? named : await readPlan(client, plan);
+  const chosen =
+    plan === undefined || named !== undefined ? named : await readPlan(client, plan, { isCancelled: true });
   if (failed(chosen)) return chosen;
   const wanted = chosen === undefined ? undefined : new Set(chosen.map(partitionKey));
   const ours: TopicPartition[] = moves.filter(move => wanted === undefined || wanted.has(partitionKey(move)));
