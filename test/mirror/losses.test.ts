@@ -201,7 +201,8 @@ test("a mirror waits at the gap of its source's damaged records until their loss
   await both.world.until(() => copiedEnd() === 30n);
 });
 
-test('a promotion waits while the copy has a hole, until its loss is accepted', async () => {
+/** A mirror whose copy has lost its first segment, with offset 0. */
+async function copyWithHole(): Promise<TwoClusters> {
   const both = await TwoClusters.start();
   await both.createTopic('damaged', { 'segment.ms': '1000' });
   await both.mirror();
@@ -214,9 +215,21 @@ test('a promotion waits while the copy has a hole, until its loss is accepted', 
   target.disk.mount(new SimulatedClock(both.world.time)).remove(`/data/damaged-0/${'0'.repeat(20)}.log`);
   await both.run(target.start());
   await both.world.time.advance(20_000);
+  return both;
+}
+
+test('a promotion waits while the copy has a hole, until its loss is accepted', async () => {
+  const both = await copyWithHole();
   assert.equal((await both.states())['damaged'], 'interrupted');
   assert.match(ok(await both.call('promote')).waitsFor.join(), /damaged-0: the copy .* has lost offset 0/);
   for (const loss of ok(await both.run(listLosses(both.target))))
     ok(await both.run(acceptLoss(both.target, loss)));
   ok(await both.switch('promote'));
+});
+
+test('a failover names a hole in the copy, also while the source is down', async () => {
+  const both = await copyWithHole();
+  await both.run(both.world.machine(SOURCE).stop());
+  await both.world.time.advance(20_000);
+  assert.match(ok(await both.call('failover')).warnings.join(), /copy has lost .*damaged-0 \(offset 0\)/);
 });

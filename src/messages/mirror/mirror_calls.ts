@@ -140,6 +140,8 @@ const PARTITION_REPORT = {
   problem: string('0+'),
   /** Whether this leader has once fetched up to the source's end. */
   hasCaughtUp: bool('0+', { tag: 0 }),
+  /** The first copied records that are damaged or lost here, such as `offsets 7 to 9`; empty if there are none. */
+  lostOffsets: string('0+', { tag: 1 }),
 } as const;
 
 export const MirrorResponse = message(

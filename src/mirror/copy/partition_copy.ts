@@ -373,6 +373,7 @@ export class PartitionCopy {
       nowMs - Math.max(this.#heardMs, this.#notAskedMs) < SILENCE_MS;
     const hasAll = isConnected && highWatermark >= this.#sourceEnd && nowMs - this.#heardMs < IDLE_ANSWER_MS;
     const lagMs = hasAll ? 0 : this.#lag.lagMs(highWatermark, nowMs);
+    const lostOffsets = this.#lostOffsets;
     return {
       index: this.partition,
       leaderEpoch: this.leaderEpoch,
@@ -385,17 +386,21 @@ export class PartitionCopy {
       highestProducerId: this.#highestProducerId,
       hasCaughtUp: this.#hasCaughtUp,
       stopReason,
-      problem: stopReason === '' ? this.#problem || this.#damageText : stopText(stopReason),
+      problem:
+        stopReason === '' ? this.#problem || (lostOffsets && damageText(lostOffsets)) : stopText(stopReason),
+      lostOffsets,
     };
   }
 
   /** Names copied records that are damaged or lost here. A lost end is fetched again, and counts as lag. */
-  get #damageText(): string {
+  get #lostOffsets(): string {
     const { damage, logStartOffset } = this.#log;
     const lacking =
       damage.places.find(({ state }) => state !== 'skipped')?.hole ??
       damage.losses.find(loss => loss.endOffset > logStartOffset && !damage.endLosses.has(loss));
-    if (lacking === undefined) return '';
-    return `the copy in this cluster has lost ${offsetsText(lacking)}. Unless another replica repairs it, delete the topic here, so that it is copied again, or run "odradek cluster accept-loss"`;
+    return lacking === undefined ? '' : offsetsText(lacking);
   }
 }
+
+const damageText = (lostOffsets: string): string =>
+  `the copy in this cluster has lost ${lostOffsets}. Unless another replica repairs it, delete the topic here, so that it is copied again, or run "odradek cluster accept-loss"`;

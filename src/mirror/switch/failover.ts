@@ -76,6 +76,11 @@ function* lossesOf(topics: readonly TopicReport[]): Iterable<string> {
   const missing = all.reduce((sum, each) => sum + lackOf(each), 0n);
   if (missing > 0n)
     yield `Missing: ${counted(missing, 'offset')} that the source was seen to have, in ${named(each => lackOf(each) > 0n)}.`;
+  const holes = all.flatMap(({ lostOffsets, name }) =>
+    lostOffsets === '' ? [] : `${name} (${lostOffsets})`,
+  );
+  if (holes.length > 0)
+    yield `The copy has lost records in this cluster: ${listed(holes, 10)}. After the failover the mirror can't copy them again, so keep the source's data.`;
   const seconds = Math.ceil(all.reduce((most, { lagMs }) => Math.max(most, Number(lagMs)), 1) / 1000);
   yield `Records that the source took in the last ${counted(seconds, 'second')} may be missing, and so will all that it takes from now on.`;
   const unknown = topics
