@@ -5,7 +5,7 @@ import type { MetadataSubscriber } from '../metadata/metadata_publisher.ts';
 import { NO_NODE, type NodeId, type PartitionIndex } from '../model/ids.ts';
 import type { Clock } from '../model/ports.ts';
 import type { LeaderAndEpoch } from '../raft/metadata_quorum.ts';
-import { RecentEvents } from './recent_events.ts';
+import { CHURN_WINDOW_MS, EVENT_WINDOW_MS, RecentEvents } from './recent_events.ts';
 
 interface MetadataWatchOptions {
   readonly nodeId: NodeId;
@@ -41,9 +41,9 @@ export class MetadataWatch implements MetadataSubscriber {
   constructor(options: MetadataWatchOptions) {
     this.#options = options;
     this.changedMs = options.clock.monotonicMs();
-    this.recentUncleanElections = new RecentEvents(options.clock);
-    this.recentControllerChanges = new RecentEvents(options.clock);
-    this.recentIsrChanges = new RecentEvents(options.clock);
+    this.recentUncleanElections = new RecentEvents(options.clock, EVENT_WINDOW_MS);
+    this.recentControllerChanges = new RecentEvents(options.clock, EVENT_WINDOW_MS);
+    this.recentIsrChanges = new RecentEvents(options.clock, CHURN_WINDOW_MS);
   }
 
   metadataChanged(delta: MetadataDelta, _image: MetadataImage): void {

@@ -133,9 +133,9 @@ for (const { what, change, counted, unclean = [], isrChanges = [] } of TABLE) {
         const expected = isActive || !ofCluster.has(name) ? (counted[name] ?? 0) : 0;
         assert.equal(watch[name], expected, name);
       }
-      assert.deepEqual(watch.recentUncleanElections.within(1000), unclean);
+      assert.deepEqual(watch.recentUncleanElections.subjects(), unclean);
       assert.deepEqual(
-        watch.recentIsrChanges.within(1000),
+        watch.recentIsrChanges.subjects(),
         isrChanges.map(id => `t-0 on broker ${id}`),
       );
     });
@@ -155,7 +155,7 @@ test('a snapshot with a partition on other brokers is not an unclean election', 
   ] as const) {
     const after = new ImageBuilder().partition('t', 0, { replicas: [3], leaderEpoch: 4, isRecovering });
     watch.metadataChanged(deltaBetween(before.image, after.image), after.image);
-    assert.deepEqual(watch.recentUncleanElections.within(1000), unclean);
+    assert.deepEqual(watch.recentUncleanElections.subjects(), unclean);
   }
 });
 
@@ -177,21 +177,27 @@ test('each new leader of the quorum counts once, and the one at the start is no 
       epoch: asLeaderEpoch(epoch),
     });
   assert.equal(watch.controllerChanges, 2);
-  assert.deepEqual(watch.recentControllerChanges.within(1000), ['3']);
+  assert.deepEqual(watch.recentControllerChanges.subjects(), ['3']);
 });
 
 test('recent events are returned by their age, and their number is limited', async () => {
   const time = new SimulatedTime();
-  const events = new RecentEvents(new SimulatedClock(time));
+  const events = new RecentEvents(new SimulatedClock(time), 100);
   events.add('a');
-  await time.advance(100);
+  await time.advance(99);
   events.add('b');
-  assert.deepEqual(events.within(101), ['a', 'b']);
-  assert.deepEqual(events.within(100), ['b']);
+  assert.deepEqual(events.subjects(), ['a', 'b']);
+  await time.advance(1);
+  assert.deepEqual(events.subjects(), ['b']);
+  await time.advance(98);
+  events.add('c');
+  await time.advance(3);
+  events.add('d');
+  assert.deepEqual(events.subjects(), ['c', 'd']);
   await time.advance(100);
-  assert.deepEqual(events.within(100), []);
+  assert.deepEqual(events.subjects(), []);
   for (let index = 0; index <= MAX_RECENT_EVENTS; index++) events.add(String(index));
-  const kept = events.within(1);
+  const kept = events.subjects();
   assert.equal(kept.at(-1), String(MAX_RECENT_EVENTS));
   assert.ok(kept.length <= MAX_RECENT_EVENTS);
 });

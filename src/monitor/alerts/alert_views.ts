@@ -7,12 +7,7 @@ import type { NodeSource } from '../scrape_source.ts';
 import type { ArchivedRecords } from './archived_records.ts';
 import { backupView, isInBackup } from './backup_rules.ts';
 import { certificateViews, refusedCertificates, type SecuredListener } from './certificate_views.ts';
-import {
-  CHURN_WINDOW_MS,
-  type ClusterAlertView,
-  EVENT_WINDOW_MS,
-  type JudgedGroups,
-} from './cluster_rules.ts';
+import type { ClusterAlertView, JudgedGroups } from './cluster_rules.ts';
 import { damagedReplicas } from './damage_rules.ts';
 import type { HangingTransactions } from './hanging_transactions.ts';
 import { machineView } from './machine_rules.ts';
@@ -45,10 +40,10 @@ export function clusterAlertView(
     cluster: parts.metadata.image.cluster,
     isBackedUp: topic => isInBackup(parts, topic),
     judgement,
-    uncleanElections: watch.recentUncleanElections.within(EVENT_WINDOW_MS),
+    uncleanElections: watch.recentUncleanElections.subjects(),
     healingObstacle: parts.controller?.healingObstacle,
-    isrChanges: watch.recentIsrChanges.within(CHURN_WINDOW_MS),
-    controllerChanges: watch.recentControllerChanges.within(EVENT_WINDOW_MS),
+    isrChanges: watch.recentIsrChanges.subjects(),
+    controllerChanges: watch.recentControllerChanges.subjects(),
     groups,
     voters: quorumVoters(parts, clock),
   };

@@ -11,6 +11,7 @@ import {
   type PartitionSubject,
   type VoterState,
 } from '../judge_cluster.ts';
+import { EVENT_WINDOW_MS } from '../recent_events.ts';
 import type { Finding } from './alert.ts';
 import { type BackedUpTopics, restoreAdvice } from './backup_rules.ts';
 import type { PartitionVerdict } from './burrow.ts';
@@ -43,7 +44,7 @@ export interface ClusterAlertView extends BackedUpTopics {
   readonly uncleanElections: readonly string[];
   /** Why replicas of dead brokers are not rebuilt, as a sentence; undefined when they are. */
   readonly healingObstacle: string | undefined;
-  /** Replicas (`orders-0 on broker 2`) that left or joined the in-sync ones in the last {@link CHURN_WINDOW_MS}, each time. */
+  /** Replicas (`orders-0 on broker 2`) that left or joined the in-sync ones in the last `CHURN_WINDOW_MS`, each time. */
   readonly isrChanges: readonly string[];
   /** New leaders of the quorum in the last {@link EVENT_WINDOW_MS}. */
   readonly controllerChanges: readonly string[];
@@ -56,8 +57,6 @@ export interface ClusterAlertView extends BackedUpTopics {
   readonly voters: readonly VoterState[] | undefined;
 }
 
-export const EVENT_WINDOW_MS = 600_000;
-export const CHURN_WINDOW_MS = 60_000;
 /** A replica whose broker restarts leaves the in-sync replicas, and joins them again. */
 const CHANGES_OF_RESTART = 2;
 
