@@ -188,7 +188,7 @@ export class FollowedPartition {
     const { logs } = this.#guardians;
     if (offset >= log.endOffset || (!isCommitted && this.#mayLead)) return false;
     const isUnderWay = isCommitted && log.damage.isCompacting && log.segments.at(-1)!.baseOffset > offset;
-    return isUnderWay || maxOffset(log.displacingEnd, logs.cleanedOffsetOf(log)) > offset;
+    return isUnderWay || logs.cleanedOffsetOf(log) > offset;
   }
 
   get #mayLead(): boolean {

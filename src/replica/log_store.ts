@@ -24,7 +24,7 @@ export interface LogStore {
   deleteLog(identity: LogIdentity): Promise<Failure | undefined>;
   /** Stores the start of a log durably: records before it stay deleted after a crash. */
   storeLogStart(log: PartitionLog): Promise<Failure | undefined>;
-  /** The offset up to which a log is compacted; 0 if it never was. */
+  /** The offset up to which a log is compacted, also in part by a run that was interrupted; 0 if it never was. */
   cleanedOffsetOf(log: PartitionLog): Offset;
   /** Prepares the trash for committed records that a follower gives up. @returns undefined if it does not take them */
   takeBranch(log: PartitionLog, startOffset: Offset): Promise<BranchFolder | Failure | undefined>;

@@ -3,8 +3,8 @@ import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import {
   asBrokerEpoch,
-  asOffset,
   type BrokerEpoch,
+  maxOffset,
   type Offset,
   type PartitionIndex,
   type Uuid,
@@ -473,10 +473,10 @@ export class LogDirectories {
     return failed(stored) ? stored : log.failure;
   }
 
-  /** The offset up to which a log is compacted; 0 if it never was. */
-  cleanedOffsetOf({ directory, endOffset, partition, topic }: PartitionLog): Offset {
+  /** The offset up to which a log is compacted, also in part by a run that was interrupted; 0 if it never was. */
+  cleanedOffsetOf({ directory, displacingEnd, endOffset, partition, topic }: PartitionLog): Offset {
     const offset = this.#directoryOf(directory)?.offsets.cleanedUpTo(partitionName(topic, partition));
-    return offset !== undefined && offset <= endOffset ? offset : asOffset(0n);
+    return offset !== undefined && offset <= endOffset ? maxOffset(offset, displacingEnd) : displacingEnd;
   }
 
   /** Ids of the directories that take no new logs (KIP-1066). */
