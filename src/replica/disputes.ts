@@ -137,7 +137,7 @@ function awaitsTier({ config, log }: Partition): boolean {
   const damage = log?.damage;
   if (damage?.isLost !== true || damage.tierEnd === 'taken') return false;
   if (!config.remoteStorageEnable || config.importStatus !== undefined) return false;
-  damage.tierEnd = 'wanted';
+  damage.wantTierEnd();
   return true;
 }
 

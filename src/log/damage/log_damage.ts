@@ -66,8 +66,6 @@ export interface DamagedPlace {
  * are checked when they are read.
  */
 export class LogDamage {
-  /** Whether a lost log is about to lead and needs the end of its remote segments, or has got it. */
-  tierEnd: 'wanted' | 'taken' | undefined;
   readonly #core: WatchedLog;
   #places: readonly DamagedPlace[] = [];
   /** The records below were written by an earlier process, and not checked at the start. */
@@ -77,6 +75,7 @@ export class LogDamage {
   #forks: readonly Loss[];
   readonly #endLosses: Set<Loss>;
   #acceptedEnd: Loss | undefined;
+  #tierEnd: 'wanted' | 'taken' | undefined;
   #foundCount = 0;
   #listener: (() => void) | undefined;
   #markedSegments: readonly Offset[];
@@ -124,6 +123,11 @@ export class LogDamage {
   /** The offsets to skip if the log is elected as it is, after its loss was accepted. */
   get acceptedEnd(): Loss | undefined {
     return this.#acceptedEnd;
+  }
+
+  /** Whether a lost log is about to lead and needs the end of its remote segments, or has got it. */
+  get tierEnd(): 'wanted' | 'taken' | undefined {
+    return this.#tierEnd;
   }
 
   /** The number of places that were found since the log was opened. */
@@ -221,6 +225,14 @@ export class LogDamage {
 
   acceptEnd(loss: Loss): void {
     this.#acceptedEnd = loss;
+  }
+
+  wantTierEnd(): void {
+    this.#tierEnd ??= 'wanted';
+  }
+
+  tookTierEnd(): void {
+    this.#tierEnd = 'taken';
   }
 
   /** To be called when `.damaged` was written. */

@@ -171,15 +171,11 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     loss.endOffset <= endOffset;
   for (const loss of lossesIn(files.names).filter(isPutBack)) disk.remove(lossPath(directory, loss));
   const losses = lossesIn(files.names).filter(loss => !isPutBack(loss));
-  const listedLoss = { offset: endOffset, endOffset: asOffset(listed?.lostEnd ?? 0n) };
-  const knownEnds = [
-    endOffset,
-    ...[...losses, recovery.report.loss].map(loss => (loss?.isFork ? 0n : (loss?.endOffset ?? 0n))),
-  ];
-  if (knownEnds.every(end => end < listedLoss.endOffset)) {
-    if (recovery.report.loss !== undefined) losses.push(recovery.report.loss);
-    await recovery.reportLoss(listedLoss);
-  }
+  await restoreListedLoss(
+    { offset: endOffset, endOffset: asOffset(listed?.lostEnd ?? 0n) },
+    recovery,
+    losses,
+  );
   for (const { file } of segments) if (file.isIdle) file.close();
   return {
     segments,
@@ -199,6 +195,18 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     markedSegments,
     report: recovery.report,
   };
+}
+
+/**
+ * Reports the lost end that the inventory names, unless the log or a known loss reaches as far.
+ * @param losses gets the loss that the recovery has reported so far
+ */
+async function restoreListedLoss(listed: Loss, recovery: Recovery, losses: Loss[]): Promise<void> {
+  const found = recovery.report.loss === undefined ? [] : [recovery.report.loss];
+  const isKnown = [...losses, ...found].some(loss => !loss.isFork && loss.endOffset >= listed.endOffset);
+  if (listed.endOffset <= listed.offset || isKnown) return;
+  losses.push(...found);
+  await recovery.reportLoss(listed);
 }
 
 /** A stored start inside the local segments gives up the whole tier, so the mark has to confirm it (`tiered_mark.ts`). */

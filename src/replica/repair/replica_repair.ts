@@ -176,7 +176,7 @@ export class ReplicaRepair {
     const { damage, repair } = log;
     if (repair.isLostEndAccepted && failed(await this.#acceptLostLog(partition, log))) return;
     const asksTier = damage.tierEnd === 'wanted' && isAside(partition) && log.tiering.remote !== undefined;
-    if (asksTier && !failed(await continueAfterTier(partition, log))) damage.tierEnd = 'taken';
+    if (asksTier && !failed(await continueAfterTier(partition, log))) damage.tookTierEnd();
     await repair.updateFiles();
     const { leader } = partition;
     const asksLeader = this.#options.cluster.isAlive(leader) && leader !== this.#options.nodeId;
