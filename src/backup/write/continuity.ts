@@ -31,8 +31,10 @@ export function continuityByOffsets(state: ChainState, cut: PartitionCut): Conti
   if (state.endOffset <= cut.startOffset) return 'outdated';
   if (state.endOffset > cut.endOffset) return 'diverged';
   if (state.seenOffset > cut.endOffset) return 'outdated';
-  if (log.leaderEpochAt(asOffset(state.seenOffset - 1n)) !== state.seenEpoch)
-    return state.seenOffset === state.endOffset ? 'diverged' : 'outdated';
+  const epoch = log.leaderEpochAt(asOffset(state.seenOffset - 1n));
+  // DeleteRecords may pass the end of a cut before it is copied, and takes the epoch along.
+  if (epoch === undefined || state.seenEpoch < 0) return 'outdated';
+  if (epoch !== state.seenEpoch) return state.seenOffset === state.endOffset ? 'diverged' : 'outdated';
   if (state.endOffset < log.expiry.endOffset) return 'outdated';
   return 'continues';
 }
