@@ -45,7 +45,7 @@ export async function replayJournal(
     if (typeof log !== 'object') return;
     await replayLog(disk, folder, log);
     replayed.logs++;
-    if (!log.isWhole) replayed.incompleteLogs++;
+    if (!log.isWhole && disk.exists(`${folder}/${CACHING_MARK}`)) replayed.incompleteLogs++;
     for (const { bytes } of log.runs) replayed.bytes += bytes.length;
   };
   const results = await Promise.allSettled(
@@ -59,7 +59,8 @@ export async function replayJournal(
   if (replayed.logs === 0) return;
   // A missing commit does not tell which of the two files had it.
   const name = journal.hasHead ? JOURNAL_FILES.join(' or ') : JOURNAL_HEAD_FILE;
-  if (journal.problem !== undefined)
+  // A power cut brings back a ticket whose removal was not synced. Its log has no mark, and needs no journal any more.
+  if (journal.problem !== undefined && (journal.hasHead || replayed.incompleteLogs > 0))
     directory.damagedFiles.add(`${directory.path}/${name}`, `the journal is not whole: ${journal.problem}`);
   const fields = {
     directory: directory.path,

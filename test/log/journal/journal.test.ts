@@ -202,6 +202,21 @@ test('logs are whole after a write of the head that failed halfway', async () =>
   assert.deepEqual([world.wholeCount, world.directories.damagedFiles.length], [3, 0]);
 });
 
+test('a ticket that a power cut brings back after the journal is gone is no damage', async () => {
+  const path = `/data/events-0/${TICKET_FILE}`;
+  const world = await JournalWorld.start(1);
+  await world.writeAll();
+  world.crash();
+  const ticket = Buffer.from(world.disk.open(path, 'read').readNow(0, 4096));
+  await world.start();
+  assert.equal(world.disk.exists(JOURNAL[0]!), false);
+  world.crash();
+  world.disk.open(path, 'create').write(0, [ticket]);
+  await world.startWith();
+  assert.deepEqual([world.opened[0]!.endOffset, world.wholeCount], [3n, 1]);
+  assert.deepEqual(world.directories.damagedFiles, []);
+});
+
 test('a head from an earlier start is named, and the records are replayed without it', async () => {
   const path = '/data/.journal-head';
   const world = await JournalWorld.start(1);
