@@ -109,7 +109,7 @@ export class OdradekNode {
   /** The HTTP routes. They are loaded at the first call, because most starts don't need them at once. */
   httpApp(): Promise<Hono> {
     this.#app ??= import('../console/http_app.ts').then(({ createHttpApp }) =>
-      createHttpApp(this.#httpServices),
+      createHttpApp(this.httpServices),
     );
     return this.#app;
   }
@@ -121,12 +121,13 @@ export class OdradekNode {
   /** The routes of the schema registry. */
   registryApp(): Promise<Hono> {
     this.#registryApp ??= import('../console/registry/registry_app.ts').then(({ createRegistryApp }) =>
-      createRegistryApp(this.#httpServices),
+      createRegistryApp(this.httpServices),
     );
     return this.#registryApp;
   }
 
-  get #httpServices(): HttpServices {
+  /** The services that the HTTP routes use. */
+  get httpServices(): HttpServices {
     return {
       monitor: this.monitor,
       ports: {

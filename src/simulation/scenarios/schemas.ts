@@ -1,8 +1,10 @@
+import { createRegistryApp } from '../../console/registry/registry_app.ts';
 import { DeleteTopics } from '../../messages/20_delete_topics.ts';
 import { withTimeout } from '../../model/tasks/deadline.ts';
 import { SCHEMAS_TOPIC } from '../../model/topic_name.ts';
 import { ZERO_UUID } from '../../model/uuid.ts';
 import { wait } from '../../model/wait.ts';
+import type { OdradekNode } from '../../node/odradek_node.ts';
 import { SimulatedClock } from '../simulated_clock.ts';
 import type { WorldNode } from '../world/world_node.ts';
 import type { Scenario, ScenarioContext, ScenarioRun } from './scenario.ts';
@@ -13,6 +15,8 @@ const MAX_PAUSE_MS = 1_500;
 /** A request to a process that has ended gets no answer. */
 const REQUEST_TIMEOUT_MS = 25_000;
 const SETTLED_WITHIN_MS = 60_000;
+
+type RegistryApp = ReturnType<typeof createRegistryApp>;
 
 interface Registration {
   readonly subject: string;
@@ -36,6 +40,7 @@ class SchemaClients {
   /** The schema that each id and each version has had in an answer. */
   readonly #meanings = new Map<string, string>();
   readonly #answered: Registration[] = [];
+  readonly #apps = new WeakMap<OdradekNode, RegistryApp>();
   #count = 0;
   #mayBeLost = false;
 
@@ -83,8 +88,7 @@ class SchemaClients {
   ): Promise<{ status: number; json: Registration } | undefined> {
     if (!node.isServing || node.isPaused) return undefined;
     const send = async () => {
-      const app = await node.process!.node.registryApp();
-      const response = await app.request(
+      const response = await this.#appOf(node.process!.node).request(
         path,
         body && { method: 'POST', body: Buffer.from(JSON.stringify(body)) },
       );
@@ -96,6 +100,13 @@ class SchemaClients {
     if (answer.status !== 200 && answer.status !== 404)
       this.#context.world.fail(`${node.name} answers ${path} with ${JSON.stringify(answer.json)}`);
     return answer;
+  }
+
+  /** The node's own `registryApp` loads a module, which takes real time while the simulation goes on. */
+  #appOf(node: OdradekNode): RegistryApp {
+    const app = this.#apps.get(node) ?? createRegistryApp(node.httpServices);
+    this.#apps.set(node, app);
+    return app;
   }
 
   async #register(node: WorldNode): Promise<Registration | undefined> {
