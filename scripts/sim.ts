@@ -21,6 +21,7 @@ import { Tally } from '../src/simulation/run/tally.ts';
 
 import { runMutants, runSample } from './mutants/run_mutants.ts';
 import { type SweepRequest, sweepFiles } from './sim_files.ts';
+import { isJob, runInJobs, serveSeeds } from './sim_jobs.ts';
 import { PROFILE_OPTIONS, PROFILE_USAGE, quoteProfile, readProfile } from './sim_profile.ts';
 
 const TRANSCRIPT_LINES = 60;
@@ -34,6 +35,7 @@ ${PROFILE_USAGE}
   --chaos SECONDS   how long things go wrong in each cluster
   --history FOLDER  writes what the clients saw, for npm run check -- history
   --until-found     ends with the first that is found, as it is
+  --jobs N          processes that share the seeds or the mutants (1)
   --json            the report as JSON
   --mutants [NAME…] puts deliberate bugs into the code, one at a time, and shows that each is found
   --sample-mutants KEY  the same for three bugs that most seeds find, chosen by KEY
@@ -58,10 +60,16 @@ interface Asked {
   readonly needsEveryBranch: boolean;
   readonly chaosMs: number | undefined;
   readonly historyDirectory: string | undefined;
+  readonly jobs: number;
   readonly isJson: boolean;
   /** Whether to end with the first that is found, as it is. */
   readonly isUntilFound: boolean;
 }
+
+/** The fields of a failure, which can be sent to another process. */
+type Found = Omit<SimulationFailure, 'name' | 'stack' | 'cause'>;
+
+type Outcome = { readonly report: SimulationReport; readonly cpuMs: number } | { readonly found: Found };
 
 function readOptions() {
   try {
@@ -95,13 +103,14 @@ function readOptions() {
 
 type Options = ReturnType<typeof readOptions>;
 
+function whole(option: string, text: string, lowest = 1): number {
+  const value = Number(text);
+  if (!/^\d{1,6}$/.test(text) || value < lowest)
+    misused(`--${option} is a whole number from ${lowest} to 999999, not ${text}`);
+  return value;
+}
+
 function askSweep({ values, positionals }: Options): SweepRequest {
-  const whole = (option: string, text: string, lowest = 1): number => {
-    const value = Number(text);
-    if (!/^\d{1,6}$/.test(text) || value < lowest)
-      misused(`--${option} is a whole number from ${lowest} to 999999, not ${text}`);
-    return value;
-  };
   const [index = 0, count = 0] =
     /^(\d+)\/(\d+)$/
       .exec(values.shard ?? '1/1')
@@ -132,9 +141,10 @@ async function ask(): Promise<Asked> {
     await new Promise(resolve => process.stdout.write('', resolve));
     process.exit(hasPassed ? 0 : 1);
   }
-  const ofSweep = (['list', 'sample', 'shard', 'jobs', 'topic'] as const).find(name => values[name]);
+  const ofSweep = (['list', 'sample', 'shard', 'topic'] as const).find(name => values[name]);
   if (ofSweep !== undefined) misused(`--${ofSweep} needs --files`);
-  if (values.mutants) process.exit((await runMutants(positionals)) ? 0 : 1);
+  const jobs = whole('jobs', values.jobs ?? '1');
+  if (values.mutants) process.exit((await runMutants(positionals, jobs)) ? 0 : 1);
   const key = values['sample-mutants'];
   if (key !== undefined) process.exit((await runSample(key)) ? 0 : 1);
   if (positionals.length > 0) misused(`"${positionals[0]}" is no option: they begin with --`);
@@ -148,6 +158,7 @@ async function ask(): Promise<Asked> {
     needsEveryBranch: values['every-branch'],
     chaosMs: chaos,
     historyDirectory: values.history,
+    jobs,
     isJson: values.json,
     isUntilFound: values['until-found'],
   };
@@ -195,7 +206,7 @@ function historyWriter(directory: string, seed: number): NonNullable<SimulationO
   };
 }
 
-async function run(asked: Asked, seed: number): Promise<SimulationReport | SimulationFailure> {
+async function run(asked: Asked, seed: number): Promise<Outcome> {
   const options: SimulationOptions = {
     seed,
     profile: asked.profile,
@@ -206,16 +217,20 @@ async function run(asked: Asked, seed: number): Promise<SimulationReport | Simul
     historyDirectory === undefined
       ? options
       : { ...options, onHistory: historyWriter(historyDirectory, seed) };
+  const before = process.cpuUsage();
   try {
-    return await new Simulation(watched).run();
+    const report = await new Simulation(watched).run();
+    const { user, system } = process.cpuUsage(before);
+    return { report, cpuMs: (user + system) / 1_000 };
   } catch (error) {
     if (!(error instanceof SimulationFailure)) throw error;
-    return asked.isUntilFound ? error : await shorten(error, options);
+    const failure = asked.isUntilFound ? error : await shorten(error, options);
+    return { found: { ...failure, message: failure.message } };
   }
 }
 
 function tellFailure(
-  { seed, plan, atMs, events, hash, message, transcript, chaosMs }: SimulationFailure,
+  { seed, plan, atMs, events, hash, message, transcript, chaosMs }: Found,
   { profileOptions }: Asked,
 ): void {
   const prefix = `after ${events} events, ${(atMs / 1000).toFixed(3)} simulated seconds, trace ${hash}`;
@@ -224,22 +239,28 @@ function tellFailure(
   console.error(`Again: npm run sim -- ${profileOptions}--seed ${seed} --chaos ${chaosMs / 1_000}`);
 }
 
-const asked = await ask();
-const tally = new Tally();
-for (const seed of asked.seeds) {
-  const before = process.cpuUsage();
-  const result = await run(asked, seed);
-  const { user, system } = process.cpuUsage(before);
-  const cpuMs = (user + system) / 1_000;
-  if (result instanceof SimulationFailure) {
-    tally.failed(result);
-    if (!asked.isUntilFound) tellFailure(result, asked);
-    else break;
-  } else {
-    tally.passed(result, cpuMs);
-    if (!asked.isJson) console.log(tally.describe(result, cpuMs));
-  }
-  if (tally.simulatedMs >= asked.hours * 3_600_000) break;
+async function* runInTurn(asked: Asked): AsyncIterable<Outcome> {
+  for (const seed of asked.seeds) yield await run(asked, seed);
 }
-console.log(asked.isJson ? JSON.stringify(tally.toJson()) : tally.summary());
-if (tally.failures > 0 || (asked.needsEveryBranch && tally.unreached.length > 0)) process.exitCode = 1;
+
+async function runAll(asked: Asked): Promise<void> {
+  const tally = new Tally();
+  const outcomes = asked.jobs === 1 ? runInTurn(asked) : runInJobs<Outcome>(asked.seeds, asked.jobs);
+  for await (const outcome of outcomes) {
+    if ('found' in outcome) {
+      tally.failed(outcome.found);
+      if (asked.isUntilFound) break;
+      tellFailure(outcome.found, asked);
+    } else {
+      tally.passed(outcome.report, outcome.cpuMs);
+      if (!asked.isJson) console.log(tally.describe(outcome.report, outcome.cpuMs));
+    }
+    if (tally.simulatedMs >= asked.hours * 3_600_000) break;
+  }
+  console.log(asked.isJson ? JSON.stringify(tally.toJson()) : tally.summary());
+  if (tally.failures > 0 || (asked.needsEveryBranch && tally.unreached.length > 0)) process.exitCode = 1;
+}
+
+const asked = await ask();
+if (isJob) serveSeeds(seed => run(asked, seed));
+else await runAll(asked);

@@ -1,7 +1,8 @@
-import { spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
+import { TaskSlots } from '../../src/model/tasks/task_slots.ts';
 import type { Mutant } from '../../src/simulation/mutants/mutant.ts';
 import { MUTANTS } from '../../src/simulation/mutants/mutants.ts';
 import { buildSimulator, makeBundleFolder } from './build_mutant.ts';
@@ -32,13 +33,14 @@ interface Caught extends Found {
 }
 
 /**
- * Runs the simulation with each of the mutants, one after the other, until a seed finds its bug: one that finds nothing
+ * Runs the simulation with each of the mutants until a seed finds its bug: one that finds nothing
  * without the bug.
  * @param only names of mutants; all without any
+ * @param jobs the number of mutants that are hunted at a time
  * @returns whether all were caught, and no seed failed without a mutant
  */
-export async function runMutants(only: readonly string[]): Promise<boolean> {
-  const areCaught = await huntAll(only);
+export async function runMutants(only: readonly string[], jobs: number): Promise<boolean> {
+  const areCaught = await huntAll(only, jobs);
   for (const command of failedControls) console.log(`FAILED without a mutant: ${command}`);
   return areCaught && failedControls.length === 0;
 }
@@ -49,7 +51,7 @@ export async function runMutants(only: readonly string[]): Promise<boolean> {
  * @returns whether all were caught
  */
 export async function runSample(key: string): Promise<boolean> {
-  const areCaught = await huntAll(sampleMutants(key));
+  const areCaught = await huntAll(sampleMutants(key), 1);
   for (const command of failedControls) console.log(`warning: fails without a mutant: ${command}`);
   return areCaught;
 }
@@ -57,21 +59,26 @@ export async function runSample(key: string): Promise<boolean> {
 /** The commands of the seeds that find something in the code as it is. */
 const failedControls: string[] = [];
 
-async function huntAll(only: readonly string[]): Promise<boolean> {
+async function huntAll(only: readonly string[], jobs: number): Promise<boolean> {
   const unknown = only.filter(name => MUTANTS.every(mutant => mutant.name !== name));
   if (unknown.length > 0) throw new Error(`There is no mutant ${unknown.join(', ')}`);
   const mutants = MUTANTS.filter(({ name }) => only.length === 0 || only.includes(name));
   const survivors: string[] = [];
   const folder = makeBundleFolder();
-  const programs = { sound: path.join(folder, 'sound.mjs'), mutated: path.join(folder, 'mutated.mjs') };
+  const sound = path.join(folder, 'sound.mjs');
+  const slots = new TaskSlots(() => jobs);
+  const huntOne = async (mutant: Mutant) => {
+    const mutated = path.join(folder, `mutant-${mutant.name}.mjs`);
+    await buildSimulator(mutated, mutant);
+    const caught = await hunt(mutant, { mutated, sound });
+    fs.rmSync(mutated);
+    if (caught === undefined) survivors.push(mutant.name);
+    console.log(`${mutant.name.padEnd(24)} ${describe(mutant, caught)}`);
+  };
   try {
-    await buildSimulator(programs.sound);
-    for (const mutant of mutants) {
-      await buildSimulator(programs.mutated, mutant);
-      const caught = hunt(mutant, programs);
-      if (caught === undefined) survivors.push(mutant.name);
-      console.log(`${mutant.name.padEnd(24)} ${describe(mutant, caught)}`);
-    }
+    await buildSimulator(sound);
+    const hunts = await Promise.allSettled(mutants.map(mutant => slots.run(() => huntOne(mutant))));
+    for (const each of hunts) if (each.status === 'rejected') throw each.reason;
   } finally {
     fs.rmSync(folder, { recursive: true });
   }
@@ -87,42 +94,47 @@ function describe({ bug }: Mutant, caught: Caught | undefined): string {
   return `${where}: ${bug}\n${' '.repeat(25)}${message.split('\n')[0]!.slice(0, MESSAGE_LENGTH)}`;
 }
 
-function hunt(
+async function hunt(
   { name }: Mutant,
   { mutated, sound }: { readonly mutated: string; readonly sound: string },
-): Caught | undefined {
+): Promise<Caught | undefined> {
   let allEvents = 0;
   for (let first = 1; first <= MAX_SEEDS; ) {
-    const { events, found } = simulate(mutated, name, `${first}..${MAX_SEEDS}`);
+    const { events, found } = await simulate(mutated, name, `${first}..${MAX_SEEDS}`);
     allEvents += events;
     if (found === undefined) return undefined;
     // A simulation that ends even without a seed has not found the bug.
-    if (found.seed === 0 && simulate(mutated, name, NO_SEEDS).found !== undefined) {
+    if (found.seed === 0 && (await simulate(mutated, name, NO_SEEDS)).found !== undefined) {
       throw new Error(`Cannot load the mutant ${name}: ${found.message}`);
     }
-    if (found.seed === 0 || !failsAnyway(sound, name, found.seed)) return { ...found, allEvents };
+    if (found.seed === 0 || !(await failsAnyway(sound, name, found.seed))) return { ...found, allEvents };
     first = found.seed + 1;
   }
   return undefined;
 }
 
-function failsAnyway(program: string, mutant: string, seed: number): boolean {
-  const fails = simulate(program, mutant, `${seed}..${seed}`).found !== undefined;
+async function failsAnyway(program: string, mutant: string, seed: number): Promise<boolean> {
+  const fails = (await simulate(program, mutant, `${seed}..${seed}`)).found !== undefined;
   if (fails) failedControls.push(`npm run sim -- --hunt ${mutant} --seed ${seed}`);
   return fails;
 }
 
-function simulate(program: string, mutant: string, seeds: string): Outcome {
+function simulate(program: string, mutant: string, seeds: string): Promise<Outcome> {
   const options = ['--hunt', mutant, '--seeds', seeds, '--until-found', '--json'];
-  const child = spawnSync(process.execPath, ['--max-semi-space-size=64', program, ...options], {
-    encoding: 'utf8',
-    maxBuffer: 64 * 1024 * 1024,
+  return new Promise(resolve => {
+    const line = ['--max-semi-space-size=64', program, ...options];
+    execFile(process.execPath, line, { maxBuffer: 64 * 1024 * 1024 }, (error, stdout, stderr) =>
+      resolve(outcomeOf(stdout, stderr, error?.signal)),
+    );
   });
+}
+
+function outcomeOf(stdout: string, stderr: string, signal: string | undefined): Outcome {
   try {
-    return JSON.parse(child.stdout.trim().split('\n').at(-1) ?? '') as Outcome;
+    return JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as Outcome;
   } catch {
     // A bug may end the simulation itself: then that is how it is seen.
-    const message = `the simulation ended${child.signal === null ? '' : ` by ${child.signal}`}: ${child.stderr.trim().split('\n').slice(-6).join(' | ')}`;
+    const message = `the simulation ended${signal ? ` by ${signal}` : ''}: ${stderr.trim().split('\n').slice(-6).join(' | ')}`;
     return { events: 0, found: { seed: 0, events: 0, message } };
   }
 }

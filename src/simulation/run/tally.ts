@@ -44,7 +44,12 @@ export class Tally {
     for (const exemption of report.exemptions.keys()) increase(this.#exemptions, exemption, 1);
   }
 
-  failed({ seed, atMs, events, message }: SimulationFailure): void {
+  failed({
+    seed,
+    atMs,
+    events,
+    message,
+  }: Pick<SimulationFailure, 'seed' | 'atMs' | 'events' | 'message'>): void {
     this.#add(atMs, events);
     this.#found ??= { seed, events, message };
     this.#failedSeeds.push(seed);
