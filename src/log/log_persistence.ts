@@ -305,6 +305,8 @@ export class LogPersistence {
     if (this.#unsyncedPath !== undefined) await syncFile(environment.disk, this.#unsyncedPath);
     await this.#storeEpochs();
     await this.#syncDirectory();
+    // The offset counts as durable from now on, also in a folder that never had a record.
+    if (offset > 0n) await this.#nameDirectory();
   }
 
   /**

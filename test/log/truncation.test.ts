@@ -161,3 +161,12 @@ test('a transaction whose marker was truncated is open again', async () => {
   assert.equal(log.lastStableOffset, 0n);
   assert.equal(ok(await world.run(log.reads.abortedTransactions(asOffset(0n), asOffset(3n)))).length, 0);
 });
+
+test('a new log that starts over at a later offset ends there after a power cut', async () => {
+  const world = new LogWorld();
+  const log = await world.open();
+  ok(await world.run(log.truncateFullyAndStartAt(asOffset(311n))));
+  assert.equal(log.durableOffset, 311n);
+  world.crash();
+  assert.equal((await world.open()).endOffset, 311n);
+});
