@@ -233,6 +233,12 @@ export class Registry {
       const older = findIncapableNode(this.#parts.image().cluster, 'schema.registry', { voterIds: [] });
       if (older !== undefined) return new Failure(Errors.POLICY_VIOLATION, older);
       const code = await createTopic();
+      // The topic asks for no more replicas than there are machines, so some broker shuts down or is cordoned.
+      if (code === Errors.INVALID_REPLICATION_FACTOR)
+        return new Failure(
+          Errors.BROKER_NOT_AVAILABLE,
+          `too few brokers accept a replica of the new topic ${SCHEMAS_TOPIC}: see "odradek cluster health"`,
+        );
       return code === undefined
         ? { differs: true }
         : new Failure(code, `Cannot create ${SCHEMAS_TOPIC}: ${errorText(code)}`);

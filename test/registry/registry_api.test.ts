@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
+import { run } from '../support/command_line.ts';
 import { RegistryClient, recordOf, startRegistry } from './registry_client.ts';
 
 const [A, B, C] = [recordOf('a'), recordOf('a', 'b'), recordOf('c')];
@@ -435,4 +436,22 @@ test('the console shows no schema that the ACLs deny', async context => {
     value: { encoding: 'text', text: '' },
   });
   assert.match(refused.text, /refers to secret-value, which you may not read/);
+});
+
+test('the first change waits until enough brokers can take a replica of _schemas', async context => {
+  const { api, cluster } = await startRegistry(context);
+  const config = async (line: string) => {
+    const { code, stderr } = await run(['config', ...line.split(' '), '-B', cluster.bootstrap[0]!]);
+    assert.equal(code, 0, stderr);
+  };
+  await config('set broker/1 cordoned.log.dirs=*');
+  // The broker tells the controller in a heartbeat.
+  await cluster.until(async () => {
+    const line = `topic create probe --dry-run -B ${cluster.bootstrap[0]}`;
+    return /each replica needs its own/.test((await run(line.split(' '))).stderr);
+  });
+  const changed = api.ok('PUT /config', { compatibility: 'FULL' });
+  await Promise.race([changed, setTimeout(500)]);
+  await config('unset broker/1 cordoned.log.dirs');
+  assert.deepEqual(await changed, { compatibility: 'FULL' });
 });
