@@ -62,9 +62,9 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
   {
     name: 'churn-never-forgotten',
     bug: 'old changes of in-sync replicas raise an alert minutes after the repair',
-    file: 'monitor/alerts/alert_views.ts',
-    find: 'within(CHURN_WINDOW_MS)',
-    replace: 'within(Infinity)',
+    file: 'monitor/metadata_watch.ts',
+    find: 'options.clock, CHURN_WINDOW_MS',
+    replace: 'options.clock, Infinity',
     profile: PROFILES.outages,
   },
 ];
