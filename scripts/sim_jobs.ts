@@ -1,5 +1,6 @@
 /* Shares the seeds of `npm run sim` among processes, each of which is this program with the same arguments. */
 import { type ChildProcess, fork } from 'node:child_process';
+import { TaskSlots } from '../src/model/tasks/task_slots.ts';
 
 const JOB_VARIABLE = 'ODRADEK_SIM_SEEDS_JOB';
 /** A seed that fails takes several times as long as others. The other processes go on for so many seeds each. */
@@ -19,23 +20,25 @@ export async function* runInJobs<Result>(seeds: Iterable<number>, count: number)
     fork(process.argv[1]!, process.argv.slice(2), { env, serialization: 'advanced' }),
   );
   const idle = [...children];
-  const waiting: ((child: ChildProcess) => void)[] = [];
+  const slots = new TaskSlots(() => count);
   const run = async (seed: number) => {
-    const child = idle.pop() ?? (await new Promise<ChildProcess>(take => waiting.push(take)));
+    const child = idle.pop();
+    if (child === undefined) throw new Error(`No process is left for seed ${seed}`);
     const result = await resultOf<Result>(child, seed);
-    (waiting.shift() ?? (each => idle.push(each)))(child);
+    idle.push(child);
     return result;
   };
   const results: Promise<Result>[] = [];
   try {
     for (const seed of seeds) {
-      results.push(run(seed));
+      results.push(slots.run(() => run(seed)));
       // It is reported in its turn, or not at all if the caller has enough by then.
       results.at(-1)!.catch(() => {});
       if (results.length === count * SEEDS_AHEAD) yield await results.shift()!;
     }
     for (const result of results) yield await result;
   } finally {
+    idle.length = 0;
     for (const child of children) child.kill();
   }
 }
