@@ -16,6 +16,10 @@ export const OPERATIONS = {
 } as const;
 export type Operation = keyof typeof OPERATIONS;
 
+/** Whether the authorized operations of a response lack one. A negative value means that the broker has not told them. */
+export const lacksOperation = (operations: number, operation: Operation): boolean =>
+  operations >= 0 && (operations & (1 << OPERATIONS[operation])) === 0;
+
 /** The operations that exist on each type of resource. */
 export const RESOURCE_OPERATIONS = {
   Topic: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],

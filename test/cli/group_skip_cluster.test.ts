@@ -34,17 +34,26 @@ before(async () => {
   cluster = await startCluster({
     brokers: 3,
     topics: { orders: 1, strict: { settings: { 'min.insync.replicas': 3 } } },
-    users: { root: 'secret', alice: 'secret' },
+    users: { root: 'secret', alice: 'secret', bob: 'secret' },
     settings: { 'super.users': 'User:root' },
     acls: [
       { user: 'alice', allow: 'read', topic: 'orders' },
       { user: 'alice', allow: 'read', group: 'billing' },
+      { user: 'bob', allow: 'all', topic: '*' },
+      { user: 'bob', allow: 'describe', group: 'billing' },
     ],
   });
   await cli('root', 'produce orders --value a --value b --value c');
   await cli('root', 'group seek billing -t orders --to start --execute');
 });
 after(() => cluster.stop());
+
+test('a user who may not commit writes no dead letter', async () => {
+  const { code, stderr } = await cli('bob', 'group skip billing -t orders:0 --offset 0 --execute');
+  assert.equal(code, 1);
+  assert.doesNotMatch((await cli('root', 'topic list')).stdout, /dlq/);
+  assert.match(stderr, /needs the right Read on the group "billing"/);
+});
 
 test('the ACLs of the manual are enough, and the offset stays without them', async () => {
   await allow('Describe', 'dlq.orders');

@@ -49,7 +49,7 @@ export const groupSkip: Action<[name: string], Options> = async (context, [group
   const name = options.deadLetterTopic ?? `dlq.${target.topic}`;
   const report = { plan, name, committed, skipped: plan.records, copies: new Map(), isDone: false };
   if (plan.records.length === 0) return await show(context, report, summaryOf(report));
-  const topic = await prepareDeadLetterTopic(client, plan, { name, validateOnly: true });
+  const topic = standing.denial ?? (await prepareDeadLetterTopic(client, plan, { name, validateOnly: true }));
   if (options.execute === true) {
     if (failed(topic)) return topic;
     const outcome = await execute(context, client, { plan, name, waitMs });

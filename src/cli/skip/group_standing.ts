@@ -9,6 +9,7 @@ import type { Offset } from '../../model/ids.ts';
 import { printable } from '../../model/printable.ts';
 import { lastArgument } from '../../monitor/alerts/group_commands.ts';
 import { shellWord } from '../../monitor/alerts/shell_word.ts';
+import { lacksOperation } from '../../security/operations.ts';
 import type { SkipPlan } from './skip_plan.ts';
 
 const MAX_NAMED_MEMBERS = 3;
@@ -20,12 +21,14 @@ interface Standing {
   readonly committed: Offset;
   /** The reason why the offset cannot move now. */
   readonly blocker: Failure | undefined;
+  /** The reason why the caller may not move it. */
+  readonly denial: Failure | undefined;
 }
 
 /** Reads the offset last, so that it is as fresh as possible for a commit that follows. */
 export async function readStanding(client: ClusterClient, subject: Subject): Promise<Standing | Failure> {
   const { groupId, target } = subject;
-  const group = await describeGroup(client, groupId);
+  const group = await describeGroup(client, groupId, { withOperations: true });
   if (failed(group)) return group;
   if (group.type === 'share') return shareGroup(groupId);
   let blocker = checkMembers(subject, group.members);
@@ -37,7 +40,9 @@ export async function readStanding(client: ClusterClient, subject: Subject): Pro
   }
   if (failed(offsets)) return offsets;
   const committed = offsets.get(partitionKey(target))?.offset;
-  return committed === undefined ? noOffset(subject) : { committed, blocker };
+  if (committed === undefined) return noOffset(subject);
+  const isDenied = lacksOperation(group.operations ?? -1, 'READ');
+  return { committed, blocker, denial: isDenied ? mayNotCommit(groupId) : undefined };
 }
 
 /** A coordinator takes offsets from outside only while the group has no members at all. */
@@ -61,6 +66,13 @@ function checkMembers(
   return new Failure(
     Errors.NON_EMPTY_GROUP,
     `The group "${groupId}" has ${counted(members.length, 'member')}, and all have to leave before its offset can move: ${named.join(', ')}${more}${statics}`,
+  );
+}
+
+function mayNotCommit(groupId: string): Failure {
+  return new Failure(
+    Errors.GROUP_AUTHORIZATION_FAILED,
+    `A skip commits an offset, which needs the right Read on the group "${groupId}"`,
   );
 }
 

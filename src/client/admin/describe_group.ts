@@ -72,6 +72,13 @@ export interface DescribedGroup {
   readonly members: readonly DescribedMember[];
   /** Only for streams groups. */
   readonly topology?: { readonly epoch: number; readonly subtopologies: readonly Subtopology[] };
+  /** The caller's rights on the group, for `lacksOperation`. Only if they were asked for. */
+  readonly operations?: number;
+}
+
+interface Question {
+  readonly groupId: string;
+  readonly withOperations: boolean;
 }
 
 type Facts = Omit<DescribedGroup, 'groupId' | 'coordinator'>;
@@ -80,9 +87,10 @@ type Facts = Omit<DescribedGroup, 'groupId' | 'coordinator'>;
 export async function describeGroup(
   client: ClusterClient,
   groupId: string,
+  { withOperations = false } = {},
 ): Promise<DescribedGroup | Failure> {
   for (const describe of [describeConsumer, describeShare, describeStreams, describeClassic]) {
-    const facts = await describe(client, groupId);
+    const facts = await describe(client, { groupId, withOperations });
     if (failed(facts) && describe !== describeClassic && isOfAnotherKind(facts)) continue;
     if (failed(facts)) return facts;
     return { groupId, coordinator: await coordinatorId(client, groupId), ...facts };
@@ -95,17 +103,21 @@ function isOfAnotherKind({ code }: Failure): boolean {
   return code === Errors.UNSUPPORTED_VERSION || code === Errors.GROUP_ID_NOT_FOUND;
 }
 
-async function describeConsumer(client: ClusterClient, groupId: string): Promise<Facts | Failure> {
+async function describeConsumer(
+  client: ClusterClient,
+  { groupId, withOperations }: Question,
+): Promise<Facts | Failure> {
   const response = await client.request(
     coordinatorOf(groupId),
     ConsumerGroupDescribe,
-    { groupIds: [groupId], includeAuthorizedOperations: false },
+    { groupIds: [groupId], includeAuthorizedOperations: withOperations },
     { errorOf: ({ groups: [group] }) => groupFailure(group, groupId) },
   );
   if (failed(response)) return response;
   const { assignmentEpoch, assignorName, groupEpoch, groupState, members } = response.groups[0]!;
   return {
     type: 'consumer',
+    ...(withOperations && { operations: response.groups[0]!.authorizedOperations }),
     state: groupState,
     assignor: assignorName,
     epoch: groupEpoch,
@@ -149,17 +161,21 @@ function without<Item>(
   return items.filter(item => !known.has(keyOf(item)));
 }
 
-async function describeShare(client: ClusterClient, groupId: string): Promise<Facts | Failure> {
+async function describeShare(
+  client: ClusterClient,
+  { groupId, withOperations }: Question,
+): Promise<Facts | Failure> {
   const response = await client.request(
     coordinatorOf(groupId),
     ShareGroupDescribe,
-    { groupIds: [groupId], includeAuthorizedOperations: false },
+    { groupIds: [groupId], includeAuthorizedOperations: withOperations },
     { errorOf: ({ groups: [group] }) => groupFailure(group, groupId) },
   );
   if (failed(response)) return response;
   const { assignmentEpoch, assignorName, groupEpoch, groupState, members } = response.groups[0]!;
   return {
     type: 'share',
+    ...(withOperations && { operations: response.groups[0]!.authorizedOperations }),
     state: groupState,
     assignor: assignorName,
     epoch: groupEpoch,
@@ -178,11 +194,14 @@ async function describeShare(client: ClusterClient, groupId: string): Promise<Fa
 type StreamsGroup = StreamsGroupDescribeResponse['groups'][number];
 type TaskIds = StreamsGroup['members'][number]['assignment']['activeTasks'];
 
-async function describeStreams(client: ClusterClient, groupId: string): Promise<Facts | Failure> {
+async function describeStreams(
+  client: ClusterClient,
+  { groupId, withOperations }: Question,
+): Promise<Facts | Failure> {
   const response = await client.request(
     coordinatorOf(groupId),
     StreamsGroupDescribe,
-    { groupIds: [groupId], includeAuthorizedOperations: false },
+    { groupIds: [groupId], includeAuthorizedOperations: withOperations },
     { errorOf: ({ groups: [group] }) => groupFailure(group, groupId) },
   );
   if (failed(response)) return response;
@@ -197,6 +216,7 @@ async function describeStreams(client: ClusterClient, groupId: string): Promise<
   );
   return {
     type: 'streams',
+    ...(withOperations && { operations: response.groups[0]!.authorizedOperations }),
     state: groupState,
     assignor: assignorName ?? '',
     epoch: groupEpoch,
@@ -248,11 +268,14 @@ function readBy(tasks: TaskIds, subtopologies: readonly Subtopology[]): TopicPar
   });
 }
 
-async function describeClassic(client: ClusterClient, groupId: string): Promise<Facts | Failure> {
+async function describeClassic(
+  client: ClusterClient,
+  { groupId, withOperations }: Question,
+): Promise<Facts | Failure> {
   const response = await client.request(
     coordinatorOf(groupId),
     DescribeGroups,
-    { groups: [groupId], includeAuthorizedOperations: false },
+    { groups: [groupId], includeAuthorizedOperations: withOperations },
     { errorOf: ({ groups: [group] }) => groupFailure(group, groupId) },
   );
   if (failed(response)) return response;
@@ -260,6 +283,7 @@ async function describeClassic(client: ClusterClient, groupId: string): Promise<
   if (groupState === 'Dead') return unknownGroup(groupId);
   return {
     type: 'classic',
+    ...(withOperations && { operations: response.groups[0]!.authorizedOperations }),
     state: groupState,
     assignor: protocolData,
     members: members.map(({ clientHost, clientId, groupInstanceId, memberAssignment, memberId }) => {

@@ -10,7 +10,7 @@ import { counted, listed } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
-import { OPERATIONS } from '../../security/operations.ts';
+import { lacksOperation } from '../../security/operations.ts';
 import { copiedAcls } from '../sync/sync_acls.ts';
 import { deniedGroupsText, readSourceGroups } from '../sync/sync_offsets.ts';
 import { chooseTopics, type SyncRound, takenText, unreadConfigsText } from '../sync/sync_topics.ts';
@@ -18,8 +18,6 @@ import { differingConfigs, omittedConfigs, readTopicConfigs } from '../sync/topi
 
 const MAX_NAMED = 10;
 
-const lacks = (operations: number, operation: number): boolean =>
-  operations >= 0 && (operations & (1 << operation)) === 0;
 const about = (names: readonly string[], text: (names: readonly string[]) => string): string[] =>
   names.length === 0 ? [] : [text(names)];
 
@@ -31,7 +29,7 @@ export async function surveySource(
   const topics = followed.map(({ name }) => name).sort();
   const names = new Set(topics);
   const unreadable = followed
-    .filter(({ operations }) => lacks(operations, OPERATIONS.READ))
+    .filter(({ operations }) => lacksOperation(operations, 'READ'))
     .map(({ name }) => name);
   const [{ denied, failure, groups, warnings }, ...others] = await Promise.all([
     readSourceGroups(round),
@@ -155,7 +153,7 @@ async function surveyCluster({ source }: SyncRound): Promise<string[]> {
     listUsers(source),
     listQuotas(source),
   ]);
-  const seesSomeGroups = !failed(cluster) && lacks(cluster.clusterAuthorizedOperations, OPERATIONS.DESCRIBE);
+  const seesSomeGroups = !failed(cluster) && lacksOperation(cluster.clusterAuthorizedOperations, 'DESCRIBE');
   return [
     ...(seesSomeGroups
       ? [
