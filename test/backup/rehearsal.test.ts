@@ -136,6 +136,28 @@ test('a compacted log that went back to a snapshot is not mixed with its undone 
   assert.equal((await compare(world, undone)).mismatches[0]?.kind, 'rewritten');
 });
 
+// An interrupted compaction leaves no offset of the cleaner either.
+test('a log that was compacted while the store was down does not differ, without the offset of the cleaner', async () => {
+  const world = await BackupWorld.start(1, ['log.cleaner.backoff.ms=500']);
+  const write = async (from: number, to: number) => {
+    for (let at = from; at < to; at++) await world.write('accounts', at, at + 1, Buffer.from('key'));
+  };
+  await world.create('accounts', { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0' });
+  await write(0, 5);
+  await world.saved();
+  world.store.faults = { refusal: 'down' };
+  await write(5, 40);
+  await world.time.advance(5_000);
+  await world.set({ type: 'topic', name: 'accounts' }, 'cleanup.policy', 'delete');
+  await world.time.run(world.machine(1).stop());
+  world.files(1).remove('/data/cleaner-offset-checkpoint');
+  world.store.faults = {};
+  await world.start();
+  await world.saved();
+  assert.ok((await world.read('accounts')).length < 40);
+  assert.deepEqual(world.status.differences, []);
+});
+
 test('a rehearsal that is too slow raises an alert, and one that is turned off reads nothing', async () => {
   const world = await withOrders(1, [
     'backup.rehearsal.bytes.per.second=100',
