@@ -171,11 +171,13 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     loss.endOffset <= endOffset;
   for (const loss of lossesIn(files.names).filter(isPutBack)) disk.remove(lossPath(directory, loss));
   const losses = lossesIn(files.names).filter(loss => !isPutBack(loss));
-  await restoreListedLoss(
-    { offset: endOffset, endOffset: asOffset(listed?.lostEnd ?? 0n) },
-    recovery,
-    losses,
-  );
+  const listedLoss = { offset: endOffset, endOffset: asOffset(listed?.lostEnd ?? 0n) };
+  const found = recovery.report.loss === undefined ? [] : [recovery.report.loss];
+  if (reachesBeyond(listedLoss, [...losses, ...found])) {
+    // The report has room for one loss.
+    losses.push(...found);
+    await recovery.reportLoss(listedLoss);
+  }
   for (const { file } of segments) if (file.isIdle) file.close();
   return {
     segments,
@@ -197,17 +199,9 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
   };
 }
 
-/**
- * Reports the lost end that the inventory names, unless the log or a known loss reaches as far.
- * @param losses gets the loss that the recovery has reported so far
- */
-async function restoreListedLoss(listed: Loss, recovery: Recovery, losses: Loss[]): Promise<void> {
-  const found = recovery.report.loss === undefined ? [] : [recovery.report.loss];
-  const isKnown = [...losses, ...found].some(loss => !loss.isFork && loss.endOffset >= listed.endOffset);
-  if (listed.endOffset <= listed.offset || isKnown) return;
-  losses.push(...found);
-  await recovery.reportLoss(listed);
-}
+/** Whether the lost end that the inventory names reaches further than the log and its known losses. */
+const reachesBeyond = (listed: Loss, known: readonly Loss[]): boolean =>
+  listed.endOffset > listed.offset && known.every(loss => loss.isFork || loss.endOffset < listed.endOffset);
 
 /** A stored start inside the local segments gives up the whole tier, so the mark has to confirm it (`tiered_mark.ts`). */
 function confirmedStart(
