@@ -97,6 +97,8 @@ export class ListenerFeed {
       // Requests run between two calls. A leader first answers its followers, so that they apply the change at the same
       // time.
       if (this.#hasMany && (!isFirst || this.#core.quorum.role === 'leader')) await wait(this.#core.clock, 0);
+      // Meanwhile, a read ahead may have taken the listener beyond the end of the log.
+      if (!this.#hasMore) break;
       const next = this.#next;
       const snapshot = this.#neededSnapshot();
       const failure =
