@@ -195,6 +195,15 @@ const cluster: Case = async scenario => {
   }
 };
 
+/** Kafka does not know the call, and its silence must not read as "no losses". */
+const losses: Case = async scenario => {
+  const topic = await makeTopic(scenario, 1);
+  const hasTrash = (await odradek(scenario, ['topic', 'trash'])).code === 0;
+  const { code, stderr, stdout } = await odradek(scenario, ['cluster', 'accept-loss', '-t', topic]);
+  assert.equal(code, hasTrash ? 0 : 1);
+  assert.match(stdout + stderr, hasTrash ? /nothing to do/ : /runs Apache Kafka/);
+};
+
 const bench: Case = async scenario => {
   const rows = await json(scenario, 'bench', '--seconds', '1', '--rate', '500', '--size', '100', '-p', '2');
   assert.ok(
@@ -226,6 +235,7 @@ export const cases: Readonly<Record<string, Case>> = {
   positions,
   groups,
   cluster,
+  losses,
   bench,
   refusals,
 };
