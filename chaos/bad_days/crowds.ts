@@ -1,8 +1,7 @@
 /* Many clients at once. */
-import { once } from 'node:events';
-import net from 'node:net';
-import tls from 'node:tls';
-import { HOST } from '../../harness/place.ts';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { start } from '../../harness/children.ts';
 import type { ClusterClient } from '../../src/client/cluster_client.ts';
 import { Produce } from '../../src/messages/00_produce.ts';
 import { InitProducerId } from '../../src/messages/22_init_producer_id.ts';
@@ -13,22 +12,17 @@ import { buildBatch } from '../../src/records/build_batch.ts';
 
 const PRODUCERS_AT_ONCE = 50;
 
-/** Opens the connections, and then begins TLS on all at once. @returns the number of completed handshakes */
+/**
+ * The clients keep their process busy for seconds. In this one, they would hold up the output of the producer, whose
+ * wait would then count as the cluster's.
+ * @returns the number of completed handshakes
+ */
 export async function reconnectWithTls(port: number, count: number): Promise<number> {
-  const sockets: net.Socket[] = [];
-  while (sockets.length < count) {
-    sockets.push(net.connect(port, HOST).on('error', () => {}));
-    await once(sockets.at(-1)!, 'connect');
-  }
-  const secureContext = tls.createSecureContext();
-  const handshakes = await Promise.allSettled(
-    sockets.map(socket => {
-      const secure = tls.connect({ socket, secureContext, rejectUnauthorized: false }).on('error', () => {});
-      return once(secure, 'secureConnect', { signal: AbortSignal.timeout(60_000) });
-    }),
-  );
-  for (const socket of sockets) socket.destroy();
-  return handshakes.filter(({ status }) => status === 'fulfilled').length;
+  const args = ['--import', 'tsx', join(import.meta.dirname, 'tls_crowd.ts'), `${port}`, `${count}`];
+  const child = start({ file: process.execPath, args }, ['ignore', 'pipe', 'inherit']);
+  const output = await text(child.stdout!);
+  if (output === '') throw new Error('The TLS clients have exited with an error');
+  return Number.parseInt(output, 10);
 }
 
 /** Each producer gets an id, and writes one record to each partition, without a retry. @returns those that succeeded */
