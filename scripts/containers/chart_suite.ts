@@ -53,9 +53,18 @@ function askRegistry(
   return podman('run', '--rm', `--network=${NETWORK}`, IMAGE, 'sh', '-c', trust, program);
 }
 
+/** By default a throttle lets the bytes of ten seconds pass at once, which is more than the backlog of a restart. */
+const SHORT_BURSTS = 'config.replication\\.quota\\.window\\.num=2';
+
 /** Installs or upgrades without the pause between pods, so that only the probe protects writes. */
 async function deploy(...values: string[]): Promise<void> {
-  await helm('upgrade --install', 'minReadySeconds=0', 'schemaRegistry.enabled=true', ...values);
+  await helm(
+    'upgrade --install',
+    'minReadySeconds=0',
+    'schemaRegistry.enabled=true',
+    SHORT_BURSTS,
+    ...values,
+  );
   await eventually(async () => {
     type StatefulSet = Record<'metadata' | 'spec' | 'status', Record<string, unknown>>;
     const { metadata, spec, status } = await api<StatefulSet>(
