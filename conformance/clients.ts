@@ -76,7 +76,7 @@ const kafkajs: Client = {
 };
 
 /** The version of Kafka before that of java/pom.xml. Users still replace its brokers, and bring its files. */
-const PREVIOUS_KAFKA = '4.3.1';
+export const PREVIOUS_KAFKA = '4.3.1';
 
 /**
  * Builds the suite's Java programs and fetches Kafka's clients, tools and broker.

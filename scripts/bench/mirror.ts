@@ -8,7 +8,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { javaClassPath } from '../../conformance/clients.ts';
+import { javaClassPath, PREVIOUS_KAFKA } from '../../conformance/clients.ts';
 import { end, start } from '../../harness/children.ts';
 import { type Engine, kafkaEngine, odradekEngine, writeKafkaLogging } from '../../harness/engines.ts';
 import { clientPorts, createClient, createTopic, untilLeadersAnswer } from '../../harness/own_client.ts';
@@ -190,9 +190,10 @@ async function measure(copy: Copy): Promise<void> {
   assert.deepEqual(await copy.target.ends(), await copy.source.ends(), `${copy.name} has duplicated records`);
 }
 
+/** MirrorMaker runs only with the jars of its own version, which mirror/pom.xml names too. */
 async function classPathWithMirrorMaker(): Promise<string> {
   const workshop = workshopIn(folder, progress);
-  const kafka = await javaClassPath(workshop);
+  const kafka = await javaClassPath(workshop, PREVIOUS_KAFKA);
   const [pom, into] = [
     path.join(import.meta.dirname, 'mirror/pom.xml'),
     path.join(workshop.cache, 'mirror-maker'),
