@@ -16,9 +16,12 @@ export const OPERATIONS = {
 } as const;
 export type Operation = keyof typeof OPERATIONS;
 
+/** The bit of an operation among the authorized operations of a response (KIP-430). */
+export const operationBit = (operation: Operation): number => 1 << OPERATIONS[operation];
+
 /** Whether the authorized operations of a response lack one. A negative value means that the broker has not told them. */
 export const lacksOperation = (operations: number, operation: Operation): boolean =>
-  operations >= 0 && (operations & (1 << OPERATIONS[operation])) === 0;
+  operations >= 0 && (operations & operationBit(operation)) === 0;
 
 /** The operations that exist on each type of resource. */
 export const RESOURCE_OPERATIONS = {

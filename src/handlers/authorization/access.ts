@@ -4,12 +4,13 @@ import type { Authorizer, Requester } from '../../security/authorizer.ts';
 import {
   CLUSTER_NAME,
   type Operation,
+  operationBit,
   RESOURCE_OPERATIONS,
   type ResourceType,
 } from '../../security/operations.ts';
 import { DENIED, partsOf, RESOURCE_NAMES, type RequiredRight, type Right } from '../../security/rights.ts';
 import type { RequestContext } from '../request_context.ts';
-import { ALL_OPERATIONS, operationBit } from './authorized_operations.ts';
+import { ALL_OPERATIONS } from './authorized_operations.ts';
 
 /** The rights of a request's client. Names of resources are left out for the cluster. */
 export interface Access {

@@ -1,13 +1,6 @@
-import {
-  OPERATIONS,
-  type Operation,
-  RESOURCE_OPERATIONS,
-  type ResourceType,
-} from '../../security/operations.ts';
+import { operationBit, RESOURCE_OPERATIONS, type ResourceType } from '../../security/operations.ts';
 
 /* The operations that a client may do, as a bit field in responses (KIP-430). */
-
-export const operationBit = (operation: Operation): number => 1 << OPERATIONS[operation];
 
 const allOf = (type: ResourceType): number =>
   RESOURCE_OPERATIONS[type].reduce((bits, operation) => bits | operationBit(operation), 0);
