@@ -33,19 +33,17 @@ function connect(address: string): ClusterClient {
   });
 }
 
-/** Waits until the cluster reports a restore point with everything that was written so far. */
+/**
+ * Waits for a restore point with everything that was written so far: the second from now, since the first may have been
+ * cut already. Its age would not tell, because the time of a cluster in a test slows down on a busy machine.
+ */
 async function backedUp(client: ClusterClient): Promise<void> {
-  const writtenMs = performance.now();
-  await until(async () => {
-    const sinceMs = performance.now() - writtenMs;
-    const { coordinatorId } = ok(await describeBackup(client))!;
-    // The age at other brokers lacks the time that the coordinator's report has travelled.
-    const target = { node: asNodeId(coordinatorId) };
-    const { status } = ok(
-      await callCluster(client, { operation: 'status' }, { family: BACKUP_CALLS, target }),
-    );
-    return status[0]!.ageMs >= 0 && status[0]!.ageMs < sinceMs;
-  });
+  const target = { node: asNodeId(ok(await describeBackup(client))!.coordinatorId) };
+  const points = async () =>
+    ok(await callCluster(client, { operation: 'status' }, { family: BACKUP_CALLS, target })).status[0]!
+      .points;
+  const newest = (await points())[0]?.sequence ?? 0;
+  await until(async () => (await points()).filter(({ sequence }) => sequence > newest).length >= 2);
 }
 
 /**
