@@ -18,6 +18,8 @@ interface ClientCounts {
   readonly commits: number;
   /** Members whose client fell out of the group and never joined again. */
   readonly replaced: number;
+  /** Consumers in which librdkafka deadlocked. */
+  readonly deadlocked?: number;
 }
 
 type HistoryName = 'assign' | 'group';

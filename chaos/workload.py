@@ -13,7 +13,6 @@ Reads from stdin: `finish` ends the producers and the group, reads everything ba
 """
 
 import faulthandler
-import itertools
 import json
 import random
 import sys
@@ -24,6 +23,7 @@ from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, Topi
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from committed import Committed
+from supervision import supervise
 
 PRODUCERS = 3
 READERS = 1
@@ -54,7 +54,7 @@ CONSUMER = {**COMMON, "enable.auto.commit": False, "auto.offset.reset": "earlies
 
 output = threading.Lock()
 stopping = threading.Event()
-counts = {"sent": 0, "acknowledged": 0, "unknown": 0, "polled": 0, "processed": 0, "commits": 0, "replaced": 0}
+counts = dict.fromkeys(["sent", "acknowledged", "unknown", "polled", "processed", "commits", "replaced", "deadlocked"], 0)
 
 
 def say(line):
@@ -147,20 +147,30 @@ def consume_batch(consumer, timeout):
     return messages
 
 
+def count_deadlock():
+    counts["deadlocked"] += 1
+
+
 def read(name, histories, until):
+    supervise(name, lambda life: read_in(life, histories, until), count_deadlock)
+
+
+def read_in(life, histories, until):
     """Reads all partitions from the beginning on."""
-    consumer = Consumer({**CONSUMER, "group.id": f"{name}-{options['seed']}"})
+    name = life.name
+    consumer = Consumer({**CONSUMER, **life.settings, "group.id": f"{name}-{options['seed']}"})
     event(histories, type="invoke", process=name, action="assign")
     consumer.assign([TopicPartition(TOPIC, partition, 0) for partition in range(PARTITIONS)])
     event(histories, type="ok", process=name)
     positions = [0] * PARTITIONS
-    while not until(positions):
+    while not life.is_over and not until(positions):
         event(histories, type="invoke", process=name, action="poll")
         messages = consume_batch(consumer, 0.5)
         counts["polled"] += len(messages)
         for message in messages:
             positions[message.partition()] = message.offset() + 1
         event(histories, type="ok", process=name, polls=polls_of(messages))
+    life.is_done = True
     consumer.close()
 
 
@@ -174,22 +184,23 @@ def work_in_group(name):
     A member of a group: takes records, commits behind them, and goes on. librdkafka's consumer may fall out of its group
     and never join again, however well the cluster is: like a supervisor, this one puts another in its place then.
     """
-    for life in itertools.count():
-        if Member(name if life == 0 else f"{name}.{life}").work():
-            return
-        counts["replaced"] += 1
+    supervise(name, lambda life: Member(life).work(), count_deadlock)
 
 
 class Member:
-    def __init__(self, name):
-        self.name = name
+    def __init__(self, life):
+        self.life = life
+        self.name = life.name
         self.changed = []
+        # Consumer.assignment() holds Python's lock while it waits, so in a deadlocked consumer it stops all clients.
+        self.has_partitions = False
         # Where each partition has to begin, by what was committed when this member got it. A member that does not know
         # yet that it has lost a partition goes on where it is, as in Kafka.
         self.begins = {}
         self.consumer = Consumer(
             {
                 **CONSUMER,
+                **life.settings,
                 "group.id": f"workers-{options['seed']}",
                 "session.timeout.ms": 6000,
                 "heartbeat.interval.ms": 500,
@@ -206,28 +217,31 @@ class Member:
 
     def on_assign(self, _, partitions):
         self.changed.extend(partitions)
+        self.has_partitions = len(partitions) > 0
         for each in partitions:
             self.begins[each.partition] = committed.now(each.partition)
 
     def on_revoke(self, _, partitions):
         self.changed.extend(partitions)
+        self.has_partitions = False
 
     def work(self):
-        """Whether it got to the end; it ends before that when it has had no partition for long."""
+        """Works to the end, or until it has had no partition for long."""
         event(["group"], type="invoke", process=self.name, action="subscribe")
         self.consumer.subscribe([TOPIC], on_assign=self.on_assign, on_revoke=self.on_revoke, on_lost=self.on_revoke)
         event(["group"], type="ok", process=self.name)
         assigned = time.monotonic()
-        while not stopping.is_set() or not is_all_processed():
+        while not self.life.is_over and not (stopping.is_set() and is_all_processed()):
             self.take()
-            if self.consumer.assignment():
+            if self.has_partitions:
                 assigned = time.monotonic()
             elif time.monotonic() - assigned > GIVEN_UP_S:
                 # Its end may hang as well.
                 threading.Thread(target=self.consumer.close, daemon=True).start()
-                return False
+                counts["replaced"] += 1
+                return
+        self.life.is_done = True
         self.consumer.close()
-        return True
 
     def take(self):
         """One poll, and a commit behind what it brought."""
