@@ -19,6 +19,7 @@ testProfile('outages', { ...PROFILES.outages, shapes: [THREE], settings: ['tuned
 testProfile('forks', PROFILES.forks, [1], 20);
 testProfile('space', { ...PROFILES.space, shapes: [THREE] }, [1], 10);
 testProfile('recovery', PROFILES.recovery, [1, 7], 10);
-testProfile('ruins', PROFILES.ruins, [2], 10);
+// In seed 10, write.caching is lost with the metadata.
+testProfile('ruins', PROFILES.ruins, [2, 10], 10);
 testProfile('switches', PROFILES.switches, [1], 36);
 testProfile('quick switches', QUICK_SWITCHES, [1], 3);

@@ -16,6 +16,7 @@ import { TableInvariants } from './table_invariants.ts';
 import { TransactionInvariants } from './transaction_invariants.ts';
 import { checkUndeletes } from './undelete_invariants.ts';
 import { VoteInvariants } from './vote_invariants.ts';
+import { isCached } from './write_caching.ts';
 
 /** All invariants of a world. They are checked after every event. */
 export class Invariants {
@@ -87,6 +88,7 @@ export class Invariants {
           if (after !== undefined) {
             const { leaderEpoch } = after;
             this.#partitions.epochLearned(topicId, index, { name: `${topicName}-${index}`, leaderEpoch });
+            if (isCached(topicName, image)) node.cachedPartitions.set(`${topicName}-${index}`, topicName);
           }
           const isReplica = after?.replicas.some(id => id === node.id) === true;
           if (!isReplica) this.#partitions.removed(node, topicId, index);

@@ -3,6 +3,8 @@ const EXEMPTIONS = {
   // Records.
   'write caching':
     'a topic with write.caching acknowledges records before they are on disk, so a power failure may take them from all replicas',
+  'forgotten write caching':
+    'a node is right to report committed records that a power failure took from its cache, when the setting that explains it was lost with the metadata',
   'accepted loss': 'an operator has given up the last copy of a partition with min.insync.replicas=1',
   'deletion without a fenced broker':
     'DeleteRecords does not wait for a fenced broker, which may stay eligible and lead with its old log start',
