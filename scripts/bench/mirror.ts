@@ -190,13 +190,13 @@ async function measure(copy: Copy): Promise<void> {
   assert.deepEqual(await copy.target.ends(), await copy.source.ends(), `${copy.name} has duplicated records`);
 }
 
-/** MirrorMaker runs only with the jars of its own version, which mirror/pom.xml names too. */
+/** MirrorMaker runs only with the jars of its own version. */
 async function classPathWithMirrorMaker(): Promise<string> {
   const workshop = workshopIn(folder, progress);
   const kafka = await javaClassPath(workshop, PREVIOUS_KAFKA);
   const [pom, into] = [
     path.join(import.meta.dirname, 'mirror/pom.xml'),
-    path.join(workshop.cache, 'mirror-maker'),
+    path.join(workshop.cache, `mirror-maker-${PREVIOUS_KAFKA}`),
   ];
   const only = '-DincludeArtifactIds=connect-mirror,connect-mirror-client';
   const args = ['-q', '-B', '-f', pom, 'dependency:copy-dependencies', only, `-DoutputDirectory=${into}`];
@@ -204,7 +204,7 @@ async function classPathWithMirrorMaker(): Promise<string> {
     what: 'fetching MirrorMaker 2 with Maven',
     into,
     sources: [pom],
-    steps: [{ file: 'mvn', args }],
+    steps: [{ file: 'mvn', args: [...args, `-Dkafka.version=${PREVIOUS_KAFKA}`] }],
   });
   return `${kafka}:${into}/*`;
 }
