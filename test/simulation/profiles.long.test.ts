@@ -21,5 +21,7 @@ testProfile('space', { ...PROFILES.space, shapes: [THREE] }, [1], 10);
 testProfile('recovery', PROFILES.recovery, [1, 7], 10);
 // In seed 10, write.caching is lost with the metadata.
 testProfile('ruins', PROFILES.ruins, [2, 10], 10);
+// In seed 220, a subject is lost with `_schemas`, and its namesake in another context answers for it.
+testProfile('lost schemas', PROFILES.default, [220], 60);
 testProfile('switches', PROFILES.switches, [1], 36);
 testProfile('quick switches', QUICK_SWITCHES, [1], 3);

@@ -133,7 +133,9 @@ class SchemaClients {
       `/subjects/${subject}/versions/${version}`,
     ]);
     const answer = await this.#ask(node, path);
-    if (answer?.status === 200) this.#note(node, { ...known, ...answer.json, subject });
+    // For a subject that is lost, the answer may name its namesake in another context, as Confluent's does.
+    if (answer?.status === 200)
+      this.#note(node, { ...known, ...answer.json, ...(!this.#mayBeLost && { subject }) });
     else if (answer !== undefined && !this.#mayBeLost)
       world.fail(`${node.name} denies ${path}, whose registration was answered`);
     return answer !== undefined;
