@@ -327,18 +327,17 @@ describe('the messages of a topic over HTTP', () => {
     assert.equal((await open()).status, 200);
   });
 
-  test('the live view sends new records that match the filter', async () => {
+  test('the live view sends the records that match the filter, from its answer on', async () => {
     const tail = await EventReader.open(signal =>
       node.app.request('/api/v1/topics/live/tail?valueFilter=wanted', { signal }),
     );
-    // The end of the log is found after the stream has begun: what was written before is not told.
-    await until(async () => {
-      await produce('live', { value: { text: 'other' } });
-      await produce('live', { value: { text: 'wanted' } });
-      return tail.received.length > 0;
-    });
+    await produce('live', { value: { text: 'other' } });
+    await produce('live', { value: { text: 'wanted' } });
     const messages = await tail.next<readonly Message[]>('messages');
-    assert.ok(messages.every(({ value }) => value?.text === 'wanted'));
+    assert.deepEqual(
+      messages.map(({ value }) => value?.text),
+      ['wanted'],
+    );
     tail.close();
   });
 });

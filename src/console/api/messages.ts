@@ -5,7 +5,7 @@ import type { Int64 } from './common.ts';
  * schema or a long filter does not fit in a URL. The role viewer may send both.
  *
  * - `/api/v1/topics/:name/messages` → {@link Messages}: one limited step of a search. Continue with its `cursor`.
- * - `/api/v1/topics/:name/tail` → server-sent events, see {@link TailEvent}.
+ * - `/api/v1/topics/:name/tail` → server-sent events with the records after its answer, see {@link TailEvent}.
  * - `/api/v1/topics/:name/export?format=jsonl|csv` → a download.
  * - `/api/v1/topics/:name/messages/:partition/:offset` → {@link Message}, with payloads up to 1 MiB. Of the query, only
  *   the formats and schemas count. `…/:offset/key` and `…/:offset/value` download the bytes, whatever their size.

@@ -1,4 +1,5 @@
 import { type ConsumedRecord, Consumer } from '../../client/consumer/consumer.ts';
+import { partitionKey } from '../../client/topic_partition.ts';
 import { failed } from '../../model/failure.ts';
 import { MAX_EVENT_STREAMS, MAX_TAIL_MESSAGES_A_SECOND } from '../../model/limits.ts';
 import { Pacer } from '../../model/pacer.ts';
@@ -7,6 +8,7 @@ import { decodeParts } from '../../schema/part_decoder.ts';
 import type { Message } from '../api/messages.ts';
 import type { ConsoleNode } from '../console_node.ts';
 import { EventStream, type EventStreamOptions } from '../event_stream.ts';
+import { findBounds } from '../log_bounds.ts';
 import { Refusal } from '../refusal.ts';
 import type { MessageRequest } from './message_query.ts';
 import { type MessageViewOptions, messageView, timestampTypeOf } from './message_view.ts';
@@ -26,8 +28,11 @@ export class RecordTails {
     this.#node = node;
   }
 
-  /** Sends all records that are produced from now on. @throws {Refusal} 503 if there are too many streams */
-  open(request: MessageRequest, reader: Pick<EventStreamOptions, 'signal' | 'checkAccess'>): Response {
+  /** Sends all records that are produced after the answer. @throws {Refusal} 503 if there are too many streams */
+  async open(
+    request: MessageRequest,
+    reader: Pick<EventStreamOptions, 'signal' | 'checkAccess'>,
+  ): Promise<Response> {
     if (this.#open >= MAX_EVENT_STREAMS) {
       throw new Refusal(
         503,
@@ -47,7 +52,17 @@ export class RecordTails {
         consumer.close();
       },
     });
-    consumer.assign(request.partitions.map(target => ({ ...target, start: 'latest' })));
+    const bounds = await findBounds(this.#node.client, request.partitions, request.isolationLevel);
+    consumer.assign(
+      request.partitions.map(target => {
+        const found = bounds.get(partitionKey(target));
+        // A partition without a leader joins when it has one again.
+        return {
+          ...target,
+          start: found === undefined || failed(found) ? 'latest' : { offset: found.latest },
+        };
+      }),
+    );
     void this.#send(consumer, stream, request);
     return stream.response;
   }

@@ -44,7 +44,7 @@ export function messageRoutes({ node }: ConsoleServices): Hono {
 
   const tail = async (context: Context) => {
     const request = await messageRequest(node, context, await RequestFields.of(context));
-    return tails.open(request, { signal: context.req.raw.signal, checkAccess: readCheck(context) });
+    return await tails.open(request, { signal: context.req.raw.signal, checkAccess: readCheck(context) });
   };
 
   const download = async (context: Context) => {

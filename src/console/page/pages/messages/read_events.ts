@@ -2,16 +2,20 @@ import { EventParser, type StreamEvent } from '../../format/event_parser.ts';
 import { ApiFailure } from '../../state/api_client.ts';
 
 /**
- * Reads server-sent events of a request with a body, which EventSource does not support. @throws {ApiFailure} if the
- * answer is an error
+ * Reads server-sent events of a request with a body, which EventSource does not support. Resolves when the node has
+ * answered. @throws {ApiFailure} if the answer is an error
  */
-export async function* readEvents(url: string, options: RequestInit): AsyncGenerator<StreamEvent> {
+export async function readEvents(url: string, options: RequestInit): Promise<AsyncGenerator<StreamEvent>> {
   const response = await fetch(url, options);
   if (!response.ok || response.body === null) {
     const text = await response.text();
     throw new ApiFailure(response.status, errorIn(text) ?? `The node answered ${response.status}.`);
   }
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  return eventsOf(response.body);
+}
+
+async function* eventsOf(body: NonNullable<Response['body']>): AsyncGenerator<StreamEvent> {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   const parser = new EventParser();
   for (;;) {
     const { done, value } = await reader.read();

@@ -35,11 +35,11 @@ export function useScan(topic: string): Scanner {
   };
   useEffect(() => stop, [topic]);
 
-  const begin = (state: 'scanning' | 'live', kept: ScanState) => {
+  const begin = (kept: ScanState) => {
     running.current?.abort();
     const controller = new AbortController();
     running.current = controller;
-    setState({ ...kept, state, problem: undefined });
+    setState({ ...kept, state: 'scanning', problem: undefined });
     return controller;
   };
   const end = (controller: AbortController, problem: string | undefined) => {
@@ -49,7 +49,7 @@ export function useScan(topic: string): Scanner {
   };
 
   const scanFrom = async ({ query, aim }: Search, kept: ScanState, shown = kept) => {
-    const controller = begin('scanning', shown);
+    const controller = begin(shown);
     let found = kept;
     try {
       do {
@@ -68,7 +68,7 @@ export function useScan(topic: string): Scanner {
   };
 
   const follow = async (query: MessageQuery) => {
-    const controller = begin('live', NOTHING);
+    const controller = begin(NOTHING);
     const { limit: _, cursor: __, ...body } = query;
     try {
       const options = {
@@ -77,8 +77,12 @@ export function useScan(topic: string): Scanner {
         body: JSON.stringify({ ...body, from: 'end' }),
         signal: controller.signal,
       };
+      const events = await readEvents(apiUrl(`${path}/tail`), options);
+      if (running.current !== controller) return;
+      // The node sends the records that are produced after its answer.
+      setState({ ...NOTHING, state: 'live' });
       let reason: string | undefined;
-      for await (const { event, data } of readEvents(apiUrl(`${path}/tail`), options)) {
+      for await (const { event, data } of events) {
         if (running.current !== controller) return;
         const next = { event, data: JSON.parse(data) } as TailEvent;
         reason = next.event === 'problem' ? next.data.error : undefined;
