@@ -77,8 +77,20 @@ test('a coordinator that shuts down answers until its member has been sent on', 
   assert.equal(brokers.length, 3);
   assert.ok(topics[0]!.partitions.every(({ leaderId }) => leaderId !== coordinator.id));
   assert.equal(await heartbeat(), Errors.NOT_COORDINATOR);
+  await world.time.advance(800);
+  assert.equal(await heartbeat(), Errors.NOT_COORDINATOR, 'it answers while the member rejoins');
   const tookMs = await world.time.run(stopped);
-  assert.ok(tookMs < 4_000, `${tookMs} ms`);
+  assert.ok(tookMs < 5_000, `${tookMs} ms`);
+});
+
+test('a coordinator that shuts down does not wait for a member that has closed its connection', async () => {
+  const { client, heartbeat, stop, world } = await start();
+  const stopped = stop();
+  await world.time.advance(3_000);
+  assert.equal(await heartbeat(), Errors.NOT_COORDINATOR);
+  client.close();
+  const tookMs = await world.time.run(stopped);
+  assert.ok(tookMs < 3_800, `${tookMs} ms`);
 });
 
 test('a silent member delays a shutdown by controlled.shutdown.linger.ms', async () => {

@@ -21,15 +21,15 @@ test('kafkajs with its defaults follows a coordinator that shuts down and leads 
       .leader;
   const groupId = [...'abcdefghij'].find(each => coordinatorOf(each) !== cluster.leader('orders')!.id)!;
   const consumer = kafka.consumer({ groupId });
-  const events: string[] = [];
-  consumer.on(consumer.events.CRASH, () => events.push('crash'));
-  consumer.on(consumer.events.GROUP_JOIN, () => events.push('join'));
+  const crashes: Error[] = [];
+  consumer.on(consumer.events.CRASH, ({ payload }) => crashes.push(payload.error));
   try {
-    await consumer.subscribe({ topic: 'orders' });
+    await consumer.subscribe({ topic: 'orders', fromBeginning: true });
     await consumer.run({ eachMessage: async () => {} });
     await cluster.broker(coordinatorOf(groupId)).stop();
-    await cluster.until(() => events.length > 1, { timeout: '60s' });
-    assert.deepEqual(events, ['join', 'join']);
+    await cluster.produce('orders', ['first']);
+    await cluster.group(groupId).caughtUp({ timeout: '60s' });
+    assert.deepEqual(crashes, []);
   } finally {
     await endConsumer(consumer);
     await cluster.stop();

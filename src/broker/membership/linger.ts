@@ -4,6 +4,11 @@ import type { NodeId } from '../../model/ids.ts';
 
 /** @platformatic/kafka repeats a refused fetch at the same broker a second later, and gives up if that one is gone. */
 const FOR_FETCHES_MS = 2_000;
+/**
+ * kafkajs asks its old coordinator for metadata while it rejoins. If that fails, it leaves out SyncGroup, and its group
+ * waits until it commits or the rebalance times out.
+ */
+const FOR_REJOINS_MS = 1_000;
 
 interface LingerOptions {
   readonly nodeId: NodeId;
@@ -25,6 +30,8 @@ export class Linger {
   #startedMs: number | undefined;
   /** The last time at which the broker was seen to lead. */
   #ledMs = Number.NEGATIVE_INFINITY;
+  /** The last time at which a member was seen to take the broker for its coordinator. */
+  #coordinatedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LingerOptions) {
     this.#options = options;
@@ -37,8 +44,12 @@ export class Linger {
     if (nowMs - this.#startedMs >= limitMs() || !hasSuccessor()) return false;
     if (topics().hasLeader(nodeId)) this.#ledMs = nowMs;
     const hasJustLed = nowMs - this.#ledMs < FOR_FETCHES_MS;
-    for (const { hasCoordinatorHere, isConsumer } of clients())
-      if (hasCoordinatorHere === true || (hasJustLed && isConsumer === true)) return true;
-    return false;
+    const connected = [...clients()];
+    if (connected.some(each => each.hasCoordinatorHere === true)) this.#coordinatedMs = nowMs;
+    const hasJustCoordinated = nowMs - this.#coordinatedMs < FOR_REJOINS_MS;
+    return connected.some(
+      ({ hasCoordinatorHere, isConsumer }) =>
+        (hasJustCoordinated && hasCoordinatorHere !== undefined) || (hasJustLed && isConsumer === true),
+    );
   }
 }
