@@ -9,6 +9,7 @@ import { rangeAssignor } from '../../src/client/group/range_assignor.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { CreatePartitions } from '../../src/messages/37_create_partitions.ts';
+import { DeleteGroups } from '../../src/messages/42_delete_groups.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
 import { asOffset, asPartitionIndex } from '../../src/model/ids.ts';
@@ -285,6 +286,22 @@ test('a consumer member that the group has removed gives up its partitions and j
   const { memberId } = reader.consumer;
   assert.ok(await node.time.run(node.broker.endSession('readers', memberId)));
   await node.time.runUntil(() => reader.history.length === 3);
+  assert.deepEqual(reader.history, ['+0,1,2,3', '-0,1,2,3', '+0,1,2,3']);
+  await node.time.runUntil(() => new Set(reader.values).size === expected.length);
+  await node.time.run(reader.stop());
+});
+
+test('a consumer member joins again if its group was removed while it was away', async () => {
+  const node = await start();
+  const reader = new Reader(node.openClient(), { protocol: 'consumer' }).start();
+  await node.time.runUntil(() => isEven([reader]));
+  await node.time.advance(1_000);
+  assert.ok(await node.time.run(node.broker.endSession('readers', reader.consumer.memberId)));
+  const { results } = await node.send(DeleteGroups, 2, { groupsNames: ['readers'] });
+  assert.equal(results[0]!.errorCode, Errors.NONE);
+  const expected = await produce(node, node.openClient(), 0, 40);
+  await node.time.runUntil(() => reader.history.length === 3 || reader.failure !== undefined);
+  assert.equal(reader.failure, undefined);
   assert.deepEqual(reader.history, ['+0,1,2,3', '-0,1,2,3', '+0,1,2,3']);
   await node.time.runUntil(() => new Set(reader.values).size === expected.length);
   await node.time.run(reader.stop());

@@ -137,7 +137,7 @@ export class ConsumerMember implements Membership {
         continue;
       }
       this.#told = undefined;
-      if (EXPELLED.has(response.code)) {
+      if (this.#isExpelled(response)) {
         await this.#lose();
         continue;
       }
@@ -153,6 +153,11 @@ export class ConsumerMember implements Membership {
       failures++;
       await this.#pause(retryPauseMs(failures, this.#client.timeouts, random));
     }
+  }
+
+  #isExpelled({ code }: Failure): boolean {
+    // An empty group without offsets expires. A join gets the same error only from a group of another type, which is final.
+    return EXPELLED.has(code) || (code === Errors.GROUP_ID_NOT_FOUND && this.#epoch !== JOIN);
   }
 
   /** Waits for the next heartbeat, which is due at once after a change of the member's partitions. */
