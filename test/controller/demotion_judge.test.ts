@@ -96,6 +96,23 @@ test('a broker is unreachable if two better connected brokers say so', () => {
   assert.equal(cluster(3)(2, { 2: silent(1), 3: silent(1) }), '');
 });
 
+test('a disk explains the silence of a broker only until it would count as slow', () => {
+  const silentWith = (own: Partial<BrokerCondition> | null) => ({
+    1: own,
+    2: { silentBrokers: [1] },
+    3: { silentBrokers: [1] },
+  });
+  const run = cluster(3);
+  run(10);
+  assert.equal(run(4, silentWith(disk(400))), '');
+  run(1);
+  assert.equal(run(4, silentWith(disk(400))), '');
+  assert.equal(run(2, silentWith(disk(400))), '1 unreachable');
+  assert.equal(cluster(3)(60, silentWith(disk(800))), '1 disk-slow');
+  assert.equal(cluster(3)(60, silentWith(HUNG)), '1 disk-stalled');
+  assert.equal(cluster(3)(60, silentWith(null)), '');
+});
+
 test('the probation doubles with each relapse, until an hour has passed without one', () => {
   const run = cluster(3);
   for (const [calm, probation] of [

@@ -27,6 +27,8 @@ const MAX_RELAPSES = 6;
 const RELAPSE_MS = 3_600_000;
 /** A broken link between two brokers does not tell which of them is at fault. */
 const WITNESSES = 2;
+/** A disk that has caused a silence counts as slow or stalled at most this long after the witnesses report it. */
+const DISK_VERDICT_MS = 5_000;
 
 type Brokers = ReadonlyMap<NodeId, BrokerRegistration>;
 type Symptom = Pick<Impairment, 'brokerId' | 'incarnationId' | 'reason' | 'directory'>;
@@ -54,6 +56,8 @@ export class DemotionJudge {
   #sickMs = new Map<string, number>();
   /** The disks whose probation has ended for each stalled disk. */
   #gaveWay = new Map<string, readonly string[]>();
+  /** The time since which enough witnesses have reported each silent broker whose disks are neither slow nor stalled. */
+  #silentSinceMs = new Map<NodeId, number>();
   /** When each broker was last demoted, and the relapses that its next demotion counts. */
   readonly #lastDemotions = new Map<NodeId, { readonly nextRelapses: number; readonly atMs: number }>();
 
@@ -187,7 +191,7 @@ export class DemotionJudge {
     return disk !== undefined && verdictOf(disk) !== undefined;
   }
 
-  /** The brokers that get no answers to their peers, although their disks are fast. Better connected peers must say so. */
+  /** The brokers that get no answers to their peers, for another cause than their disks. Better connected peers must say so. */
   #unreachable(moment: Moment): Symptom[] {
     const witnesses = new Map<number, NodeId[]>();
     let activeCount = 0;
@@ -203,9 +207,15 @@ export class DemotionJudge {
     }
     const blame = (id: NodeId) => witnesses.get(id)?.length ?? 0;
     const needed = Math.max(1, Math.min(WITNESSES, activeCount - 1));
+    const before = this.#silentSinceMs;
+    this.#silentSinceMs = new Map();
     return [...moment.brokers.values()].flatMap(({ id: brokerId, incarnationId }) => {
       const credible = witnesses.get(brokerId)?.filter(id => blame(id) < blame(brokerId)) ?? [];
-      if (credible.length < needed || hasDiskWaits(this.#conditionOf(brokerId, moment))) return [];
+      const condition = this.#conditionOf(brokerId, moment);
+      if (credible.length < needed || condition === undefined || condition.disks.some(verdictOf)) return [];
+      const sinceMs = before.get(brokerId) ?? moment.nowMs;
+      this.#silentSinceMs.set(brokerId, sinceMs);
+      if (hasDiskWaits(condition) && moment.nowMs - sinceMs < DISK_VERDICT_MS) return [];
       return { brokerId, incarnationId, reason: 'unreachable' as const, directory: null };
     });
   }
