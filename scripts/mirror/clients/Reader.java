@@ -1,8 +1,11 @@
 import java.io.FileReader;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Properties;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** `Reader SETTINGS TOPIC...`: prints values as a member of a group. A line of input makes it commit and exit. */
@@ -14,8 +17,11 @@ public final class Reader {
         }
         try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of(args).subList(1, args.length));
+            var processed = new HashMap<TopicPartition, OffsetAndMetadata>();
             while (System.in.available() == 0) {
-                for (var record : consumer.poll(Duration.ofMillis(200))) System.out.println(record.value());
+                var records = PositionRace.poll(consumer, Duration.ofMillis(200), processed);
+                for (var record : records) System.out.println(record.value());
+                processed.putAll(records.nextOffsets());
             }
             consumer.commitSync();
         }

@@ -63,6 +63,8 @@ final class Member implements Runnable, ConsumerRebalanceListener {
             work();
             finish();
         } catch (Exception thrown) {
+            // A case may end by waiting in vain, before it asks this member.
+            thrown.printStackTrace();
             failure = thrown;
         }
         giveUp(List.copyOf(uncommitted.keySet()));
@@ -99,7 +101,7 @@ final class Member implements Runnable, ConsumerRebalanceListener {
     }
 
     private void pollOnce() {
-        var records = consumer.poll(Duration.ofMillis(100));
+        var records = PositionRace.poll(consumer, Duration.ofMillis(100), uncommitted);
         for (var record : records) ledger.processed(name, record.partition(), record.offset());
         uncommitted.putAll(records.nextOffsets());
         commit();

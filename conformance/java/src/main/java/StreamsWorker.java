@@ -6,6 +6,7 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.Topology;
+import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Joined;
@@ -27,6 +28,9 @@ public final class StreamsWorker {
         streams.setStateListener((state, before) -> {
             if (state.hasCompletedShutdown()) ended.countDown();
         });
+        streams.setUncaughtExceptionHandler(failure -> PositionRace.caused(failure)
+            ? StreamThreadExceptionResponse.REPLACE_THREAD
+            : StreamThreadExceptionResponse.SHUTDOWN_CLIENT);
         streams.start();
         // The end of the input asks for an orderly end.
         new Thread(() -> {
