@@ -160,14 +160,14 @@ async function trial(folder: string, { configs = {}, name, release }: Trial): Pr
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'odradek-power-cut-'));
 console.log(`The nodes' logs stay in ${folder} if this fails`);
-const release = await buildRelease(workshopIn(folder, console.log), 'last');
 assert.equal(await trial(path.join(folder, 'journal'), { name: 'default settings' }), 0);
 const configs = { 'write.caching': 'true' };
 assert.notEqual(await trial(path.join(folder, 'caching'), { name: 'write.caching', configs }), 0);
-assert.equal(
-  await trial(path.join(folder, 'rollback'), { name: 'the last release, after a cut of one node', release }),
-  0,
-);
+for (const earlier of ['third', 'last'] as const) {
+  const release = await buildRelease(workshopIn(folder, console.log), earlier);
+  const name = `the ${earlier} release, after a cut of one node`;
+  assert.equal(await trial(path.join(folder, earlier), { name, release }), 0);
+}
 fs.rmSync(folder, { recursive: true });
-console.log('3 passed, 0 failed');
+console.log('4 passed, 0 failed');
 process.exit(0);

@@ -1,5 +1,5 @@
 /*
- * npm run chaos -- upgrade [--from first|second|last] [--rounds N] [--keep] [--require-all]: three brokers of an earlier
+ * npm run chaos -- upgrade [--from first|second|third|last] [--rounds N] [--keep] [--require-all]: three brokers of an earlier
  * release (by default the last) go to this build, one by one, and back, while librdkafka's clients are at work. No client
  * may get an error or see an anomaly, and no node may report damage. A backup must go on, and be read by both releases.
  */
@@ -19,7 +19,12 @@ const TO_CONVERGE_MS = 60_000;
 /** Records that must be acknowledged between two restarts, so that each mixture of releases does some work. */
 const WORK = 200;
 /** The version that `broker list` shows for a release's brokers. Those of 0.1.0 report none. */
-const VERSIONS: Readonly<Record<Release, string | null>> = { first: null, second: null, last: '0.2.0' };
+const VERSIONS: Readonly<Record<Release, string | null>> = {
+  first: null,
+  second: null,
+  third: '0.2.0',
+  last: '0.3.0',
+};
 
 /** Restarts one broker with another engine. @returns what is wrong; undefined when nothing is */
 async function exchange(
@@ -84,7 +89,7 @@ if (!Object.hasOwn(RELEASES, from)) {
   process.exit(2);
 }
 
-const hasBackup = from === 'last';
+const hasBackup = from !== 'first' && from !== 'second';
 let earlierProgram = '';
 
 await runSession(

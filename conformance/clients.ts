@@ -2,10 +2,10 @@
 
 import { join } from 'node:path';
 import type { Command } from '../harness/children.ts';
-import { buildRelease } from '../harness/last_release.ts';
+import { buildRelease, type Release } from '../harness/last_release.ts';
 import { build, buildGo, buildPython, requireTool, TOOLS, type Workshop } from '../harness/toolchain.ts';
 import { COMMON_CASES, type CommonCase, LOGIN_CASES, SHARE_CASES, STREAMS_CASE } from './cases.ts';
-import { cases as fileCases, kafkaCases, secondReleaseCases } from './files/cases.ts';
+import { cases as fileCases, kafkaCases, olderReleaseCases } from './files/cases.ts';
 import { cases as interopCases } from './interop/cases.ts';
 import { cases as javaToolCases, loginCases as javaToolLoginCases } from './java-tools/cases.ts';
 import { cases as commandCases, loginCases as commandLoginCases } from './odradek-cli/cases.ts';
@@ -129,17 +129,17 @@ const files: Client = {
 };
 
 /** It builds one more release, so it is left to `npm run test:long`. */
-const filesSecond: Client = {
+const filesOf = (release: Release): Client => ({
   ...files,
-  name: 'files-second',
-  cases: Object.keys(secondReleaseCases),
+  name: `files-${release}`,
+  cases: Object.keys(olderReleaseCases(release)),
   isOptional: true,
   async prepare(workshop) {
     const command = await files.prepare(workshop);
-    const env = { ...command.env, CONFORMANCE_SECOND_RELEASE: await buildRelease(workshop, 'second') };
+    const env = { ...command.env, CONFORMANCE_OLDER_RELEASE: await buildRelease(workshop, release) };
     return { ...command, env };
   },
-};
+});
 
 const java: Client = {
   name: 'java',
@@ -313,7 +313,8 @@ const registry: Client = {
 export const CLIENTS: readonly Client[] = [
   javaTools,
   files,
-  filesSecond,
+  filesOf('second'),
+  filesOf('third'),
   withPreviousKafka(files, Object.keys(kafkaCases)),
   java,
   python('librdkafka', 'librdkafka', {

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { build, MissingTool, requireTool, TOOLS, type Workshop } from './toolchain.ts';
 
 /**
- * The commits of earlier releases: two builds of 0.1.0, and 0.2.0. This build must work beside each of them, and on
- * their data. Only `last` changes with a new release.
+ * The commits of earlier releases: two builds of 0.1.0, then 0.2.0 and 0.3.0. This build must work beside each of them,
+ * and on their data.
  */
-export const RELEASES = { first: '932f649', second: '0867ca3', last: '769b36e' } as const;
+export const RELEASES = { first: '932f649', second: '0867ca3', third: '769b36e', last: '66154769' } as const;
 export type Release = keyof typeof RELEASES;
 
 const repository = join(import.meta.dirname, '..');

@@ -19,7 +19,7 @@ const kafka = (): Engine => smallKafkaEngine(process.env['CONFORMANCE_CLASS_PATH
 
 const lastRelease = (): Engine => odradekEngine(process.env['CONFORMANCE_LAST_RELEASE']!);
 
-const secondRelease = (): Engine => odradekEngine(process.env['CONFORMANCE_SECOND_RELEASE']!);
+const olderRelease = (): Engine => odradekEngine(process.env['CONFORMANCE_OLDER_RELEASE']!);
 
 /** The first release has no authorizer, and does not start with one. */
 const firstRelease = (): Engine => ({
@@ -119,7 +119,7 @@ const releaseCases = (name: string, release: () => Engine): Readonly<Record<stri
   }),
 });
 
-export const secondReleaseCases = releaseCases('second', secondRelease);
+export const olderReleaseCases = (name: string) => releaseCases(name, olderRelease);
 
 /** The cases that need Kafka's broker or tools. */
 export const kafkaCases: Readonly<Record<string, Case>> = {

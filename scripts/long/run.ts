@@ -18,9 +18,11 @@ const STEPS: readonly Step[] = [
   npm('power-cut', 'chaos -- power-cut'),
   npm('upgrade-first', 'chaos -- upgrade --from first --require-all'),
   npm('upgrade-second', 'chaos -- upgrade --from second --require-all'),
+  npm('upgrade-third', 'chaos -- upgrade --from third --require-all'),
   npm('upgrade-last', 'chaos -- upgrade --rounds 2 --require-all'),
   npm('rollback', 'chaos -- rollback'),
   npm('files-second', 'conformance -- --require-all --only files-second'),
+  npm('files-third', 'conformance -- --require-all --only files-third'),
   npm(
     'previous-kafka',
     'conformance -- --require-all --jobs 1 --only files-previous-kafka,interop-previous-kafka',
