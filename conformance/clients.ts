@@ -204,7 +204,7 @@ const platformatic: Client = {
   },
 };
 
-const pythonWith = (workshop: Workshop, name: string, module: string): Promise<string> =>
+export const pythonWith = (workshop: Workshop, name: string, module: string): Promise<string> =>
   buildPython(workshop, name, join(here, 'python', module, 'requirements.txt'));
 
 /** A Python that has librdkafka's client, for other programs than the suite's. */

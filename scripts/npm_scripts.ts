@@ -44,6 +44,11 @@ export const SCRIPTS: Readonly<Record<string, Script>> = {
       },
       load: { file: 'chaos/heavy_load.ts', summary: 'restarts under a heavy load', hasHelp: true },
       network: { file: 'chaos/network_trouble.ts', summary: 'each network fault once' },
+      'ordinary-days': {
+        file: 'chaos/ordinary_days/run.ts',
+        summary: 'restarts, deploys and old logs, with eight clients as tutorials show them',
+        hasHelp: true,
+      },
       'power-cut': {
         file: 'chaos/power_cut.ts',
         summary: 'a power cut of ext4 on a loop device',

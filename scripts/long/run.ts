@@ -14,6 +14,7 @@ const STEPS: readonly Step[] = [
   npm('load', 'chaos -- load --minutes 10'),
   npm('soak', 'chaos -- soak --minutes 120'),
   npm('bad-days', 'chaos -- bad-days'),
+  npm('ordinary-days', 'chaos -- ordinary-days --seeds 1..100'),
   npm('network', 'chaos -- network --require-all'),
   npm('power-cut', 'chaos -- power-cut'),
   npm('upgrade-first', 'chaos -- upgrade --from first --require-all'),

@@ -1,7 +1,8 @@
 import path from 'node:path';
+import { withHabits } from '../../../conformance/applications/clients.ts';
+import { Program } from '../../../conformance/applications/program.ts';
 import type { Command } from '../../../harness/children.ts';
 import type { Client, Role } from './clients.ts';
-import { Program } from './program.ts';
 
 export const PARTITIONS = 12;
 /** Each partition gets a record this long after its last one was acknowledged. */
@@ -148,7 +149,7 @@ export class Service {
       ...(isTuned ? [client.settingsFile(role)] : []),
     ];
     return new Program(
-      { ...command, args },
+      withHabits({ ...command, args }, ['named-partitions']),
       path.join(folder, `${topic}-${role}-${number}.log`),
       (event, text) => {
         if (isCrash(event)) this.#feeling.crashes.push(`${role}: ${text}`);
@@ -165,7 +166,8 @@ export class Service {
   }
 
   #send(value: string): void {
-    if (!this.#isSending || this.#producer.tell(`${partitionOf(value)} ${value}`)) return;
+    if (!this.#isSending || this.#producer.tell(`${this.options.topic} ${partitionOf(value)} - ${value}`))
+      return;
     setTimeout(() => this.#send(value), RESEND_MS);
   }
 
@@ -184,8 +186,9 @@ export class Service {
     }
   }
 
-  #heardConsumer(at: number, event: string, value: string): void {
+  #heardConsumer(at: number, event: string, text: string): void {
     if (event !== 'processed') return;
+    const [value = ''] = text.split(' ');
     const nowMs = performance.now();
     this.#workedMs[at] = nowMs;
     this.#feeling.longestMs = Math.max(

@@ -1,0 +1,146 @@
+/*
+ * The outcomes that follow from a client's own code or settings. A day that has only these is not run again.
+ * Each entry is as narrow as its evidence. A seed in the evidence shows the outcome with `--engine kafka`.
+ */
+import type { ClientName } from '../../conformance/applications/clients.ts';
+import type { Outcome, OutcomeKind } from './outcome.ts';
+import { type Event, OUTAGES } from './plan.ts';
+
+interface ClientFault {
+  readonly name: string;
+  /** Without it, every client. */
+  readonly clients?: readonly ClientName[];
+  readonly kinds: readonly OutcomeKind[];
+  readonly when?: (outcome: Outcome) => boolean;
+  readonly evidence: string;
+}
+
+const BROKER_DOWN: readonly Event[] = ['restart', 'kill', 'rolling-restart', 'quiet-week', ...OUTAGES];
+const MOVES: readonly Event[] = ['election', 'reassignment'];
+const NEW_LOGS: readonly Event[] = ['new-topic', 'restore'];
+
+const isAt = ({ occasion }: Outcome, ...lists: (readonly Event[])[]) =>
+  lists.flat().includes(occasion as Event);
+const isIdempotent = ({ service }: Outcome) => service.habits.includes('idempotent');
+/** A restarted broker takes its partitions back a little later, perhaps during the next event. */
+const mayChangeLeaders = (outcome: Outcome) =>
+  isAt(outcome, BROKER_DOWN, MOVES) ||
+  (outcome.brokers > 1 && BROKER_DOWN.includes(outcome.events.at(-2) ?? 'start'));
+/** Whether the producer has repeated requests, and only for reasons that Kafka gives on such an occasion too. */
+const hasRetriedByRight = (outcome: Outcome) =>
+  outcome.retries.length > 0 &&
+  (isAt(outcome, OUTAGES) || !outcome.retries.some(reason => reason.includes('in-sync replicas')));
+
+const CLIENT_FAULTS: readonly ClientFault[] = [
+  {
+    name: 'a retry without idempotence',
+    kinds: ['stored twice', 'stored out of order'],
+    when: outcome => !isIdempotent(outcome) && (mayChangeLeaders(outcome) || isAt(outcome, NEW_LOGS)),
+    evidence: 'No broker can recognize or order batches without sequence numbers. Seeds 3 and 8',
+  },
+  {
+    name: 'acks=1',
+    clients: ['platformatic', 'sarama'],
+    kinds: ['lost'],
+    when: outcome =>
+      !isIdempotent(outcome) &&
+      outcome.brokers > 1 &&
+      mayChangeLeaders(outcome) &&
+      outcome.detail.includes('acknowledged at'),
+    evidence: 'The default of both. The next leader lacks the record, and gives its offset to another record',
+  },
+  {
+    name: 'concurrent sends have no order',
+    clients: ['kafkajs', 'platformatic', 'kafka-go'],
+    kinds: ['stored out of order'],
+    when: ({ service }) => service.isConcurrent,
+    evidence: 'Each call looks up metadata and retries by itself. Seed 9',
+  },
+  {
+    name: 'kafkajs takes sequence numbers back',
+    clients: ['kafkajs'],
+    kinds: ['lost', 'stored twice', 'send failed'],
+    when: outcome =>
+      isIdempotent(outcome) &&
+      hasRetriedByRight(outcome) &&
+      (outcome.kind !== 'send failed' || outcome.detail.includes('out of order sequence')),
+    evidence:
+      'After a failed request, producer/sendMessages.js gives the numbers of all its batches to the next send, even those of written batches. Seed 9',
+  },
+  {
+    name: 'a send gives up after a few retries',
+    clients: ['kafkajs', 'platformatic', 'sarama', 'kafka-go'],
+    kinds: ['send failed'],
+    when: outcome => outcome.isAfter !== true && isAt(outcome, BROKER_DOWN),
+    evidence: 'Their default retries last between 0.3 and 10 s. Seeds 4 and 12',
+  },
+  {
+    name: 'the delivery timeout is shorter than the outage',
+    kinds: ['send failed'],
+    when: outcome =>
+      outcome.isAfter !== true && isAt(outcome, OUTAGES) && outcome.service.habits.includes('short-delivery'),
+    evidence: 'The habit short-delivery',
+  },
+  {
+    name: 'a consumer starts again from its last commit',
+    clients: ['kafkajs', 'platformatic', 'franz-go', 'sarama', 'kafka-go'],
+    kinds: ['processed twice'],
+    when: mayChangeLeaders,
+    evidence:
+      'They join their group again when they lose the coordinator, and drop the positions that it has not stored. Seeds 4 and 9',
+  },
+  {
+    name: 'a consumer reports lost connections',
+    clients: ['platformatic', 'franz-go', 'sarama', 'kafka-go'],
+    kinds: ['consumer error'],
+    when: outcome =>
+      isAt(outcome, BROKER_DOWN) && /connection|EOF|broken pipe|program ended with 1/i.test(outcome.detail),
+    evidence: 'Seeds 3 and 4',
+  },
+  {
+    name: '@platformatic/kafka repeats a fetch at the former leader',
+    clients: ['platformatic'],
+    kinds: ['consumer error'],
+    when: outcome =>
+      mayChangeLeaders(outcome) && /not the current leader|program ended with 1/.test(outcome.detail),
+    evidence: 'Its stream ends if the partitions of a fetch get different leaders. Seed 9',
+  },
+  {
+    name: "franz-go keeps a deleted topic's id",
+    clients: ['franz-go'],
+    kinds: ['send failed'],
+    when: outcome => isAt(outcome, NEW_LOGS) && outcome.detail.includes('UNKNOWN_TOPIC_ID'),
+    evidence: 'By design, until the application calls PurgeTopicsFromClient. Seeds 1 and 4',
+  },
+  {
+    name: "sarama keeps a deleted topic's number of partitions",
+    clients: ['sarama'],
+    kinds: ['send failed'],
+    when: outcome =>
+      isAt(outcome, NEW_LOGS) &&
+      outcome.events.includes('more-partitions') &&
+      outcome.detail.includes('does not exist'),
+    evidence: 'Seed 12',
+  },
+  {
+    name: 'aborted records are delivered',
+    clients: ['kafkajs', 'platformatic', 'kafka-go'],
+    kinds: ['aborted record'],
+    evidence:
+      'kafkajs overlooks aborted transactions that overlap. @platformatic/kafka filters a transaction only if its marker is in the same response, and kafka-go never. --pasts',
+  },
+  {
+    name: 'kafka-go delivers markers',
+    clients: ['kafka-go'],
+    kinds: ['marker'],
+    evidence: 'Its message_reader.go does not know control batches. --pasts',
+  },
+];
+
+export const explain = (outcome: Outcome): ClientFault | undefined =>
+  CLIENT_FAULTS.find(
+    ({ clients, kinds, when }) =>
+      kinds.includes(outcome.kind) &&
+      (clients?.includes(outcome.service.client) ?? true) &&
+      (when?.(outcome) ?? true),
+  );

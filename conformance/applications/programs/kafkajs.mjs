@@ -1,0 +1,53 @@
+import * as program from './node_program.mjs';
+
+const { has, say } = program;
+const { Kafka, Partitioners, logLevel } = program.load('kafkajs');
+const settings = JSON.parse(program.settingsText() ?? '{}');
+
+function writeLog({ log }) {
+  console.error(JSON.stringify(log));
+  const [, reason] = /^Failed to send messages: (.*)/.exec(log.message) ?? [];
+  if (reason !== undefined) say('retried', reason);
+}
+
+const kafka = new Kafka({
+  brokers: program.bootstrap.split(','),
+  logLevel: logLevel.INFO,
+  logCreator: () => writeLog,
+  ...settings.client,
+});
+
+if (program.role === 'producer') {
+  const producer = kafka.producer({
+    createPartitioner: Partitioners.DefaultPartitioner,
+    ...(has('idempotent') && { idempotent: true, maxInFlightRequests: 1 }),
+    ...settings.producer,
+  });
+  await producer.connect();
+  await program.sendEachLine(async records => {
+    const topicMessages = records.map(({ topic, ...message }) => ({ topic, messages: [message] }));
+    const places = await producer.sendBatch({ topicMessages });
+    return places.map(each => `${each.topicName}-${each.partition}@${each.baseOffset}`);
+  });
+} else {
+  const consumer = kafka.consumer({
+    groupId: program.group,
+    ...(has('small-fetches') && { maxBytesPerPartition: program.SMALL_FETCH_BYTES }),
+    ...settings.consumer,
+  });
+  consumer.on(consumer.events.CRASH, ({ payload }) => {
+    say(payload.restart ? 'crashed' : 'error', payload.error.message);
+    if (!payload.restart) process.exit(1);
+  });
+  await consumer.connect();
+  await consumer.subscribe({ topics: program.topics, fromBeginning: true });
+  await consumer.run({
+    autoCommit: !has('manual-commits'),
+    async eachMessage({ topic, partition, message: { offset, value } }) {
+      program.processed({ topic, partition, offset, value });
+      if (has('manual-commits'))
+        await consumer.commitOffsets([{ topic, partition, offset: String(Number(offset) + 1) }]);
+    },
+  });
+  await program.obeyEachLine({ seek: place => consumer.seek(place), close: () => consumer.disconnect() });
+}

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { explain } from '../../chaos/ordinary_days/client_faults.ts';
+import type { Outcome } from '../../chaos/ordinary_days/outcome.ts';
+import { ALL_PASTS, drawDay, type ServicePlan } from '../../chaos/ordinary_days/plan.ts';
+import { judgeDay, type Runner } from '../../chaos/ordinary_days/verdict.ts';
+
+const KAFKAJS: ServicePlan = {
+  name: 'kafkajs',
+  client: 'kafkajs',
+  habits: ['idempotent'],
+  hasKeys: true,
+  isConcurrent: true,
+  consumers: 1,
+};
+const DAY = { ...drawDay(1), services: [KAFKAJS] };
+const TOO_FEW = 'Messages are rejected since there are fewer in-sync replicas than required';
+
+const outcome = (change: Partial<Outcome>): Outcome => ({
+  kind: 'seek dropped',
+  detail: '',
+  service: KAFKAJS,
+  occasion: 'quiet-week',
+  events: ['start', 'quiet-week'],
+  brokers: 3,
+  retries: [],
+  ...change,
+});
+
+/** @param runs whether each run has the outcome */
+function runner(name: string, found: Outcome, runs: boolean[]): Runner {
+  return { name, isKafka: name === 'kafka', run: async () => (runs.shift() === true ? [found] : []) };
+}
+
+async function fails(found: Outcome, runs: Record<'here' | 'last' | 'kafka', boolean[]>): Promise<boolean> {
+  const peers = [runner('last', found, runs.last), runner('kafka', found, runs.kafka)];
+  const [ruling] = await judgeDay(DAY, { here: runner('odradek', found, runs.here), peers });
+  return ruling!.isFailure;
+}
+
+test('an outcome is our fault if it recurs here, and one of the peers lacks it', async () => {
+  const found = outcome({});
+  assert.equal(await fails(found, { here: [true, false, true], last: [true], kafka: [] }), true);
+  assert.equal(await fails(found, { here: [true, true], last: [], kafka: [true] }), true);
+  assert.equal(await fails(found, { here: [true, true], last: [false, true], kafka: [true] }), false);
+  assert.equal(await fails(found, { here: [true], last: [], kafka: [] }), false);
+});
+
+test('an unexplained loss always fails, and so does a recurring outcome of our own features', async () => {
+  assert.equal(await fails(outcome({ kind: 'lost' }), { here: [true], last: [], kafka: [] }), true);
+  assert.equal(
+    await fails(outcome({ occasion: 'mirrored' }), { here: [true, true], last: [true], kafka: [] }),
+    true,
+  );
+});
+
+test("the list of the clients' faults excuses no needless refusal", () => {
+  assert.ok(explain(outcome({ kind: 'lost', retries: ['This server is not the leader'] })));
+  for (const change of [
+    { kind: 'lost' },
+    { kind: 'lost', retries: ['This server is not the leader', TOO_FEW] },
+    { kind: 'send failed', detail: TOO_FEW, retries: [TOO_FEW], isAfter: true },
+    { kind: 'consumer stands still', occasion: 'compacted' },
+    { kind: 'group set back' },
+    { kind: 'skipped' },
+  ] as const)
+    assert.equal(explain(outcome(change)), undefined, JSON.stringify(change));
+});
+
+test('a seed always draws the same day, and a hundred seeds draw every event, client and past', () => {
+  assert.deepEqual(drawDay(7), drawDay(7));
+  const days = Array.from({ length: 100 }, (_, seed) => drawDay(seed + 1));
+  assert.equal(new Set(days.flatMap(day => day.steps.map(step => step.event))).size, 13);
+  assert.equal(new Set(days.flatMap(day => day.services.map(service => service.client))).size, 8);
+  assert.deepEqual(new Set(days.flatMap(day => day.pasts)), new Set(ALL_PASTS.pasts));
+});
