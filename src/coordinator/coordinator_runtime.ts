@@ -83,11 +83,6 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     return this.#hosts.get(partition)?.loading(maxMs);
   }
 
-  /** Undefined unless this broker leads the partition. */
-  epochOf(partition: PartitionIndex): LeaderEpoch | undefined {
-    return this.#hosts.get(partition)?.epoch;
-  }
-
   /** The partitions that this broker leads, including those that are still loading. */
   get partitions(): PartitionIndex[] {
     return [...this.#hosts.keys()];

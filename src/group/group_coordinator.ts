@@ -37,7 +37,6 @@ import type { CoordinatorSettings, GroupContext, GroupResult } from './group_con
 import { type GroupDeletion, type GroupDescription, type GroupListing, GroupShard } from './group_shard.ts';
 import { GroupStatistics } from './group_statistics.ts';
 import type { MemberName } from './member_connections.ts';
-import { LATE_COMMIT, LateCommits, type Term } from './offsets/late_commits.ts';
 import type { FetchedGroup, GroupFetch } from './offsets/offset_operations.ts';
 import { OCCUPIED, type OffsetChange } from './offsets/offset_operations.ts';
 import { ShareGroups, type ShareGroupsOptions } from './share/share_groups.ts';
@@ -69,7 +68,6 @@ export interface GroupCoordinatorOptions
 export class GroupCoordinator {
   readonly #options: GroupCoordinatorOptions;
   readonly #runtime: CoordinatorRuntime<GroupShard>;
-  readonly #lateCommits = new LateCommits();
   readonly statistics = new GroupStatistics();
   readonly shares: ShareGroups;
   /** See `GroupContext.topicsLayout`. */
@@ -187,16 +185,13 @@ export class GroupCoordinator {
 
   /** Called when a request of a member has begun. @returns whether this broker coordinates its group */
   connectionUsed(member: MemberName, connectionId: string): boolean {
-    const term = this.#termOf(member.groupId);
-    if (term === undefined) return false;
-    this.#lateCommits.used(connectionId, term, this.#options.clock.monotonicMs());
-    const shard = this.#runtime.peek(term.partition);
+    const partition = this.#partitionOf(member.groupId);
+    const shard = failed(partition) ? undefined : this.#runtime.peek(partition);
     shard?.connections.used(member, connectionId);
     return shard !== undefined;
   }
 
   connectionClosed(connectionId: string, isByClient: boolean): void {
-    this.#lateCommits.closed(connectionId);
     for (const shard of this.shards) shard.connections.closed(connectionId, isByClient);
   }
 
@@ -211,10 +206,8 @@ export class GroupCoordinator {
     return this.#parked(groupId, (shard, respond) => shard.join.join(request, client, respond), refuse);
   }
 
-  sync(request: SyncGroupRequest, connectionId = ''): Promise<SyncResponse> {
+  sync(request: SyncGroupRequest): Promise<SyncResponse> {
     const { groupId } = request;
-    const term = this.#termOf(groupId);
-    if (term !== undefined) this.#lateCommits.synced(connectionId, term);
     if (groupId === '') return Promise.resolve(syncRefused(Errors.INVALID_GROUP_ID));
     return this.#parked(groupId, (shard, respond) => shard.membership.sync(request, respond), syncRefused);
   }
@@ -271,14 +264,8 @@ export class GroupCoordinator {
   commitOffsets(
     request: OffsetCommitRequest,
     apiVersion: number,
-    connectionId = '',
   ): Promise<MessageInput<typeof OffsetCommitResponse> | Failure> {
-    const term = request.memberId === '' ? undefined : this.#termOf(request.groupId);
-    return this.#changeOffsets(request, ({ offsets }) =>
-      term !== undefined && this.#lateCommits.isLate(connectionId, term, () => offsets.lowersOffset(request))
-        ? LATE_COMMIT
-        : offsets.commit(request, apiVersion),
-    );
+    return this.#changeOffsets(request, shard => shard.offsets.commit(request, apiVersion));
   }
 
   /** Commits offsets that take effect when a producer's transaction is committed. Topics are by name. */
@@ -418,13 +405,6 @@ export class GroupCoordinator {
   ): Promise<Response | Failure> {
     const partition = this.#partitionOf(groupId);
     return failed(partition) ? Promise.resolve(partition) : this.#runtime.read(partition, operation);
-  }
-
-  #termOf(groupId: string): Term | undefined {
-    const partition = this.#partitionOf(groupId);
-    if (failed(partition)) return undefined;
-    const epoch = this.#runtime.epochOf(partition);
-    return epoch === undefined ? undefined : { partition, epoch };
   }
 
   #partitionOf(groupId: string): PartitionIndex | Failure {

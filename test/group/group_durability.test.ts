@@ -210,59 +210,18 @@ test("a member's request waits for its group to be loaded, but only for a moment
   assert.deepEqual(answers, ['COORDINATOR_LOAD_IN_PROGRESS', 'NONE']);
 });
 
-test('a commit from before a change of the coordinator does not set the group back', async () => {
+test('a member can go back at once on a connection that has outlasted two changes of the coordinator', async () => {
   const world = await GroupWorld.start();
   const [member] = await world.stable({});
-  const commit = (connection: string, offset: bigint) => {
-    world.coordinator.connectionUsed({ groupId: GROUP, memberId: member!.memberId }, connection);
-    return world.commit({ member: member!, connection, offset });
-  };
-  assert.deepEqual([await commit('given up', 5n), await commit('kept', 1n)], ['NONE', 'NONE']);
-  // Another broker coordinates in the first of these epochs.
-  await world.lead();
-  await world.lead();
-  assert.equal(await commit('new', 42n), 'NONE');
-  for (const offset of [6n, 7n]) assert.equal(await commit('given up', offset), 'NOT_COORDINATOR');
-  assert.equal(await world.committed(), 42);
-  // A member may go back on purpose.
-  assert.equal(await commit('new', 30n), 'NONE');
-  assert.deepEqual([await commit('kept', 30n), await commit('kept', 20n)], ['NONE', 'NONE']);
-  assert.equal(await world.committed(), 20);
-});
-
-test('a member can go back on a connection that has outlasted a change of the epoch', async () => {
-  const world = await GroupWorld.start();
-  const [member] = await world.stable({});
-  const use = () => world.coordinator.connectionUsed({ groupId: GROUP, memberId: member!.memberId }, 'kept');
   const commit = (offset: bigint) => {
-    use();
-    return world.commit({ member: member!, connection: 'kept', offset });
+    world.coordinator.connectionUsed({ groupId: GROUP, memberId: member!.memberId }, 'kept');
+    return world.commit({ member: member!, offset });
   };
   assert.equal(await commit(9n), 'NONE');
-  // A reassignment raises the epoch of the same leader.
-  for (const _ of ['begins', 'ends']) {
-    await world.lead();
-    use();
-  }
+  await world.lead();
+  await world.lead();
   assert.equal(await commit(5n), 'NONE');
-  await world.lead();
-  await world.lead();
-  use();
-  await world.time.advance(3_000);
-  assert.equal(await commit(2n), 'NONE');
-  await world.lead();
-  await world.lead();
-  const sync = {
-    memberId: member!.memberId,
-    generationId: member!.generationId!,
-    groupId: GROUP,
-    groupInstanceId: null,
-    protocolType: null,
-    protocolName: null,
-    assignments: [],
-  };
-  await world.time.run(world.coordinator.sync(sync, 'kept'));
-  assert.equal(await commit(0n), 'NONE');
+  assert.equal(await world.committed(), 5);
 });
 
 test('records of unknown types and invalid records are skipped', async () => {

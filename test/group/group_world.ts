@@ -283,7 +283,7 @@ export class GroupWorld {
         },
       ],
     };
-    const result = await this.time.run(this.coordinator.commitOffsets(request, version, options.connection));
+    const result = await this.time.run(this.coordinator.commitOffsets(request, version));
     return failed(result) ? ERROR_NAMES.get(result.code) : errorOf(result.topics[0]!.partitions[0]!);
   }
 
@@ -338,7 +338,6 @@ interface SyncOptions {
 
 interface CommitOptions {
   readonly offset?: bigint;
-  readonly connection?: string;
   readonly group?: string;
   readonly topic?: string;
   readonly member?: JoinResponse;

@@ -99,15 +99,6 @@ export class OffsetOperations {
     return this.#store(request, { nowMs, expireTimestampMs });
   }
 
-  lowersOffset({ groupId: group, topics }: OffsetCommitRequest): boolean {
-    return topics.some(({ name: topic, partitions }) =>
-      partitions.some(({ committedOffset, partitionIndex: partition }) => {
-        const stored = this.#offsets.get({ group, topic, partition });
-        return stored !== undefined && committedOffset < stored.offset;
-      }),
-    );
-  }
-
   #occupiedKeys({ groupId: group, topics }: OffsetChange): OffsetKey[] {
     const keys: OffsetKey[] = [];
     for (const { name: topic, partitions } of topics) {

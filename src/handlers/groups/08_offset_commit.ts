@@ -1,4 +1,3 @@
-import { LATE_COMMIT } from '../../group/offsets/late_commits.ts';
 import type { OffsetCommit, OffsetCommitRequest } from '../../messages/08_offset_commit.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import type { Refuse } from '../api_handler.ts';
@@ -22,21 +21,12 @@ export async function handleOffsetCommit(
   context: RequestContext,
   services: Services<'authorizer' | 'groups' | 'metadata'>,
 ): Promise<Response> {
-  const { apiVersion, client } = context;
+  const { apiVersion } = context;
   const topics = await commitKnownOffsets(request.topics, {
     byId: apiVersion >= FIRST_VERSION_WITH_IDS,
     image: services.metadata.image,
     access: accessOf(context, services),
-    commit: async known => {
-      const result = await services.groups.commitOffsets(
-        { ...request, topics: known },
-        apiVersion,
-        client.connectionId,
-      );
-      if (result === LATE_COMMIT)
-        context.closeReason = 'a commit may be late, since it lowers an offset after the coordinator changed';
-      return result;
-    },
+    commit: known => services.groups.commitOffsets({ ...request, topics: known }, apiVersion),
   });
   return { topics };
 }

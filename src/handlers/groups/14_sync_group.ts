@@ -11,7 +11,7 @@ const FIRST_VERSION_WITH_PROTOCOL = 5;
 /** Takes the assignment from the leader of a classic group, and responds to each member with its own part. */
 export async function handleSyncGroup(
   request: SyncGroupRequest,
-  { apiVersion, client }: RequestContext,
+  { apiVersion }: RequestContext,
   { groups }: Services<'groups'>,
 ): Promise<MessageInput<(typeof SyncGroup)['response']>> {
   const { protocolType, protocolName } = request;
@@ -19,5 +19,5 @@ export async function handleSyncGroup(
   if (apiVersion >= FIRST_VERSION_WITH_PROTOCOL && isMissing) {
     return syncRefused(Errors.INCONSISTENT_GROUP_PROTOCOL);
   }
-  return groups.sync(request, client.connectionId);
+  return groups.sync(request);
 }
