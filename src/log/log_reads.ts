@@ -1,22 +1,26 @@
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import type { Offset } from '../model/ids.ts';
-import { minOffset } from '../model/ids.ts';
+import { minOffset, offsetAfter } from '../model/ids.ts';
 import { Pacer } from '../model/pacer.ts';
 import { intactBatches } from '../records/intact_batches.ts';
-import { BATCH_OVERHEAD_BYTES } from '../records/record_batch.ts';
-import { closeGapsIn, leadingFillers, openGapsIn } from './files/holes.ts';
+import { endsBefore, withoutEmptyBatches } from './empty_batches.ts';
+import { closeGapsIn, openGapsIn } from './files/holes.ts';
 import { isMissingFile } from './files/open_files.ts';
 import type { AbortedTransaction } from './indexes/transaction_index.ts';
 import type { LogCore } from './log_core.ts';
 import { findCachedRange, readSegments } from './log_reader.ts';
 import type { LogRead } from './log_types.ts';
 import { emptyRead, withMore } from './log_types.ts';
+import { baseOffsetAt } from './segments/batch_headers.ts';
 import type { BatchChunks, ReadBounds } from './segments/tail_cache.ts';
 import type { Found, SplitLog } from './tiering/both_parts.ts';
 import { abortedTransactions, offsetForTimestamp, readRemote } from './tiering/both_parts.ts';
 import type { Lookup } from './timestamp_lookup.ts';
 import { findMaxTimestamp, findTimestamp } from './timestamp_lookup.ts';
+
+/** One step of the search for a batch with records: about 1,000 batches without any. */
+const SEARCH_BYTES = 64 * 1024;
 
 /** The parts of a log that {@link LogReads} needs. It changes none of the offsets. */
 type ReadLog = SplitLog &
@@ -48,8 +52,14 @@ export class LogReads {
   read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {
     const read = this.#read(startOffset, bounds);
     const complete = (found: LogRead | Failure) => {
-      if (!failed(found) && found.chunks.length > 0) this.#closeStoredGaps(found.chunks[0]!);
-      return this.#pastFillers(found, bounds);
+      if (failed(found) || found.chunks.length === 0) return found;
+      this.#closeStoredGaps(found.chunks[0]!);
+      if (bounds.needsRecords !== true) return found;
+      const chunks = withoutEmptyBatches(found.chunks);
+      if (endsBefore(chunks, startOffset)) return this.#pastEmptyBatches(found, bounds);
+      if (chunks === found.chunks) return found;
+      const joined = Buffer.concat(chunks);
+      return { ...found, chunks: [joined], sizeBytes: joined.length, isReusable: false };
     };
     return read instanceof Promise ? read.then(complete) : complete(read);
   }
@@ -62,23 +72,23 @@ export class LogReads {
     if (place === undefined || place.hole.offset >= gaps.at(-1)!.endOffset) closeGapsIn(chunk);
   }
 
-  /** Adds the next batches to a read that has only fillers. kafkajs would fetch the same offset for ever. */
-  #pastFillers(first: LogRead | Failure, bounds: ReadBounds): LogRead | Failure | Promise<LogRead> {
-    const chunk = failed(first) || !first.hasMore ? undefined : first.chunks[0];
-    if (
-      failed(first) ||
-      chunk === undefined ||
-      leadingFillers(chunk).length * BATCH_OVERHEAD_BYTES < first.sizeBytes
-    )
-      return first;
-    const maxBytes = Math.max(0, bounds.maxBytes - first.sizeBytes);
-    return Promise.resolve(
-      this.read(first.nextOffset, { ...bounds, maxBytes, maxRangeBytes: undefined }),
-    ).then(next => {
-      if (failed(next) || next.sizeBytes === 0) return first;
-      const joined = Buffer.concat([chunk, ...next.chunks]);
-      return { ...next, chunks: [joined], sizeBytes: joined.length, isReusable: false };
-    });
+  /**
+   * Continues a read that had no records at the next batch that has some. If there is none, the result is the last batch,
+   * which takes the reader to the end.
+   */
+  async #pastEmptyBatches(first: LogRead, bounds: ReadBounds): Promise<LogRead | Failure> {
+    const pacer = new Pacer(this.#current().services.clock);
+    const search = { maxBytes: SEARCH_BYTES, upTo: bounds.upTo, minOneBatch: true };
+    let { hasMore, nextOffset } = first;
+    while (hasMore) {
+      await pacer.turn();
+      const found = await this.read(nextOffset, search);
+      if (failed(found)) return found;
+      const [records] = withoutEmptyBatches(found.chunks);
+      if (records !== undefined) return this.read(baseOffsetAt(records, 0), bounds);
+      ({ hasMore, nextOffset } = found);
+    }
+    return this.read(offsetAfter(nextOffset, -1), { ...bounds, needsRecords: false });
   }
 
   #read(startOffset: Offset, bounds: ReadBounds): LogRead | Failure | Promise<LogRead | Failure> {

@@ -25,6 +25,9 @@ import { NotSent } from './not_sent.ts';
 import type { Endpoint, SendOptions } from './peer_sender.ts';
 import type { PeerTraffic } from './peer_traffic.ts';
 
+/** The software that the connections of nodes and commands announce. */
+export const OWN_SOFTWARE_NAME = 'odradek';
+
 export interface PeerConnectionOptions {
   readonly network: Network;
   readonly clock: Clock;
@@ -190,7 +193,11 @@ export class PeerConnection implements ConnectionHandler {
     version: number,
     timeoutMs: number,
   ): Promise<MessageOf<typeof ApiVersions.response> | Failure> {
-    const request = { clientSoftwareName: 'odradek', clientSoftwareVersion: '0', asksForProcess: true };
+    const request = {
+      clientSoftwareName: OWN_SOFTWARE_NAME,
+      clientSoftwareVersion: '0',
+      asksForProcess: true,
+    };
     return (await this.#sendNow(ApiVersions, version, request, Math.max(1, timeoutMs))) as
       | MessageOf<typeof ApiVersions.response>
       | Failure;

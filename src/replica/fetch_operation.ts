@@ -45,6 +45,8 @@ export interface FetchBounds {
   readonly follower?: FetchingFollower | undefined;
   /** Whether the consumer is a replica that takes over the start of a compacted log (repair/adopt_compaction.ts). */
   readonly isAdopting?: boolean;
+  /** Whether batches without records are left out. kafkajs never gets past such a batch, and kafka-go panics at two. */
+  readonly needsRecords?: boolean;
   /** Partitions of a follower's request that are not among the targets, because nothing happens in them. */
   readonly idle?: IdleTargets | undefined;
   /** Whether consumers may read from followers (KIP-392). */
@@ -399,6 +401,7 @@ export class FetchOperation implements AppendWatcher {
       maxBytes: Math.max(0, Math.min(want.maxBytes, roomBytes)),
       upTo: this.#visibleEnd(log),
       minOneBatch: this.#sizeBytes === 0,
+      needsRecords: this.#bounds.needsRecords,
     });
     const abortedTransactions = isReadCommitted ? (found?.abortedTransactions ?? []) : undefined;
     return fetched(want, log, found?.read ?? nothingAt(want), { abortedTransactions });
@@ -425,12 +428,16 @@ export class FetchOperation implements AppendWatcher {
       minOneBatch: this.#sizeBytes === 0,
       isUrgent: this.#bounds.follower !== undefined,
       isTrusting: this.#bounds.isTrusting,
-      maxRangeBytes: this.#mayHaveRange() ? Math.min(maxBytes, this.#bounds.maxBytes - this.#sizeBytes) : 0,
+      needsRecords: this.#bounds.needsRecords,
+      maxRangeBytes: this.#mayHaveRange(log)
+        ? Math.min(maxBytes, this.#bounds.maxBytes - this.#sizeBytes)
+        : 0,
     });
   }
 
-  #mayHaveRange(): boolean {
-    return this.#bounds.sendsFiles && this.#memory.takesRanges;
+  /** Nobody looks into a range, and a range of a compacted log may have no records. */
+  #mayHaveRange(log: PartitionLog): boolean {
+    return this.#bounds.sendsFiles && this.#memory.takesRanges && !log.config.cleanupPolicy.compact;
   }
 
   #visibleEnd(log: PartitionLog): Offset {

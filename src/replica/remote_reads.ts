@@ -46,7 +46,7 @@ export class RemoteReads {
     if (earlier?.offset === offset && fits(earlier.result.read, bounds)) return earlier.result;
     const underWay = UNDER_WAY.get(log) ?? new Map<string, Readers>();
     UNDER_WAY.set(log, underWay);
-    const key = `${offset}:${this.#isReadCommitted}`;
+    const key = `${offset}:${this.#isReadCommitted}:${bounds.needsRecords}`;
     const readers: Readers = underWay.get(key) ?? new Set();
     if (!underWay.has(key)) {
       if (this.#startedCount >= MAX_STARTED_READS) return undefined;

@@ -55,7 +55,11 @@ test('a gap that was uploaded is no longer open once its local segment is gone',
     await world.set({ type: 'topic', name: 'kept' }, key, value);
   await world.offload('kept');
   const bounds = { maxBytes: 1, upTo: asOffset(40n), minOneBatch: true };
-  const read = world.replica(1, 'kept').log!.read(asOffset(14n), bounds);
-  const { chunks, nextOffset } = ok(await world.time.run(Promise.resolve(read)));
-  assert.deepEqual([chunks.flatMap(openGapsIn), nextOffset], [[], 29n]);
+  const read = async (needsRecords: boolean) => {
+    const reading = world.replica(1, 'kept').log!.read(asOffset(14n), { ...bounds, needsRecords });
+    const { chunks, nextOffset } = ok(await world.time.run(Promise.resolve(reading)));
+    return [chunks.flatMap(openGapsIn), nextOffset];
+  };
+  assert.deepEqual(await read(false), [[], 28n]);
+  assert.deepEqual(await read(true), [[], 29n]);
 });

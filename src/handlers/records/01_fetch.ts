@@ -2,6 +2,7 @@ import type { Fetch, FetchRequest } from '../../messages/01_fetch.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asBrokerEpoch, asNodeId, asOffset, asPartitionIndex, asUuid, type NodeId } from '../../model/ids.ts';
+import { OWN_SOFTWARE_NAME } from '../../peers/peer_connection.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { ConsumerFetch } from '../../replica/consumer_fetch.ts';
 import {
@@ -45,9 +46,11 @@ type PartitionResponse = TopicResponse['partitions'][number];
 const FIRST_VERSION_BY_ID = 13;
 /** The first version whose clients can read zstd (KIP-110). */
 const FIRST_VERSION_WITH_ZSTD = 10;
-/** The first version whose response names the current leader, and the first with the leader's address (KIP-951). */
-const FIRST_VERSION_WITH_LEADER = 12;
-const FIRST_VERSION_WITH_ENDPOINTS = 16;
+/**
+ * The first version whose response has the address of the current leader (KIP-951). Earlier versions could name the leader
+ * alone, but kafka-python raises an error if it does not know that broker yet.
+ */
+const FIRST_VERSION_WITH_LEADER = 16;
 /** The first version that can send consumers to a follower (KIP-392). */
 const FIRST_VERSION_WITH_RACKS = 11;
 /** From this version on, followers send their broker epoch (KIP-903). */
@@ -101,6 +104,8 @@ export async function handleFetch(
     isReadCommitted: follower === undefined && request.isolationLevel === READ_COMMITTED,
     follower,
     isAdopting: request.isAdopting && access.allows('CLUSTER_ACTION Cluster'),
+    // Mirrors and repairs fetch as consumers, and need the producers and epochs in the headers of all batches.
+    needsRecords: follower === undefined && context.client.softwareName !== OWN_SOFTWARE_NAME,
     idle: follower && idleTargets(session, context, options),
     isTrusting,
     sendsFiles: isTrusting && context.client.sendsFiles === true,
@@ -352,7 +357,7 @@ function respond(
     errorCode: Errors.NONE,
     sessionId: session.sessionId,
     responses,
-    nodeEndpoints: apiVersion >= FIRST_VERSION_WITH_ENDPOINTS ? leaders.nodeEndpoints : [],
+    nodeEndpoints: leaders.nodeEndpoints,
   };
 }
 

@@ -36,6 +36,10 @@ export function maxTimestampAt(buffer: Buffer, position: number): bigint {
   return int64At(buffer, position + 35);
 }
 
+export function recordCountAt(buffer: Buffer, position: number): number {
+  return int32At(buffer, position + 57);
+}
+
 /**
  * Whether a batch of the current format may start at `position`, judging by its header. The buffer must hold the whole
  * header.

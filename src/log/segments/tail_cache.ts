@@ -82,6 +82,8 @@ export interface ReadBounds {
   readonly maxRangeBytes?: number | undefined;
   /** Set for followers, the quorum and coordinators, which must not wait behind consumers of old records. */
   readonly isUrgent?: boolean | undefined;
+  /** Set for a reader that can't handle batches without records. The read leaves them out, unless no record follows. */
+  readonly needsRecords?: boolean | undefined;
 }
 
 /**

@@ -113,9 +113,9 @@ test('lost batches are kept in a file and skipped, and stay known after a restar
   assert.deepEqual(log.damage.places, []);
   const [open] = served.flatMap(({ buffer }) => openGapsIn(buffer));
   assert.deepEqual(open, { offset: 2n, endOffset: 6n });
-  const bounds = { maxBytes: 1, upTo: log.endOffset, minOneBatch: true };
+  const bounds = { maxBytes: 1, upTo: log.endOffset, minOneBatch: true, needsRecords: true };
   const atGap = ok(await world.run(Promise.resolve(log.read(asOffset(2n), bounds))));
-  assert.equal(atGap.nextOffset, 8n, 'a filler comes with the next records');
+  assert.equal(atGap.nextOffset, 8n, 'a consumer gets the next records');
   const accepted = fillerOf({ ...open!, leaderEpoch: served[1]!.partitionLeaderEpoch });
   assert.deepEqual(bytesOf(await world.batches(log)), bytesOf(served.with(1, accepted)));
 });
