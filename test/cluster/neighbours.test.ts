@@ -169,3 +169,11 @@ test('simultaneous metadata requests share the checks of other brokers', async (
   assert.ok(all.every(answer => !failed(answer) && answer.brokers.length === 3));
   assert.ok(sent > 0 && sent < 20, `${sent}`);
 });
+
+test('a broker that has shut down is missing from the metadata at once', async () => {
+  const world = await replicated();
+  const stopped = world.all.find(machine => machine !== world.active)!;
+  await world.time.run(stopped.stop());
+  const metadata = await world.metadata(world.active!.id, 'led');
+  assert.ok(!metadata.brokers.some(broker => broker.nodeId === stopped.id));
+});

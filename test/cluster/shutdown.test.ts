@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { failed } from '../../src/model/failure.ts';
+import { asNodeId } from '../../src/model/ids.ts';
 import { ClusterWorld, type Machine } from '../support/cluster_world.ts';
 import { ok } from '../support/log_world.ts';
 
@@ -77,4 +78,25 @@ test('a controller that shuts down passes the requests of clients on to its succ
   };
   await world.time.run(Promise.all([controller.stop(), askUntilClosed()]));
   assert.deepEqual([...codes], [Errors.NONE]);
+});
+
+test('new topics get all their replicas while a broker shuts down and is away', async () => {
+  const { controller, follower, world } = await start();
+  const create = async (name: string, replicas: number) => {
+    assert.equal((await world.createTopic(controller.id, name, { replicas })).errorCode, Errors.NONE);
+    const [partition] = controller.broker!.image.topics.byName(name)!.partitions;
+    assert.equal(partition!.replicas.length, 3);
+    assert.deepEqual(
+      partition!.isr.toSorted(),
+      [1, 2, 3].filter(id => id !== follower.id),
+    );
+  };
+  const stopping = follower.stop();
+  await world.until(
+    () => controller.broker!.image.cluster.brokers.get(asNodeId(follower.id))!.inControlledShutdown,
+  );
+  await create('during', 3);
+  await world.time.run(stopping);
+  await create('after', 3);
+  await create('by-default', -1);
 });

@@ -16,7 +16,7 @@ interface NeighbourWatchOptions extends PeerConnectionOptions {
   readonly listenerName: () => string;
 }
 
-/** Clients have refreshed their metadata by this time. */
+/** Clients have refreshed their metadata by this time. Kafka lists a dead broker for longer, until its session ends. */
 const REMEMBERED_MS = 5_000;
 /** Limits the checks of other brokers to a thousand a second, however many requests clients send. */
 const ROUND_MS_PER_NEIGHBOUR = 1;
@@ -34,7 +34,7 @@ export class NeighbourWatch implements MetadataSubscriber, PeerLiveness {
   readonly #options: NeighbourWatchOptions;
   /** One for each other broker that is not fenced. */
   readonly #links = new Map<NodeId, NeighbourLink>();
-  /** The times at which brokers were fenced or unregistered. */
+  /** The times at which brokers were fenced or unregistered without a clean shutdown. */
   readonly #lostMs = new Map<NodeId, number>();
   #image: MetadataImage | undefined;
   /** Callbacks for the moment when no leader is doubtful any more. */
@@ -102,7 +102,7 @@ export class NeighbourWatch implements MetadataSubscriber, PeerLiveness {
   metadataChanged({ brokers }: MetadataDelta, image: MetadataImage): void {
     this.#image = image;
     for (const [id, { before, after }] of brokers) {
-      if (before?.fenced === false && after?.fenced !== false)
+      if (before?.fenced === false && !before.inControlledShutdown && after?.fenced !== false)
         this.#lostMs.set(id, this.#options.clock.monotonicMs());
       if (after?.fenced === false) this.#lostMs.delete(id);
       this.#update(id, image.cluster.brokers.get(id));

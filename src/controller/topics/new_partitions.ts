@@ -13,11 +13,9 @@ import type { ControllerContext } from '../controller_context.ts';
 import { activeReplicas } from './manual_assignment.ts';
 import { placeReplicas } from './replica_placement.ts';
 
-/** The brokers that can get new replicas. */
+/** The brokers that can get new replicas. A broker that is down or shuts down can too: it is expected back. */
 export function placeableBrokers({ image }: Pick<ControllerContext, 'image'>): BrokerRegistration[] {
-  return [...image.cluster.brokers.values()].filter(
-    broker => !broker.inControlledShutdown && hasUncordonedDirectory(broker),
-  );
+  return [...image.cluster.brokers.values()].filter(hasUncordonedDirectory);
 }
 
 /**
@@ -42,11 +40,11 @@ export function placePartitions(
     if (usage >= settings.selfHealingMaxDiskUsage) return 2;
     return usage > similar ? 1 : 0;
   };
-  const placeable = brokers.map(({ id, rack, machine, fenced }) => ({
+  const placeable = brokers.map(({ id, rack, machine, fenced, inControlledShutdown }) => ({
     id,
     rack,
     machine,
-    fenced,
+    fenced: fenced || inControlledShutdown,
     fullness: fullnessOf(usages.get(id)!),
   }));
   return placeReplicas(placeable, partitionCount, replicationFactor, random);

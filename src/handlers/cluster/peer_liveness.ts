@@ -12,9 +12,9 @@ export interface PeerLiveness {
    */
   confirmed(): Promise<void> | undefined;
   /**
-   * Whether the broker was alive until a moment ago. Metadata responses list it a little longer: some clients
+   * Whether the broker has failed a moment ago. Metadata responses list it a little longer: some clients
    * (librdkafka) drop all state of a broker that is missing from the response, and then need a second to find the new
-   * leader.
+   * leader. A broker that has shut down cleanly is not listed, since admin clients fail if a listed broker is gone.
    */
   wasRecentlyAlive(id: NodeId): boolean;
 }
