@@ -117,7 +117,7 @@ export class MetadataApplier implements MetadataSubscriber {
     const { nodeId, replicas } = this.#options;
     if (after?.replicas.includes(nodeId) === true) this.#assign(topic, index, after, settings);
     else if (before?.replicas.includes(nodeId) === true)
-      replicas.remove({ topic: topic.name, topicId: topic.id, index });
+      replicas.remove({ topic: topic.name, topicId: topic.id, index }, { isMoved: after !== undefined });
   }
 
   async #applyPostponed(): Promise<void> {

@@ -9,30 +9,19 @@ import { mayUseReserve } from '../model/topic_name.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { REFUSAL_REASONS, Refusal, type RefusalReason } from './refusal.ts';
 import { RefusedBatches } from './refused_batches.ts';
-import type { ReplicaCluster } from './replica_cluster.ts';
 
 /*
  * A leader's append is admitted here, before anything changes. The log then validates the batch itself, and asks its
  * directory for room.
  *
- * No batch may overtake a refused one. A log takes any sequence number from a producer that it does not know, since it may
- * have forgotten the producer. If it took a second batch, the first could never be written, and librdkafka would report
- * both as delivered. Two rules prevent that:
+ * No batch may overtake one that this broker has refused. A log takes any sequence number from a producer that it does not
+ * know, since it may have forgotten the producer. If it took a second batch, the first could never be written, and
+ * librdkafka would report both as delivered. So the broker tracks each batch that it refuses for a temporary reason, in any
+ * role, and refuses the batches that were in flight behind it (refused_batches.ts).
  *
- * 1. The broker tracks each batch that it refuses for a temporary reason, in any role. Later ones wait for it.
- * 2. Another broker may have refused the earlier batch. Where that is plausible, a batch whose predecessor the log lacks is
- *    refused once. Clients retry from their earliest open batch, so either the earlier one comes, or this one comes again
- *    and has none before it.
- *
- * Neither rule refuses for good. Not even a log that has never forgotten a producer knows that an earlier batch will
- * come: it may be in a deleted topic of the same name, or lost in an unclean election.
+ * No batch is refused on mere suspicion. When one partition of a request fails, kafkajs takes back the sequence numbers of
+ * all its partitions, and then loses records.
  */
-
-/**
- * A client may send to an earlier leader for this long: by default it refreshes its metadata after five minutes, and
- * gives a batch two to five more.
- */
-export const STALE_CLIENT_MS = 10 * 60_000;
 
 /** The sender of a batch: a producer, a coordinator of this broker, or a restore or mirror. */
 type Origin = 'client' | 'coordinator' | 'import';
@@ -53,8 +42,6 @@ interface Target {
   readonly topicId: string;
   readonly index: number;
   readonly log: PartitionLog | undefined;
-  /** The monotonic time at which this broker took the partition over; -Infinity if it is the first leader. */
-  readonly tookOverMs: number;
   leaderLog(): PartitionLog | Failure;
   isolationFailure(): Refusal | undefined;
   readOnlyFailure(): Refusal | undefined;
@@ -66,9 +53,7 @@ interface Target {
 interface Unsequenced {
   readonly batch: RecordBatch;
   readonly fit: Exclude<SequenceFit, 'continues'>;
-  readonly turn: ReturnType<RefusedBatches['turnOf']>;
-  /** Whether the batch before it may have been refused without this broker's knowledge. */
-  readonly isSuspect: boolean;
+  readonly isBehindRefused: boolean;
 }
 
 interface Facts {
@@ -82,7 +67,7 @@ type Check = (facts: Facts) => Refusal | undefined;
 
 /** The checks of a leader, in their order. A broker that does not lead refuses before them. */
 const CHECKS: Readonly<Record<Origin, readonly Check[]>> = {
-  client: [isolation, readOnly, followerRoom, minIsr, damage, refusedBatch, producerBudget, missingBatch],
+  client: [isolation, readOnly, followerRoom, minIsr, damage, refusedBatch, producerBudget],
   coordinator: [isolation, readOnly, minIsr],
   import: [isolation, followerRoom, minIsr],
 };
@@ -117,7 +102,7 @@ function damage({ log, unsequenced }: Facts): Refusal | undefined {
  * writes its unacknowledged batches of all partitions a second time.
  */
 function refusedBatch({ partition, unsequenced }: Facts): Refusal | undefined {
-  if (unsequenced?.turn !== 'behind') return undefined;
+  if (unsequenced?.isBehindRefused !== true) return undefined;
   return new Refusal(
     'behind_refused_batch',
     `An earlier batch of producer ${unsequenced.batch.producerId} for ${partition.name} was refused, so this one was not written. Send both again`,
@@ -133,16 +118,6 @@ function producerBudget({ partition, log, unsequenced }: Facts): Refusal | undef
   );
 }
 
-function missingBatch({ partition, unsequenced }: Facts): Refusal | undefined {
-  if (unsequenced?.isSuspect !== true || unsequenced.turn === 'repeated') return undefined;
-  const { batch, fit } = unsequenced;
-  if (fit === 'unknown' && batch.baseSequence === 0) return undefined;
-  return new Refusal(
-    'earlier_batch_missing',
-    `${partition.name} lacks the batch of producer ${batch.producerId} before the sequence number ${batch.baseSequence}, so this one was not written. Send all unacknowledged batches again`,
-  );
-}
-
 /** The share of a disk's reserve that a leader's write may use; undefined for markers, which are written in any case. */
 export function writeKindOf(topic: string, origin: Origin): WriteKind | undefined {
   if (mayUseReserve(topic)) return 'internal';
@@ -151,14 +126,11 @@ export function writeKindOf(topic: string, origin: Origin): WriteKind | undefine
 
 /** Admits the batches of all partitions of a broker, and counts and tracks those that it refuses. */
 export class Admission {
-  readonly #clock: Clock;
-  readonly #cluster: Pick<ReplicaCluster, 'brokerCount'>;
-  readonly #refused = new RefusedBatches();
+  readonly #refused: RefusedBatches;
   readonly #counts = new Map<RefusalReason, number>(REFUSAL_REASONS.map(reason => [reason, 0]));
 
-  constructor(clock: Clock, cluster: Pick<ReplicaCluster, 'brokerCount'>) {
-    this.#cluster = cluster;
-    this.#clock = clock;
+  constructor(clock: Clock, producerIdExpirationMs: () => number) {
+    this.#refused = new RefusedBatches(clock, producerIdExpirationMs);
   }
 
   /** The refusals since the start. */
@@ -183,15 +155,9 @@ export class Admission {
     if (origin !== 'client' || batch === undefined || !hasSequence(batch)) return undefined;
     const fit = log.producerGate.fitOf(batch, transaction);
     if (fit === 'continues') return undefined;
-    const { name, topicId, index, tookOverMs } = partition;
-    const nowMs = this.#clock.monotonicMs();
-    this.#refused.rename({ from: nameById(topicId, index), to: name }, batch, nowMs);
-    // A producer that was only forgotten is spared the retry: kafkajs can mix up the sequence numbers of concurrent sends
-    // when a part of a request fails.
-    const isSuspect =
-      nowMs - Math.max(tookOverMs, this.#refused.forgottenMs) < STALE_CLIENT_MS ||
-      (fit === 'unknown' && log.producerGate.knowsAllProducers && this.#cluster.brokerCount > 1);
-    return { batch, fit, turn: this.#refused.turnOf(name, batch), isSuspect };
+    const { name, topicId, index } = partition;
+    this.#refused.rename({ from: nameById(topicId, index), to: name }, batch);
+    return { batch, fit, isBehindRefused: this.#refused.isBehind(name, batch) };
   }
 
   /** Names and counts the failure to find a partition, or its leader's log. */
@@ -225,10 +191,9 @@ export class Admission {
    */
   answered(partition: string, batch: RecordBatch, failure: Failure | undefined): void {
     if (!hasSequence(batch)) return;
-    const refused = this.#refused;
-    if (failure === undefined) refused.settled(partition, batch);
-    else if (isSentAgain(batch, failure)) refused.add(partition, batch, this.#clock.monotonicMs());
-    else if (refused.turnOf(partition, batch) === 'repeated') refused.settled(partition, batch);
+    if (failure === undefined) this.#refused.written(partition, batch);
+    else if (isSentAgain(batch, failure)) this.#refused.add(partition, batch);
+    else this.#refused.failed(partition, batch);
   }
 }
 

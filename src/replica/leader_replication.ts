@@ -142,7 +142,7 @@ export class LeaderReplication<Led extends LedPartition> {
     else this.#deletions.add(offset, done);
   }
 
-  /** Fails waiting produces while there are too few in-sync replicas, instead of letting them time out. */
+  /** Ends the waits for a commit while there are too few in-sync replicas, since not all of them have a timeout. */
   #settleMinIsr(): void {
     const missing = this.#commits.size > 0 ? this.#partition.underMinIsr() : undefined;
     if (missing === undefined) return;

@@ -28,7 +28,7 @@ import { fullFollowerFailure } from './disk_room.ts';
 import { FollowerReplication } from './follower_replication.ts';
 import type { IsrChange } from './isr_change.ts';
 import { type LeaderEnvironment, LeaderReplication } from './leader_replication.ts';
-import { type PartitionLeadership, skipsEpoch } from './partition_leadership.ts';
+import type { PartitionLeadership } from './partition_leadership.ts';
 import { PartitionProgress, type Watcher } from './partition_progress.ts';
 import { assertSuccession, type PartitionState } from './partition_state.ts';
 import { type ProduceOptions, ProduceQueue } from './produce_queue.ts';
@@ -102,7 +102,6 @@ export class Partition {
   /** The reason for which the partition was closed. Set once. */
   #offline: Failure | undefined;
   #role: Role = NONE;
-  #tookOverMs = -Infinity;
   /** Set from the first append with acks=0 or acks=1 until this broker stops leading. */
   #acknowledged: AcknowledgedEnd | undefined;
   /** Created with the first batch of a client. */
@@ -163,11 +162,6 @@ export class Partition {
   /** Undefined unless this broker leads. */
   get leadership(): PartitionLeadership | undefined {
     return this.#leader.leadership;
-  }
-
-  /** The monotonic time at which this broker took the partition over; -Infinity if it is the first leader. */
-  get tookOverMs(): number {
-    return this.#tookOverMs;
   }
 
   /** All replicas. The first one is the preferred leader. */
@@ -255,7 +249,6 @@ export class Partition {
   }
 
   #lead(epoch: LeaderEpoch, before: PartitionLeadership | undefined): void {
-    if (skipsEpoch(before, epoch)) this.#tookOverMs = this.#environment.clock.monotonicMs();
     this.#log!.beginLeaderEpoch(epoch);
     this.#log!.damage.endFirstRepair();
     skipLostEnd(this, 'elected');

@@ -1,90 +1,99 @@
 import type { FirstBatch } from '../log/producers/transaction_guards.ts';
+import type { Clock } from '../model/ports.ts';
 
 /** Refusals in one generation. The last two generations are kept. */
 export const MAX_REFUSALS = 20_000;
-/** A refused batch keeps all later ones out for this time. Afterwards each of them is refused once more at most. */
-export const HOLD_MS = 60_000;
+/** The longest time for which a batch is in flight behind a refused batch: librdkafka's default timeout of a request. */
+export const IN_FLIGHT_MS = 60_000;
 const SEQUENCE_MASK = 0x7fffffff;
 
-interface RefusedBatch {
+/** The refused batches of one attempt of a producer, by their first sequence numbers. */
+interface Attempt {
   readonly producerEpoch: number;
-  readonly baseSequence: number;
+  readonly first: number;
+  readonly last: number;
+  /** The time of the last refusal. */
   readonly atMs: number;
 }
 
-/** A batch's place relative to the refused batch of its producer. `ahead` also means that none was refused. */
-type Turn = 'ahead' | 'repeated' | 'behind';
-
 /**
- * The earliest batch of each producer and partition that a broker has refused, and that the producer will send again.
+ * The latest attempt of each producer and partition that a broker has refused for a temporary reason.
  *
- *     none → refused      a batch is refused for a temporary reason
- *     refused → refused   the same or an earlier batch is refused, one of a newer epoch, or any after HOLD_MS
- *     refused → none      that batch gets a final answer, a later one is written, or its generation is dropped
+ * A producer sends its open batches in order, and begins each attempt with the earliest. So a batch that follows all refused
+ * batches is in flight behind them. Any other batch begins the next attempt: if that lacks the first refused batch, the
+ * producer has given the batch up, and nothing waits for it.
+ *
+ *     none → refused      a batch is refused
+ *     refused → refused   a batch behind is refused, or the first batch of the next attempt
+ *     refused → none      a batch of the attempt or a later batch is written, the first batch fails for good, or time passes
  */
 export class RefusedBatches {
+  readonly #clock: Clock;
+  readonly #producerIdExpirationMs: () => number;
   /** By producer id and partition. A key is in at most one generation. */
-  #newer = new Map<string, RefusedBatch>();
-  #older = new Map<string, RefusedBatch>();
-  /** The time of the last refusal in {@link #older}. */
-  #olderMs = -Infinity;
-  #forgottenMs = -Infinity;
+  #newer = new Map<string, Attempt>();
+  #older = new Map<string, Attempt>();
 
-  /** All refusals after this time are known. */
-  get forgottenMs(): number {
-    return this.#forgottenMs;
+  constructor(clock: Clock, producerIdExpirationMs: () => number) {
+    this.#clock = clock;
+    this.#producerIdExpirationMs = producerIdExpirationMs;
   }
 
-  turnOf(partition: string, batch: FirstBatch): Turn {
-    const refused = this.#get(keyOf(partition, batch));
-    if (refused?.producerEpoch !== batch.producerEpoch) return 'ahead';
-    if (refused.baseSequence === batch.baseSequence) return 'repeated';
-    return precedes(refused, batch) ? 'behind' : 'ahead';
+  isBehind(partition: string, batch: FirstBatch): boolean {
+    return continues(batch, this.#get(keyOf(partition, batch)));
   }
 
-  add(partition: string, batch: FirstBatch, atMs: number): void {
+  add(partition: string, batch: FirstBatch): void {
     const { baseSequence, producerEpoch } = batch;
-    this.#set(keyOf(partition, batch), { producerEpoch, baseSequence, atMs }, atMs);
+    const key = keyOf(partition, batch);
+    const attempt = this.#get(key);
+    if (attempt !== undefined && producerEpoch < attempt.producerEpoch) return;
+    const first = continues(batch, attempt) ? attempt!.first : baseSequence;
+    this.#set(key, { producerEpoch, first, last: baseSequence, atMs: this.#clock.monotonicMs() });
   }
 
-  /** To be called when a batch was written, or the refused one has failed for good. */
-  settled(partition: string, batch: FirstBatch): void {
+  /** To be called when a batch was written, or recognized as a duplicate. */
+  written(partition: string, batch: FirstBatch): void {
     if (this.#newer.size + this.#older.size === 0) return;
     const key = keyOf(partition, batch);
-    const refused = this.#get(key);
-    if (refused === undefined || batch.producerEpoch < refused.producerEpoch) return;
-    if (batch.producerEpoch > refused.producerEpoch || !precedes(batch, refused)) this.#delete(key);
+    const attempt = this.#get(key);
+    if (attempt === undefined || batch.producerEpoch < attempt.producerEpoch) return;
+    if (batch.producerEpoch > attempt.producerEpoch || !precedes(batch.baseSequence, attempt.first))
+      this.#delete(key);
+  }
+
+  /** To be called when a batch has failed for good. */
+  failed(partition: string, batch: FirstBatch): void {
+    const key = keyOf(partition, batch);
+    const attempt = this.#get(key);
+    if (attempt?.producerEpoch === batch.producerEpoch && attempt.first === batch.baseSequence)
+      this.#delete(key);
   }
 
   /** Moves the refusal of a batch's producer to another name of the same partition. */
-  rename(
-    { from, to }: { readonly from: string; readonly to: string },
-    batch: FirstBatch,
-    nowMs: number,
-  ): void {
-    const refused = this.#get(keyOf(from, batch));
-    if (refused === undefined) return;
+  rename({ from, to }: { readonly from: string; readonly to: string }, batch: FirstBatch): void {
+    const attempt = this.#get(keyOf(from, batch));
+    if (attempt === undefined) return;
     this.#delete(keyOf(from, batch));
-    this.#set(keyOf(to, batch), refused, nowMs);
+    this.#set(keyOf(to, batch), attempt);
   }
 
-  #set(key: string, batch: RefusedBatch, nowMs: number): void {
-    const before = this.#get(key);
-    if (before !== undefined && nowMs - before.atMs <= HOLD_MS) {
-      if (before.producerEpoch > batch.producerEpoch) return;
-      if (before.producerEpoch === batch.producerEpoch && precedes(before, batch)) return;
-    }
+  #set(key: string, attempt: Attempt): void {
     this.#older.delete(key);
-    this.#newer.set(key, batch);
+    this.#newer.set(key, attempt);
     if (this.#newer.size < MAX_REFUSALS) return;
-    if (this.#older.size > 0) this.#forgottenMs = this.#olderMs;
     this.#older = this.#newer;
-    this.#olderMs = nowMs;
     this.#newer = new Map();
   }
 
-  #get(key: string): RefusedBatch | undefined {
-    return this.#newer.get(key) ?? this.#older.get(key);
+  /** Another leader may have written the refused batch. Once the log can have forgotten that, the refusal proves nothing. */
+  #get(key: string): Attempt | undefined {
+    const attempt = this.#newer.get(key) ?? this.#older.get(key);
+    if (attempt === undefined) return undefined;
+    const lastsMs = Math.min(IN_FLIGHT_MS, this.#producerIdExpirationMs());
+    if (this.#clock.monotonicMs() - attempt.atMs <= lastsMs) return attempt;
+    this.#delete(key);
+    return undefined;
   }
 
   #delete(key: string): void {
@@ -94,11 +103,11 @@ export class RefusedBatches {
 
 const keyOf = (partition: string, { producerId }: FirstBatch) => `${producerId} ${partition}`;
 
+const continues = (batch: FirstBatch, attempt: Attempt | undefined): boolean =>
+  attempt?.producerEpoch === batch.producerEpoch && precedes(attempt.last, batch.baseSequence);
+
 /** Sequence numbers start over after the largest, so the nearer half of the circle counts as later. */
-function precedes(
-  left: { readonly baseSequence: number },
-  right: { readonly baseSequence: number },
-): boolean {
-  const distance = (right.baseSequence - left.baseSequence) & SEQUENCE_MASK;
+function precedes(left: number, right: number): boolean {
+  const distance = (right - left) & SEQUENCE_MASK;
   return distance > 0 && distance < SEQUENCE_MASK / 2;
 }

@@ -95,7 +95,7 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     const { nodeId, clock, cluster, settings } = options;
     this.#options = options;
-    this.admission = new Admission(clock, cluster);
+    this.admission = new Admission(clock, () => settings().producerIdExpirationMs);
     this.leaderThrottle = new ReplicationThrottle({ clock, settings, side: 'leader' });
     this.#isrChangeSender = new IsrChangeSender(options);
     this.disputes = new Disputes({ ...options, changed: () => options.disputed?.() });
@@ -274,14 +274,14 @@ export class ReplicaManager {
   }
 
   /** Removes a replica that the metadata no longer has on this broker, and deletes its log. */
-  remove(identity: LogIdentity): void {
+  remove(identity: LogIdentity, { isMoved = false } = {}): void {
     const { topic, topicId, index } = identity;
     const partitions = this.#topics.get(topic);
     const partition = partitions?.get(index);
     if (partitions === undefined || partition === undefined || partition.topicId !== topicId) return;
     partitions.delete(index);
     if (partitions.size === 0) this.#topics.delete(topic);
-    partition.close(this.#deleted(partition));
+    partition.close(isMoved ? this.#moved(partition) : this.#deleted(partition));
     void this.#enqueue(partition.name, () => this.#delete(partition));
   }
 
@@ -298,7 +298,14 @@ export class ReplicaManager {
   }
 
   #deleted({ name }: Partition): Failure {
-    return new Failure(Errors.UNKNOWN_TOPIC_OR_PARTITION, `${name} was deleted, or moved to other brokers`);
+    return new Failure(Errors.UNKNOWN_TOPIC_OR_PARTITION, `${name} was deleted`);
+  }
+
+  #moved({ name }: Partition): Failure {
+    return new Failure(
+      Errors.NOT_LEADER_OR_FOLLOWER,
+      `${name} was moved to other brokers: refresh the metadata`,
+    );
   }
 
   /** The topic's settings changed. */

@@ -118,6 +118,14 @@ export class TestNode {
     await Promise.race([broker.runDatedTasks(), killed(process)]);
   }
 
+  /** Lets each producer without an open transaction continue with any sequence number. */
+  forgetProducers(): void {
+    const process = this.#process;
+    if (!isServing(process)) return;
+    for (const { log } of process.node.current.broker.parts.replicas.partitions())
+      log?.producerGate.forgetIdle();
+  }
+
   /** Ends the session of a group member. @returns false if this node does not coordinate it, or is killed meanwhile */
   async endSession(group: string, member: string): Promise<boolean> {
     const process = this.#process;

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Produce } from '../../src/messages/00_produce.ts';
+import { Fetch } from '../../src/messages/01_fetch.ts';
 import { AlterReplicaLogDirs } from '../../src/messages/34_alter_replica_log_dirs.ts';
 import { AlterPartitionReassignments } from '../../src/messages/45_alter_partition_reassignments.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { asNodeId, asPartitionIndex } from '../../src/model/ids.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
 import { ClusterWorld } from '../support/cluster_world.ts';
+import { ok } from '../support/log_world.ts';
 
 const TOPIC = 'events';
 const NODES = [1, 2, 3];
@@ -28,6 +30,12 @@ class MovingCluster extends ClusterWorld {
     return this.machine(1).broker!.image.topics.byName(TOPIC)!;
   }
 
+  get fetchRequest() {
+    const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
+    const topics = [{ topic: TOPIC, topicId: this.told.id, partitions }];
+    return { maxWaitMs: 10_000, minBytes: 1, topics, forgottenTopicsData: [] };
+  }
+
   /** Produces a record with acks=all, which must succeed. */
   async produce(): Promise<void> {
     const { id, partitions } = this.told;
@@ -43,7 +51,10 @@ class MovingCluster extends ClusterWorld {
 
   async reassign(replicas: readonly number[]): Promise<void> {
     const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, replicas: [...replicas] }] }];
-    const { responses } = await this.ask(1, AlterPartitionReassignments, { topics, timeoutMs: 10_000 });
+    const { responses } = await this.ask(replicas[0]!, AlterPartitionReassignments, {
+      topics,
+      timeoutMs: 10_000,
+    });
     assert.equal(responses[0]!.partitions[0]!.errorCode, Errors.NONE);
     await this.until(() => this.told.partitions[0]!.replicas.length === replicas.length);
   }
@@ -102,4 +113,43 @@ test('a broker that has missed the removal of its replica reports its directory 
   world.machine(3).resume();
   await world.until(() => world.told.partitions[0]!.isr.length === 3 && isReported());
   assert.equal(world.log(3), log);
+});
+
+test('a leader that loses its replica sends waiting consumers to the next leader', async () => {
+  const world = new MovingCluster({ combined: 3 });
+  await world.start();
+  await world.createTopic(1, TOPIC, { replicas: 3 });
+  await world.time.advance(1_000);
+  const { leader } = world.told.partitions[0]!;
+  const fetching = world.tryToAsk(leader, Fetch, world.fetchRequest);
+  await world.time.advance(100);
+  await world.reassign(NODES.filter(id => id !== leader));
+  const [answer] = ok(await world.time.run(fetching)).responses[0]!.partitions;
+  assert.equal(answer!.errorCode, Errors.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(answer!.currentLeader?.leaderId, world.told.partitions[0]!.leader);
+});
+
+test('a fetch learns the leader only together with its address', async () => {
+  const world = new MovingCluster({ combined: 3 });
+  await world.start();
+  await world.createTopic(1, TOPIC, { replicas: 3 });
+  await world.time.advance(1_000);
+  const { leader } = world.told.partitions[0]!;
+  const hintOf = async (maxVersion: number) => {
+    const other = NODES.find(id => id !== leader)!;
+    const { responses, nodeEndpoints } = await world.ask(other, Fetch, world.fetchRequest, { maxVersion });
+    return [
+      responses[0]!.partitions[0]!.currentLeader?.leaderId ?? -1,
+      nodeEndpoints.map(each => each.nodeId),
+    ];
+  };
+  await world.reassign([leader]);
+  assert.deepEqual(
+    [await hintOf(12), await hintOf(15), await hintOf(16)],
+    [
+      [-1, []],
+      [-1, []],
+      [leader, [leader]],
+    ],
+  );
 });

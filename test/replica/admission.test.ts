@@ -6,12 +6,12 @@ import { Failure, failed } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asNodeId, asProducerEpoch } from '../../src/model/ids.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
-import { nameById, STALE_CLIENT_MS } from '../../src/replica/admission.ts';
+import { nameById } from '../../src/replica/admission.ts';
 import type { Partition } from '../../src/replica/partition.ts';
 import type { PartitionState } from '../../src/replica/partition_state.ts';
 import type { ProduceOptions } from '../../src/replica/produce_queue.ts';
 import { Refusal } from '../../src/replica/refusal.ts';
-import { HOLD_MS, MAX_REFUSALS } from '../../src/replica/refused_batches.ts';
+import { IN_FLIGHT_MS, MAX_REFUSALS } from '../../src/replica/refused_batches.ts';
 import { from, markerOf, NOW } from '../support/log_world.ts';
 import {
   NODE,
@@ -25,7 +25,6 @@ const OTHER = asNodeId(2);
 const PRODUCER = 7n;
 const GAP = 'OUT_OF_ORDER_SEQUENCE_NUMBER';
 const BEHIND = 'behind_refused_batch';
-const MISSING = 'earlier_batch_missing';
 const IDLE_MS = 10_000;
 
 /** A leader of two replicas, which needs both. */
@@ -148,7 +147,7 @@ for (const [reason, sendFirst] of Object.entries(FIRST_BATCHES)) {
     const world = await Leader.start();
     world.forget();
     assert.equal(await sendFirst(world), reason);
-    assert.deepEqual(world.send(1, 2, 1, 0, 1, 2), [BEHIND, BEHIND, BEHIND, 'ok', 'ok', 'ok']);
+    assert.deepEqual(world.send(1, 2, 3, 0, 1, 2), [BEHIND, BEHIND, BEHIND, 'ok', 'ok', 'ok']);
     const counted = Object.fromEntries([...world.admission.counts].filter(([, count]) => count > 0));
     assert.deepEqual(counted, { ...(!(reason in Errors) && { [reason]: 1 }), [BEHIND]: 3 });
   });
@@ -204,60 +203,65 @@ test('only a final answer to the refused batch itself ends the wait for it', asy
   assert.deepEqual(world.send(1), ['ok']);
 });
 
-test('a batch that is never sent again holds the next one back for a minute, and for one more attempt', async () => {
+test('each attempt that is refused holds its later batches back', async () => {
   const world = await Leader.start();
-  world.forget();
+  for (let attempt = 0; attempt < 3; attempt++) {
+    world.refuse(0);
+    await world.time.advance(IN_FLIGHT_MS);
+    assert.deepEqual(world.send(1, 2), [BEHIND, BEHIND]);
+  }
+  assert.deepEqual(world.send(0, 1, 2), ['ok', 'ok', 'ok']);
+});
+
+test('a batch that its producer has given up costs the next batch one retry', async () => {
+  const world = await Leader.start();
   world.refuse(0);
-  await world.time.advance(HOLD_MS);
-  assert.deepEqual(world.send(1, 1), [BEHIND, BEHIND]);
-  await world.time.advance(1);
   assert.deepEqual(world.send(1, 2, 1, 2), [BEHIND, BEHIND, 'ok', 'ok']);
+  // Java's producer numbers its batches again when it learns of the gap.
+  world.refuse(3);
+  assert.deepEqual(world.send(4, 4), [BEHIND, GAP]);
 });
 
-test('a log that has forgotten no producer asks once for the batches before an unknown one', async () => {
+test('an attempt without the batch that was given up keeps its own order', async () => {
   const world = await Leader.start();
-  assert.deepEqual(world.send(5, 6, 5, 6), [MISSING, BEHIND, 'ok', 'ok']);
-  world.cluster.brokerCount = 1;
-  assert.equal(world.answer(producerBatch(from(8n, 5))), 'ok', 'no other broker can have refused them');
+  for (const sequence of [0, 1, 2, 1]) world.refuse(sequence);
+  assert.deepEqual(world.send(2, 1, 2), [BEHIND, 'ok', 'ok']);
 });
 
-test('a forgotten producer continues at once, except at a new leader', async () => {
+test('a producer that the log does not know continues at once, also at a new leader', async () => {
   const world = await Leader.start();
-  const continues = (sequence: number, ...answers: string[]) => {
-    assert.deepEqual(world.send(...answers.map(() => sequence)), answers);
-    assert.equal(world.log.expireProducers(), 1);
-  };
-  world.forget(PRODUCER);
-  continues(1, 'ok');
-  world.elect(NODE);
-  continues(2, 'ok');
-  world.elect(NODE, 2);
-  continues(3, MISSING, 'ok');
+  assert.deepEqual(world.send(5), ['ok']);
+  assert.equal(world.log.expireProducers(), 1);
   world.elect(OTHER);
   world.elect(NODE);
-  await world.time.advance(STALE_CLIENT_MS - 1);
-  continues(4, MISSING, 'ok');
-  await world.time.advance(1);
-  continues(5, 'ok');
+  assert.deepEqual(world.send(6), ['ok']);
 });
 
-test('a new leader asks once for the batch in a gap', async () => {
-  const world = await Leader.start();
-  assert.deepEqual(world.send(0), ['ok']);
-  world.elect(OTHER);
-  world.elect(NODE);
-  assert.deepEqual(world.send(2, 1, 2, 4, 4), [MISSING, 'ok', 'ok', MISSING, GAP]);
-});
+for (const expirationMs of [86_400_000, 3_000]) {
+  test(`an old refusal does not stop a producer that is forgotten after ${expirationMs} ms`, async () => {
+    const world = await Leader.start();
+    world.producerIdExpirationMs = expirationMs;
+    world.elect(OTHER);
+    assert.deepEqual(world.send(0), ['not_leader']);
+    await world.time.advance(Math.min(expirationMs, IN_FLIGHT_MS) + 1);
+    world.elect(NODE);
+    assert.deepEqual(world.send(1), ['ok']);
+  });
+}
 
-test('no batch overtakes a refused one that the broker had no room to remember', async () => {
+test('a broker remembers the latest refusals, and no more than its limit', async () => {
   const world = await Leader.start();
-  world.forget();
-  world.refuse(0);
   const refusal = new Refusal('not_leader', 'elsewhere');
   const batch = producerBatch(from(8n, 0));
-  for (let index = 0; index < 2 * MAX_REFUSALS; index++)
-    world.admission.answered(`other-${index}`, batch, refusal);
-  assert.deepEqual(world.send(1, 0, 1), [MISSING, 'ok', 'ok']);
+  const refuseOthers = (prefix: string, count: number) => {
+    for (let index = 0; index < count; index++)
+      world.admission.answered(`${prefix}-${index}`, batch, refusal);
+  };
+  world.refuse(0);
+  refuseOthers('some', MAX_REFUSALS);
+  assert.deepEqual(world.send(1), [BEHIND]);
+  refuseOthers('more', 2 * MAX_REFUSALS);
+  assert.deepEqual(world.send(2), ['ok']);
 });
 
 test('a full budget refuses only new producers of clients', async () => {

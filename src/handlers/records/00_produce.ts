@@ -326,12 +326,12 @@ function whenAllCommitted(
     const timer = clock.startTimer(Math.max(0, timeoutMs), () => {
       isOver = true;
       for (const each of waiting) {
-        if (!each.isSettled) each.failure = notEnoughReplicas(each.partition!) ?? timedOut(each, timeoutMs);
+        if (!each.isSettled) each.failure = timedOut(each, timeoutMs);
       }
       resolve();
     });
     for (const each of waiting) {
-      each.partition!.whenCommitted(each.endOffset!, failure => {
+      whenDecided(each, failure => {
         if (isOver) return;
         each.isSettled = true;
         each.failure = failure ?? notEnoughReplicas(each.partition!);
@@ -341,6 +341,17 @@ function whenAllCommitted(
         resolve();
       });
     }
+  });
+}
+
+/**
+ * Waits on while too few replicas are in sync, since a replica may return in time. The retry of a producer without idempotence
+ * would store the records twice.
+ */
+function whenDecided(produced: Produced, done: (failure: Failure | undefined) => void): void {
+  produced.partition!.whenCommitted(produced.endOffset!, failure => {
+    if (failure?.code === Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND) whenDecided(produced, done);
+    else done(failure);
   });
 }
 
