@@ -36,7 +36,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     name: 'a retry without idempotence',
     kinds: ['stored twice', 'stored out of order'],
     when: outcome => !isIdempotent(outcome) && (mayChangeLeaders(outcome) || isAt(outcome, NEW_LOGS)),
-    evidence: 'No broker can recognize or order batches without sequence numbers. Seeds 3 and 8',
+    evidence: 'No broker can recognize or order batches without sequence numbers. Seed 9',
   },
   {
     name: 'acks=1',
@@ -47,7 +47,8 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       outcome.brokers > 1 &&
       mayChangeLeaders(outcome) &&
       outcome.detail.includes('acknowledged at'),
-    evidence: 'The default of both. The next leader lacks the record, and gives its offset to another record',
+    evidence:
+      'The default of both. The next leader lacks the record, and gives its offset to another record. Seeds 1 and 9',
   },
   {
     name: 'concurrent sends have no order',
@@ -71,8 +72,8 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     name: 'a send gives up after a few retries',
     clients: ['kafkajs', 'platformatic', 'sarama', 'kafka-go'],
     kinds: ['send failed'],
-    when: outcome => outcome.isAfter !== true && isAt(outcome, BROKER_DOWN),
-    evidence: 'Their default retries last between 0.3 and 10 s. Seeds 4 and 12',
+    when: outcome => outcome.isAfter !== true && isAt(outcome, BROKER_DOWN, MOVES),
+    evidence: 'Their default retries last between 0.3 and 10 s. Seeds 1, 4 and 9',
   },
   {
     name: 'the delivery timeout is shorter than the outage',
@@ -90,20 +91,27 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       'They join their group again when they lose the coordinator, and drop the positions that it has not stored. Seeds 4 and 9',
   },
   {
+    name: 'a consumer leaves records uncommitted in a rebalance',
+    clients: ['platformatic', 'kafka-go'],
+    kinds: ['processed twice'],
+    when: ({ service }) => service.consumers > 1,
+    evidence: 'Seed 9',
+  },
+  {
     name: 'a consumer reports lost connections',
     clients: ['platformatic', 'franz-go', 'sarama', 'kafka-go'],
     kinds: ['consumer error'],
     when: outcome =>
       isAt(outcome, BROKER_DOWN) && /connection|EOF|broken pipe|program ended with 1/i.test(outcome.detail),
-    evidence: 'Seeds 3 and 4',
+    evidence: 'Seed 4',
   },
   {
     name: '@platformatic/kafka repeats a fetch at the former leader',
     clients: ['platformatic'],
     kinds: ['consumer error'],
-    when: outcome =>
-      mayChangeLeaders(outcome) && /not the current leader|program ended with 1/.test(outcome.detail),
-    evidence: 'Its stream ends if the partitions of a fetch get different leaders. Seed 9',
+    when: outcome => mayChangeLeaders(outcome) && /^fetch failed|program ended with 1/.test(outcome.detail),
+    evidence:
+      'Its stream ends if that broker is gone, or if the partitions of a fetch get different leaders. Seed 9',
   },
   {
     name: "franz-go keeps a deleted topic's id",
@@ -113,6 +121,13 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     evidence: 'By design, until the application calls PurgeTopicsFromClient. Seeds 1 and 4',
   },
   {
+    name: "librdkafka keeps a deleted topic's leaders",
+    clients: ['librdkafka'],
+    kinds: ['producer stands still'],
+    when: outcome => isAt(outcome, NEW_LOGS) && outcome.brokers > 1,
+    evidence: 'Seed 1',
+  },
+  {
     name: "sarama keeps a deleted topic's number of partitions",
     clients: ['sarama'],
     kinds: ['send failed'],
@@ -120,7 +135,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       isAt(outcome, NEW_LOGS) &&
       outcome.events.includes('more-partitions') &&
       outcome.detail.includes('does not exist'),
-    evidence: 'Seed 12',
+    evidence: 'It chooses a partition from its cached metadata, and retries only that partition',
   },
   {
     name: 'aborted records are delivered',
