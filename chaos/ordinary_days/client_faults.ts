@@ -102,8 +102,16 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     clients: ['platformatic', 'franz-go', 'sarama', 'kafka-go'],
     kinds: ['consumer error'],
     when: outcome =>
-      isAt(outcome, BROKER_DOWN) && /connection|EOF|broken pipe|program ended with 1/i.test(outcome.detail),
+      isAt(outcome, BROKER_DOWN) &&
+      /connection|EOF|broken pipe|i\/o timeout|program ended with [01]/i.test(outcome.detail),
     evidence: 'Seed 4',
+  },
+  {
+    name: 'kafka-go passes retriable errors on',
+    clients: ['kafka-go'],
+    kinds: ['consumer error'],
+    when: outcome => mayChangeLeaders(outcome) && /^\[(5|6|14|15|16)\]/.test(outcome.detail),
+    evidence: 'These are the errors about leaders and coordinators. Seeds 8 and 9',
   },
   {
     name: '@platformatic/kafka repeats a fetch at the former leader',
