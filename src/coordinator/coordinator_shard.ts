@@ -41,6 +41,8 @@ export interface CoordinatorResult<Response> {
 /** The place of a record in the log, and its producer: NO_PRODUCER_ID outside of transactions. */
 export interface RecordOrigin {
   readonly offset: Offset;
+  /** When the record's batch was written, in wall-clock milliseconds. */
+  readonly writtenMs: number;
   readonly producerId: ProducerId;
   readonly producerEpoch: ProducerEpoch;
 }

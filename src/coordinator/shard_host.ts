@@ -175,10 +175,11 @@ export class ShardHost<Shard extends CoordinatorShard> {
 
   #replayBatch(batch: RecordBatch, from: Offset): Failure | undefined {
     const { producerId, producerEpoch, isControl } = batch;
+    const writtenMs = Number(batch.maxTimestamp);
     return eachRecord(batch, MAX_COORDINATOR_BATCH_BYTES, record => {
       const { offset, key, value } = record;
       if (offset < from || key === null) return;
-      const origin = { offset, producerId, producerEpoch };
+      const origin = { offset, writtenMs, producerId, producerEpoch };
       if (!isControl) {
         this.#shard.replay({ key, value }, origin);
         return;
@@ -226,7 +227,8 @@ export class ShardHost<Shard extends CoordinatorShard> {
 
   #appendBatch(records: readonly CoordinatorRecord[], transaction?: TransactionOrigin): Failure | undefined {
     const { log, partition, clock, compression } = this.#options;
-    const timestamp = BigInt(clock.nowMs());
+    const writtenMs = clock.nowMs();
+    const timestamp = BigInt(writtenMs);
     const { producerId = NO_PRODUCER_ID, producerEpoch = NO_PRODUCER_EPOCH } = transaction ?? {};
     const batch = buildBatch(
       records.map(({ key, value }) => ({ timestamp, key, value })),
@@ -243,7 +245,7 @@ export class ShardHost<Shard extends CoordinatorShard> {
     if (failed(end)) return coordinatorFailure(end);
     let offset = asOffset(end - BigInt(records.length));
     for (const record of records) {
-      this.#shard.replay(record, { offset, producerId, producerEpoch });
+      this.#shard.replay(record, { offset, writtenMs, producerId, producerEpoch });
       offset = asOffset(offset + 1n);
     }
     this.#endOffset = end;
@@ -254,10 +256,12 @@ export class ShardHost<Shard extends CoordinatorShard> {
     if (this.#state !== 'active') return this.#unavailable();
     const { log, partition, clock } = this.#options;
     const { isCommit, producerEpoch, producerId, protocol } = end;
-    const marker = endMarker(end, clock.nowMs(), this.epoch);
+    const writtenMs = clock.nowMs();
+    const marker = endMarker(end, writtenMs, this.epoch);
     const next = log.append(partition, this.epoch, marker.buffer, { markerProtocol: protocol });
     if (failed(next)) return next;
-    this.#shard.replayTransactionEnd?.({ producerId, producerEpoch, offset: asOffset(next - 1n) }, isCommit);
+    const origin = { offset: asOffset(next - 1n), writtenMs, producerId, producerEpoch };
+    this.#shard.replayTransactionEnd?.(origin, isCommit);
     this.#endOffset = next;
     return await new Promise(resolve => this.#whenCommitted(resolve));
   }

@@ -136,10 +136,10 @@ export class GroupShard implements CoordinatorShard {
     }
     if (this.#isActive) this.#count(read);
     if ('share' in read) this.shares.replay(read.share);
-    else if ('streams' in read) this.streams.replay(read.streams);
+    else if ('streams' in read) this.streams.replay(read.streams, origin);
     else if (read.kind === 'offset') this.#replayOffset(read.key, read.value, origin);
     else if (read.kind === 'group') this.#replayGroup(read.group, read.value);
-    else if (read.kind !== 'unknown') this.#replayConsumers(read);
+    else if (read.kind !== 'unknown') this.#replayConsumers(read, origin);
   }
 
   #count(read: Exclude<ReturnType<typeof readRecord>, Failure>): void {
@@ -156,7 +156,7 @@ export class GroupShard implements CoordinatorShard {
     } else if (read.kind === 'epoch' && read.value !== undefined) rebalances.consumer++;
   }
 
-  #replayConsumers(record: ConsumerRecord): void {
+  #replayConsumers(record: ConsumerRecord, { writtenMs }: RecordOrigin): void {
     const { groups } = this.#context;
     const present = groups.get(record.groupId);
     if (record.kind === 'epoch' && record.value === undefined) {
@@ -164,7 +164,7 @@ export class GroupShard implements CoordinatorShard {
       return;
     }
     if (present instanceof ConsumerGroup) {
-      present.replay(record);
+      present.replay(record, writtenMs);
       const isRemoval = record.kind === 'member' && record.value === undefined;
       if (isRemoval && this.#isActive) this.#context.sessions.end(present.id, record.memberId);
       return;
@@ -173,7 +173,7 @@ export class GroupShard implements CoordinatorShard {
     if (record.value === undefined) return;
     // The group was of another kind before, or only its offsets are replayed.
     const group = new ConsumerGroup(record.groupId);
-    group.replay(record);
+    group.replay(record, writtenMs);
     groups.set(group.id, group);
   }
 
@@ -193,8 +193,7 @@ export class GroupShard implements CoordinatorShard {
 
   /** Adds a group without members, which only stores offsets. */
   #addGroupOfOffsets(id: string): void {
-    const group = new ClassicGroup({ id, state: 'Empty', stateTimestampMs: this.#context.clock.nowMs() });
-    this.#context.groups.set(id, group);
+    this.#context.groups.set(id, new ClassicGroup({ id, state: 'Empty', stateTimestampMs: undefined }));
   }
 
   #replayGroup(id: string, value: GroupMetadataValue | undefined): void {

@@ -134,7 +134,10 @@ test('a sweep keeps the offset that a transaction commits for a new topic of the
   undelete(world, TOPIC_ID, 'old');
   await world.settle();
   assert.deepEqual([await world.committed(), await world.committed('old')], [-1, 7]);
-  world.coordinator.shards[0]!.replayTransactionEnd({ ...producer, offset: world.log.end }, true);
+  world.coordinator.shards[0]!.replayTransactionEnd(
+    { ...producer, offset: world.log.end, writtenMs: 0 },
+    true,
+  );
   assert.equal(await world.committed(), 42);
 });
 

@@ -25,7 +25,12 @@ import { TransactionShard } from '../../src/transaction/transaction_shard.ts';
 import { assertTransition } from '../../src/transaction/transitions.ts';
 
 const ID = 'payments';
-const ORIGIN = { offset: asOffset(0n), producerId: NO_PRODUCER_ID, producerEpoch: NO_PRODUCER_EPOCH };
+const ORIGIN = {
+  writtenMs: 0,
+  offset: asOffset(0n),
+  producerId: NO_PRODUCER_ID,
+  producerEpoch: NO_PRODUCER_EPOCH,
+};
 const OPEN: Transaction = {
   producerId: asProducerId(7n),
   producerEpoch: asProducerEpoch(3),

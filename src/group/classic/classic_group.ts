@@ -34,7 +34,7 @@ interface ClassicGroupOptions {
   readonly protocolType?: string;
   readonly protocolName?: string;
   readonly leaderId?: string;
-  /** Undefined if the group's record does not have it. */
+  /** Undefined if the group has no record, or its record does not have it. */
   readonly stateTimestampMs: number | undefined;
   /** See `ClassicGroup.isUnassigned`. */
   readonly isUnassigned?: boolean;

@@ -11,7 +11,6 @@ interface GroupFacts {
   readonly state: ClassicState;
   readonly generation: number;
   readonly isEmpty: boolean;
-  readonly protocolType: string | undefined;
   readonly stateTimestampMs: number | undefined;
   readonly knowsSubscriptions: boolean;
   checkMember(memberId: string, instanceId: string | null): ErrorCode;
@@ -65,11 +64,10 @@ const refuse = (groupId: string, code: ErrorCode, why: string) =>
   new Failure(code, `Cannot commit offsets of group ${groupId}: ${why}`);
 
 /**
- * The start of an offset's retention time. It is the time when the group became empty; or the time of the commit, if the
- * group has never had members, or is stable and does not subscribe to the topic. Undefined if the offset can't expire now.
+ * The start of an offset's retention time. It is the time when the group became empty, or that of a later commit. In a
+ * stable group that does not subscribe to the topic, it is the time of the commit. Undefined if the offset can't expire now.
  */
 export function retainedSinceMs(group: GroupFacts, { commitTimestampMs }: StoredOffset): number | undefined {
-  if (group.protocolType === undefined) return commitTimestampMs;
-  if (group.isEmpty) return group.stateTimestampMs ?? commitTimestampMs;
+  if (group.isEmpty) return Math.max(group.stateTimestampMs ?? 0, commitTimestampMs);
   return group.state === 'Stable' && group.knowsSubscriptions ? commitTimestampMs : undefined;
 }

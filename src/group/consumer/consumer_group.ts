@@ -60,6 +60,8 @@ export class ConsumerGroup implements Group {
   #epoch: GroupEpoch = { epoch: FIRST_EPOCH, topicsHash: 0n };
   /** The lowest epoch that fits the other records: a new assignment needs a higher one if the group's own is lost. */
   #leastEpoch = FIRST_EPOCH;
+  /** When the epoch was last written, in wall-clock milliseconds. In an empty group, the last member left then. */
+  #epochWrittenMs = 0;
   #target: TargetEpoch = { epoch: FIRST_EPOCH, assignedMs: 0 };
   readonly #members = new Map<string, ConsumerMember>();
   /** Each member's part of the target assignment. May have members whose other records are not replayed yet. */
@@ -215,10 +217,12 @@ export class ConsumerGroup implements Group {
   }
 
   /** Applies a record of the group. Must accept any order, since compaction removes records. */
-  replay(record: ConsumerRecord): void {
+  replay(record: ConsumerRecord, writtenMs: number): void {
     switch (record.kind) {
       case 'epoch':
-        if (record.value !== undefined) this.#epoch = record.value;
+        if (record.value === undefined) break;
+        this.#epoch = record.value;
+        this.#epochWrittenMs = writtenMs;
         break;
       case 'target epoch':
         if (record.value === undefined) break;
@@ -333,7 +337,11 @@ export class ConsumerGroup implements Group {
     return undefined;
   }
 
-  retainedSinceMs({ commitTimestampMs }: StoredOffset): number {
+  retainedSinceMs({ commitTimestampMs }: StoredOffset): number | undefined {
+    if (this.isEmpty) return Math.max(this.#epochWrittenMs, commitTimestampMs);
+    // A regular expression that is not resolved yet may match the offset's topic.
+    for (const regex of this.#regexMembers.keys())
+      if (regex !== '' && !this.#regexes.has(regex)) return undefined;
     return commitTimestampMs;
   }
 

@@ -46,7 +46,7 @@ interface MovedMember {
  * @returns GROUP_ID_NOT_FOUND if the group must stay a classic one
  */
 export function upgrade(
-  { settings, topics }: Pick<GroupContext, 'settings' | 'topics'>,
+  { clock, settings, topics }: Pick<GroupContext, 'clock' | 'settings' | 'topics'>,
   classic: ClassicGroup,
 ): Upgraded | Failure {
   const refuse = (why: string) =>
@@ -74,7 +74,7 @@ export function upgrade(
   for (const record of records) {
     const read = readConsumerRecord(record);
     assert(read !== undefined && !failed(read), 'a record of a consumer group cannot be read');
-    group.replay(read);
+    group.replay(read, clock.nowMs());
   }
   return { group, records: [...classic.tombstones(), ...records] };
 }

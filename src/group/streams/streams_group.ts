@@ -55,6 +55,8 @@ export class StreamsGroup implements Group {
     validatedTopologyEpoch: NOT_VALIDATED,
     assignmentSettings: new Map(),
   };
+  /** When the epoch was last written, in wall-clock milliseconds. In an empty group, the last member left then. */
+  #epochWrittenMs = 0;
   #target: TargetEpoch = { epoch: FIRST_EPOCH, assignedMs: 0 };
   #topology: Topology | undefined;
   /** By topic: the subtopology that reads it. */
@@ -165,11 +167,13 @@ export class StreamsGroup implements Group {
   }
 
   /** Applies a record of the group. Must accept any order, since compaction removes records. */
-  replay(record: StreamsRecord): void {
+  replay(record: StreamsRecord, writtenMs: number): void {
     this.#state = undefined;
     switch (record.kind) {
       case 'epoch':
-        if (record.value !== undefined) this.#epoch = record.value;
+        if (record.value === undefined) break;
+        this.#epoch = record.value;
+        this.#epochWrittenMs = writtenMs;
         break;
       case 'topology':
         this.#replaceTopology(record.value);
@@ -311,7 +315,7 @@ export class StreamsGroup implements Group {
   }
 
   retainedSinceMs({ commitTimestampMs }: StoredOffset): number {
-    return commitTimestampMs;
+    return this.isEmpty ? Math.max(this.#epochWrittenMs, commitTimestampMs) : commitTimestampMs;
   }
 
   tombstones(): CoordinatorRecord[] {

@@ -1,3 +1,4 @@
+import type { RecordOrigin } from '../../coordinator/coordinator_shard.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { GroupContext } from '../group_context.ts';
 import { groupNotFound, otherType } from '../group_failures.ts';
@@ -19,12 +20,12 @@ export class StreamsShard {
     this.heartbeat = new StreamsHeartbeat(context, this.#members);
   }
 
-  replay(record: StreamsRecord): void {
+  replay(record: StreamsRecord, { writtenMs }: RecordOrigin): void {
     const { groups, sessions } = this.#context;
     const present = groups.get(record.groupId);
     if (present instanceof StreamsGroup) {
       if (record.kind === 'epoch' && record.value === undefined) groups.delete(record.groupId);
-      else present.replay(record);
+      else present.replay(record, writtenMs);
       if (record.kind === 'member' && record.value === undefined) {
         sessions.end(record.groupId, record.memberId);
       }
@@ -34,7 +35,7 @@ export class StreamsShard {
     if (record.value === undefined) return;
     // The group was of another kind before, or only its offsets are replayed.
     const group = new StreamsGroup(record.groupId);
-    group.replay(record);
+    group.replay(record, writtenMs);
     groups.set(group.id, group);
   }
 
