@@ -6,6 +6,17 @@ export function groupNotFound(groupId: string): Failure {
   return new Failure(Errors.GROUP_ID_NOT_FOUND, `Group ${groupId} does not exist`);
 }
 
+/**
+ * The error for a member whose group has expired, was deleted, or is of another type by now. The member joins again, whereas
+ * clients take GROUP_ID_NOT_FOUND as final.
+ */
+export function groupGone(groupId: string, memberId: string): Failure {
+  return new Failure(
+    Errors.UNKNOWN_MEMBER_ID,
+    `${memberId} is not a member of group ${groupId}: join it again`,
+  );
+}
+
 /** The error if a request is for groups of another type. Kafka's tools then ask for a description of the other type. */
 export function otherType({ id, type }: Group, wanted: GroupType): Failure {
   return new Failure(Errors.GROUP_ID_NOT_FOUND, `Group ${id} is a ${type} group, not a ${wanted} group`);

@@ -156,7 +156,7 @@ export class ConsumerMember implements Membership {
   }
 
   #isExpelled({ code }: Failure): boolean {
-    // An empty group without offsets expires. A join gets the same error only from a group of another type, which is final.
+    // Kafka and release 0.3.0 answer so if the group has expired. A join gets it only from a group of another type, which is final.
     return EXPELLED.has(code) || (code === Errors.GROUP_ID_NOT_FOUND && this.#epoch !== JOIN);
   }
 

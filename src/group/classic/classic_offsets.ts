@@ -1,7 +1,7 @@
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure } from '../../model/failure.ts';
 import type { OffsetCommit } from '../group.ts';
-import { groupNotFound } from '../group_failures.ts';
+import { groupGone } from '../group_failures.ts';
 import type { StoredOffset } from '../offsets/stored_offset.ts';
 import type { ClassicState } from './classic_state.ts';
 
@@ -16,7 +16,7 @@ interface GroupFacts {
   checkMember(memberId: string, instanceId: string | null): ErrorCode;
 }
 
-/** The first versions in which an unknown group is an error of its own (KIP-848). */
+/** The first versions that know member epochs (KIP-848). Kafka answers GROUP_ID_NOT_FOUND from them on. */
 const FIRST_COMMIT_WITH_GROUP_ERRORS = 9;
 const FIRST_TRANSACTION_WITH_GROUP_ERRORS = 6;
 
@@ -26,7 +26,7 @@ export function checkCommitWithoutGroup(groupId: string, commit: OffsetCommit): 
   // A consumer that assigns its partitions itself. It may still name the instance that is configured.
   if (generation < 0) return undefined;
   const firstVersion = isTransactional ? FIRST_TRANSACTION_WITH_GROUP_ERRORS : FIRST_COMMIT_WITH_GROUP_ERRORS;
-  if (apiVersion >= firstVersion) return groupNotFound(groupId);
+  if (apiVersion >= firstVersion) return groupGone(groupId, commit.memberId);
   return refuse(groupId, Errors.ILLEGAL_GENERATION, 'the group does not exist');
 }
 

@@ -11,7 +11,7 @@ import { assignmentOf, hasPartition, isSameAssignment, topicPartitionsOf } from 
 import { ClassicGroup } from '../classic/classic_group.ts';
 import type { ConsumerClient, GroupClient } from '../group_client.ts';
 import type { GroupContext } from '../group_context.ts';
-import { groupFull, groupNotFound } from '../group_failures.ts';
+import { groupFull, groupGone } from '../group_failures.ts';
 import { heartbeatIntervalMs } from '../heartbeat_interval.ts';
 import { NOTHING_HELD, withoutEpochs } from '../held_partitions.ts';
 import { randomUuidText } from '../member_id.ts';
@@ -102,15 +102,10 @@ export class ConsumerHeartbeat {
     );
   }
 
-  #groupFor({ groupId, memberEpoch }: ConsumerGroupHeartbeatRequest): Found | Failure {
+  #groupFor({ groupId, memberEpoch, memberId }: ConsumerGroupHeartbeatRequest): Found | Failure {
     const group = this.#context.groups.get(groupId);
     if (group instanceof ConsumerGroup) return { group, conversion: [] };
-    if (memberEpoch !== JOIN) {
-      // The group was converted while this client was away. It may join again, which would end it after other errors.
-      return group instanceof ClassicGroup && memberEpoch > JOIN
-        ? new Failure(Errors.UNKNOWN_MEMBER_ID, `Group ${groupId} has become a classic group: join it again`)
-        : groupNotFound(groupId);
-    }
+    if (memberEpoch !== JOIN) return groupGone(groupId, memberId);
     const removal = group === undefined ? [] : giveWay(group, 'consumer');
     if (removal !== undefined) return { group: new ConsumerGroup(groupId), conversion: removal };
     if (group instanceof ClassicGroup) {

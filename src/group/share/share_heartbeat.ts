@@ -10,7 +10,7 @@ import type { MessageInput } from '../../protocol/schema.ts';
 import { isSameAssignment, topicPartitionsOf } from '../assignment.ts';
 import type { GroupClient } from '../group_client.ts';
 import type { GroupContext } from '../group_context.ts';
-import { groupFull, groupNotFound, otherType } from '../group_failures.ts';
+import { groupFull, groupGone, otherType } from '../group_failures.ts';
 import { heartbeatIntervalMs } from '../heartbeat_interval.ts';
 import { ShareGroup } from './share_group.ts';
 import type { MemberFacts, ShareMember } from './share_member.ts';
@@ -76,12 +76,12 @@ export class ShareHeartbeat {
     };
   }
 
-  #groupFor({ groupId, memberEpoch }: ShareGroupHeartbeatRequest): ShareGroup | Failure {
+  #groupFor({ groupId, memberEpoch, memberId }: ShareGroupHeartbeatRequest): ShareGroup | Failure {
     const group = this.#context.groups.get(groupId);
     if (group instanceof ShareGroup) return group;
+    if (memberEpoch !== JOIN) return groupGone(groupId, memberId);
     // As in Kafka, a group of another type does not become a share group, not even an empty one.
-    if (group !== undefined) return otherType(group, 'share');
-    return memberEpoch === JOIN ? new ShareGroup(groupId) : groupNotFound(groupId);
+    return group === undefined ? new ShareGroup(groupId) : otherType(group, 'share');
   }
 
   /** @returns the member that joins again, or undefined if it is new */

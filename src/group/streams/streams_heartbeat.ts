@@ -10,7 +10,7 @@ import type { MessageInput } from '../../protocol/schema.ts';
 import { type Assignment, hasPartition } from '../assignment.ts';
 import type { GroupClient } from '../group_client.ts';
 import type { GroupContext } from '../group_context.ts';
-import { groupFull, groupNotFound, otherType } from '../group_failures.ts';
+import { groupFull, groupGone, otherType } from '../group_failures.ts';
 import { heartbeatIntervalMs } from '../heartbeat_interval.ts';
 import { withoutEpochs } from '../held_partitions.ts';
 import { AWAY } from '../member_state.ts';
@@ -64,15 +64,12 @@ export class StreamsHeartbeat {
     return failed(result) ? result : { ...result, records: [...conversion, ...result.records] };
   }
 
-  #groupFor({ groupId, memberEpoch }: StreamsGroupHeartbeatRequest) {
+  #groupFor({ groupId, memberEpoch, memberId }: StreamsGroupHeartbeatRequest) {
     const group = this.#context.groups.get(groupId);
     if (group instanceof StreamsGroup) return { group, conversion: [] };
-    if (group === undefined) {
-      return memberEpoch === JOIN
-        ? { group: new StreamsGroup(groupId), conversion: [] }
-        : groupNotFound(groupId);
-    }
-    const conversion = memberEpoch === JOIN ? giveWay(group, 'streams') : undefined;
+    if (memberEpoch !== JOIN) return groupGone(groupId, memberId);
+    if (group === undefined) return { group: new StreamsGroup(groupId), conversion: [] };
+    const conversion = giveWay(group, 'streams');
     if (conversion === undefined) return otherType(group, 'streams');
     return { group: new StreamsGroup(groupId), conversion };
   }

@@ -229,7 +229,8 @@ test('an empty classic group becomes a streams group and back, with its offsets'
   await client.leave();
   await world.stable({});
   assert.equal(await world.committed(), 42);
-  assert.equal(await client.send(), 'GROUP_ID_NOT_FOUND');
+  assert.equal(await client.send(), 'UNKNOWN_MEMBER_ID');
+  assert.equal(await new StreamsClient(world, { id: 'b' }).send(), 'GROUP_ID_NOT_FOUND');
   await world.restart();
   assert.equal(await world.state(), 'Stable');
 });
@@ -263,7 +264,7 @@ test('requests that can not be right are refused', async () => {
   assert.equal(await refused({ activeTasks: [{ subtopologyId: '0', partitions: [1] }] }), 'INVALID_REQUEST');
   const tooMany = { subtopologyId: '0', partitions: Array.from({ length: 20_001 }, (_, at) => at) };
   assert.equal(await refused({ memberEpoch: 1, topology: null, activeTasks: [tooMany] }), 'INVALID_REQUEST');
-  assert.equal(await refused({ memberEpoch: 1, topology: null }), 'GROUP_ID_NOT_FOUND');
+  assert.equal(await refused({ memberEpoch: 1, topology: null }), 'UNKNOWN_MEMBER_ID');
   const topologies = [
     [subtopology('0', { sourceTopics: ['events'], stateChangelogTopics: [topicInfo('state', 3)] })],
     [subtopology('0', { sourceTopics: ['events'], repartitionSourceTopics: [topicInfo('unwritten')] })],
