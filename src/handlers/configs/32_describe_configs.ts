@@ -1,3 +1,4 @@
+import { defaultReplicationFactor } from '../../controller/topics/topic_defaults.ts';
 import type { DescribeConfigs, DescribeConfigsRequest } from '../../messages/32_describe_configs.ts';
 import { type ErrorCode, Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
@@ -5,6 +6,7 @@ import { topicNameProblem } from '../../model/topic_name.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { ConfigResourceType, checkResource } from '../../settings/config_resource.ts';
 import {
+  ConfigSource,
   type DescribedConfig,
   type DescribeOptions,
   describeBroker,
@@ -47,6 +49,14 @@ export function handleDescribeConfigs(
   return { throttleTimeMs: 0, results };
 }
 
+/** Unless it is set, `default.replication.factor` follows the size of the cluster. Programs create topics with it. */
+function withFactorInUse(config: DescribedConfig, factor: number): DescribedConfig {
+  if (config.name !== 'default.replication.factor' || config.configSource !== ConfigSource.DEFAULT)
+    return config;
+  const value = String(factor);
+  return { ...config, value, synonyms: config.synonyms.map(synonym => ({ ...synonym, value })) };
+}
+
 function describe(
   type: number,
   name: string,
@@ -68,7 +78,10 @@ function describe(
     }
     case ConfigResourceType.BROKER:
       if (name === '') return describeCluster(node, options);
-      if (Number(name) === nodeId) return describeBroker(node, options);
+      if (Number(name) === nodeId) {
+        const factor = defaultReplicationFactor({ image, node, settings: node.current });
+        return describeBroker(node, options).map(config => withFactorInUse(config, factor));
+      }
       return new Failure(
         Errors.INVALID_REQUEST,
         `Broker ${nodeId} does not know the settings of broker ${name}: ask broker ${name}`,
