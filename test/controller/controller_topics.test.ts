@@ -327,6 +327,20 @@ test('partitions are added', async () => {
   );
 });
 
+test('no partitions are added to the topic of a coordinator', async () => {
+  const harness = await three();
+  for (const name of ['__consumer_offsets', '__transaction_state', '__share_group_state']) {
+    await harness.createTopics([{ name, numPartitions: 2 }]);
+    for (const validateOnly of [true, false]) {
+      const input = { topics: [{ name, count: 3, assignments: null }], timeoutMs: 1000, validateOnly };
+      const answer = await harness.controller.createPartitions(request(CreatePartitionsRequest, input));
+      const { results } = answered(CreatePartitionsResponse, answer);
+      assert.equal(nameOf(results[0]?.errorCode), 'POLICY_VIOLATION', name);
+    }
+    assert.equal(harness.topic(name).partitions.length, 2);
+  }
+});
+
 test('no partitions are added with validateOnly, or for a topic that is named twice', async () => {
   const harness = await three();
   await harness.createTopics([{ name: 'a' }]);

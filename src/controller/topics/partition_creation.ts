@@ -1,3 +1,4 @@
+import { coordinatorKindOf } from '../../coordinator/coordinator_kinds.ts';
 import type {
   CreatePartitionsRequest,
   CreatePartitionsResponse,
@@ -63,6 +64,14 @@ function checkNotMirrored({ image }: ControllerContext, name: string): Failure |
   );
 }
 
+function protectCoordinator(name: string): Failure | undefined {
+  if (coordinatorKindOf(name) === undefined) return undefined;
+  return new Failure(
+    Errors.POLICY_VIOLATION,
+    `Cannot add partitions to ${name}: coordinators find their state by the number of partitions, and would lose most of it. To spread the load, reassign the partitions that it has`,
+  );
+}
+
 export function addPartitions(
   context: ControllerContext,
   request: TopicRequest,
@@ -72,7 +81,8 @@ export function addPartitions(
   if (topic === undefined) {
     return new Failure(Errors.UNKNOWN_TOPIC_OR_PARTITION, `There is no topic ${request.name}`);
   }
-  const needed = protectCatalog(context.image, topic.name, 'add partitions to');
+  const needed =
+    protectCoordinator(topic.name) ?? protectCatalog(context.image, topic.name, 'add partitions to');
   if (needed !== undefined) return needed;
   const existing = topic.partitions.length;
   if (request.count <= existing) {
