@@ -1,4 +1,4 @@
-import { isInternalTopic } from '../model/topic_name.ts';
+import { GROUP_OFFSETS_TOPIC, isInternalTopic } from '../model/topic_name.ts';
 import type { BrokerSettings } from '../settings/broker_settings.ts';
 import { findIncapableNode } from './capabilities.ts';
 import type { MetadataImage } from './image/metadata_image.ts';
@@ -16,6 +16,11 @@ export function allowsSupplements({ cluster }: MetadataImage): boolean {
 /** The time for which the trash keeps what is deleted now; 0 if it keeps nothing. */
 export function trashRetentionMs(image: MetadataImage, settings: BrokerSettings): number {
   return findBrokerWithoutTrash(image) === undefined ? settings.trashRetentionMs : 0;
+}
+
+/** Whether a deleted topic goes to the trash. Of the coordinators' state, only committed offsets stay valid. */
+export function keepsTopic(topic: string): boolean {
+  return !isInternalTopic(topic) || topic === GROUP_OFFSETS_TOPIC;
 }
 
 /** Whether the deleted ranges of a topic go to the trash. Kafka Streams trims its repartition topics all the time. */

@@ -2,6 +2,8 @@ const MAX_TOPIC_NAME_LENGTH = 249;
 const LEGAL_TOPIC_NAME = /^[a-zA-Z0-9._-]+$/;
 
 export const GROUP_OFFSETS_TOPIC = '__consumer_offsets';
+/** The ordinary topic that a deleted `__consumer_offsets` is while its offsets are read. */
+export const UNDELETED_OFFSETS_TOPIC = '__consumer_offsets-restored';
 export const TRANSACTION_STATE_TOPIC = '__transaction_state';
 export const SHARE_STATE_TOPIC = '__share_group_state';
 /** The catalog of tiered storage. As in Kafka, it does not count as internal: brokers are its clients. */

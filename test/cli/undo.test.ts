@@ -33,6 +33,22 @@ test('a deleted topic is listed and undeleted, past an empty one of the same nam
   assert.equal((await odradek('consume orders -e')).stdout, 'a\nb\n');
 });
 
+test('a deleted __consumer_offsets gives groups their offsets back, and names those that it does not', async () => {
+  await odradek('produce billed --value a --value b');
+  for (const group of ['lacks', 'moved']) await odradek(`group seek ${group} -t billed --to 1 --execute`);
+  await odradek('topic delete __consumer_offsets');
+  await odradek('group seek moved -t billed --to 2 --execute');
+  const { code, stderr, stdout } = await odradek('topic restore __consumer_offsets');
+  assert.equal(code, 0, stderr);
+  assert.match(
+    stdout,
+    /^Restored 1 offset of 1 group\..*\nmoved +billed +0 +1 +the group keeps its offset 2\n$/s,
+  );
+  assert.match(stderr, /may have skipped records/);
+  assert.match((await odradek('group describe lacks')).stdout, /billed +0 +1 +2 +1/);
+  assert.doesNotMatch((await odradek('topic list --internal')).stdout, /restored/);
+});
+
 test('a purge names what it erases', async () => {
   await odradek('topic trash --purge --all');
   await odradek('topic create a b c');

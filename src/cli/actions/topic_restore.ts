@@ -2,10 +2,13 @@ import { type UndeletedTopic, undeleteTopic } from '../../client/admin/trash.ts'
 import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
+import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
 import { HintedFailure } from '../error_hints.ts';
 import { table, text } from '../output/blocks.ts';
 import { formatTime } from '../output/units.ts';
 import type { Action } from '../run_action.ts';
+import { undeleteOffsets } from '../undelete_offsets.ts';
+import { showUndeletedOffsets } from './offsets_restore.ts';
 
 interface Options {
   readonly as?: string;
@@ -28,6 +31,11 @@ export const topicRestore: Action<[name: string], Options> = async (
 ) => {
   const client = await context.connect();
   if (failed(client)) return client;
+  if (name === GROUP_OFFSETS_TOPIC && (as ?? name) === name) {
+    const offsets = await undeleteOffsets(client, { id, allowsIncomplete: allowIncomplete });
+    if (failed(offsets)) return new HintedFailure(offsets, HINTS.get(offsets.code));
+    return await showUndeletedOffsets(context, offsets);
+  }
   const undeleted = await undeleteTopic(client, { topic: name, id, as, allowsIncomplete: allowIncomplete });
   if (failed(undeleted)) return new HintedFailure(undeleted, HINTS.get(undeleted.code));
   const { item, partitions, topic } = undeleted;

@@ -17,27 +17,39 @@ export async function readCommitted(
   partitions: readonly TopicPartition[],
   timeoutMs = client.timeouts.apiTimeoutMs,
 ): Promise<ConsumedRecord[] | Failure> {
+  const read: ConsumedRecord[] = [];
+  for await (const records of pollCommitted(client, partitions, timeoutMs)) {
+    if (failed(records)) return records;
+    read.push(...records);
+  }
+  return read;
+}
+
+/** Like {@link readCommitted} for partitions of any size: yields some records at a time. A failure comes last. */
+export async function* pollCommitted(
+  client: ClusterClient,
+  partitions: readonly TopicPartition[],
+  timeoutMs: number,
+): AsyncGenerator<ConsumedRecord[] | Failure, void> {
   const deadline = new Deadline(client.ports.clock, timeoutMs);
   const bounds = await findLogBounds(client, partitions, { isolationLevel: 'read_uncommitted', timeoutMs });
   const consumer = new Consumer(client, { isolationLevel: 'read_committed', offsetReset: 'none' });
   consumer.assign(partitions.map(target => ({ start: 'earliest', ...target })));
-  const read: ConsumedRecord[] = [];
   try {
     for (const target of partitions) {
       const found = bounds.get(partitionKey(target))!;
-      if (failed(found)) return found;
+      if (failed(found)) return yield found;
       while ((consumer.position(target) ?? 0n) < found.latest) {
         if (deadline.isOver)
-          return new Failure(
+          return yield new Failure(
             Errors.REQUEST_TIMED_OUT,
             `${partitionKey(target)} could not be read to its end`,
           );
         const records = await consumer.poll({ timeoutMs: POLL_MS });
-        if (failed(records)) return records;
-        read.push(...records);
+        yield records;
+        if (failed(records)) return;
       }
     }
-    return read;
   } finally {
     consumer.close();
   }

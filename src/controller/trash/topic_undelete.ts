@@ -15,7 +15,7 @@ import { Failure } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
 import { asLeaderEpoch, asNodeId, asPartitionIndex, asUuid, type NodeId } from '../../model/ids.ts';
 import { machineOf } from '../../model/machines.ts';
-import { isInternalTopic } from '../../model/topic_name.ts';
+import { GROUP_OFFSETS_TOPIC, isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
 import {
   encodeImportStatus,
@@ -88,7 +88,11 @@ function checkTarget(context: ControllerContext, target: string): Failure | unde
   const tooOld = findBrokerWithoutTrash(context.image);
   if (tooOld !== undefined) return new Failure(Errors.UNSUPPORTED_VERSION, tooOld);
   if (!isInternalTopic(target)) return checkNewName(context, target);
-  return new Failure(Errors.INVALID_TOPIC_EXCEPTION, `${target} is the name of an internal topic`);
+  const advice =
+    target === GROUP_OFFSETS_TOPIC
+      ? `. "odradek topic restore ${target}" gives groups their deleted offsets`
+      : '';
+  return new Failure(Errors.INVALID_TOPIC_EXCEPTION, `${target} is the name of an internal topic${advice}`);
 }
 
 /** Creates the new topic on the best copies. */

@@ -14,10 +14,10 @@ import {
   allowsSupplements,
   findBrokerWithoutTrash,
   keepsRangesOf,
+  keepsTopic,
   trashRetentionMs,
 } from '../../metadata/trash_rules.ts';
 import { asNodeId } from '../../model/ids.ts';
-import { isInternalTopic } from '../../model/topic_name.ts';
 import { randomUuid, ZERO_UUID } from '../../model/uuid.ts';
 import { applyChanges, type ConfigChange } from '../../settings/config_changes.ts';
 import { type ConfigResource, ConfigResourceType } from '../../settings/config_resource.ts';
@@ -74,7 +74,7 @@ export class TrashChanges {
 
   /** Puts a deleted topic into the trash. @returns undefined if the trash does not take it */
   keepTopic(topic: TopicImage): MetadataRecord[] | undefined {
-    if (!this.#isOn || isInternalTopic(topic.name)) return undefined;
+    if (!this.#isOn || !keepsTopic(topic.name)) return undefined;
     const partitions = topic.partitions.map(({ replicas, isr, elr }, index) => ({
       index,
       replicas: [...replicas],

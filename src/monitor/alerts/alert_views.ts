@@ -9,6 +9,7 @@ import { backupView, isInBackup } from './backup_rules.ts';
 import { certificateViews, refusedCertificates, type SecuredListener } from './certificate_views.ts';
 import type { ClusterAlertView, JudgedGroups } from './cluster_rules.ts';
 import { damagedReplicas } from './damage_rules.ts';
+import { findDeletedOffsets } from './deleted_offsets.ts';
 import type { HangingTransactions } from './hanging_transactions.ts';
 import { machineView } from './machine_rules.ts';
 import type { NodeAlertView, SinkView } from './node_rules.ts';
@@ -42,6 +43,7 @@ export function clusterAlertView(
     judgement,
     uncleanElections: watch.recentUncleanElections.subjects(),
     healingObstacle: parts.controller?.healingObstacle,
+    deletedOffsets: findDeletedOffsets(parts.metadata.image, clock.nowMs()),
     isrChanges: watch.recentIsrChanges.subjects(),
     controllerChanges: watch.recentControllerChanges.subjects(),
     groups,

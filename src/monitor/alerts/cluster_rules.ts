@@ -48,6 +48,8 @@ export interface ClusterAlertView extends BackedUpTopics {
   readonly isrChanges: readonly string[];
   /** New leaders of the quorum in the last {@link EVENT_WINDOW_MS}. */
   readonly controllerChanges: readonly string[];
+  /** A deletion of `__consumer_offsets`. */
+  readonly deletedOffsets?: readonly Finding[];
   /** Fenced brokers whose process still listens. */
   readonly hanging?: readonly Finding[];
   readonly unwatchedGroups?: number;
@@ -226,6 +228,11 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
               command: 'odradek group list',
             },
           ],
+  },
+  {
+    name: 'OffsetsTopicDeleted',
+    setting: 'offsets.topic.deleted',
+    find: ({ deletedOffsets = [] }) => deletedOffsets,
   },
   {
     name: 'QuorumVoterLagging',

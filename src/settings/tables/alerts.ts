@@ -347,6 +347,11 @@ export const ALERT_RULES = {
     forMs: 0,
     when: 'there are more groups than the monitor watches',
   },
+  'offsets.topic.deleted': {
+    severity: 'critical',
+    forMs: 0,
+    when: '__consumer_offsets was deleted, and its offsets are not restored',
+  },
   'controller.not.voter': {
     severity: 'warning',
     forMs: 5 * MINUTE_MS,

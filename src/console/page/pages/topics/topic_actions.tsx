@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { GROUP_OFFSETS_TOPIC } from '../../../../model/topic_name.ts';
 import type { AddPartitionsRequest, TopicDetails, TrimRequest, TrimResult } from '../../../api/topics.ts';
 import { ConfirmDialog, FormDialog } from '../../components/dialog.tsx';
 import { Field, Select, TextInput } from '../../components/form.tsx';
@@ -162,6 +163,11 @@ function trimPlace(kind: 'time' | 'offset' | 'end', place: string): TrimRequest[
   return timeMs === undefined ? undefined : { timeMs };
 }
 
+const internalWarning = (name: string): string =>
+  name === GROUP_OFFSETS_TOPIC
+    ? `All groups lose their offsets. While the trash has the topic, "odradek topic restore ${name}" gives them back.`
+    : 'This is final.';
+
 function DeleteDialog({ topic, onClose }: TopicActionProps) {
   const remove = async () => {
     await send('DELETE', `topics/${encodeURIComponent(topic.name)}`);
@@ -178,7 +184,7 @@ function DeleteDialog({ topic, onClose }: TopicActionProps) {
     >
       <p>
         Deletes the topic with {counted(topic.partitions, 'partition')} and all records.{' '}
-        {topic.isInternal ? 'This is final.' : <UndoPromise />}
+        {topic.isInternal ? internalWarning(topic.name) : <UndoPromise />}
         {topic.groups.length > 0 &&
           ` Groups with offsets in it: ${topic.groups.slice(0, 5).join(', ')}${topic.groups.length > 5 ? ', …' : ''}.`}
       </p>

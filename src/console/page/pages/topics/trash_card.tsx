@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { GROUP_OFFSETS_TOPIC } from '../../../../model/topic_name.ts';
 import type { RestoreRequest, RestoreResult, Trash, TrashItem } from '../../../api/trash.ts';
 import { Badge } from '../../components/badge.tsx';
 import { Action } from '../../components/button.tsx';
@@ -127,9 +128,11 @@ function UndeleteDialog({ item, onClose }: { readonly item: TrashItem; onClose()
       onClose={onClose}
     >
       <p>
-        {item.kind === 'topic'
-          ? 'Brings the topic back with its records, its settings and the offsets of its groups.'
-          : 'Copies the deleted records to a new topic, at their offsets. That topic has no retention limit.'}
+        {item.topic === GROUP_OFFSETS_TOPIC
+          ? `To give groups their offsets back, run "odradek topic restore ${item.topic}". This only makes an ordinary topic of the records, under another name.`
+          : item.kind === 'topic'
+            ? 'Brings the topic back with its records, its settings and the offsets of its groups.'
+            : 'Copies the deleted records to a new topic, at their offsets. That topic has no retention limit.'}
       </p>
       <Field label="Name of the restored topic">
         {attributes => <TextInput {...attributes} isMono value={as} onInput={setAs} />}
