@@ -51,7 +51,7 @@ export async function showUndeletedOffsets(
     context.note('Offsets in transactions that were still open at the deletion are left out.');
   if (others.some(({ offset, presentOffset }) => presentOffset !== undefined && presentOffset > offset))
     context.note(
-      'A group that is past its deleted offset may have skipped records: "odradek group seek" sets it back.',
+      'A group that is past its deleted offset may have skipped records: "odradek group seek NAME" sets it back.',
     );
   if (undeleted !== undefined && undeleted.otherItems > 0)
     context.note(

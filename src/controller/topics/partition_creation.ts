@@ -68,7 +68,7 @@ function protectCoordinator(name: string): Failure | undefined {
   if (coordinatorKindOf(name) === undefined) return undefined;
   return new Failure(
     Errors.POLICY_VIOLATION,
-    `Cannot add partitions to ${name}: coordinators find their state by the number of partitions, and would lose most of it. To spread the load, reassign the partitions that it has`,
+    `Coordinators find their state in ${name} by the number of its partitions, and would lose most of the state with more. To spread the load, reassign the partitions that it has`,
   );
 }
 

@@ -23,7 +23,7 @@ export function findDeletedOffsets({ configs, topics }: MetadataImage, nowMs: nu
   );
   return isErased
     ? found(
-        `${DELETED} The trash does not have them: set them with "odradek group seek".`,
+        `${DELETED} The trash does not have them: set them with "odradek group seek NAME".`,
         'odradek group list',
       )
     : [];
