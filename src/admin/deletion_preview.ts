@@ -12,7 +12,8 @@ import { partitionKey, type TopicPartition } from '../client/topic_partition.ts'
 import { Errors } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
-import { asPartitionIndex, NO_NODE } from '../model/ids.ts';
+import { asOffset, asPartitionIndex, NO_NODE } from '../model/ids.ts';
+import type { GroupMiss } from '../monitor/missed_records.ts';
 import {
   isRetentionLowered,
   RETENTION_SETTING,
@@ -20,6 +21,7 @@ import {
   retentionLimits,
 } from '../settings/retention_limits.ts';
 import { splitList } from '../settings/setting.ts';
+import { type Deletion, previewMisses } from './group_misses.ts';
 
 /** The records that a change of settings deletes from a topic. Retention deletes whole segments, so some go later. */
 export interface PlannedDeletion {
@@ -32,6 +34,8 @@ export interface PlannedDeletion {
   readonly sizeBytes: number | null;
   /** Whether compaction starts, and deletes all records but the last of each key. */
   readonly startsCompaction: boolean;
+  /** The offsets beyond the new retention, in each partition. */
+  readonly deletions: readonly Deletion[];
 }
 
 /** Kafka's defaults, for a setting that nothing else sets. */
@@ -76,6 +80,14 @@ export async function previewDeletions(
       affected.push({ topic, limits: retentionLimits(after), startsCompaction });
   }
   return affected.length === 0 ? [] : await measure(client, affected);
+}
+
+/** The groups that have not read what a change of settings deletes. To be called before the change. */
+export async function previewRetentionMisses(
+  client: ClusterClient,
+  planned: readonly PlannedDeletion[] | Failure,
+): Promise<GroupMiss[] | Failure> {
+  return await previewMisses(client, failed(planned) ? [] : planned.flatMap(({ deletions }) => deletions));
 }
 
 function retentionOf(
@@ -142,7 +154,9 @@ async function measure(
   for (const each of affected) {
     const { limits, startsCompaction, topic } = each;
     let [totalRecords, records, sizeBytes] = [0, 0, 0];
-    for (const key of queriesOf(each).map(partitionKey)) {
+    const deletions: Deletion[] = [];
+    for (const { partition } of queriesOf(each)) {
+      const key = partitionKey({ topic, partition });
       const [bound, kept, size] = [bounds.get(key), firstKept.get(key), sizes.get(key)];
       if (failed(bound)) return bound;
       if (failed(kept)) return kept;
@@ -155,6 +169,7 @@ async function measure(
       const bySize =
         size !== undefined && size > limits.sizeBytes ? Math.ceil(count * (1 - limits.sizeBytes / size)) : 0;
       const deleted = Math.min(count, Math.max(byAge, bySize));
+      deletions.push({ ...bound, topic, partition, offset: asOffset(bound.earliest + BigInt(deleted)) });
       totalRecords += count;
       records += deleted;
       if (deleted > 0) sizeBytes += Math.round(((size ?? Number.NaN) * deleted) / count);
@@ -165,6 +180,7 @@ async function measure(
       records,
       sizeBytes: Number.isNaN(sizeBytes) ? null : sizeBytes,
       startsCompaction,
+      deletions,
     });
   }
   return planned;

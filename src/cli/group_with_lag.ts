@@ -1,9 +1,9 @@
+import { missesOfGroup } from '../admin/group_misses.ts';
 import { type DescribedGroup, describeGroup } from '../client/admin/describe_group.ts';
 import { groupPositions } from '../client/admin/group_positions.ts';
 import type { ClusterClient } from '../client/cluster_client.ts';
-import { listOffsets } from '../client/list_offsets.ts';
+import { findLogBounds } from '../client/log_bounds.ts';
 import { partitionKey, type TopicPartition } from '../client/topic_partition.ts';
-import { LATEST_TIMESTAMP } from '../messages/02_list_offsets.ts';
 import { Errors } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import { isUnread } from '../monitor/unread_group.ts';
@@ -21,21 +21,18 @@ export async function describeWithLag(client: ClusterClient, groupId: string) {
   for (const { partition, topic } of positions.values())
     targets.set(`${topic}-${partition}`, { topic, partition });
   for (const [key, { target }] of readers) targets.set(key, target);
-  const ends = await listOffsets(
-    client,
-    [...targets.values()].map(target => ({ ...target, timestamp: LATEST_TIMESTAMP })),
-    {
-      isolationLevel: 'read_uncommitted',
-      timeoutMs: client.timeouts.requestTimeoutMs,
-      ...(group.type === 'share' && { shareGroup: groupId }),
-    },
-  );
+  const bounds = await findLogBounds(client, [...targets.values()], {
+    isolationLevel: 'read_uncommitted',
+    timeoutMs: client.timeouts.requestTimeoutMs,
+    ...(group.type === 'share' && { shareGroup: groupId }),
+  });
+  const missed = await missesOfGroup(client, group, positions, bounds);
   const partitions = [...targets.values()].sort(inOrder).map(target => {
     const key = partitionKey(target);
     const position = positions.get(key);
     const offset = position?.offset ?? null;
-    const found = ends.get(key);
-    const end = found === undefined || failed(found) ? null : found.offset;
+    const found = bounds.get(key);
+    const end = found === undefined || failed(found) ? null : found.latest;
     const deliveries = found === undefined || failed(found) ? undefined : found.deliveries;
     // Several members of a share group read the same partition.
     const reader = group.type === 'share' ? undefined : readers.get(key)?.member;
@@ -44,6 +41,7 @@ export async function describeWithLag(client: ClusterClient, groupId: string) {
       ...(group.type === 'share' ? { startOffset: offset, ...deliveries } : { committedOffset: offset }),
       endOffset: end,
       lag: position?.lag ?? (offset === null || end === null ? null : end > offset ? end - offset : 0n),
+      ...(missed.has(key) && { miss: missed.get(key) }),
       memberId: reader?.memberId ?? null,
       clientId: reader?.clientId ?? null,
       clientHost: reader?.clientHost ?? null,

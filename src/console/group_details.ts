@@ -2,7 +2,7 @@ import type { DescribedGroup } from '../client/admin/describe_group.ts';
 import type { GroupPosition } from '../client/admin/group_positions.ts';
 import type { LogBounds } from '../client/log_bounds.ts';
 import type { TopicPartition } from '../client/topic_partition.ts';
-import type { GroupDetails, GroupPartition, GroupTopology } from './api/groups.ts';
+import type { GroupDetails, GroupPartition, GroupTopology, MissWarning } from './api/groups.ts';
 import { type GroupStatuses, statusOf } from './group_views.ts';
 
 /** A partition with the offset and the lag of a group. */
@@ -15,6 +15,7 @@ export function groupPartition(
     /** The number of members that read the partition. */
     readonly readers: number;
     readonly group: string;
+    readonly isMissing: boolean;
     readonly statuses: GroupStatuses;
   },
 ): GroupPartition {
@@ -38,6 +39,7 @@ export function groupPartition(
       readers,
       isLagUnknown: lag === null && committed !== undefined,
     }),
+    ...(facts.isMissing && { status: 'miss' }),
     memberId,
     metadata: committed?.metadata || null,
     deliveries: bounds?.deliveries ?? null,
@@ -50,11 +52,12 @@ export function groupDetails(
   view: {
     readonly partitions: readonly GroupPartition[];
     readonly statuses: GroupStatuses;
+    readonly misses: readonly MissWarning[];
     /** Whether the visitor may know that the topic exists. */
     readonly mayName: (topic: string) => boolean;
   },
 ): GroupDetails {
-  const { mayName, partitions, statuses } = view;
+  const { mayName, misses, partitions, statuses } = view;
   const lag = partitions.reduce((sum, each) => sum + BigInt(each.lag ?? 0), 0n);
   const isLagUnknown = partitions.some(each => each.lag === null && each.offset !== null);
   const named = (some: readonly TopicPartition[] = []) => some.filter(({ topic }) => mayName(topic));
@@ -67,6 +70,7 @@ export function groupDetails(
     lag: String(lag),
     ...(isLagUnknown && { isLagUnknown }),
     ...statusOf(statuses, group.groupId, { lag, readers: members.length, isLagUnknown }),
+    ...(misses.length > 0 && { status: 'miss', misses }),
     coordinator: group.coordinator,
     assignor: group.assignor,
     epoch: group.epoch ?? null,

@@ -9,11 +9,12 @@ export type GroupStatuses = ReadonlyMap<string, GroupStatus>;
 const STATUSES: Readonly<Record<string, GroupStatus>> = {
   ConsumerGroupStopped: 'stop',
   GroupUnread: 'stop',
+  GroupMissesRecords: 'miss',
   ConsumerGroupStalled: 'stall',
   ConsumerGroupRewound: 'rewind',
   ConsumerGroupLagging: 'warn',
 };
-const SEVERITY: readonly GroupStatus[] = ['ok', 'unknown', 'warn', 'rewind', 'stall', 'stop'];
+const SEVERITY: readonly GroupStatus[] = ['ok', 'unknown', 'warn', 'rewind', 'stall', 'stop', 'miss'];
 
 /** Derives the status of groups from alerts, including pending ones. */
 export function groupStatuses(alerts: readonly ReportedAlert[]): GroupStatuses {

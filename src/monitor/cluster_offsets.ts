@@ -4,6 +4,10 @@ export interface PartitionOffsets {
   readonly oldest: bigint;
   /** The high watermark: the offset after the last record that consumers can read. */
   readonly end: bigint;
+  /** The leader epoch in which the offsets were read. */
+  readonly leaderEpoch?: number;
+  /** Where the log ended after an unclean election since the last report, if it lost records. It may have grown again. */
+  readonly truncatedTo?: bigint | undefined;
 }
 
 /** A member that has yet to give up partitions or tasks which the group wants others to have. */

@@ -1,11 +1,11 @@
 import { aliveBrokerNodes, type BrokerNode } from '../handlers/cluster_view.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../messages/02_list_offsets.ts';
 import type { MetadataImage } from '../metadata/image/metadata_image.ts';
-import { failed } from '../model/failure.ts';
+import { type Failure, failed } from '../model/failure.ts';
 import { MAX_WATCHED_GROUPS } from '../model/limits.ts';
 import { chunksOf } from '../model/tasks/in_chunks.ts';
 import { GROUP_OFFSETS_TOPIC } from '../model/topic_name.ts';
-import { askOffsets } from '../peers/partition_reads.ts';
+import { askEpochEnds, askOffsets, type Peer } from '../peers/partition_reads.ts';
 import type { PeerSender } from '../peers/peer_sender.ts';
 import type { ClusterOffsets, GroupView } from './cluster_offsets.ts';
 import { GroupPoll, type ListedGroup } from './group_poll.ts';
@@ -16,6 +16,14 @@ interface ClusterPollOptions {
   /** `inter.broker.listener.name` */
   readonly listenerName: () => string;
   readonly offsets: ClusterOffsets;
+  /** The partitions (`orders-0`) that had an unclean election lately. */
+  readonly uncleanElections?: () => readonly string[];
+}
+
+interface LedPartition {
+  readonly topic: string;
+  readonly partition: number;
+  readonly leaderEpoch: number;
 }
 
 const TIMEOUT_MS = 5000;
@@ -77,21 +85,42 @@ export class ClusterPoll {
   }
 
   async #pollPartitions(node: BrokerNode): Promise<void> {
-    const led: { topic: string; partition: number }[] = [];
-    this.#options.image().topics.forEachPartition((partition, index, { name }) => {
-      if (partition.leader === node.id) led.push({ topic: name, partition: index });
+    const led: LedPartition[] = [];
+    this.#options.image().topics.forEachPartition(({ leader, leaderEpoch }, index, { name }) => {
+      if (leader === node.id) led.push({ topic: name, partition: index, leaderEpoch });
     });
     const { offsets, peers } = this.#options;
     const peer = { peers, endpoint: node, timeoutMs: TIMEOUT_MS };
     for (const some of chunksOf(led, PARTITIONS_A_REQUEST)) {
       const starts = await askOffsets(peer, some, { timestamp: EARLIEST_TIMESTAMP });
       const ends = await askOffsets(peer, some, { timestamp: LATEST_TIMESTAMP });
-      for (const [at, { topic, partition }] of some.entries()) {
-        const [oldest, end] = [starts[at]!, ends[at]!];
-        if (failed(oldest) || failed(end)) offsets.markStale(topic, partition);
-        else offsets.set(topic, partition, { oldest, end });
+      const truncations = await this.#findTruncations(peer, some);
+      for (const [at, { leaderEpoch, partition, topic }] of some.entries()) {
+        const [oldest, end, truncatedTo] = [starts[at]!, ends[at]!, truncations.get(some[at]!)];
+        if (failed(oldest) || failed(end) || failed(truncatedTo)) offsets.markStale(topic, partition);
+        else offsets.set(topic, partition, { oldest, end, leaderEpoch, truncatedTo });
       }
     }
+  }
+
+  /** Producers wait for an unclean election, so the log may be as long as before when the next poll comes. */
+  async #findTruncations(
+    peer: Peer,
+    led: readonly LedPartition[],
+  ): Promise<Map<LedPartition, bigint | Failure>> {
+    const { offsets, uncleanElections } = this.#options;
+    const unclean = new Set(uncleanElections?.());
+    const asked = (unclean.size === 0 ? [] : led).flatMap(target => {
+      const { partition, topic } = target;
+      const { end = 0n, leaderEpoch = target.leaderEpoch } = offsets.lastKnown(topic, partition) ?? {};
+      const isElected = leaderEpoch < target.leaderEpoch && unclean.has(`${topic}-${partition}`);
+      return isElected ? [{ topic, partition, leaderEpoch, end, target }] : [];
+    });
+    const truncations = new Map<LedPartition, bigint | Failure>();
+    for (const [at, kept] of (asked.length === 0 ? [] : await askEpochEnds(peer, asked)).entries()) {
+      if (failed(kept) || (kept >= 0n && kept < asked[at]!.end)) truncations.set(asked[at]!.target, kept);
+    }
+    return truncations;
   }
 }
 

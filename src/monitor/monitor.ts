@@ -110,6 +110,7 @@ export class Monitor {
       image: () => parts().metadata.image,
       listenerName: () => node.current.interBrokerListenerName,
       offsets: this.#offsets,
+      uncleanElections: () => this.#watch!.recentUncleanElections.subjects(),
     });
     const { clock, logger, random, transport, rulesFile } = this.#options;
     const probe = new PathProbe(nodeId, clock);

@@ -1,5 +1,6 @@
 import { Fetch, type FetchResponse } from '../messages/01_fetch.ts';
 import { ListOffsets } from '../messages/02_list_offsets.ts';
+import { OffsetForLeaderEpoch } from '../messages/23_offset_for_leader_epoch.ts';
 import { type ErrorCode, Errors, errorText } from '../model/error_codes.ts';
 import { Failure, failed } from '../model/failure.ts';
 import { groupBy } from '../model/group_by.ts';
@@ -55,6 +56,28 @@ export async function askOffsets(
   for (const { name, partitions: ofTopic } of response.topics) {
     for (const { errorCode, offset, partitionIndex } of ofTopic)
       answers.set(`${name}-${partitionIndex}`, errorCode === Errors.NONE ? offset : failureOf(errorCode));
+  }
+  return partitions.map(({ partition, topic }) => answers.get(`${topic}-${partition}`) ?? UNANSWERED);
+}
+
+/**
+ * Asks where a leader epoch ends in each partition: there the next leader began to write.
+ * @returns the answers in the order of the partitions; -1 where the leader does not know the epoch
+ */
+export async function askEpochEnds(
+  { endpoint, peers, ...options }: Peer,
+  partitions: readonly (Asked & { readonly leaderEpoch: number })[],
+): Promise<(bigint | Failure)[]> {
+  const topics = Array.from(
+    groupBy(partitions, each => each.topic),
+    ([topic, some]) => ({ topic, partitions: some }),
+  );
+  const response = await peers.send(endpoint, OffsetForLeaderEpoch, { replicaId: CONSUMER, topics }, options);
+  if (failed(response)) return partitions.map(() => response);
+  const answers = new Map<string, bigint | Failure>();
+  for (const { partitions: ofTopic, topic } of response.topics) {
+    for (const { endOffset, errorCode, partition } of ofTopic)
+      answers.set(`${topic}-${partition}`, errorCode === Errors.NONE ? endOffset : failureOf(errorCode));
   }
   return partitions.map(({ partition, topic }) => answers.get(`${topic}-${partition}`) ?? UNANSWERED);
 }

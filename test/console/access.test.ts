@@ -165,6 +165,7 @@ describe('logins and roles', () => {
       'POST /api/v1/topics/:name/messages/:partition{[0-9]+}/:offset{[0-9]+}',
       'POST /api/v1/topics/:name/moves',
       'POST /api/v1/topics/:name/tail',
+      'POST /api/v1/topics/:name/trim/preview',
     ]);
   });
 

@@ -12,10 +12,12 @@ import { RestoreRun, type RestoreWatcher } from '../../backup/restore/run_restor
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
+import { asPartitionIndex } from '../../model/ids.ts';
 import { topicNameProblem } from '../../model/topic_name.ts';
 import type { CommandContext } from '../command_context.ts';
 import { HintedFailure } from '../error_hints.ts';
 import { Misuse } from '../exit_codes.ts';
+import { noteMissesIn } from '../miss_notes.ts';
 import { withBackup } from '../open_backup.ts';
 import { facts, table, text } from '../output/blocks.ts';
 import { formatRate, formatSize, formatTime } from '../output/units.ts';
@@ -73,9 +75,19 @@ export const backupRestore: Action<[url: string], Options> = async (context, [ur
         'the restore is unfinished: fix the cause, and run the command again to continue',
       );
     await show(context, plan, { client, isExecuted, warnings });
+    if (isExecuted) await noteMissesIn(context, client, copiedPartitions(plan));
     return undefined;
   });
 };
+
+function copiedPartitions({ topics }: RestorePlan) {
+  return topics.filter(isToCopy).flatMap(({ name: topic, source }) =>
+    Array.from({ length: source.partitionCount }, (_, index) => ({
+      topic,
+      partition: asPartitionIndex(index),
+    })),
+  );
+}
 
 function requestOf({
   as,

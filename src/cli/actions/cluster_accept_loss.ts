@@ -5,6 +5,7 @@ import { failed } from '../../model/failure.ts';
 import { groupBy } from '../../model/group_by.ts';
 import { Misuse } from '../exit_codes.ts';
 import { partitionsOf } from '../find_topics.ts';
+import { noteMissesIn } from '../miss_notes.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes, reportProposal } from './report_outcomes.ts';
 
@@ -36,6 +37,7 @@ export const clusterAcceptLoss: Action<[], Options> = async (
     const name = `${replica}: ${ofReplica.map(({ offsets }) => offsets).join(', ')}`;
     outcomes.push({ name, failure: execute ? await acceptLoss(client, ofReplica[0]!) : undefined });
   }
+  if (execute) await noteMissesIn(context, client, chosen);
   if (execute) return await reportOutcomes(context, outcomes, { noun: 'loss', done: 'accepted' });
   return await reportProposal(context, outcomes, {
     noun: 'loss',

@@ -1,3 +1,4 @@
+import { findMisses, findReaders } from '../../admin/group_misses.ts';
 import type { Outcome } from '../../client/admin/answers.ts';
 import { electLeaders } from '../../client/admin/cluster.ts';
 import { listLosses } from '../../client/admin/losses.ts';
@@ -8,6 +9,7 @@ import { NO_NODE } from '../../model/ids.ts';
 import type { CommandContext } from '../command_context.ts';
 import { Misuse } from '../exit_codes.ts';
 import { allTopics, partitionsOf } from '../find_topics.ts';
+import { noteMisses } from '../miss_notes.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes, reportProposal } from './report_outcomes.ts';
 
@@ -34,14 +36,41 @@ export const clusterElect: Action<[], Options> = async (context, _args, options)
       nothingYet: 'No leader was elected yet',
     });
   }
-  const outcomes = await electLeaders(client, partitions, { isUnclean: unclean });
+  const outcomes = unclean
+    ? await electUnclean(context, client, partitions!)
+    : await electLeaders(client, partitions, { isUnclean: false });
   if (failed(outcomes)) return outcomes;
-  if (unclean) await noteLosses(context, client, partitions!);
   return await reportOutcomes(context, outcomes, {
     noun: 'partition',
     done: unclean ? 'has a leader' : 'led by its preferred replica',
   });
 };
+
+/** Reads the groups' offsets first: those that are committed after the election may be of new records. */
+async function electUnclean(
+  context: CommandContext,
+  client: ClusterClient,
+  partitions: readonly TopicPartition[],
+): Promise<Outcome[] | Failure> {
+  const offline = partitions.filter(each => client.metadata.partition(each)?.leader === NO_NODE);
+  const epochs = new Map(
+    offline.map(each => [partitionKey(each), client.metadata.partition(each)!.leaderEpoch]),
+  );
+  const readers = await findReaders(client, offline);
+  const outcomes = await electLeaders(client, partitions, { isUnclean: true });
+  if (failed(outcomes)) return outcomes;
+  await noteLosses(context, client, partitions);
+  const elected = new Set(outcomes.filter(({ failure }) => failure === undefined).map(({ name }) => name));
+  const misses = failed(readers)
+    ? readers
+    : await findMisses(
+        client,
+        readers.filter(each => elected.has(partitionKey(each))),
+        epochs,
+      );
+  noteMisses(context, misses);
+  return outcomes;
+}
 
 /** An only replica without its log counts as the leader, but serves nobody, and no election changes that. */
 async function noteLosses(

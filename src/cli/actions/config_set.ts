@@ -1,4 +1,4 @@
-import { previewDeletions } from '../../admin/deletion_preview.ts';
+import { previewDeletions, previewRetentionMisses } from '../../admin/deletion_preview.ts';
 import { alterConfigs, type ConfigChange } from '../../client/admin/configs.ts';
 import { counted } from '../../model/counted.ts';
 import { type Failure, failed } from '../../model/failure.ts';
@@ -6,6 +6,7 @@ import type { CommandContext } from '../command_context.ts';
 import { parseEntity } from '../config_entity.ts';
 import { countExpiring, noteDeletions } from '../deletion_notes.ts';
 import { Misuse } from '../exit_codes.ts';
+import { noteMisses } from '../miss_notes.ts';
 import { table } from '../output/blocks.ts';
 import { parsePairs } from '../parse.ts';
 import type { Action } from '../run_action.ts';
@@ -53,10 +54,12 @@ async function alter(
   const client = await context.connect();
   if (failed(client)) return client;
   const planned = await previewDeletions(client, resource, changes);
+  const misses = await previewRetentionMisses(client, planned);
   const expiring = await countExpiring(client, changes);
   const failure = await alterConfigs(client, resource, changes, { validateOnly: dryRun });
   if (failure !== undefined) return failure;
   noteDeletions(context, planned, { dryRun });
+  noteMisses(context, misses, { isPlanned: true });
   if (expiring > 0)
     context.note(
       `This ${dryRun ? 'would erase' : 'erases'} ${counted(expiring, 'item')} of the trash for good.`,

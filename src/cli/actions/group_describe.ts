@@ -1,6 +1,8 @@
+import { byGroup } from '../../admin/group_misses.ts';
 import { listGroups } from '../../client/admin/groups.ts';
 import { failed } from '../../model/failure.ts';
 import { describeWithLag } from '../group_with_lag.ts';
+import { noteMisses } from '../miss_notes.ts';
 import { text } from '../output/blocks.ts';
 import { groupBlocks } from '../output/group_blocks.ts';
 import type { Action } from '../run_action.ts';
@@ -18,5 +20,10 @@ export const groupDescribe: Action<[names: string[]], object> = async (context, 
   }
   const blocks = described.length === 0 ? [text('There are no groups.')] : described.flatMap(groupBlocks);
   await context.output.show(described, ...blocks);
+  for (const { groupId: group, partitions } of described)
+    noteMisses(
+      context,
+      byGroup(partitions.map(({ miss, partition, topic }) => ({ group, topic, partition, miss }))),
+    );
   return undefined;
 };

@@ -2,11 +2,12 @@ import type { DescribedGroup } from '../../client/admin/describe_group.ts';
 import { findPositions, moveGroup } from '../../client/admin/group_positions.ts';
 import type { ClusterClient } from '../../client/cluster_client.ts';
 import type { GroupOffset } from '../../client/group/group_offsets.ts';
+import { within } from '../../client/log_bounds.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
-import { asOffset, type Offset } from '../../model/ids.ts';
+import type { Offset } from '../../model/ids.ts';
 import type { CommandContext } from '../command_context.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { inOrder, partitionsOf } from '../find_topics.ts';
@@ -132,10 +133,9 @@ export function parseGoal({ by, to, toGroup }: Pick<Options, 'by' | 'to' | 'toGr
       return new Misuse(`--by is "${by}", but must be a number of records, such as 10 or -10`);
     const count = BigInt(by.replace('+', ''));
     return async (_, { before, bounds }) =>
-      bounds.map(({ earliest, latest, ...target }) => {
-        const offset = before.get(partitionKey(target))?.offset;
-        if (offset === undefined) return undefined;
-        return asOffset(clamp(offset + count, earliest, latest));
+      bounds.map(log => {
+        const offset = before.get(partitionKey(log))?.offset;
+        return offset === undefined ? undefined : within(offset + count, log);
       });
   }
   return async (client, { bounds }) => {
@@ -143,12 +143,14 @@ export function parseGoal({ by, to, toGroup }: Pick<Options, 'by' | 'to' | 'toGr
     if (failed(other)) return other;
     if (other.positions.size === 0)
       return new Failure(Errors.GROUP_ID_NOT_FOUND, `The group "${toGroup}" has no committed offsets`);
-    return bounds.map(target => other.positions.get(partitionKey(target))?.offset);
+    // The other group may be outside the logs, or may have read on since the bounds were found.
+    const logs = await findBounds(client, bounds);
+    if (failed(logs)) return logs;
+    return logs.map(log => {
+      const offset = other.positions.get(partitionKey(log))?.offset;
+      return offset === undefined ? undefined : within(offset, log);
+    });
   };
-}
-
-function clamp(offset: bigint, least: bigint, most: bigint): bigint {
-  return offset < least ? least : offset > most ? most : offset;
 }
 
 /** Returns the partitions given with `-t`, or by default all for which the group has committed offsets. */

@@ -1,9 +1,10 @@
-import { previewDeletions } from '../../admin/deletion_preview.ts';
+import { previewDeletions, previewRetentionMisses } from '../../admin/deletion_preview.ts';
 import type { Outcome } from '../../client/admin/answers.ts';
 import { alterConfigs, type ConfigChange } from '../../client/admin/configs.ts';
 import { failed } from '../../model/failure.ts';
 import { noteDeletions } from '../deletion_notes.ts';
 import { Misuse } from '../exit_codes.ts';
+import { noteMisses } from '../miss_notes.ts';
 import { parsePairs } from '../parse.ts';
 import type { Action } from '../run_action.ts';
 import { reportOutcomes } from './report_outcomes.ts';
@@ -29,8 +30,12 @@ export const topicAlter: Action<[names: string[]], Options> = async (context, [n
   const outcomes: Outcome[] = [];
   for (const name of names) {
     const planned = await previewDeletions(client, { type: 'topic', name }, changes);
+    const misses = await previewRetentionMisses(client, planned);
     const failure = await alterConfigs(client, { type: 'topic', name }, changes, { validateOnly: dryRun });
-    if (failure === undefined) noteDeletions(context, planned, { dryRun });
+    if (failure === undefined) {
+      noteDeletions(context, planned, { dryRun });
+      noteMisses(context, misses, { isPlanned: true });
+    }
     outcomes.push({ name, failure });
   }
   return await reportOutcomes(context, outcomes, {

@@ -2,8 +2,10 @@ import { type UndeletedTopic, undeleteTopic } from '../../client/admin/trash.ts'
 import { counted } from '../../model/counted.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { failed } from '../../model/failure.ts';
+import { asPartitionIndex } from '../../model/ids.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../model/topic_name.ts';
 import { HintedFailure } from '../error_hints.ts';
+import { noteMissesIn } from '../miss_notes.ts';
 import { table, text } from '../output/blocks.ts';
 import { formatTime } from '../output/units.ts';
 import type { Action } from '../run_action.ts';
@@ -62,6 +64,12 @@ export const topicRestore: Action<[name: string], Options> = async (
     block,
   );
   for (const note of notesOn(undeleted)) context.note(note);
+  if (undeleted.unservedCount === 0)
+    await noteMissesIn(
+      context,
+      client,
+      partitions.map(({ partition }) => ({ topic, partition: asPartitionIndex(partition) })),
+    );
   return undefined;
 };
 

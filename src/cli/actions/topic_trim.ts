@@ -1,9 +1,11 @@
+import { previewMisses } from '../../admin/group_misses.ts';
 import { deleteRecords } from '../../client/admin/records.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import { type Failure, failed } from '../../model/failure.ts';
 import { noteUndo } from '../deletion_notes.ts';
 import { ExitCode } from '../exit_codes.ts';
 import { choosePartitions, findTopics } from '../find_topics.ts';
+import { noteMisses, noteTrimMisses } from '../miss_notes.ts';
 import { table, text } from '../output/blocks.ts';
 import { formatCount } from '../output/units.ts';
 import { parsePosition } from '../parse.ts';
@@ -32,6 +34,7 @@ export const topicTrim: Action<[name: string], Options> = async (context, [name]
   if (failed(offsets)) return offsets;
   const points = bounds.map((target, index) => ({ ...target, offset: offsets[index]! }));
   const due = points.filter(({ earliest, offset }) => offset > earliest);
+  const misses = await previewMisses(client, due);
   const results = execute ? await deleteRecords(client, due) : new Map();
   const rows = points.map(point => {
     const result: bigint | Failure | undefined = results.get(partitionKey(point));
@@ -66,6 +69,8 @@ export const topicTrim: Action<[name: string], Options> = async (context, [name]
   );
   const notes = execute || due.length === 0 ? [] : context.proposes('Nothing was deleted yet').map(text);
   await context.output.show({ topic: name, isDone: execute, partitions: rows }, block, ...notes);
+  if (execute) noteTrimMisses(context, misses, results);
+  else noteMisses(context, misses, { isPlanned: true });
   if (execute && due.length > 0) await noteUndo(context, client, [name]);
   return rows.some(({ error }) => error !== null) ? ExitCode.failed : undefined;
 };

@@ -1,5 +1,7 @@
 /* kafka-get-offsets, kafka-delete-records and kafka-leader-election. */
+import { previewMisses } from '../../admin/group_misses.ts';
 import { deleteRecords } from '../../client/admin/records.ts';
+import { findLogBounds, within } from '../../client/log_bounds.ts';
 import { partitionKey, type TopicPartition } from '../../client/topic_partition.ts';
 import {
   EARLIEST_LOCAL_TIMESTAMP,
@@ -16,6 +18,7 @@ import { clusterElect } from '../actions/cluster_elect.ts';
 import { noteUndo } from '../deletion_notes.ts';
 import { ExitCode, Misuse } from '../exit_codes.ts';
 import { allTopics } from '../find_topics.ts';
+import { noteTrimMisses } from '../miss_notes.ts';
 import { offsetsAt } from '../resolve_positions.ts';
 import type { Given, ToolAction } from './given.ts';
 import { printLines } from './print_lines.ts';
@@ -85,6 +88,9 @@ function partitionFilter(given: Given): PartitionFilter | Misuse {
   return target => filters.some(filter => filter(target));
 }
 
+/** A partition whose leader does not answer must not hold up the others. */
+const PREVIEW_MS = 3_000;
+
 export const deleteRecordsTool: ToolAction = async (context, _args, given) => {
   const file = given.required('--offset-json-file');
   if (failed(file)) return file;
@@ -94,6 +100,19 @@ export const deleteRecordsTool: ToolAction = async (context, _args, given) => {
   if (lacking !== undefined) return new Misuse(`${file} has no "offset" for ${partitionKey(lacking)}`);
   const client = await context.connect();
   if (failed(client)) return client;
+  const bounds = await findLogBounds(client, listed, {
+    isolationLevel: 'read_uncommitted',
+    timeoutMs: PREVIEW_MS,
+  });
+  const misses = await previewMisses(
+    client,
+    listed.flatMap(({ offset, partition, topic }) => {
+      const log = bounds.get(partitionKey({ topic, partition }));
+      if (log === undefined || failed(log)) return [];
+      // The offset -1 stands for the end.
+      return [{ ...log, topic, partition, offset: offset === -1n ? log.latest : within(offset!, log) }];
+    }),
+  );
   const results = await deleteRecords(
     client,
     listed.map(each => ({ ...each, offset: asOffset(each.offset!) })),
@@ -106,6 +125,7 @@ export const deleteRecordsTool: ToolAction = async (context, _args, given) => {
       failed(result) ? `error: ${result.message}` : `low_watermark: ${result}`,
     ]),
   ]);
+  noteTrimMisses(context, misses, results);
   await noteUndo(context, client, [...new Set(listed.map(({ topic }) => topic))]);
   return [...results.values()].some(failed) ? ExitCode.failed : undefined;
 };

@@ -133,6 +133,11 @@ function notesOf({
           `ACLs may be lost, so those of ${closingPrincipal} close resources that have no others. Remove them as one of super.users when yours are back.`,
         ]),
     ...naming('min.insync.replicas is 1 until enough machines have joined', loweredTopics),
+    ...(partitionsAtRisk.length === 0
+      ? []
+      : [
+          'Groups may have offsets beyond the ends of these partitions, and would skip new records. Before producers start again, run "odradek group describe": it names such groups, and how to move them.',
+        ]),
     ...(partitionsAtRisk.some(({ risk }) => risk === 'offline')
       ? [
           'Offline partitions wait for a lost node to return. To start them empty, add --empty-lost to the first run with --execute. After it, start an empty machine with the lost node.id, and run "odradek cluster elect --unclean -t TOPIC:PARTITION".',

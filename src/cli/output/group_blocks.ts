@@ -1,4 +1,5 @@
 import type { DescribedGroup, DescribedMember, Subtopology } from '../../client/admin/describe_group.ts';
+import { counted } from '../../model/counted.ts';
 import type { GroupWithLag } from '../group_with_lag.ts';
 import { type Block, type Column, facts, table, titled } from './blocks.ts';
 import { formatPartitions } from './partition_list.ts';
@@ -33,6 +34,7 @@ function summary({
   ...group
 }: GroupWithLag): Block {
   const missingTopics = 'missingTopics' in group ? group.missingTopics : [];
+  const missed = group.partitions.reduce((sum, { miss }) => sum + (miss?.records ?? 0n), 0n);
   return facts([
     ['Group', groupId],
     ['State', state],
@@ -43,6 +45,7 @@ function summary({
     ...(group.epoch === undefined ? [] : [['Epoch', epochs(group)] as const]),
     ...(missingTopics.length === 0 ? [] : [['Missing topics', missingTopics] as const]),
     ['Lag', isLagUnknown ? `unknown${lag > 0n ? `, at least ${formatCount(lag)}` : ''}` : formatCount(lag)],
+    ...(missed === 0n ? [] : [['Misses', `up to ${counted(missed, 'record')}`] as const]),
     ...(group.isUnread ? [['Read by', 'nobody: the group has no members'] as const] : []),
   ]);
 }
@@ -102,6 +105,16 @@ const PROGRESS: readonly Column<Partition>[] = [
     header: 'LAG',
     value: ({ lag }, paint) => (lag === null ? null : lag > 0n ? paint.warning(formatCount(lag)) : '0'),
     isRight: true,
+  },
+  {
+    header: 'MISSES',
+    isOptional: true,
+    value: ({ miss }, paint) =>
+      miss === undefined
+        ? null
+        : paint.bad(
+            `${formatCount(miss.records)} ${miss.reason === 'overtaken' ? 'deleted' : 'beyond the end'}`,
+          ),
   },
 ];
 

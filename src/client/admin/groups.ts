@@ -19,30 +19,38 @@ interface ListedGroup {
   readonly coordinator: NodeId;
 }
 
-/** Lists the groups of all brokers. Fails if one broker does not answer, because its groups would be missing. */
-export async function listGroups(client: ClusterClient): Promise<ListedGroup[] | Failure> {
+/**
+ * Lists the groups of all brokers. Fails if one broker does not answer, because its groups would be missing.
+ * @param fenced brokers that are not asked. The metadata still names them for a while.
+ */
+export async function listGroups(
+  client: ClusterClient,
+  fenced: readonly number[] = [],
+): Promise<ListedGroup[] | Failure> {
   const refreshed = await client.refreshMetadata();
   if (refreshed !== undefined) return refreshed;
   const answers = await Promise.all(
-    [...client.metadata.brokers.keys()].map(async nodeId => {
-      const response = await client.request(
-        { node: nodeId },
-        ListGroups,
-        { statesFilter: [], typesFilter: [] },
-        {
-          errorOf: ({ errorCode }) =>
-            answeredFailure(errorCode, undefined, `Cannot list the groups of broker ${nodeId}`),
-        },
-      );
-      if (failed(response)) return response;
-      return response.groups.map(({ groupId, groupState, groupType, protocolType }) => ({
-        groupId,
-        protocolType,
-        state: groupState,
-        type: groupType,
-        coordinator: nodeId,
-      }));
-    }),
+    [...client.metadata.brokers.keys()]
+      .filter(id => !fenced.includes(id))
+      .map(async nodeId => {
+        const response = await client.request(
+          { node: nodeId },
+          ListGroups,
+          { statesFilter: [], typesFilter: [] },
+          {
+            errorOf: ({ errorCode }) =>
+              answeredFailure(errorCode, undefined, `Cannot list the groups of broker ${nodeId}`),
+          },
+        );
+        if (failed(response)) return response;
+        return response.groups.map(({ groupId, groupState, groupType, protocolType }) => ({
+          groupId,
+          protocolType,
+          state: groupState,
+          type: groupType,
+          coordinator: nodeId,
+        }));
+      }),
   );
   const failure = answers.find(failed);
   if (failure !== undefined) return failure;

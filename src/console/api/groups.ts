@@ -8,13 +8,16 @@ export interface GroupsQuery extends ListQuery {
   readonly topic?: string;
 }
 
-/** The status that Burrow defines; `unknown` if the lag is not known, or the group has too few commits to be judged. */
 export interface GroupPage extends Page<Group> {
   /** The number of groups that no page has, because there are too many. Groups with members are left out last. */
   readonly unlisted?: number;
 }
 
-export type GroupStatus = 'ok' | 'warn' | 'stop' | 'stall' | 'rewind' | 'unknown';
+/**
+ * The status that Burrow defines; `miss` if the group misses records, because its offset is or was outside the log;
+ * `unknown` if the lag is not known, or the group has too few commits to be judged.
+ */
+export type GroupStatus = 'ok' | 'warn' | 'stop' | 'stall' | 'rewind' | 'miss' | 'unknown';
 
 export interface Group {
   readonly id: string;
@@ -47,6 +50,21 @@ export interface GroupDetails extends Group {
   readonly topology: GroupTopology | null;
   readonly memberDetails: readonly GroupMember[];
   readonly partitions: readonly GroupPartition[];
+  /** Missing unless an offset of the group is outside its log now. */
+  readonly misses?: readonly MissWarning[];
+}
+
+/** Records that a group misses, or would miss. */
+export interface MissWarning {
+  readonly group: string;
+  readonly topic: string;
+  readonly partitions: readonly number[];
+  /** `overtaken`: records are deleted before the group has read them. `beyond end`: it skips new records. */
+  readonly reason: 'overtaken' | 'beyond end';
+  /** An upper bound. */
+  readonly records: Int64;
+  readonly text: string;
+  readonly command: string;
 }
 
 export interface GroupTopology {

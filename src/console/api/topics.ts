@@ -1,4 +1,5 @@
 import type { Int64, ListQuery } from './common.ts';
+import type { MissWarning } from './groups.ts';
 
 /** `GET /api/v1/topics?…` → `Page<Topic>` */
 export interface TopicsQuery extends ListQuery {
@@ -129,6 +130,12 @@ export interface TrimRequest {
   readonly partitions?: readonly number[];
   /** The first record to keep: an offset, a time, or `end` to delete all. */
   readonly before: { readonly offset: Int64 } | { readonly timeMs: number } | 'end';
+}
+
+/** `POST /api/v1/topics/:name/trim/preview` with {@link TrimRequest}. It changes nothing. */
+export interface TrimPreview {
+  /** The groups that have not read what the trim would delete; null if their coordinators did not answer. */
+  readonly misses: readonly MissWarning[] | null;
 }
 
 export interface TrimResult {

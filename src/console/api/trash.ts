@@ -1,5 +1,6 @@
 import type { TrashItem } from '../../model/trash_item.ts';
 import type { Int64 } from './common.ts';
+import type { MissWarning } from './groups.ts';
 
 /** `GET /api/v1/trash`: the deleted topics and records that can be restored, newest first. */
 export interface Trash {
@@ -45,4 +46,6 @@ export interface DeletionPreview {
     readonly sizeBytes: number | null;
     readonly startsCompaction: boolean;
   }[];
+  /** The groups that have not read these records; null if their coordinators did not answer. */
+  readonly misses: readonly MissWarning[] | null;
 }

@@ -1,4 +1,5 @@
 import { type Context, Hono } from 'hono';
+import { byGroup, missesOfGroup } from '../../admin/group_misses.ts';
 import { type DescribedGroup, describeGroup } from '../../client/admin/describe_group.ts';
 import {
   deleteShareOffsets,
@@ -21,6 +22,7 @@ import type { ConsoleServices } from '../console_services.ts';
 import { groupDetails, groupPartition } from '../group_details.ts';
 import { type GroupStatuses, groupStatuses, groupView } from '../group_views.ts';
 import { findBounds, offsetsAt } from '../log_bounds.ts';
+import { missWarning } from '../miss_warnings.ts';
 import { needs } from '../needs.ts';
 import { listRequest, pageOf } from '../page_of.ts';
 import { orRefuse, Refusal } from '../refusal.ts';
@@ -123,6 +125,7 @@ async function describe(services: ConsoleServices, context: Context, id: string)
   const known = [...targets.values()].filter(({ topic }) => image.topics.byName(topic) !== undefined);
   const isShared = described.type === 'share';
   const bounds = await findBounds(client, known, 'read_uncommitted', isShared ? { shareGroup: id } : {});
+  const missed = await missesOfGroup(client, described, offsets, bounds);
   const statuses = statusesOf(services);
   const partitions = Array.from(targets, ([key, target]): GroupPartition => {
     const limits = bounds.get(key);
@@ -133,11 +136,15 @@ async function describe(services: ConsoleServices, context: Context, id: string)
       memberId: isShared ? null : (owner ?? null),
       readers: isShared ? described.members.length : owner === undefined ? 0 : 1,
       group: id,
+      isMissing: missed.has(key),
       statuses,
     });
   }).sort((left, right) => compareNames(left.topic, right.topic) || left.partition - right.partition);
   const mayName = (topic: string) => hasRight(context, 'DESCRIBE Topic', topic);
-  return groupDetails(described, { partitions, statuses, mayName });
+  const misses = byGroup(
+    known.map(target => ({ ...target, group: id, miss: missed.get(partitionKey(target)) })),
+  ).map(miss => missWarning(miss));
+  return groupDetails(described, { partitions, statuses, misses, mayName });
 }
 
 function compareNames(left: string, right: string): number {

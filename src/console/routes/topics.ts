@@ -1,4 +1,5 @@
 import { type Context, Hono } from 'hono';
+import { type Deletion, previewMisses } from '../../admin/group_misses.ts';
 import { alterConfigs, type ConfigResource, describeConfigs } from '../../client/admin/configs.ts';
 import { deleteRecords } from '../../client/admin/records.ts';
 import { addPartitions, createTopics, deleteTopics } from '../../client/admin/topics.ts';
@@ -6,11 +7,12 @@ import { within } from '../../client/log_bounds.ts';
 import { partitionKey } from '../../client/topic_partition.ts';
 import { failed } from '../../model/failure.ts';
 import type { Page } from '../api/common.ts';
-import type { CreatedTopic, Topic, TopicDetails, TrimResult } from '../api/topics.ts';
+import type { CreatedTopic, Topic, TopicDetails, TrimPreview, TrimResult } from '../api/topics.ts';
 import { configEntries, configsChange } from '../config_views.ts';
 import type { ConsoleNode } from '../console_node.ts';
 import type { ConsoleServices } from '../console_services.ts';
 import { findBounds, offsetsAt } from '../log_bounds.ts';
+import { plannedWarnings } from '../miss_warnings.ts';
 import { needs } from '../needs.ts';
 import { listRequest, pageOf } from '../page_of.ts';
 import { orRefuse, Refusal } from '../refusal.ts';
@@ -93,6 +95,11 @@ export function topicRoutes(services: ConsoleServices): Hono {
     .post('/api/v1/topics/:name/trim', needs('admin', 'DELETE Topic'), async context => {
       const fields = await RequestFields.ofBody(context);
       return context.json(await trim(node, context.req.param('name'), fields));
+    })
+    .post('/api/v1/topics/:name/trim/preview', needs('viewer', 'DESCRIBE Topic'), async context => {
+      const points = await trimPoints(node, context.req.param('name'), await RequestFields.ofBody(context));
+      const misses = plannedWarnings(context, await previewMisses(node.client, points));
+      return context.json({ misses } satisfies TrimPreview);
     })
     .get('/api/v1/topics/:name/configs', needs('viewer', 'DESCRIBE_CONFIGS Topic'), async context => {
       const { name } = await node.topic(context.req.param('name'));
@@ -184,7 +191,7 @@ async function create(node: ConsoleNode, context: Context): Promise<CreatedTopic
   return { name, partitions: partitionCount, replicationFactor };
 }
 
-async function trim(node: ConsoleNode, name: string, fields: RequestFields): Promise<TrimResult> {
+async function trimPoints(node: ConsoleNode, name: string, fields: RequestFields): Promise<Deletion[]> {
   const topic = await node.topic(name);
   const chosen = fields.optionalWholes('partitions', MAX_PARTITIONS) ?? [...topic.partitions.keys()];
   const partitions = await node.partitions(topic, chosen);
@@ -201,13 +208,17 @@ async function trim(node: ConsoleNode, name: string, fields: RequestFields): Pro
   if (before !== undefined && times === undefined && offset === undefined) {
     throw new Refusal(400, 'before must be "end", or an object with offset or timeMs');
   }
-  const points = partitions.map(target => {
+  return partitions.map(target => {
     const limits = orRefuse(bounds.get(partitionKey(target)) ?? noAnswer(target.partition));
     const found = times?.get(partitionKey(target));
     const atTime = found === undefined ? undefined : orRefuse(found).offset;
     const wanted = offset ?? (atTime === undefined || atTime < 0n ? limits.latest : atTime);
-    return { ...target, offset: within(wanted, limits) };
+    return { ...target, ...limits, offset: within(wanted, limits) };
   });
+}
+
+async function trim(node: ConsoleNode, name: string, fields: RequestFields): Promise<TrimResult> {
+  const points = await trimPoints(node, name, fields);
   const results = await deleteRecords(node.client, points);
   return {
     partitions: points.map(point => {

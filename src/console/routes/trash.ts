@@ -1,5 +1,5 @@
 import { type Context, Hono } from 'hono';
-import { previewDeletions } from '../../admin/deletion_preview.ts';
+import { previewDeletions, previewRetentionMisses } from '../../admin/deletion_preview.ts';
 import type { ConfigResource } from '../../client/admin/configs.ts';
 import { listTrash, purgeItem, undeleteTopic } from '../../client/admin/trash.ts';
 import { canUndelete, type TrashEntry } from '../../metadata/image/trash_image.ts';
@@ -9,6 +9,7 @@ import type { DeletionPreview, RestoreResult, Trash } from '../api/trash.ts';
 import { configsChange } from '../config_views.ts';
 import type { ConsoleNode } from '../console_node.ts';
 import type { ConsoleServices } from '../console_services.ts';
+import { plannedWarnings } from '../miss_warnings.ts';
 import { needs } from '../needs.ts';
 import { orRefuse, Refusal } from '../refusal.ts';
 import { RequestFields } from '../request_fields.ts';
@@ -90,5 +91,9 @@ async function preview(
 ): Promise<DeletionPreview> {
   const { changes } = configsChange(await RequestFields.ofBody(context));
   const planned = orRefuse(await previewDeletions(node.client, resource, changes));
-  return { topics: planned.filter(({ topic }) => hasRight(context, 'DESCRIBE Topic', topic)) };
+  const visible = planned.filter(({ topic }) => hasRight(context, 'DESCRIBE Topic', topic));
+  return {
+    topics: visible.map(({ deletions: _, ...counts }) => counts),
+    misses: plannedWarnings(context, await previewRetentionMisses(node.client, visible)),
+  };
 }

@@ -1,7 +1,9 @@
 import type { NodeCondition } from '../../handlers/cluster/health_reports.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
+import { importOf } from '../../metadata/topic_import.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
+import { Pacer } from '../../model/pacer.ts';
 import type { Clock, Logger, Random, Timer } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import type { BrokerSettings } from '../../settings/broker_settings.ts';
@@ -24,6 +26,7 @@ import { CLUSTER_RULES, type JudgedGroups } from './cluster_rules.ts';
 import { CommitTail } from './commit_tail.ts';
 import { CommitWindows } from './commit_windows.ts';
 import { GoneNodes } from './gone_nodes.ts';
+import { GroupMisses } from './group_misses.ts';
 import { HangingBrokers } from './hanging_brokers.ts';
 import { HangingTransactions } from './hanging_transactions.ts';
 import { Heartbeat } from './heartbeat.ts';
@@ -106,6 +109,7 @@ export class Alerting {
   readonly #search: RecordSearch;
   readonly #windows: CommitWindows;
   readonly #tail: CommitTail;
+  readonly #misses = new GroupMisses();
   readonly #hanging = new HangingBrokers();
   readonly #space = new SpaceHistory();
   readonly #transactions: HangingTransactions;
@@ -144,7 +148,7 @@ export class Alerting {
     this.#search = new RecordSearch(brokers);
     this.#windows = new CommitWindows(this.#search.nextRecord, {
       limitMs: () => this.#settings.alertConsumerGroupStoppedThreshold * 60_000,
-      raised: () => stoppedPartitions((this.#cluster?.memory ?? this.#store.memory())?.alerts ?? []),
+      raised: () => stoppedPartitions(this.#clusterAlerts),
     });
     this.#tail = new CommitTail({ ...brokers, windows: this.#windows });
     this.#sinks = new Sinks({
@@ -171,6 +175,10 @@ export class Alerting {
 
   get #settings(): BrokerSettings {
     return this.#options.source().parts.node.current;
+  }
+
+  get #clusterAlerts(): readonly Alert[] {
+    return this.#cluster?.alerts ?? this.#store.memory()?.alerts ?? [];
   }
 
   start(): void {
@@ -200,7 +208,17 @@ export class Alerting {
 
   /** Reads the offsets that consumer groups have committed since the last call, and judges the groups. */
   async readCommits(): Promise<void> {
-    const { clock, offsets } = this.#options;
+    const { clock, offsets, source } = this.#options;
+    const { configs, topics } = source().parts.metadata.image;
+    await this.#misses.update(offsets, {
+      nowMs: clock.monotonicMs(),
+      patienceMs: this.#settings.alertGroupMissesRecordsThreshold * 1000,
+      nextRecord: this.#search.nextRecord,
+      // Mirrors and restores copy records and offsets at different times.
+      topicIdOf: topic => (importOf(configs, topic) === undefined ? topics.byName(topic)?.id : undefined),
+      alerts: this.#clusterAlerts,
+      pacer: new Pacer(clock),
+    });
     await this.#tail.run();
     if (!this.#tail.isCaughtUp) return;
     const allowedLag = BigInt(Math.round(this.#settings.alertConsumerGroupLaggingThreshold));
@@ -212,6 +230,7 @@ export class Alerting {
 
   #forgetCommits(): void {
     this.#tail.reset();
+    this.#misses.clear();
     this.#groups = undefined;
   }
 
@@ -318,6 +337,7 @@ export class Alerting {
     const view = {
       ...clusterAlertView(source, judgement, this.#groups),
       hanging: this.#hanging.findings,
+      misses: this.#misses.found,
       unwatchedGroups: this.#options.offsets.unwatchedGroups,
     };
     this.#step(this.#cluster, [...evaluate(CLUSTER_RULES, view, this.#settings), ...users]);
@@ -340,8 +360,7 @@ export class Alerting {
       const muted = mutedAlerts(alerts, silences, nowMs);
       return alerts.map(alert => ({ ...alert, scope, muted: muted.get(alert.fingerprint) }));
     };
-    const cluster = this.#cluster?.alerts ?? this.#store.memory()?.alerts ?? [];
-    return [...reported(cluster, 'cluster'), ...reported(this.#node.alerts, 'node')];
+    return [...reported(this.#clusterAlerts, 'cluster'), ...reported(this.#node.alerts, 'node')];
   }
 
   /** Alerts that resolved while this process ran, the latest first. */

@@ -53,6 +53,8 @@ export interface ClusterAlertView extends BackedUpTopics {
   /** Fenced brokers whose process still listens. */
   readonly hanging?: readonly Finding[];
   readonly unwatchedGroups?: number;
+  /** Groups whose offsets are outside their logs; undefined before the first poll. */
+  readonly misses?: Found | undefined;
   /** Undefined until enough commits are known. */
   readonly groups: JudgedGroups | undefined;
   /** Undefined when this node does not lead the quorum. */
@@ -61,6 +63,8 @@ export interface ClusterAlertView extends BackedUpTopics {
 
 /** A replica whose broker restarts leaves the in-sync replicas, and joins them again. */
 const CHANGES_OF_RESTART = 2;
+/** A coordinator does not list its groups while it loads them. */
+const COORDINATOR_LOAD_MS = 30_000;
 
 /** The rules about the whole cluster. */
 export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
@@ -186,6 +190,12 @@ export const CLUSTER_RULES: readonly Rule<ClusterAlertView>[] = [
   { name: 'ConsumerGroupStalled', setting: 'consumer.group.stalled', find: groupsThat('stall') },
   { name: 'ConsumerGroupRewound', setting: 'consumer.group.rewound', find: groupsThat('rewind') },
   { name: 'ConsumerGroupLagging', setting: 'consumer.group.lagging', find: groupsThat('warn') },
+  {
+    name: 'GroupMissesRecords',
+    setting: 'group.misses.records',
+    keepFiringForMs: COORDINATOR_LOAD_MS,
+    find: ({ misses }) => misses,
+  },
   {
     name: 'GroupUnread',
     setting: 'group.unread',

@@ -327,6 +327,13 @@ export const ALERT_RULES = {
     threshold: 0,
     thresholdDoc: 'Lag in a partition, in records, up to which a group counts as caught up.',
   },
+  'group.misses.records': {
+    severity: 'warning',
+    forMs: 0,
+    when: "a group's offset is before the start of a log, or beyond its end",
+    threshold: 30,
+    thresholdDoc: 'Seconds that a running consumer may take to commit records that it has read.',
+  },
   'group.unread': {
     severity: 'warning',
     forMs: 10 * MINUTE_MS,

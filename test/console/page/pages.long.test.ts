@@ -180,6 +180,7 @@ describe("the console's pages", { skip: withoutBrowser }, () => {
     await button('Delete records').click();
     await page.getByRole('dialog').getByLabel('Partition').selectOption('2');
     await page.getByLabel('Time', { exact: true }).fill('2026-11-30 12:00');
+    await page.getByText('Group billing has yet to read up to 15 records').waitFor();
     await button('Delete these records').click();
     assert.deepEqual((await lastChange('topics/orders/trim')).body, {
       before: { timeMs: Date.parse('2026-11-30T12:00:00Z') },

@@ -47,6 +47,11 @@ const STATUSES: Readonly<
     title: 'The group commits the same offset again and again, although there are new records.',
   },
   rewind: { tone: 'bad', word: 'went back', title: 'The group went back to an earlier offset.' },
+  miss: {
+    tone: 'bad',
+    word: 'misses records',
+    title: 'Records were deleted before the group had read them, or its offset is beyond the end of the log.',
+  },
   unknown: {
     word: 'unknown',
     title: 'The lag is not known, or the group has not committed often enough to judge it.',
@@ -55,7 +60,7 @@ const STATUSES: Readonly<
 
 /** A badge that tells whether a group keeps up with its records, in all partitions or in one. */
 export function GroupStatusBadge({ of }: { of: Pick<Group, 'isUnread' | 'status'> }) {
-  if (of.isUnread) {
+  if (of.isUnread && of.status !== 'miss') {
     return (
       <Badge tone="warn" title="There are records to read, but no member of the group reads them.">
         not read

@@ -2,6 +2,7 @@ import type { ConfigsChange } from '../../api/common.ts';
 import type { DeletionPreview } from '../../api/trash.ts';
 import { counted, formatBytes, formatCount } from '../format/numbers.ts';
 import { usePreview } from '../state/preview.ts';
+import { MissWarnings } from './miss_warnings.tsx';
 import { Note } from './states.tsx';
 
 interface DeletionWarningProps {
@@ -25,10 +26,13 @@ export function DeletionWarning({ path, change, subject }: DeletionWarningProps)
   const all = `the ${counted(sum('totalRecords'), 'record')} of ${topics.length === 1 ? topics[0]!.topic : counted(topics.length, 'topic')}`;
   const size = sum('sizeBytes') > 0 ? ` (about ${formatBytes(sum('sizeBytes'))})` : '';
   return (
-    <Note tone="warn">
-      {sum('records') > 0 && `${subject} deletes up to ${formatCount(sum('records'))} of ${all}${size}. `}
-      {topics.some(each => each.startsCompaction) &&
-        `${subject} deletes all but the last of each key from ${all}. That cannot be undone.`}
-    </Note>
+    <>
+      <Note tone="warn">
+        {sum('records') > 0 && `${subject} deletes up to ${formatCount(sum('records'))} of ${all}${size}. `}
+        {topics.some(each => each.startsCompaction) &&
+          `${subject} deletes all but the last of each key from ${all}. That cannot be undone.`}
+      </Note>
+      <MissWarnings misses={preview?.misses} />
+    </>
   );
 }

@@ -11,6 +11,7 @@ import type { ClusterEvent } from '../../../../src/console/api/events.ts';
 import type { GroupReset, GroupResetRequest } from '../../../../src/console/api/groups.ts';
 import type { MessageQuery, Messages } from '../../../../src/console/api/messages.ts';
 import type { Moves, MovesRequest } from '../../../../src/console/api/moves.ts';
+import type { TrimPreview } from '../../../../src/console/api/topics.ts';
 import type { DeletionPreview, TrashItem } from '../../../../src/console/api/trash.ts';
 import { HttpServer } from '../../../../src/console/http_server.ts';
 import { pageRoutes } from '../../../../src/console/routes/page.ts';
@@ -188,11 +189,23 @@ export class FixtureNode {
           sizeBytes: null,
           startsCompaction: false,
         };
-        return context.json({ topics: [planned] } satisfies DeletionPreview);
+        return context.json({ topics: [planned], misses: [] } satisfies DeletionPreview);
       })
       .get('/trash', context => context.json({ items: this.trash, retentionMs: 86_400_000 }))
       .post('/trash/:name/:id/restore', context => context.json({ topic: 'orders', partitions: [] }, 201))
       .post('/topics/:name/partitions', context => context.body(null, 204))
+      .post('/topics/:name/trim/preview', context => {
+        const miss = {
+          group: 'billing',
+          topic: 'orders',
+          partitions: [0],
+          reason: 'overtaken',
+          records: '15',
+          text: 'Group billing has yet to read up to 15 records to be deleted from orders-0.',
+          command: 'odradek group describe billing',
+        } as const;
+        return context.json({ misses: [miss] } satisfies TrimPreview);
+      })
       .post('/topics/:name/trim', context =>
         context.json({ partitions: [{ partition: 0, startOffset: '9007199254741000', error: null }] }),
       )

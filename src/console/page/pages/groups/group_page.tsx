@@ -4,6 +4,7 @@ import type { History } from '../../../api/history.ts';
 import { GroupStatusBadge } from '../../components/badge.tsx';
 import { Action } from '../../components/button.tsx';
 import { Chart } from '../../components/chart.tsx';
+import { MissWarnings } from '../../components/miss_warnings.tsx';
 import { Card, Empty, Figure, Loaded } from '../../components/states.tsx';
 import { counted, formatCount } from '../../format/numbers.ts';
 import { PageHead } from '../../shell/page_head.tsx';
@@ -113,6 +114,7 @@ function GroupView({ group, onAction }: { group: GroupDetails; onAction(action: 
           <LagChart id={group.id} />
         </Card>
       </div>
+      <MissWarnings misses={group.misses} />
       <StuckRecords group={group} />
       <Card title={counted(group.partitions.length, 'partition')} isFlush>
         {group.partitions.length === 0 ? (

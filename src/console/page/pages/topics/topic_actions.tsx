@@ -1,13 +1,21 @@
 import { useState } from 'preact/hooks';
 import { GROUP_OFFSETS_TOPIC } from '../../../../model/topic_name.ts';
-import type { AddPartitionsRequest, TopicDetails, TrimRequest, TrimResult } from '../../../api/topics.ts';
+import type {
+  AddPartitionsRequest,
+  TopicDetails,
+  TrimPreview,
+  TrimRequest,
+  TrimResult,
+} from '../../../api/topics.ts';
 import { ConfirmDialog, FormDialog } from '../../components/dialog.tsx';
 import { Field, Select, TextInput } from '../../components/form.tsx';
+import { MissWarnings } from '../../components/miss_warnings.tsx';
 import { Note } from '../../components/states.tsx';
 import { counted } from '../../format/numbers.ts';
 import { parseTime } from '../../format/times.ts';
 import { send } from '../../state/api_client.ts';
 import { preferences } from '../../state/preferences.ts';
+import { usePreview } from '../../state/preview.ts';
 import { linkTo, navigate } from '../../state/route.ts';
 import { toast } from '../../state/toasts.ts';
 import { UndoPromise } from './trash_card.tsx';
@@ -72,16 +80,14 @@ function TrimDialog({ topic, onDone, onClose }: TopicActionProps) {
   const [place, setPlace] = useState('');
   const [partition, setPartition] = useState('all');
   const before = trimPlace(kind, place);
+  const path = `topics/${encodeURIComponent(topic.name)}/trim`;
+  const request: TrimRequest | undefined = before && {
+    before,
+    ...(partition !== 'all' && { partitions: [Number(partition)] }),
+  };
+  const { preview, problem } = usePreview<TrimPreview>(`${path}/preview`, request);
   const trim = async () => {
-    const request: TrimRequest = {
-      before: before!,
-      ...(partition !== 'all' && { partitions: [Number(partition)] }),
-    };
-    const { partitions } = await send<TrimResult>(
-      'POST',
-      `topics/${encodeURIComponent(topic.name)}/trim`,
-      request,
-    );
+    const { partitions } = await send<TrimResult>('POST', path, request);
     const failures = partitions.filter(({ error }) => error !== null);
     if (failures.length > 0) {
       throw new Error(failures.map(each => `Partition ${each.partition}: ${each.error}`).join(' '));
@@ -152,6 +158,7 @@ function TrimDialog({ topic, onDone, onClose }: TopicActionProps) {
           {attributes => <TextInput {...attributes} isMono value={place} onInput={setPlace} />}
         </Field>
       )}
+      <MissWarnings misses={problem === undefined ? preview?.misses : null} />
     </FormDialog>
   );
 }
