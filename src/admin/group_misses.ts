@@ -8,7 +8,7 @@ import { listGroups } from '../client/admin/groups.ts';
 import type { ClusterClient } from '../client/cluster_client.ts';
 import { Consumer } from '../client/consumer/consumer.ts';
 import { fetchOffsetsOfGroups, type GroupOffset } from '../client/group/group_offsets.ts';
-import { findLogBounds, type LogBounds } from '../client/log_bounds.ts';
+import { findLogBounds, type LogBounds, within } from '../client/log_bounds.ts';
 import { partitionKey, type TopicPartition } from '../client/topic_partition.ts';
 import { OffsetForLeaderEpoch } from '../messages/23_offset_for_leader_epoch.ts';
 import { counted } from '../model/counted.ts';
@@ -151,11 +151,16 @@ export async function findMisses(
   const options = { isolationLevel: 'read_uncommitted', timeoutMs: TIMEOUT_MS } as const;
   const found = await findLogBounds(client, [...targets.values()], options);
   const logs = new Map<string, LogBounds>();
+  const deadline = new Deadline(client.ports.clock, TIMEOUT_MS);
   for (const [key, bounds] of found) {
     if (failed(bounds)) return bounds;
     const end = epochs.has(key) ? await epochEnd(client, targets.get(key)!, epochs.get(key)!) : -1n;
     if (failed(end)) return end;
-    logs.set(key, end < 0n ? bounds : { ...bounds, latest: asOffset(end) });
+    // A leader that knows of its loss skips the lost offsets.
+    const hasGrown = end >= 0n && end < bounds.latest;
+    const from = { ...targets.get(key)!, offset: within(end, bounds) };
+    const next = hasGrown ? await firstRecord(client, from, bounds.latest, deadline) : bounds.latest;
+    logs.set(key, { ...bounds, latest: asOffset(next ?? from.offset) });
   }
   return byGroup(
     readers.map(reader => {

@@ -209,17 +209,18 @@ export class Alerting {
   /** Reads the offsets that consumer groups have committed since the last call, and judges the groups. */
   async readCommits(): Promise<void> {
     const { clock, offsets, source } = this.#options;
+    await this.#tail.run();
     const { configs, topics } = source().parts.metadata.image;
     await this.#misses.update(offsets, {
       nowMs: clock.monotonicMs(),
       patienceMs: this.#settings.alertGroupMissesRecordsThreshold * 1000,
       nextRecord: this.#search.nextRecord,
+      commitsOf: of => this.#windows.offsetsOf(of),
       // Mirrors and restores copy records and offsets at different times.
       topicIdOf: topic => (importOf(configs, topic) === undefined ? topics.byName(topic)?.id : undefined),
       alerts: this.#clusterAlerts,
       pacer: new Pacer(clock),
     });
-    await this.#tail.run();
     if (!this.#tail.isCaughtUp) return;
     const allowedLag = BigInt(Math.round(this.#settings.alertConsumerGroupLaggingThreshold));
     let groups = await this.#windows.judge(offsets, allowedLag, clock);

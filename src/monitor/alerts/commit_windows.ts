@@ -45,6 +45,11 @@ export class CommitWindows {
     if (window.commits.length > WINDOW_COMMITS) window.commits.shift();
   }
 
+  /** The offsets of the last commits, the oldest first. Leaves out the negative ones by which kafkajs resets itself. */
+  offsetsOf(of: GroupPartition): bigint[] {
+    return this.#windows.get(keyOf(of))?.commits.flatMap(({ offset }) => (offset < 0n ? [] : [offset])) ?? [];
+  }
+
   /** For an offset that was deleted or has expired. */
   remove(of: GroupPartition): void {
     this.#windows.delete(keyOf(of));

@@ -42,6 +42,8 @@ interface Round {
   /** The time that a consumer may take to commit the records that it has read. */
   readonly patienceMs: number;
   readonly nextRecord: NextRecord;
+  /** The offsets of a group's last commits in a partition, the oldest first. */
+  readonly commitsOf: (of: GroupPartition) => readonly bigint[];
   /** Undefined for a topic that is not judged. */
   readonly topicIdOf: (topic: string) => string | undefined;
   /** The alerts of the cluster, which an earlier controller may have raised. */
@@ -107,7 +109,10 @@ export class GroupMisses {
               );
         if (track !== undefined && tracks.size < MAX_WATCHED_GROUP_PARTITIONS) tracks.set(key, track);
         const report = track === undefined ? inherited : track.report;
-        if (report !== undefined) found.add(findingOf(of, report));
+        if (report === undefined) continue;
+        // The search for records after a truncation has its result at the next poll.
+        const isUnchecked = before?.report === undefined && log?.truncatedTo !== undefined;
+        if (!isHarmless(of, report, round) && !isUnchecked) found.add(findingOf(of, report));
       }
     }
     // Another controller may have become active meanwhile.
@@ -159,7 +164,7 @@ function follow(
     movedMs,
     caughtUpMs: isBehind ? before.caughtUpMs : nowMs,
     stride: isBehind && !stands ? max(before.stride, offset - before.offset) : 0n,
-    report: report && afterMove(report, now, { hadMembers: before?.hasMembers === true, nowMs }),
+    report: report && afterMove(report, now, before?.hasMembers === true, round),
   };
 }
 
@@ -194,15 +199,27 @@ function leap({ log, offset, topic }: Sighting, before: Track, round: Round): Re
 /** Ends a report if the group was moved as advised. A group that has gone on by itself stays reported for a while. */
 function afterMove(
   report: Report,
-  { offset, view }: Sighting,
-  { hadMembers, nowMs }: { readonly hadMembers: boolean; readonly nowMs: number },
+  now: Sighting,
+  hadMembers: boolean,
+  { commitsOf, nowMs }: Round,
 ): Report | undefined {
+  const { offset, view } = now;
   const { leftMs, reason, resumeAt } = report;
   if (offset === report.offset && leftMs === undefined) return report;
   const isByOperator = leftMs === undefined && !hadMembers && view.members === 0;
-  if (reason === 'beyond end' ? offset <= resumeAt : isByOperator && offset === resumeAt) return undefined;
+  // Consumers may have read on between the move and this poll.
+  const commits = commitsOf(now);
+  const since = [...commits.slice(commits.lastIndexOf(report.offset ?? offset) + 1), offset];
+  const isMoved =
+    reason === 'beyond end' ? since.some(each => each <= resumeAt) : isByOperator && offset === resumeAt;
+  if (isMoved) return undefined;
   if (leftMs === undefined) return { ...report, leftMs: nowMs };
   return nowMs - leftMs < EVENT_WINDOW_MS ? report : undefined;
+}
+
+/** A leader that knows of its loss skips the lost offsets, so no new record is below the group's offset. */
+function isHarmless({ partition, topic }: GroupPartition, report: Report, { nextRecord }: Round): boolean {
+  return report.reason === 'beyond end' && nextRecord(topic, partition, report.resumeAt) >= report.offset!;
 }
 
 function findingOf({ group, partition, topic }: GroupPartition, report: Report): Finding {

@@ -20,6 +20,7 @@ function view(
     cluster: known.image.cluster,
     judgement: judgeCluster(imageState(known), MAX_ALERTS_OF_RULE),
     voters: [],
+    misses: [],
     ...more,
   };
 }

@@ -83,7 +83,7 @@ test('only records that a consumer can get raise an alert', async () => {
   await world.time.run(producer.commit());
   assert.deepEqual(await alerts(), ['ConsumerGroupStopped']);
   await world.time.run(deleteRecords(client, [{ ...ORDERS, offset: asOffset(-1n) }]));
-  assert.deepEqual(await alerts(), [], 'deleted records');
+  assert.deepEqual(await alerts(), ['GroupMissesRecords'], 'deleted records');
 });
 
 test('the alert names the next record, behind markers and aborted records and offsets', async () => {

@@ -39,6 +39,7 @@ function watch(topic = 'orders') {
           nowMs,
           patienceMs: 30_000,
           nextRecord: (_topic, _partition, from) => (from > start ? from : BigInt(start)),
+          commitsOf: () => [],
           topicIdOf: () => topicId,
           alerts: [],
           pacer: new Pacer(new SimulatedClock(time)),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { electLeaders } from '../../../src/client/admin/cluster.ts';
+import { acceptLoss, listLosses } from '../../../src/client/admin/losses.ts';
 import { deleteRecords } from '../../../src/client/admin/records.ts';
 import { ClusterClient } from '../../../src/client/cluster_client.ts';
 import { commitOffsets } from '../../../src/client/group/group_offsets.ts';
@@ -104,6 +105,23 @@ test('deleted markers and aborted records raise no alert, but a single record do
   assert.deepEqual(await alerts(), [[1, 'odradek group seek -t orders:0 --to start billing']]);
 });
 
+test('an accepted loss raises no alert, because the leader skips the lost offsets', async () => {
+  const { alerts, client, commit, world, write } = await started();
+  await write(10);
+  await commit(10n);
+  assert.deepEqual(await alerts(), []);
+  for (const id of [4, 3]) {
+    await world.time.run(world.machine(id).stop());
+    world.machine(id).disk.mount(new SimulatedClock(world.time)).removeDirectory('/data/orders-0');
+  }
+  await world.start();
+  await world.time.advance(10_000);
+  const losses = await world.time.run(listLosses(client));
+  assert.ok(!failed(losses) && losses.length > 0);
+  for (const loss of losses) await world.time.run(acceptLoss(client, loss));
+  assert.deepEqual(await alerts(), []);
+});
+
 test('the alert about an unclean election outlasts new records and the controller', async () => {
   const { alerts, client, commit, world, write } = await started();
   await write(10);
@@ -123,6 +141,8 @@ test('the alert about an unclean election outlasts new records and the controlle
   await world.time.run(world.machine(1).stop());
   await world.time.run(world.machine(1).start());
   assert.deepEqual(await alerts(60_000), [alert]);
+  // The consumers read on before a poll sees the move.
   await commit(10n);
+  await commit(25n);
   assert.deepEqual(await alerts(60_000), []);
 });
