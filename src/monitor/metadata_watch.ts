@@ -50,7 +50,7 @@ export class MetadataWatch implements MetadataSubscriber {
     const { clock, isActiveController } = this.#options;
     this.changedMs = clock.monotonicMs();
     for (const { before, after } of delta.brokers.values()) {
-      const isLost = before?.fenced === false && after?.fenced === true && !before.inControlledShutdown;
+      const isLost = before?.fenced === false && after?.fenced === true && !after.inControlledShutdown;
       if (isLost && before.epoch === after.epoch && isActiveController()) this.timedOutBrokers++;
     }
     for (const { name, partitions, uncleanElections } of delta.topics.values()) {

@@ -170,10 +170,14 @@ test('simultaneous metadata requests share the checks of other brokers', async (
   assert.ok(sent > 0 && sent < 20, `${sent}`);
 });
 
-test('a broker that has shut down is missing from the metadata at once', async () => {
-  const world = await replicated();
-  const stopped = world.all.find(machine => machine !== world.active)!;
-  await world.time.run(stopped.stop());
-  const metadata = await world.metadata(world.active!.id, 'led');
-  assert.ok(!metadata.brokers.some(broker => broker.nodeId === stopped.id));
+test('a broker that has shut down is missing from the metadata at once, whether it led or not', async () => {
+  const idle = new ClusterWorld({ combined: 3 });
+  await idle.start();
+  for (const world of [await replicated(), idle]) {
+    const stopped = world.all.find(machine => machine !== world.active)!;
+    await world.time.run(stopped.stop());
+    await world.time.advance(100);
+    const metadata = await world.metadata(world.active!.id);
+    assert.ok(!metadata.brokers.some(broker => broker.nodeId === stopped.id));
+  }
 });

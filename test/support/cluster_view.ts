@@ -29,5 +29,6 @@ export const WITHOUT_EVENTS: Omit<ClusterAlertView, 'cluster' | 'judgement' | 'v
   healingObstacle: undefined,
   isrChanges: [],
   controllerChanges: [],
+  misses: [],
   groups: { stop: none, stall: none, rewind: none, warn: none, unread: none, rebalancing: none },
 };

@@ -102,7 +102,7 @@ export class NeighbourWatch implements MetadataSubscriber, PeerLiveness {
   metadataChanged({ brokers }: MetadataDelta, image: MetadataImage): void {
     this.#image = image;
     for (const [id, { before, after }] of brokers) {
-      if (before?.fenced === false && !before.inControlledShutdown && after?.fenced !== false)
+      if (before?.fenced === false && !(after ?? before).inControlledShutdown && after?.fenced !== false)
         this.#lostMs.set(id, this.#options.clock.monotonicMs());
       if (after?.fenced === false) this.#lostMs.delete(id);
       this.#update(id, image.cluster.brokers.get(id));

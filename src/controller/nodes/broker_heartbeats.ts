@@ -150,8 +150,9 @@ function areNewLeadersKnown({ image, liveness }: ControllerContext, broker: Brok
 function stateChange(broker: BrokerRegistration, before: BrokerState, after: BrokerState): MetadataRecord[] {
   if (before === after) return [];
   if (after === 'unfenced') return [registrationChange(broker, { fenced: -1 })];
-  // A new controller finds it there already.
-  const begins = after === 'shutting down' && !broker.inControlledShutdown;
+  // A broker that leads nothing skips the handover, but its stop is as clean. A new controller may find the flag set.
+  const isStopping = after === 'shutting down' || (before === 'unfenced' && after === 'shutdown now');
+  const begins = isStopping && !broker.inControlledShutdown;
   return begins ? [registrationChange(broker, { inControlledShutdown: 1 })] : [];
 }
 

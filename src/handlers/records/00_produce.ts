@@ -330,28 +330,22 @@ function whenAllCommitted(
       }
       resolve();
     });
-    for (const each of waiting) {
-      whenDecided(each, failure => {
+    const wait = (each: Produced): void =>
+      each.partition!.whenCommitted(each.endOffset!, failure => {
         if (isOver) return;
-        each.isSettled = true;
-        each.failure = failure ?? notEnoughReplicas(each.partition!);
-        left--;
-        if (left > 0) return;
-        timer.cancel();
-        resolve();
+        // A replica may return in time. The retry of a producer without idempotence would store the records twice.
+        if (failure?.code === Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND) wait(each);
+        else settled(each, failure);
       });
-    }
-  });
-}
-
-/**
- * Waits on while too few replicas are in sync, since a replica may return in time. The retry of a producer without idempotence
- * would store the records twice.
- */
-function whenDecided(produced: Produced, done: (failure: Failure | undefined) => void): void {
-  produced.partition!.whenCommitted(produced.endOffset!, failure => {
-    if (failure?.code === Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND) whenDecided(produced, done);
-    else done(failure);
+    const settled = (each: Produced, failure: Failure | undefined): void => {
+      each.isSettled = true;
+      each.failure = failure ?? notEnoughReplicas(each.partition!);
+      left--;
+      if (left > 0) return;
+      timer.cancel();
+      resolve();
+    };
+    for (const each of waiting) wait(each);
   });
 }
 
