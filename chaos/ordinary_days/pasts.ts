@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { persist } from '../../harness/commands.ts';
+import { persist, runCommand } from '../../harness/commands.ts';
 import { LogWriter, type Written } from './log_writer.ts';
 import type { Past } from './plan.ts';
 import { Stage } from './stage.ts';
@@ -156,6 +156,8 @@ export const PASTS: Readonly<Record<Past, (stage: Stage, topic: string) => Promi
   restored: (stage, topic) =>
     copied(stage, topic, async source => {
       const [url, writtenMs] = [storeOf(source.folder, 'backup'), Date.now()];
+      // An idle cluster takes no further restore point.
+      await runCommand(['produce', 'later', '-B', source.nodes.address], { input: 'a record\n' });
       await persist(`The backup of ${topic}`, async () => {
         const { restorePoints } = await source.query<{ restorePoints: { timeMs: number }[] }>(
           `backup status ${url}`,
