@@ -1,5 +1,5 @@
 import { deleteTopics } from '../client/admin/topics.ts';
-import { listTrash, type UndeletedTopic, undeleteTopic } from '../client/admin/trash.ts';
+import { type UndeletedTopic, undeleteTopic } from '../client/admin/trash.ts';
 import type { ClusterClient } from '../client/cluster_client.ts';
 import { pollCommitted } from '../client/consumer/read_committed.ts';
 import { commitOffsets, fetchOffsets } from '../client/group/group_offsets.ts';
@@ -18,7 +18,7 @@ import { findTopics } from './find_topics.ts';
 /*
  * A deleted __consumer_offsets can't take its old place: clients create the topic again at once, and groups commit to the
  * new one. So it is undeleted as an ordinary topic, and its offsets are committed as those of any administrator are. That
- * topic then goes to the trash, from which a later run takes it again.
+ * topic stays, and with it the alert, until no further run can restore more.
  */
 
 /** Offsets in one commit, which has to fit into one batch even with the longest metadata. */
@@ -53,7 +53,7 @@ export interface UndeletedOffset extends TopicPartition, Outcome {
 }
 
 export interface UndeletedOffsets {
-  /** Undefined if an interrupted run had undeleted the topic. */
+  /** Undefined if an earlier run had undeleted the topic. */
   readonly undeleted: UndeletedTopic | undefined;
   readonly offsets: readonly UndeletedOffset[];
   /** The failure to put the undeleted topic back into the trash. */
@@ -86,23 +86,22 @@ export async function undeleteOffsets(
     const chunks = groups.flatMap(ofGroup => [...chunksOf(ofGroup, COMMITTED_AT_ONCE)]);
     for (const given of await mapLimited(chunks, chunk => giveOffsets(client, chunk))) offsets.push(...given);
   }
+  if (offsets.some(({ result }) => result === 'has members' || result === 'failed'))
+    return { undeleted, offsets, leftover: undefined };
   const removed = await deleteTopics(client, [UNDELETED_OFFSETS_TOPIC]);
   return { undeleted, offsets, leftover: failed(removed) ? removed : removed[0]!.failure };
 }
 
-/** Undeletes a deleted `__consumer_offsets`, or else the topic that an earlier run has put back. */
 async function undelete(client: ClusterClient, options: Options): Promise<UndeletedTopic | Failure> {
-  const trash = await listTrash(client);
-  if (failed(trash)) return trash;
-  const items = trash.items.filter(({ id }) => id === (options.id ?? id));
-  const topic =
-    [GROUP_OFFSETS_TOPIC, UNDELETED_OFFSETS_TOPIC].find(name => items.some(item => item.topic === name)) ??
-    GROUP_OFFSETS_TOPIC;
-  const undeleted = await undeleteTopic(client, { ...options, topic, as: UNDELETED_OFFSETS_TOPIC });
+  const undeleted = await undeleteTopic(client, {
+    ...options,
+    topic: GROUP_OFFSETS_TOPIC,
+    as: UNDELETED_OFFSETS_TOPIC,
+  });
   if (!failed(undeleted) || undeleted.code !== Errors.TOPIC_ALREADY_EXISTS) return undeleted;
   return new Failure(
     Errors.POLICY_VIOLATION,
-    `Another restore of ${GROUP_OFFSETS_TOPIC} is not finished. If it was interrupted, repeat the command without --id`,
+    `Another restore of ${GROUP_OFFSETS_TOPIC} is not finished. Repeat the command without --id, or delete the topic ${UNDELETED_OFFSETS_TOPIC}`,
   );
 }
 

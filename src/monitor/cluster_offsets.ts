@@ -30,6 +30,8 @@ export interface GroupView {
   readonly slowMembers: readonly SlowMember[];
   /** Committed offsets, or the start offsets of a share group, by topic, then partition. */
   readonly offsets: ReadonlyMap<string, ReadonlyMap<number, bigint>>;
+  /** The partitions with a negative offset, which kafkajs commits when it resets itself. */
+  readonly resets?: readonly { readonly topic: string; readonly partition: number }[];
   /** Records that a share group has yet to finish, as far as its coordinator knows. */
   readonly lags?: ReadonlyMap<string, ReadonlyMap<number, bigint>>;
   /** Whether the group has had members since it is watched. */

@@ -26,7 +26,7 @@ const UNKNOWN_OFFSETS = 500;
 const SEVERAL_GROUPS_VERSION = 8;
 const NAMED_TOPICS_VERSION = 9;
 
-type Offsets = Pick<GroupView, 'lags' | 'offsets'>;
+type Offsets = Pick<GroupView, 'lags' | 'offsets' | 'resets'>;
 type Members = Pick<GroupView, 'members' | 'slowMembers'>;
 
 /** By topic or subtopology. */
@@ -103,13 +103,17 @@ export class GroupPoll {
     for (const { groupId, topics, errorCode } of response.groups) {
       if (errorCode !== Errors.NONE) continue;
       const offsets = new Map<string, Map<number, bigint>>();
+      const resets: { topic: string; partition: number }[] = [];
       for (const { name, partitions } of topics) {
-        const committed = partitions.filter(
-          each => each.errorCode === Errors.NONE && each.committedOffset >= 0n,
-        );
-        offsets.set(name, new Map(committed.map(each => [each.partitionIndex, each.committedOffset])));
+        const committed = new Map<number, bigint>();
+        for (const { committedOffset, errorCode: code, partitionIndex } of partitions) {
+          if (code !== Errors.NONE) continue;
+          if (committedOffset >= 0n) committed.set(partitionIndex, committedOffset);
+          else resets.push({ topic: name, partition: partitionIndex });
+        }
+        offsets.set(name, committed);
       }
-      found.set(groupId, { offsets });
+      found.set(groupId, { offsets, resets });
     }
     return found;
   }

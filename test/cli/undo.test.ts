@@ -42,7 +42,7 @@ test('a deleted __consumer_offsets gives groups their offsets back, and names th
   assert.equal(code, 0, stderr);
   assert.match(
     stdout,
-    /^Restored 1 offset of 1 group\..*\nmoved +billed +0 +1 +the group keeps its offset 2\n$/s,
+    /^Restored 1 offset of 1 group, deleted at .*\nmoved +billed +0 +1 +the group keeps its offset 2\n$/s,
   );
   assert.match(stderr, /may have skipped records/);
   assert.match((await odradek('group describe lacks')).stdout, /billed +0 +1 +2 +1/);

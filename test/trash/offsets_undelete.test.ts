@@ -89,6 +89,7 @@ test('a group with members gets its offsets from a later run, when they have lef
   };
   await beat(0);
   assert.deepEqual(await undelete(world), ['group orders 17: has members']);
+  assert.match(alertOf(world), /restore is not finished/);
   assert.deepEqual(await world.offsets(), {});
   await beat(-1);
   assert.deepEqual(await undelete(world), ['group orders 17: restored']);

@@ -4,6 +4,7 @@ import { Failure } from '../../model/failure.ts';
 import { GROUP_OFFSETS_TOPIC, UNDELETED_OFFSETS_TOPIC } from '../../model/topic_name.ts';
 import type { CommandContext } from '../command_context.ts';
 import { table, text } from '../output/blocks.ts';
+import { formatTime } from '../output/units.ts';
 import type { OffsetResult, UndeletedOffset, UndeletedOffsets } from '../undelete_offsets.ts';
 
 const RESULTS: Readonly<Record<OffsetResult, (offset: UndeletedOffset) => string>> = {
@@ -36,9 +37,13 @@ export async function showUndeletedOffsets(
     others,
     { empty: 'No other offset is missing.' },
   );
+  const source =
+    undeleted === undefined
+      ? `from ${UNDELETED_OFFSETS_TOPIC}, which an earlier run has left`
+      : `deleted at ${formatTime(undeleted.item.deletedMs)}`;
   await context.output.show(
     { topic: GROUP_OFFSETS_TOPIC, offsets },
-    text(`Restored ${counted(restored.length, 'offset')} of ${groupsOf(restored)}.`),
+    text(`Restored ${counted(restored.length, 'offset')} of ${groupsOf(restored)}, ${source}.`),
     block,
   );
   const partitions = undeleted?.partitions ?? [];

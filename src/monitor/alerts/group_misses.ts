@@ -35,6 +35,8 @@ interface Track {
   /** The most that the offset has advanced between two polls since then. */
   readonly stride: bigint;
   readonly report: Report | undefined;
+  /** Set while the group has a negative offset. The other fields are those from before. */
+  readonly isReset?: true;
 }
 
 interface Round {
@@ -114,6 +116,17 @@ export class GroupMisses {
         const isUnchecked = before?.report === undefined && log?.truncatedTo !== undefined;
         if (!isHarmless(of, report, round) && !isUnchecked) found.add(findingOf(of, report));
       }
+      for (const { partition, topic } of view.resets ?? []) {
+        if (round.pacer.step()) await round.pacer.rest();
+        const of = { group: view.id, topic, partition };
+        const before = known.get(keyOf(of));
+        if (before === undefined || before.topicId !== round.topicIdOf(topic)) continue;
+        const track = afterReset(before, offsets.of(topic, partition), round);
+        if (track === undefined) continue;
+        if (tracks.size < MAX_WATCHED_GROUP_PARTITIONS) tracks.set(keyOf(of), track);
+        if (track.report !== undefined && !isHarmless(of, track.report, round))
+          found.add(findingOf(of, track.report));
+      }
     }
     // Another controller may have become active meanwhile.
     if (this.#tracks !== known) return;
@@ -150,9 +163,11 @@ function follow(
   const isReported = earlier?.reason === 'overtaken' && earlier.leftMs === undefined;
   const isCertain = isReported || (hasStopped && view.isStale !== true);
   const miss = judge({ offset, nextRecord }, log);
+  const isFollowed = before !== undefined && before.isReset !== true;
+  const leapt = isFollowed ? leap(now, before, round) : undefined;
   const report =
     (miss?.reason === 'overtaken' && isCertain ? { ...miss, offset } : undefined) ??
-    (before && (beyondEnd(now, before) ?? leap(now, before, round))) ??
+    (isFollowed ? (beyondEnd(now, before) ?? leapt) : undefined) ??
     earlier;
   return {
     topicId,
@@ -163,9 +178,30 @@ function follow(
     nextRecord,
     movedMs,
     caughtUpMs: isBehind ? before.caughtUpMs : nowMs,
-    stride: isBehind && !stands ? max(before.stride, offset - before.offset) : 0n,
+    stride:
+      isBehind && !stands
+        ? max(before.stride, isFollowed && leapt === undefined ? offset - before.offset : 0n)
+        : 0n,
     report: report && afterMove(report, now, before?.hasMembers === true, round),
   };
+}
+
+/** Follows a group that has given its offset up. @returns undefined once there is nothing to report */
+function afterReset(before: Track, log: PartitionOffsets | undefined, { nowMs }: Round): Track | undefined {
+  if (log === undefined) return before;
+  const miss = before.isReset === true ? undefined : judge(before, log);
+  const report =
+    miss === undefined ? before.report : afterEarlier({ ...miss, offset: before.offset }, before);
+  const leftMs = report?.leftMs ?? nowMs;
+  if (report === undefined || nowMs - leftMs >= EVENT_WINDOW_MS) return undefined;
+  return { ...before, isReset: true, report: { ...report, leftMs } };
+}
+
+/** A group that is overtaken again and again has missed the sum. */
+function afterEarlier(report: Report, { report: earlier }: Track): Report {
+  const isAgain =
+    report.reason === 'overtaken' && earlier?.reason === 'overtaken' && earlier.leftMs !== undefined;
+  return isAgain ? { ...report, records: report.records + earlier.records } : report;
 }
 
 function judge(position: Pick<Track, 'nextRecord' | 'offset'>, { end, oldest }: PartitionOffsets) {
@@ -193,7 +229,7 @@ function leap({ log, offset, topic }: Sighting, before: Track, round: Round): Re
     return undefined;
   const miss = judge(before, log);
   const isLeap = miss?.reason === 'overtaken' && miss.records > LEAP_STRIDES * before.stride;
-  return isLeap ? { ...miss, offset: before.offset } : undefined;
+  return isLeap ? afterEarlier({ ...miss, offset: before.offset }, before) : undefined;
 }
 
 /** Ends a report if the group was moved as advised. A group that has gone on by itself stays reported for a while. */
@@ -243,7 +279,7 @@ function findingOf({ group, partition, topic }: GroupPartition, report: Report):
   return {
     labels,
     value,
-    summary: `${past}, deleted before the group had committed that far. With auto.offset.reset=latest, it has also skipped later records.`,
+    summary: `${past}, deleted before the group had committed that far. With auto.offset.reset=latest, it has also skipped the later records${resumeAt < 0n ? '' : `, from offset ${resumeAt} on`}.`,
     command: `odradek group describe ${lastArgument(group)}`,
   };
 }

@@ -31,9 +31,10 @@ function watch(topic = 'orders') {
       nowMs += POLL_MS;
       wasLive ||= members > 0;
       offsets.set(topic, 0, { oldest: BigInt(start), end: BigInt(end) });
-      const committed = new Map([[topic, new Map([[0, BigInt(offset)]])]]);
+      const committed = new Map([[topic, new Map(offset < 0 ? [] : [[0, BigInt(offset)]])]]);
+      const resets = offset < 0 ? [{ topic, partition: 0 }] : [];
       const view = { id: 'billing', type: 'classic', state: '', slowMembers: [], offsets: committed };
-      offsets.setGroups(new Map([['billing', { ...view, members, isStale, wasLive }]]));
+      offsets.setGroups(new Map([['billing', { ...view, members, isStale, wasLive, resets }]]));
       await time.run(
         misses.update(offsets, {
           nowMs,
@@ -81,6 +82,7 @@ const ORDINARY: Readonly<Record<string, readonly Poll[]>> = {
     ...times(8, () => ({ offset: 10, end: 1_000, members: 0 })),
     { start: 900, offset: 950, end: 1_000 },
   ],
+  'a seek of kafkajs to the start': [...stuck, { offset: -2, end: 1_000 }, { offset: 5, end: 1_000 }],
   'a silent coordinator': [
     { offset: 10, end: 1_000 },
     ...times(9, at => ({ start: 100 * at, offset: 10, end: 1_000, isStale: true })),
@@ -138,4 +140,32 @@ test('an offset beyond the end is reported while the log grows, until the group 
   assert.match(second!, /at offset 20 of orders-0, beyond offset 10.* up to 10 new records/);
   assert.match(skipped!, /may have missed up to 10 records from offset 10 on/);
   assert.deepEqual([first, grown, moved], ['', second, '']);
+});
+
+test('a kafkajs consumer that resets itself with a negative commit is reported for ten minutes', async () => {
+  const summaries = await watch()(
+    { offset: 10, end: 100 },
+    ...times(121, () => ({ start: 60, offset: -1, end: 100 })),
+  );
+  assert.match(
+    summaries[1]!,
+    /gone on in orders-0, and may have missed up to 50 records.* from offset 60 on/,
+  );
+  assert.deepEqual(summaries.slice(-2), [summaries[1], '']);
+});
+
+test('a consumer that is overtaken again and again stays reported, with the sum', async () => {
+  for (const reset of [[], [-2]]) {
+    const poll = watch();
+    let summaries: string[] = [];
+    for (let round = 0; round < 20; round++) {
+      const start = 1_000 * round;
+      const offsets = [
+        ...(round === 0 ? [] : reset),
+        ...times(9, at => ({ offset: start + 10 + 10 * at, end: 0 })).map(each => each.offset),
+      ];
+      summaries = await poll(...offsets.map(offset => ({ start, offset, end: start + 2_000 })));
+    }
+    assert.match(summaries.at(-1)!, /may have missed up to 17,?290 records/);
+  }
 });
