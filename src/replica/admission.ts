@@ -6,9 +6,11 @@ import { Errors, isRetriable } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { Clock } from '../model/ports.ts';
 import { mayUseReserve } from '../model/topic_name.ts';
+import { OWN_SOFTWARE_NAME } from '../peers/peer_connection.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { REFUSAL_REASONS, Refusal, type RefusalReason } from './refusal.ts';
 import { RefusedBatches } from './refused_batches.ts';
+import type { ReplicaCluster } from './replica_cluster.ts';
 
 /*
  * A leader's append is admitted here, before anything changes. The log then validates the batch itself, and asks its
@@ -19,9 +21,23 @@ import { RefusedBatches } from './refused_batches.ts';
  * librdkafka would report both as delivered. So the broker tracks each batch that it refuses for a temporary reason, in any
  * role, and refuses the batches that were in flight behind it (refused_batches.ts).
  *
- * No batch is refused on mere suspicion. When one partition of a request fails, kafkajs takes back the sequence numbers of
- * all its partitions, and then loses records.
+ * Another broker may have refused the earlier batch. That matters only for the clients of OVERTAKING_SOFTWARE. Where it is
+ * plausible, their batch whose predecessor the log lacks is refused once: then either the earlier batch comes, or this batch
+ * comes again and has none before it.
  */
+
+/**
+ * The clients that send a batch to a new leader while an earlier batch is on its way to the former leader, by the software
+ * that they announce. librdkafka waits for the former leader's answer. kafkajs announces nothing, and loses records when one
+ * partition of a request is refused.
+ */
+export const OVERTAKING_SOFTWARE: ReadonlySet<string> = new Set(['apache-kafka-java', OWN_SOFTWARE_NAME]);
+
+/**
+ * A client may send to an earlier leader for this long: by default it refreshes its metadata after five minutes, and
+ * gives a batch two to five more.
+ */
+export const STALE_CLIENT_MS = 10 * 60_000;
 
 /** The sender of a batch: a producer, a coordinator of this broker, or a restore or mirror. */
 type Origin = 'client' | 'coordinator' | 'import';
@@ -33,6 +49,8 @@ interface Write extends Pick<TransactionAppend, 'transaction'> {
   readonly requiredAcks?: number;
   /** Undefined for imports, and while a transaction only asks whether it can begin. */
   readonly batch?: RecordBatch;
+  /** Whether the client is among {@link OVERTAKING_SOFTWARE}. */
+  readonly mayOvertake?: boolean | undefined;
 }
 
 /** The parts of a partition that decide about a write. */
@@ -42,6 +60,8 @@ interface Target {
   readonly topicId: string;
   readonly index: number;
   readonly log: PartitionLog | undefined;
+  /** The monotonic time at which this broker took the partition over; -Infinity if it is the first leader. */
+  readonly tookOverMs: number;
   leaderLog(): PartitionLog | Failure;
   isolationFailure(): Refusal | undefined;
   readOnlyFailure(): Refusal | undefined;
@@ -54,6 +74,8 @@ interface Unsequenced {
   readonly batch: RecordBatch;
   readonly fit: Exclude<SequenceFit, 'continues'>;
   readonly isBehindRefused: boolean;
+  /** Whether the batch before it may have been refused without this broker's knowledge. */
+  readonly isSuspect: boolean;
 }
 
 interface Facts {
@@ -67,7 +89,7 @@ type Check = (facts: Facts) => Refusal | undefined;
 
 /** The checks of a leader, in their order. A broker that does not lead refuses before them. */
 const CHECKS: Readonly<Record<Origin, readonly Check[]>> = {
-  client: [isolation, readOnly, followerRoom, minIsr, damage, refusedBatch, producerBudget],
+  client: [isolation, readOnly, followerRoom, minIsr, damage, refusedBatch, producerBudget, missingBatch],
   coordinator: [isolation, readOnly, minIsr],
   import: [isolation, followerRoom, minIsr],
 };
@@ -118,6 +140,16 @@ function producerBudget({ partition, log, unsequenced }: Facts): Refusal | undef
   );
 }
 
+function missingBatch({ partition, unsequenced }: Facts): Refusal | undefined {
+  if (unsequenced?.isSuspect !== true) return undefined;
+  const { batch, fit } = unsequenced;
+  if (fit === 'unknown' && batch.baseSequence === 0) return undefined;
+  return new Refusal(
+    'earlier_batch_missing',
+    `${partition.name} lacks the batch of producer ${batch.producerId} before the sequence number ${batch.baseSequence}, so this one was not written. Send all unacknowledged batches again`,
+  );
+}
+
 /** The share of a disk's reserve that a leader's write may use; undefined for markers, which are written in any case. */
 export function writeKindOf(topic: string, origin: Origin): WriteKind | undefined {
   if (mayUseReserve(topic)) return 'internal';
@@ -126,10 +158,18 @@ export function writeKindOf(topic: string, origin: Origin): WriteKind | undefine
 
 /** Admits the batches of all partitions of a broker, and counts and tracks those that it refuses. */
 export class Admission {
+  readonly #clock: Clock;
+  readonly #cluster: Pick<ReplicaCluster, 'brokerCount'>;
   readonly #refused: RefusedBatches;
   readonly #counts = new Map<RefusalReason, number>(REFUSAL_REASONS.map(reason => [reason, 0]));
 
-  constructor(clock: Clock, producerIdExpirationMs: () => number) {
+  constructor(
+    clock: Clock,
+    cluster: Pick<ReplicaCluster, 'brokerCount'>,
+    producerIdExpirationMs: () => number,
+  ) {
+    this.#clock = clock;
+    this.#cluster = cluster;
     this.#refused = new RefusedBatches(clock, producerIdExpirationMs);
   }
 
@@ -155,9 +195,14 @@ export class Admission {
     if (origin !== 'client' || batch === undefined || !hasSequence(batch)) return undefined;
     const fit = log.producerGate.fitOf(batch, transaction);
     if (fit === 'continues') return undefined;
-    const { name, topicId, index } = partition;
+    const { name, topicId, index, tookOverMs } = partition;
     this.#refused.rename({ from: nameById(topicId, index), to: name }, batch);
-    return { batch, fit, isBehindRefused: this.#refused.isBehind(name, batch) };
+    const isSuspect =
+      write.mayOvertake === true &&
+      !this.#refused.has(name, batch) &&
+      (this.#clock.monotonicMs() - tookOverMs < STALE_CLIENT_MS ||
+        (fit === 'unknown' && log.producerGate.knowsAllProducers && this.#cluster.brokerCount > 1));
+    return { batch, fit, isBehindRefused: this.#refused.isBehind(name, batch), isSuspect };
   }
 
   /** Names and counts the failure to find a partition, or its leader's log. */

@@ -28,7 +28,7 @@ import { fullFollowerFailure } from './disk_room.ts';
 import { FollowerReplication } from './follower_replication.ts';
 import type { IsrChange } from './isr_change.ts';
 import { type LeaderEnvironment, LeaderReplication } from './leader_replication.ts';
-import type { PartitionLeadership } from './partition_leadership.ts';
+import { type PartitionLeadership, skipsEpoch } from './partition_leadership.ts';
 import { PartitionProgress, type Watcher } from './partition_progress.ts';
 import { assertSuccession, type PartitionState } from './partition_state.ts';
 import { type ProduceOptions, ProduceQueue } from './produce_queue.ts';
@@ -102,6 +102,7 @@ export class Partition {
   /** The reason for which the partition was closed. Set once. */
   #offline: Failure | undefined;
   #role: Role = NONE;
+  #tookOverMs = -Infinity;
   /** Set from the first append with acks=0 or acks=1 until this broker stops leading. */
   #acknowledged: AcknowledgedEnd | undefined;
   /** Created with the first batch of a client. */
@@ -162,6 +163,11 @@ export class Partition {
   /** Undefined unless this broker leads. */
   get leadership(): PartitionLeadership | undefined {
     return this.#leader.leadership;
+  }
+
+  /** The monotonic time at which this broker took the partition over; -Infinity if it is the first leader. */
+  get tookOverMs(): number {
+    return this.#tookOverMs;
   }
 
   /** All replicas. The first one is the preferred leader. */
@@ -249,6 +255,7 @@ export class Partition {
   }
 
   #lead(epoch: LeaderEpoch, before: PartitionLeadership | undefined): void {
+    if (skipsEpoch(before, epoch)) this.#tookOverMs = this.#environment.clock.monotonicMs();
     this.#log!.beginLeaderEpoch(epoch);
     this.#log!.damage.endFirstRepair();
     skipLostEnd(this, 'elected');
@@ -338,8 +345,16 @@ export class Partition {
   produce(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
     const { admission, batchThread } = this.#environment;
     this.#produces ??= new ProduceQueue({
-      append: (each, { requiredAcks, budget, isChecked, schemas, transaction }) =>
-        this.append(each, { requiredAcks, budget, isChecked, schemas, transaction, origin: 'client' }),
+      append: (each, { requiredAcks, mayOvertake, budget, isChecked, schemas, transaction }) =>
+        this.append(each, {
+          requiredAcks,
+          mayOvertake,
+          budget,
+          isChecked,
+          schemas,
+          transaction,
+          origin: 'client',
+        }),
       answered: (each, failure) => admission.answered(this.name, each, failure),
       thread: batchThread,
       unverified: ({ message }) => admission.refuse('schema_unverified', message),
@@ -359,6 +374,7 @@ export class Partition {
       budget,
       isChecked,
       markerProtocol,
+      mayOvertake,
       origin,
       schemas,
       transaction,
@@ -366,7 +382,7 @@ export class Partition {
   ): Appended | Failure {
     const { admission } = this.#environment;
     skipLostEnd(this, 'written');
-    const log = admission.admit(this, { origin, requiredAcks, batch, transaction });
+    const log = admission.admit(this, { origin, requiredAcks, mayOvertake, batch, transaction });
     if (failed(log)) return log;
     const appended = log.appendAsLeader(batch.buffer, {
       leaderEpoch: this.leaderEpoch,

@@ -321,6 +321,6 @@ export class PartitionLeadership {
  * Whether another broker may have led since this one last did, or before its first epoch.
  * @param before the leadership that ends, if this broker has led until now
  */
-function skipsEpoch(before: PartitionLeadership | undefined, epoch: LeaderEpoch): boolean {
+export function skipsEpoch(before: PartitionLeadership | undefined, epoch: LeaderEpoch): boolean {
   return epoch > (before?.epoch ?? -1) + 1;
 }

@@ -24,6 +24,8 @@ export interface ProduceOptions extends TransactionAppend {
   readonly log?: Pick<PartitionLog, 'awaitFileBudget'> | undefined;
   /** How much may be validated on the event loop. {@link LargeBatchFailure} is returned for larger batches. */
   readonly budget?: ValidationBudget | undefined;
+  /** Whether the client may have an earlier batch on its way to a former leader. */
+  readonly mayOvertake?: boolean | undefined;
   readonly isChecked?: boolean | undefined;
   readonly gate?: SchemaGate | undefined;
   readonly schemas?: SchemaRules | undefined;
@@ -74,11 +76,11 @@ export class ProduceQueue {
   #verify(batch: RecordBatch, options: ProduceOptions): Appended | Failure | Promise<Appended | Failure> {
     const verified = options.verify?.();
     if (verified === undefined) return this.#appendWithSchemas(batch, options);
-    const { requiredAcks, budget, gate, log } = options;
+    const { requiredAcks, mayOvertake, budget, gate, log } = options;
     const proceed = (transaction: Verified) =>
       failed(transaction)
         ? transaction
-        : this.#appendWithSchemas(batch, { requiredAcks, budget, gate, log, transaction });
+        : this.#appendWithSchemas(batch, { requiredAcks, mayOvertake, budget, gate, log, transaction });
     return verified instanceof Promise ? verified.then(proceed) : proceed(verified);
   }
 
@@ -86,7 +88,7 @@ export class ProduceQueue {
     batch: RecordBatch,
     options: ProduceOptions,
   ): Appended | Failure | Promise<Appended | Failure> {
-    const { requiredAcks, budget, gate, log, transaction } = options;
+    const { requiredAcks, mayOvertake, budget, gate, log, transaction } = options;
     if (gate === undefined) return this.#appendInTurn(batch, options);
     const attempt = (
       schemas: SchemaRules,
@@ -99,7 +101,14 @@ export class ProduceQueue {
           .verify(result.schemas)
           .then(rules => (failed(rules) ? this.#options.unverified(rules) : attempt(rules, roundsLeft - 1)));
       };
-      const result = this.#appendInTurn(batch, { requiredAcks, budget, log, transaction, schemas });
+      const result = this.#appendInTurn(batch, {
+        requiredAcks,
+        mayOvertake,
+        budget,
+        log,
+        transaction,
+        schemas,
+      });
       return result instanceof Promise ? result.then(verifyIfDue) : verifyIfDue(result);
     };
     return attempt(gate.rules(), SCHEMA_ROUNDS);

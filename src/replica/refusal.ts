@@ -19,6 +19,7 @@ const CODES = {
   damaged: Errors.KAFKA_STORAGE_ERROR,
   behind_refused_batch: Errors.NOT_ENOUGH_REPLICAS,
   producer_budget: Errors.NOT_ENOUGH_REPLICAS,
+  earlier_batch_missing: Errors.NOT_ENOUGH_REPLICAS,
   disk_full: Errors.KAFKA_STORAGE_ERROR,
   transaction_unverified: Errors.NOT_ENOUGH_REPLICAS,
   schema_unverified: Errors.NOT_ENOUGH_REPLICAS,

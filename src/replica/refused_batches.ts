@@ -25,7 +25,7 @@ interface Attempt {
  *
  *     none → refused      a batch is refused
  *     refused → refused   a batch behind is refused, or the first batch of the next attempt
- *     refused → none      a batch of the attempt or a later batch is written, the first batch fails for good, or time passes
+ *     refused → none      a batch of the attempt or a later batch is written, the first batch fails for good, or its generation is dropped
  */
 export class RefusedBatches {
   readonly #clock: Clock;
@@ -40,13 +40,20 @@ export class RefusedBatches {
   }
 
   isBehind(partition: string, batch: FirstBatch): boolean {
-    return continues(batch, this.#get(keyOf(partition, batch)));
+    return continues(batch, this.#recent(keyOf(partition, batch)));
+  }
+
+  /** Whether the batch is among those of the latest refused attempt, however long ago that was. */
+  has(partition: string, { baseSequence, producerEpoch, producerId }: FirstBatch): boolean {
+    const attempt = this.#get(keyOf(partition, { producerId }));
+    if (attempt?.producerEpoch !== producerEpoch) return false;
+    return !precedes(baseSequence, attempt.first) && !precedes(attempt.last, baseSequence);
   }
 
   add(partition: string, batch: FirstBatch): void {
     const { baseSequence, producerEpoch } = batch;
     const key = keyOf(partition, batch);
-    const attempt = this.#get(key);
+    const attempt = this.#recent(key);
     if (attempt !== undefined && producerEpoch < attempt.producerEpoch) return;
     const first = continues(batch, attempt) ? attempt!.first : baseSequence;
     this.#set(key, { producerEpoch, first, last: baseSequence, atMs: this.#clock.monotonicMs() });
@@ -87,13 +94,15 @@ export class RefusedBatches {
   }
 
   /** Another leader may have written the refused batch. Once the log can have forgotten that, the refusal proves nothing. */
-  #get(key: string): Attempt | undefined {
-    const attempt = this.#newer.get(key) ?? this.#older.get(key);
+  #recent(key: string): Attempt | undefined {
+    const attempt = this.#get(key);
     if (attempt === undefined) return undefined;
     const lastsMs = Math.min(IN_FLIGHT_MS, this.#producerIdExpirationMs());
-    if (this.#clock.monotonicMs() - attempt.atMs <= lastsMs) return attempt;
-    this.#delete(key);
-    return undefined;
+    return this.#clock.monotonicMs() - attempt.atMs <= lastsMs ? attempt : undefined;
+  }
+
+  #get(key: string): Attempt | undefined {
+    return this.#newer.get(key) ?? this.#older.get(key);
   }
 
   #delete(key: string): void {
@@ -101,7 +110,8 @@ export class RefusedBatches {
   }
 }
 
-const keyOf = (partition: string, { producerId }: FirstBatch) => `${producerId} ${partition}`;
+const keyOf = (partition: string, { producerId }: Pick<FirstBatch, 'producerId'>) =>
+  `${producerId} ${partition}`;
 
 const continues = (batch: FirstBatch, attempt: Attempt | undefined): boolean =>
   attempt?.producerEpoch === batch.producerEpoch && precedes(attempt.last, batch.baseSequence);

@@ -75,7 +75,15 @@ test('the second batch waits for a first one that the broker refused before it l
   assert.deepEqual(await sendAll(world, leader, 1, 2, 0, 1), [AGAIN, AGAIN, 'NONE', 'NONE']);
 });
 
-test('a producer whose state has expired continues at once, also at a new leader', async () => {
+test('the second batch waits for a first one that another broker refused', async () => {
+  const world = await start();
+  const leader = await create(world);
+  assert.equal(await send(world, (leader % 3) + 1, 0), 'NOT_LEADER_OR_FOLLOWER');
+  assert.deepEqual(await sendAll(world, leader, 1, 2, 0, 1, 2), [AGAIN, AGAIN, 'NONE', 'NONE', 'NONE']);
+  assert.equal(replicaAt(world, leader).log!.endOffset, 3n);
+});
+
+test('a producer whose state has expired continues at once, and at a new leader with its retry', async () => {
   const world = await start([
     'producer.id.expiration.ms=5000',
     'producer.id.expiration.check.interval.ms=1000',
@@ -89,7 +97,7 @@ test('a producer whose state has expired continues at once, also at a new leader
     );
   }
   await world.time.run(world.machine(old).stop());
-  assert.deepEqual(await sendAll(world, await leaderOf(world), 2, 3), ['NONE', 'NONE']);
+  assert.deepEqual(await sendAll(world, await leaderOf(world), 2, 2, 3), [AGAIN, 'NONE', 'NONE']);
 });
 
 test('a producer continues in a topic that was deleted and created again', async () => {
@@ -97,5 +105,5 @@ test('a producer continues in a topic that was deleted and created again', async
   assert.equal(await send(world, await create(world), 0), 'NONE');
   await world.ask(1, DeleteTopics, { topics: [], topicNames: [TOPIC], timeoutMs: 20_000 }, { maxVersion: 5 });
   await world.until(() => world.all.every(({ id }) => topicAt(world, id) === undefined));
-  assert.deepEqual(await sendAll(world, await create(world), 1, 2), ['NONE', 'NONE']);
+  assert.deepEqual(await sendAll(world, await create(world), 1, 1, 2), [AGAIN, 'NONE', 'NONE']);
 });

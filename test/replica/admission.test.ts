@@ -6,7 +6,7 @@ import { Failure, failed } from '../../src/model/failure.ts';
 import { asLeaderEpoch, asNodeId, asProducerEpoch } from '../../src/model/ids.ts';
 import { buildBatch } from '../../src/records/build_batch.ts';
 import { RecordBatch } from '../../src/records/record_batch.ts';
-import { nameById } from '../../src/replica/admission.ts';
+import { nameById, STALE_CLIENT_MS } from '../../src/replica/admission.ts';
 import type { Partition } from '../../src/replica/partition.ts';
 import type { PartitionState } from '../../src/replica/partition_state.ts';
 import type { ProduceOptions } from '../../src/replica/produce_queue.ts';
@@ -25,12 +25,14 @@ const OTHER = asNodeId(2);
 const PRODUCER = 7n;
 const GAP = 'OUT_OF_ORDER_SEQUENCE_NUMBER';
 const BEHIND = 'behind_refused_batch';
+const MISSING = 'earlier_batch_missing';
 const IDLE_MS = 10_000;
 
 /** A leader of two replicas, which needs both. */
 class Leader extends PartitionWorld {
   partition!: Partition;
   producerLimit = 100;
+  mayOvertake = false;
   #state = stateOf({ replicas: [NODE, OTHER], isr: [NODE, OTHER] });
 
   static async start(): Promise<Leader> {
@@ -61,7 +63,11 @@ class Leader extends PartitionWorld {
 
   /** `ok`, the reason of a refusal, or the name of another error. */
   answer(batch: RecordBatch, options: Partial<ProduceOptions> = {}): string {
-    const result = this.partition.produce(batch, { requiredAcks: -1, ...options });
+    const result = this.partition.produce(batch, {
+      requiredAcks: -1,
+      mayOvertake: this.mayOvertake,
+      ...options,
+    });
     if (result instanceof Refusal) return result.reason;
     return failed(result) ? ERROR_NAMES.get(result.code)! : 'ok';
   }
@@ -262,6 +268,54 @@ test('a broker remembers the latest refusals, and no more than its limit', async
   assert.deepEqual(world.send(1), [BEHIND]);
   refuseOthers('more', 2 * MAX_REFUSALS);
   assert.deepEqual(world.send(2), ['ok']);
+});
+
+test('for a client that overtakes: a log that has forgotten no producer asks once for the batches before an unknown one', async () => {
+  const world = await Leader.start();
+  world.mayOvertake = true;
+  assert.deepEqual(world.send(5, 6, 5, 6), [MISSING, BEHIND, 'ok', 'ok']);
+  world.cluster.brokerCount = 1;
+  assert.equal(world.answer(producerBatch(from(8n, 5))), 'ok', 'no other broker can have refused them');
+});
+
+test('for a client that overtakes: a forgotten producer continues at once, except at a new leader', async () => {
+  const world = await Leader.start();
+  world.mayOvertake = true;
+  const continues = (sequence: number, ...answers: string[]) => {
+    assert.deepEqual(world.send(...answers.map(() => sequence)), answers);
+    assert.equal(world.log.expireProducers(), 1);
+  };
+  world.forget(PRODUCER);
+  continues(1, 'ok');
+  world.elect(NODE);
+  continues(2, 'ok');
+  world.elect(NODE, 2);
+  continues(3, MISSING, 'ok');
+  world.elect(OTHER);
+  world.elect(NODE);
+  await world.time.advance(STALE_CLIENT_MS - 1);
+  continues(4, MISSING, 'ok');
+  await world.time.advance(1);
+  continues(5, 'ok');
+});
+
+test('for a client that overtakes: a new leader asks once for the batch in a gap', async () => {
+  const world = await Leader.start();
+  world.mayOvertake = true;
+  assert.deepEqual(world.send(0), ['ok']);
+  world.elect(OTHER);
+  world.elect(NODE);
+  assert.deepEqual(world.send(2, 1, 2, 4, 4), [MISSING, 'ok', 'ok', MISSING, GAP]);
+});
+
+test('for a client that overtakes: a batch that was given up costs one retry at a new leader too', async () => {
+  const world = await Leader.start();
+  world.mayOvertake = true;
+  assert.deepEqual(world.send(0), ['ok']);
+  world.elect(OTHER);
+  world.elect(NODE);
+  world.refuse(1);
+  assert.deepEqual(world.send(2, 2), [BEHIND, GAP]);
 });
 
 test('a full budget refuses only new producers of clients', async () => {

@@ -1,5 +1,4 @@
 import type { Failure } from '../../model/failure.ts';
-import type { NodeId } from '../../model/ids.ts';
 import { addSequence } from '../../records/record_batch.ts';
 import type { TopicPartition } from '../topic_partition.ts';
 import { type PendingRecord, ProducerBatch } from './producer_batch.ts';
@@ -20,8 +19,6 @@ export class PartitionQueue {
   nextSequence = 0;
   /** The result of the last attempt, if it failed. */
   lastFailure: Failure | undefined;
-  /** The broker that got the latest batch. */
-  sentTo: NodeId | undefined;
 
   constructor(target: TopicPartition) {
     this.target = target;

@@ -312,8 +312,6 @@ export class Producer {
         this.#refreshMetadata();
         continue;
       }
-      // The former leader may refuse a batch that is still in flight, which the next batch must not overtake.
-      if (this.#identity !== undefined && queue.inFlightCount > 0 && queue.sentTo !== leader) continue;
       const queues = byNode.get(leader);
       if (queues === undefined) byNode.set(leader, [queue]);
       else queues.push(queue);
@@ -350,7 +348,6 @@ export class Producer {
         const headBytes = queue.head!.sizeBytes;
         if (sent.length > 0 && sizeBytes + headBytes > maxRequestSizeBytes) break;
         sizeBytes += headBytes;
-        queue.sentTo = nodeId;
         sent.push({ queue, batch: this.#take(queue), topicId: this.#topicId(queue) });
       }
       left = left.slice(sent.length);

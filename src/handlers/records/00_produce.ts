@@ -10,7 +10,7 @@ import type { MessageInput } from '../../protocol/schema.ts';
 import { checkProducedRecords } from '../../records/check_produced.ts';
 import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
 import { InvalidRecordsFailure, type ValidationBudget } from '../../records/validate_records.ts';
-import { type Admission, nameById } from '../../replica/admission.ts';
+import { type Admission, nameById, OVERTAKING_SOFTWARE } from '../../replica/admission.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { NoResponse } from '../api_handler.ts';
 import { type Access, accessOf } from '../authorization/access.ts';
@@ -210,7 +210,15 @@ function appendTo(
       ? () => verifyTransaction(partition, batch, transactionalId, { context, services })
       : undefined;
   const gate = services.topicSchemas.gateOf(topic, partition.config);
-  const appended = partition.produce(batch, { requiredAcks: acks, budget, gate, verify, log: partition.log });
+  const mayOvertake = OVERTAKING_SOFTWARE.has(context.client.softwareName);
+  const appended = partition.produce(batch, {
+    requiredAcks: acks,
+    mayOvertake,
+    budget,
+    gate,
+    verify,
+    log: partition.log,
+  });
   return appended instanceof Promise
     ? appended.then(each => outcomeOf(each, partition))
     : outcomeOf(appended, partition);

@@ -67,7 +67,10 @@ interface CompletedTransaction {
   readonly isAborted: boolean;
 }
 
-export type ProducerGate = Pick<ProducerState, 'askForRoom' | 'beginTransaction' | 'fitOf' | 'forgetIdle'>;
+export type ProducerGate = Pick<
+  ProducerState,
+  'askForRoom' | 'beginTransaction' | 'fitOf' | 'forgetIdle' | 'knowsAllProducers'
+>;
 
 export class ProducerState {
   readonly #producers = new Map<ProducerId, ProducerEntry>();
@@ -82,12 +85,15 @@ export class ProducerState {
   readonly #guards = new TransactionGuards();
   /** Set while this is the state of an open log of a node. */
   #account: ProducerAccount | undefined;
+  /** The number of producers that were added since offset 0; Infinity if the state did not begin there. */
+  #addedCount: number;
   /** The offset of the snapshot that the state began with. It does not list the transactions that ended below. */
   snapshotOffset = asOffset(0n);
   /** The state includes all batches below this offset. */
   endOffset: Offset;
 
   constructor(endOffset: Offset) {
+    this.#addedCount = endOffset === 0n ? 0 : Infinity;
     this.endOffset = endOffset;
   }
 
@@ -117,6 +123,11 @@ export class ProducerState {
 
   get count(): number {
     return this.#producers.size;
+  }
+
+  /** Whether no producer that has written to the log is forgotten. A state from a snapshot can't tell. */
+  get knowsAllProducers(): boolean {
+    return this.#addedCount === this.#producers.size;
   }
 
   get isEmpty(): boolean {
@@ -358,6 +369,7 @@ export class ProducerState {
     for (const [offset, producerId] of other.#open) this.#open.set(offset, producerId);
     this.#unreplicated.push(...other.#unreplicated);
     this.#firstUnreplicated = other.#firstUnreplicated;
+    this.#addedCount = other.#addedCount;
     this.snapshotOffset = other.snapshotOffset;
     this.#account?.recount();
   }
@@ -379,6 +391,7 @@ export class ProducerState {
     this.#unreplicated.length = 0;
     this.#firstUnreplicated = undefined;
     this.snapshotOffset = asOffset(0n);
+    this.#addedCount = endOffset === 0n ? 0 : Infinity;
     this.endOffset = endOffset;
   }
 
@@ -396,6 +409,7 @@ export class ProducerState {
       if (this.#producers.size - this.#open.size >= MAX_PARTITION_PRODUCERS + SURPLUS_PRODUCERS)
         this.#forgetEarliest();
       this.#producers.set(producerId, entry);
+      this.#addedCount++;
     }
     this.#account?.written(producerId);
     return entry;

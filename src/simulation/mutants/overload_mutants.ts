@@ -29,9 +29,9 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'overtake-at-new-leader',
     bug: "a producer's second batch is written although a former leader refused its first",
-    file: 'client/producer/producer.ts',
-    find: 'queue.inFlightCount > 0 && queue.sentTo !== leader',
-    replace: 'false',
+    file: 'replica/admission.ts',
+    find: 'producerBudget, missingBatch]',
+    replace: 'producerBudget]',
   },
   {
     name: 'producers-never-evicted',
