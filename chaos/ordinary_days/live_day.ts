@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientName } from '../../conformance/applications/clients.ts';
 import type { Command } from '../../harness/children.ts';
+import { TaskSlots } from '../../src/model/tasks/task_slots.ts';
 import { createTopics, EVENTS, QUIET_WEEK_SETTINGS, type Scene, untilWhole } from './events.ts';
-import { inParallel } from './in_parallel.ts';
 import { type Finding, type Outcome, titleOf } from './outcome.ts';
 import { type Contents, PASTS, settingsFor } from './pasts.ts';
 import { type Day, type Event, OUTAGES, type Past, type Step } from './plan.ts';
@@ -69,7 +69,8 @@ class LiveDay {
     this.#scene = { ...this.#scene, restore: stage.nodes.snapshot?.() };
     for (const step of steps) await this.#take(step);
     for (const service of services) service.kill();
-    if (logs.size > 0) await inParallel(services, READERS_AT_ONCE, service => this.#read(service, logs));
+    const slots = new TaskSlots(() => READERS_AT_ONCE);
+    if (logs.size > 0) await Promise.all(services.map(service => slots.run(() => this.#read(service, logs))));
     this.#log('end');
     return this.#outcomes;
   }

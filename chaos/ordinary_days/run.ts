@@ -10,8 +10,8 @@ import { type Command, killAllAtExit } from '../../harness/children.ts';
 import { odradekEngine, THIS_BUILD } from '../../harness/engines.ts';
 import { buildRelease } from '../../harness/last_release.ts';
 import { workshopIn } from '../../harness/toolchain.ts';
+import { TaskSlots } from '../../src/model/tasks/task_slots.ts';
 import { progress } from '../session.ts';
-import { inParallel } from './in_parallel.ts';
 import { liveDay } from './live_day.ts';
 import { titleOf } from './outcome.ts';
 import { ALL_PASTS, type Day, describeDay, describeService, drawDay, withoutOwnFeatures } from './plan.ts';
@@ -103,7 +103,7 @@ async function main(): Promise<never> {
   }
 
   let failed = 0;
-  await inParallel(options.days, Number(options.jobs), async day => {
+  const runDay = async (day: Day) => {
     const dayFolder = join(folder, day.name);
     const [here, ...peers] = builds.map(build => runnerOf(build, { commands, dayFolder }));
     // Every client must read every log here, also where it can't with Kafka.
@@ -115,7 +115,9 @@ async function main(): Promise<never> {
     console.log([`${isFailure ? 'FAILED' : 'ok    '} ${describeDay(day)}`, ...lines].join('\n    '));
     if (isFailure) failed++;
     else if (!options.keep) rmSync(dayFolder, { recursive: true });
-  });
+  };
+  const slots = new TaskSlots(() => Number(options.jobs));
+  await Promise.all(options.days.map(day => slots.run(() => runDay(day))));
   if (failed > 0 || options.keep) console.log(`Kept: ${folder}`);
   else rmSync(folder, { recursive: true });
   console.log(`${options.days.length - failed} passed, ${failed} failed`);
