@@ -200,7 +200,7 @@ export class Admission {
     const isSuspect =
       write.mayOvertake === true &&
       !this.#refused.has(name, batch) &&
-      (this.#clock.monotonicMs() - tookOverMs < STALE_CLIENT_MS ||
+      (this.#clock.monotonicMs() - Math.max(tookOverMs, this.#refused.forgottenMs) < STALE_CLIENT_MS ||
         (fit === 'unknown' && log.producerGate.knowsAllProducers && this.#cluster.brokerCount > 1));
     return { batch, fit, isBehindRefused: this.#refused.isBehind(name, batch), isSuspect };
   }

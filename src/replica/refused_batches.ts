@@ -33,10 +33,18 @@ export class RefusedBatches {
   /** By producer id and partition. A key is in at most one generation. */
   #newer = new Map<string, Attempt>();
   #older = new Map<string, Attempt>();
+  /** The time of the last refusal in {@link #older}. */
+  #olderMs = -Infinity;
+  #forgottenMs = -Infinity;
 
   constructor(clock: Clock, producerIdExpirationMs: () => number) {
     this.#clock = clock;
     this.#producerIdExpirationMs = producerIdExpirationMs;
+  }
+
+  /** All refusals after this time are known. */
+  get forgottenMs(): number {
+    return this.#forgottenMs;
   }
 
   isBehind(partition: string, batch: FirstBatch): boolean {
@@ -89,7 +97,9 @@ export class RefusedBatches {
     this.#older.delete(key);
     this.#newer.set(key, attempt);
     if (this.#newer.size < MAX_REFUSALS) return;
+    if (this.#older.size > 0) this.#forgottenMs = this.#olderMs;
     this.#older = this.#newer;
+    this.#olderMs = this.#clock.monotonicMs();
     this.#newer = new Map();
   }
 

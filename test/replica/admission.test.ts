@@ -318,6 +318,18 @@ test('for a client that overtakes: a batch that was given up costs one retry at 
   assert.deepEqual(world.send(2, 2), [BEHIND, GAP]);
 });
 
+test('for a client that overtakes: no batch overtakes a refused batch that the broker had no room to remember', async () => {
+  const world = await Leader.start();
+  world.mayOvertake = true;
+  world.forget();
+  world.refuse(0);
+  const refusal = new Refusal('not_leader', 'elsewhere');
+  const batch = producerBatch(from(8n, 0));
+  for (let index = 0; index < 2 * MAX_REFUSALS; index++)
+    world.admission.answered(`other-${index}`, batch, refusal);
+  assert.deepEqual(world.send(1, 0, 1), [MISSING, 'ok', 'ok']);
+});
+
 test('a full budget refuses only new producers of clients', async () => {
   const world = await Leader.start();
   assert.deepEqual(world.send(0), ['ok']);
