@@ -6,7 +6,6 @@ import { Errors, isRetriable } from '../model/error_codes.ts';
 import { type Failure, failed } from '../model/failure.ts';
 import type { Clock } from '../model/ports.ts';
 import { mayUseReserve } from '../model/topic_name.ts';
-import { OWN_SOFTWARE_NAME } from '../peers/peer_connection.ts';
 import type { RecordBatch } from '../records/record_batch.ts';
 import { REFUSAL_REASONS, Refusal, type RefusalReason } from './refusal.ts';
 import { RefusedBatches } from './refused_batches.ts';
@@ -21,17 +20,10 @@ import type { ReplicaCluster } from './replica_cluster.ts';
  * librdkafka would report both as delivered. So the broker tracks each batch that it refuses for a temporary reason, in any
  * role, and refuses the batches that were in flight behind it (refused_batches.ts).
  *
- * Another broker may have refused the earlier batch. That matters only for the clients of OVERTAKING_SOFTWARE. Where it is
+ * Another broker may have refused the earlier batch. That matters only for the clients that may overtake. Where it is
  * plausible, their batch whose predecessor the log lacks is refused once: then either the earlier batch comes, or this batch
  * comes again and has none before it.
  */
-
-/**
- * The clients that send a batch to a new leader while an earlier batch is on its way to the former leader, by the software
- * that they announce. librdkafka waits for the former leader's answer. kafkajs announces nothing, and loses records when one
- * partition of a request is refused.
- */
-export const OVERTAKING_SOFTWARE: ReadonlySet<string> = new Set(['apache-kafka-java', OWN_SOFTWARE_NAME]);
 
 /**
  * A client may send to an earlier leader for this long: by default it refreshes its metadata after five minutes, and
@@ -49,7 +41,7 @@ interface Write extends Pick<TransactionAppend, 'transaction'> {
   readonly requiredAcks?: number;
   /** Undefined for imports, and while a transaction only asks whether it can begin. */
   readonly batch?: RecordBatch;
-  /** Whether the client is among {@link OVERTAKING_SOFTWARE}. */
+  /** Whether the client sends a batch to a new leader while an earlier batch is on its way to the former leader. */
   readonly mayOvertake?: boolean | undefined;
 }
 

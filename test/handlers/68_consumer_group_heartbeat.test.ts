@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FindCoordinator } from '../../src/messages/10_find_coordinator.ts';
+import { ApiVersions } from '../../src/messages/18_api_versions.ts';
 import { UpdateFeatures } from '../../src/messages/57_update_features.ts';
 import { ConsumerGroupHeartbeat } from '../../src/messages/68_consumer_group_heartbeat.ts';
 import { ConsumerGroupDescribe } from '../../src/messages/69_consumer_group_describe.ts';
@@ -42,5 +43,18 @@ test('consumer groups need the feature group.version', async () => {
 test('consumer groups need their protocol in the settings of the broker', async () => {
   const node = await SingleNode.start(['group.coordinator.rebalance.protocols=classic']);
   assert.deepEqual(await askBoth(node), [Errors.UNSUPPORTED_VERSION, Errors.UNSUPPORTED_VERSION]);
+  await node.stop();
+});
+
+test('only clients that do not take it as a timeout get a shorter heartbeat interval than the configured one', async () => {
+  const node = await SingleNode.start();
+  await node.send(FindCoordinator, 4, { key: '', keyType: 0, coordinatorKeys: ['group'] });
+  await node.time.advance(1000);
+  const intervals = { 'apache-kafka-java': 200, kgo: 200, librdkafka: 5000, 'confluent-kafka-go': 5000 };
+  for (const [name, intervalMs] of Object.entries(intervals)) {
+    await node.send(ApiVersions, 3, { clientSoftwareName: name, clientSoftwareVersion: '1' });
+    const { heartbeatIntervalMs } = await node.send(ConsumerGroupHeartbeat, 1, { ...JOIN, memberId: name });
+    assert.equal(heartbeatIntervalMs, intervalMs, name);
+  }
   await node.stop();
 });

@@ -10,11 +10,12 @@ import type { MessageInput } from '../../protocol/schema.ts';
 import { checkProducedRecords } from '../../records/check_produced.ts';
 import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
 import { InvalidRecordsFailure, type ValidationBudget } from '../../records/validate_records.ts';
-import { type Admission, nameById, OVERTAKING_SOFTWARE } from '../../replica/admission.ts';
+import { type Admission, nameById } from '../../replica/admission.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { NoResponse } from '../api_handler.ts';
 import { type Access, accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
+import { traitsOf } from '../client_software.ts';
 import { findPartition, topicNameOf } from '../find_partition.ts';
 import type { RequestContext } from '../request_context.ts';
 import { admitTransaction } from '../transactions/transaction_admission.ts';
@@ -210,7 +211,7 @@ function appendTo(
       ? () => verifyTransaction(partition, batch, transactionalId, { context, services })
       : undefined;
   const gate = services.topicSchemas.gateOf(topic, partition.config);
-  const mayOvertake = OVERTAKING_SOFTWARE.has(context.client.softwareName);
+  const { mayOvertake } = traitsOf(context);
   const appended = partition.produce(batch, {
     requiredAcks: acks,
     mayOvertake,

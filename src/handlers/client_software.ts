@@ -1,0 +1,29 @@
+/* Where this broker treats clients differently, by the software that they announce. kafkajs announces none. */
+import { OWN_SOFTWARE_NAME } from '../peers/peer_connection.ts';
+import type { RequestContext } from './request_context.ts';
+
+interface SoftwareTraits {
+  /**
+   * It sends a batch to a new leader while an earlier batch is on its way to the former leader (replica/admission.ts).
+   * librdkafka waits for the former leader's answer. kafkajs loses records when one partition of a request is refused.
+   */
+  readonly mayOvertake: boolean;
+  /**
+   * It may take the heartbeat interval as the timeout of its heartbeats, as librdkafka does. After a timeout, librdkafka
+   * closes the connection and fails the commits on it.
+   */
+  readonly needsFullInterval: boolean;
+}
+
+/** Each binding of librdkafka announces a name of its own, so these traits suit librdkafka. */
+const OTHER_SOFTWARE: SoftwareTraits = { mayOvertake: false, needsFullInterval: true };
+
+const KNOWN_SOFTWARE: ReadonlyMap<string, SoftwareTraits> = new Map([
+  [OWN_SOFTWARE_NAME, { mayOvertake: true, needsFullInterval: false }],
+  ['apache-kafka-java', { mayOvertake: true, needsFullInterval: false }],
+  ['kgo', { mayOvertake: false, needsFullInterval: false }],
+  ['platformatic-kafka', { mayOvertake: false, needsFullInterval: false }],
+]);
+
+export const traitsOf = ({ client }: RequestContext): SoftwareTraits =>
+  KNOWN_SOFTWARE.get(client.softwareName) ?? OTHER_SOFTWARE;
