@@ -62,11 +62,14 @@ export class Readers {
     for (const program of this.programs) program.kill();
   }
 
-  /** Waits until the group has passed these records, or has passed none of them for `patienceMs`. */
+  /** Waits until the group has passed these records, or has not advanced for `patienceMs`. */
   async untilPast(records: readonly StoredRecord[], patienceMs: number): Promise<void> {
     const isAhead = (record: StoredRecord) => record.offset > this.#positionOf(record);
-    for (let ahead = records.filter(isAhead); ahead.length > 0; ahead = ahead.filter(isAhead))
-      if (!(await until(() => !ahead.every(isAhead), patienceMs))) return;
+    const positions = () => [...this.#positions.values()].join();
+    for (let ahead = records.filter(isAhead); ahead.length > 0; ahead = ahead.filter(isAhead)) {
+      const before = positions();
+      if (!(await until(() => positions() !== before, patienceMs))) return;
+    }
   }
 
   /** Has the consumer of the latest record read the end of its partition again. The group must have caught up. */
