@@ -31,6 +31,12 @@ const hasRetriedByRight = (outcome: Outcome) =>
   outcome.retries.length > 0 &&
   (isAt(outcome, OUTAGES) || !outcome.retries.some(reason => reason.includes('in-sync replicas')));
 
+/** Whether the lost record got the offset of an earlier send. If a broker drops a record, a later send gets its offset. */
+function wasTakenForRetry({ detail }: Outcome): boolean {
+  const [, lost, stored] = /(\d+)\.\d+, acknowledged at \S+ which has (\d+)\./.exec(detail) ?? [];
+  return Number(stored) < Number(lost);
+}
+
 const CLIENT_FAULTS: readonly ClientFault[] = [
   {
     name: 'a retry without idempotence',
@@ -69,6 +75,19 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       'After a failed request, producer/sendMessages.js gives the numbers of all its batches to the next send, even those of written batches. Seed 9',
   },
   {
+    name: '@platformatic/kafka starts its sequence numbers again',
+    clients: ['platformatic'],
+    kinds: ['lost', 'stored twice'],
+    when: outcome =>
+      isIdempotent(outcome) &&
+      outcome.service.isConcurrent &&
+      isAt(outcome, BROKER_DOWN) &&
+      outcome.retries.includes('a failure of produce') &&
+      (outcome.kind !== 'lost' || wasTakenForRetry(outcome)),
+    evidence:
+      'After a failed send, producer.js clears the numbers, although a send that waits for metadata keeps the old producer id. It also repeats written batches under a new id',
+  },
+  {
     name: 'a send gives up after a few retries',
     clients: ['kafkajs', 'platformatic', 'sarama', 'kafka-go'],
     kinds: ['send failed'],
@@ -105,6 +124,26 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       isAt(outcome, BROKER_DOWN) &&
       /connection|EOF|broken pipe|i\/o timeout|program ended with [01]/i.test(outcome.detail),
     evidence: 'Seed 4',
+  },
+  {
+    name: 'kafka-python raises a refused connection while it looks for its coordinator',
+    clients: ['kafka-python'],
+    kinds: ['consumer error'],
+    when: outcome =>
+      (isAt(outcome, ['outage']) || (outcome.brokers === 1 && isAt(outcome, BROKER_DOWN))) &&
+      outcome.detail.includes('ECONNREFUSED'),
+    evidence:
+      'While no broker answers, coordinator/base.py lets the error of its metadata request through. Seed 21',
+  },
+  {
+    name: 'kafka-python leaves sends without a result after a batch has expired',
+    clients: ['kafka-python'],
+    kinds: ['producer stands still'],
+    when: outcome =>
+      isAt(outcome, ['too-few-replicas']) &&
+      isIdempotent(outcome) &&
+      outcome.service.habits.includes('short-delivery'),
+    evidence: 'Seed 26',
   },
   {
     name: 'kafka-go passes retriable errors on',

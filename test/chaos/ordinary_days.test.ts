@@ -67,6 +67,22 @@ test("the list of the clients' faults excuses no needless refusal", () => {
     assert.equal(explain(outcome(change)), undefined, JSON.stringify(change));
 });
 
+test('a record that @platformatic/kafka loses is excused only if it was taken for a retry', () => {
+  const lost = outcome({
+    kind: 'lost',
+    service: { ...KAFKAJS, client: 'platformatic' },
+    occasion: 'restart',
+    brokers: 1,
+    detail: '3, first 603.0, acknowledged at orders-2@169, which has 600.0',
+    retries: ['a failure of produce'],
+  });
+  assert.ok(explain(lost));
+  assert.equal(explain({ ...lost, retries: [] }), undefined);
+  assert.equal(explain({ ...lost, occasion: 'deploy' }), undefined);
+  for (const stored of ['604.0', 'no record'])
+    assert.equal(explain({ ...lost, detail: lost.detail.replace('600.0', stored) }), undefined, stored);
+});
+
 test('a seed always draws the same day, and a hundred seeds draw every event, client and past', () => {
   assert.deepEqual(drawDay(7), drawDay(7));
   const days = Array.from({ length: 100 }, (_, seed) => drawDay(seed + 1));
