@@ -3,7 +3,7 @@
  * Each entry is as narrow as its evidence. A seed in the evidence shows the outcome with `--engine kafka`.
  */
 import type { ClientName } from '../../conformance/applications/clients.ts';
-import type { Outcome, OutcomeKind } from './outcome.ts';
+import { type Outcome, type OutcomeKind, wasTakenForRetry } from './outcome.ts';
 import { type Event, OUTAGES } from './plan.ts';
 
 interface ClientFault {
@@ -30,12 +30,6 @@ const mayChangeLeaders = (outcome: Outcome) =>
 const hasRetriedByRight = (outcome: Outcome) =>
   outcome.retries.length > 0 &&
   (isAt(outcome, OUTAGES) || !outcome.retries.some(reason => reason.includes('in-sync replicas')));
-
-/** Whether the lost record got the offset of an earlier send. If a broker drops a record, a later send gets its offset. */
-function wasTakenForRetry({ detail }: Outcome): boolean {
-  const [, lost, stored] = /(\d+)\.\d+, acknowledged at \S+ which has (\d+)\./.exec(detail) ?? [];
-  return Number(stored) < Number(lost);
-}
 
 const CLIENT_FAULTS: readonly ClientFault[] = [
   {
@@ -83,7 +77,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       outcome.service.isConcurrent &&
       isAt(outcome, BROKER_DOWN) &&
       outcome.retries.includes('a failure of produce') &&
-      (outcome.kind !== 'lost' || wasTakenForRetry(outcome)),
+      (outcome.kind !== 'lost' || wasTakenForRetry(outcome.detail)),
     evidence:
       'After a failed send, producer.js clears the numbers, although a send that waits for metadata keeps the old producer id. It also repeats written batches under a new id',
   },
@@ -136,7 +130,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       'While no broker answers, coordinator/base.py lets the error of its metadata request through. Seed 21',
   },
   {
-    name: 'kafka-python leaves sends without a result after a batch has expired',
+    name: 'kafka-python leaves sends without a result after a long refusal',
     clients: ['kafka-python'],
     kinds: ['producer stands still'],
     when: outcome =>

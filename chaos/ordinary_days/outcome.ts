@@ -57,3 +57,9 @@ export const findingsOf = <T>(
   describe: (item: T) => string,
 ): Finding[] =>
   items.length === 0 ? [] : [{ kind, detail: `${items.length}, first ${describe(items[0]!)}` }];
+
+/** Whether the trace of a lost record says that it got the offset of an earlier send, as a repeated batch does. */
+export function wasTakenForRetry(trace: string): boolean {
+  const [, lost, stored] = /(\d+)\.\d+, acknowledged at \S+ which has (\d+)\./.exec(trace) ?? [];
+  return Number(stored) < Number(lost);
+}

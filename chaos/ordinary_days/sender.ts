@@ -2,7 +2,7 @@ import { Program } from '../../conformance/applications/program.ts';
 import type { Command } from '../../harness/children.ts';
 import { compareSends } from '../../src/checker/stored_sends.ts';
 import { placeOf } from '../../src/testing/chaos/compare.ts';
-import { type Finding, findingsOf } from './outcome.ts';
+import { type Finding, findingsOf, wasTakenForRetry } from './outcome.ts';
 import type { StoredRecord } from './stage.ts';
 
 const KEYS = 24;
@@ -98,6 +98,11 @@ export class Sender {
       return findingsOf(kind, fresh, value => this.#trace(value, stored));
     };
     return [
+      // A finding describes only its first record, so losses with different causes are findings of their own.
+      ...report(
+        'lost',
+        lost.filter(value => !wasTakenForRetry(this.#trace(value, stored))),
+      ),
       ...report('lost', lost),
       ...report('stored twice', duplicated),
       ...report('stored out of order', reordered),

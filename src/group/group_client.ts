@@ -2,8 +2,6 @@ export interface GroupClient {
   readonly apiVersion: number;
   readonly clientId: string;
   readonly clientHost: string;
-  /** Whether a heartbeat interval below the configured one could harm the client. */
-  readonly needsFullInterval?: boolean;
 }
 
 export interface ConsumerClient extends GroupClient {

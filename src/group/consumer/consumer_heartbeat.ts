@@ -162,7 +162,7 @@ export class ConsumerHeartbeat {
         errorCode: Errors.NONE,
         memberId: facts.id,
         memberEpoch: current.epoch,
-        heartbeatIntervalMs: heartbeatIntervalMs(client, {
+        heartbeatIntervalMs: heartbeatIntervalMs({
           longestMs: this.#context.settingsOf(group.id).consumerHeartbeatIntervalMs,
           memberCount: this.#context.memberCount(),
           isRebalancing,

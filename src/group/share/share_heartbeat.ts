@@ -66,7 +66,7 @@ export class ShareHeartbeat {
         errorCode: Errors.NONE,
         memberId: request.memberId,
         memberEpoch: current.epoch,
-        heartbeatIntervalMs: heartbeatIntervalMs(client, {
+        heartbeatIntervalMs: heartbeatIntervalMs({
           longestMs: this.#context.settingsOf(group.id).shareHeartbeatIntervalMs,
           memberCount: this.#context.memberCount(),
           isRebalancing: isWaiting || records.length > 0,

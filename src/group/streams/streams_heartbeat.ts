@@ -107,7 +107,7 @@ export class StreamsHeartbeat {
     const isTold =
       request.memberEpoch === JOIN || request.memberEpoch < update.before.epoch || isChanged || isBehind;
     const endpointEpoch = group.endpointEpoch + (isChanged && facts.endpoint !== null ? 1 : 0);
-    const { acceptableRecoveryLag, intervals } = this.#settingsFor(group, update, client);
+    const { acceptableRecoveryLag, intervals } = this.#settingsFor(group, update);
     return {
       records: update.records,
       response: {
@@ -164,7 +164,7 @@ export class StreamsHeartbeat {
   }
 
   /** The group's settings in a response. */
-  #settingsFor(group: StreamsGroup, { configured, delay, records }: MemberUpdate, client: GroupClient) {
+  #settingsFor(group: StreamsGroup, { configured, delay, records }: MemberUpdate) {
     const settings = this.#context.settingsOf(group.id);
     // Nothing comes of a hurry while the assignment is delayed, or somebody has to correct the topics.
     const isBlocked =
@@ -173,7 +173,7 @@ export class StreamsHeartbeat {
     return {
       acceptableRecoveryLag: settings.streamsAcceptableRecoveryLag,
       intervals: {
-        heartbeatIntervalMs: heartbeatIntervalMs(client, {
+        heartbeatIntervalMs: heartbeatIntervalMs({
           longestMs: settings.streamsHeartbeatIntervalMs,
           memberCount: this.#context.memberCount(),
           isRebalancing,
