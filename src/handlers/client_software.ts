@@ -9,7 +9,7 @@ interface SoftwareTraits {
    */
   readonly mayOvertake: boolean;
   /**
-   * It may take the heartbeat interval as the timeout of its heartbeats, as librdkafka does. After a timeout, librdkafka
+   * It may take the heartbeat interval as the timeout of ConsumerGroupHeartbeat, as librdkafka does. After a timeout, librdkafka
    * closes the connection and fails the commits on it.
    */
   readonly needsFullInterval: boolean;
@@ -23,6 +23,8 @@ const KNOWN_SOFTWARE: ReadonlyMap<string, SoftwareTraits> = new Map([
   ['apache-kafka-java', { mayOvertake: true, needsFullInterval: false }],
   ['kgo', { mayOvertake: false, needsFullInterval: false }],
   ['platformatic-kafka', { mayOvertake: false, needsFullInterval: false }],
+  // No name was announced on the connection. @platformatic/kafka announces its name only on its first connection.
+  ['unknown', { mayOvertake: false, needsFullInterval: false }],
 ]);
 
 export const traitsOf = ({ client }: RequestContext): SoftwareTraits =>

@@ -8,6 +8,10 @@ export const NODE_PORT = 92;
 const CONTROLLER_PORT = 93;
 const MOST_REPLICAS = 3;
 const TRASH_BYTES = 16 * 1024 ** 2;
+const HEARTBEAT_INTERVALS = [
+  'group.consumer.heartbeat.interval.ms',
+  'group.consumer.min.heartbeat.interval.ms',
+];
 
 /** The host name of a node in the network between nodes. */
 export const hostOf = (id: number): string => `node-${id}`;
@@ -65,6 +69,10 @@ export function nodeSettings(
     'offsets.topic.num.partitions=3',
     'transaction.state.log.num.partitions=3',
     'group.initial.rebalance.delay.ms=0',
+    // librdkafka learns of a rebalance only at this interval.
+    ...(HEARTBEAT_INTERVALS.some(key => key in settings)
+      ? []
+      : HEARTBEAT_INTERVALS.map(key => `${key}=1000`)),
     // Fake timers may give records any date.
     `log.message.timestamp.after.max.ms=${Number.MAX_SAFE_INTEGER}`,
     // Short timeouts, because requests between nodes never leave this process.

@@ -46,15 +46,25 @@ test('consumer groups need their protocol in the settings of the broker', async 
   await node.stop();
 });
 
-test('only clients that do not take it as a timeout get a shorter heartbeat interval than the configured one', async () => {
-  const node = await SingleNode.start();
+/** The interval that a joining member gets; a member without software sends no ApiVersions. */
+async function intervalFor(software: string | undefined, settings: string[] = []): Promise<number> {
+  const node = await SingleNode.start(settings);
   await node.send(FindCoordinator, 4, { key: '', keyType: 0, coordinatorKeys: ['group'] });
   await node.time.advance(1000);
-  const intervals = { 'apache-kafka-java': 200, kgo: 200, librdkafka: 5000, 'confluent-kafka-go': 5000 };
-  for (const [name, intervalMs] of Object.entries(intervals)) {
-    await node.send(ApiVersions, 3, { clientSoftwareName: name, clientSoftwareVersion: '1' });
-    const { heartbeatIntervalMs } = await node.send(ConsumerGroupHeartbeat, 1, { ...JOIN, memberId: name });
-    assert.equal(heartbeatIntervalMs, intervalMs, name);
-  }
+  if (software !== undefined)
+    await node.send(ApiVersions, 3, { clientSoftwareName: software, clientSoftwareVersion: '1' });
+  const { heartbeatIntervalMs } = await node.send(ConsumerGroupHeartbeat, 1, JOIN);
   await node.stop();
+  return heartbeatIntervalMs;
+}
+
+test('librdkafka gets the configured heartbeat interval, because it takes the interval as a timeout', async () => {
+  for (const software of ['librdkafka', 'confluent-kafka-go'])
+    assert.equal(await intervalFor(software), 5000);
+  for (const software of ['apache-kafka-java', 'kgo', undefined])
+    assert.equal(await intervalFor(software), 200);
+});
+
+test('with disconnect.timeout.ms, librdkafka gets a short heartbeat interval too', async () => {
+  assert.equal(await intervalFor('librdkafka', ['group.disconnect.timeout.ms=2000']), 200);
 });

@@ -162,14 +162,19 @@ export class ConsumerHeartbeat {
         errorCode: Errors.NONE,
         memberId: facts.id,
         memberEpoch: current.epoch,
-        heartbeatIntervalMs: heartbeatIntervalMs({
-          longestMs: this.#context.settingsOf(group.id).consumerHeartbeatIntervalMs,
-          memberCount: this.#context.memberCount(),
-          isRebalancing,
-        }),
+        heartbeatIntervalMs: this.#intervalFor(client, group, isRebalancing),
         assignment: isTold ? { topicPartitions: topicPartitionsOf(current.assigned) } : null,
       },
     };
+  }
+
+  #intervalFor(client: ConsumerClient, group: ConsumerGroup, isRebalancing: boolean): number {
+    const { consumerHeartbeatIntervalMs: longestMs, disconnectTimeoutMs } = this.#context.settingsOf(
+      group.id,
+    );
+    // With `disconnect.timeout.ms`, a member whose connection breaks must send its next heartbeat soon.
+    if (client.needsFullInterval && disconnectTimeoutMs < 0) return longestMs;
+    return heartbeatIntervalMs({ longestMs, memberCount: this.#context.memberCount(), isRebalancing });
   }
 
   /** The member's facts with what the request changes: null stands for unchanged. */

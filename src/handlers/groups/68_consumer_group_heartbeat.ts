@@ -3,6 +3,7 @@ import type { ConsumerGroupHeartbeatRequest } from '../../messages/68_consumer_g
 import { failed } from '../../model/failure.ts';
 import { accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
+import { traitsOf } from '../client_software.ts';
 import type { RequestContext } from '../request_context.ts';
 import { groupClient } from './group_client.ts';
 import { checkGroupProtocol } from './group_protocols.ts';
@@ -19,6 +20,7 @@ export async function handleConsumerGroupHeartbeat(
     checkGroupProtocol('consumer', services) ?? checkSubscription(request.subscribedTopicNames, access);
   const client = {
     ...groupClient(context),
+    needsFullInterval: traitsOf(context).needsFullInterval,
     mayDescribe: (topic: string) => access.allows('DESCRIBE Topic', topic),
   };
   const result = refused ?? (await services.groups.consumerHeartbeat(request, client));
