@@ -79,7 +79,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       outcome.retries.includes('a failure of produce') &&
       (outcome.kind !== 'lost' || wasTakenForRetry(outcome.detail)),
     evidence:
-      'After a failed send, producer.js clears the numbers, although a send that waits for metadata keeps the old producer id. It also repeats written batches under a new id',
+      'After a failed send, producer.js clears the numbers, although a send that waits for metadata keeps the old producer id. It also repeats written batches under a new id. Seen in the log of seed 69, not on Kafka. A dropped record whose offset goes to the retry of an earlier send looks the same',
   },
   {
     name: 'a send gives up after a few retries',

@@ -8,10 +8,8 @@ export const NODE_PORT = 92;
 const CONTROLLER_PORT = 93;
 const MOST_REPLICAS = 3;
 const TRASH_BYTES = 16 * 1024 ** 2;
-const HEARTBEAT_INTERVALS = [
-  'group.consumer.heartbeat.interval.ms',
-  'group.consumer.min.heartbeat.interval.ms',
-];
+const HEARTBEAT_MS = 1_000;
+const MIN_HEARTBEAT = 'group.consumer.min.heartbeat.interval.ms';
 
 /** The host name of a node in the network between nodes. */
 export const hostOf = (id: number): string => `node-${id}`;
@@ -70,9 +68,8 @@ export function nodeSettings(
     'transaction.state.log.num.partitions=3',
     'group.initial.rebalance.delay.ms=0',
     // librdkafka learns of a rebalance only at this interval.
-    ...(HEARTBEAT_INTERVALS.some(key => key in settings)
-      ? []
-      : HEARTBEAT_INTERVALS.map(key => `${key}=1000`)),
+    `group.consumer.heartbeat.interval.ms=${Math.max(HEARTBEAT_MS, Number(settings[MIN_HEARTBEAT]) || 0)}`,
+    `${MIN_HEARTBEAT}=${HEARTBEAT_MS}`,
     // Fake timers may give records any date.
     `log.message.timestamp.after.max.ms=${Number.MAX_SAFE_INTEGER}`,
     // Short timeouts, because requests between nodes never leave this process.

@@ -47,13 +47,17 @@ test('consumer groups need their protocol in the settings of the broker', async 
 });
 
 /** The interval that a joining member gets; a member without software sends no ApiVersions. */
-async function intervalFor(software: string | undefined, settings: string[] = []): Promise<number> {
+async function intervalFor(
+  software: string | undefined,
+  settings: string[] = [],
+  instanceId: string | null = null,
+): Promise<number> {
   const node = await SingleNode.start(settings);
   await node.send(FindCoordinator, 4, { key: '', keyType: 0, coordinatorKeys: ['group'] });
   await node.time.advance(1000);
   if (software !== undefined)
     await node.send(ApiVersions, 3, { clientSoftwareName: software, clientSoftwareVersion: '1' });
-  const { heartbeatIntervalMs } = await node.send(ConsumerGroupHeartbeat, 1, JOIN);
+  const { heartbeatIntervalMs } = await node.send(ConsumerGroupHeartbeat, 1, { ...JOIN, instanceId });
   await node.stop();
   return heartbeatIntervalMs;
 }
@@ -65,6 +69,8 @@ test('librdkafka gets the configured heartbeat interval, because it takes the in
     assert.equal(await intervalFor(software), 200);
 });
 
-test('with disconnect.timeout.ms, librdkafka gets a short heartbeat interval too', async () => {
-  assert.equal(await intervalFor('librdkafka', ['group.disconnect.timeout.ms=2000']), 200);
+test('with disconnect.timeout.ms, librdkafka gets a short heartbeat interval, unless the member is static', async () => {
+  const settings = ['group.disconnect.timeout.ms=2000'];
+  assert.equal(await intervalFor('librdkafka', settings), 200);
+  assert.equal(await intervalFor('librdkafka', settings, 'one'), 5000);
 });

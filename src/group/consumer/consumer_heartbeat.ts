@@ -162,18 +162,23 @@ export class ConsumerHeartbeat {
         errorCode: Errors.NONE,
         memberId: facts.id,
         memberEpoch: current.epoch,
-        heartbeatIntervalMs: this.#intervalFor(client, group, isRebalancing),
+        heartbeatIntervalMs: this.#intervalFor(group, facts, { client, isRebalancing }),
         assignment: isTold ? { topicPartitions: topicPartitionsOf(current.assigned) } : null,
       },
     };
   }
 
-  #intervalFor(client: ConsumerClient, group: ConsumerGroup, isRebalancing: boolean): number {
+  #intervalFor(
+    group: ConsumerGroup,
+    { instanceId }: MemberFacts,
+    { client, isRebalancing }: { readonly client: ConsumerClient; readonly isRebalancing: boolean },
+  ): number {
     const { consumerHeartbeatIntervalMs: longestMs, disconnectTimeoutMs } = this.#context.settingsOf(
       group.id,
     );
-    // With `disconnect.timeout.ms`, a member whose connection breaks must send its next heartbeat soon.
-    if (client.needsFullInterval && disconnectTimeoutMs < 0) return longestMs;
+    // With `disconnect.timeout.ms`, a dynamic member whose connection breaks must send its next heartbeat soon.
+    const mustReturnSoon = disconnectTimeoutMs >= 0 && instanceId === null;
+    if (client.needsFullInterval && !mustReturnSoon) return longestMs;
     return heartbeatIntervalMs({ longestMs, memberCount: this.#context.memberCount(), isRebalancing });
   }
 
