@@ -6,7 +6,8 @@ const settings = JSON.parse(program.settingsText() ?? '{}');
 
 function writeLog({ log }) {
   console.error(JSON.stringify(log));
-  const [, reason] = /^Failed to send messages: (.*)/.exec(log.message) ?? [];
+  // If no broker is left, kafkajs logs only that it can't connect again.
+  const [, reason] = /^Failed to (?:send messages|connect to seed broker[^:]*): (.*)/.exec(log.message) ?? [];
   if (reason !== undefined) say('retried', reason);
 }
 
