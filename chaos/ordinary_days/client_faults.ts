@@ -120,16 +120,6 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     evidence: 'Seed 4',
   },
   {
-    name: 'kafka-python raises a refused connection while it looks for its coordinator',
-    clients: ['kafka-python'],
-    kinds: ['consumer error'],
-    when: outcome =>
-      (isAt(outcome, ['outage']) || (outcome.brokers === 1 && isAt(outcome, BROKER_DOWN))) &&
-      outcome.detail.includes('ECONNREFUSED'),
-    evidence:
-      'While no broker answers, coordinator/base.py lets the error of its metadata request through. Seed 21',
-  },
-  {
     name: 'kafka-python leaves sends without a result after a long refusal',
     clients: ['kafka-python'],
     kinds: ['producer stands still'],
