@@ -13,18 +13,20 @@ interface SoftwareTraits {
    * closes the connection and fails the commits on it.
    */
   readonly needsFullInterval: boolean;
+  /** Its fetches go past batches without records. Mirrors use Odradek's own client, and need every batch. */
+  readonly needsRecords: boolean;
 }
 
 /** Each binding of librdkafka announces a name of its own, so these traits suit librdkafka. */
-const OTHER_SOFTWARE: SoftwareTraits = { mayOvertake: false, needsFullInterval: true };
+const OTHER_SOFTWARE: SoftwareTraits = { mayOvertake: false, needsFullInterval: true, needsRecords: true };
 
 const KNOWN_SOFTWARE: ReadonlyMap<string, SoftwareTraits> = new Map([
-  [OWN_SOFTWARE_NAME, { mayOvertake: true, needsFullInterval: false }],
-  ['apache-kafka-java', { mayOvertake: true, needsFullInterval: false }],
-  ['kgo', { mayOvertake: false, needsFullInterval: false }],
-  ['platformatic-kafka', { mayOvertake: false, needsFullInterval: false }],
+  [OWN_SOFTWARE_NAME, { mayOvertake: true, needsFullInterval: false, needsRecords: false }],
+  ['apache-kafka-java', { mayOvertake: true, needsFullInterval: false, needsRecords: true }],
+  ['kgo', { mayOvertake: false, needsFullInterval: false, needsRecords: true }],
+  ['platformatic-kafka', { mayOvertake: false, needsFullInterval: false, needsRecords: true }],
   // No name was announced on the connection. @platformatic/kafka announces its name only on its first connection.
-  ['unknown', { mayOvertake: false, needsFullInterval: false }],
+  ['unknown', { mayOvertake: false, needsFullInterval: false, needsRecords: true }],
 ]);
 
 export const traitsOf = ({ client }: RequestContext): SoftwareTraits =>

@@ -2,7 +2,6 @@ import type { Fetch, FetchRequest } from '../../messages/01_fetch.ts';
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import { asBrokerEpoch, asNodeId, asOffset, asPartitionIndex, asUuid, type NodeId } from '../../model/ids.ts';
-import { OWN_SOFTWARE_NAME } from '../../peers/peer_connection.ts';
 import type { MessageInput } from '../../protocol/schema.ts';
 import { ConsumerFetch } from '../../replica/consumer_fetch.ts';
 import {
@@ -18,6 +17,7 @@ import type { Partition } from '../../replica/partition.ts';
 import type { FetchPartition } from '../../replica/session_partitions.ts';
 import { type Access, accessOf } from '../authorization/access.ts';
 import type { Services } from '../broker_services.ts';
+import { traitsOf } from '../client_software.ts';
 import { isAlive } from '../cluster_view.ts';
 import { findPartition, topicNameOf } from '../find_partition.ts';
 import { quorumContext, type RequestContext } from '../request_context.ts';
@@ -105,7 +105,7 @@ export async function handleFetch(
     follower,
     isAdopting: request.isAdopting && access.allows('CLUSTER_ACTION Cluster'),
     // Mirrors and repairs fetch as consumers, and need the producers and epochs in the headers of all batches.
-    needsRecords: follower === undefined && context.client.softwareName !== OWN_SOFTWARE_NAME,
+    needsRecords: follower === undefined && traitsOf(context).needsRecords,
     idle: follower && idleTargets(session, context, options),
     isTrusting,
     sendsFiles: isTrusting && context.client.sendsFiles === true,
