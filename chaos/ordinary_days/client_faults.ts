@@ -79,7 +79,7 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
       outcome.retries.includes('a failure of produce') &&
       (outcome.kind !== 'lost' || wasTakenForRetry(outcome.detail)),
     evidence:
-      'After a failed send, producer.js clears the numbers, although a send that waits for metadata keeps the old producer id. It also repeats written batches under a new id. Seen in the log of seed 69, not on Kafka. A dropped record whose offset goes to the retry of an earlier send looks the same',
+      'After a failed send, producer.js clears the numbers, although a send that waits for metadata keeps the old producer id. It also repeats written batches under a new id. Seed 38 has the repeats. The loss was traced in the log of seed 69, and not seen on Kafka. A dropped record whose offset goes to the retry of an earlier send looks the same',
   },
   {
     name: 'a send gives up after a few retries',
@@ -120,14 +120,32 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
     evidence: 'Seed 4',
   },
   {
-    name: 'kafka-python leaves sends without a result after a long refusal',
+    name: 'kafka-python stops sending when a retried batch expires',
     clients: ['kafka-python'],
     kinds: ['producer stands still'],
     when: outcome =>
-      isAt(outcome, ['too-few-replicas']) &&
-      isIdempotent(outcome) &&
-      outcome.service.habits.includes('short-delivery'),
-    evidence: 'Seed 26',
+      isAt(outcome, OUTAGES) && isIdempotent(outcome) && outcome.service.habits.includes('short-delivery'),
+    evidence:
+      'sender.py then drops the producer id, and init_producer_id asks for an id only in the state UNINITIALIZED. Seed 26',
+  },
+  {
+    name: 'kafkajs commits while it joins its group again',
+    clients: ['kafkajs'],
+    kinds: ['consumer error'],
+    when: outcome =>
+      outcome.service.habits.includes('manual-commits') &&
+      mayChangeLeaders(outcome) &&
+      /generation id is not valid|program ended with 1/.test(outcome.detail),
+    evidence:
+      'A refused fetch makes it join again, while handlers still commit with the old generation. On Kafka, eight moves of replicas ended seven busy consumers',
+  },
+  {
+    name: '@platformatic/kafka gives up on a partition without a leader',
+    clients: ['platformatic'],
+    kinds: ['consumer error'],
+    when: outcome => isAt(outcome, ['outage']) && outcome.detail.includes('There is no leader'),
+    evidence:
+      'Its stream ends after four attempts. On Kafka the error names the refused connection instead. Seed 113',
   },
   {
     name: 'kafka-go passes retriable errors on',

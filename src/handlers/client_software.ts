@@ -15,18 +15,32 @@ interface SoftwareTraits {
   readonly needsFullInterval: boolean;
   /** Its fetches go past batches without records. Mirrors use Odradek's own client, and need every batch. */
   readonly needsRecords: boolean;
+  /**
+   * An isolated broker may close its connection, so that it asks another broker for the leaders. kafka-python would raise the
+   * closed connection from `poll`.
+   */
+  readonly toleratesDisconnect: boolean;
 }
 
 /** Each binding of librdkafka announces a name of its own, so these traits suit librdkafka. */
-const OTHER_SOFTWARE: SoftwareTraits = { mayOvertake: false, needsFullInterval: true, needsRecords: true };
+const OTHER_SOFTWARE: SoftwareTraits = {
+  mayOvertake: false,
+  needsFullInterval: true,
+  needsRecords: true,
+  toleratesDisconnect: true,
+};
 
 const KNOWN_SOFTWARE: ReadonlyMap<string, SoftwareTraits> = new Map([
-  [OWN_SOFTWARE_NAME, { mayOvertake: true, needsFullInterval: false, needsRecords: false }],
-  ['apache-kafka-java', { mayOvertake: true, needsFullInterval: false, needsRecords: true }],
-  ['kgo', { mayOvertake: false, needsFullInterval: false, needsRecords: true }],
-  ['platformatic-kafka', { mayOvertake: false, needsFullInterval: false, needsRecords: true }],
+  [
+    OWN_SOFTWARE_NAME,
+    { ...OTHER_SOFTWARE, mayOvertake: true, needsFullInterval: false, needsRecords: false },
+  ],
+  ['apache-kafka-java', { ...OTHER_SOFTWARE, mayOvertake: true, needsFullInterval: false }],
+  ['kafka-python', { ...OTHER_SOFTWARE, toleratesDisconnect: false }],
+  ['kgo', { ...OTHER_SOFTWARE, needsFullInterval: false }],
+  ['platformatic-kafka', { ...OTHER_SOFTWARE, needsFullInterval: false }],
   // No name was announced on the connection. @platformatic/kafka announces its name only on its first connection.
-  ['unknown', { mayOvertake: false, needsFullInterval: false, needsRecords: true }],
+  ['unknown', { ...OTHER_SOFTWARE, needsFullInterval: false }],
 ]);
 
 export const traitsOf = ({ client }: RequestContext): SoftwareTraits =>

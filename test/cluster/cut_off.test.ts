@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { inspect } from 'node:util';
 import { partitionOf } from '../../src/coordinator/partition_of.ts';
 import { Produce } from '../../src/messages/00_produce.ts';
 import { ListOffsets } from '../../src/messages/02_list_offsets.ts';
 import { OffsetFetch } from '../../src/messages/09_offset_fetch.ts';
 import { FindCoordinator } from '../../src/messages/10_find_coordinator.ts';
+import { ApiVersions } from '../../src/messages/18_api_versions.ts';
 import { CreateTopics } from '../../src/messages/19_create_topics.ts';
 import { Errors } from '../../src/model/error_codes.ts';
 import { GROUP_OFFSETS_TOPIC } from '../../src/model/topic_name.ts';
@@ -134,3 +136,27 @@ test('a coordinator that is isolated from the other brokers does not send client
   assert.equal(next.errorCode, Errors.NONE);
   assert.notEqual(next.nodeId, coordinator.id);
 });
+
+for (const [software, isClosed] of [
+  ['librdkafka', true],
+  ['kafka-python', false],
+] as const) {
+  test(`an isolated broker ${isClosed ? 'closes' : 'keeps'} the connection of ${software}`, async () => {
+    const world = new ClusterWorld({ combined: 3, settings: ['offsets.topic.num.partitions=1'] });
+    await world.start();
+    const survivor = world.machine((await findCoordinator(world, world.machine(1))).nodeId);
+    for (const machine of world.all) if (machine !== survivor) machine.kill();
+    await world.time.advance(5_000);
+    const closings = () =>
+      survivor.logger.lines.filter(line => inspect(line).includes('this broker is isolated'));
+    for (const ask of [
+      () => findCoordinator(world, survivor),
+      () => world.metadata(survivor.id, GROUP_OFFSETS_TOPIC),
+    ]) {
+      await world.ask(survivor.id, ApiVersions, { clientSoftwareName: software, clientSoftwareVersion: '1' });
+      const before = closings().length;
+      await ask();
+      assert.equal(closings().length > before, isClosed);
+    }
+  });
+}
