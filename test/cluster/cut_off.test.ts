@@ -156,6 +156,7 @@ for (const [software, isClosed] of [
       await world.ask(survivor.id, ApiVersions, { clientSoftwareName: software, clientSoftwareVersion: '1' });
       const before = closings().length;
       await ask();
+      await world.time.advance(1_000);
       assert.equal(closings().length > before, isClosed);
     }
   });
