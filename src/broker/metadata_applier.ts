@@ -157,7 +157,15 @@ export class MetadataApplier implements MetadataSubscriber {
     const caseVariants = topics
       .caseVariantsOf(name)
       .filter(other => topics.byName(other)?.partitions[index]?.replicas.includes(nodeId));
-    const identity = { topic: name, topicId: id, index, directoryId, isLastCopy, caseVariants };
+    const identity = {
+      topic: name,
+      topicId: id,
+      index,
+      directoryId,
+      isLastCopy,
+      isOnlyReplica: partition.replicas.length === 1,
+      caseVariants,
+    };
     replicas.assign(identity, this.#stateOf(partition), settings);
   }
 

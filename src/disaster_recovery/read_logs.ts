@@ -1,5 +1,3 @@
-import { DAMAGED_MARK, lossesIn } from '../log/damage/damage_files.ts';
-import { readSyncedMark } from '../log/damage/synced_mark.ts';
 import { METADATA_LOG } from '../log/directories/log_directory.ts';
 import { OFFSET_FORMAT, OffsetFile } from '../log/directories/offset_checkpoint.ts';
 import { parsePartitionDirectory } from '../log/directories/partition_name.ts';
@@ -9,17 +7,16 @@ import { LogFile, OpenFiles } from '../log/files/open_files.ts';
 import { storedTopicId } from '../log/files/partition_metadata.ts';
 import { InventoryFile } from '../log/inventory/inventory_file.ts';
 import { segmentSizes } from '../log/inventory/recreate_segments.ts';
-import { JOURNAL_FILES } from '../log/journal/journal_format.ts';
+import { journalFilesIn } from '../log/journal/read_journal.ts';
 import { asReplayed } from '../log/journal/replayed_disk.ts';
 import { LEADER_EPOCH_FORMAT } from '../log/leader_epochs.ts';
 import { MAX_SUMMARIZED_EPOCHS } from '../log/log_comparison.ts';
 import { decodeProducerSnapshot } from '../log/producers/producer_snapshot.ts';
-import { CACHING_MARK } from '../log/recovery/caching_mark.ts';
-import { INCOMPLETE_MARK } from '../log/recovery/incomplete_mark.ts';
+import { assessLog, isShort } from '../log/recovery/assess_log.ts';
+import { readEvidence, type StoredFacts } from '../log/recovery/log_evidence.ts';
 import { type ScanResult, scanBatches } from '../log/segments/batch_scan.ts';
 import { TIERED_MARK } from '../log/tiering/remote_part.ts';
 import { readManifest } from '../log/trash/trash_folder.ts';
-import type { ListedLog } from '../messages/storage/inventory.ts';
 import { failed } from '../model/failure.ts';
 import { asOffset, minOffset, type Offset, UNKNOWN_LEADER_EPOCH } from '../model/ids.ts';
 import type { Disk } from '../model/ports.ts';
@@ -107,9 +104,12 @@ export async function readLogs(stored: Disk, directory: SurvivingDirectory): Pro
     // The last batch may be only in the tier.
     if (isTiered && end.epoch === UNKNOWN_LEADER_EPOCH)
       end.epoch = epochs.findLast(({ startOffset }) => startOffset < end.offset)?.leaderEpoch ?? end.epoch;
-    const isShort =
-      end.offset <
-      highest([recoveryPoint, highWatermarks.get(name) ?? 0n, readSyncedMark(disk, folder).offset]);
+    const facts = {
+      isClean: wasCleanShutdown,
+      recoveryPoint: asOffset(recoveryPoint),
+      highWatermark: highWatermarks.get(name) ?? asOffset(0n),
+      listed: listed?.get(name),
+    };
     logs.push({
       topic: parsed.topic,
       index: parsed.index,
@@ -123,25 +123,30 @@ export async function readLogs(stored: Disk, directory: SurvivingDirectory): Pro
       highestEpoch: Math.max(end.epoch, epochs.at(-1)?.leaderEpoch ?? 0),
       highestProducerId: highest([producerId, ...(await snapshotProducerIds(disk, folder))]),
       modifiedMs: segments.length === 0 ? 0 : disk.modifiedMs(segments.at(-1)!.path),
-      wasCaching: disk.exists(`${folder}/${CACHING_MARK}`),
       isTiered,
-      isIncomplete: isShort || showsDamage(disk, folder, listed?.get(name)),
+      ...assessFolder({ disk, directory: folder }, facts, end.offset),
     });
   }
   return logs;
 }
 
-/** Whether a node has noted damage in the folder, or a segment that the inventory lists is missing or short. */
-function showsDamage(disk: Disk, folder: string, listed: ListedLog | undefined): boolean {
-  const names = disk.list(folder);
-  if (names.includes(INCOMPLETE_MARK) || names.includes(DAMAGED_MARK) || lossesIn(names).length > 0)
-    return true;
-  const sizes = segmentSizes({ disk, directory: folder }, names);
-  return (
-    listed !== undefined &&
-    (listed.lostEnd > 0n ||
-      listed.segments.some(each => (sizes.get(asOffset(each.baseOffset)) ?? 0) < each.sizeBytes))
+/** Judges a log without its topic's settings, which only the plan knows. Holes count too, since no replica may be left to fill them. */
+function assessFolder(
+  folder: { readonly disk: Disk; readonly directory: string },
+  facts: Omit<StoredFacts, 'config' | 'logStartOffset' | 'syncedEnd'>,
+  offset: Offset,
+): Pick<SurvivingLog, 'isIncomplete' | 'wasCaching'> {
+  const names = folder.disk.list(folder.directory);
+  const sizes = segmentSizes(folder, names);
+  const lacksEnd = (facts.listed?.segments ?? []).some(
+    each => (sizes.get(asOffset(each.baseOffset)) ?? 0) < each.sizeBytes,
   );
+  const config = { writeCaching: false, cleanupPolicy: { compact: false } };
+  const stored = { ...facts, config, logStartOffset: asOffset(0n), syncedEnd: asOffset(0n) };
+  const evidence = readEvidence(folder, stored, { names: new Set(names), lacksEnd });
+  const { completeness } = assessLog(evidence, { offset, followedBy: 'nothing' });
+  const { losses, markedSegments, wasCaching } = evidence;
+  return { isIncomplete: isShort(completeness) || losses.length + markedSegments.length > 0, wasCaching };
 }
 
 export function readTrashedLogs(disk: Disk, directory: string): TrashedLog[] {
@@ -183,12 +188,8 @@ async function syncTails(
     });
     await Promise.all(syncs);
   }
-  const journal = JOURNAL_FILES.map(name => ({ path: `${directory}/${name}` }));
-  await syncSegments(
-    disk,
-    directory,
-    journal.filter(({ path }) => disk.exists(path)),
-  );
+  const journal = journalFilesIn(disk, directory).map(path => ({ path }));
+  await syncSegments(disk, directory, journal);
 }
 
 async function readTail(disk: Disk, tail: readonly FileAtOffset[]) {

@@ -75,8 +75,10 @@ async function listen(folder: string, name: string): Promise<net.Server> {
  * @param own the name of this process's own socket
  */
 export async function isHeldBySocket(folder: string, own?: string): Promise<boolean> {
-  for (const name of fs.readdirSync(folder)) {
-    if (!name.startsWith(PREFIX) || name === own) continue;
+  for (const entry of fs.readdirSync(folder, { withFileTypes: true })) {
+    const { name } = entry;
+    // The folders of a topic may have such a name too.
+    if (!name.startsWith(PREFIX) || name === own || entry.isDirectory()) continue;
     const refusal = await atAddress(folder, name, refusalOf);
     if (refusal === 'ECONNREFUSED') fs.rmSync(path.join(folder, name), { force: true });
     // After any other error the process may live, and be too busy to accept.

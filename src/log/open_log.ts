@@ -53,7 +53,7 @@ export async function openLog<Log>(
     const loaded = await loadLog(environment, {
       clock,
       isNew: isNew && options.listed === undefined,
-      isClean: options.isClean && !isNew,
+      isClean: options.isClean && (!isNew || options.listed === undefined),
       listed: options.listed,
       syncedEnd: options.syncedEnd ?? asOffset(0n),
       config: options.config,

@@ -28,6 +28,7 @@ import type {
 import { type OpenedLog, openLog } from './open_log.ts';
 import type { ProducerEntry } from './producers/producer_entry.ts';
 import type { OpenTransaction, ProducerGate } from './producers/producer_state.ts';
+import type { Completeness } from './recovery/assess_log.ts';
 import { markFailedSync } from './recovery/failed_sync_mark.ts';
 import type { RecoveryReport } from './recovery/recovery.ts';
 import type { TierView } from './retention/holds.ts';
@@ -58,10 +59,8 @@ export class PartitionLog {
   readonly reads = new LogReads(() => this.#core);
   /** The report of the recovery when the log was opened. */
   readonly recoveryReport: RecoveryReport;
-  /** Whether the log had the mark of a log that may lack acknowledged records when it was opened. */
-  readonly isMarkedIncomplete: boolean;
-  /** Whether the last process acknowledged records before their fsync. */
-  readonly wasCaching: boolean;
+  /** Whether the log had all acknowledged records when it was opened. */
+  readonly completeness: Completeness;
   /** The topic id; undefined in a log that was written before topics had ids. */
   readonly topicId: Uuid | undefined;
   #isFollower = false;
@@ -72,8 +71,7 @@ export class PartitionLog {
     this.#truncation = new LogTruncation(core);
     this.topicId = topicId;
     this.recoveryReport = loaded.report;
-    this.isMarkedIncomplete = loaded.isMarkedIncomplete;
-    this.wasCaching = loaded.wasCaching;
+    this.completeness = loaded.completeness;
   }
 
   /**

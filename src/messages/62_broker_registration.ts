@@ -54,7 +54,7 @@ export const BrokerRegistrationRequest = message(
       { topicId: uuid('0+'), partitions: array('0+', 'int32') },
       { tag: WHOLE_LOGS_TAG },
     ),
-    /** Odradek's own field: the logs that end before records which were on their disk. */
+    /** Odradek's own field: the logs that may lack records. A controller of 0.3.0 compares only these with other logs. */
     shortLogs: array(
       '0+',
       { topicId: uuid('0+'), partitions: array('0+', 'int32') },

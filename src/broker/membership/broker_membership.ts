@@ -45,8 +45,8 @@ interface BrokerMembershipOptions {
   readonly previousBrokerEpoch: () => BrokerEpoch;
   /** The logs that still have all acknowledged records, even after an unclean shutdown. */
   readonly wholeLogs: () => Iterable<Pick<PartitionLog, 'topicId' | 'partition'>>;
-  /** The logs that end before records which were on their disk. */
-  readonly shortLogs: () => Iterable<Pick<PartitionLog, 'topicId' | 'partition'>>;
+  /** The logs that may lack acknowledged records. */
+  readonly suspectLogs: () => Iterable<Pick<PartitionLog, 'topicId' | 'partition'>>;
   /** The last change of each log directory. The controller detects stale disks by it. */
   readonly lastChanges: () => readonly DirectoryChange[];
   /** The end offsets of the logs of these partitions. */
@@ -211,7 +211,7 @@ export class BrokerMembership {
       logDirs: this.#options.directories,
       previousBrokerEpoch: this.#options.previousBrokerEpoch(),
       wholeLogs: byTopic(this.#options.wholeLogs()),
-      shortLogs: byTopic(this.#options.shortLogs()),
+      shortLogs: byTopic(this.#options.suspectLogs()),
       lastChanges: this.#options.lastChanges(),
       knowsTransactions: true,
       release: this.#options.release,

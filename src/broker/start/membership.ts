@@ -72,7 +72,7 @@ export function makeMembership(
     directories: directories.onlineDirectoryIds,
     previousBrokerEpoch: () => directories.previousBrokerEpoch,
     wholeLogs: () => [...directories.wholeLogs()].filter(log => mayLead(log, metadata.image, nodeId)),
-    shortLogs: () => directories.shortLogs(),
+    suspectLogs: () => directories.suspectLogs(),
     disputes: () => replicas.disputes.reports(),
     disputed: partitions => {
       for (const each of partitions) {

@@ -83,6 +83,9 @@ function partitionsOf({ assignments, numPartitions }: TopicRequest, { settings }
   return numPartitions === BY_DEFAULT ? settings.numPartitions : numPartitions;
 }
 
+/** The topics whose folders would be taken for `.journal-0`, or for a socket `.lock-*`. */
+const RESERVED_FOR_FILES = /^\.(journal|lock(-.*)?)$/i;
+
 /** Checks that a single new topic can have this name. */
 export function checkNewName(context: ControllerContext, name: string): Failure | undefined {
   return checkName(context, name, 1, new Map()) ?? checkLetterCase(context, name, new Map());
@@ -108,6 +111,12 @@ function checkName(
   }
   if (image.topics.byName(name) !== undefined) {
     return new Failure(Errors.TOPIC_ALREADY_EXISTS, `The topic ${name} already exists`);
+  }
+  if (RESERVED_FOR_FILES.test(name)) {
+    return new Failure(
+      Errors.INVALID_TOPIC_EXCEPTION,
+      `Cannot create topic ${name}: its folders would be named like the brokers' own files. Choose another name.`,
+    );
   }
   const other = image.topics.collidingWith(name) ?? created.get(collisionForm(name));
   if (other === undefined) return undefined;

@@ -291,7 +291,8 @@ export class LogRepair {
   async report(loss: Loss): Promise<void> {
     const { damage, directory, environment } = this.#core;
     await this.#exclusively(async () => {
-      await writeFileDurably(environment.disk, lossPath(directory, loss), '');
+      const path = lossPath(directory, loss);
+      if (!environment.disk.exists(path)) await writeFileDurably(environment.disk, path, '');
       damage.addLoss(loss);
     });
     damage.announce();

@@ -14,6 +14,7 @@ import { type EpochEntry, LEADER_EPOCH_FORMAT } from '../leader_epochs.ts';
  * Only before a truncation is it lowered durably. It fits into one sector.
  *
  *     0 checksum uint32 · 4 offset int64 · 12 count int32 · 16 entries (leader epoch int32, start offset int64)
+ *     508 partition + 1 uint32, or 0 if it is unknown
  *
  * The bytes after it belong to `inventory/folder_stamp.ts`.
  */
@@ -22,7 +23,8 @@ export const SYNCED_MARK = '.synced';
 export const MARK_BYTES = 512;
 const HEADER_BYTES = 16;
 const ENTRY_BYTES = 12;
-const MAX_ENTRIES = Math.floor((MARK_BYTES - HEADER_BYTES) / ENTRY_BYTES);
+const PARTITION_POSITION = 508;
+const MAX_ENTRIES = Math.floor((PARTITION_POSITION - HEADER_BYTES) / ENTRY_BYTES);
 /** A mark waits longer for each log of the node that waits for its own, so that all marks together cost little. */
 const DELAY_PER_LOG_MS = 20;
 const MAX_DELAY_MS = 1_000;
@@ -30,6 +32,8 @@ const MAX_DELAY_MS = 1_000;
 export interface SyncedPoint {
   readonly offset: Offset;
   readonly epochs: readonly EpochEntry[];
+  /** The index of the log's partition, which none of Kafka's files has. Releases before 0.4.0 leave it out. */
+  readonly partition?: number | undefined;
 }
 
 export const NOTHING_SYNCED: SyncedPoint = { offset: asOffset(0n), epochs: [] };
@@ -52,7 +56,7 @@ export function readSyncedMark(disk: Disk, directory: string): SyncedPoint {
   const newer = (Array.isArray(stored) ? stored : []).find(
     ({ leaderEpoch, startOffset }) => leaderEpoch > (syncedEpochAt(mark, startOffset) ?? leaderEpoch),
   );
-  return newer === undefined ? mark : { offset: newer.startOffset, epochs: mark.epochs };
+  return newer === undefined ? mark : { ...mark, offset: newer.startOffset };
 }
 
 function readStoredMark(disk: Disk, directory: string): SyncedPoint {
@@ -66,13 +70,18 @@ function readStoredMark(disk: Disk, directory: string): SyncedPoint {
       leaderEpoch: asLeaderEpoch(bytes.readInt32BE(HEADER_BYTES + index * ENTRY_BYTES)),
       startOffset: asOffset(bytes.readBigInt64BE(HEADER_BYTES + index * ENTRY_BYTES + 4)),
     }));
-    return { offset: asOffset(bytes.readBigInt64BE(4)), epochs };
+    const partition = bytes.readUInt32BE(PARTITION_POSITION) - 1;
+    return {
+      offset: asOffset(bytes.readBigInt64BE(4)),
+      epochs,
+      partition: partition < 0 ? undefined : partition,
+    };
   } finally {
     file.close();
   }
 }
 
-export function encodeSyncedMark({ offset, epochs }: SyncedPoint): Buffer {
+export function encodeSyncedMark({ offset, epochs, partition = -1 }: SyncedPoint): Buffer {
   const count = epochs.findLastIndex(({ startOffset }) => startOffset < offset) + 1;
   const entries = epochs.slice(Math.max(0, count - MAX_ENTRIES), count);
   const bytes = Buffer.allocUnsafe(MARK_BYTES).fill(0);
@@ -82,6 +91,7 @@ export function encodeSyncedMark({ offset, epochs }: SyncedPoint): Buffer {
     bytes.writeInt32BE(leaderEpoch, HEADER_BYTES + index * ENTRY_BYTES);
     bytes.writeBigInt64BE(startOffset, HEADER_BYTES + index * ENTRY_BYTES + 4);
   }
+  bytes.writeUInt32BE(partition + 1, PARTITION_POSITION);
   bytes.writeUInt32BE(crc32c(bytes.subarray(4)), 0);
   return bytes;
 }
@@ -104,7 +114,7 @@ export async function lowerSyncedMark(disk: Disk, directory: string, offset: Off
 
 interface MarkedLog {
   readonly services: { readonly disk: Disk; readonly clock: Clock; readonly files: { dueMarks: number } };
-  readonly options: { readonly marksEachSync?: boolean };
+  readonly options: { readonly marksEachSync?: boolean; readonly partition: number };
   readonly directory: string;
   readonly durability: { readonly syncedOffset: Offset };
   readonly epochs: { readonly entries: readonly EpochEntry[] };
@@ -136,12 +146,18 @@ export class SyncedMark {
   }
 
   #write(): void {
-    const { services, directory, durability, epochs, isTruncating } = this.#log;
+    const { services, directory, durability, epochs, isTruncating, options } = this.#log;
     if (isTruncating) return;
     try {
       const file = services.disk.open(`${directory}/${SYNCED_MARK}`, 'create');
       try {
-        file.write(0, [encodeSyncedMark({ offset: durability.syncedOffset, epochs: epochs.entries })]);
+        file.write(0, [
+          encodeSyncedMark({
+            offset: durability.syncedOffset,
+            epochs: epochs.entries,
+            partition: options.partition,
+          }),
+        ]);
       } finally {
         file.close();
       }

@@ -1,88 +1,52 @@
-import {
-  asLeaderEpoch,
-  type LeaderEpoch,
-  maxOffset,
-  minOffset,
-  type Offset,
-  offsetAfter,
-} from '../../model/ids.ts';
+import { asLeaderEpoch, type LeaderEpoch, maxOffset, minOffset, type Offset } from '../../model/ids.ts';
 import { BATCH_OVERHEAD_BYTES } from '../../records/record_batch.ts';
 import { type Hole, MAX_REFRAMED_BYTES, reframed } from '../files/holes.ts';
 import type { EpochEntry } from '../leader_epochs.ts';
+import { mayEndInGap, syncedEndOf } from '../recovery/assess_log.ts';
+import type { LogEvidence } from '../recovery/log_evidence.ts';
 import { baseOffsetAt, batchSizeAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
 import type { Segment } from '../segments/segment.ts';
-import type { Loss } from './damage_files.ts';
 import { findHoles } from './find_holes.ts';
 import { type SyncedPoint, syncedEpochAt } from './synced_mark.ts';
-
-interface SyncedEvidence {
-  readonly mark: SyncedPoint;
-  /** The stored recovery point, with the stored leader epochs. */
-  readonly checkpoint: SyncedPoint;
-  /** The stored high watermark; 0 if records were acknowledged before their fsync. */
-  readonly highWatermark: Offset;
-  readonly logStartOffset: Offset;
-  readonly isCompacted: boolean;
-  /** The synced offset that the inventory has, outside of the log's folder. */
-  readonly listedEnd: Offset;
-  /** Whether the inventory shows that synced records are missing at the end. */
-  readonly lacksEnd: boolean;
-  /** Whether the inventory shows that the log does not end in a gap. */
-  readonly endsWithBatch: boolean;
-}
 
 /** The part of a log that is known to have been on the disk, while the log is loaded. No crash can have torn it. */
 export class SyncedPart {
   readonly endOffset: Offset;
-  readonly #evidence: SyncedEvidence;
+  readonly #evidence: LogEvidence;
+  /** The stored recovery point, with the stored leader epochs. */
+  readonly #checkpoint: SyncedPoint;
 
-  constructor(evidence: SyncedEvidence) {
-    const { mark, checkpoint, highWatermark, listedEnd } = evidence;
+  constructor(evidence: LogEvidence, epochs: readonly EpochEntry[]) {
     this.#evidence = evidence;
-    this.endOffset = [mark.offset, checkpoint.offset, highWatermark, listedEnd].reduce(maxOffset);
+    this.#checkpoint = { offset: evidence.stored.recoveryPoint, epochs };
+    this.endOffset = syncedEndOf(evidence);
   }
 
   /** Recovery point and high watermark follow the log start, and that may lie in a gap of an imported log. */
   get #mayEndInGap(): boolean {
-    const { mark, listedEnd, logStartOffset, isCompacted, endsWithBatch } = this.#evidence;
-    if (isCompacted && !endsWithBatch) return true;
-    return this.endOffset <= logStartOffset && this.endOffset > maxOffset(mark.offset, listedEnd);
+    const { mark, stored } = this.#evidence;
+    if (mayEndInGap(this.#evidence)) return true;
+    return (
+      this.endOffset <= stored.logStartOffset && this.endOffset > maxOffset(mark.offset, stored.syncedEnd)
+    );
   }
 
   epochAt(offset: Offset): LeaderEpoch | undefined {
-    const { mark, checkpoint, logStartOffset } = this.#evidence;
+    const {
+      mark,
+      stored: { logStartOffset },
+    } = this.#evidence;
     // The recovery point follows the log start without new stored epochs, so those may be outdated below the start.
-    const stored = offset < logStartOffset ? undefined : syncedEpochAt(checkpoint, offset);
+    const stored = offset < logStartOffset ? undefined : syncedEpochAt(this.#checkpoint, offset);
     return stored ?? syncedEpochAt(mark, offset);
   }
 
   /** The leader epochs that start inside a hole. */
   epochsIn({ offset, endOffset }: Hole): EpochEntry[] {
-    const { mark, checkpoint } = this.#evidence;
-    return [...checkpoint.epochs, ...mark.epochs].filter(
+    return [...this.#checkpoint.epochs, ...this.#evidence.mark.epochs].filter(
       ({ leaderEpoch, startOffset }) =>
         startOffset > offset && startOffset < endOffset && this.epochAt(startOffset) === leaderEpoch,
     );
-  }
-
-  /**
-   * The synced records that a log lacks if it ends at `offset`. Without leftover bytes that is not certain for a
-   * compacted log, which may have been truncated in a gap.
-   */
-  lossAfter(offset: Offset, { hasBytes }: { readonly hasBytes: boolean }): Loss | undefined {
-    const { mark, checkpoint, listedEnd, logStartOffset, isCompacted, lacksEnd, endsWithBatch } =
-      this.#evidence;
-    if (lacksEnd)
-      return {
-        offset,
-        endOffset: maxOffset(this.endOffset, offsetAfter(maxOffset(offset, logStartOffset), 1)),
-      };
-    const endOffset = hasBytes
-      ? this.endOffset
-      : [mark.offset, checkpoint.offset, listedEnd].reduce(maxOffset);
-    const isLost =
-      endOffset > maxOffset(offset, logStartOffset) && (hasBytes || !isCompacted || endsWithBatch);
-    return isLost ? { offset, endOffset } : undefined;
   }
 
   /** Adds a hole without bytes to a closed segment whose file ends too early, at `offset`. */

@@ -1,21 +1,31 @@
 import type { ListedLog } from '../../messages/storage/inventory.ts';
+import { assert } from '../../model/assert.ts';
 import type { Failure } from '../../model/failure.ts';
 import type { Offset, Uuid } from '../../model/ids.ts';
-import { asOffset } from '../../model/ids.ts';
+import { asOffset, maxOffset } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
 import { randomUuid } from '../../model/uuid.ts';
 import { writeFileDurably } from '../files/durable_file.ts';
 import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
 import { formatPartitionMetadata, otherTopic, storedTopicId } from '../files/partition_metadata.ts';
-import { isForeignFolder } from '../inventory/foreign_segments.ts';
+import { FOLDER_TABLE, type FolderFacts } from '../inventory/assess_folder.ts';
+import { compareSegments } from '../inventory/foreign_segments.ts';
 import { segmentSizes } from '../inventory/recreate_segments.ts';
 import type { LogServices } from '../log_types.ts';
+import { verdictOf } from '../recovery/decision_table.ts';
 import type { StoredOffsets } from './directory_offsets.ts';
 import type { LogDirectory } from './log_directory.ts';
 import { OffsetFile } from './offset_checkpoint.ts';
 
 /** Random topic ids differ in nearly all of their characters, and a damaged one in few. */
 const MAX_DAMAGED_CHARACTERS = 4;
+
+interface WantedLog {
+  readonly name: string;
+  readonly topicId: Uuid;
+  readonly index: number;
+  readonly isOnlyReplica: boolean;
+}
 
 /**
  * Finds a log's entry in the inventory, and makes sure that its folder, if there is one, is that of the entry.
@@ -25,41 +35,90 @@ const MAX_DAMAGED_CHARACTERS = 4;
 export async function findListed(
   { disk, random }: LogServices,
   directory: LogDirectory,
-  { name, topicId }: { readonly name: string; readonly topicId: Uuid },
+  wanted: WantedLog,
 ): Promise<ListedLog | Failure | undefined> {
-  const { damagedFiles, inventory, unopenedLogs } = directory;
+  const { name, topicId } = wanted;
+  const { damagedFiles, inventory } = directory;
   const listed = inventory.listed(name);
   if (listed === undefined) return undefined;
   const folder = directory.pathOf(name);
-  const isThere = unopenedLogs.has(name);
-  const storedId = isThere ? storedTopicId(disk, folder) : undefined;
-  if (listed.topicId !== topicId) {
-    if (isThere && storedId !== topicId) return otherTopic(folder, listed.topicId, topicId);
+  const idPath = `${folder}/${PARTITION_METADATA_FILE}`;
+  const facts = await readFacts(disk, directory, { ...wanted, listed });
+  const verdict = verdictOf(FOLDER_TABLE, facts);
+  if (verdict === 'refuse') return otherTopic(folder, listed.topicId, topicId);
+  if (verdict === 'forget entry') {
     await inventory.forget(name);
     return undefined;
   }
-  if (storedId === topicId && (inventory.isOlderThanFolder(name) || isOutgrown(disk, directory, listed))) {
-    await inventory.forget(name);
-    return undefined;
-  }
-  if (!isThere) return listed;
-  const setAside = async (path: string, problem: string) => {
+  assert(listed.topicId === topicId, `${folder} is compared with the entry of another topic`);
+  if (verdict === 'set aside') {
+    const [path, problem] =
+      facts.topicId === 'other'
+        ? [idPath, `it names the topic id ${storedTopicId(disk, folder)} instead of ${topicId}`]
+        : [folder, 'it has other segments than those of the log'];
     const renamed = await directory.renameFolder(name, 'stray', randomUuid(random));
     damagedFiles.add(path, `${problem}, so the folder was renamed to ${renamed}`);
     return directory.reserveName(name) ?? listed;
+  }
+  if (facts.topicId === 'damaged') {
+    if (listed.segments.length > 0) damagedFiles.add(idPath, `it does not have the topic id ${topicId}`);
+    await writeFileDurably(disk, idPath, formatPartitionMetadata(topicId));
+  }
+  return verdict === 'take copy' ? await takeCopy(directory, listed) : listed;
+}
+
+/** @throws {DiskError} */
+async function readFacts(
+  disk: Disk,
+  directory: LogDirectory,
+  { index, isOnlyReplica, listed, name, topicId: wantedId }: WantedLog & { readonly listed: ListedLog },
+): Promise<FolderFacts> {
+  const place = { disk, directory: directory.pathOf(name) };
+  const topicId = directory.unopenedLogs.has(name)
+    ? compareIds(storedTopicId(disk, place.directory), wantedId)
+    : 'no folder';
+  const facts = { entry: 'current', topicId, segments: 'listed', isOnlyReplica } as const;
+  if (listed.topicId !== wantedId) return { ...facts, entry: 'other topic' };
+  if (topicId === 'no folder' || topicId === 'other') return facts;
+  if (
+    topicId === 'same' &&
+    (directory.inventory.isOlderThanFolder(name) || isOutgrown(disk, directory, listed))
+  )
+    return { ...facts, entry: 'outdated' };
+  const sizes = () => segmentSizes(place, disk.list(place.directory));
+  return {
+    ...facts,
+    segments: await compareSegments({ ...place, isClean: directory.wasCleanShutdown, sizes }, listed, index),
   };
-  const path = `${folder}/${PARTITION_METADATA_FILE}`;
-  const differences = [...(storedId ?? topicId)].filter((character, at) => character !== topicId[at]).length;
-  if (differences > MAX_DAMAGED_CHARACTERS)
-    return await setAside(path, `it names the topic id ${storedId} instead of ${topicId}`);
-  const place = { disk, directory: folder };
-  const sizes = () => segmentSizes(place, disk.list(folder));
-  if (await isForeignFolder({ ...place, isClean: directory.wasCleanShutdown, sizes }, listed))
-    return await setAside(folder, 'it has other segments than those of the log');
-  if (storedId === topicId) return listed;
-  if (listed.segments.length > 0) damagedFiles.add(path, `it does not have the topic id ${topicId}`);
-  await writeFileDurably(disk, path, formatPartitionMetadata(topicId));
-  return listed;
+}
+
+function compareIds(stored: Uuid | undefined, wanted: Uuid): FolderFacts['topicId'] {
+  if (stored === wanted) return 'same';
+  const differences = [...(stored ?? wanted)].filter((character, at) => character !== wanted[at]).length;
+  return differences > MAX_DAMAGED_CHARACTERS ? 'other' : 'damaged';
+}
+
+/** @returns the entry of an older copy: all of it is checked and compacted again, and the later offsets are lost @throws {DiskError} */
+async function takeCopy(directory: LogDirectory, listed: ListedLog): Promise<ListedLog> {
+  const { damagedFiles, inventory, offsets } = directory;
+  const { localStartOffset, lostEnd, name, recoveryPoint, segments } = listed;
+  damagedFiles.add(directory.pathOf(name), 'it is an older copy of the log');
+  offsets.setCleanedUpTo(name, asOffset(0n));
+  await offsets.store(OffsetFile.cleanerOffsets);
+  const ends = [
+    lostEnd,
+    recoveryPoint,
+    segments.at(-1)!.baseOffset + 1n,
+    inventory.syncedEndOf(name),
+    offsets.of(name).highWatermark,
+  ];
+  return {
+    ...listed,
+    segments: [],
+    isTruncated: true,
+    recoveryPoint: localStartOffset,
+    lostEnd: ends.map(asOffset).reduce(maxOffset),
+  };
 }
 
 /** Whether both the checkpoint and the segments show that another program has added records since the shutdown. @throws {DiskError} */

@@ -295,11 +295,10 @@ export class LogDirectories {
     }
   }
 
-  /** The open logs that end before records which were on their disk. */
-  *shortLogs(): Iterable<PartitionLog> {
-    for (const { logs, shortLogs } of this.#directories) {
-      for (const log of logs.values()) if (shortLogs.has(log)) yield log;
-    }
+  /** The open logs that may have lacked acknowledged records at the start. */
+  *suspectLogs(): Iterable<PartitionLog> {
+    for (const log of this.#directories.flatMap(({ logs }) => [...logs.values()]))
+ if (log.completeness !== 'complete') yield log;
   }
 
   /**
@@ -324,6 +323,7 @@ export class LogDirectories {
       damagedFiles,
       directoryId,
       fail,
+      areNamesTaken: () => directory.hasLogNamedLikeJournal,
       path,
       room,
     });

@@ -15,6 +15,7 @@ import { DamagedFiles } from '../inventory/damaged_files.ts';
 import type { InventoryServices, RegisteredProcess } from '../inventory/inventory.ts';
 import { Inventory } from '../inventory/inventory.ts';
 import type { Journal } from '../journal/journal.ts';
+import { JOURNAL_FILES } from '../journal/journal_format.ts';
 import type { PartitionLog } from '../partition_log.ts';
 import { clearIncomplete } from '../recovery/incomplete_mark.ts';
 import type { DirectoryRoom } from '../space/directory_room.ts';
@@ -57,6 +58,7 @@ export class LogDirectory {
   #lock: DirectoryLock | undefined;
   #meta: MetaProperties | undefined;
   #isNew = false;
+  #hasLogNamedLikeJournal = false;
   #cleanShutdown: CleanShutdown | undefined;
   #offsets: DirectoryOffsets | undefined;
   readonly inventory: Inventory;
@@ -102,8 +104,6 @@ export class LogDirectory {
   lastChange: Offset = NEVER_CHANGED;
   /** The logs that have all records acknowledged before the start. */
   readonly wholeLogs = new WeakSet<PartitionLog>();
-  /** The logs that ended before records which were on the disk when they were opened. */
-  readonly shortLogs = new WeakSet<PartitionLog>();
 
   constructor(options: LogDirectoryOptions) {
     const { clock, disk, logger, path, room, failed } = options;
@@ -162,6 +162,11 @@ export class LogDirectory {
     return this.#spellings !== undefined;
   }
 
+  /** Whether a topic from an earlier release needs the name of a file of the journal. The journal is off then. */
+  get hasLogNamedLikeJournal(): boolean {
+    return this.#hasLogNamedLikeJournal;
+  }
+
   /** The name of another log that has the directory which this name leads to. */
   occupantOf(name: string): string | undefined {
     const occupant = this.#spellings?.get(name.toLowerCase());
@@ -170,6 +175,14 @@ export class LogDirectory {
 
   /** Reserves a name for a log that is created, undeleted or moved here, unless it has an {@link occupantOf}. */
   reserveName(name: string): Failure | undefined {
+    if (JOURNAL_FILES.some(file => file === (this.ignoresCase ? name.toLowerCase() : name))) {
+      this.#hasLogNamedLikeJournal = true;
+      if (this.journal?.isInUse === true)
+        return new Failure(
+          Errors.KAFKA_STORAGE_ERROR,
+          `Cannot store ${name} in ${this.path} now: a file of the journal has that name. Restart this broker.`,
+        );
+    }
     const occupant = this.occupantOf(name);
     if (occupant === undefined) {
       this.#spellings?.set(name.toLowerCase(), name);

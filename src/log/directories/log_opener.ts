@@ -1,6 +1,7 @@
 import { Errors } from '../../model/error_codes.ts';
 import { Failure, failed } from '../../model/failure.ts';
 import type { Uuid } from '../../model/ids.ts';
+import { asOffset } from '../../model/ids.ts';
 import type { Pacer } from '../../model/pacer.ts';
 import { TaskSlots } from '../../model/tasks/task_slots.ts';
 import { mayUseReserve } from '../../model/topic_name.ts';
@@ -11,7 +12,6 @@ import type { LogServices, OpenLogOptions } from '../log_types.ts';
 import { PartitionLog } from '../partition_log.ts';
 import { markIncomplete } from '../recovery/incomplete_mark.ts';
 import { TailCache } from '../segments/tail_cache.ts';
-import type { StoredOffsets } from './directory_offsets.ts';
 import { findListed, storedOffsetsOf } from './listed_folder.ts';
 import { LoadProgress } from './load_progress.ts';
 import type { LogDirectory } from './log_directory.ts';
@@ -49,6 +49,7 @@ export interface LogToOpen {
   readonly partition: PartitionDirectoryName;
   readonly topicId: Uuid;
   readonly config: LogConfig;
+  readonly isOnlyReplica?: boolean | undefined;
 }
 
 interface LogOpenerOptions extends LogHooks {
@@ -102,7 +103,7 @@ export class LogOpener {
 
   async #open(
     directory: LogDirectory,
-    { name, partition, topicId, config }: LogToOpen,
+    { name, partition, topicId, config, isOnlyReplica = false }: LogToOpen,
   ): Promise<PartitionLog | Failure> {
     await this.#pacer.turn();
     if (this.#isStopped) {
@@ -112,7 +113,9 @@ export class LogOpener {
       );
     }
     const { inventory, offsets, unopenedLogs } = directory;
-    const listed = await directory.attempt(() => findListed(this.#services, directory, { name, topicId }));
+    const listed = await directory.attempt(() =>
+      findListed(this.#services, directory, { name, topicId, index: partition.index, isOnlyReplica }),
+    );
     if (failed(listed)) return listed;
     const isNew = listed === undefined && !unopenedLogs.has(name);
     const stored = storedOffsetsOf(directory, name, listed);
@@ -127,15 +130,19 @@ export class LogOpener {
       partition: partition.index,
       topicId,
       config,
-      isClean: directory.wasCleanShutdown && !isNew,
+      isClean: directory.wasCleanShutdown,
       listed,
       syncedEnd: inventory.syncedEndOf(name),
-      ...(isNew ? offsets.of(name) : stored),
+      ...stored,
+      // The stored offsets of a missing log only show that it is short.
+      ...(isNew && { logStartOffset: asOffset(0n) }),
     });
     if (failed(log)) return log;
     if (directory.wasCleanShutdown && isDamaged(log)) directory.hasDamagedLogs = true;
     const failure = await directory.attempt(async () => {
-      await this.#checkWhole(directory, log, stored);
+      await this.#noteCompleteness(directory, log);
+      if (isOnlyReplica && log.completeness === 'lost cache' && log.endOffset < stored.highWatermark)
+        await log.repair.report({ offset: log.endOffset, endOffset: stored.highWatermark });
       unopenedLogs.delete(name);
       directory.logs.set(name, log);
       inventory.changed(name);
@@ -152,24 +159,18 @@ export class LogOpener {
     return failure;
   }
 
-  /** Finds out whether the log is complete. @param stored its offsets as stored at the start @throws {DiskError} */
-  async #checkWhole(directory: LogDirectory, log: PartitionLog, stored: StoredOffsets): Promise<void> {
+  /** Notes what the registration has to say of the log. @throws {DiskError} */
+  async #noteCompleteness(directory: LogDirectory, log: PartitionLog): Promise<void> {
     const { incompleteLogs, wholeLogs, isNew } = directory;
     // The cluster does not know of any replica in a new directory.
     if (incompleteLogs === undefined || isNew) return;
-    if (isShort(log, stored)) directory.shortLogs.add(log);
-    else if (!log.isMarkedIncomplete && isWhole(log, directory)) {
+    if (log.completeness === 'complete') {
       wholeLogs.add(log);
       return;
     }
-    if (log.wasCaching && !log.config.writeCaching && log.endOffset < stored.highWatermark)
-      directory.damagedFiles.add(
-        log.directory,
-        `it lacks the committed records from offset ${log.endOffset} on, which were only in the journal or the page cache`,
-      );
     incompleteLogs.add(log);
     directory.hasDamagedLogs = true;
-    if (!log.isMarkedIncomplete) await markIncomplete(this.#services.disk, log.directory);
+    await markIncomplete(this.#services.disk, log.directory);
   }
 
   async #load(
@@ -241,28 +242,6 @@ export class LogOpener {
     this.#isStopped = true;
     for (const { progress } of this.#queues.values()) progress.stop();
   }
-}
-
-/**
- * Whether a log lacks records that were on the disk. A crash can damage only the end of a log, above the stored high
- * watermark and recovery point. A log without files and stored offsets had not been created yet when the process ended.
- */
-function isShort(
-  { damage, endOffset, isMarkedIncomplete, recoveryReport }: PartitionLog,
-  { highWatermark, recoveryPoint }: StoredOffsets,
-): boolean {
-  const hasLoss = recoveryReport.loss !== undefined || (isMarkedIncomplete && damage.lostEnd > 0n);
-  return hasLoss || endOffset < highWatermark || endOffset < recoveryPoint;
-}
-
-/** Whether a log that is not short has all acknowledged records. Without write caching, they were synced first. */
-function isWhole(
-  { config, recoveryReport, wasCaching }: PartitionLog,
-  { wasCleanShutdown }: LogDirectory,
-): boolean {
-  if (wasCleanShutdown) return recoveryReport.reason === undefined;
-  // Earlier releases leave no mark of write caching.
-  return !wasCaching && !config.writeCaching;
 }
 
 /** Whether a log that was closed is not as it was left. */

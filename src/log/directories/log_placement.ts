@@ -13,6 +13,7 @@ export interface LogIdentity {
   readonly directoryId?: Uuid;
   /** Whether this may be the only replica that has the records. */
   readonly isLastCopy?: boolean;
+  readonly isOnlyReplica?: boolean;
   /** Whether the replica is new, so that this broker can't have a log of it. */
   readonly isNew?: boolean;
   /** The other topics whose names differ only in letter case, and whose partition of this index this broker has too. */

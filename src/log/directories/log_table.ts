@@ -136,14 +136,14 @@ export class LogTable {
       if (this.#online(directory => directory.logs.has(name)).length > 0) continue;
       const directory = await this.#directoryFor(name, identity);
       if (failed(directory)) return directory;
-      const { topic, topicId, index } = identity;
+      const { topic, topicId, index, isOnlyReplica } = identity;
       const partition = { kind: 'log', topic, index } as const;
       // The log may have been moved to this directory by hand. After a crash it may be the copy of a move instead.
       const former = this.#online(each => each !== directory && isMissing(each, name));
       const listed = former.find(each => each.wasCleanShutdown)?.inventory.listed(name);
       if (listed?.topicId === topicId && directory.inventory.listed(name) === undefined)
         directory.inventory.adopt(listed);
-      const log = await this.#opener.open(directory, { name, partition, topicId, config });
+      const log = await this.#opener.open(directory, { name, partition, topicId, config, isOnlyReplica });
       directory.creating.delete(name);
       if (!failed(log)) for (const other of former) await other.attempt(() => other.inventory.forget(name));
       if (!failed(log) || log.code !== Errors.INCONSISTENT_TOPIC_ID) return log;

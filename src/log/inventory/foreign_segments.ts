@@ -7,10 +7,12 @@ import type { ListedLog, ListedSegment } from '../../messages/storage/inventory.
 import { asOffset, type Offset } from '../../model/ids.ts';
 import type { Disk } from '../../model/ports.ts';
 import { BATCH_OVERHEAD_BYTES, RecordBatch } from '../../records/record_batch.ts';
+import { readSyncedMark } from '../damage/synced_mark.ts';
 import { openIfThere } from '../files/durable_file.ts';
 import { FileSuffix, FOREIGN_SUFFIX, segmentFileName } from '../files/file_names.ts';
 import { batchSizeAt, checksumAt, isPlausibleHeaderAt } from '../segments/batch_headers.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
+import type { FolderFacts } from './assess_folder.ts';
 
 /** A larger size in a header is taken for damage. */
 const MAX_FIRST_BATCH_BYTES = 100 * 1024 * 1024;
@@ -66,8 +68,32 @@ interface Folder {
   readonly sizes: () => ReadonlyMap<Offset, number>;
 }
 
+/** Compares the segments in a folder with a log's entry. @param index the log's partition @throws {DiskError} */
+export async function compareSegments(
+  folder: Folder,
+  listed: ListedLog,
+  index: number,
+): Promise<FolderFacts['segments']> {
+  const isForeign = await isForeignFolder(folder, listed);
+  const usual = isForeign ? 'foreign' : 'listed';
+  const last = listed.segments.at(-1);
+  // Without compaction, an older folder is the start of the present log.
+  if (last === undefined || listed.displacingEnd === 0n) return usual;
+  const { offset, partition } = readSyncedMark(folder.disk, folder.directory);
+  if (offset >= listed.recoveryPoint && offset > last.baseOffset) return usual;
+  const sizes = folder.sizes();
+  const listedSizes = new Map(listed.segments.map(each => [each.baseOffset, Number(each.sizeBytes)]));
+  const lacksEnd = (sizes.get(asOffset(last.baseOffset)) ?? 0) < last.sizeBytes;
+  const differs = [...sizes].some(
+    ([base, sizeBytes]) => base < last.baseOffset && sizeBytes > 0 && sizeBytes !== listedSizes.get(base),
+  );
+  if (!lacksEnd || !(isForeign || differs)) return usual;
+  if (!isForeign || partition === index) return 'earlier';
+  return partition === undefined ? 'unknown' : 'foreign';
+}
+
 /** Whether a folder has none of a log's segments, but others. Usually only its last segment is read. @throws {DiskError} */
-export async function isForeignFolder(
+async function isForeignFolder(
   { disk, directory, isClean, sizes }: Folder,
   { segments }: ListedLog,
 ): Promise<boolean> {

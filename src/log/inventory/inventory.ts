@@ -109,6 +109,11 @@ export class Inventory {
     return this.#commit !== undefined;
   }
 
+  /** Whether both the mark and the inventory show a clean shutdown. The mark alone may be left from an earlier copy. */
+  get confirmsShutdown(): boolean {
+    return this.#cleanShutdown !== undefined && this.#explainsShutdown;
+  }
+
   /** Whether the mark of a clean shutdown, if there is one, was written right after the inventory. */
   get #explainsShutdown(): boolean {
     const mark = this.#cleanShutdown;

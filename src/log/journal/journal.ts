@@ -32,6 +32,8 @@ interface JournalOptions {
   readonly room: Pick<DirectoryRoom, 'admit' | 'isLow' | 'totalBytes'>;
   readonly settings: { readonly current: { readonly logJournalBytes: number } };
   readonly damagedFiles: { add(path: string, problem: string): void };
+  /** Whether the folder of a log has the name of one of its files. */
+  readonly areNamesTaken: () => boolean;
   /** Takes the directory offline after a disk error. Rethrows other errors. */
   readonly fail: (error: unknown) => void;
 }
@@ -83,7 +85,13 @@ export class Journal {
   }
 
   get isOn(): boolean {
-    return !this.#isStopped && !this.#isLost && this.#options.settings.current.logJournalBytes > 0;
+    const { areNamesTaken, settings } = this.#options;
+    return !this.#isStopped && !this.#isLost && settings.current.logJournalBytes > 0 && !areNamesTaken();
+  }
+
+  /** Whether its files may be on the disk. */
+  get isInUse(): boolean {
+    return this.#opening !== undefined;
   }
 
   get takesLogs(): boolean {

@@ -2,6 +2,7 @@ import type { JournalHead } from '../../messages/storage/journal.ts';
 import type { Disk, DiskFile } from '../../model/ports.ts';
 import { JOURNAL_FILES, JOURNAL_HEAD_FILE } from './journal_format.ts';
 import { encodeHead } from './journal_head.ts';
+import { journalFilesIn } from './read_journal.ts';
 
 /** A file is left for the other one only from this size on, since a change of files has to wait for the head. */
 const MIN_USED_BYTES = 1024 * 1024;
@@ -88,6 +89,6 @@ export class JournalFiles {
 
 /** @throws {DiskError} */
 export async function removeJournalFiles(disk: Disk, directory: string): Promise<void> {
-  for (const name of [...JOURNAL_FILES, JOURNAL_HEAD_FILE]) disk.remove(`${directory}/${name}`);
+  for (const path of journalFilesIn(disk, directory)) disk.remove(path);
   await disk.syncDirectory(directory);
 }

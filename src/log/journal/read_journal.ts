@@ -7,7 +7,8 @@ import type { Disk, DiskFile } from '../../model/ports.ts';
 import { decodeChecked } from '../../records/checked_message.ts';
 import { batchAt } from '../../records/split_batches.ts';
 import { FileSuffix, segmentFileName } from '../files/file_names.ts';
-import { isMissingFile } from '../files/open_files.ts';
+import { isMissingFile, LogFile, OpenFiles } from '../files/open_files.ts';
+import { scanBatches } from '../segments/batch_scan.ts';
 import {
   type Commit,
   commitAt,
@@ -55,8 +56,14 @@ function readText(disk: Disk, path: string): string | undefined {
   }
 }
 
+/** The paths of the journal's files that exist, the head last. A folder with such a name is the log of a topic. */
+export const journalFilesIn = (disk: Disk, directory: string): string[] =>
+  [...JOURNAL_FILES, JOURNAL_HEAD_FILE]
+    .map(name => `${directory}/${name}`)
+    .filter(path => disk.exists(path) && !disk.isDirectory(path));
+
 export const hasJournal = (disk: Disk, directory: string): boolean =>
-  [JOURNAL_HEAD_FILE, ...JOURNAL_FILES].some(name => disk.exists(`${directory}/${name}`));
+  journalFilesIn(disk, directory).length > 0;
 
 export async function readJournal(disk: Disk, directory: string): Promise<FoundJournal> {
   const head = decodeHead(readText(disk, `${directory}/${JOURNAL_HEAD_FILE}`) ?? '');
@@ -85,7 +92,7 @@ function gapIn(commits: readonly Commit[], head: JournalHead): string | undefine
 }
 
 export async function* commitsIn(disk: Disk, path: string): AsyncIterable<Commit> {
-  const file = openIfThere(disk, path);
+  const file = disk.isDirectory(path) ? undefined : openIfThere(disk, path);
   if (file === undefined) return;
   try {
     for (let position = 0; position < file.sizeBytes; ) {
@@ -158,11 +165,10 @@ export async function runsFor(
       if (position > end) break;
       const bytes = Buffer.concat(adjacent.map(frame => frame.bytes));
       const found = await file.read(position, bytes.length);
-      if (
-        !found.equals(bytes) &&
-        adjacent.some(frame => isReplaced(frame, found.subarray(frame.position - position)))
-      )
-        return undefined;
+      if (!isTornCopy(found, bytes)) {
+        const isOther = adjacent.some(frame => isReplaced(frame, found.subarray(frame.position - position)));
+        if (isOther || (await overlapsOtherBatch(disk, file, { position, bytes }))) return undefined;
+      }
       runs.push({ position, bytes });
       end = Math.max(end, position + bytes.length);
     }
@@ -170,6 +176,25 @@ export async function runsFor(
   } finally {
     file.close();
   }
+}
+
+/** Whether each byte is as it was written, or has not reached the disk. */
+const isTornCopy = (found: Buffer, written: Buffer): boolean =>
+  found.equals(written.subarray(0, found.length)) ||
+  found.every((byte, at) => byte === 0 || byte === written[at]);
+
+/** Whether the run would overwrite a valid batch that it does not have. Only a scan from the start finds a batch that begins before it. */
+async function overlapsOtherBatch(disk: Disk, { path, sizeBytes }: DiskFile, run: Run): Promise<boolean> {
+  const file = new LogFile(new OpenFiles(disk), path, () => {});
+  const range = { from: 0, to: sizeBytes, minOffset: asOffset(0n), endOffset: asOffset(2n ** 63n - 1n) };
+  let isFound = false;
+  await scanBatches(file, range, { verify: true }, scanned => {
+    const at = scanned.position - run.position;
+    if (at + scanned.sizeBytes <= 0 || at >= run.bytes.length) return;
+    const own = at < 0 ? undefined : batchAt(run.bytes, at);
+    isFound ||= own === undefined || failed(own) || own.crc !== scanned.batch.crc;
+  }).finally(() => file.close());
+  return isFound;
 }
 
 function splitAtGaps(frames: readonly Frame[]): Frame[][] {

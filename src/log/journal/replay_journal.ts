@@ -13,6 +13,7 @@ const LOGS_AT_ONCE = 16;
 
 interface ReplayedDirectory extends JournalDirectory {
   readonly wasCleanShutdown: boolean;
+  readonly inventory: { readonly confirmsShutdown: boolean };
   readonly unopenedLogs: ReadonlyMap<string, unknown>;
   readonly damagedFiles: { add(path: string, problem: string): void };
 }
@@ -29,6 +30,10 @@ export async function replayJournal(
   const isThere = hasJournal(disk, directory.path);
   // After a crash, tickets show that a journal is missing.
   if (!isThere && directory.wasCleanShutdown) return;
+  if (directory.inventory.confirmsShutdown) {
+    logger.warn('removing a journal that is older than the last clean stop', { directory: directory.path });
+    return await removeJournalFiles(disk, directory.path);
+  }
   const startedMs = clock.monotonicMs();
   const journal = await JournaledLogs.read(disk, directory);
   const slots = new TaskSlots(() => LOGS_AT_ONCE);

@@ -37,6 +37,10 @@ class ReplayedDisk extends WrappedDisk {
     return !this.removed.has(path) && this.inner.exists(path);
   }
 
+  override list(path: string): string[] {
+    return this.inner.list(path).filter(name => !this.removed.has(`${path}/${name}`));
+  }
+
   override fileSizeBytes(path: string): number {
     return sizeWith(this.inner.fileSizeBytes(path), this.ends.get(path));
   }

@@ -1,9 +1,10 @@
-import type { ListedLog, ListedSegment } from '../../messages/storage/inventory.ts';
+import type { ListedSegment } from '../../messages/storage/inventory.ts';
+import { assert } from '../../model/assert.ts';
 import { failed } from '../../model/failure.ts';
 import { asLeaderEpoch, asOffset, maxOffset, minOffset, type Offset, offsetAfter } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
-import { DAMAGED_MARK, type Loss, lossesIn, lossPath, readDamagedSegments } from '../damage/damage_files.ts';
-import { lowerSyncedMark, NOTHING_SYNCED, readSyncedMark } from '../damage/synced_mark.ts';
+import { type Loss, lossesIn, lossPath } from '../damage/damage_files.ts';
+import { lowerSyncedMark } from '../damage/synced_mark.ts';
 import { SyncedPart } from '../damage/synced_part.ts';
 import { readCheckpoint } from '../files/checkpoint_file.ts';
 import {
@@ -27,27 +28,16 @@ import { Segment } from '../segments/segment.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
 import { TIERED_MARK } from '../tiering/remote_part.ts';
 import { readMarkedStart } from '../tiering/tiered_mark.ts';
-import { CACHING_MARK } from './caching_mark.ts';
-import { FAILED_SYNC_MARK } from './failed_sync_mark.ts';
-import { INCOMPLETE_MARK } from './incomplete_mark.ts';
+import { assessNewLog, type Completeness, isPutBack } from './assess_log.ts';
+import { type LogEvidence, readEvidence, type StoredFacts } from './log_evidence.ts';
 import { emptyReport, Recovery, type RecoveryReport } from './recovery.ts';
 import { settleTemporaryFiles } from './temporary_files.ts';
 
 /** The facts about a log that are known before its directory is read. */
-interface LoadOptions {
+interface LoadOptions extends StoredFacts {
   readonly clock: Clock;
-  /** Whether the last broker that had the log open closed it. */
-  readonly isClean: boolean;
   /** Whether the directory was just created, and is empty. */
   readonly isNew: boolean;
-  /** Everything below this offset is on the disk and was checked before. */
-  readonly recoveryPoint: Offset;
-  /** The stored log start offset. Records below are deleted, even if their segment still exists. */
-  readonly logStartOffset: Offset;
-  /** The stored high watermark. */
-  readonly highWatermark: Offset;
-  readonly listed: ListedLog | undefined;
-  readonly syncedEnd: Offset;
   readonly config: LogConfig;
   readonly producerIdExpirationMs: number;
 }
@@ -64,15 +54,11 @@ export interface LoadedLog {
   readonly recoveryPoint: Offset;
   /** Whether everything is known to be on the disk as it was loaded. False for a log that never had a record. */
   readonly isStored: boolean;
-  /**
-   * Whether a sync of the log failed before. Then the records that were read may not be on the disk, even if the next
-   * sync succeeds.
-   */
+  /** See {@link LogEvidence}. */
   readonly hadFailedSync: boolean;
   /** Whether the log has records, but no sync of any is known to have succeeded. */
   readonly lacksFirstSync: boolean;
-  /** Whether the log has the mark of a log that may lack acknowledged records. */
-  readonly isMarkedIncomplete: boolean;
+  readonly completeness: Completeness;
   readonly isMarkedTiered: boolean;
   readonly markedStart?: Offset | undefined;
   readonly wasCaching: boolean;
@@ -88,96 +74,40 @@ export interface LoadedLog {
  * @throws {DiskError}
  */
 export async function loadLog(environment: SegmentEnvironment, options: LoadOptions): Promise<LoadedLog> {
-  const { clock, listed } = options;
   if (options.isNew) return newLog(environment, options);
+  const { disk, directory } = environment;
   const files = await findFiles(environment, options);
   const { segments, snapshots } = files;
-  const hadFailedSync = files.names.has(FAILED_SYNC_MARK);
+  const evidence = readEvidence(environment, options, files);
   const { epochs, areKnown, areStored } = loadEpochs(environment, files, options);
-  const { disk, directory } = environment;
-  const wasCaching = files.names.has(CACHING_MARK);
-  const mark = readSyncedMark(disk, directory);
-  // Kafka and earlier releases truncate a log without lowering the mark.
-  const isMarkStale = options.isClean && options.recoveryPoint > 0n && mark.offset > options.recoveryPoint;
-  const synced = new SyncedPart({
-    mark: isMarkStale ? NOTHING_SYNCED : mark,
-    checkpoint: { offset: options.recoveryPoint, epochs: [...epochs.entries] },
-    highWatermark: wasCaching || options.config.writeCaching ? asOffset(0n) : options.highWatermark,
-    logStartOffset: options.logStartOffset,
-    isCompacted: options.config.cleanupPolicy.compact,
-    listedEnd: options.syncedEnd,
-    lacksEnd: files.lacksEnd,
-    endsWithBatch: listed?.isTruncated === false,
-  });
-  const markedSegments = files.names.has(DAMAGED_MARK) ? readDamagedSegments(disk, directory) : [];
-  const repaired = await inspectMarked(segments, markedSegments, synced);
-  const corrupt =
-    areKnown || segments.every(segment => segment.sizeBytes === 0)
-      ? firstCorruptSegment(environment, files, options)
-      : segments[0];
-  const firstToCheck = segments.find(segment => segment === corrupt || segment === repaired);
-  const isClean =
-    options.isClean &&
-    !hadFailedSync &&
-    !files.lacksEnd &&
-    firstToCheck === undefined &&
-    (await isEndIntact(environment, files, synced)) &&
-    (listed === undefined || listed.recoveryPoint === segments.at(-1)?.endOffset);
-  if (!isClean && (segments.at(-1)?.sizeBytes ?? 0) > 0) segments.at(-1)!.forgetEnd();
-  const lastBase = segments.at(-1)?.baseOffset ?? options.logStartOffset;
-  const closedEnd = listed === undefined ? lastBase : minOffset(lastBase, options.recoveryPoint);
-  const trustedOffset = options.isClean ? closedEnd : options.recoveryPoint;
-  const recoveryPoint = minOffset(trustedOffset, firstToCheck?.baseOffset ?? trustedOffset);
-  const recovery = new Recovery(environment, {
-    ...options,
-    ...files,
-    recoveryPoint,
-    trustedOffset,
-    epochs,
-    hadFailedSync,
-    synced,
-    hasStaleSnapshots: repaired !== undefined,
-  });
-  let producers = isClean ? undefined : await recovery.run();
-  const markedStart = files.names.has(TIERED_MARK) ? readMarkedStart(disk, directory) : undefined;
-  const storedStart =
-    listed === undefined ? confirmedStart(options, segments, markedStart) : options.logStartOffset;
-  const localStart = maxOffset(storedStart, segments[0]?.baseOffset ?? storedStart);
-  // Kafka leaves no mark.
-  const isTiered = files.names.has(TIERED_MARK) || options.config.remoteStorageEnable === true;
-  const logStartOffset = isTiered ? storedStart : localStart;
-  if (segments.length > 0 && segments.at(-1)!.endOffset < logStartOffset) {
+  const synced = new SyncedPart(evidence, [...epochs.entries]);
+  const check = await planCheck(environment, files, { evidence, synced, areEpochsKnown: areKnown });
+  const recovery = new Recovery(environment, { ...options, ...files, ...check, epochs, evidence, synced });
+  let producers = check.isNeeded ? await recovery.run() : undefined;
+
+  const { localStart, logStartOffset, markedStart } = findStart(environment, files, options);
+  if (segments.length > 0 && segments.at(-1)!.endOffset < logStartOffset)
     producers = await recovery.deleteAll(logStartOffset);
-  }
-  const isNew = segments.length === 0;
-  if (isNew) segments.push(Segment.create(environment, logStartOffset, { createdMs: clock.nowMs() }));
-  const { endOffset } = segments.at(-1)!;
+  const isEmpty = segments.length === 0;
+  if (isEmpty)
+    segments.push(Segment.create(environment, logStartOffset, { createdMs: options.clock.nowMs() }));
+  const completeness = await recovery.assess();
+  const { baseOffset, endOffset } = segments.at(-1)!;
+  assert(
+    completeness !== 'complete' || endOffset >= maxOffset(options.highWatermark, options.recoveryPoint),
+    `${directory} counts as complete, but ends before its stored offsets`,
+  );
+
   producers ??= await loadProducers(environment, { ...options, ...files, epochs, endOffset });
   producers.endOffset = endOffset;
   epochs.truncateFromEnd(endOffset);
   epochs.truncateFromStart(logStartOffset);
-  if (repaired !== undefined) {
-    const { baseOffset } = segments.at(-1)!;
-    while ((snapshots.at(-1) ?? -1n) > baseOffset) disk.remove(snapshotPath(environment, snapshots.pop()!));
-  }
+  while (check.hasStaleSnapshots && (snapshots.at(-1) ?? -1n) > baseOffset)
+    disk.remove(snapshotPath(environment, snapshots.pop()!));
   await removeStaleSnapshots(environment, snapshots, segments);
-  if (mark.offset > endOffset) await lowerSyncedMark(disk, directory, endOffset);
-  // A log that was closed without these records has got them while no broker ran.
-  const isPutBack = (loss: Loss) =>
-    options.isClean &&
-    !loss.isFork &&
-    options.recoveryPoint <= maxOffset(loss.offset, logStartOffset) &&
-    loss.endOffset > logStartOffset &&
-    loss.endOffset <= endOffset;
-  for (const loss of lossesIn(files.names).filter(isPutBack)) disk.remove(lossPath(directory, loss));
-  const losses = lossesIn(files.names).filter(loss => !isPutBack(loss));
-  const listedLoss = { offset: endOffset, endOffset: asOffset(listed?.lostEnd ?? 0n) };
-  const found = recovery.report.loss === undefined ? [] : [recovery.report.loss];
-  if (reachesBeyond(listedLoss, [...losses, ...found])) {
-    // The report has room for one loss.
-    losses.push(...found);
-    await recovery.reportLoss(listedLoss);
-  }
+  if (evidence.markOffset > endOffset) await lowerSyncedMark(disk, directory, endOffset);
+  const putBack = evidence.losses.filter(loss => isPutBack(evidence, loss, { logStartOffset, endOffset }));
+  for (const loss of putBack) disk.remove(lossPath(directory, loss));
   for (const { file } of segments) if (file.isIdle) file.close();
   return {
     segments,
@@ -185,23 +115,74 @@ export async function loadLog(environment: SegmentEnvironment, options: LoadOpti
     producers,
     snapshots,
     logStartOffset,
-    recoveryPoint: isClean ? endOffset : maxOffset(minOffset(recoveryPoint, endOffset), localStart),
-    isStored: isClean && areStored && !isNew && endOffset > 0n,
-    hadFailedSync,
-    lacksFirstSync: endOffset > 0n && mark.offset === 0n && options.recoveryPoint === 0n,
-    isMarkedIncomplete: files.names.has(INCOMPLETE_MARK),
+    recoveryPoint: check.isNeeded
+      ? maxOffset(minOffset(check.recoveryPoint, endOffset), localStart)
+      : endOffset,
+    isStored: !check.isNeeded && areStored && !isEmpty && endOffset > 0n,
+    hadFailedSync: evidence.hadFailedSync,
+    lacksFirstSync: endOffset > 0n && evidence.markOffset === 0n && options.recoveryPoint === 0n,
+    completeness,
     isMarkedTiered: files.names.has(TIERED_MARK),
     markedStart,
-    wasCaching,
-    losses,
-    markedSegments,
+    wasCaching: evidence.wasCaching,
+    losses: evidence.losses.filter(loss => !putBack.includes(loss)),
+    markedSegments: evidence.markedSegments,
     report: recovery.report,
   };
 }
 
-/** Whether the lost end that the inventory names reaches further than the log and its known losses. */
-const reachesBeyond = (listed: Loss, known: readonly Loss[]): boolean =>
-  listed.endOffset > listed.offset && known.every(loss => loss.isFork || loss.endOffset < listed.endOffset);
+/** Finds out whether the records have to be checked, and from where. See `RecoveryOptions`. @throws {DiskError} */
+async function planCheck(
+  environment: SegmentEnvironment,
+  files: LogFiles,
+  {
+    evidence,
+    synced,
+    areEpochsKnown,
+  }: { readonly evidence: LogEvidence; readonly synced: SyncedPart; readonly areEpochsKnown: boolean },
+) {
+  const { segments } = files;
+  const { stored } = evidence;
+  const last = segments.at(-1);
+  const repaired = await inspectMarked(segments, evidence.markedSegments, synced);
+  const corrupt =
+    areEpochsKnown || segments.every(segment => segment.sizeBytes === 0)
+      ? firstCorruptSegment(environment, files, stored)
+      : segments[0];
+  const firstToCheck = segments.find(segment => segment === corrupt || segment === repaired);
+  const isAsClosed =
+    stored.isClean &&
+    !evidence.hadFailedSync &&
+    !evidence.lacksListedEnd &&
+    firstToCheck === undefined &&
+    (await isEndIntact(environment, files, synced)) &&
+    (stored.listed === undefined || stored.listed.recoveryPoint === last?.endOffset);
+  if (!isAsClosed && last !== undefined && last.sizeBytes > 0) last.forgetEnd();
+  const lastBase = last?.baseOffset ?? stored.logStartOffset;
+  const closedEnd = stored.listed === undefined ? lastBase : minOffset(lastBase, stored.recoveryPoint);
+  const trustedOffset = stored.isClean ? closedEnd : stored.recoveryPoint;
+  return {
+    isNeeded: !isAsClosed,
+    trustedOffset,
+    recoveryPoint: minOffset(trustedOffset, firstToCheck?.baseOffset ?? trustedOffset),
+    hasStaleSnapshots: repaired !== undefined,
+  };
+}
+
+/** The start of the log, that of its local records, and that in the mark of a tiered log. @throws {DiskError} */
+function findStart(
+  { disk, directory }: SegmentEnvironment,
+  { names, segments }: LogFiles,
+  options: LoadOptions,
+) {
+  const markedStart = names.has(TIERED_MARK) ? readMarkedStart(disk, directory) : undefined;
+  const storedStart =
+    options.listed === undefined ? confirmedStart(options, segments, markedStart) : options.logStartOffset;
+  const localStart = maxOffset(storedStart, segments[0]?.baseOffset ?? storedStart);
+  // Kafka leaves no mark.
+  const isTiered = names.has(TIERED_MARK) || options.config.remoteStorageEnable === true;
+  return { logStartOffset: isTiered ? storedStart : localStart, localStart, markedStart };
+}
 
 /** A stored start inside the local segments gives up the whole tier, so the mark has to confirm it (`tiered_mark.ts`). */
 function confirmedStart(
@@ -230,7 +211,8 @@ async function inspectMarked(
 }
 
 /** The log of an empty directory. No file is looked for, to save time: a topic may have thousands of partitions. */
-function newLog(environment: SegmentEnvironment, { clock, logStartOffset }: LoadOptions): LoadedLog {
+function newLog(environment: SegmentEnvironment, options: LoadOptions): LoadedLog {
+  const { clock, logStartOffset } = options;
   return {
     segments: [Segment.create(environment, logStartOffset, { createdMs: clock.nowMs(), isFirst: true })],
     epochs: new LeaderEpochs(),
@@ -241,7 +223,7 @@ function newLog(environment: SegmentEnvironment, { clock, logStartOffset }: Load
     isStored: false,
     hadFailedSync: false,
     lacksFirstSync: false,
-    isMarkedIncomplete: false,
+    completeness: assessNewLog(options),
     isMarkedTiered: false,
     wasCaching: false,
     losses: [],
@@ -388,7 +370,7 @@ function epochsText({ entries }: LeaderEpochs, start: Offset, end: Offset): stri
 function firstCorruptSegment(
   environment: SegmentEnvironment,
   files: LogFiles,
-  { isClean, recoveryPoint }: LoadOptions,
+  { isClean, recoveryPoint }: StoredFacts,
 ): Segment | undefined {
   return files.segments.find(segment => {
     const entry = files.listed.get(segment.baseOffset);

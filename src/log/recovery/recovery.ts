@@ -1,9 +1,9 @@
 import { assert } from '../../model/assert.ts';
 import { asOffset, type Offset } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
-import { keepLostBytes, type Loss, lossPath } from '../damage/damage_files.ts';
+import { keepLostBytes, type Loss } from '../damage/damage_files.ts';
 import type { SyncedPart } from '../damage/synced_part.ts';
-import { writeFile, writeFileDurably } from '../files/durable_file.ts';
+import { writeFile } from '../files/durable_file.ts';
 import { FileState } from '../files/file_names.ts';
 import { MAX_RELATIVE_OFFSET } from '../indexes/offset_index.ts';
 import { SegmentIndexes } from '../indexes/segment_indexes.ts';
@@ -18,6 +18,8 @@ import { batchSizeAt, lastOffsetAt, maxTimestampAt } from '../segments/batch_hea
 import { type ScannedBatch, type ScanResult, scanBatches, scanHeadersNow } from '../segments/batch_scan.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { SegmentEnvironment } from '../segments/segment_environment.ts';
+import { assessLog, type Completeness, type FoundEnd } from './assess_log.ts';
+import type { LogEvidence } from './log_evidence.ts';
 
 /** If a recovery takes longer than this, its progress is logged at this interval. */
 const PROGRESS_INTERVAL_MS = 1_000;
@@ -68,8 +70,7 @@ interface RecoveryOptions {
   readonly snapshots: Offset[];
   readonly epochs: LeaderEpochs;
   readonly producerIdExpirationMs: number;
-  /** Whether a sync of the log has failed before. Then everything that is checked is written again, to be synced. */
-  readonly hadFailedSync: boolean;
+  readonly evidence: LogEvidence;
   readonly synced: SyncedPart;
   /** Whether the producer snapshots of the checked segments may lack repaired records, and are written again. */
   readonly hasStaleSnapshots: boolean;
@@ -110,6 +111,7 @@ export class Recovery {
   readonly report = emptyReport();
   /** The epoch that the last scanned batch has begun, if that batch is deleted and nothing confirms it. */
   #doubtedEpoch: EpochEntry | undefined;
+  #completeness: Completeness | undefined;
   #totalBytes = 0;
   #startedMs: number;
   #loggedMs: number;
@@ -193,7 +195,7 @@ export class Recovery {
 
   /** Holes change what the batches mean, so the check has to start over when it has found some. */
   async #check(first: number, start: Start): Promise<'found holes' | undefined> {
-    const { segments, trustedOffset, hadFailedSync, synced } = this.#options;
+    const { segments, trustedOffset, evidence, synced } = this.#options;
     for (let index = first; index < segments.length; index++) {
       const segment = segments[index]!;
       const next = segments[index + 1];
@@ -208,10 +210,10 @@ export class Recovery {
         return 'found holes';
       const isSynced = isTrusted || (next !== undefined && next.baseOffset <= synced.endOffset);
       segment.recovered(from.indexes, isSynced ? next.baseOffset : nextOffset);
-      await rewrite(segment, hadFailedSync ? from.position : syncedPosition, endPosition);
+      await rewrite(segment, evidence.hadFailedSync ? from.position : syncedPosition, endPosition);
       if (problem !== undefined && !isSynced) return this.#truncate(index, endPosition, problem);
       if (problem !== undefined) this.#logDamage(segment, endPosition, problem);
-      if (next === undefined) return this.#keepLoss(segment, endPosition);
+      if (next === undefined) return undefined;
       if (!isTrusted && problem === undefined && this.#isCrashGap(nextOffset, next.baseOffset)) {
         const reason = `there is a gap between offset ${nextOffset} and segment ${next.baseOffset}`;
         if (!isSynced) return this.#truncate(index, segment.sizeBytes, reason);
@@ -222,30 +224,31 @@ export class Recovery {
     return undefined;
   }
 
-  /** Reports synced records that are missing after `position` of the last segment, and keeps what is left of them. */
-  async #keepLoss(segment: Segment, position: number): Promise<undefined> {
-    const loss = this.#options.synced.lossAfter(segment.endOffset, {
-      hasBytes: position < segment.sizeBytes,
-    });
-    if (loss === undefined) return;
-    this.report.loss = loss;
-    await keepLostBytes(this.#environment, segment.file, {
-      ...loss,
-      position,
-      endPosition: segment.sizeBytes,
-    });
-    this.#environment.logger.error('a log ends before records that were on the disk', {
-      path: segment.file.path,
-      ...loss,
-    });
+  /** The verdict on the log. Its end is judged once: before a truncation, or else now. @throws {DiskError} */
+  async assess(): Promise<Completeness> {
+    const last = this.#options.segments.at(-1)!;
+    return this.#completeness ?? (await this.#assessAt(last, last.sizeBytes, 'nothing'));
   }
 
-  /** Reports a lost end that only the inventory knows of: the folder that had its file was replaced. @throws {DiskError} */
-  async reportLoss(loss: Loss): Promise<void> {
-    const { directory, disk, logger } = this.#environment;
-    await writeFileDurably(disk, lossPath(directory, loss), '');
+  /** Judges a log whose valid batches end at `position` of a segment, and keeps what is left of lost records. */
+  async #assessAt(
+    segment: Segment,
+    position: number,
+    followedBy: FoundEnd['followedBy'],
+  ): Promise<Completeness> {
+    const { file, endOffset: offset, sizeBytes: endPosition } = segment;
+    assert(this.#completeness === undefined, `the end of ${file.path} is judged twice`);
+    const { completeness, loss } = assessLog(this.#options.evidence, { offset, followedBy });
+    this.#completeness = completeness;
+    if (loss === undefined) return completeness;
+    assert(loss.offset === offset && loss.endOffset > offset, `the loss of ${file.path} is not at its end`);
     this.report.loss = loss;
-    logger.error('a log ends before records that were on the disk', { path: directory, ...loss });
+    await keepLostBytes(this.#environment, file, { ...loss, position, endPosition });
+    this.#environment.logger.error('a log ends before records that were on the disk', {
+      path: file.path,
+      ...loss,
+    });
+    return completeness;
   }
 
   #logDamage(segment: Segment, endPosition: number, problem: string): void {
@@ -362,7 +365,7 @@ export class Recovery {
   async #truncate(index: number, position: number, reason: string): Promise<undefined> {
     const segment = this.#options.segments[index]!;
     this.report.reason = reason;
-    await this.#keepLoss(segment, position);
+    await this.#assessAt(segment, position, position < segment.sizeBytes ? 'bytes' : 'segments');
     await this.#deleteFrom(index + 1);
     this.report.truncatedBytes = segment.sizeBytes - position;
     if (this.report.truncatedBytes > 0) {
@@ -389,6 +392,7 @@ export class Recovery {
   async deleteAll(logStartOffset: Offset): Promise<ProducerState> {
     const endOffset = this.#options.segments.at(-1)?.endOffset;
     this.report.reason ??= `the log ends at offset ${endOffset}, before its start offset ${logStartOffset}`;
+    await this.assess();
     await this.#deleteFrom(0);
     this.#options.epochs.clear();
     this.#logReport();

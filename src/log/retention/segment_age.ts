@@ -4,8 +4,10 @@
  */
 
 import { NO_TIMESTAMP } from '../../records/record.ts';
+import { BATCH_OVERHEAD_BYTES } from '../../records/record_batch.ts';
 import type { LogCore } from '../log_core.ts';
-import { scanBatches } from '../segments/batch_scan.ts';
+import { batchSizeAt, maxTimestampAt } from '../segments/batch_headers.ts';
+import { scanBatches, scanHeadersNow } from '../segments/batch_scan.ts';
 import type { Segment } from '../segments/segment.ts';
 
 /** The parts of a log that confirm the age of its segments. */
@@ -21,8 +23,30 @@ export function confirmedLatestMs(core: AgingLog, segment: Segment): number | un
 }
 
 /** The time of the last write counts if no record has a timestamp. @throws {DiskError} */
-export function latestMsOf({ services }: AgingLog, { file }: Segment, timestamp: bigint): number {
-  return timestamp >= 0n ? Number(timestamp) : Math.floor(services.disk.modifiedMs(file.path));
+export function latestMsOf(core: AgingLog, segment: Segment, timestamp: bigint): number {
+  return timestamp >= 0n ? Number(timestamp) : Math.min(writtenMsOf(core, segment), gapMsOf(core, segment));
+}
+
+const writtenMsOf = ({ services }: AgingLog, { file }: Segment): number =>
+  Math.floor(services.disk.modifiedMs(file.path));
+
+/**
+ * A segment that only stands for lost records has a new file. It is as old as the first record after it.
+ * @returns Infinity for any other segment
+ * @throws {DiskError}
+ */
+function gapMsOf({ segments }: AgingLog, segment: Segment): number {
+  let timestamp: bigint | undefined;
+  for (let each: Segment | undefined = segment; each?.file.holes.length === 0; each = segments.after(each)) {
+    const range = { from: 0, to: each.sizeBytes, minOffset: each.baseOffset, endOffset: each.endOffset };
+    const { problem } = scanHeadersNow(each.file, range, (chunk, at) => {
+      if (batchSizeAt(chunk, at) > BATCH_OVERHEAD_BYTES) timestamp = maxTimestampAt(chunk, at);
+      return timestamp === undefined;
+    });
+    if (problem !== undefined) break;
+    if (timestamp !== undefined) return each === segment || timestamp < 0n ? Infinity : Number(timestamp);
+  }
+  return Infinity;
 }
 
 /** The time of the last write, if `latestMs` lies in the future of a trusted clock. @throws {DiskError} */
@@ -32,7 +56,7 @@ export function writtenMsIfAhead(
   latestMs: number | undefined,
 ): number | undefined {
   const isAhead = latestMs !== undefined && latestMs > (core.services.clock.trustedNowMs() ?? Infinity);
-  return isAhead ? latestMsOf(core, segment, NO_TIMESTAMP) : undefined;
+  return isAhead ? writtenMsOf(core, segment) : undefined;
 }
 
 /** Finds a segment's largest timestamp in its batches, unless they have confirmed it already. @throws {DiskError} */
@@ -55,7 +79,7 @@ export async function confirmAge(core: AgingLog, segment: Segment): Promise<void
   if (holes.length === 0) segment.confirmedTimestamp = latest;
   else {
     // The damaged records are at most as young as the file.
-    const writtenMs = BigInt(latestMsOf(core, segment, NO_TIMESTAMP));
+    const writtenMs = BigInt(writtenMsOf(core, segment));
     segment.confirmedTimestamp = latest > writtenMs ? latest : writtenMs;
   }
   core.listing.changed();

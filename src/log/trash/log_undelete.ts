@@ -12,6 +12,7 @@ import { writeFileDurably } from '../files/durable_file.ts';
 import { PARTITION_METADATA_FILE } from '../files/file_names.ts';
 import { formatPartitionMetadata } from '../files/partition_metadata.ts';
 import type { PartitionLog } from '../partition_log.ts';
+import { isShort } from '../recovery/assess_log.ts';
 import type { RemoteFile } from '../tiering/remote_part.ts';
 import { endTransactions, openDetachedLog, openTransactionsOf, type TrashServices } from './detached_log.ts';
 import type { LogTrash } from './log_trash.ts';
@@ -110,7 +111,7 @@ export class LogUndelete {
     if (failed(log)) return log;
     const hasHoles = log.damage.losses.length > 0 || log.segments.some(({ file }) => file.holes.length > 0);
     const isWhole =
-      manifest.isWhole && !hasHoles && log.endOffset >= manifest.endOffset && !log.isMarkedIncomplete;
+      manifest.isWhole && !hasHoles && log.endOffset >= manifest.endOffset && !isShort(log.completeness);
     const failure = change?.(log);
     const closed = await log.close();
     if (failure !== undefined) return failure;

@@ -348,7 +348,7 @@ test('a log remembers write caching until its records are synced without it', as
     await world.durable(log);
     world.crash();
     log = await world.open();
-    assert.equal(log.wasCaching, expected);
+    assert.equal(log.completeness, expected ? 'unproven' : 'complete');
   }
 });
 

@@ -109,7 +109,7 @@ for (const isClean of [true, false]) {
         assert.deepEqual([log.damage.lostEnd, log.damage.isLost, log.logStartOffset], [18n, isWhole, 1n]);
         if (count === 0)
           assert.deepEqual(
-            [[...world.directories.shortLogs()], world.directories.previousBrokerEpoch],
+            [[...world.directories.suspectLogs()], world.directories.previousBrokerEpoch],
             [[log], -1n],
           );
         await world.shutDown();
