@@ -39,6 +39,8 @@ const LOG_SUMMARY = {
   epochs: array('0+', { leaderEpoch: int32('0+'), startOffset: int64('0+') }, { tag: 1 }),
   /** The end of records that the log has lost after its present end, unless the operator has accepted that; else 0. */
   lostEnd: int64('0+', { tag: 2 }),
+  /** False if the log has lost all its records. Releases that ignore a partition's `lostEnd` never set it. */
+  lacksAtMostEnd: bool('0+', { default: false, tag: 3 }),
 } as const;
 
 const DISPUTED_PARTITION = {

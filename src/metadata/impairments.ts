@@ -22,18 +22,18 @@ interface ReasonFacts {
   readonly leavesIsr: boolean;
 }
 
-/** The severity of a leader that commits nothing, and that its followers can't catch up with. */
-export const CANNOT_COMMIT = 4;
+/** The order in which impaired replicas lead. A damaged replica still accepts writes. No follower can catch up with a leader that can't commit. */
+export const SEVERITY = { wrongClock: 1, slow: 2, damaged: 3, full: 4, cannotCommit: 5 } as const;
 
 /** The keys are stored in the metadata, and must not change. */
 export const REASONS = {
-  clock: { severity: 1, isDeclared: true, leavesIsr: false },
-  'link-slow': { severity: 2, isDeclared: false, leavesIsr: true },
-  'disk-slow': { severity: 2, isDeclared: false, leavesIsr: true },
-  'disk-full': { severity: 3, isDeclared: true, leavesIsr: true },
-  'disk-stalled': { severity: CANNOT_COMMIT, isDeclared: false, leavesIsr: true },
+  clock: { severity: SEVERITY.wrongClock, isDeclared: true, leavesIsr: false },
+  'link-slow': { severity: SEVERITY.slow, isDeclared: false, leavesIsr: true },
+  'disk-slow': { severity: SEVERITY.slow, isDeclared: false, leavesIsr: true },
+  'disk-full': { severity: SEVERITY.full, isDeclared: true, leavesIsr: true },
+  'disk-stalled': { severity: SEVERITY.cannotCommit, isDeclared: false, leavesIsr: true },
   // The broker's own connections may work, so it can still follow.
-  unreachable: { severity: CANNOT_COMMIT, isDeclared: false, leavesIsr: false },
+  unreachable: { severity: SEVERITY.cannotCommit, isDeclared: false, leavesIsr: false },
 } as const satisfies Record<string, ReasonFacts>;
 
 export type Reason = keyof typeof REASONS;

@@ -143,5 +143,5 @@ function awaitsTier({ config, log }: Partition): boolean {
 
 /** A log, as the controller compares it. */
 export function reportOf(log: PartitionLog) {
-  return { ...summaryOf(log), lostEnd: log.damage.lostEnd };
+  return { ...summaryOf(log), lostEnd: log.damage.lostEnd, lacksAtMostEnd: !log.damage.isLost };
 }

@@ -24,6 +24,7 @@ export interface PartitionState {
   readonly isForked?: boolean;
   /** Whether it began with an empty log. */
   readonly isEmptied?: boolean;
+  readonly lostEnd?: bigint;
 }
 
 /** Asserts that leader epochs only rise, and that each has one leader. */

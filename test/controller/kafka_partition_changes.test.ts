@@ -109,7 +109,7 @@ function change(
     defaultDirectory: () => directory(DIRECTORIES.byDefault),
     minIsr,
     elrEnabled,
-    uncleanReplicas: asNodes(target[1]),
+    standingOf: id => (target[1].includes(id) ? 'suspect' : 'complete'),
     metadataVersion: metadataVersionOf(version)!,
   });
   if (record?.type !== 'PartitionChangeRecord') return null;

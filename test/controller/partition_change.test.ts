@@ -80,8 +80,8 @@ function inputOf(partition: PartitionRegistration, situation: Situation): Partit
     defaultDirectory: () => UNASSIGNED_DIRECTORY,
     minIsr: situation.minIsr ?? 2,
     elrEnabled: situation.elr ?? true,
-    uncleanReplicas: asNodes(situation.unclean ?? []),
-    emptyReplicas: asNodes(situation.empty ?? []),
+    standingOf: id =>
+      situation.empty?.includes(id) ? 'empty' : situation.unclean?.includes(id) ? 'suspect' : 'complete',
     metadataVersion: metadataVersionOf(situation.version ?? 30)!,
   };
 }
@@ -543,9 +543,9 @@ test('random events: ISR, ELR and leader are consistent, and no acknowledged rec
   );
 });
 
-test('a last leader that reports no log end is not compared with an outdated eligible replica', () => {
+test('a last leader that reports no log end is not compared with a suspect eligible replica', () => {
   const partition = partitionOf({ isr: [], elr: [2], lastKnownElr: [1], leader: -1 });
-  const input = { ...inputOf(partition, { up: [1, 3], unclean: [2] }), outdatedReplicas: asNodes([2]) };
+  const input = inputOf(partition, { up: [1, 3], unclean: [2] });
   const leaders = [true, false].map(reports => {
     const record = partitionChange({ ...input, reportsLogEnd: () => reports });
     assert.equal(record?.type, 'PartitionChangeRecord');

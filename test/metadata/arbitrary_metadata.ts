@@ -171,6 +171,7 @@ export const metadataRecords: fc.Arbitrary<MetadataRecord[]> = fc
           cleanSinceEpoch: -1,
           isForked: false,
           isEmptied: false,
+          lostEnd: 0n,
           ...fields,
         }),
       ),

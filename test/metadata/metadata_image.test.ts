@@ -88,6 +88,7 @@ function topicRecords(): MetadataRecord[] {
       cleanSinceEpoch: -1,
       isForked: false,
       isEmptied: false,
+      lostEnd: 0n,
       partitionId: 0,
       topicId: TOPIC,
       replicas: [1, 2, 3],

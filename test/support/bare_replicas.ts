@@ -153,6 +153,7 @@ export class BareReplicas {
       cleanSinceEpoch: -1,
       isForked: false,
       isEmptied: false,
+      lostEnd: 0n,
       partitionId: index,
       topicId: TOPIC_ID,
       replicas: [...replicas],

@@ -82,6 +82,7 @@ export class ImageBuilder {
       cleanSinceEpoch: -1,
       isForked: false,
       isEmptied: false,
+      lostEnd: 0n,
       partitionId: index,
       topicId,
       replicas: [...replicas],

@@ -44,7 +44,7 @@ export function emptyPartitions(
       );
     const followers = new Set(partition.replicas.filter(id => id !== partition.leader));
     records.push(
-      new PartitionChanger(context, { unclean: followers }).change(
+      new PartitionChanger(context, { suspect: followers }).change(
         { topic, index: asPartitionIndex(index), partition },
         { isr: [partition.leader], history: 'emptied' },
         'online',

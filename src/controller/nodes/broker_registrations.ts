@@ -124,7 +124,7 @@ export function unregisterBroker(
   }
   // A new broker with this id would have no data, so this id must not stay eligible to lead.
   const gone = new Set([broker.id]);
-  const changer = new PartitionChanger(context, { removed: gone, unclean: gone });
+  const changer = new PartitionChanger(context, { removed: gone, suspect: gone });
   const records = [
     ...changer.changeWhere(isInSyncOrEligible(broker.id)),
     metadataRecord('UnregisterBrokerRecord', 0, { brokerId: broker.id, brokerEpoch: broker.epoch }),

@@ -6,6 +6,7 @@ import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import { asNodeId, type NodeId, type Uuid } from '../../model/ids.ts';
 import { isReservedUuid, UNASSIGNED_DIRECTORY } from '../../model/uuid.ts';
 import type { ControllerContext } from '../controller_context.ts';
+import type { Standing } from '../partitions/partition_change.ts';
 import {
   isInSync,
   isInSyncOrEligible,
@@ -29,7 +30,7 @@ export const NO_REPLACEMENT: ProcessReplacement = { changes: [], outdated: new S
 
 /**
  * Decides what becomes of a broker's replicas when a new process registers under its id. All of them leave the in-sync
- * replicas. After an unclean stop, only those with whole logs stay eligible to lead.
+ * replicas. After an unclean stop, only those with complete logs stay eligible to lead.
  */
 export function replaceProcess(
   context: ControllerContext,
@@ -39,7 +40,7 @@ export function replaceProcess(
   const id = asNodeId(request.brokerId);
   const existing = context.image.cluster.brokers.get(id);
   if (isCleanStop(request, requestVersion, existing)) {
-    const assess: AssessLog = ({ partition }) => assessUnreported(request, existing, partition) ?? 'whole';
+    const assess: AssessLog = ({ partition }) => assessUnreported(request, existing, partition) ?? 'complete';
     return { changes: changePartitions(context, id, { assess, gone: new Set() }), outdated: new Set() };
   }
   const outdated = findOutdated(request, existing);
@@ -77,20 +78,15 @@ function findOutdated(
   return outdated;
 }
 
-/**
- * Compares a log with what its replica had acknowledged before the broker stopped: `whole` has everything, `incomplete`
- * may lack records, `outdated` must be compared with the other replicas: it is stale, is short, or
- * may have been in a directory that is gone. `empty` was in one for certain.
- */
-type AssessLog = (place: PartitionPlace) => 'whole' | 'incomplete' | 'outdated' | 'empty';
+type AssessLog = (place: PartitionPlace) => Standing;
 
 /**
- * Checks the logs of a broker after an unclean stop. A log is whole if the broker reports so and the log is in the
- * directory that the metadata names. In any other directory it may be a new, empty log. Kafka's brokers report no whole
+ * Checks the logs of a broker after an unclean stop. A log is complete if the broker reports so and the log is in the
+ * directory that the metadata names. In any other directory it may be a new, empty log. Kafka's brokers report no complete
  * logs.
  *
- * A partition's only replica is never outdated, because nothing better exists. If some directories are missing and
- * others are there, replicas in the missing ones count as whole: they can't lead now, but may come back with all
+ * A partition's only replica is not suspect for a stale disk, because nothing better exists. If some directories are missing and
+ * others are there, replicas in the missing ones count as complete: they can't lead now, but may come back with all
  * records.
  */
 function assessLogs(
@@ -98,9 +94,7 @@ function assessLogs(
   existing: BrokerRegistration | undefined,
   outdated: ReadonlySet<Uuid>,
 ): AssessLog {
-  const byTopic = (logs: BrokerRegistrationRequest['wholeLogs']) =>
-    new Map(logs.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
-  const [whole, short] = [byTopic(request.wholeLogs), byTopic(request.shortLogs)];
+  const whole = new Map(request.wholeLogs.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
   const hasAllDirectories =
     existing?.directories.every(directory => request.logDirs.includes(directory)) === true;
   const hasSomeDirectory =
@@ -109,19 +103,16 @@ function assessLogs(
     const directory = partition.directoryOf(asNodeId(request.brokerId));
     const isUnassigned = directory === UNASSIGNED_DIRECTORY;
     const isOutdated = isUnassigned ? outdated.size > 0 : directory !== undefined && outdated.has(directory);
-    if (isOutdated && partition.replicas.length > 1) return 'outdated';
+    if (isOutdated && partition.replicas.length > 1) return 'suspect';
     const unreported = assessUnreported(request, existing, partition);
     if (unreported !== undefined) return unreported;
     if (hasSomeDirectory && directory !== undefined && !isReservedUuid(directory)) {
-      if (!request.logDirs.includes(directory)) return 'whole';
+      if (!request.logDirs.includes(directory)) return 'complete';
     }
     const isInPlace = isUnassigned
       ? hasAllDirectories
       : directory !== undefined && request.logDirs.includes(directory);
-    if (isInPlace && whole.get(topic.id)?.has(index) === true) return 'whole';
-    return short.get(topic.id)?.has(index) === true && partition.replicas.length > 1
-      ? 'outdated'
-      : 'incomplete';
+    return isInPlace && whole.get(topic.id)?.has(index) === true ? 'complete' : 'suspect';
   };
 }
 
@@ -133,12 +124,12 @@ function assessUnreported(
   { brokerId, logDirs }: BrokerRegistrationRequest,
   existing: BrokerRegistration | undefined,
   partition: PartitionRegistration,
-): 'outdated' | 'empty' | undefined {
+): 'suspect' | 'empty' | undefined {
   if (existing === undefined || partition.replicas.length === 1) return undefined;
   if (partition.directoryOf(asNodeId(brokerId)) !== UNASSIGNED_DIRECTORY) return undefined;
   const left = existing.directories.filter(directory => logDirs.includes(directory));
   if (left.length === existing.directories.length) return undefined;
-  return left.length > 0 ? 'outdated' : 'empty';
+  return left.length > 0 ? 'suspect' : 'empty';
 }
 
 /**
@@ -157,7 +148,7 @@ function silentPeersOf(context: ControllerContext, id: NodeId, assess: AssessLog
   if (silent.size === 0) return gone;
   image.topics.forEachPartition((partition, index, topic) => {
     const others = partition.isr.filter(replica => replica !== id);
-    if (others.length === partition.isr.length || assess({ topic, index, partition }) !== 'whole') return;
+    if (others.length === partition.isr.length || assess({ topic, index, partition }) !== 'complete') return;
     if (others.every(replica => silent.has(replica))) for (const replica of others) gone.add(replica);
   });
   return gone;
@@ -177,21 +168,16 @@ function changePartitions(
     return new PartitionChanger(context, { removed: brokers }).changeWhere(isInSync(id));
   }
   const stopped = new PartitionChanger(context, { removed: new Set([id, ...gone]) });
-  const unclean = new PartitionChanger(context, { removed: gone, unclean: brokers });
-  const outdated = new PartitionChanger(context, { removed: gone, unclean: brokers, outdated: brokers });
-  const empty = new PartitionChanger(context, { removed: gone, unclean: brokers, empty: brokers });
+  const suspect = new PartitionChanger(context, { removed: gone, suspect: brokers });
+  const empty = new PartitionChanger(context, { removed: gone, empty: brokers });
   const hasGone = ({ isr }: PartitionRegistration) => isr.some(replica => gone.has(replica));
   const mayLeadLast = (partition: PartitionRegistration) =>
     isInSyncOrEligible(id)(partition) || hasGone(partition) || partition.lastKnownElr.includes(id);
   return [
     ...stopped.changeWhere(
-      (partition, place) => (isInSync(id)(partition) || hasGone(partition)) && assess(place) === 'whole',
+      (partition, place) => (isInSync(id)(partition) || hasGone(partition)) && assess(place) === 'complete',
     ),
-    ...unclean.changeWhere(
-      (partition, place) =>
-        (isInSyncOrEligible(id)(partition) || hasGone(partition)) && assess(place) === 'incomplete',
-    ),
-    ...outdated.changeWhere((partition, place) => mayLeadLast(partition) && assess(place) === 'outdated'),
+    ...suspect.changeWhere((partition, place) => mayLeadLast(partition) && assess(place) === 'suspect'),
     ...empty.changeWhere((partition, place) => mayLeadLast(partition) && assess(place) === 'empty'),
     ...[...gone].map(each => registrationChange(cluster.brokers.get(each)!, { fenced: 1 })),
   ];

@@ -1,11 +1,9 @@
 import type { BrokerHeartbeatRequest } from '../../messages/63_broker_heartbeat.ts';
 import { MAX_REPORTED_DAMAGED_LOGS } from '../../messages/63_broker_heartbeat.ts';
+import { SEVERITY } from '../../metadata/impairments.ts';
 import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
 
 type DamagedLog = BrokerHeartbeatRequest['damagedLogs'][number];
-
-/** A damaged replica accepts writes, so it ranks after a slow one, but before one whose disk is full or stalled. */
-const DAMAGE_SEVERITY = 2.5;
 
 /**
  * The replicas that wait for a repair, from the last heartbeat of each broker. They lead only if no other in-sync replica
@@ -32,6 +30,6 @@ export class DamagedReplicas {
 
   /** The severity on the scale of impairments; 0 for an intact replica. */
   severityOf(topicId: Uuid, index: PartitionIndex, replica: NodeId): number {
-    return this.#byBroker.get(replica)?.has(`${topicId}:${index}`) ? DAMAGE_SEVERITY : 0;
+    return this.#byBroker.get(replica)?.has(`${topicId}:${index}`) ? SEVERITY.damaged : 0;
   }
 }

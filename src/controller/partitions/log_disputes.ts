@@ -24,6 +24,7 @@ import type { NodeId, PartitionIndex, Uuid } from '../../model/ids.ts';
 import { asPartitionIndex } from '../../model/ids.ts';
 import type { Clock } from '../../model/ports.ts';
 import type { MetadataView } from '../metadata_view.ts';
+import { WAIT_FOR_REPORTS_MS } from './choose_leader.ts';
 import type { PartitionPlace } from './partition_changer.ts';
 import { PartitionChanger } from './partition_changer.ts';
 
@@ -44,9 +45,6 @@ export interface Settlement {
   readonly leader: NodeId;
   readonly record: MetadataRecord;
 }
-
-/** Running followers get this time to report: two heartbeats at Kafka's interval, and a margin. */
-const WAIT_FOR_FOLLOWERS_MS = 5_000;
 
 /** The disputes that the active controller knows of, in memory. There is at most one for each partition. */
 export class LogDisputes {
@@ -97,7 +95,7 @@ export class LogDisputes {
     partition: PartitionRegistration,
   ): boolean {
     const isAwaited = (id: NodeId) => !reports.has(id) && isActive(image.cluster.brokers.get(id));
-    const isLate = this.#clock.monotonicMs() - sinceMs >= WAIT_FOR_FOLLOWERS_MS;
+    const isLate = this.#clock.monotonicMs() - sinceMs >= WAIT_FOR_REPORTS_MS;
     return reports.has(partition.leader) && (isLate || !partition.replicas.some(isAwaited));
   }
 }
@@ -137,7 +135,7 @@ function settle(
     return settled('replaced', replace(context, place, { lacking: new Set([leader, ...lacking]), better }));
   }
   const leaving = new Set(followers.filter(id => uncovered.includes(id) || logOf(id).objects));
-  const record = new PartitionChanger(context, { unclean: leaving }).change(
+  const record = new PartitionChanger(context, { suspect: leaving }).change(
     place,
     { isr: isr.filter(id => !leaving.has(id)), history: leaving.size > 0 ? 'forked' : 'kept' },
     'online',
@@ -157,7 +155,7 @@ function replace(
   place: PartitionPlace,
   { lacking, better }: { readonly lacking: ReadonlySet<NodeId>; readonly better: NodeId | undefined },
 ): MetadataRecord | undefined {
-  const changer = new PartitionChanger(context, { unclean: lacking, outdated: lacking });
+  const changer = new PartitionChanger(context, { suspect: lacking });
   const isr = place.partition.isr.filter(id => !lacking.has(id));
   if (isr.length > 0 || context.image.features.levelOf(ELIGIBLE_LEADER_REPLICAS_FEATURE) > 0)
     return changer.change(place, { isr }, 'online');

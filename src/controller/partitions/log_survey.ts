@@ -1,8 +1,10 @@
-import type { LogSummary } from '../../log/log_comparison.ts';
-import { bestLogFirst } from '../../log/log_comparison.ts';
 import type { BrokerHeartbeatRequest } from '../../messages/63_broker_heartbeat.ts';
 import { reportsLogEnds } from '../../metadata/capabilities.ts';
-import { type BrokerRegistration, isActive } from '../../metadata/image/broker_registration.ts';
+import {
+  type BrokerRegistration,
+  hasOnlineDirectory,
+  isActive,
+} from '../../metadata/image/broker_registration.ts';
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
 import {
@@ -16,21 +18,23 @@ import { MAX_REPORTED_REPLICAS } from '../../model/limits.ts';
 import type { Clock } from '../../model/ports.ts';
 import { wait } from '../../model/wait.ts';
 import type { MetadataView } from '../metadata_view.ts';
+import {
+  type Candidate,
+  chooseLeader,
+  type LogReport,
+  rankCandidates,
+  WAIT_FOR_REPORTS_MS,
+} from './choose_leader.ts';
+import type { PartitionTarget } from './partition_change.ts';
 import { PartitionChanger, type PartitionPlace } from './partition_changer.ts';
 
-/** This long after the last leader's report, the partition is led by the best log among the available replicas. */
-const WAIT_FOR_ABSENT_MS = 30_000;
-/** An unclean election waits this long for log ends: two heartbeats at Kafka's interval, and a margin. */
-const WAIT_FOR_REPORTS_MS = 5_000;
 const CHECK_REPORTS_MS = 100;
 /** The log ends for a requested election are kept this long, since a large one is decided in steps. */
 const KEEP_COMPARED_MS = 30_000;
 
-interface LogEnd extends LogSummary {
+interface LogEnd extends LogReport {
   /** The epoch of the broker that reported it. */
   readonly brokerEpoch: BrokerEpoch;
-  /** The end of the records that the log has lost after its end; 0 if there are none. */
-  readonly lostEnd: bigint;
 }
 
 interface Surveyed {
@@ -47,27 +51,10 @@ function needsSurvey({ hasLeader, isr, elr, lastKnownElr }: PartitionRegistratio
   return !hasLeader && lastKnownElr.length > 1 && isr.length + elr.length === 0;
 }
 
-/** Whether the last leader is absent, and may have a better log than the best of the replicas that are there. */
-function awaitsLastLeader(
-  { image }: MetadataView,
-  { lastKnownElr, replicas }: PartitionRegistration,
-  { ranked, ends }: { readonly ranked: readonly NodeId[]; readonly ends: Surveyed['ends'] },
-): boolean {
-  const last = lastKnownElr[0]!;
-  const broker = image.cluster.brokers.get(last);
-  if (ranked.includes(last) || !replicas.includes(last) || !reportsLogEnds(broker)) return false;
-  const end = ends.get(last);
-  if (end?.brokerEpoch !== broker?.epoch || ranked.length === 0) return true;
-  return bestLogFirst([ranked[0]!, last], id => ends.get(id)!)[0] === last;
-}
-
 /**
- * Elects leaders for partitions whose last in-sync replica came back with a disk from an earlier state, or without the end
- * of its log. Replicas that had left the in-sync replicas before may have more records than it has now. So the controller
- * asks the brokers, in its responses to their heartbeats, about their logs, and elects the best one
- * (`log/log_comparison.ts`). If that ends before records which a replica knows it has lost, the partition waits: for an
- * absent replica, or for the operator to accept the loss. Only the active controller has this state, in memory: a new one
- * asks again. Unclean elections with several candidates use the same comparison.
+ * Collects the logs of partitions that have no complete replica, for `choose_leader.ts` and for unclean elections. The
+ * controller asks the brokers in its responses to their heartbeats. Only the active controller has this state, in memory: a new
+ * controller asks again.
  */
 export class LogSurvey {
   readonly #clock: Clock;
@@ -126,30 +113,37 @@ export class LogSurvey {
       const key = keyOf(topic.id, index);
       if (nowMs < this.#comparesUntilMs) left.add(key);
       const place = { topic, index, partition };
-      const candidates = changer.uncleanCandidates(place);
-      if (candidates.length === 0 && !needsSurvey(partition)) return;
-      const surveyed = this.#survey(place);
-      const { ends } = surveyed;
-      const waitedMs = nowMs - surveyed.sinceMs;
-      const ranked = this.rank(context, place);
-      let record: MetadataRecord | undefined;
-      if (candidates.length > 0) {
-        if (waitedMs >= WAIT_FOR_REPORTS_MS || candidates.every(id => ranked.includes(id)))
-          record = changer.change(place, { uncleanOrder: ranked });
-      } else if (awaitsLastLeader(context, partition, { ranked, ends })) {
-        // Other replicas may come back together with it.
-        surveyed.sinceMs = nowMs;
-      } else if (ranked.length >= (waitedMs >= WAIT_FOR_ABSENT_MS ? 1 : partition.replicas.length)) {
-        const { endOffset } = ends.get(ranked[0]!)!;
-        if ([...ends.values()].every(({ lostEnd }) => lostEnd <= endOffset))
-          record = changer.change(place, { leader: ranked[0]!, history: 'kept' });
-      }
+      const unclean = changer.uncleanCandidates(place);
+      if (unclean.length === 0 && !needsSurvey(partition)) return;
+      const target = this.#targetOf(context, place, unclean);
+      const record = target && changer.change(place, target);
       if (record === undefined) left.add(key);
       else records.push(record);
     });
     for (const key of this.#partitions.keys()) if (!left.has(key)) this.#partitions.delete(key);
     this.#isDue = left.size > 0;
     return records;
+  }
+
+  /** @param unclean the replicas that an automatic unclean election may choose. It waits for no absent replica */
+  #targetOf(
+    context: MetadataView,
+    place: PartitionPlace,
+    unclean: readonly NodeId[],
+  ): PartitionTarget | undefined {
+    const surveyed = this.#survey(place);
+    const nowMs = this.#clock.monotonicMs();
+    const waitedMs = nowMs - surveyed.sinceMs;
+    if (unclean.length > 0) {
+      const uncleanOrder = this.rank(context, place);
+      const isDue = waitedMs >= WAIT_FOR_REPORTS_MS || unclean.every(id => uncleanOrder.includes(id));
+      return isDue ? { uncleanOrder } : undefined;
+    }
+    const lastLeader = place.partition.lastKnownElr[0]!;
+    const choice = chooseLeader(this.#candidates(context, place), { lastLeader, waitedMs });
+    // Other replicas may come back together with the last leader.
+    if (choice === 'the last leader') surveyed.sinceMs = nowMs;
+    return typeof choice === 'string' ? undefined : choice;
   }
 
   /**
@@ -177,19 +171,33 @@ export class LogSurvey {
   }
 
   /** The active replicas whose log ends are known, the best log first. */
-  rank({ image }: MetadataView, place: PartitionPlace): NodeId[] {
+  rank(context: MetadataView, place: PartitionPlace): NodeId[] {
+    return rankCandidates(this.#candidates(context, place)).map(({ id }) => id);
+  }
+
+  #candidates({ image }: MetadataView, place: PartitionPlace): Candidate[] {
     const ends = this.#known(place)?.ends;
     const { addingReplicas, replicas } = place.partition;
     // Among equal logs a new replica comes last: only the others know which offsets were given out.
     const oldFirst = replicas.toSorted(
       (one, other) => Number(addingReplicas.includes(one)) - Number(addingReplicas.includes(other)),
     );
-    const known = oldFirst.flatMap(id => {
+    return oldFirst.map(id => {
       const broker = image.cluster.brokers.get(id);
       const end = ends?.get(id);
-      return isActive(broker) && end?.brokerEpoch === broker.epoch ? [{ id, end }] : [];
+      // A log in another directory than that of the metadata is a new log, which says nothing about the missing log.
+      const isCurrent =
+        broker !== undefined &&
+        end?.brokerEpoch === broker.epoch &&
+        hasOnlineDirectory(broker, place.partition.directoryOf(id)!);
+      return {
+        id,
+        canReport: reportsLogEnds(broker),
+        isActive: isActive(broker),
+        report: isCurrent ? end : undefined,
+        lostEnd: end?.lostEnd ?? 0n,
+      };
     });
-    return bestLogFirst(known, ({ end }) => end).map(({ id }) => id);
   }
 
   /** Log ends are outdated once the partition has had another leader. */

@@ -31,8 +31,8 @@ import { asNodeId, NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '
  *    enough for min.insync.replicas, the ELR is cleared. Within the ISR or ELR, only the least impaired replicas count.
  * 4. Begin a new leader epoch if the leader changes or a replica leaves the assignment.
  *
- * A last leader that has lost its disk is forgotten, where Kafka elects it with an empty log. If its disk is stale,
- * or has lost the end of its log, the replica with the best log leads (`log_survey.ts`).
+ * The last known leader is elected only if it is the only replica, or can't report its log. Otherwise the logs are compared
+ * (`choose_leader.ts`). A last leader that has lost its disk is forgotten, where Kafka elects it with an empty log.
  */
 
 /**
@@ -40,6 +40,12 @@ import { asNodeId, NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '
  * available. `unclean` is like `online`, but elects any available replica if there is no other way.
  */
 export type ElectionType = 'online' | 'preferred' | 'unclean';
+
+/**
+ * Whether a replica has the records that it has acknowledged (`replica/PROTOCOL.md`). A `suspect` replica may lack some, so it leads only
+ * after a comparison. An `empty` replica has lost its log directory.
+ */
+export type Standing = 'complete' | 'suspect' | 'empty';
 
 /** The wanted state of the partition. Missing fields stay the same. */
 export interface PartitionTarget {
@@ -55,6 +61,8 @@ export interface PartitionTarget {
    * records, even after an unclean election. Otherwise they may not. With `emptied` the leader gives up its records too.
    */
   readonly history?: 'kept' | 'forked' | 'emptied';
+  /** See `PartitionFields.lostEnd`. */
+  readonly lostEnd?: bigint;
   /** Replicas that an unclean election tries before the others. */
   readonly uncleanOrder?: readonly NodeId[];
   /** The new log directory of a replica. */
@@ -78,12 +86,8 @@ export interface PartitionChangeInput {
   /** `min.insync.replicas` of the topic, at most its number of replicas. */
   readonly minIsr: number;
   readonly elrEnabled: boolean;
-  /** Replicas that may have lost the last records of their logs. */
-  readonly uncleanReplicas: readonly NodeId[];
-  /** Those of {@link uncleanReplicas} that have lost their whole logs. */
-  readonly emptyReplicas?: readonly NodeId[];
-  /** Those of {@link uncleanReplicas} whose disks are stale. */
-  readonly outdatedReplicas?: readonly NodeId[];
+  /** The news about a replica's log in this decision; `complete` if there is none. */
+  readonly standingOf: (replica: NodeId) => Standing;
   readonly metadataVersion: MetadataVersion;
 }
 
@@ -156,6 +160,7 @@ export function unchanged({ topicId, index }: Pick<PartitionChangeInput, 'topicI
     cleanSinceEpoch: -1,
     isForked: false,
     isEmptied: false,
+    lostEnd: 0n,
   };
 }
 
@@ -205,7 +210,7 @@ function eligibleReplicas(
   input: PartitionChangeInput,
   { isr, replicas }: Pick<Electorate, 'isr' | 'replicas'>,
 ): readonly NodeId[] {
-  const { partition, uncleanReplicas, minIsr, elrEnabled } = input;
+  const { partition, standingOf, minIsr, elrEnabled } = input;
   if (!elrEnabled) return partition.elr;
   if (isr.length >= minIsr) return [];
   const candidates = new Set([...partition.elr, ...partition.isr]);
@@ -213,7 +218,7 @@ function eligibleReplicas(
   // keeps it.)
   return [...candidates]
     .filter(replica => replicas.includes(replica))
-    .filter(replica => !isr.includes(replica) && !uncleanReplicas.includes(replica))
+    .filter(replica => !isr.includes(replica) && standingOf(replica) === 'complete')
     .sort((left, right) => left - right);
 }
 
@@ -246,7 +251,7 @@ function elect(input: PartitionChangeInput, { isr, elr, replicas }: Electorate):
   return any === undefined ? NOBODY : { leader: any, isUnclean: true };
 }
 
-/** The last leader, when no replica is known to have all records: it has the most. */
+/** The last leader, if no replica is known to be complete and there are no logs to compare. */
 function lastKnownLeader(input: PartitionChangeInput, eligibleCount: number): NodeId | undefined {
   const { partition, elrEnabled, canLead } = input;
   if (!elrEnabled || eligibleCount > 0) return undefined;
@@ -256,15 +261,14 @@ function lastKnownLeader(input: PartitionChangeInput, eligibleCount: number): No
 
 /**
  * The replicas that may have the most records, if none is known to have all. If the last leader or an eligible replica is
- * outdated, that may be any of them: their logs are compared. The last leader stays first, since the comparison waits for it.
+ * suspect, that may be any of them: their logs are compared. The last leader stays first, since the comparison waits for it.
  */
 function lastLeaders(input: PartitionChangeInput, known: readonly NodeId[]): readonly NodeId[] {
-  const { partition, reportsLogEnd, emptyReplicas = [], outdatedReplicas = [] } = input;
-  const left = known.filter(replica => !emptyReplicas.includes(replica));
-  const outdated = outdatedReplicas.filter(
-    id => left.includes(id) || (partition.elr.includes(id) && left.some(reportsLogEnd)),
-  );
-  return outdated.length === 0 ? left : [...new Set([...left, ...outdated, ...partition.replicas])];
+  const { partition, reportsLogEnd, standingOf } = input;
+  const [last] = known;
+  if (last === undefined || standingOf(last) === 'empty') return [];
+  const isCompared = reportsLogEnd(last) && [last, ...partition.elr].some(id => standingOf(id) === 'suspect');
+  return isCompared ? [...new Set([last, ...partition.replicas])] : known;
 }
 
 function setHistory(
@@ -279,6 +283,7 @@ function setHistory(
   if (change.leader !== NO_LEADER_CHANGE && isKept) change.cleanSinceEpoch = partition.cleanSinceEpoch;
   change.isForked = target.history === 'forked';
   change.isEmptied = target.history === 'emptied';
+  change.lostEnd = target.lostEnd ?? 0n;
 }
 
 function setLastKnownLeader(input: PartitionChangeInput, change: Change): void {

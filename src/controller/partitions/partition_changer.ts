@@ -4,10 +4,10 @@ import { defaultDirectory, hasOnlineDirectory, isActive } from '../../metadata/i
 import type { PartitionRegistration } from '../../metadata/image/partition_registration.ts';
 import type { TopicImage } from '../../metadata/image/topics_image.ts';
 import {
-  CANNOT_COMMIT,
   type Impairment,
   impairmentsIn,
   isKeptOut,
+  SEVERITY,
   severityOf,
 } from '../../metadata/impairments.ts';
 import type { MetadataRecord } from '../../metadata/metadata_record.ts';
@@ -15,7 +15,12 @@ import { NO_NODE, type NodeId, type PartitionIndex, type Uuid } from '../../mode
 import { UNASSIGNED_DIRECTORY } from '../../model/uuid.ts';
 import type { MetadataView } from '../metadata_view.ts';
 import { type TopicPolicies, topicPolicies } from '../topics/topic_policies.ts';
-import { type ElectionType, type PartitionTarget, partitionChange } from './partition_change.ts';
+import {
+  type ElectionType,
+  type PartitionTarget,
+  partitionChange,
+  type Standing,
+} from './partition_change.ts';
 
 /** Changes of brokers in the current decision, which the image does not show yet. */
 interface BrokerChanges {
@@ -23,12 +28,9 @@ interface BrokerChanges {
   readonly removed?: ReadonlySet<NodeId>;
   /** A broker that becomes available as leader. */
   readonly added?: NodeId;
-  /** Brokers that may have lost the last records of their logs. They leave the in-sync and the eligible replicas. */
-  readonly unclean?: ReadonlySet<NodeId>;
-  /** Those of {@link unclean} that have lost their whole logs. They can't be elected as the last leader either. */
+  /** Brokers whose replicas have this {@link Standing}. They leave the in-sync and the eligible replicas. */
+  readonly suspect?: ReadonlySet<NodeId>;
   readonly empty?: ReadonlySet<NodeId>;
-  /** Those of {@link unclean} whose disks are stale. Other replicas may have more records. */
-  readonly outdated?: ReadonlySet<NodeId>;
 }
 
 const NO_BROKERS: ReadonlySet<NodeId> = new Set();
@@ -44,9 +46,7 @@ export class PartitionChanger {
   readonly #context: MetadataView;
   readonly #removed: ReadonlySet<NodeId>;
   readonly #added: NodeId;
-  readonly #unclean: readonly NodeId[];
-  readonly #empty: readonly NodeId[];
-  readonly #outdated: readonly NodeId[];
+  readonly #standingOf: (replica: NodeId) => Standing;
   readonly #elrEnabled: boolean;
   readonly #impairments: readonly Impairment[];
   readonly #policies = new Map<Uuid, TopicPolicies>();
@@ -55,9 +55,8 @@ export class PartitionChanger {
     this.#context = context;
     this.#removed = changes.removed ?? NO_BROKERS;
     this.#added = changes.added ?? NO_NODE;
-    this.#unclean = [...(changes.unclean ?? NO_BROKERS)];
-    this.#empty = [...(changes.empty ?? NO_BROKERS)];
-    this.#outdated = [...(changes.outdated ?? NO_BROKERS)];
+    this.#standingOf = id =>
+      changes.empty?.has(id) ? 'empty' : changes.suspect?.has(id) ? 'suspect' : 'complete';
     this.#impairments = impairmentsIn(context.image);
     this.#elrEnabled = context.image.features.levelOf(ELIGIBLE_LEADER_REPLICAS_FEATURE) > 0;
   }
@@ -88,7 +87,8 @@ export class PartitionChanger {
       target,
       election: election ?? (policies.uncleanElection ? 'unclean' : 'online'),
       canLead: replica => this.#canLead(partition, replica, target),
-      reportsLogEnd: replica => reportsLogEnds(cluster.brokers.get(replica)),
+      reportsLogEnd: replica =>
+        !this.#isUnregistered(replica) && reportsLogEnds(cluster.brokers.get(replica)),
       severity:
         this.#impairments.length === 0 && this.#context.damaged.isEmpty
           ? undefined
@@ -96,9 +96,7 @@ export class PartitionChanger {
       defaultDirectory: replica => defaultDirectory(cluster.brokers.get(replica), metadataVersion),
       minIsr: policies.minIsr,
       elrEnabled: this.#elrEnabled,
-      uncleanReplicas: this.#unclean,
-      emptyReplicas: this.#empty,
-      outdatedReplicas: this.#outdated,
+      standingOf: this.#standingOf,
       metadataVersion,
     });
   }
@@ -117,7 +115,7 @@ export class PartitionChanger {
   }
 
   /**
-   * Changes every partition that `isAffected` selects: brokers that are removed or unclean leave its in-sync replicas,
+   * Changes every partition that `isAffected` selects: brokers that are removed or not complete leave its in-sync replicas,
    * and a leader is elected if it needs one.
    */
   changeWhere(
@@ -134,9 +132,8 @@ export class PartitionChanger {
 
   /** Changes a partition as {@link changeWhere} does. */
   leave(place: PartitionPlace): MetadataRecord | undefined {
-    const isStaying = (replica: NodeId) => !this.#removed.has(replica) && !this.#unclean.includes(replica);
     const election = this.uncleanCandidates(place).length > 1 ? 'online' : undefined;
-    return this.change(place, { isr: place.partition.isr.filter(isStaying) }, election);
+    return this.change(place, { isr: place.partition.isr.filter(replica => this.#stays(replica)) }, election);
   }
 
   /** The replicas that an automatic unclean election may choose. `log_survey.ts` chooses among several. */
@@ -163,9 +160,12 @@ export class PartitionChanger {
     const { partition } = place;
     if (partition.elr.length === 0 || !partition.hasLeader) return false;
     return (
-      partition.isr.every(replica => severityOf(this.#impairments, partition, replica) >= CANNOT_COMMIT) &&
+      partition.isr.every(
+        replica => severityOf(this.#impairments, partition, replica) >= SEVERITY.cannotCommit,
+      ) &&
       partition.elr.some(
-        replica => this.#canLead(partition, replica, {}) && this.#severityOf(place, replica) < CANNOT_COMMIT,
+        replica =>
+          this.#canLead(partition, replica, {}) && this.#severityOf(place, replica) < SEVERITY.cannotCommit,
       )
     );
   }
@@ -181,8 +181,17 @@ export class PartitionChanger {
     return isKeptOut(this.#impairments, partition, replica, this.policiesOf(topic).minIsr);
   }
 
+  #stays(replica: NodeId): boolean {
+    return !this.#removed.has(replica) && this.#standingOf(replica) === 'complete';
+  }
+
+  /** Only a broker that is being unregistered is both removed and suspect. */
+  #isUnregistered(replica: NodeId): boolean {
+    return this.#removed.has(replica) && this.#standingOf(replica) === 'suspect';
+  }
+
   #canLead(partition: PartitionRegistration, replica: NodeId, target: PartitionTarget): boolean {
-    if (this.#removed.has(replica) || this.#unclean.includes(replica)) return false;
+    if (!this.#stays(replica)) return false;
     const broker = this.#context.image.cluster.brokers.get(replica);
     if (broker === undefined || !(replica === this.#added || isActive(broker))) return false;
     const directory =

@@ -60,7 +60,7 @@ class Assignment {
     this.#changer = new PartitionChanger(context);
     const brokers = new Set([broker.id]);
     this.#removingChanger = new PartitionChanger(context, { removed: brokers });
-    this.#emptyLogChanger = new PartitionChanger(context, { unclean: brokers, empty: brokers });
+    this.#emptyLogChanger = new PartitionChanger(context, { empty: brokers });
   }
 
   assign(directory: Uuid, topicId: Uuid, partitionIndex: number): ErrorCode {

@@ -1,4 +1,4 @@
-import { array, bool, int8, int32, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import { array, bool, int8, int32, int64, type MessageOf, message, uuid } from '../../protocol/schema.ts';
 
 /* A new partition. */
 
@@ -24,6 +24,8 @@ export const PartitionRecord = message(
     isForked: bool('0+', { default: false, tag: 10_301 }),
     /** Odradek's own field: see `PartitionRegistration.isEmptied`. */
     isEmptied: bool('0+', { default: false, tag: 10_302 }),
+    /** Odradek's own field: see `PartitionRegistration.lostEnd`. */
+    lostEnd: int64('0+', { tag: 10_303 }),
   },
 );
 export type PartitionRecord = MessageOf<typeof PartitionRecord>;

@@ -1,4 +1,4 @@
-import { array, bool, int8, int32, type MessageOf, message, uuid } from '../../protocol/schema.ts';
+import { array, bool, int8, int32, int64, type MessageOf, message, uuid } from '../../protocol/schema.ts';
 
 /* The changed fields of a partition. */
 
@@ -22,6 +22,8 @@ export const PartitionChangeRecord = message(
     isForked: bool('0+', { default: false, tag: 10_301 }),
     /** Odradek's own field: see `PartitionRegistration.isEmptied`. It counts if `cleanSinceEpoch` changes. */
     isEmptied: bool('0+', { default: false, tag: 10_302 }),
+    /** Odradek's own field: see `PartitionRegistration.lostEnd`. It counts if `cleanSinceEpoch` changes. */
+    lostEnd: int64('0+', { tag: 10_303 }),
   },
 );
 export type PartitionChangeRecord = MessageOf<typeof PartitionChangeRecord>;

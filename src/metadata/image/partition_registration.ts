@@ -51,6 +51,8 @@ export interface PartitionFields {
   readonly isForked?: boolean;
   /** Whether {@link cleanSinceEpoch} began with an empty log, because a mirror copies the partition again. */
   readonly isEmptied?: boolean;
+  /** If {@link cleanSinceEpoch} began because all replicas had lost their ends: the end of the lost offsets, which a leader skips. Else 0. */
+  readonly lostEnd?: bigint;
 }
 
 /** A partition in the metadata. Immutable: each change creates a new one. */
@@ -69,6 +71,7 @@ export class PartitionRegistration implements PartitionFields {
   readonly cleanSinceEpoch: LeaderEpoch;
   readonly isForked: boolean;
   readonly isEmptied: boolean;
+  readonly lostEnd: bigint;
 
   constructor(fields: PartitionFields) {
     assert(
@@ -89,6 +92,7 @@ export class PartitionRegistration implements PartitionFields {
     this.cleanSinceEpoch = fields.cleanSinceEpoch ?? fields.leaderEpoch;
     this.isForked = fields.isForked ?? false;
     this.isEmptied = fields.isEmptied ?? false;
+    this.lostEnd = fields.lostEnd ?? 0n;
   }
 
   static fromRecord(record: MetadataRecordValue<'PartitionRecord'>): PartitionRegistration {
@@ -107,6 +111,7 @@ export class PartitionRegistration implements PartitionFields {
       cleanSinceEpoch: record.cleanSinceEpoch < 0 ? undefined : asLeaderEpoch(record.cleanSinceEpoch),
       isForked: record.isForked,
       isEmptied: record.isEmptied,
+      lostEnd: record.lostEnd,
     });
   }
 
@@ -137,6 +142,7 @@ export class PartitionRegistration implements PartitionFields {
       cleanSinceEpoch: leaderChanges ? named : this.cleanSinceEpoch,
       isForked: history.isForked,
       isEmptied: history.isEmptied,
+      lostEnd: history.lostEnd,
     });
   }
 
@@ -157,6 +163,7 @@ export class PartitionRegistration implements PartitionFields {
       cleanSinceEpoch: this.cleanSinceEpoch === this.leaderEpoch ? -1 : this.cleanSinceEpoch,
       isForked: this.isForked,
       isEmptied: this.isEmptied,
+      lostEnd: this.lostEnd,
       directories: withDirectories ? [...this.directories] : [],
       eligibleLeaderReplicas: withElr && this.elr.length > 0 ? [...this.elr] : null,
       lastKnownElr: withElr && this.lastKnownElr.length > 0 ? [...this.lastKnownElr] : null,

@@ -6,7 +6,7 @@
 
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { LeaderEpoch, NodeId } from '../../model/ids.ts';
-import { maxOffset } from '../../model/ids.ts';
+import { asOffset, maxOffset } from '../../model/ids.ts';
 import { isInternalTopic } from '../../model/topic_name.ts';
 import type { TopicSettings } from '../../settings/topic_settings.ts';
 import type { PartitionState } from '../partition_state.ts';
@@ -28,12 +28,21 @@ type Occasion = 'elected' | 'changed' | 'written' | 'accepted';
 /** A disk error fails the log. */
 export function skipLostEnd(replica: Replica, when: Occasion): void {
   const { log } = replica;
-  if (log === undefined || (log.damage.losses.length === 0 && log.damage.acceptedEnd === undefined)) return;
-  if (replica.config.importStatus !== undefined) return;
+  if (log === undefined || replica.config.importStatus !== undefined) return;
+  if (when === 'elected') skipEndLostByAll(replica, log);
   const { acceptedEnd, losses } = log.damage;
+  if (losses.length === 0 && acceptedEnd === undefined) return;
   const ends = isDue(replica, when) ? losses.map(({ endOffset }) => endOffset) : [];
   if (acceptedEnd?.offset === log.endOffset && when === 'elected') ends.push(acceptedEnd.endOffset);
   log.skipLostOffsets(ends.reduce(maxOffset, log.endOffset), replica.leaderEpoch);
+}
+
+/** The controller has found that no replica has these offsets. Other replicas may have known of more than this log did. */
+function skipEndLostByAll({ leaderEpoch, state }: Replica, log: PartitionLog): void {
+  const loss = { offset: log.endOffset, endOffset: asOffset(state?.lostEnd ?? 0n) };
+  if (loss.endOffset <= loss.offset) return;
+  void log.repair.report(loss);
+  log.skipLostOffsets(loss.endOffset, leaderEpoch);
 }
 
 function isDue({ isLeader, replicas, state, topic }: Replica, when: Occasion): boolean {

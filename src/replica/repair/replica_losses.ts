@@ -26,11 +26,13 @@ export function lossesOf({ isLeader, log }: Partition): ReplicaLoss[] {
     path,
   });
   const isAtEnd = (loss: Loss) => !isLeader && damage.endLosses.has(loss);
+  const isPart = (loss: Loss) =>
+    damage.losses.some(each => each.offset === loss.offset && each.endOffset > loss.endOffset);
   const waiting = damage.places.filter(({ state }) => state !== 'skipped');
   return [
     ...damage.losses.filter(isAtEnd).map(loss => described('cut', loss)),
     ...waiting.map(({ hole, segment }) => described('waiting', hole, segment.file.path)),
     ...damage.forks.map(fork => described('forked', fork)),
-    ...damage.losses.filter(loss => !isAtEnd(loss)).map(loss => described('lost', loss)),
+    ...damage.losses.filter(loss => !isAtEnd(loss) && !isPart(loss)).map(loss => described('lost', loss)),
   ];
 }

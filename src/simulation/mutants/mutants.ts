@@ -297,8 +297,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'fenced-leads',
     bug: 'a fenced broker stays in the ISR',
     file: 'controller/partitions/partition_changer.ts',
-    find: '=> !this.#removed.has(replica) && !this.#unclean.includes(replica);',
-    replace: '=> replica >= 0;',
+    find: 'isr.filter(replica => this.#stays(replica))',
+    replace: 'isr',
   },
   {
     name: 'eligible-beside-enough',
